@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import atexit
+import http.client
 import json
 import os
 import subprocess
@@ -57,9 +58,9 @@ def _post(path: str, message: Any) -> Any:
             with urllib.request.urlopen(request) as response:
                 return json.load(response)
         except urllib.error.HTTPError as error:
-            if error.code != 503 or time.monotonic() > deadline:
+            if error.code not in (502, 503, 504) or time.monotonic() > deadline:
                 raise RuntimeError(f"{path}: {error.code} {error.read().decode(errors='replace')}") from error
-        except (urllib.error.URLError, ConnectionError) as error:
+        except (OSError, http.client.IncompleteRead) as error:
             if time.monotonic() > deadline:
                 raise
             if not has_warned:
