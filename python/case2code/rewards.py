@@ -51,11 +51,13 @@ def _post(path: str, message: Any) -> Any:
     headers = {"Content-Type": "application/json"}
     if os.environ.get("CASE2CODE_TOKEN"):
         headers["Authorization"] = "Bearer " + os.environ["CASE2CODE_TOKEN"]
+    # A proxy cannot reach the server that this process starts.
+    opener = urllib.request.build_opener(urllib.request.ProxyHandler(None if os.environ.get("CASE2CODE_URL") else {}))
     deadline, has_warned = time.monotonic() + RETRY_S, False
     while True:
         request = urllib.request.Request(_address() + path, body, headers)
         try:
-            with urllib.request.urlopen(request) as response:
+            with opener.open(request) as response:
                 return json.load(response)
         except urllib.error.HTTPError as error:
             if error.code not in (502, 503, 504) or time.monotonic() > deadline:
