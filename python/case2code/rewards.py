@@ -22,6 +22,8 @@ __all__ = ["held_out_tests"]
 COLUMNS = ("function_name", "examples", "shown", "code", "task", "timeout", "partial")
 # How long to go on if the server is busy or cannot be reached.
 RETRY_S = 600
+# The server refuses larger requests.
+MAX_BODY_BYTES = 32 << 20
 
 _server: Optional[subprocess.Popen[str]] = None
 _url = ""
@@ -46,8 +48,11 @@ def held_out_tests(prompts: Any = None, completions: Any = (), **columns: Any) -
     return [float(result["reward"]) for result in _post("/verify", answers)]
 
 
-def _post(path: str, message: Any) -> Any:
-    body = json.dumps(message).encode()
+def _post(path: str, answers: list[Any]) -> Any:
+    body = json.dumps(answers).encode()
+    if len(body) > MAX_BODY_BYTES and len(answers) > 1:
+        half = len(answers) // 2
+        return _post(path, answers[:half]) + _post(path, answers[half:])
     headers = {"Content-Type": "application/json"}
     if os.environ.get("CASE2CODE_TOKEN"):
         headers["Authorization"] = "Bearer " + os.environ["CASE2CODE_TOKEN"]
