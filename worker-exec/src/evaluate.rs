@@ -13,6 +13,7 @@ use crate::{
     executor::{Executor, second_job},
     function_run::quick_result,
     job::Job,
+    pool::MEDIUM_SCRIPT_LIMIT,
     protocol::ExitCause,
     report::{Call, ProcessReport},
 };
@@ -65,7 +66,12 @@ impl Executor {
         let has_ended = |report: &ProcessReport| {
             report.is_restricted && report.exit.cause == ExitCause::Exited && !report.exit.may_be_machine_fault()
         };
-        let report = match self.pool.run_quickly(job).await?.filter(has_ended) {
+        let mut report = self.pool.run_quickly(job).await?.filter(has_ended);
+        if report.is_none() && job.cpu_limit > MEDIUM_SCRIPT_LIMIT {
+            let medium = Job { cpu_limit: MEDIUM_SCRIPT_LIMIT, ..job.clone() };
+            report = Some(self.pool.run_undisturbed(id, &medium).await?).filter(has_ended);
+        }
+        let report = match report {
             Some(report) => report,
             None => self.pool.run_undisturbed(id, job).await?,
         };

@@ -14,7 +14,7 @@ use crate::{
     function_run::Calls,
     job::Job,
     metrics::ExecMetrics,
-    mutants::{Experiment, Findings},
+    mutants::{Findings, run_with_mutants},
     pool::{MAX_BATCH_SIZE, Pool},
     repair::with_repair_request,
     report::{Argument, Call},
@@ -138,10 +138,8 @@ impl Executor {
         };
         // The entries say nothing if the code builds more or fewer than it shows, for example in a loop.
         let needs_sources = first.iter().flat_map(|call| &call.arguments).any(|argument| !argument.is_literal);
-        let entries = if needs_sources { entries(&input.examples) } else { None };
-        // Added inputs come last, and their arguments are literals.
-        let original_count = first.len() - findings.added_examples.lines().count().saturating_sub(2);
-        let entries = entries.filter(|entries| entries.len() == original_count).unwrap_or_default();
+        let entries = needs_sources.then(|| entries(&format!("{}\n{}", input.examples, findings.added_examples)));
+        let entries = entries.flatten().filter(|entries| entries.len() == first.len()).unwrap_or_default();
         let mut bytes = 0;
         let execution = |mut call: Call| {
             let mut lines = second_call(call.index).and_then(lines);
@@ -201,14 +199,7 @@ impl Stage for Executor {
             ..Job::new(&input.function.name, &program, &input.examples, self.cpu_limit)
         };
         let id = &input.function.id;
-        let experiment = match self.max_mutants {
-            0 => None,
-            max => Experiment::new(&input, &program, max),
-        };
-        let (calls, findings) = match experiment {
-            Some(experiment) => experiment.run(&self.pool, id, &job).await?,
-            None => (self.pool.run_function(id, &job).await?, Findings::default()),
-        };
+        let (calls, findings) = run_with_mutants(&self.pool, &input.function, &job, self.max_mutants).await?;
         let verdict = match calls {
             Err((reason, detail)) => Rejection::of(&input, reason, detail).into(),
             Ok(first) => {

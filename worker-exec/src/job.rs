@@ -6,6 +6,7 @@ use python::literals::Literal;
 
 /// The enforced CPU limit is this multiple of the configured one. Programs that share a core need up to twice the CPU
 /// time for the same work, so a program that meets the limit on an idle machine also meets it on a busy one.
+/// Scripts get exactly their limit, because their clients do not wait much longer.
 const BUSY_FACTOR: u32 = 2;
 
 /// The work of one process: define the function, build the list `examples`, call the function on some of them.
@@ -52,8 +53,8 @@ pub struct MutantJob {
     pub program: String,
     /// Number of mutants in the program.
     pub mutant_count: usize,
-    /// The arguments of further inputs, as dicts. Those that kill a surviving mutant become examples.
-    pub candidates: Vec<Literal>,
+    /// The arguments of further inputs, as marshalled dicts. Those that kill a surviving mutant become examples.
+    pub candidates: Vec<Vec<u8>>,
     /// Examples to leave out, because the function itself hits a limit or ends the process.
     pub skipped_examples: Vec<usize>,
     /// Mutants to leave out, because they end the process. They count from 1.
@@ -100,17 +101,16 @@ impl<'a> Job<'a> {
             ("is_script", Literal::Bool(self.is_script)),
             ("mutants", text(&mutants.program)),
             ("mutant_count", Literal::Int(mutants.mutant_count as i64)),
-            ("candidates", Literal::List(mutants.candidates.clone())),
+            ("candidates", Literal::List(mutants.candidates.iter().cloned().map(Literal::Bytes).collect())),
             ("skipped_examples", list(&mutants.skipped_examples)),
             ("skipped_mutants", list(&mutants.skipped_mutants)),
         ];
-        let attributes = attributes.map(|(name, value)| (text(name), value));
-        let payload = Literal::Dict(attributes.into()).marshalled().expect("only candidates contain bytes");
+        let payload = Literal::marshalled_dict(attributes.iter().map(|(name, value)| (*name, value)));
         // Programs that import modules run in an interpreter that has already loaded the common ones. The interpreter
         // for all others is smaller and starts processes faster. Only the speed depends on this guess.
         let has_imports = self.is_evaluation || self.program.contains("import") || self.examples.contains("import");
         let kind = usize::from(self.is_second_run) | usize::from(has_imports) << 1 | usize::from(self.is_script) << 2;
-        let cpu_limit_ms = (self.cpu_limit * BUSY_FACTOR).as_millis() as usize;
+        let cpu_limit_ms = (self.cpu_limit * if self.is_script { 1 } else { BUSY_FACTOR }).as_millis() as usize;
         [&[number(payload.len()), number(cpu_limit_ms), number(kind)].concat()[..], &payload].concat()
     }
 }

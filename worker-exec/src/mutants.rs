@@ -1,10 +1,10 @@
 //! Measures how well the inputs of a function determine it: runs its mutants, and adds inputs that kill further ones.
 
-use std::time::Duration;
+use std::{collections::HashSet, time::Duration};
 
 use python::{Input, Mutants, Variations, mutants_of, random::Random};
 use queue::stage::StageError;
-use records::{GeneratedInputs, Mutant, Outcome, PROCESS_ENDED};
+use records::{Function, Mutant, Outcome, PROCESS_ENDED};
 
 use crate::{
     function_run::{Calls, quick_result},
@@ -14,8 +14,15 @@ use crate::{
     report::{Call, MutantReport},
 };
 
-/// Number of further inputs that are tried if mutants survive.
-const CANDIDATES: usize = 100;
+/// If mutants survive, this many inputs with small changes are tried.
+const NEAR_CANDIDATES: usize = 80;
+/// After them come this many with large changes of the first inputs, which are usually the most typical ones.
+const DISTANT_CANDIDATES: usize = 30;
+/// The search goes on while the examples kill fewer than this share of the mutants.
+const GOOD_SCORE_PERCENT: usize = 75;
+/// Number of inputs in each later round of the search.
+const LATER_CANDIDATES: usize = 250;
+const MAX_ROUNDS: usize = 4;
 /// CPU time for one mutant or one candidate. Usually all of them together need far less.
 const TRIAL_LIMIT: Duration = Duration::from_millis(200);
 /// A function is not measured if its mutants take longer than this, for example because the program forges reports.
@@ -26,7 +33,7 @@ const MAX_PROGRAM_BYTES: usize = 200_000;
 const MAX_PROCESSES: usize = 5;
 
 /// The mutants of a function, and the further inputs that may be tried on them.
-pub struct Experiment {
+struct Experiment {
     changes: Vec<Mutant>,
     candidates: Vec<Input>,
     job: MutantJob,
@@ -43,23 +50,84 @@ pub struct Findings {
     pub added_examples: String,
 }
 
+/// Runs the function and at most `max_mutants` mutants of it. While many survive, it searches again, with larger changes of
+/// the inputs that were useful so far. The calls include those with added inputs.
+///
+/// # Errors
+/// The sandboxes failed. This says nothing about the function.
+pub async fn run_with_mutants(
+    pool: &Pool,
+    function: &Function,
+    job: &Job<'_>,
+    max_mutants: usize,
+) -> Result<(Calls, Findings), StageError> {
+    let Some(first) = Experiment::new(function, job, max_mutants, None) else {
+        return Ok((pool.run_function(&function.id, job).await?, Findings::default()));
+    };
+    let (mut calls, mut findings) = first.run(pool, &function.id, job).await?;
+    for _ in 1..MAX_ROUNDS {
+        let Some(useful) = calls.as_ref().ok().and_then(|calls| findings.inputs_to_change(calls)) else { break };
+        let examples = format!("{}\n{}", job.examples, findings.added_examples);
+        let job = Job { examples: &examples, ..job.clone() };
+        let next = Experiment::new(function, &job, max_mutants, Some(&useful));
+        let Some(next) = next.filter(|next| !next.candidates.is_empty()) else { break };
+        let (next_calls, mut found) = next.run(pool, &function.id, &job).await?;
+        if found.added_examples.is_empty() {
+            break;
+        }
+        found.added_examples.insert_str(0, &findings.added_examples);
+        (calls, findings) = (next_calls, found);
+    }
+    Ok((calls, findings))
+}
+
+impl Findings {
+    /// The indices of the inputs that return a value and kill a mutant that no earlier one kills. `None` if another round
+    /// is not needed, or would have to repeat slow calls.
+    fn inputs_to_change(&self, calls: &[Call]) -> Option<Vec<usize>> {
+        let (mut killed, mut useful) = (HashSet::<u32>::new(), Vec::new());
+        for (call, mutants) in calls.iter().zip(&self.killed) {
+            let before = killed.len();
+            killed.extend(mutants);
+            if killed.len() > before && matches!(call.outcome, Outcome::Return(_)) {
+                useful.push(call.index);
+            }
+        }
+        let is_weak = killed.len() * 100 < self.mutants.as_ref()?.len() * GOOD_SCORE_PERCENT;
+        (is_weak && !calls.iter().any(misbehaves)).then_some(useful)
+    }
+}
+
+fn misbehaves(call: &Call) -> bool {
+    match &call.outcome {
+        Outcome::Limit(_) => true,
+        Outcome::Error(error) => error.class == PROCESS_ENDED,
+        Outcome::Return(_) => false,
+    }
+}
+
 impl Experiment {
     /// Makes at most `max_mutants`. The same function and inputs always give the same experiment. Returns `None` if there
-    /// is nothing to change in the function, or if the program is too long.
-    pub fn new(input: &GeneratedInputs, program: &str, max_mutants: usize) -> Option<Self> {
-        if program.len() > MAX_PROGRAM_BYTES {
+    /// is nothing to change in the function, or if the program is too long. Later rounds name the `useful` inputs.
+    fn new(function: &Function, job: &Job, max_mutants: usize, useful: Option<&[usize]>) -> Option<Self> {
+        if max_mutants == 0 || job.program.len() > MAX_PROGRAM_BYTES {
             return None;
         }
-        let function = &input.function;
-        let random = |purpose: &str| Random::of(&format!("{purpose} {}", function.id));
-        let Mutants { program, changes } = mutants_of(program, &function.name, max_mutants, &mut random("mutants"))?;
-        let variations = Variations::new(function, &input.examples, random("inputs"));
-        let mut candidates = variations.map_or_else(Vec::new, |mut variations| variations.take(CANDIDATES));
-        candidates.retain(|candidate| candidate.clone().into_dict().marshalled().is_some());
+        let mut random = Random::of(format!("mutants {}", function.id));
+        let Mutants { program, changes } = mutants_of(job.program, &function.name, max_mutants, &mut random)?;
+        let variations = Variations::new(function, job.examples, Random::of(job.examples));
+        let candidates = variations.map_or_else(Vec::new, |mut variations| match useful {
+            None => {
+                let mut candidates = variations.take(NEAR_CANDIDATES);
+                candidates.extend(variations.take_distant(DISTANT_CANDIDATES, &[0, 1, 2, 3, 4]));
+                candidates
+            }
+            Some(useful) => variations.take_distant(LATER_CANDIDATES, useful),
+        });
         let job = MutantJob {
             program,
             mutant_count: changes.len(),
-            candidates: candidates.iter().cloned().map(Input::into_dict).collect(),
+            candidates: candidates.iter().map(Input::marshalled).collect(),
             skipped_examples: Vec::new(),
             skipped_mutants: Vec::new(),
         };
@@ -70,7 +138,7 @@ impl Experiment {
     ///
     /// # Errors
     /// The sandboxes failed. This says nothing about the function.
-    pub async fn run(mut self, pool: &Pool, id: &str, job: &Job<'_>) -> Result<(Calls, Findings), StageError> {
+    async fn run(mut self, pool: &Pool, id: &str, job: &Job<'_>) -> Result<(Calls, Findings), StageError> {
         let mut calls = None;
         if let Some(mut report) = pool.run_quickly(&Job { mutants: Some(&self.job), ..job.clone() }).await? {
             let found = std::mem::take(&mut report.mutants);
@@ -91,12 +159,7 @@ impl Experiment {
                 never_called => return Ok((never_called, Findings::default())),
             },
         };
-        let misbehaves = |call: &&Call| match &call.outcome {
-            Outcome::Limit(_) => true,
-            Outcome::Error(error) => error.class == PROCESS_ENDED,
-            Outcome::Return(_) => false,
-        };
-        self.job.skipped_examples = calls.iter().filter(misbehaves).map(|call| call.index).collect();
+        self.job.skipped_examples = calls.iter().filter(|call| misbehaves(call)).map(|call| call.index).collect();
         for _ in 0..MAX_PROCESSES {
             let only_mutants = Job {
                 example_indices: Some(Vec::new()),

@@ -8,7 +8,7 @@ use std::{
 
 use queue::stage::StageError;
 use tokio::{
-    sync::{Mutex as AsyncMutex, Semaphore, oneshot},
+    sync::{Mutex as AsyncMutex, OwnedSemaphorePermit, Semaphore, oneshot},
     task::JoinSet,
 };
 
@@ -28,6 +28,9 @@ const CHECK_INTERVAL: Duration = Duration::from_secs(1);
 /// Docker engine takes less.
 const MAX_RETRY_TIME: Duration = Duration::from_secs(5);
 const RETRY_INTERVAL: Duration = Duration::from_millis(500);
+
+/// A script that needs more than a quick run first gets this CPU time, and only then its full limit.
+pub const MEDIUM_SCRIPT_LIMIT: Duration = Duration::from_secs(1);
 
 /// What a program shares with others that wait or run at the same time.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -57,6 +60,9 @@ struct Shared {
     new_requests: Semaphore,
     /// One permit for each slot. A program that must run alone takes all of them.
     permits: Semaphore,
+    /// Scripts with [`MEDIUM_SCRIPT_LIMIT`], and those with more. Each kind gets at most half of the slots, so that scripts
+    /// that hang cannot make all others wait.
+    slow_scripts: [Arc<Semaphore>; 2],
     /// The sandboxes that are open and not in use. The last one is used first.
     free_sandboxes: Mutex<Vec<Session>>,
 }
@@ -64,6 +70,7 @@ struct Shared {
 struct Request {
     message: Vec<u8>,
     sharing: Sharing,
+    _slow_script: Option<OwnedSemaphorePermit>,
     reply: oneshot::Sender<Result<ProcessReport, StageError>>,
 }
 
@@ -85,6 +92,7 @@ impl Pool {
             requests: Mutex::default(),
             new_requests: Semaphore::new(0),
             permits: Semaphore::new(slots),
+            slow_scripts: [(); 2].map(|()| Arc::new(Semaphore::new(slots.div_ceil(2)))),
             free_sandboxes: Mutex::new(vec![first]),
         });
         let mut tasks = JoinSet::new();
@@ -101,11 +109,15 @@ impl Pool {
     /// in it may be the reason.
     pub async fn run(&self, job: &Job<'_>, sharing: Sharing) -> Result<ProcessReport, StageError> {
         let (reply, result) = oneshot::channel();
-        let request = Request { message: job.message(), sharing, reply };
-        match sharing {
-            Sharing::Sandbox => lock(&self.shared.requests).push_back(request),
+        let permits = Arc::clone(&self.shared.slow_scripts[usize::from(job.cpu_limit > MEDIUM_SCRIPT_LIMIT)]);
+        let permit =
+            if job.is_script && sharing != Sharing::Sandbox { permits.acquire_owned().await.ok() } else { None };
+        let request = Request { message: job.message(), sharing, _slow_script: permit, reply };
+        if sharing == Sharing::Sandbox || job.is_script {
+            lock(&self.shared.requests).push_back(request);
+        } else {
             // Its function has already begun, so it goes first.
-            Sharing::Machine | Sharing::Nothing => lock(&self.shared.requests).push_front(request),
+            lock(&self.shared.requests).push_front(request);
         }
         self.shared.new_requests.add_permits(1);
         result.await.unwrap_or_else(|_| Err(StageError::Unavailable("the sandboxes are being closed".into())))

@@ -174,7 +174,7 @@ fn type_schema(kind: &Type) -> Option<Value> {
             type_schema(&kinds[0])?;
             json!({ "anyOf": kinds.iter().filter_map(type_schema).collect::<Vec<_>>() })
         }
-        Type::Iterator(_) | Type::Function(_) | Type::Object(_) | Type::Class => return None,
+        Type::Iterator(_) | Type::Function(_) | Type::Object(_) | Type::Class | Type::Array { .. } => return None,
     })
 }
 
@@ -202,10 +202,7 @@ fn to_literal(value: &Value, kind: &Type) -> Literal {
             Some(int) => Literal::Int(int),
             None => Literal::Float(number.as_f64().unwrap_or_default()),
         },
-        (Value::String(text), Type::Bytes(_)) if text.is_ascii() => {
-            // In a bytes literal, a control character is escaped as `\x00` instead of `\U00000000`.
-            Literal::Bytes(format!("b{}", quote(text).replace("\\U000000", "\\x")))
-        }
+        (Value::String(text), Type::Bytes(_)) if text.is_ascii() => Literal::Bytes(text.clone().into_bytes()),
         (Value::String(text), _) => Literal::Str(text.clone()),
         (Value::Array(values), Type::Set(element)) => {
             let elements: Vec<Literal> = convert_all(values, element);

@@ -1,6 +1,6 @@
-use std::{cell::OnceCell, sync::Arc};
+use std::sync::Arc;
 
-use python::{Bindings, Definition, Dependencies, Fingerprint, Module, RepositoryFile, SyntaxError};
+use python::{Bindings, Definition, Dependencies, Fingerprint, Module, SyntaxError};
 use records::{Function, RawCode, Rejection, reason::Reason};
 use runtime::error::Failure;
 
@@ -16,6 +16,7 @@ use super::{
 /// Statements in the context of a function. Among 57,000 functions of real modules, 72 were the maximum.
 const MAX_CONTEXT_STATEMENTS: usize = 300;
 
+/// Blank lines, comments and docstrings do not count, because answers do not contain them by default.
 const MAX_CONTEXT_LINES: usize = 40;
 /// The context may be at most this many times as long as the function.
 const MAX_CONTEXT_RATIO: usize = 3;
@@ -92,14 +93,18 @@ pub(super) fn candidates_of(
     };
     let header_lines = u32::try_from(header.matches('\n').count()).unwrap_or(u32::MAX);
     let text = header + &python::normalize(&raw.content);
-    let candidates = python::with_methods(&text, settings.collect == CollectProfile::Broad, |module| {
+    let allowed_imports = settings.allowed_imports();
+    let candidates = python::with_module_for(&text, &allowed_imports, |module| {
         let definitions = module.definitions();
         let own: Vec<Definition> = definitions.into_iter().filter(|def| def.line > header_lines).collect();
-        let allowed_imports = settings.allowed_imports();
-        let bindings = (settings.collect != CollectProfile::Reference).then(|| module.bindings(&allowed_imports));
-        let (source, repository, own_file) = (&source, repository.as_ref(), OnceCell::new());
-        let checker =
-            FunctionChecker { source, benchmarks, settings, module, bindings, header_lines, repository, own_file };
+        let has_candidates = own.iter().any(|definition| definition.reasons.is_empty());
+        let needs_bindings = has_candidates && settings.collect != CollectProfile::Reference;
+        let bindings = needs_bindings.then(|| module.bindings(&allowed_imports));
+        let (source, repository) = (&source, repository.as_ref());
+        if let Some(repository) = repository.filter(|_| has_candidates && header_lines == 0) {
+            repository.add_parsed(module, &text);
+        }
+        let checker = FunctionChecker { source, benchmarks, settings, module, bindings, header_lines, repository };
         let has_one_function = own.iter().filter(|definition| !module.is_method(definition)).count() == 1;
         let candidate =
             |definition: &Definition| checker.candidate(definition, has_one_function && !module.is_method(definition));
@@ -132,19 +137,17 @@ fn import_header(raw: &RawCode, settings: &CollectSettings) -> Result<String, Sy
 }
 
 /// Checks the functions of one module.
-struct FunctionChecker<'m> {
+struct FunctionChecker<'m, 'a> {
     source: &'m Arc<Source>,
     benchmarks: &'m Benchmarks,
     settings: &'m CollectSettings,
-    module: &'m Module<'m>,
+    module: &'m Module<'a>,
     /// None with `--collect reference`, which accepts undefined names.
-    bindings: Option<Bindings<'m>>,
+    bindings: Option<Bindings<'m, 'a>>,
     /// Lines of the [`import_header`].
     header_lines: u32,
     /// The path of the module. Only if functions may use code from other files.
     repository: Option<&'m RepositoryPath>,
-    /// What the module itself provides to such functions.
-    own_file: OnceCell<Arc<RepositoryFile>>,
 }
 
 /// The reason for a rejection, and a description.
@@ -153,7 +156,7 @@ type Problem = (Reason, String);
 /// The hashes of an accepted function, by which duplicates are found.
 type Hashes = (Fingerprint, Option<Similarity>);
 
-impl FunctionChecker<'_> {
+impl FunctionChecker<'_, '_> {
     /// # Errors
     /// Another file of the repository cannot be read.
     fn candidate(&self, definition: &Definition, is_only_function: bool) -> Result<Candidate, Failure> {
@@ -170,7 +173,8 @@ impl FunctionChecker<'_> {
         };
         let mut checked = self.check(definition, &mut function.context);
         if let Err((Reason::UndefinedGlobal, _)) = &checked
-            && let Some(context) = self.context_from_repository(definition)?
+            && let Some(repository) = self.repository
+            && let Some(context) = repository.context_of(self.module, definition)?
         {
             checked = self.check_program(&context, definition, &mut function.context).unwrap_or(checked);
         }
@@ -189,17 +193,6 @@ impl FunctionChecker<'_> {
         Ok(Ok(Box::new(ParsedFunction { function, fingerprint, similarity, source, line })))
     }
 
-    /// The context of a function that needs code from other files of the repository.
-    fn context_from_repository(&self, definition: &Definition) -> Result<Option<String>, Failure> {
-        let (Some(RepositoryPath { repository, path }), Some(bindings)) = (self.repository, &self.bindings) else {
-            return Ok(None);
-        };
-        bindings.context_from_repository(definition, path, &|other| {
-            let own_file = || Arc::clone(self.own_file.get_or_init(|| Arc::new(bindings.repository_file())));
-            if other == path { Ok(Some(own_file())) } else { repository.load(other) }
-        })
-    }
-
     /// Checks a function in a program of its own, which starts with the context `found`. `None` if this program does not
     /// define all names that the function needs.
     fn check_program(
@@ -209,15 +202,14 @@ impl FunctionChecker<'_> {
         context: &mut String,
     ) -> Option<Result<Hashes, Problem>> {
         let Self { source, benchmarks, settings, .. } = *self;
+        let allowed_imports = settings.allowed_imports();
         let check = |module: &Module| {
-            let allowed_imports = settings.allowed_imports();
-            let bindings = Some(module.bindings(&allowed_imports));
-            let (repository, own_file, header_lines) = (None, OnceCell::new(), 0);
-            let checker =
-                FunctionChecker { source, benchmarks, settings, module, bindings, header_lines, repository, own_file };
+            let (bindings, repository, header_lines) = (Some(module.bindings(&allowed_imports)), None, 0);
+            let checker = FunctionChecker { source, benchmarks, settings, module, bindings, header_lines, repository };
             Some(checker.check(&module.definitions().pop()?, context))
         };
-        let checked = python::with_module(&format!("{found}{}", definition.code), check).ok()??;
+        let checked =
+            python::with_module_for(&format!("{found}{}", definition.code), &allowed_imports, check).ok()??;
         Some(checked).filter(|checked| !matches!(checked, Err((Reason::UndefinedGlobal, _))))
     }
 
@@ -235,7 +227,7 @@ impl FunctionChecker<'_> {
                 return Err(problem);
             }
             *context = bindings.context(dependencies);
-            self.check_length(definition, context)?;
+            self.check_length(definition, dependencies, context)?;
         }
         let dependencies = dependencies.as_ref();
         let needs_similarity = self.settings.near_duplicates.is_some() || self.settings.validation.is_some();
@@ -278,18 +270,19 @@ impl FunctionChecker<'_> {
         Ok(())
     }
 
-    fn check_length(&self, definition: &Definition, context: &str) -> Result<(), Problem> {
+    fn check_length(&self, definition: &Definition, dependencies: &Dependencies, context: &str) -> Result<(), Problem> {
         let CollectSettings { max_code_chars, min_lines, .. } = *self.settings;
         let chars = definition.code.chars().count() + context.chars().count();
         if chars > max_code_chars {
             return Err((Reason::TooLong, format!("{chars} characters, over --max-code-chars {max_code_chars}")));
         }
-        let (context_lines, lines) = (context.trim().lines().count(), definition.code.trim().lines().count());
+        let (context_lines, lines) = (self.module.context_lines(dependencies), definition.code.trim().lines().count());
         let is_context_too_long = context_lines > MAX_CONTEXT_LINES || context_lines > MAX_CONTEXT_RATIO * lines;
         if is_context_too_long && self.settings.is_enabled(Reason::ContextTooLong) {
+            let hint = [Rejection::FLAG_HINT, "--without-screens context_too_long"].concat();
             return Err((
                 Reason::ContextTooLong,
-                format!("{context_lines} lines of context for {lines} lines of code"),
+                format!("{context_lines} lines of context for {lines} lines of code{hint}"),
             ));
         }
         if min_lines > 0 {

@@ -1,32 +1,31 @@
-use std::{
-    io::{self, Write},
-    path::PathBuf,
-};
+use std::{io::Write, path::PathBuf};
 
 use anyhow::Context as _;
-use python::{Module, literals::strings::json_ascii};
+use python::{AllowedImports, Module, literals::strings::json_ascii};
 use runtime::error::Failure;
 
-use super::{CollectProfile, CollectSettings, Input, reader};
+use super::{CollectSettings, Input, reader, repository::RepositoryPath};
 
-/// Runs `case2code collect --explain PATH…`: writes a line of JSON for every top-level function, with the names that it
+/// Runs `case2code collect --explain PATH…`: writes a line of JSON for every function, with the names that it
 /// reads and the lines that it needs.
 ///
-/// The lines look like those of the reference implementation, which uses CPython's own symbol tables and `json.dumps`.
+/// The lines look like those of the specification `bench/collect_oracle.py`, which uses CPython's own symbol tables and `json.dumps`.
 ///
 /// # Errors
 /// The input cannot be read, or the output cannot be written.
 pub fn explain(arguments: &[PathBuf], settings: &CollectSettings, out: &mut dyn Write) -> Result<(), Failure> {
-    for input in Input::discover(arguments, settings)? {
+    let (inputs, imports) = (Input::discover(arguments, settings)?, settings.allowed_imports());
+    let files = reader::repository_of(&inputs, settings);
+    for input in inputs {
         let path = input.display_path();
-        for code in reader::read_all(vec![input], settings) {
-            let reader::LocatedCode { location, code, .. } = code?;
+        for code in reader::read_with(files.clone(), vec![input], settings) {
+            let reader::LocatedCode { location, code, repository } = code?;
             let Ok(code) = code.inspect_err(|rejection| tracing::warn!("{}", rejection.detail)) else { continue };
             let path = if location.row.is_some() { &code.id } else { &path };
             let source = python::normalize(&code.content);
-            let has_methods = settings.collect == CollectProfile::Broad;
-            match python::with_methods(&source, has_methods, |module| write_decisions(path, module, settings, out)) {
-                Ok(written) => written.context("writing decisions")?,
+            let write = |module: &Module| write_decisions(path, module, &imports, repository.as_ref(), out);
+            match python::with_module_for(&source, &imports, write) {
+                Ok(written) => written?,
                 Err(error) => tracing::warn!("{}", location.syntax_error_detail(&error, 0)),
             }
         }
@@ -34,17 +33,25 @@ pub fn explain(arguments: &[PathBuf], settings: &CollectSettings, out: &mut dyn 
     Ok(out.flush().context("writing decisions")?)
 }
 
-fn write_decisions(path: &str, module: &Module, settings: &CollectSettings, out: &mut dyn Write) -> io::Result<()> {
+fn write_decisions(
+    path: &str,
+    module: &Module,
+    imports: &AllowedImports,
+    repository: Option<&RepositoryPath>,
+    out: &mut dyn Write,
+) -> Result<(), Failure> {
     let list =
         |texts: &[String]| format!("[{}]", texts.iter().map(|text| json_ascii(text)).collect::<Vec<_>>().join(", "));
-    let allowed_imports = settings.allowed_imports();
-    let bindings = module.bindings(&allowed_imports);
+    let bindings = module.bindings(imports);
     for definition in module.definitions() {
         let dependencies = bindings.needs(&definition, usize::MAX);
         let reasons: Vec<String> = definition.reasons.iter().map(ToString::to_string).collect();
+        let repository = repository.filter(|_| !dependencies.missing.is_empty());
+        let context = repository.map(|it| it.context_of(module, &definition)).transpose()?.flatten();
+        let found = if context.is_some() { r#", "found_in_repository": true"# } else { "" };
         writeln!(
             out,
-            r#"{{"path": {}, "line": {}, "name": {}, "reasons": {}, "free": {}, "missing": {}, "closure": {:?}}}"#,
+            r#"{{"path": {}, "line": {}, "name": {}, "reasons": {}, "free": {}, "missing": {}, "closure": {:?}{found}}}"#,
             json_ascii(path),
             definition.line,
             json_ascii(&definition.name),
@@ -52,7 +59,7 @@ fn write_decisions(path: &str, module: &Module, settings: &CollectSettings, out:
             list(&dependencies.free),
             list(&dependencies.missing),
             dependencies.context_lines,
-        )?;
+        ).context("writing decisions")?;
     }
     Ok(())
 }

@@ -65,9 +65,22 @@ pub(super) fn read_all(
     inputs: Vec<Input>,
     settings: &CollectSettings,
 ) -> impl Iterator<Item = Result<LocatedCode, Failure>> + Send + use<> {
+    read_with(repository_of(&inputs, settings), inputs, settings)
+}
+
+/// The Python files among the inputs, if functions may use code from other files.
+pub(super) fn repository_of(inputs: &[Input], settings: &CollectSettings) -> Option<Arc<Repository>> {
+    (settings.collect == CollectProfile::Broad).then(|| Repository::of_inputs(inputs, &Arc::new(settings.clone())))
+}
+
+/// Like [`read_all`], for some of the files of a repository.
+pub(super) fn read_with(
+    repository: Option<Arc<Repository>>,
+    inputs: Vec<Input>,
+    settings: &CollectSettings,
+) -> impl Iterator<Item = Result<LocatedCode, Failure>> + Send + use<> {
     let settings = Arc::new(settings.clone());
     let sampling = Arc::clone(&settings);
-    let repository = (settings.collect == CollectProfile::Broad).then(|| Repository::of_inputs(&inputs, &settings));
     let mut has_failed = false;
     inputs
         .into_iter()

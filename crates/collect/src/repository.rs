@@ -7,7 +7,7 @@ use std::{
     sync::{Arc, Mutex, PoisonError},
 };
 
-use python::{AllowedImports, RepositoryFile};
+use python::{AllowedImports, Definition, Module, RepositoryFile};
 use runtime::error::Failure;
 
 use super::{CollectSettings, Input, input::InputKind, python_file::read_python_file};
@@ -82,13 +82,40 @@ impl Repository {
         };
         let source = python::normalize(&content);
         let file = RepositoryFile::parse(&source, &self.allowed_imports).ok().map(Arc::new);
-        let mut parsed = parsed();
+        self.remember(path, file.clone(), source.len());
+        Ok(file)
+    }
+
+    fn remember(&self, path: &str, file: Option<Arc<RepositoryFile>>, source_bytes: usize) {
+        let mut parsed = self.parsed.lock().unwrap_or_else(PoisonError::into_inner);
         if parsed.source_bytes > MAX_PARSED_BYTES {
             *parsed = ParsedFiles::default();
         }
-        parsed.source_bytes += source.len();
-        parsed.files.insert(path.to_owned(), file.clone());
-        Ok(file)
+        parsed.source_bytes += source_bytes;
+        parsed.files.insert(path.to_owned(), file);
+    }
+}
+
+impl RepositoryPath {
+    /// Saves parsing this file again when a function needs code from it. `module` is the parsed `source`.
+    pub fn add_parsed(&self, module: &Module, source: &str) {
+        let Self { repository, path } = self;
+        let is_known = repository.parsed.lock().unwrap_or_else(PoisonError::into_inner).files.contains_key(path);
+        if !is_known {
+            repository.remember(
+                path,
+                Some(Arc::new(RepositoryFile::new(module, &repository.allowed_imports))),
+                source.len(),
+            );
+        }
+    }
+
+    /// The context of a function in this file that needs code from other files.
+    ///
+    /// # Errors
+    /// Another file cannot be read.
+    pub fn context_of(&self, module: &Module, definition: &Definition) -> Result<Option<String>, Failure> {
+        module.context_from_repository(definition, &self.path, &|path| self.repository.load(path))
     }
 }
 

@@ -15,10 +15,10 @@ use super::InputIdentity;
 pub enum CollectProfile {
     /// Functions that run on their own, or with copies of the functions, classes, constants and standard-library
     /// imports of their module
-    #[default]
     Closure,
-    /// Like `closure`, but also takes methods that do not use `self`, and functions that use harmless parts of modules
+    /// Like `closure`, but also takes methods that do not need `self`, and functions that use harmless parts of modules
     /// such as `os` and `sys`, or helpers from other files of their repository
+    #[default]
     Broad,
     /// Only functions that use nothing but builtins
     SelfContained,
@@ -44,7 +44,7 @@ const SCREENS: [&str; 8] = [
 #[command(next_help_heading = "Collecting")]
 pub struct CollectSettings {
     /// Which functions to accept
-    #[arg(long, value_enum, default_value_t = CollectProfile::Closure)]
+    #[arg(long, value_enum, default_value_t = CollectProfile::Broad)]
     pub collect: CollectProfile,
     /// Also accept functions that import these modules, such as `numpy,pandas`. The sandbox's Python must have them
     #[arg(long, value_delimiter = ',', value_name = "MODULE,…")]

@@ -5,7 +5,7 @@ use std::{collections::BTreeSet, ops::RangeInclusive};
 use ruff_python_ast::{self as ast, Stmt};
 use ruff_text_size::{Ranged, TextSize};
 
-use super::module::{Module, Statement};
+use super::module::Module;
 
 /// A statement or branch of a function.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -56,12 +56,12 @@ impl Module<'_> {
 
     /// Whether the module binds `name`, in any way.
     pub fn binds(&self, name: &str) -> bool {
-        self.statements.iter().any(|statement| statement.facts.bound_names.contains(name))
+        self.statements.iter().any(|statement| statement.facts().bound_names.contains(name))
     }
 
     /// Whether the module binds `name`, but only by importing it.
     pub fn only_imports(&self, name: &str) -> bool {
-        let mut binding = self.statements.iter().filter(|statement| statement.facts.bound_names.contains(name));
+        let mut binding = self.statements.iter().filter(|statement| statement.facts().bound_names.contains(name));
         self.binds(name) && binding.all(|statement| matches!(statement.node, Stmt::Import(_) | Stmt::ImportFrom(_)))
     }
 
@@ -69,7 +69,8 @@ impl Module<'_> {
     /// is not in `bound_names`. Adds the names of the others to that set.
     pub fn declarations(&self, bound_names: &mut BTreeSet<String>) -> String {
         let mut source = String::new();
-        for (index, Statement { node, facts }) in self.statements.iter().enumerate() {
+        for (index, statement) in self.statements.iter().enumerate() {
+            let (node, facts) = (statement.node, statement.facts());
             let is_declaration = match node {
                 Stmt::Import(_) | Stmt::ImportFrom(_) | Stmt::Try(_) | Stmt::FunctionDef(_) | Stmt::ClassDef(_) => true,
                 Stmt::Assign(_) | Stmt::AnnAssign(_) => {
@@ -93,7 +94,7 @@ impl Module<'_> {
                 Stmt::ClassDef(class) => Some(class.name.as_str()),
                 _ => None,
             };
-            let bound_names = statement.facts.bound_names.iter();
+            let bound_names = statement.facts().bound_names.iter();
             bound_names.filter(move |name| own_name.is_some_and(|own_name| own_name != **name))
         });
         names.map(|name| name.to_string()).collect()

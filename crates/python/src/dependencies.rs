@@ -10,7 +10,7 @@ use super::{
     Definition, Module,
     changes::changed_names,
     imports::{AllowedImports, Import, ImportedName, imports_of},
-    scope::{Name, defined_names},
+    scope::defined_names,
 };
 
 /// What a function needs from its module.
@@ -34,8 +34,8 @@ pub struct Dependencies {
 
 /// The names that a module binds.
 #[derive(Debug)]
-pub struct Bindings<'m> {
-    pub(super) module: &'m Module<'m>,
+pub struct Bindings<'m, 'a> {
+    pub(super) module: &'m Module<'a>,
     pub(super) allowed_imports: &'m AllowedImports,
     /// Index of the statement that defines a name. None if the name is bound twice, or cannot be part of a context.
     pub(super) defining_statements: HashMap<&'m str, Option<usize>>,
@@ -47,9 +47,9 @@ pub struct Bindings<'m> {
     pub(super) changed_names: HashSet<&'m str>,
 }
 
-impl Module<'_> {
+impl<'a> Module<'a> {
     /// Collects the names that the module binds. This visits all statements: call it once for each module.
-    pub fn bindings<'m>(&'m self, allowed_imports: &'m AllowedImports) -> Bindings<'m> {
+    pub fn bindings<'m>(&'m self, allowed_imports: &'m AllowedImports) -> Bindings<'m, 'a> {
         let (mut defining_statements, mut imports) = (HashMap::<&str, Option<usize>>::default(), HashMap::default());
         for (index, statement) in self.statements.iter().enumerate() {
             let mut defined = defined_names(statement.node);
@@ -61,9 +61,9 @@ impl Module<'_> {
                     imports.insert(name, import);
                 }
             }
-            for name in &statement.facts.bound_names {
-                let definition = defined.contains(&&**name).then_some(index);
-                defining_statements.entry(&**name).and_modify(|known| *known = None).or_insert(definition);
+            for name in statement.bound_names(self.source) {
+                let definition = defined.contains(&name).then_some(index);
+                defining_statements.entry(name).and_modify(|known| *known = None).or_insert(definition);
             }
         }
         let changed_names = changed_names(self.statements.iter().map(|it| it.node));
@@ -81,29 +81,26 @@ pub(super) fn program_statements(
     context.iter().copied().chain([definition.index])
 }
 
-impl Bindings<'_> {
+impl Bindings<'_, '_> {
     /// Finds everything that `definition` needs, directly or indirectly.
     ///
     /// The search stops after `max_statements`, so that long chains of functions do not take quadratic time.
     pub fn needs(&self, definition: &Definition, max_statements: usize) -> Dependencies {
-        let statements = &self.module.statements;
-        let free = &self.module.statement(definition.index).facts.free_names;
         let (mut missing, mut context) = (BTreeSet::new(), BTreeSet::new());
-        let mut pending: Vec<&Name> = free.keys().collect();
-        let mut seen: BTreeSet<&str> = free.keys().map(|name| &**name).chain([definition.name.as_str()]).collect();
+        let mut pending = vec![definition.index];
         while context.len() <= max_statements
-            && let Some(name) = pending.pop()
+            && let Some(reader) = pending.pop()
         {
-            match self.defining_statements.get(&**name).copied().flatten() {
-                None => {
-                    missing.insert(&**name);
-                }
-                Some(index) => {
-                    if context.insert(index) {
-                        pending.extend(statements[index].facts.free_names.keys().filter(|name| seen.insert(&***name)));
-                    }
+            let mut needed = self.module.statement(reader).called_methods.clone();
+            // To other statements, the name of a method means nothing.
+            let is_function = |name: &str| name == definition.name && !self.module.is_method(definition);
+            for name in self.global_reads(reader).filter(|name| !is_function(name)) {
+                match self.defining_statements.get(name).copied().flatten() {
+                    Some(index) => needed.push(index),
+                    None => _ = missing.insert(name),
                 }
             }
+            pending.extend(needed.into_iter().filter(|index| *index != definition.index && context.insert(*index)));
         }
         let mut missing: BTreeSet<String> = missing.into_iter().map(str::to_owned).collect();
         if self.allowed_imports.allows_further_names() {
@@ -115,16 +112,31 @@ impl Bindings<'_> {
         }
         let lines: BTreeSet<u32> = context.iter().map(|index| self.module.statement_line(*index)).collect();
         let reads_function =
-            |index: &&usize| statements[**index].facts.free_names.get(&*definition.name) == Some(&true);
+            |index: &&usize| self.module.statement(**index).facts().free_names.get(&*definition.name) == Some(&true);
         let circular = context.iter().filter(reads_function);
         Dependencies {
-            free: free.keys().map(|name| name.to_string()).collect(),
+            free: self
+                .module
+                .statement(definition.index)
+                .facts()
+                .free_names
+                .keys()
+                .map(|name| name.to_string())
+                .collect(),
             missing: missing.into_iter().collect(),
             context_lines: lines.into_iter().collect(),
             circular_lines: circular.map(|index| self.module.statement_line(*index)).collect(),
             is_truncated: context.len() > max_statements,
             context: context.into_iter().collect(),
         }
+    }
+
+    /// The names of the module that a statement reads. With `--collect broad`, these include builtins that the module
+    /// replaces, as `from numpy import sum` does.
+    fn global_reads(&self, index: usize) -> impl Iterator<Item = &str> {
+        let facts = self.module.statement(index).facts();
+        let is_replaced = |name: &&str| self.allowed_imports.is_broad && self.defining_statements.contains_key(name);
+        facts.free_names.keys().map(|name| &**name).chain(facts.builtins.iter().map(|name| &**name).filter(is_replaced))
     }
 
     /// The flag of `collect` that would allow all names that a function lacks, if one flag is enough.
@@ -134,7 +146,7 @@ impl Bindings<'_> {
             return None;
         }
         let reads_missing_name = |index: &usize| {
-            let free_names = &self.module.statement(*index).facts.free_names;
+            let free_names = &self.module.statement(*index).facts().free_names;
             dependencies.missing.iter().any(|name| free_names.contains_key(&**name))
         };
         let readers = program_statements(definition, Some(dependencies)).filter(reads_missing_name);
@@ -151,7 +163,7 @@ impl Bindings<'_> {
     pub fn context(&self, dependencies: &Dependencies) -> String {
         let statements = &self.module.statements;
         let mut context: BTreeSet<usize> = dependencies.context.iter().copied().collect();
-        if context.iter().any(|index| statements[*index].facts.has_annotation) {
+        if context.iter().any(|index| self.module.statement(*index).facts().has_annotation) {
             context.extend(statements.iter().position(|statement| postpones_annotations(statement.node)));
         }
         context.into_iter().map(|index| self.module.statement_source(index)).collect()

@@ -62,7 +62,7 @@ impl Module<'_> {
             for token in self.code_tokens(index) {
                 code_words.extend(word_hashes(&self.source[token.range()]));
             }
-            let docstrings = &self.statement(index).facts.docstrings;
+            let docstrings = &self.statement(index).facts().docstrings;
             docstring_words.extend(docstrings.iter().map(|range| word_hashes(&self.source[*range])));
         }
         let [structure, shape] = [true, false].map(|with_literals| self.structure(definition.index, with_literals));
@@ -87,10 +87,20 @@ impl Module<'_> {
         Fingerprint::of_hasher(&hasher)
     }
 
-    /// Number of lines without blank ones, comments and docstrings.
+    /// Number of the function's lines, without blank ones, comments and docstrings.
     pub fn code_lines(&self, definition: &Definition) -> usize {
-        let tokens = self.code_tokens(definition.index).filter(|token| !is_layout(token));
-        let mut lines: Vec<u32> = tokens.map(|token| self.line(token.start())).collect();
+        self.code_lines_of(definition.index)
+    }
+
+    /// The same as [`Self::code_lines`], for the context of a function.
+    pub fn context_lines(&self, dependencies: &Dependencies) -> usize {
+        dependencies.context.iter().map(|index| self.code_lines_of(*index)).sum()
+    }
+
+    fn code_lines_of(&self, index: usize) -> usize {
+        // A text can have several lines.
+        let tokens = self.code_tokens(index).filter(|token| !is_layout(token));
+        let mut lines: Vec<u32> = tokens.flat_map(|token| self.line(token.start())..=self.line(token.end())).collect();
         lines.dedup();
         lines.len()
     }
@@ -98,7 +108,7 @@ impl Module<'_> {
     /// The tokens of a statement without comments and docstrings.
     fn code_tokens(&self, index: usize) -> impl Iterator<Item = &Token> {
         let statement = self.statement(index);
-        let mut docstrings = statement.facts.docstrings.iter().peekable();
+        let mut docstrings = statement.facts().docstrings.iter().peekable();
         let mut is_after_docstring = false;
         let tokens = self.tokens.in_range(statement.node.range()).iter();
         let tokens = tokens.filter(|token| !matches!(token.kind(), TokenKind::Comment | TokenKind::NonLogicalNewline));

@@ -2,6 +2,7 @@
 
 use std::sync::LazyLock;
 
+use foldhash::HashSet;
 use ruff_python_ast::{
     Alias, Expr, Stmt,
     visitor::{self, Visitor},
@@ -25,25 +26,15 @@ const HARMLESS_NAMES: &[&str] = &[
     "shlex.quote", "shlex.split", "stat", "stringprep", "sys.byteorder", "sys.float_info", "sys.getdefaultencoding",
     "sys.hexversion", "sys.intern", "sys.maxsize", "sys.maxunicode", "sys.platform", "sys.version_info", "time.gmtime",
     "time.strftime", "time.strptime", "time.struct_time", "token", "urllib.parse", "warnings.catch_warnings",
-    "warnings.simplefilter", "warnings.warn", "xml.sax.saxutils.escape", "xml.sax.saxutils.quoteattr",
+    "warnings.filterwarnings", "warnings.simplefilter", "warnings.warn", "xml.sax.saxutils.escape", "xml.sax.saxutils.quoteattr",
     "xml.sax.saxutils.unescape",
 ];
 
 /// The modules that `import MODULE` may bind although only parts of them are allowed. Packages are not listed: `import xml`
 /// does not import `xml.sax`.
+#[rustfmt::skip]
 const PARTLY_ALLOWED_MODULES: &[&str] = &[
-    "codecs",
-    "contextlib",
-    "fnmatch",
-    "io",
-    "logging",
-    "os",
-    "os.path",
-    "pathlib",
-    "pprint",
-    "shlex",
-    "sys",
-    "time",
+    "codecs", "contextlib", "fnmatch", "io", "logging", "os", "os.path", "pathlib", "pprint", "shlex", "sys", "time",
     "warnings",
 ];
 
@@ -64,36 +55,42 @@ const OUTSIDE_MODULES: &[&str] = &[
 pub struct AllowedImports {
     /// Further modules, or names inside modules such as `os.path.join`.
     names: Vec<String>,
+    /// Whether the rules of `--collect broad` apply, which allow the harmless names of further standard modules.
+    pub(super) is_broad: bool,
     has_all: bool,
 }
 
 impl AllowedImports {
-    /// Also allows `modules` with everything below them, and the harmless names of further standard modules.
-    pub fn new(modules: &[String], has_harmless_names: bool) -> Self {
-        let harmless_names = if has_harmless_names { HARMLESS_NAMES } else { &[] };
-        let names = harmless_names.iter().map(|name| (*name).to_owned()).chain(modules.iter().cloned()).collect();
-        Self { names, has_all: false }
+    /// Also allows `modules` with everything below them, and if `is_broad`, what `--collect broad` allows.
+    pub fn new(modules: &[String], is_broad: bool) -> Self {
+        Self { names: modules.to_vec(), is_broad, has_all: false }
     }
 
     /// Allows every module.
     pub fn all() -> Self {
-        Self { names: Vec::new(), has_all: true }
+        Self { has_all: true, ..Self::default() }
     }
 
     /// Whether more than the default modules is allowed. Then it matters which parts of a module the code uses.
     pub(super) fn allows_further_names(&self) -> bool {
-        !self.names.is_empty()
+        self.is_broad || !self.names.is_empty()
     }
 
     /// Whether code may use this module, class or function.
     pub(super) fn allows_name(&self, full_name: &str) -> bool {
-        let is_part_of = |module: &String| {
-            full_name.strip_prefix(module).is_some_and(|rest| rest.is_empty() || rest.starts_with('.'))
+        static HARMLESS: LazyLock<HashSet<&str>> = LazyLock::new(|| HARMLESS_NAMES.iter().copied().collect());
+        let is_listed = |name: &str| {
+            stdlib::is_allowed_module(name)
+                || self.is_broad && HARMLESS.contains(name)
+                || self.names.iter().any(|it| it == name)
         };
-        let ends = full_name.match_indices('.').map(|(end, _)| end).chain([full_name.len()]);
-        self.has_all
-            || self.names.iter().any(is_part_of)
-            || ends.into_iter().any(|end| stdlib::is_allowed_module(&full_name[..end]))
+        let mut ends = memchr::memchr_iter(b'.', full_name.as_bytes()).chain([full_name.len()]);
+        self.has_all || ends.any(|end| is_listed(&full_name[..end]))
+    }
+
+    /// Whether code may use every part of what this statement imports.
+    pub(super) fn allows_all_of(&self, statement: &Stmt) -> bool {
+        imports_of(statement, self).iter().all(|(_, import)| import.is_allowed && self.allows_name(&import.full_name()))
     }
 
     /// Whether a context may contain this statement. This is false only for imports that are not allowed. For
@@ -101,7 +98,8 @@ impl AllowedImports {
     pub(super) fn allows_statement(&self, statement: &Stmt) -> bool {
         let is_allowed = |module: &str| {
             let is_below = |name: &String| name.strip_prefix(module).is_some_and(|rest| rest.starts_with('.'));
-            let is_partly_allowed = || PARTLY_ALLOWED_MODULES.contains(&module) && self.names.iter().any(is_below);
+            let is_partly_allowed =
+                || PARTLY_ALLOWED_MODULES.contains(&module) && (self.is_broad || self.names.iter().any(is_below));
             stdlib::is_allowed_module(module)
                 || self.has_all
                 || self.allows_further_names() && (self.allows_name(module) || is_partly_allowed())
@@ -112,7 +110,8 @@ impl AllowedImports {
                 let Some(module) = import.module.as_ref().filter(|_| import.level == 0) else { return false };
                 let mut names = import.names.iter().map(|alias| alias.name.as_str());
                 names.clone().all(|name| name != "*")
-                    && (stdlib::is_allowed_module(module) || names.any(|name| is_allowed(&format!("{module}.{name}"))))
+                    && (stdlib::is_allowed_module(module)
+                        || names.any(|name| is_allowed(&[module, ".", name].concat())))
             }
             _ => true,
         }
@@ -120,8 +119,7 @@ impl AllowedImports {
 
     /// The flag of `collect` that would allow this module, class or function, if there is one.
     pub(super) fn flag_for(full_name: &str) -> Option<String> {
-        static WITH_HARMLESS_NAMES: LazyLock<AllowedImports> = LazyLock::new(|| AllowedImports::new(&[], true));
-        if WITH_HARMLESS_NAMES.allows_name(full_name) {
+        if Self::new(&[], true).allows_name(full_name) {
             return Some("--collect broad".to_owned());
         }
         let package = full_name.split('.').next().unwrap_or_default();
@@ -146,7 +144,7 @@ impl Import {
     /// The full name of what the import binds. For `from datetime import date as d`, this is `datetime.date`.
     pub fn full_name(&self) -> String {
         match &self.module {
-            Some(module) => format!("{}{module}.{}", ".".repeat(self.level), self.name),
+            Some(module) => [&".".repeat(self.level), module, ".", &self.name].concat(),
             None if self.is_renamed => self.name.clone(),
             // `import a.b` binds `a`.
             None => self.name.split('.').next().unwrap_or_default().to_owned(),
@@ -171,7 +169,7 @@ pub(super) fn imports_of<'a>(statement: &'a Stmt, allowed_imports: &AllowedImpor
     names.iter().map(|alias| (imported_name(alias), import(alias))).collect()
 }
 
-impl Bindings<'_> {
+impl Bindings<'_, '_> {
     /// The imported modules, functions and classes that a statement uses.
     pub(super) fn imported_names(&self, index: usize) -> &[ImportedName] {
         // Several functions may have the same large class in their context.
@@ -199,8 +197,8 @@ pub(super) struct ImportedName {
 }
 
 /// Finds the imported names that a statement uses.
-struct ImportVisitor<'b, 'm> {
-    bindings: &'b Bindings<'m>,
+struct ImportVisitor<'b, 'a> {
+    bindings: &'b Bindings<'b, 'a>,
     found: Vec<ImportedName>,
 }
 

@@ -4,7 +4,9 @@ mod calls;
 mod evaluate;
 mod graph;
 mod kind;
+mod modules;
 mod names;
+mod patterns;
 mod types;
 
 use ruff_python_ast::{Expr, Stmt, visitor::Visitor};
@@ -43,8 +45,13 @@ pub enum Type {
         /// Whether the function converts it or its parts to numbers.
         is_numeric: bool,
     },
-    /// Bytes, with the values that the function looks for in them, as source code.
-    Bytes(Vec<String>),
+    /// Bytes, with the values that the function looks for in them.
+    Bytes(Vec<Vec<u8>>),
+    /// An array of numbers. The program imports numpy as `np`.
+    Array {
+        /// Whether it needs two dimensions.
+        is_matrix: bool,
+    },
     /// A list, with its minimum length.
     List(Box<Type>, usize),
     /// A tuple with these items.
@@ -97,6 +104,9 @@ pub fn parameter_types(program: &str, name: &str) -> Result<Vec<Parameter>, Synt
             _ => None,
         })?;
         let mut evaluator = Evaluator::new(module.source);
+        let mut imports = statements().filter_map(Stmt::as_import_stmt).flat_map(|import| &import.names);
+        evaluator.graph.has_numpy =
+            imports.any(|alias| &alias.name == "numpy" && alias.asname.as_deref() == Some("np"));
         statements().for_each(|statement| evaluator.visit_stmt(statement));
         let function = evaluator.names[name];
         let mut parameters = Vec::new();

@@ -1,95 +1,125 @@
 //! Finds methods that do not need an object, and turns them into functions.
 
-use std::{borrow::Cow, collections::HashSet, ops::Range};
+use std::ops::Range;
 
+use foldhash::{HashMap, HashSet};
 use ruff_python_ast::{self as ast, Stmt, token::TokenKind};
 use ruff_text_size::Ranged;
 
 use super::{
     Definition, Module,
-    module::{Statement, basic_reasons},
-    scope::StatementFacts,
+    statement::{Statement, contains_statement},
     stdlib,
 };
 
 /// With these names, a method can use its class or its object without naming them.
 const NAMES_THAT_NEED_THE_OBJECT: [&str; 7] = ["__class__", "dir", "eval", "exec", "locals", "super", "vars"];
 
+/// A method that may become a function.
+struct Method<'a> {
+    node: &'a Stmt,
+    name: &'a str,
+    /// The names in its parameters and annotations. They may be those of the class.
+    header_names: Vec<&'a str>,
+    /// The methods that it calls on its object.
+    called: Vec<&'a str>,
+}
+
 impl<'a> Module<'a> {
-    /// The static methods of the module's classes, and the methods that never use `self`. They return a value and have a
-    /// parameter. Methods that would behave differently outside of their class are left out.
+    /// The methods of the module's classes that use `self` or `cls` for nothing, or only to call other such methods. They
+    /// return a value and have a parameter. Methods that would behave differently outside of their class are left out.
     pub(super) fn independent_methods(&self) -> Vec<Statement<'a>> {
-        let bound_names: HashSet<&str> =
-            self.statements.iter().flat_map(|statement| &statement.facts.bound_names).map(|name| &**name).collect();
-        let mut methods = Vec::new();
+        let (mut methods, mut module_names) = (Vec::new(), None::<HashSet<&str>>);
         for class in self.statements.iter().filter_map(|statement| statement.node.as_class_def_stmt()) {
-            let bound_in_class = class.body.iter().flat_map(|node| match node {
-                Stmt::FunctionDef(def) => [Cow::Borrowed(def.name.as_str())].into(),
-                node => StatementFacts::of(node).bound_names,
-            });
-            let class_names: HashSet<Cow<str>> = bound_in_class.collect();
-            for node in &class.body {
-                let Stmt::FunctionDef(def) = node else { continue };
+            let mut found: Vec<Method> = class.body.iter().filter_map(|node| self.method(node)).collect();
+            if found.is_empty() {
+                continue;
+            }
+            let module_names = module_names
+                .get_or_insert_with(|| self.statements.iter().flat_map(|it| it.bound_names(self.source)).collect());
+            let members: Vec<Statement> = class.body.iter().map(Statement::new).collect();
+            let mut times_bound = HashMap::<&str, usize>::default();
+            for name in members.iter().flat_map(|member| member.bound_names(self.source)) {
+                *times_bound.entry(name).or_default() += 1;
+            }
+            found.retain(|Method { name, header_names, .. }| {
                 // Otherwise, other functions would call this one instead of their own.
-                let is_new_name = !bound_names.contains(&*def.name) && !stdlib::is_builtin(&def.name);
-                if !def.is_async && is_new_name && self.is_independent(def, &class_names) {
-                    methods.push(Statement { node, facts: StatementFacts::of(node) });
+                let is_new_name =
+                    !module_names.contains(name) && !stdlib::is_builtin(name) && times_bound.get(name) == Some(&1);
+                is_new_name && !header_names.iter().any(|name| times_bound.contains_key(name))
+            });
+            // Removes the methods that call a dependent one, then those that call these, and so on.
+            let indices = loop {
+                let first = self.statements.len() + methods.len();
+                let indices: HashMap<&str, usize> = found.iter().map(|method| method.name).zip(first..).collect();
+                found.retain(|method| method.called.iter().all(|name| indices.contains_key(name)));
+                if found.len() == indices.len() {
+                    break indices;
                 }
+            };
+            for Method { node, called, .. } in found {
+                let mut statement = Statement::new(node);
+                statement.called_methods = called.iter().map(|name| indices[name]).collect();
+                methods.push(statement);
             }
         }
-        methods.retain(|method| method.facts.has_return);
         methods
     }
 
-    fn is_independent(&self, def: &ast::StmtFunctionDef, class_names: &HashSet<Cow<str>>) -> bool {
-        let is_static = is_static(def);
-        let object = def.parameters.args.first().filter(|_| !is_static).map(|parameter| parameter.name().as_str());
+    /// `None` if the statement is no method, or if its own code shows that it cannot become a function.
+    fn method(&self, node: &'a Stmt) -> Option<Method<'a>> {
+        let def = node.as_function_def_stmt().filter(|def| !def.is_async && !def.name.starts_with("__"))?;
+        let object = object_of(def);
         let has_parameters =
-            def.parameters.args.len() > usize::from(!is_static) && def.parameters.posonlyargs.is_empty();
-        if !has_parameters || def.decorator_list.len() > usize::from(is_static) || def.name.starts_with("__") {
-            return false;
+            def.parameters.args.len() > usize::from(object.is_some()) && def.parameters.posonlyargs.is_empty();
+        let is_plain =
+            def.decorator_list.is_empty() || matches!(only_decorator(def), Some("staticmethod" | "classmethod"));
+        if !has_parameters || !is_plain {
+            return None;
         }
-        let header_end = def.body.first().map_or(def.end(), Ranged::start);
-        let (mut own_names, mut object_names, mut is_attribute) = (0, 0, false);
-        for token in self.tokens.in_range(def.range()) {
-            let name = if token.kind() == TokenKind::Name { &self.source[token.range()] } else { "" };
+        let (mut names, mut header_names, mut called) = (Vec::new(), Vec::new(), Vec::new());
+        let tokens = self.tokens.in_range(def.range());
+        for (at, token) in tokens.iter().enumerate().filter(|(_, token)| token.kind() == TokenKind::Name) {
+            let name = &self.source[token.range()];
             // Python changes names like `__x` inside a class.
             if name.starts_with("__") && !name.ends_with("__") {
-                return false;
+                return None;
             }
-            if !is_attribute {
-                own_names += usize::from(name == def.name.as_str());
-                object_names += usize::from(Some(name) == object);
-                // The header can read the names of the class.
-                let is_of_class = token.start() < header_end && class_names.contains(name) && name != def.name.as_str();
-                if is_of_class || NAMES_THAT_NEED_THE_OBJECT.contains(&name) {
-                    return false;
-                }
+            if token.start() < object.map_or(def.name.end(), Ranged::end) || tokens[at - 1].kind() == TokenKind::Dot {
+                continue;
             }
-            is_attribute = token.kind() == TokenKind::Dot;
+            if object.is_some_and(|object| object.name() == name) {
+                let [dot, method, bracket] = tokens[at + 1..].first_chunk()?;
+                let is_call = dot.kind() == TokenKind::Dot && bracket.kind() == TokenKind::Lpar;
+                called.push(is_call.then_some(&self.source[method.range()])?);
+            }
+            names.push(name);
+            header_names.extend((token.start() < def.body.first()?.start()).then_some(name));
         }
-        own_names == 1 && object_names == usize::from(!is_static)
+        let name = def.name.as_str();
+        let is_unusable =
+            |other: &&str| *other == name || called.contains(other) || NAMES_THAT_NEED_THE_OBJECT.contains(other);
+        let is_usable = !names.iter().any(is_unusable) && contains_statement(node, &Stmt::is_return_stmt);
+        is_usable.then_some(Method { node, name, header_names, called })
     }
 
     /// A method as a function of its own.
     pub(super) fn method_definition(&self, index: usize) -> Definition {
-        let Statement { node, facts } = self.statement(index);
+        let node = self.statement(index).node;
         let def = node.as_function_def_stmt().expect("methods are functions");
-        let object = def.parameters.args.first().filter(|_| !is_static(def));
-        let object_name = object.map(|parameter| parameter.name().as_str());
-        let names = def.parameters.iter_non_variadic_params().map(|parameter| parameter.name().as_str());
+        let parameters = def.parameters.iter_non_variadic_params().skip(usize::from(object_of(def).is_some()));
         Definition {
             name: def.name.to_string(),
             line: self.line(def.name.start()),
-            parameters: names.filter(|name| Some(*name) != object_name).map(str::to_owned).collect(),
-            code: self.method_source(def, object),
-            reasons: basic_reasons(def, facts),
+            parameters: parameters.map(|parameter| parameter.name().to_string()).collect(),
+            code: self.method_source(def),
+            reasons: self.basic_reasons(node, def),
             index,
         }
     }
 
     /// The source of a method without its object, and indented like a function.
-    fn method_source(&self, def: &ast::StmtFunctionDef, object: Option<&ast::ParameterWithDefault>) -> String {
+    pub(super) fn method_source(&self, def: &ast::StmtFunctionDef) -> String {
         let tokens = self.tokens.in_range(def.range());
         let start = tokens.iter().find(|token| token.kind() == TokenKind::Def).map_or(def.start(), Ranged::start);
         let (start, mut end) = (start.to_usize(), def.end().to_usize());
@@ -99,8 +129,15 @@ impl<'a> Module<'a> {
         }
         let indent = start - self.source[..start].rfind('\n').map_or(0, |newline| newline + 1);
         let mut removed: Vec<Range<usize>> = Vec::new();
-        if let (Some(object), Some(next)) = (object, def.parameters.args.get(1)) {
+        if let (Some(object), Some(next)) = (object_of(def), def.parameters.args.get(1)) {
             removed.push(object.start().to_usize()..next.start().to_usize());
+            // `self.helper(x)` becomes `helper(x)`.
+            for [before, name, dot] in tokens.array_windows() {
+                let is_object = name.kind() == TokenKind::Name && object.name() == &self.source[name.range()];
+                if is_object && before.kind() != TokenKind::Dot && dot.kind() == TokenKind::Dot {
+                    removed.push(name.start().to_usize()..dot.end().to_usize());
+                }
+            }
         }
         // The lines inside a text belong to its value. Those of a docstring are indented like the code.
         let is_text = |kind| matches!(kind, TokenKind::String | TokenKind::FStringMiddle | TokenKind::TStringMiddle);
@@ -125,8 +162,14 @@ impl<'a> Module<'a> {
     }
 }
 
-fn is_static(def: &ast::StmtFunctionDef) -> bool {
-    matches!(&def.decorator_list[..], [decorator] if decorator.expression.as_name_expr().is_some_and(|name| name.id == "staticmethod"))
+/// The parameter `self` or `cls`. A static method has none.
+fn object_of(def: &ast::StmtFunctionDef) -> Option<&ast::ParameterWithDefault> {
+    def.parameters.args.first().filter(|_| only_decorator(def) != Some("staticmethod"))
+}
+
+fn only_decorator(def: &ast::StmtFunctionDef) -> Option<&str> {
+    let [decorator] = &def.decorator_list[..] else { return None };
+    Some(&decorator.expression.as_name_expr()?.id)
 }
 
 fn is_docstring(statement: &Stmt) -> bool {

@@ -1,5 +1,7 @@
 //! Parses a module and lists its top-level functions.
 
+use std::cell::OnceCell;
+
 use records::reason::Reason;
 use ruff_python_ast::{self as ast, PythonVersion, Stmt, token::Tokens};
 use ruff_python_parser::{Mode, ParseOptions, parse_unchecked};
@@ -8,8 +10,9 @@ use ruff_text_size::{Ranged, TextSize};
 
 use super::{
     depth::{max_depth, max_depth_of_source},
-    scope::StatementFacts,
+    imports::AllowedImports,
     source::encoding_in_comment,
+    statement::{Statement, contains_statement, is_import},
 };
 
 /// Newest syntax that is accepted: that of the newest Python that a sandbox runs.
@@ -37,22 +40,18 @@ pub struct SyntaxError {
     pub message: String,
 }
 
-#[derive(Debug)]
-pub(super) struct Statement<'a> {
-    pub node: &'a Stmt,
-    pub facts: StatementFacts<'a>,
-}
-
 /// A parsed module. [`with_module`] creates it.
 #[derive(Debug)]
 pub struct Module<'a> {
     pub(super) source: &'a str,
     pub(super) tokens: &'a Tokens,
-    pub(super) lines: LineIndex,
+    lines: OnceCell<LineIndex>,
+    /// The imports that a function may contain. `None` unless the rules of `--collect broad` apply.
+    inner_imports: Option<&'a AllowedImports>,
     /// The module's top-level statements.
     pub(super) statements: Vec<Statement<'a>>,
-    /// The methods that do not need their object. Their indices follow those of `statements`. Empty unless the caller of
-    /// [`with_methods`] asked for them.
+    /// The methods that do not need their object. Their indices follow those of `statements`. Empty unless the rules
+    /// of `--collect broad` apply.
     pub(super) methods: Vec<Statement<'a>>,
 }
 
@@ -78,15 +77,19 @@ pub struct Definition {
 /// # Errors
 /// The parser rejects the source, or it is nested too deeply.
 pub fn with_module<R>(source: &str, work: impl FnOnce(&Module) -> R) -> Result<R, SyntaxError> {
-    with_methods(source, false, work)
+    with_module_for(source, &AllowedImports::default(), work)
 }
 
-/// Like [`with_module`]. If `has_methods` is true, [`Module::definitions`] also returns the methods that do not need
-/// their object.
+/// Like [`with_module`]. If `imports` are those of `--collect broad`, [`Module::definitions`] follows its rules: it also
+/// returns the methods that do not need their object, and accepts allowed imports and helpers inside a function.
 ///
 /// # Errors
 /// The same as for [`with_module`].
-pub fn with_methods<R>(source: &str, has_methods: bool, work: impl FnOnce(&Module) -> R) -> Result<R, SyntaxError> {
+pub fn with_module_for<R>(
+    source: &str,
+    imports: &AllowedImports,
+    work: impl FnOnce(&Module) -> R,
+) -> Result<R, SyntaxError> {
     let error = |offset: usize, message: String| {
         let newlines = source.bytes().take(offset).filter(|byte| *byte == b'\n').count();
         SyntaxError { line: Some(u32::try_from(newlines + 1).unwrap_or(u32::MAX)), message }
@@ -121,11 +124,11 @@ pub fn with_methods<R>(source: &str, has_methods: bool, work: impl FnOnce(&Modul
         if let Some(first) = parsed.unsupported_syntax_errors().first() {
             return Err(error(first.range.start().to_usize(), first.to_string()));
         }
-        let statement = |node| Statement { node, facts: StatementFacts::of(node) };
-        let statements = parsed.suite().iter().map(statement).collect();
-        let lines = LineIndex::from_source_text(source);
-        let mut module = Module { source, tokens: parsed.tokens(), lines, statements, methods: Vec::new() };
-        if has_methods {
+        let statements = parsed.suite().iter().map(Statement::new).collect();
+        let (lines, inner_imports) = (OnceCell::new(), imports.is_broad.then_some(imports));
+        let mut module =
+            Module { source, tokens: parsed.tokens(), lines, inner_imports, statements, methods: Vec::new() };
+        if imports.is_broad {
             module.methods = module.independent_methods();
         }
         Ok(work(&module))
@@ -133,19 +136,28 @@ pub fn with_methods<R>(source: &str, has_methods: bool, work: impl FnOnce(&Modul
     if depth <= SHALLOW_DEPTH { run() } else { stacker::maybe_grow(DEEP_STACK_BYTES, DEEP_STACK_BYTES, run) }
 }
 
-/// The basic requirements that a function fails.
-pub(super) fn basic_reasons(def: &ast::StmtFunctionDef, facts: &StatementFacts) -> Vec<Reason> {
-    let has_nested_def = def.body.iter().any(|inner| matches!(inner, Stmt::FunctionDef(inner) if !inner.is_async));
-    let reasons = [
-        (def.parameters.args.is_empty(), Reason::NoArguments),
-        (!facts.has_return, Reason::NoReturn),
-        (facts.has_import, Reason::ImportInside),
-        (has_nested_def, Reason::NestedDef),
-    ];
-    reasons.into_iter().filter(|(applies, _)| *applies).map(|(_, reason)| reason).collect()
-}
-
 impl<'a> Module<'a> {
+    /// The basic requirements that a function fails.
+    pub(super) fn basic_reasons(&self, node: &Stmt, def: &ast::StmtFunctionDef) -> Vec<Reason> {
+        // No example can show a function as its result.
+        let is_returned = |inner: &ast::StmtFunctionDef| {
+            contains_statement(node, &|statement| {
+                let value = statement.as_return_stmt().and_then(|it| it.value.as_ref()?.as_name_expr());
+                value.is_some_and(|name| name.id == inner.name.id)
+            })
+        };
+        let mut nested = def.body.iter().filter_map(Stmt::as_function_def_stmt).filter(|inner| !inner.is_async);
+        let is_rejected_import =
+            |it: &Stmt| is_import(it) && !self.inner_imports.is_some_and(|imports| imports.allows_all_of(it));
+        let reasons = [
+            (def.parameters.args.is_empty(), Reason::NoArguments),
+            (!contains_statement(node, &Stmt::is_return_stmt), Reason::NoReturn),
+            (contains_statement(node, &is_rejected_import), Reason::ImportInside),
+            (nested.any(|inner| self.inner_imports.is_none() || is_returned(inner)), Reason::NestedDef),
+        ];
+        reasons.into_iter().filter(|(applies, _)| *applies).map(|(_, reason)| reason).collect()
+    }
+
     /// The module's top-level functions in order, without `async def`, and the methods that do not need their object.
     pub fn definitions(&self) -> Vec<Definition> {
         let functions = (0..self.statements.len()).filter_map(|index| self.definition(index));
@@ -157,7 +169,7 @@ impl<'a> Module<'a> {
 
     /// The source of the module's top-level imports.
     pub fn imports(&self) -> String {
-        let is_import = |index: &usize| matches!(self.statements[*index].node, Stmt::Import(_) | Stmt::ImportFrom(_));
+        let is_import = |index: &usize| is_import(self.statements[*index].node);
         (0..self.statements.len()).filter(is_import).map(|index| self.statement_source(index)).collect()
     }
 
@@ -172,7 +184,7 @@ impl<'a> Module<'a> {
             line: self.statement_line(index),
             parameters: def.parameters.iter_non_variadic_params().map(|p| p.name().to_string()).collect(),
             code: self.statement_source(index),
-            reasons: basic_reasons(def, &statement.facts),
+            reasons: self.basic_reasons(statement.node, def),
             index,
         })
     }
@@ -189,12 +201,13 @@ impl<'a> Module<'a> {
 
     /// Number of the line with this offset, from 1.
     pub(super) fn line(&self, offset: TextSize) -> u32 {
-        u32::try_from(self.lines.line_index(offset).get()).unwrap_or(u32::MAX)
+        let lines = self.lines.get_or_init(|| LineIndex::from_source_text(self.source));
+        u32::try_from(lines.line_index(offset).get()).unwrap_or(u32::MAX)
     }
 
     /// Line of `def` or `class`, not of a decorator, or the first line of another statement.
     pub(super) fn statement_line(&self, index: usize) -> u32 {
-        self.line(match self.statements[index].node {
+        self.line(match self.statement(index).node {
             Stmt::FunctionDef(def) => def.name.start(),
             Stmt::ClassDef(class) => class.name.start(),
             node => node.start(),
@@ -204,7 +217,10 @@ impl<'a> Module<'a> {
     /// The source of a statement with the comments that belong to it, ending in a newline. These are the comments
     /// directly above it, the one at the end of its last line, and the indented ones below a function or class.
     pub(super) fn statement_source(&self, index: usize) -> String {
-        let node = self.statements[index].node;
+        let node = self.statement(index).node;
+        if let (Stmt::FunctionDef(method), true) = (node, index >= self.statements.len()) {
+            return self.method_source(method);
+        }
         let (mut start, mut end) = (node.start().to_usize(), node.end().to_usize());
         let previous_end = index.checked_sub(1).map_or(0, |before| self.statements[before].node.end().to_usize());
         let mut lines_above = self.source[previous_end..start].rsplit('\n');
@@ -223,6 +239,6 @@ impl<'a> Module<'a> {
                 end += lines.take_while(is_indented_comment).map(str::len).sum::<usize>();
             }
         }
-        format!("{}\n", self.source[start..end].trim_end())
+        [self.source[start..end].trim_end(), "\n"].concat()
     }
 }

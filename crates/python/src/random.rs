@@ -1,23 +1,25 @@
 //! Random choices that are the same in every run.
 
+use std::io::{BufReader, Read as _};
+
 /// A random number generator whose numbers depend only on the seed.
-pub struct Random(blake3::OutputReader);
+pub struct Random(BufReader<blake3::OutputReader>);
 
 impl Random {
     /// A generator whose numbers depend only on `seed`.
     pub fn new(seed: u64) -> Self {
-        Self(blake3::Hasher::new().update(&seed.to_le_bytes()).finalize_xof())
+        Self::of(seed.to_le_bytes())
     }
 
     /// A generator whose numbers depend only on `text`.
-    pub fn of(text: &str) -> Self {
-        Self(blake3::Hasher::new().update(text.as_bytes()).finalize_xof())
+    pub fn of(text: impl AsRef<[u8]>) -> Self {
+        Self(BufReader::with_capacity(1024, blake3::Hasher::new().update(text.as_ref()).finalize_xof()))
     }
 
     /// The next 64 bits.
     pub fn bits(&mut self) -> u64 {
         let mut bytes = [0; 8];
-        self.0.fill(&mut bytes);
+        self.0.read_exact(&mut bytes).expect("the output of the hash has no end");
         u64::from_le_bytes(bytes)
     }
 

@@ -2,27 +2,33 @@
 //! helper along, like the code of its own module.
 
 use std::{
-    collections::{BTreeMap, BTreeSet, HashMap, HashSet},
-    sync::Arc,
+    collections::{BTreeMap, BTreeSet, VecDeque},
+    sync::{Arc, OnceLock},
 };
 
+use foldhash::{HashMap, HashSet};
+
+use ruff_text_size::Ranged;
+
 use super::{
-    AllowedImports, Bindings, Definition, RemovedParts, SyntaxError,
+    AllowedImports, Definition, Module, RemovedParts, SyntaxError,
+    changes::changed_names,
     dependencies::postpones_annotations,
     imports::{Import, imports_of},
+    scope::defined_names,
+    statement::{Statement, contains_statement, is_import},
     stdlib, with_module,
 };
 
-/// A function may need this many names …
+/// The search ends when the definitions that a function needs have this many lines, docstrings included. Their code would
+/// be far too long for a sample.
+const MAX_LINES: usize = 400;
+/// It also ends after this many names, which limits the length of a chain of imports.
 const MAX_NAMES: usize = 300;
-
-/// … and this much code.
-const MAX_CODE_BYTES: usize = 1 << 17;
 
 /// The names that a file offers to the other files of its repository.
 #[derive(Clone, Debug)]
 pub struct RepositoryFile {
-    /// Only names that are bound once and whose values the module does not change.
     names: HashMap<String, BoundName>,
     /// Imports of values that the module changes, such as `TABLE` in `TABLE["a"] = 1`.
     changed_imports: Vec<Import>,
@@ -32,12 +38,16 @@ pub struct RepositoryFile {
 /// The statement that binds a name. `index` is its position in the module.
 #[derive(Clone, Debug)]
 enum BoundName {
-    /// A definition, and the names that it reads.
     Definition {
         index: usize,
         source: Arc<str>,
-        free_names: Vec<String>,
+        lines: usize,
+        /// The names that it reads, found when they are first needed. `None` if it contains an import, which may need the
+        /// repository.
+        reads: OnceLock<Option<Vec<String>>>,
     },
+    /// The name is bound twice or under a condition, or the module changes its value.
+    Unusable,
     Import {
         index: usize,
         import: Import,
@@ -53,33 +63,31 @@ impl RepositoryFile {
     /// # Errors
     /// The source is not valid Python.
     pub fn parse(source: &str, allowed_imports: &AllowedImports) -> Result<Self, SyntaxError> {
-        with_module(source, |module| Self::new(&module.bindings(allowed_imports)))
+        with_module(source, |module| Self::new(module, allowed_imports))
     }
 
-    fn new(bindings: &Bindings) -> Self {
-        let statements = &bindings.module.statements;
-        let mut times_bound = HashMap::<&str, usize>::new();
-        for name in statements.iter().flat_map(|statement| &statement.facts.bound_names) {
-            *times_bound.entry(name).or_default() += 1;
-        }
-        let is_usable = |name: &str| times_bound.get(name) == Some(&1) && !bindings.changed_names.contains(name);
-        let (mut names, mut changed_imports) = (HashMap::new(), Vec::new());
+    /// The names that other files can import from this module.
+    pub fn new(module: &Module, allowed_imports: &AllowedImports) -> Self {
+        let statements = &module.statements;
+        let (mut names, mut changed_imports) = (HashMap::default(), Vec::new());
+        let changed = changed_names(statements.iter().map(|statement| statement.node));
         for (index, statement) in statements.iter().enumerate() {
-            for (name, import) in imports_of(statement.node, bindings.allowed_imports) {
-                if is_usable(name) {
-                    names.insert(name.to_owned(), BoundName::Import { index, import });
-                } else if bindings.changed_names.contains(name) {
-                    changed_imports.push(import);
-                }
-            }
-        }
-        for (name, index) in bindings.defining_statements.iter().filter(|(name, _)| is_usable(name)) {
-            let Some((index, facts)) = index.map(|index| (index, &statements[index].facts)) else { continue };
-            // An import inside a function or class may need the repository.
-            if !facts.has_import && facts.free_names.len() <= MAX_NAMES {
-                let source = bindings.module.statement_source(index).into();
-                let free_names = facts.free_names.keys().map(ToString::to_string).collect();
-                names.insert((*name).to_owned(), BoundName::Definition { index, source, free_names });
+            let mut imports: HashMap<&str, Import> = imports_of(statement.node, allowed_imports).into_iter().collect();
+            let lines = memchr::memchr_iter(b'\n', module.source[statement.node.range()].as_bytes()).count() + 1;
+            for name in statement.bound_names(module.source) {
+                let bound = match imports.remove(name) {
+                    import if changed.contains(name) => {
+                        changed_imports.extend(import);
+                        BoundName::Unusable
+                    }
+                    Some(import) => BoundName::Import { index, import },
+                    None if lines <= MAX_LINES && defined_names(statement.node) == [name] => {
+                        let source = module.statement_source(index).into();
+                        BoundName::Definition { index, source, lines, reads: OnceLock::new() }
+                    }
+                    None => BoundName::Unusable,
+                };
+                names.entry(name.to_owned()).and_modify(|known| *known = BoundName::Unusable).or_insert(bound);
             }
         }
         let postpones_annotations = statements.iter().any(|statement| postpones_annotations(statement.node));
@@ -105,13 +113,10 @@ impl Import {
         };
         for depth in depths.rev() {
             let folder = folders[..depth].concat();
-            if self.level == 0 && load(&format!("{folder}__init__.py"))?.is_some() {
-                continue;
-            }
-            let module = folder + &module.replace('.', "/");
+            let module = folder.clone() + &module.replace('.', "/");
             let separator = if module.is_empty() || module.ends_with('/') { "" } else { "/" };
             for file in [format!("{module}{separator}__init__.py"), format!("{module}.py")] {
-                if load(&file)?.is_some() {
+                if load(&file)?.is_some() && (self.level > 0 || load(&format!("{folder}__init__.py"))?.is_none()) {
                     return Ok(Some(file));
                 }
             }
@@ -131,12 +136,20 @@ struct FoundCode {
     file_imports: BTreeSet<(String, String)>,
 }
 
-impl Bindings<'_> {
-    /// The names that other files can import from this module.
-    pub fn repository_file(&self) -> RepositoryFile {
-        RepositoryFile::new(self)
-    }
+/// The global names that a statement reads, including builtins.
+fn global_reads(statement: &Statement) -> Vec<String> {
+    statement.facts().free_names.keys().chain(&statement.facts().builtins).map(ToString::to_string).collect()
+}
 
+/// The global names that the definition in `source` reads. `None` if it contains an import.
+fn reads_of_definition(source: &str) -> Option<Vec<String>> {
+    let reads = |module: &Module| {
+        module.statements.first().filter(|it| !contains_statement(it.node, &is_import)).map(global_reads)
+    };
+    with_module(source, reads).ok()?
+}
+
+impl Module<'_> {
     /// Finds the context of a function that needs code from other files of its repository. `path` is the path of this
     /// module. The result is `None` in these cases:
     ///
@@ -154,26 +167,39 @@ impl Bindings<'_> {
         path: &str,
         load: &LoadFile<E>,
     ) -> Result<Option<String>, E> {
-        let (mut found, mut code_bytes) = (FoundCode::default(), 0);
-        let free_names = self.module.statement(definition.index).facts.free_names.keys();
-        let mut pending: Vec<(String, String)> = free_names.map(|name| (path.to_owned(), name.to_string())).collect();
+        let (mut found, mut line_count) = (FoundCode::default(), 0);
+        let reads = global_reads(self.statement(definition.index)).into_iter().filter(|name| *name != definition.name);
+        let mut pending: VecDeque<(String, String)> = reads.map(|name| (path.to_owned(), name)).collect();
+        // Imports are followed last, because reading another file takes long and the search often fails before.
+        let mut imports = Vec::<(String, Import)>::new();
         // The function itself is not part of its context.
         let function = (path.to_owned(), definition.name.clone());
         let mut seen: HashSet<(String, String)> = pending.iter().chain([&function]).cloned().collect();
         // For each name in the context, its file or its import.
-        let mut meanings = HashMap::from([(definition.name.clone(), path.to_owned())]);
-        while let Some((path, name)) = pending.pop() {
-            let Some(file) = load(&path)?.filter(|_| !stdlib::is_builtin(&name)) else { return Ok(None) };
+        let mut meanings = HashMap::from_iter([(definition.name.clone(), path.to_owned())]);
+        loop {
+            let Some((path, name)) = pending.pop_front() else {
+                let Some((importer, import)) = imports.pop() else { break };
+                let imported = import.find_file(&importer, load)?.filter(|_| !stdlib::is_builtin(&import.name));
+                let Some(imported) = imported else { return Ok(None) };
+                found.file_imports.insert((importer, imported.clone()));
+                pending.extend(Some((imported, import.name)).filter(|name| seen.insert(name.clone())));
+                continue;
+            };
+            let Some(file) = load(&path)? else { return Ok(None) };
             if file.postpones_annotations {
                 found.imports.entry("from __future__ ".to_owned()).or_default().insert("annotations".to_owned());
             }
-            let mut needed = Vec::new();
             let meaning = match file.names.get(&name) {
-                None => return Ok(None),
-                Some(BoundName::Definition { index, source, free_names }) => {
-                    code_bytes += source.len();
+                None if stdlib::is_builtin(&name) => Some("builtins".to_owned()),
+                None | Some(BoundName::Unusable) => return Ok(None),
+                Some(BoundName::Definition { index, source, lines, reads }) => {
+                    line_count += lines;
+                    let reads = (line_count <= MAX_LINES).then(|| reads.get_or_init(|| reads_of_definition(source)));
+                    let Some(Some(reads)) = reads else { return Ok(None) };
                     found.statements.entry(path.clone()).or_default().insert((*index, Arc::clone(source)));
-                    needed.extend(free_names.iter().map(|name| (path.clone(), name.clone())));
+                    let reads = reads.iter().map(|name| (path.clone(), name.clone()));
+                    pending.extend(reads.filter(|name| seen.insert(name.clone())));
                     Some(path)
                 }
                 Some(BoundName::Import { import, .. }) if import.is_allowed => {
@@ -181,10 +207,9 @@ impl Bindings<'_> {
                     found.imports.entry(start.clone()).or_default().insert(imported.clone());
                     Some(start + &imported)
                 }
+                Some(BoundName::Import { import: Import { module: None, .. }, .. }) => return Ok(None),
                 Some(BoundName::Import { index, import }) => {
-                    let Some(imported) = import.find_file(&path, load)? else { return Ok(None) };
-                    found.file_imports.insert((path.clone(), imported.clone()));
-                    needed.push((imported, import.name.clone()));
+                    imports.push((path.clone(), import.clone()));
                     let is_renamed = name != import.name;
                     is_renamed.then(|| {
                         let statement = format!("{name} = {}\n", import.name).into();
@@ -198,8 +223,7 @@ impl Bindings<'_> {
             {
                 return Ok(None);
             }
-            pending.extend(needed.into_iter().filter(|name| seen.insert(name.clone())));
-            if seen.len() > MAX_NAMES || code_bytes > MAX_CODE_BYTES {
+            if seen.len() > MAX_NAMES {
                 return Ok(None);
             }
         }

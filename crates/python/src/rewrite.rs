@@ -38,7 +38,7 @@ impl Module<'_> {
             edits.extend(comments.map(|comment| (comment.range().to_std_range(), REMOVED.to_string())));
         }
         if retouch.docstrings && !self.source.contains("__doc__") {
-            let docstrings = self.statements.iter().flat_map(|statement| &statement.facts.docstrings);
+            let docstrings = self.statements.iter().flat_map(|statement| &statement.facts().docstrings);
             edits.extend(docstrings.filter_map(|range| self.docstring_removal(*range)));
         }
         if retouch.annotations {

@@ -6,7 +6,7 @@ use std::{
     collections::{BTreeMap, BTreeSet},
 };
 
-use foldhash::{HashMap, HashSet};
+use foldhash::{HashMap, HashMapExt as _, HashSet};
 use ruff_python_ast::{
     self as ast, Expr, Stmt,
     visitor::{self, Visitor},
@@ -28,8 +28,6 @@ pub(super) struct StatementFacts<'a> {
     pub builtins: BTreeSet<Name<'a>>,
     /// Names that it binds in the module, in any way.
     pub bound_names: BTreeSet<Name<'a>>,
-    pub has_return: bool,
-    pub has_import: bool,
     pub has_annotation: bool,
     /// Whether it is a function that returns a generator.
     pub is_generator: bool,
@@ -84,7 +82,7 @@ struct Scope<'a> {
 
 impl Scope<'_> {
     fn new(kind: ScopeKind) -> Self {
-        Self { kind, names: HashMap::default(), reads: HashMap::default() }
+        Self { kind, names: HashMap::with_capacity(14), reads: HashMap::with_capacity(14) }
     }
 }
 
@@ -101,8 +99,8 @@ struct ScopeVisitor<'a> {
 impl<'a> ScopeVisitor<'a> {
     fn mangle(&self, name: &'a str) -> Name<'a> {
         let is_private = name.starts_with("__") && !name.ends_with("__") && !name.contains('.');
-        match self.class.map(|class| class.trim_start_matches('_')) {
-            Some(class) if is_private && !class.is_empty() => Cow::Owned(format!("_{class}{name}")),
+        match self.class.filter(|_| is_private).map(|class| class.trim_start_matches('_')) {
+            Some(class) if !class.is_empty() => Cow::Owned(format!("_{class}{name}")),
             _ => Cow::Borrowed(name),
         }
     }
@@ -216,12 +214,10 @@ impl<'a> Visitor<'a> for ScopeVisitor<'a> {
             Stmt::Global(global) => global.names.iter().for_each(|name| self.declare(name, Binding::Global)),
             Stmt::Nonlocal(nonlocal) => nonlocal.names.iter().for_each(|name| self.declare(name, Binding::Nonlocal)),
             Stmt::Return(returned) => {
-                self.facts.has_return = true;
                 let returns_generator = returned.value.as_ref().is_some_and(|value| value.is_generator_expr());
                 self.facts.is_generator |= returns_generator && self.scopes.len() == 2;
             }
             Stmt::Import(ast::StmtImport { names, .. }) | Stmt::ImportFrom(ast::StmtImportFrom { names, .. }) => {
-                self.facts.has_import = true;
                 for alias in names.iter().filter(|alias| alias.name.as_str() != "*") {
                     self.declare(imported_name(alias), Binding::Local);
                 }

@@ -4,8 +4,7 @@ use records::reason::Reason;
 use ruff_python_ast::Stmt;
 
 use super::{
-    Bindings, Definition, Dependencies, dependencies::program_statements, imports::ImportedName, module::Statement,
-    scope::defined_names,
+    Bindings, Definition, Dependencies, dependencies::program_statements, imports::ImportedName, scope::defined_names,
 };
 
 /// Parameters that example inputs cannot contain.
@@ -35,10 +34,11 @@ const EXTERNAL_MEMBERS: &[(&str, &str)] = &[
 /// Members of `random` that draw no number themselves.
 const RANDOM_STATE_MEMBERS: &[&str] = &["random.Random", "random.getstate", "random.seed", "random.setstate"];
 
-impl Bindings<'_> {
+impl Bindings<'_, '_> {
     /// The screens that a function fails, each with a description.
     pub fn failed_screens(&self, definition: &Definition, dependencies: &Dependencies) -> Vec<(Reason, String)> {
-        let Statement { node: Stmt::FunctionDef(def), facts } = self.module.statement(definition.index) else {
+        let statement = self.module.statement(definition.index);
+        let (Stmt::FunctionDef(def), facts) = (statement.node, statement.facts()) else {
             return Vec::new();
         };
         let mut failed = Vec::new();
@@ -83,7 +83,7 @@ impl Bindings<'_> {
 
     /// The first thing that the statement reads from outside the program.
     fn external_read(&self, index: usize) -> Option<String> {
-        let Statement { facts, .. } = self.module.statement(index);
+        let facts = self.module.statement(index).facts();
         let is_external = |(name, _): &&(&str, _)| facts.builtins.contains(*name);
         if let Some((name, what)) = EXTERNAL_BUILTINS.iter().find(is_external) {
             return Some(format!("`{name}` reads {what}"));

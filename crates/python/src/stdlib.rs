@@ -1,4 +1,8 @@
-//! Builtin names and standard modules of Python. All lists are sorted.
+//! Builtin names and standard modules of Python.
+
+use std::sync::LazyLock;
+
+use foldhash::HashSet;
 
 /// The builtins of Python 3.11, and names that every module has.
 #[rustfmt::skip]
@@ -36,19 +40,10 @@ const ALLOWED_MODULES: &[&str] = &[
 ];
 
 pub(super) fn is_builtin(name: &str) -> bool {
-    BUILTINS.binary_search(&name).is_ok()
+    static NAMES: LazyLock<HashSet<&str>> = LazyLock::new(|| BUILTINS.iter().copied().collect());
+    NAMES.contains(name)
 }
 
 pub(super) fn is_allowed_module(module: &str) -> bool {
-    ALLOWED_MODULES.binary_search(&module).is_ok()
-}
-
-#[cfg(test)]
-mod tests {
-    use super::{ALLOWED_MODULES, BUILTINS};
-
-    #[test]
-    fn lists_are_sorted() {
-        assert!(BUILTINS.is_sorted() && ALLOWED_MODULES.is_sorted());
-    }
+    ALLOWED_MODULES.contains(&module)
 }

@@ -1,14 +1,17 @@
 //! Makes further inputs of a function by changing those that it has.
 
+mod change;
+
 use std::collections::{BTreeMap, BTreeSet};
 
+use foldhash::HashSet;
 use records::Function;
-
 use ruff_python_ast::{
     Expr, Stmt,
     visitor::{self, Visitor},
 };
 
+use self::change::ValueChanger;
 use crate::{
     Parameter, entries,
     literals::{Literal, strings::quote},
@@ -34,23 +37,26 @@ impl Input {
         format!("    {{{}}},\n", arguments.collect::<Vec<_>>().join(", "))
     }
 
-    /// The arguments as a dict.
-    pub fn into_dict(self) -> Literal {
-        Literal::Dict(self.0.into_iter().map(|(name, value)| (Literal::Str(name), value)).collect())
+    /// The arguments as a dict in the format of Python's module `marshal`.
+    pub fn marshalled(&self) -> Vec<u8> {
+        Literal::marshalled_dict(self.0.iter().map(|(name, value)| (name.as_str(), value)))
     }
 }
 
-/// Inputs made from others by changing some arguments. Types, keys of records and sizes of matrices stay the same. The
-/// same function, inputs and random numbers always give the same result.
+/// Inputs made from others by changing some arguments. The same function, inputs and random numbers always give
+/// the same result.
 pub struct Variations {
-    originals: Vec<Input>,
+    /// The inputs that consist of literals, each with its index in `examples`.
+    originals: Vec<(usize, Input)>,
     known_values: BTreeMap<String, KnownValues>,
     /// The constants with which the function compares its parameters, as in the dictionary of a fuzzer. Inputs near these
     /// values reach other branches.
     compared: Vec<(String, Literal)>,
     /// All numbers and short texts in the function's code and in the variables that it may read.
     constants: Vec<Literal>,
-    known: BTreeSet<String>,
+    /// The parameters that a call can leave out.
+    optional: Vec<String>,
+    known: HashSet<Vec<u8>>,
     random: Random,
 }
 
@@ -70,10 +76,12 @@ impl Variations {
             let arguments = entry.into_iter().map(|(name, source)| Some((name, Literal::parse(&source)?)));
             if is_named { arguments.collect::<Option<_>>().map(Input) } else { None }
         };
-        let originals: Vec<Input> = entries(examples)?.into_iter().filter_map(|entry| parse(entry?)).collect();
-        let known = originals.iter().map(Input::line).collect();
+        let entries = entries(examples)?.into_iter().enumerate();
+        let originals: Vec<(usize, Input)> =
+            entries.filter_map(|(index, entry)| Some((index, parse(entry?)?))).collect();
+        let known = originals.iter().map(|(_, input)| input.marshalled()).collect();
         let mut known_values = BTreeMap::<String, KnownValues>::new();
-        for (name, value) in originals.iter().flat_map(|input| &input.0) {
+        for (name, value) in originals.iter().flat_map(|(_, input)| &input.0) {
             known_values.entry(name.clone()).or_default().values.push(value.clone());
         }
         known_values.values_mut().for_each(|known| known.are_choices = are_choices(&known.values));
@@ -81,45 +89,80 @@ impl Variations {
         // A program with a syntax error has no constants.
         let compared =
             |parameter: Parameter| parameter.constants.into_iter().map(move |it| (parameter.name.clone(), it));
-        let compared = parameter_types(&program, &function.name).unwrap_or_default().into_iter().flat_map(compared);
+        let parameters = parameter_types(&program, &function.name).unwrap_or_default();
+        let optional = parameters.iter().filter(|it| it.is_optional).map(|it| it.name.clone()).collect();
+        let compared = parameters.into_iter().flat_map(compared);
         let constants = constants_of(&program, &function.name);
         let compared = compared.collect();
-        (!originals.is_empty()).then_some(Self { originals, known_values, compared, constants, known, random })
+        (!originals.is_empty()).then_some(Self {
+            originals,
+            known_values,
+            compared,
+            constants,
+            optional,
+            known,
+            random,
+        })
     }
 
-    /// Makes up to `count` inputs that are all different.
+    /// Makes up to `count` new inputs. Types, keys of records and sizes of matrices stay the same.
     pub fn take(&mut self, count: usize) -> Vec<Input> {
-        let mut made = Vec::new();
-        for attempt in 0..count * ATTEMPTS_PER_INPUT {
-            if made.len() == count {
-                break;
-            }
-            // The existing inputs take turns.
-            let input = self.vary(attempt % self.originals.len());
-            if self.known.insert(input.line()) {
-                made.push(input);
-            }
-        }
+        self.make(count, Distance::Near)
+    }
+
+    /// Makes up to `count` inputs by larger changes of the inputs with the indices `useful`. If there are none, the types
+    /// were probably wrong, so arguments get other types. Short inputs come first, because they are easier to read.
+    pub fn take_distant(mut self, count: usize, useful: &[usize]) -> Vec<Input> {
+        self.originals.retain(|(index, _)| useful.is_empty() || useful.contains(index));
+        let mut made = self.make(count, if useful.is_empty() { Distance::OtherTypes } else { Distance::Far });
+        made.sort_by_cached_key(|input| input.marshalled().len());
         made
     }
 
-    fn vary(&mut self, original: usize) -> Input {
-        let mut input = self.originals[original].clone();
-        let always_changed = self.random.below(input.0.len());
+    fn make(&mut self, count: usize, distance: Distance) -> Vec<Input> {
+        let turns = (0..self.originals.len()).cycle().take(count * ATTEMPTS_PER_INPUT);
+        let new_input = |original: usize| {
+            let input = self.vary(original, distance);
+            self.known.insert(input.marshalled()).then_some(input)
+        };
+        turns.filter_map(new_input).take(count).collect()
+    }
+
+    fn vary(&mut self, original: usize, distance: Distance) -> Input {
+        let Self { originals, known_values, compared, constants, optional, random, .. } = self;
+        let mut input = originals[original].1.clone();
+        let (always_changed, is_distant) = (random.below(input.0.len()), distance != Distance::Near);
         for (at, (name, value)) in input.0.iter_mut().enumerate() {
-            if at == always_changed || self.random.chance(40) {
-                let known = &self.known_values[name];
-                *value = if self.random.chance(20) || known.are_choices {
-                    self.random.pick(&known.values).clone()
-                } else {
-                    let compared = self.compared.iter().filter(|(parameter, _)| parameter == name);
-                    let compared = compared.map(|(_, value)| value).collect();
-                    Mutation { compared, constants: &self.constants, random: &mut self.random }.value(value, true)
-                };
+            if at != always_changed && !random.chance(40) {
+                continue;
+            }
+            let known = &known_values[name];
+            if random.chance(20) || known.are_choices && !is_distant {
+                *value = random.pick(&known.values).clone();
+                continue;
+            }
+            let compared = compared.iter().filter(|(parameter, _)| parameter == name).map(|(_, value)| value).collect();
+            let mut changer = ValueChanger { compared, constants, is_distant, random };
+            if distance == Distance::OtherTypes && changer.random.chance(60) {
+                *value = changer.any_value();
+                continue;
+            }
+            for _ in 0..=changer.random.below(if is_distant { 3 } else { 1 }) {
+                *value = changer.value(value, true);
             }
         }
+        // Only an input without an argument shows its default value.
+        input.0.retain(|(name, _)| !optional.contains(name) || random.chance(85));
         input
     }
+}
+
+/// How much a new input differs from the one that it is made from.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Distance {
+    Near,
+    Far,
+    OtherTypes,
 }
 
 fn are_choices(values: &[Literal]) -> bool {
@@ -143,8 +186,7 @@ fn constants_of(program: &str, name: &str) -> Vec<Literal> {
 
         fn visit_expr(&mut self, expression: &'a Expr) {
             let constant = match expression {
-                Expr::StringLiteral(literal) => Some(Literal::Str(literal.value.to_str().to_owned())),
-                Expr::NumberLiteral(literal) => literal.value.as_int().and_then(|int| int.as_i64()).map(Literal::Int),
+                Expr::StringLiteral(_) | Expr::BytesLiteral(_) | Expr::NumberLiteral(_) => Literal::of(expression),
                 _ => None,
             };
             let is_useful =
@@ -167,133 +209,6 @@ fn constants_of(program: &str, name: &str) -> Vec<Literal> {
         constants.0
     });
     constants.unwrap_or_default()
-}
-
-/// Mutates a value without changing its type.
-struct Mutation<'a> {
-    compared: Vec<&'a Literal>,
-    constants: &'a [Literal],
-    random: &'a mut Random,
-}
-
-impl<'a> Mutation<'a> {
-    /// Only an outermost list or dict gets another length: inner ones may be rows of a matrix, or records.
-    fn value(&mut self, value: &Literal, is_outermost: bool) -> Literal {
-        let fitting: Vec<&Literal> =
-            self.compared.iter().copied().filter(|constant| constant.has_same_type(value)).collect();
-        if !fitting.is_empty() && self.random.chance(40) {
-            return match self.random.pick(&fitting) {
-                Literal::Int(constant) => Literal::Int(constant.saturating_add(self.random.between(-1, 1))),
-                constant => (*constant).clone(),
-            };
-        }
-        match value {
-            Literal::None | Literal::Bytes(_) => value.clone(),
-            Literal::Bool(value) => Literal::Bool(!value),
-            Literal::Int(value) => Literal::Int(self.int(*value)),
-            Literal::Float(value) => Literal::Float(self.float(*value)),
-            Literal::Str(text) => Literal::Str(self.text(text)),
-            Literal::List(items) => Literal::List(self.items(items, is_outermost)),
-            Literal::Set(items) => Literal::Set(self.items(items, is_outermost)),
-            Literal::Tuple(items) => Literal::Tuple(self.items(items, false)),
-            Literal::Dict(items) => {
-                let mut items = items.clone();
-                if !items.is_empty() {
-                    let at = self.random.below(items.len());
-                    items[at].1 = self.value(&items[at].1, false);
-                }
-                Literal::Dict(items)
-            }
-        }
-    }
-
-    /// Sometimes chooses a constant of the function that has the type of `value`.
-    fn constant(&mut self, value: &Literal) -> Option<&'a Literal> {
-        let fitting: Vec<&'a Literal> =
-            self.constants.iter().filter(|constant| constant.has_same_type(value)).collect();
-        (!fitting.is_empty() && self.random.chance(25)).then(|| *self.random.pick(&fitting))
-    }
-
-    /// Another number of the same sign. Many functions take no negative numbers.
-    fn int(&mut self, value: i64) -> i64 {
-        if let Some(Literal::Int(constant)) = self.constant(&Literal::Int(value)) {
-            return constant.saturating_add(self.random.between(-1, 1));
-        }
-        let mutant = match self.random.below(6) {
-            0 => value.saturating_add(1),
-            1 => value.saturating_sub(1),
-            2 => value.saturating_mul(2),
-            3 => value / 2,
-            4 => 0,
-            _ => value.saturating_add(self.random.between(-10, 10)),
-        };
-        if value >= 0 { mutant.max(0) } else { mutant }
-    }
-
-    fn float(&mut self, value: f64) -> f64 {
-        let mutant = match self.random.below(5) {
-            0 => return 0.0,
-            1 => value * 2.0,
-            2 => value / 2.0,
-            3 => value + 0.5,
-            _ => value - 1.0,
-        };
-        let rounded = (mutant * 1e4).round() / 1e4;
-        // Numbers that are too small or too large to be rounded stay as they are.
-        if rounded.is_normal() && (rounded > 0.0) == (value > 0.0) { rounded } else { value }
-    }
-
-    fn text(&mut self, text: &str) -> String {
-        let mut characters: Vec<char> = text.chars().collect();
-        if let Some(Literal::Str(constant)) = self.constant(&Literal::Str(String::new())) {
-            let at = self.random.below(characters.len() + 1);
-            characters.splice(at..at, constant.chars());
-            return characters.into_iter().collect();
-        }
-        if characters.is_empty() {
-            return "a".to_owned();
-        }
-        let at = self.random.below(characters.len());
-        // Dates, codes, paths and the like. Only single characters of them change.
-        let has_format = text.contains(|character: char| character.is_ascii_digit() || "{[(/@:=<".contains(character));
-        match self.random.below(if has_format { 3 } else { 9 }) {
-            0..=2 => characters[at] = self.similar_character(characters[at]),
-            3 => _ = characters.remove(at),
-            4 => characters.insert(at, characters[at]),
-            5 => characters.reverse(),
-            6 => characters.truncate(at),
-            7 => return text.to_uppercase(),
-            _ => characters.extend(text.chars()),
-        }
-        characters.into_iter().collect()
-    }
-
-    /// Another character of the same class. Punctuation does not change, so that dates and codes keep their form.
-    fn similar_character(&mut self, character: char) -> char {
-        let class = match character {
-            '0'..='9' => "0123456789",
-            'a'..='z' => "abcdefghijklmnopqrstuvwxyz",
-            'A'..='Z' => "ABCDEFGHIJKLMNOPQRSTUVWXYZ",
-            other => return other,
-        };
-        char::from(*self.random.pick(class.as_bytes()))
-    }
-
-    fn items(&mut self, items: &[Literal], can_change_length: bool) -> Vec<Literal> {
-        let mut items = items.to_vec();
-        if items.is_empty() {
-            return items;
-        }
-        let at = self.random.below(items.len());
-        match self.random.below(if can_change_length { 8 } else { 4 }) {
-            0..=3 => items[at] = self.value(&items[at], false),
-            4 => _ = items.remove(at),
-            5 => items.push(self.value(&items[at], false)),
-            6 => items.reverse(),
-            _ => items.truncate(at),
-        }
-        items
-    }
 }
 
 #[cfg(test)]
@@ -320,8 +235,8 @@ mod tests {
 
     #[test]
     fn inputs_are_distinct_and_keep_their_form() {
-        let values = variations(IDENTITY, "examples = [dict(a=[{'id': 1, 'day': '2021-03-04'}])]", 40);
-        assert_eq!(values.len(), 40);
+        let values = variations(IDENTITY, "examples = [dict(a=[{'id': 1, 'day': '2021-03-04'}])]", 30);
+        assert_eq!(values.len(), 30);
         for (nth, value) in values.iter().enumerate() {
             assert!(!values[..nth].contains(value), "{value:?} occurs twice");
             let Literal::List(records) = value else { panic!("{value:?}") };

@@ -76,15 +76,15 @@ reasons! {
     Collect License "license",
     /// Python cannot parse the source.
     Collect SyntaxError "syntax_error",
-    /// The source has no top-level `def`.
+    /// The source has no top-level `def`, and no method that can become a function.
     Collect NoFunction "no_function",
     /// The function has no positional-or-keyword parameter.
     Collect NoArguments "no_arguments",
     /// The function has no `return` statement.
     Collect NoReturn "no_return",
-    /// The function contains an import statement.
+    /// The function contains an import statement. `--collect broad` accepts those of allowed modules.
     Collect ImportInside "import_inside",
-    /// The function's body directly contains another `def`.
+    /// The function's body directly contains another `def`. `--collect broad` rejects it only if it returns that function.
     Collect NestedDef "nested_def",
     /// The function reads a global name that its program cannot contain. The module does not define it, defines it twice, or
     /// imports it from a module that is not allowed.

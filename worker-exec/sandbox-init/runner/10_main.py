@@ -26,7 +26,7 @@ def warm_up():
     job.update(has_canonical_results=True, mutant_count=2, skipped_examples=[], skipped_mutants=[])
     for is_second_run in [False, True] * 10:
         mutants = "" if is_second_run else "def f(x):\n    return [x] if _mutant_ < 2 else x\n"
-        run(type(sys.implementation)(**job, is_second_run=is_second_run, mutants=mutants, candidates=[{"x": 3}]))
+        run(type(sys.implementation)(**job, is_second_run=is_second_run, mutants=mutants, candidates=[dump_value({"x": 3})]))
         compiled.clear()
     del modules["program"], modules["examples"]
     program_code.clear()

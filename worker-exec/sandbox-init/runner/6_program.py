@@ -1,6 +1,7 @@
 # Runs one program: defines the function, builds the examples, calls the function on them and sends the results.
 
 MAX_TEXT = 4096  # longest class name or message of an exception, in characters
+NO_TEXT = bytes(4)  # an empty field of a frame
 RAISE_OPCODE = opcode.opmap["RAISE_VARARGS"]
 BUILTIN_NAMES = frozenset(dir(builtins))
 LITERAL_NAMES = frozenset(["dict", "examples"])  # all names in code that builds the examples from literals alone
@@ -33,7 +34,7 @@ def finish():
 def send(kind, *parts):
     """Sends a frame. `report.rs` of the worker explains the kinds."""
     payload = b"".join(parts)
-    buffer.extend(kind + number(len(payload)) + payload)
+    buffer.extend(kind + len(payload).to_bytes(4, "little") + payload)
     if len(buffer) > max_buffered:
         flush()
 
@@ -48,7 +49,7 @@ def flag(value):
 
 def field(text):
     data = str.encode(text, "utf-8", "backslashreplace")
-    return number(len(data)) + data
+    return len(data).to_bytes(4, "little") + data
 
 
 def send_limit(limit):
@@ -65,7 +66,7 @@ def send_error(error):
 
 
 def executed_lines():
-    return b"".join([number(line) for line in sorted(lines)[:5000]])
+    return b"".join([line.to_bytes(4, "little") for line in sorted(lines)[:5000]]) if lines else b""
 
 
 def describe_error(error):
@@ -78,12 +79,17 @@ def describe_error(error):
         raise
     except BaseException:
         message = "<str() of the exception failed>"
-    is_explicit, traceback = False, get_traceback(error)
-    while traceback is not None:
-        code = traceback.tb_frame.f_code
-        is_explicit = code.co_filename in ("<program>", "<mutants>") and code.co_code[traceback.tb_lasti] == RAISE_OPCODE
+    return class_name_of(error)[:MAX_TEXT], message, is_raised_explicitly(error)
+
+
+def is_raised_explicitly(error):
+    traceback = get_traceback(error)
+    if traceback is None:
+        return False
+    while traceback.tb_next is not None:
         traceback = traceback.tb_next
-    return class_name_of(error)[:MAX_TEXT], message, is_explicit
+    code = traceback.tb_frame.f_code
+    return code.co_filename in ("<program>", "<mutants>") and code.co_code[traceback.tb_lasti] == RAISE_OPCODE
 
 
 def class_name_of(value):
@@ -142,8 +148,6 @@ def define(job):
 
 def build_examples(job, program_names):
     """Builds the list `examples`. Its code can read the program's names but not change them."""
-    if job.literal_examples:
-        return load_value(job.literal_examples)
     reseed(job)
     names = new_module("examples", program_names)
     names.pop("examples", None)
@@ -161,9 +165,9 @@ def build_examples(job, program_names):
         if not isinstance(example, dict) or any(type(name) is not str for name in dict.keys(example)):
             raise TypeError("entry %d of `examples` is no dict whose keys are strings" % index)
     if LITERAL_NAMES.issuperset(compiled["<examples>"].co_names):
-        # This function is called often. From now on it returns copies, which takes less time than running the code again.
+        # Many calls need an unchanged example. Copying one takes less time than running the code again.
         try:
-            job.literal_examples = dump_value(examples)
+            job.literal_examples = [*map(dump_value, examples)]
         except ValueError:  # there is a lambda among the arguments
             pass
     return examples
@@ -178,7 +182,7 @@ def example_order(job, count):
 
 def describe(value):
     """The repr() of a value, and whether that is Python source that gives the same value."""
-    if is_literal(value):
+    if type(value) in SCALARS or is_literal(value):
         return repr(value), True
     return hide_addresses(source_of(value) if "numpy" in modules else repr(value)), False
 
@@ -195,17 +199,25 @@ def send_input(example, index):
         pairs.append(repr(name) + ": " + text)
         fields += field(name), flag(literal), field(text)
     text = "{" + ", ".join(pairs) + "}"
-    fits = len(field(text)) <= MAX_REPR_BYTES
+    whole = field(text)
+    fits = len(whole) <= MAX_REPR_BYTES
     if fits:
-        send(b"S", number(index), field(text), *fields)
+        send(b"S", number(index), whole, *fields)
     else:
         send(b"S", number(index), field(text[:MAX_TEXT]))
     return fits
 
 
+def restore_names(own_names=globals(), saved_names=saved_names):
+    """A function can reach the namespace of this code through the stack, and empty it or shadow builtins such as `len`."""
+    if own_names.__len__() != saved_names.__len__():
+        own_names.clear()
+        own_names.update(saved_names)
+
+
 def call(job, function, example):
     """Calls the function and sends the result."""
-    own_names, saved = globals(), saved_names
+    restore = restore_names
     try:
         set_digit_limit(DEFAULT_DIGIT_LIMIT)
         if job.is_second_run:
@@ -213,21 +225,18 @@ def call(job, function, example):
         try:
             value = function(**example)
         finally:
-            # The function can reach the namespace of this code through the stack, and empty it or shadow builtins such as
-            # `len`.
-            if own_names.__len__() != saved.__len__():
-                own_names.clear()
-                own_names.update(saved)
+            restore()
             if job.is_second_run:
                 end_lines()
             set_digit_limit(0)
         text, literal = describe(value)
-        result, canonical_result = field(text), field("")
+        result, canonical_result = field(text), NO_TEXT
         if len(result) > MAX_REPR_BYTES:
             value = None
             return send_limit(b"output")
         if job.has_canonical_results:
-            canonical_result = field(canonical_text(value)[:MAX_REPR_BYTES])
+            is_canonical = literal and "{" not in text
+            canonical_result = result if is_canonical else field(canonical_text(value)[:MAX_REPR_BYTES])
         value = None  # runs `__del__` now, so that it counts as part of this call if it hangs
     except BaseException as error:
         return send_error(error)
@@ -249,17 +258,24 @@ def call_on_examples(job):
             # globals or classes. A sample shows what the function returns when it is called for the first time.
             names.clear()
             function, names = define(job)
-            examples = build_examples(job, names)
+            example = load_value(job.literal_examples[index]) if job.literal_examples else build_examples(job, names)[index]
+        else:
+            example = examples[index]
         reseed(job)
-        if send_input(examples[index], index):
-            call(job, function, examples[index])
+        if job.is_second_run and job.literal_examples:
+            send(b"S", number(index), NO_TEXT)  # the worker has the input from the first run
+            call(job, function, example)
+        elif send_input(example, index):
+            call(job, function, example)
         else:
             send_limit(b"output")
     if job.mutants:
+        restore = restore_names
         try:
-            run_mutants(job, function, len(examples))
-        except BaseException:  # without results, the worker knows that there are none
+            run_mutants(job, function)
+        except:  # without results, the worker knows that there are none
             pass
+        restore()
 
 
 def run(job):

@@ -4,14 +4,33 @@
 # The work is limited by steps, which are turns of loops and recursive calls. With a limit for CPU time, the result would
 # not be the same in every run.
 
-MAX_STEPS = 5_000  # of one call of the function itself. A mutant may take three times as many steps as the function.
+MAX_STEPS = 5_000  # of one call of the function itself
+SPARE_STEPS = 50  # A mutant may take three times as many steps as the function, and this many more.
 MAX_MEASURE_STEPS = 300_000  # of all calls with examples. A function that needs more is not measured.
-MAX_SEARCH_STEPS = 20_000  # of all calls with further inputs
+MAX_SEARCH_STEPS = 8_000  # of all calls with further inputs
+MAX_KILLS = 5  # A mutant that this many examples kill is not tried on more. They are enough to show one and hold one out.
+MIN_RESULTS = 6  # While fewer examples have a result, each one that failed is made up for by an input with a new result.
 MAX_ADDED = 6
 MAX_ADDED_TEXT = 300  # longest result of an added input, in characters
 
 compress = __import__("itertools").compress
 steps_left = type(iter(range(1))).__length_hint__
+reached = set()  # the mutants whose places the function has run
+
+
+class NoMutant:
+    """The value of `_mutant_` for the function itself. It equals no number, and records those that it is compared with."""
+
+    __eq__ = reached.add
+
+
+def comparable(value):
+    """A text that is equal for equal values."""
+    if type(value) in SCALARS or "numpy" not in modules:
+        text = repr(value)
+        if "{" not in text and " at 0x" not in text:
+            return text
+    return hide_addresses(canonical_text(value))
 
 
 class Mutants:
@@ -19,97 +38,118 @@ class Mutants:
 
     def __init__(self, job):
         self.job, self.functions, self.steps = job, {}, 0
+        reached.clear()
+        self.examples = self.define(0)
+        self.reached_by_definition = set(reached)  # such as the mutants of default values
 
     def define(self, number):
         """Defines a mutant in a module of its own. Returns examples that no other call has changed."""
-        names = new_module("program", {"_mutant_": number, "_compress_": compress, "_steps_": iter(range(1, MAX_STEPS))})
+        names = {"_mutant_": number or NoMutant(), "_compress_": compress, "_steps_": iter(range(1, MAX_STEPS))}
+        names, literals = new_module("program", names), self.job.literal_examples
         execute("<mutants>", self.job.mutants, names)
-        examples = build_examples(self.job, names)
+        examples = map(load_value, literals) if literals else build_examples(self.job, names)
         self.functions[number] = names[self.job.function_name], names
         return examples
 
-    def call(self, number, example, max_steps):
+    def call(self, number, example, max_steps, may_raise=True):
         """Calls a mutant. Returns a text that is equal for equal results, or None if the function fails by accident or
         takes too many steps. Of an exception, only the class counts, because its message may only repeat the input."""
         function, names = self.functions[number]
         names["_steps_"] = steps = iter(range(1, max_steps))
-        restore = restore_names
         try:
-            try:
-                value = function(**example)
-            finally:
-                restore()
-                self.steps += max_steps - steps_left(steps)
-            return hide_addresses(canonical_text(value)) if steps_left(steps) else None
-        except MemoryError:
-            return None
+            value = function(**example)
+            return comparable(value) if steps_left(steps) else None
         except BaseException as error:
-            class_name, _, is_explicit = describe_error(error)
-            return class_name if is_explicit and steps_left(steps) else None
+            is_result = may_raise and steps_left(steps) and is_raised_explicitly(error)
+            return "!" + class_name_of(error) if is_result else None
+        finally:
+            self.steps += max_steps - steps_left(steps)
 
+    def expect(self, example):
+        """Calls the function itself. Returns its result, how many steps a mutant may take, whether the result is an
+        exception, and the mutants that can have another result."""
+        reached.clear()
+        before = self.steps
+        result = self.call(0, example, MAX_STEPS)
+        max_steps = 3 * (self.steps - before) + SPARE_STEPS
+        if result is None:
+            return None, max_steps, False, ()
+        return result, max_steps, result.startswith("!"), reached | self.reached_by_definition
 
-def restore_names(own_names=globals(), saved_names=saved_names):
-    """A function can reach the namespace of this code through the stack, and empty it or shadow builtins."""
-    if own_names.__len__() != saved_names.__len__():
-        own_names.clear()
-        own_names.update(saved_names)
-
-
-def run_mutants(job, function, example_count):
-    """Runs all mutants on the examples, and then on further inputs. Adds those inputs that kill other mutants."""
-
-    def begin(trial):
-        if job.is_unbuffered:  # then the worker knows which mutant or input ended the process, and leaves it out next time
+    def begin(self, trial):
+        """Tells the worker which mutant or input comes next. If it ends the process, the worker leaves it out next time."""
+        if self.job.is_unbuffered:
             send(b"M", number(trial))
 
-    def call_function(example, is_skipped=False):
-        """The result of the function itself, and how many steps it took."""
-        if is_skipped:
-            return None, 0
-        before = mutants.steps
-        return mutants.call(0, example, MAX_STEPS), mutants.steps - before
+    def measure(self, expected):
+        """For each example, the mutants that it kills. None if they take too many steps."""
+        killed = [[] for _ in expected]
+        for mutant in range(1, self.job.mutant_count + 1):
+            if self.steps > MAX_MEASURE_STEPS:
+                return None
+            self.begin(mutant)
+            if mutant in self.job.skipped_mutants:
+                continue
+            try:
+                examples, kills = self.define(mutant), 0
+            except Exception:
+                continue
+            for example, (result, max_steps, raises, affected), killed_by_example in zip(examples, expected, killed):
+                if mutant in affected and self.call(mutant, example, max_steps, raises) != result:
+                    killed_by_example.append(mutant)
+                    kills += len(result) <= MAX_ADDED_TEXT  # a prompt may leave out a longer example
+                    if kills == MAX_KILLS:
+                        break
+        return killed
 
-    def kills(mutant, example, result, steps):
-        """Whether a mutant has another result, or takes far more steps."""
-        return mutant in mutants.functions and mutants.call(mutant, example, 3 * steps + 100) != result
+    def search(self, alive, results, min_results):
+        """Tries the further inputs. Yields the useful ones: the index of each, and the mutants that it kills."""
+        self.steps = 0
+        # If a function has few results, each needs two examples: one to show, and one to test an answer with.
+        rare = {it for it in results if results.count(it) == 1} if len(set(results)) < MIN_RESULTS <= len(results) else set()
+        for index, candidate in enumerate(self.job.candidates):
+            if not alive and not rare and len(results) >= min_results or self.steps > MAX_SEARCH_STEPS:
+                return
+            self.begin(self.job.mutant_count + 1 + index)
+            result, max_steps, raises, affected = self.expect(load_value(candidate))
+            if result is None or len(result) > MAX_ADDED_TEXT:
+                continue
+            for mutant in alive:
+                if mutant in affected and self.call(mutant, load_value(candidate), max_steps, raises) != result:
+                    break
+            else:
+                if result not in rare and (raises or len(results) >= min_results or result in results):
+                    continue
+            affected = sorted(affected.intersection(self.functions))
+            killed = [it for it in affected if self.call(it, load_value(candidate), max_steps, raises) != result]
+            alive = [mutant for mutant in alive if mutant not in killed]
+            rare.discard(result)
+            if result not in results and len(set(results)) < MIN_RESULTS <= len(results):
+                rare.add(result)
+            results.append(result)
+            yield index, killed
 
-    mutants, all_mutants = Mutants(job), range(1, job.mutant_count + 1)
+
+def run_mutants(job, function):
+    """Runs all mutants on the examples, and then on further inputs. Adds those inputs that kill other mutants."""
     send(b"M", number(0))
     flush()  # the results of the calls must not get lost if a mutant ends the process
-    expected = [call_function(it, index in job.skipped_examples) for index, it in enumerate(mutants.define(0))]
-    killed = [[] for _ in expected]
-    for mutant in all_mutants:
-        if mutants.steps > MAX_MEASURE_STEPS:
-            return
-        begin(mutant)
-        if mutant in job.skipped_mutants:
-            continue
-        try:
-            examples = mutants.define(mutant)
-        except Exception:
-            continue
-        for example, (result, steps), killed_by_example in zip(examples, expected, killed):
-            if result is not None and kills(mutant, example, result, steps):
-                killed_by_example.append(mutant)
-    alive, mutants.steps = set(all_mutants).difference(*killed), 0
-    if alive and any(steps == MAX_STEPS for _, steps in expected):
+    mutants = Mutants(job)
+    examples = enumerate(mutants.examples)
+    expected = [(None, 0, False, ()) if index in job.skipped_examples else mutants.expect(it) for index, it in examples]
+    killed = mutants.measure(expected)
+    if killed is None:
+        return
+    alive = sorted(set(mutants.functions).difference([0], *killed))
+    if alive and any(max_steps == 3 * MAX_STEPS + SPARE_STEPS for _, max_steps, _, _ in expected):
         return  # nobody knows which mutants an example kills if the function takes too many steps for it
-    for trial, candidate in enumerate(job.candidates, job.mutant_count + 1):
-        if not alive or len(killed) == example_count + MAX_ADDED or mutants.steps > MAX_SEARCH_STEPS:
-            break
-        begin(trial)
-        candidate = dump_value(candidate)  # each call gets a copy of its own
-        result, steps = call_function(load_value(candidate))
-        if result is None or len(result) > MAX_ADDED_TEXT:
-            continue
-        new = [mutant for mutant in sorted(alive) if kills(mutant, load_value(candidate), result, steps)]
-        if new:
-            send(b"A", number(trial - job.mutant_count - 1))
-            example = load_value(candidate)
-            send_input(example, len(killed))
-            call(job, function, example)
-            others = [mutant for mutant in all_mutants if mutant not in alive]
-            killed.append(new + [it for it in others if kills(it, load_value(candidate), result, steps)])
-            alive.difference_update(new)
+    results = [result for result, _, raises, _ in expected if result is not None and not raises]
+    found = mutants.search(alive, results, min(MIN_RESULTS, len(expected)))
+    for _, (index, mutants_of_input) in zip(range(MAX_ADDED), found):
+        send(b"A", number(index))
+        example = load_value(job.candidates[index])
+        send_input(example, len(killed))
+        call(job, function, example)
+        killed.append(mutants_of_input)
     for mutants_of_example in killed:
         send(b"K", *[number(mutant - 1) for mutant in mutants_of_example])

@@ -46,6 +46,27 @@ fn inputs_are_added_until_they_determine_the_function() {
 }
 
 #[test]
+fn later_rounds_build_on_the_inputs_of_earlier_ones() {
+    let code = "def f(x):\n    if x.startswith('<<') and x.endswith('>>'):\n        return x[2:-2].upper() * 2\n    return x\n";
+    let [executed, _] = run(code, &["'apple'", "'river'", "'stone'"]);
+    let surviving = surviving(&executed, executed.executions.len());
+    assert!(!surviving.contains(&"return x[2:-2].upper() * 3"), "{surviving:?}");
+    assert_eq!(executed.stable, Some(true));
+}
+
+#[test]
+fn other_types_are_tried_if_no_input_works() {
+    let [executed, _] = run("def f(x):\n    return x.hex()[1:]\n", &["'a'", "'b'", "'c'"]);
+    assert!(executed.executions.iter().filter(|it| matches!(it.outcome, Outcome::Return(_))).count() >= 3);
+}
+
+#[test]
+fn a_rare_result_gets_a_second_example() {
+    let [executed, _] = run("def f(x):\n    return x < 5\n", &["4", "5", "6", "7", "8", "9"]);
+    assert_eq!(executed.executions.iter().filter(|it| it.outcome == Outcome::Return("True".into())).count(), 2);
+}
+
+#[test]
 fn a_mutant_that_misbehaves_costs_only_itself() {
     let branches = [
         "while x > 0:\n        x = x - 1",   // never ends if a mutant adds 1 instead

@@ -77,11 +77,14 @@ fn hangs(case: &Case) -> bool {
 /// Runs the selected cases in three sandboxes: two for programs that hang, and one for all others. Fails with a list of
 /// everything that went wrong.
 fn run_cases(sandbox: SandboxChoice, is_included: impl Fn(&Case) -> bool) {
-    // Like a file that a shell has opened for this process. Programs must not inherit it.
-    let _inherited = nix::unistd::dup(std::io::stderr()).expect("a descriptor");
     // The mutants of an attack run in the same process in every kind of sandbox, so one kind is enough.
     let mutants = if sandbox == SandboxChoice::Namespace { 40 } else { 0 };
-    let settings = ExecSettings { mutants, ..settings(sandbox) };
+    run_cases_with(ExecSettings { mutants, ..settings(sandbox) }, is_included);
+}
+
+fn run_cases_with(settings: ExecSettings, is_included: impl Fn(&Case) -> bool) {
+    // Like a file that a shell has opened for this process. Programs must not inherit it.
+    let _inherited = nix::unistd::dup(std::io::stderr()).expect("a descriptor");
     let cases: Vec<_> = behaviours().into_iter().chain(attacks()).collect();
     assert!(cases.len() > 100, "cases are missing");
     let mut groups = [const { Vec::new() }; 3];
@@ -102,6 +105,9 @@ async fn run_in_one_sandbox(settings: &ExecSettings, cases: Vec<Case>) -> String
     for case in cases {
         let opened = executor.opened();
         let examples = case.examples.unwrap_or_else(|| "examples = [dict()]".into());
+        // Only programs that import a package run in the runner that has loaded it.
+        let imports: String = settings.imports.iter().map(|module| format!("\nimport {module}")).collect();
+        let examples = examples + &imports;
         let actual = run_record(&executor, record(&case.name, "attack", case.program, examples)).await;
         let id = case.name;
         let expected = match case.file.process {
@@ -164,6 +170,18 @@ fn namespace() {
 #[ignore = "long: make test-all runs it"]
 fn process() {
     run_cases(SandboxChoice::Process, |_| true);
+}
+
+#[test]
+#[ignore = "long: make test-all runs it"]
+fn attacks_with_numpy_and_pandas() {
+    let folder = format!("{}/numpy-and-pandas", env!("CARGO_TARGET_TMPDIR"));
+    let install = r#"/usr/bin/python3 -m venv "$0" && "$0/bin/pip" install --quiet numpy pandas"#;
+    assert!(Command::new("sh").args(["-c", install, &folder]).status().expect("a shell").success());
+    let (python, imports) = (Some(format!("{folder}/bin/python3").into()), vec!["numpy".into(), "pandas".into()]);
+    let attacks = attacks();
+    let is_attack = |case: &Case| attacks.iter().any(|attack| attack.name == case.name);
+    run_cases_with(ExecSettings { python, imports, ..settings(SandboxChoice::Namespace) }, is_attack);
 }
 
 #[test]

@@ -1,11 +1,12 @@
 //! Writes inputs without a model.
 //!
+//! The first inputs are those that the function's docstring shows.
 //! The crate `python` infers the types of a function's parameters, and `values` writes random values of these types.
 //! Some inputs will not suit the function. The sandbox finds out which ones, and they are left out of the sample.
 
 mod values;
 
-use python::{Parameter, parameter_types};
+use python::{Input, Parameter, doctest_inputs, parameter_types};
 use queue::stage::Verdict;
 use records::{Function, GeneratedInputs, Generation, Rejection, WriteMethod, reason::Reason};
 
@@ -31,8 +32,9 @@ pub fn write(function: &Function, seed: u64) -> Verdict<GeneratedInputs> {
     let seed = function_seed(seed, &function.id);
     let mut random = Random::new(seed);
     let mut inputs: Vec<String> = Vec::new();
-    for _ in 0..MAX_ATTEMPTS {
-        let input = write_input(&parameters, &mut random);
+    let documented = doctest_inputs(&function.code, &function.name, &function.parameters);
+    let documented = documented.iter().take(INPUTS_PER_FUNCTION / 2).map(keyword_arguments);
+    for input in documented.chain((0..MAX_ATTEMPTS).map(|_| write_input(&parameters, &mut random))) {
         if !inputs.contains(&input) && inputs.len() < INPUTS_PER_FUNCTION {
             inputs.push(input);
         }
@@ -55,6 +57,10 @@ pub fn write(function: &Function, seed: u64) -> Verdict<GeneratedInputs> {
     Verdict::Pass(GeneratedInputs { function: function.clone(), examples, generation, repairs_left: 0 })
 }
 
+fn keyword_arguments(Input(arguments): &Input) -> String {
+    arguments.iter().map(|(name, value)| format!("{name}={}", value.source())).collect::<Vec<_>>().join(", ")
+}
+
 fn function_seed(run_seed: u64, id: &str) -> u64 {
     let hash = blake3::Hasher::new().update(&run_seed.to_le_bytes()).update(id.as_bytes()).finalize();
     let mut first = [0; 8];
@@ -64,10 +70,12 @@ fn function_seed(run_seed: u64, id: &str) -> u64 {
 
 /// Writes the source of keyword arguments. Some inputs use the defaults of some parameters.
 fn write_input(parameters: &[Parameter], random: &mut Random) -> String {
+    // With many options, some random value is nearly always invalid. So some inputs set only few of them.
+    let percent_of_options = *random.pick(&[20, 70, 90]);
     let mut writer = ValueWriter::new(random);
     let mut arguments = Vec::new();
     for parameter in parameters {
-        if !parameter.is_optional || writer.random.chance(70) {
+        if !parameter.is_optional || writer.random.chance(percent_of_options) {
             arguments.push(format!("{}={}", parameter.name, writer.write(&parameter.kind, 0)));
         }
     }

@@ -1,10 +1,13 @@
 //! Writes random values of a type as Python source.
 //!
-//! They use only builtin names, because an import is lost when an input is copied into a sample.
+//! They use only builtin names and those of the program, because an import is lost when an input is copied into a sample.
 
 use python::{
     Type,
-    literals::strings::{quote, value as text_of},
+    literals::{
+        Literal,
+        strings::{quote, value as text_of},
+    },
 };
 
 use python::random::Random;
@@ -73,6 +76,8 @@ impl<'r> ValueWriter<'r> {
             Type::OneOf(values) => self.random.pick(values).source(),
             Type::AnyOf(_) => self.write(kind, depth),
             Type::Int { known, is_small } => self.int(known, *is_small || depth > 0).to_string(),
+            // Many floats are shares or probabilities.
+            Type::Float if self.random.chance(30) => format!("0.{}", self.random.between(1, 9)),
             Type::Float => {
                 let fraction = *self.random.pick(&["0", "25", "5", "75"]);
                 format!("{}.{fraction}", self.random.below(100))
@@ -84,18 +89,12 @@ impl<'r> ValueWriter<'r> {
                 quote(&text)
             }
             Type::Bytes(known) => {
-                let word = format!("b'{}'", self.random.pick(&WORDS));
-                if known.is_empty() {
-                    return word;
-                }
-                let known = self.random.pick(known).clone();
-                match self.random.below(4) {
-                    0 => known,
-                    1 => format!("{known} + {word}"),
-                    2 => format!("{word} + {known}"),
-                    _ => word,
-                }
+                let word = self.random.pick(&WORDS).as_bytes();
+                let known = known.get(self.random.below(known.len())).map_or(word, Vec::as_slice);
+                Literal::Bytes(self.random.pick(&[[known, b""], [known, word], [word, known], [word, b""]]).concat())
+                    .source()
             }
+            Type::Array { is_matrix } => self.array(*is_matrix),
             Type::List(element, min_length) => format!("[{}]", self.elements(element, *min_length, depth).join(", ")),
             Type::Iterator(element) => format!("iter([{}])", self.elements(element, 1, depth).join(", ")),
             Type::Set(element) => {
@@ -143,6 +142,22 @@ impl<'r> ValueWriter<'r> {
         }
         let length = if self.written.len() > MAX_VALUES { 1 } else { length.max(min_length) };
         (0..length).map(|_| self.write(kind, depth + 1)).collect()
+    }
+
+    /// A vector or matrix of small numbers. The arrays of one input have the same number of rows, so that they fit together.
+    fn array(&mut self, is_matrix: bool) -> String {
+        let rows = *self.row_length.get_or_insert(2 + self.random.below(3));
+        let is_matrix = self.random.chance(if is_matrix { 85 } else { 25 });
+        let columns = if self.random.chance(60) { rows } else { 2 };
+        let (min, start, end) = *self.random.pick(&[(0, "", ""), (1, "", ".0"), (-4, "", ".0"), (1, "0.", "")]);
+        let mut row = |length: usize| {
+            let numbers = (0..length).map(|_| format!("{start}{}{end}", self.random.between(min, 9)));
+            format!("[{}]", numbers.collect::<Vec<_>>().join(", "))
+        };
+        match is_matrix {
+            true => format!("np.array([{}])", (0..rows).map(|_| row(columns)).collect::<Vec<_>>().join(", ")),
+            false => format!("np.array({})", row(rows)),
+        }
     }
 
     /// Half of the numbers are near a known one.

@@ -1,6 +1,7 @@
 //! Collects what calls of methods and builtin functions show about their arguments.
 
 use ruff_python_ast::{self as ast, Expr};
+use ruff_text_size::Ranged;
 
 use super::{
     evaluate::{Evaluator, NUMBER, SEQUENCE},
@@ -37,13 +38,7 @@ impl<'a> Evaluator<'a> {
         }
         let (collection, result) = match &*call.func {
             Expr::Attribute(ast::ExprAttribute { value: module, .. }) if self.is_unbound(module) => {
-                let kinds = match module.as_name_expr().map(|name| name.id.as_str()) {
-                    Some("math") => NUMBER,
-                    Some("json" | "re" | "string") => &[Kind::Str],
-                    _ => &[],
-                };
-                arguments.iter().for_each(|argument| _ = self.graph.vote(*argument, kinds, 2));
-                return self.graph.new_value();
+                return self.result_of_module_call(&self.source[call.func.range()], &arguments);
             }
             Expr::Attribute(attribute) => {
                 let object = self.value_of(&attribute.value);
@@ -68,7 +63,10 @@ impl<'a> Evaluator<'a> {
 
     /// Whether the expression is the name of a module, class or builtin function.
     fn is_unbound(&self, expr: &Expr) -> bool {
-        matches!(expr, Expr::Name(name) if !self.names.contains_key(name.id.as_str()))
+        match expr {
+            Expr::Attribute(attribute) => self.is_unbound(&attribute.value),
+            _ => matches!(expr, Expr::Name(name) if !self.names.contains_key(name.id.as_str())),
+        }
     }
 
     fn result_of_builtin(&mut self, name: &str, first: Value, arguments: &[Value], sources: &'a [Expr]) -> Value {
@@ -76,6 +74,7 @@ impl<'a> Evaluator<'a> {
             ("isinstance", _) => {
                 if let Some(class) = sources.get(1) {
                     self.add_declared_type(first, class, 3);
+                    self.graph.facts(first).traits.insert(Trait::Polymorphic);
                 }
                 self.graph.new_value_of(Kind::Bool)
             }
@@ -172,6 +171,15 @@ impl<'a> Evaluator<'a> {
     }
 
     fn result_of_method(&mut self, object: Value, name: &str, arguments: &[Value], sources: &'a [Expr]) -> Value {
+        if self.graph.facts(object).traits.contains(&Trait::Pattern) {
+            return self.result_of_pattern_method(object, name, arguments);
+        }
+        if name == "copy" {
+            return object;
+        }
+        if self.add_array_member(object, name) {
+            return self.graph.new_value();
+        }
         let has_method = |names: &str| names.split(' ').any(|method| method == name);
         let kind = METHODS.iter().find(|(_, names)| has_method(names)).map(|(kind, _)| *kind);
         if let Some(kind) = kind {

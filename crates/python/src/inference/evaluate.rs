@@ -6,7 +6,6 @@ use ruff_python_ast::{
     self as ast, CmpOp, Expr, Operator, Stmt,
     visitor::{self, Visitor},
 };
-use ruff_text_size::Ranged;
 
 use super::{
     graph::{Graph, Part, Trait, Value},
@@ -36,6 +35,10 @@ impl<'a> Visitor<'a> for Evaluator<'a> {
             Stmt::Assign(assign) => {
                 let value = self.value_of(&assign.value);
                 assign.targets.iter().for_each(|target| self.assign(target, value));
+            }
+            Stmt::AnnAssign(ast::StmtAnnAssign { target, value: Some(value), .. }) => {
+                let value = self.value_of(value);
+                self.assign(target, value);
             }
             Stmt::AugAssign(assign) => _ = self.result_of_operator(&assign.target, assign.op, &assign.value),
             Stmt::For(each) => {
@@ -80,7 +83,7 @@ impl<'a> Evaluator<'a> {
     /// The value of a number, text or constant such as `None`. `None` for other expressions.
     pub fn literal(&self, expr: &Expr) -> Option<Literal> {
         let is_negative = matches!(expr, Expr::UnaryOp(unary) if unary.operand.is_number_literal_expr());
-        (expr.is_literal_expr() || is_negative).then(|| Literal::parse(&self.source[expr.range()]))?
+        (expr.is_literal_expr() || is_negative).then(|| Literal::of(expr))?
     }
 
     fn define_parameters(&mut self, function: Value, parameters: &'a ast::Parameters) {
@@ -163,7 +166,9 @@ impl<'a> Evaluator<'a> {
             }
             Expr::Attribute(attribute) => {
                 let object = self.value_of(&attribute.value);
-                self.graph.vote(object, &[Kind::Object], 2);
+                if !self.add_array_member(object, &attribute.attr) {
+                    self.graph.vote(object, &[Kind::Object], 2);
+                }
                 self.graph.part(object, Part::Attribute(attribute.attr.to_string()))
             }
             Expr::List(ast::ExprList { elts, .. }) => self.value_of_collection(Kind::List, elts),
@@ -238,6 +243,7 @@ impl<'a> Evaluator<'a> {
                     }
                 }
             }
+            Operator::MatMult => _ = [self.vote_array(a, true), self.vote_array(b, false)],
             Operator::Mod => _ = graph.vote(a, &[Kind::Int], 1),
             Operator::Pow | Operator::LShift => self.require_small_int(b),
             _ => {}
@@ -281,6 +287,9 @@ impl<'a> Evaluator<'a> {
             }
             // A slice has the type of the whole value.
             return self.graph.vote(collection, SEQUENCE, 3);
+        }
+        if key.is_tuple_expr() {
+            self.vote_array(collection, true);
         }
         let value = self.value_of(key);
         self.item_at(collection, value, self.literal(key))

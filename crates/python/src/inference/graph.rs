@@ -41,6 +41,12 @@ pub(super) enum Trait {
     Numeric,
     /// Only the constants are valid.
     Choice,
+    /// An array with two dimensions.
+    Matrix,
+    /// A compiled regular expression.
+    Pattern,
+    /// The function asks for its type, so inputs should have several.
+    Polymorphic,
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -63,6 +69,8 @@ pub(super) struct Facts {
 
 #[derive(Debug, Default)]
 pub(super) struct Graph {
+    /// Whether the program imports numpy as `np`. Only then can an input be an array.
+    pub has_numpy: bool,
     facts: Vec<Facts>,
     /// For each value, the value that it was merged into, or itself.
     merged_into: Vec<usize>,

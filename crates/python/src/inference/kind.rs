@@ -12,6 +12,7 @@ pub(super) enum Kind {
     Set,
     Bool,
     Bytes,
+    Array,
     Iterator,
     Function,
     Object,

@@ -3,7 +3,7 @@
 use super::kind::Kind;
 
 /// The last words of names, and texts that such values may have. Names that are usually no texts are missing.
-const TYPICAL_TEXTS: [(&str, &[&str]); 22] = [
+const TYPICAL_TEXTS: [(&str, &[&str]); 24] = [
     ("address host ip", &["192.168.0.17", "10.0.0.1", "localhost", "255.255.255.255"]),
     ("binary bits", &["1011", "0", "11111111", "10"]),
     ("char character ch letter", &["a", "Z", "7", " ", "_", "é"]),
@@ -13,6 +13,7 @@ const TYPICAL_TEXTS: [(&str, &[&str]); 22] = [
     ("dir directory folder path", &["/home/anna/notes.txt", "src/main.py", "data/2024/", "README"]),
     ("dna rna seq sequence", &["GATTACA", "ACGT", "AAACCC", "TTGCA"]),
     ("email mail", &["anna@example.com", "bob.lee@mail.example.org", "no address", "x@y"]),
+    ("charset codec encoding", &["utf-8", "ascii", "latin-1", "utf-16"]),
     ("equation expr expression formula", &["1 + 2 * 3", "(a + b) * c", "2 * x = 8", "7 - 4"]),
     ("ext extension suffix", &[".txt", "py", ".tar.gz", ""]),
     ("file filename fname", &["notes.txt", "archive.tar.gz", "Photo 1.JPG", "README"]),
@@ -28,6 +29,7 @@ const TYPICAL_TEXTS: [(&str, &[&str]); 22] = [
         "link uri url",
         &["https://example.com/a/b?page=2", "http://localhost:8080", "example.org", "ftp://example.com/x"],
     ),
+    ("version", &["1.2.3", "2.0", "3.11.0rc1", "10"]),
     ("word", &["apple", "Level", "banana", "tree", "sky"]),
 ];
 

@@ -3,7 +3,7 @@
 use ruff_python_ast::{Expr, Operator};
 
 use super::{
-    Type,
+    ANNOTATION_WEIGHT, Type,
     evaluate::Evaluator,
     graph::{Graph, Part, Trait, Value},
     kind::Kind,
@@ -36,7 +36,9 @@ impl Graph {
             return Type::OneOf(facts.constants.clone());
         }
         let mut kinds = self.likely_kinds(value);
-        kinds.truncate(if depth == 0 { MAX_KINDS } else { 1 });
+        if depth > 1 || !self.facts(value).traits.contains(&Trait::Polymorphic) {
+            kinds.truncate(if depth == 0 { MAX_KINDS } else { 1 });
+        }
         let mut types: Vec<Type> = kinds.into_iter().map(|kind| self.type_of_kind(value, kind, depth)).collect();
         if types.len() == 1 { types.remove(0) } else { Type::AnyOf(types) }
     }
@@ -44,6 +46,7 @@ impl Graph {
     /// The kinds that a value may have. The most likely one comes first.
     fn likely_kinds(&mut self, value: Value) -> Vec<Kind> {
         let mut votes = self.facts(value).votes.clone();
+        votes.retain(|kind, _| *kind != Kind::Array || self.has_numpy);
         // The elements of a text are texts.
         let elements = self.elements_of(value);
         let is_text = |kind: &Kind| matches!(kind, Kind::Str | Kind::Bytes | Kind::None);
@@ -54,11 +57,12 @@ impl Graph {
             votes.remove(&Kind::Float);
         }
         // Bytes have the methods of texts.
-        if votes.contains_key(&Kind::Bytes) {
+        let is_polymorphic = self.facts(value).traits.contains(&Trait::Polymorphic);
+        if votes.contains_key(&Kind::Bytes) && !is_polymorphic {
             let text_votes = votes.remove(&Kind::Str).unwrap_or_default();
             *votes.entry(Kind::Bytes).or_default() += text_votes;
         }
-        if votes.len() < 2 {
+        if votes.len() < 2 || is_polymorphic {
             *votes.entry(Kind::Int).or_default() += 1;
             *votes.entry(Kind::Str).or_default() += 1;
         }
@@ -68,7 +72,9 @@ impl Graph {
             votes.retain(|kind, _| !excluded.contains(kind));
         }
         let most = votes.values().copied().max().unwrap_or_default();
-        votes.retain(|kind, count| *kind == Kind::None || *count * 10 > most);
+        votes.retain(|kind, count| {
+            *kind == Kind::None || is_polymorphic && most < ANNOTATION_WEIGHT || *count * 10 > most
+        });
         let mut kinds: Vec<Kind> = votes.keys().copied().collect();
         kinds.sort_by_key(|kind| (*kind == Kind::None, std::cmp::Reverse(votes[kind])));
         kinds
@@ -93,6 +99,7 @@ impl Graph {
                 Type::Int { known: constants.into_iter().filter_map(int).collect(), is_small }
             }
             Kind::Float => Type::Float,
+            Kind::Array => Type::Array { is_matrix: facts.traits.contains(&Trait::Matrix) },
             Kind::Str => {
                 let text = |constant| if let Literal::Str(text) = constant { Some(text) } else { None };
                 let parts = self.with_parts(value, MAX_TEXT_LEVELS);
@@ -103,7 +110,7 @@ impl Graph {
                 }
             }
             Kind::Bytes => {
-                let bytes = |constant| if let Literal::Bytes(source) = constant { Some(source) } else { None };
+                let bytes = |constant| if let Literal::Bytes(bytes) = constant { Some(bytes) } else { None };
                 Type::Bytes(constants.into_iter().filter_map(bytes).collect())
             }
             Kind::List | Kind::Tuple | Kind::Set => self.type_of_collection(value, kind, depth),
@@ -258,7 +265,8 @@ impl Evaluator<'_> {
             "float" => Kind::Float,
             "bool" => Kind::Bool,
             "str" => Kind::Str,
-            "bytes" => Kind::Bytes,
+            "bytes" | "bytearray" => Kind::Bytes,
+            "ndarray" => Kind::Array,
             "list" | "sequence" | "iterable" => Kind::List,
             "tuple" => Kind::Tuple,
             "set" | "frozenset" => Kind::Set,

@@ -1,12 +1,11 @@
 //! Parses Python literals and writes them as source again.
 
 use ruff_python_ast::{DictItem, Expr, ExprUnaryOp, Number, UnaryOp};
-use ruff_text_size::Ranged;
 
 use super::strings::quote;
 use crate::with_module;
 
-/// The value of a Python literal. `Bytes` holds the source of the literal.
+/// The value of a Python literal.
 #[derive(Clone, Debug, PartialEq)]
 #[expect(missing_docs, reason = "each variant is named after its Python type")]
 pub enum Literal {
@@ -15,7 +14,7 @@ pub enum Literal {
     Int(i64),
     Float(f64),
     Str(String),
-    Bytes(String),
+    Bytes(Vec<u8>),
     List(Vec<Literal>),
     Tuple(Vec<Literal>),
     Set(Vec<Literal>),
@@ -26,14 +25,14 @@ impl Literal {
     /// Reads a literal. Returns `None` for other expressions, complex numbers, and integers beyond 64 bits.
     pub fn parse(source: &str) -> Option<Self> {
         let literal = with_module(source.trim(), |module| match &module.statements[..] {
-            [only] => only.node.as_expr_stmt().and_then(|statement| Self::of(&statement.value, module.source)),
+            [only] => only.node.as_expr_stmt().and_then(|statement| Self::of(&statement.value)),
             _ => None,
         });
         literal.ok().flatten()
     }
 
-    fn of(expression: &Expr, source: &str) -> Option<Self> {
-        let all = |items: &[Expr]| items.iter().map(|item| Self::of(item, source)).collect::<Option<Vec<_>>>();
+    pub(crate) fn of(expression: &Expr) -> Option<Self> {
+        let all = |items: &[Expr]| items.iter().map(Self::of).collect::<Option<Vec<_>>>();
         Some(match expression {
             Expr::NoneLiteral(_) => Self::None,
             Expr::BooleanLiteral(literal) => Self::Bool(literal.value),
@@ -42,20 +41,23 @@ impl Literal {
                 Number::Float(value) if value.is_finite() => Self::Float(*value),
                 _ => return None,
             },
-            Expr::UnaryOp(ExprUnaryOp { op: UnaryOp::USub, operand, .. }) => match Self::of(operand, source)? {
+            Expr::UnaryOp(ExprUnaryOp { op: UnaryOp::USub, operand, .. }) => match Self::of(operand)? {
                 Self::Int(value) => Self::Int(-value),
                 Self::Float(value) => Self::Float(-value),
                 _ => return None,
             },
             Expr::StringLiteral(literal) => Self::Str(literal.value.to_str().to_owned()),
-            Expr::BytesLiteral(literal) => Self::Bytes(source[literal.range()].to_owned()),
+            Expr::BytesLiteral(literal) => Self::Bytes(literal.value.bytes().collect()),
             Expr::List(list) => Self::List(all(&list.elts)?),
             Expr::Tuple(tuple) => Self::Tuple(all(&tuple.elts)?),
             Expr::Set(set) => Self::Set(all(&set.elts)?),
-            Expr::Call(call) if &source[call.range()] == "set()" => Self::Set(Vec::new()),
+            Expr::Call(call)
+                if call.arguments.is_empty() && call.func.as_name_expr().is_some_and(|name| name.id == "set") =>
+            {
+                Self::Set(Vec::new())
+            }
             Expr::Dict(dict) => {
-                let pair =
-                    |item: &DictItem| Some((Self::of(item.key.as_ref()?, source)?, Self::of(&item.value, source)?));
+                let pair = |item: &DictItem| Some((Self::of(item.key.as_ref()?)?, Self::of(&item.value)?));
                 Self::Dict(dict.items.iter().map(pair).collect::<Option<_>>()?)
             }
             _ => return None,
@@ -72,7 +74,7 @@ impl Literal {
             Self::Int(value) => value.to_string(),
             Self::Float(value) => format!("{value:?}"),
             Self::Str(text) => quote(text),
-            Self::Bytes(source) => source.clone(),
+            Self::Bytes(bytes) => format!("b'{}'", bytes.escape_ascii()),
             Self::List(items) => format!("[{}]", join(items)),
             Self::Tuple(items) if items.len() == 1 => format!("({},)", join(items)),
             Self::Tuple(items) => format!("({})", join(items)),
@@ -85,15 +87,19 @@ impl Literal {
         }
     }
 
-    /// Writes the value in the format of Python's module `marshal`. `None` if it contains bytes whose source is not
-    /// written as `repr` writes it.
-    pub fn marshalled(&self) -> Option<Vec<u8>> {
-        let mut bytes = Vec::new();
-        self.marshal(&mut bytes)?;
-        Some(bytes)
+    /// Writes a dict with these entries in the format of Python's module `marshal`.
+    pub fn marshalled_dict<'a>(entries: impl Iterator<Item = (&'a str, &'a Self)>) -> Vec<u8> {
+        let mut bytes = Vec::with_capacity(128);
+        bytes.push(b'{');
+        for (key, value) in entries {
+            Self::Str(key.to_owned()).marshal(&mut bytes);
+            value.marshal(&mut bytes);
+        }
+        bytes.push(b'0');
+        bytes
     }
 
-    fn marshal(&self, to: &mut Vec<u8>) -> Option<()> {
+    fn marshal(&self, to: &mut Vec<u8>) {
         let sized = |to: &mut Vec<u8>, kind: u8, length: usize| {
             to.push(kind);
             to.extend((length as u32).to_le_bytes());
@@ -123,10 +129,7 @@ impl Literal {
                 sized(to, b'u', text.len());
                 to.extend(text.as_bytes());
             }
-            Self::Bytes(source) => {
-                let text = super::strings::value(source.strip_prefix('b')?)?;
-                let bytes: Vec<u8> =
-                    text.chars().map(|character| u8::try_from(character).ok()).collect::<Option<_>>()?;
+            Self::Bytes(bytes) => {
                 sized(to, b's', bytes.len());
                 to.extend(bytes);
             }
@@ -137,15 +140,14 @@ impl Literal {
                     _ => b'<',
                 };
                 sized(to, kind, items.len());
-                items.iter().try_for_each(|item| item.marshal(to))?;
+                items.iter().for_each(|item| item.marshal(to));
             }
             Self::Dict(items) => {
                 to.push(b'{');
-                items.iter().try_for_each(|(key, value)| key.marshal(to).and_then(|()| value.marshal(to)))?;
+                items.iter().flat_map(|(key, value)| [key, value]).for_each(|item| item.marshal(to));
                 to.push(b'0');
             }
         }
-        Some(())
     }
 
     /// Whether both literals have the same type.

@@ -36,7 +36,8 @@ pub struct Wrap {
 /// Finds the places that mutants change.
 pub struct SiteFinder<'m, 'a> {
     module: &'m Module<'a>,
-    name: &'m str,
+    /// The function and those inside it. Their calls may be recursive.
+    function_names: Vec<String>,
     pub sites: Vec<Site>,
     /// Code to insert that counts the turns of loops and the recursive calls.
     pub steps: Vec<Wrap>,
@@ -45,15 +46,21 @@ pub struct SiteFinder<'m, 'a> {
 impl<'m, 'a> SiteFinder<'m, 'a> {
     /// Finds all places of a function.
     pub fn of_function(module: &'m Module<'a>, function: &'a ast::StmtFunctionDef) -> Self {
-        let mut finder = Self { module, name: &function.name, sites: Vec::new(), steps: Vec::new() };
+        let mut finder =
+            Self { module, function_names: vec![function.name.to_string()], sites: Vec::new(), steps: Vec::new() };
         finder.visit_parameters(&function.parameters);
-        finder.visit_body(&function.body);
+        // Without a last `return None`, the function does the same.
+        let returns_none = |last: &Stmt| {
+            last.as_return_stmt().is_some_and(|last| last.value.as_deref().is_none_or(Expr::is_none_literal_expr))
+        };
+        let ends_with_none = function.body.last().is_some_and(returns_none);
+        finder.visit_body(&function.body[..function.body.len() - usize::from(ends_with_none)]);
         finder
     }
 
     /// Finds the numbers, texts and truth values that the module assigns to its variables, such as those in a table.
     pub fn of_constants(module: &'m Module<'a>) -> Self {
-        let mut finder = Self { module, name: "", sites: Vec::new(), steps: Vec::new() };
+        let mut finder = Self { module, function_names: Vec::new(), sites: Vec::new(), steps: Vec::new() };
         for statement in &module.statements {
             for constant in assigned_constants(statement.node) {
                 finder.visit_expr(constant);
@@ -118,10 +125,25 @@ impl SiteFinder<'_, '_> {
 }
 
 impl<'a> Visitor<'a> for SiteFinder<'_, '_> {
+    fn visit_body(&mut self, body: &'a [Stmt]) {
+        for (index, statement) in body.iter().enumerate() {
+            // An assignment directly before `raise` usually builds the message.
+            if !(statement.is_assign_stmt() && body.get(index + 1).is_some_and(Stmt::is_raise_stmt)) {
+                self.visit_stmt(statement);
+            }
+        }
+    }
+
     fn visit_stmt(&mut self, statement: &'a Stmt) {
         match statement {
             Stmt::Expr(expression) if expression.value.is_literal_expr() || is_log_call(&expression.value) => return,
-            Stmt::Raise(_) | Stmt::Return(_) | Stmt::Assign(_) | Stmt::AugAssign(_) | Stmt::Expr(_)
+            Stmt::Raise(_)
+            | Stmt::Return(_)
+            | Stmt::Assign(_)
+            | Stmt::AugAssign(_)
+            | Stmt::Expr(_)
+            | Stmt::Break(_)
+            | Stmt::Continue(_)
                 if self.is_alone(statement) =>
             {
                 let (whole, replacement) = (statement.range(), "pass".to_owned());
@@ -158,6 +180,7 @@ impl<'a> Visitor<'a> for SiteFinder<'_, '_> {
                 self.visit_body(&r#while.body);
                 return self.visit_body(&r#while.orelse);
             }
+            Stmt::FunctionDef(def) => self.function_names.push(def.name.to_string()),
             Stmt::For(r#for) if !r#for.is_async => self.count_turns(&r#for.iter),
             _ => {}
         }
@@ -214,7 +237,7 @@ impl<'a> Visitor<'a> for SiteFinder<'_, '_> {
                 }
             }
             Expr::Call(call) => {
-                if matches!(&*call.func, Expr::Name(name) if name.id.as_str() == self.name) {
+                if matches!(&*call.func, Expr::Name(name) if self.function_names.iter().any(|it| name.id == *it)) {
                     self.count_steps(call.range(), "(next(_steps_) and ", ")");
                 }
                 // `sorted(x)` becomes `x`, and `x.strip()` becomes `x`.

@@ -92,3 +92,47 @@ class Shape:
 
     def __add__(self, other):
         return other
+
+    def calls_others(self, number):
+        return self.fixed(number) * self.countdown(number)
+
+    def countdown(self, number):
+        return self.countdown(number - 1) + 1 if number else 0
+
+    def calls_dependent(self, number):
+        return self.with_self(number)
+
+    def calls_dependent_indirectly(self, number):
+        return self.calls_dependent(number)
+
+    def hides_the_other(self, fixed):
+        return self.fixed(fixed)
+
+
+def with_helper(words):
+    def last(word):
+        return word[-1]
+    return sorted(words, key=last)
+
+
+def returns_helper(number):
+    def add(other):
+        return number + other
+    return add
+
+
+def imports_allowed(number):
+    from math import sqrt
+    return sqrt(number)
+
+
+def imports_partly_allowed(path):
+    import os
+    return os.listdir(path)
+
+
+from numpy import round
+
+
+def replaced_builtin(vector):
+    return round(vector)

@@ -1,0 +1,64 @@
+//! A top-level statement or a method. Most of them are never needed, so they are analysed on demand.
+
+use std::cell::OnceCell;
+
+use ruff_python_ast::{
+    Stmt,
+    statement_visitor::{self, StatementVisitor},
+};
+use ruff_text_size::Ranged;
+
+use super::scope::{StatementFacts, defined_names};
+
+#[derive(Debug)]
+pub(super) struct Statement<'a> {
+    pub node: &'a Stmt,
+    /// For a method, the indices of the methods that it calls.
+    pub called_methods: Vec<usize>,
+    facts: OnceCell<StatementFacts<'a>>,
+}
+
+impl<'a> Statement<'a> {
+    pub fn new(node: &'a Stmt) -> Self {
+        Self { node, called_methods: Vec::new(), facts: OnceCell::new() }
+    }
+
+    pub fn facts(&self) -> &StatementFacts<'a> {
+        self.facts.get_or_init(|| StatementFacts::of(self.node))
+    }
+
+    /// The same as [`StatementFacts::bound_names`], but most statements need no analysis for it. `source` is the module's.
+    pub fn bound_names(&self, source: &str) -> Vec<&str> {
+        let (mut names, text) = (defined_names(self.node), &source[self.node.range()]);
+        if names.is_empty() || self.facts.get().is_some() || text.contains("global") || text.contains(":=") {
+            return self.facts().bound_names.iter().map(|name| &**name).collect();
+        }
+        names.retain(|name| *name != "*");
+        names.sort_unstable();
+        names.dedup();
+        names
+    }
+}
+
+/// Whether `is_wanted` is true for the statement or for one inside it.
+pub(super) fn contains_statement(statement: &Stmt, is_wanted: &dyn Fn(&Stmt) -> bool) -> bool {
+    struct Search<'s> {
+        is_wanted: &'s dyn Fn(&Stmt) -> bool,
+        is_found: bool,
+    }
+    impl StatementVisitor<'_> for Search<'_> {
+        fn visit_stmt(&mut self, statement: &Stmt) {
+            self.is_found = self.is_found || (self.is_wanted)(statement);
+            if !self.is_found {
+                statement_visitor::walk_stmt(self, statement);
+            }
+        }
+    }
+    let mut search = Search { is_wanted, is_found: false };
+    search.visit_stmt(statement);
+    search.is_found
+}
+
+pub(super) fn is_import(statement: &Stmt) -> bool {
+    matches!(statement, Stmt::Import(_) | Stmt::ImportFrom(_))
+}
