@@ -87,7 +87,6 @@ pub fn assemble(executed: ExecutedFunction, assembler: &Assembler) -> Result<Vec
     }
 
     let function = &executed.function;
-    let (measures, provenance) = (measure(&candidate), provenance(&executed, assembler.seed));
     let (mut samples, mut undetermined, mut longest_prompt) = (Vec::new(), None, 0);
     for task in &settings.task {
         for rendering in 0..settings.renderings {
@@ -101,7 +100,7 @@ pub fn assemble(executed: ExecutedFunction, assembler: &Assembler) -> Result<Vec
             let Some((shown, Rendered { prompt, completion })) = rendered else { continue };
             let killed = candidate.coverage.killed(&shown);
             if *task == Task::Induction
-                && let Some(detail) = assembler.check_mutation_score(&candidate, &killed)
+                && let Some(detail) = assembler.check_determined(&candidate, &shown, &killed)
             {
                 undetermined = Some(detail);
                 continue;
@@ -122,10 +121,10 @@ pub fn assemble(executed: ExecutedFunction, assembler: &Assembler) -> Result<Vec
                 shown,
                 measures: Measures {
                     killed_by_shown: killed.iter().filter(|killed| **killed).count() as u32,
-                    ..measures.clone()
+                    ..measure(&candidate)
                 },
                 meta: function.meta.clone(),
-                provenance: provenance.clone(),
+                provenance: provenance(&executed, assembler.seed),
             });
         }
     }
@@ -144,16 +143,17 @@ pub fn assemble(executed: ExecutedFunction, assembler: &Assembler) -> Result<Vec
 impl Assembler {
     /// Explains why the shown examples do not determine the function. `None` if they do. `killed` says which mutants they
     /// kill.
-    fn check_mutation_score(&self, candidate: &Candidate, killed: &[bool]) -> Option<String> {
+    fn check_determined(&self, candidate: &Candidate, shown: &[usize], killed: &[bool]) -> Option<String> {
         if self.skipped_rules.contains(&Reason::Undetermined) {
             return None;
         }
         let ExecutedFunction { mutants, function, .. } = candidate.executed;
+        let mutants = mutants.as_ref()?;
         let context_lines = function.program().lines().count() - function.code.lines().count();
         // A function that looks up its result in a table may be covered well although few entries of the table are.
         let is_outside = |mutant: &Mutant| mutant.line as usize <= context_lines;
         let explain = |min_score: f64, is_included: &dyn Fn(&Mutant) -> bool| {
-            let included = mutants.iter().flatten().zip(killed).filter(|(mutant, _)| is_included(mutant));
+            let included = mutants.iter().zip(killed).filter(|(mutant, _)| is_included(mutant));
             let alive: Vec<&Mutant> =
                 included.clone().filter(|(_, killed)| !**killed).map(|(mutant, _)| mutant).collect();
             let count = included.count();
@@ -163,7 +163,14 @@ impl Assembler {
             Some(format!("{alive} of {count} mutants survive the shown examples, such as line {line}: {code}"))
         };
         let min_score = self.settings.min_mutation_score;
-        explain(min_score, &|_| true).or_else(|| explain(min_score.min(MIN_SCORE_OF_CONSTANTS), &is_outside))
+        explain(min_score, &|_| true).or_else(|| explain(min_score.min(MIN_SCORE_OF_CONSTANTS), &is_outside)).or_else(
+            || {
+                let (unreached, count) =
+                    (candidate.coverage.unreached_statements(shown), candidate.coverage.statement_count);
+                let is_undetermined = ((count - unreached) as f64) < min_score * count as f64;
+                is_undetermined.then(|| format!("no shown example runs {unreached} of {count} statements"))
+            },
+        )
     }
 
     /// Writes one sample. Returns the indices of the examples that it shows, and its text. Returns `None` if the task

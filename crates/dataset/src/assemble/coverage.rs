@@ -81,6 +81,12 @@ impl Coverage {
         (self.is_measured && self.statement_count > 0).then(|| reached as f64 / self.statement_count as f64)
     }
 
+    /// How many statements none of these examples runs. It is 0 if lines were not recorded.
+    pub fn unreached_statements(&self, examples: &[usize]) -> usize {
+        let reached = self.reached_by(examples.iter().map(|index| self.points(*index)));
+        if self.is_measured { reached.count_zeroes(..self.statement_count) } else { 0 }
+    }
+
     fn reached_by<'a>(&self, points: impl Iterator<Item = &'a FixedBitSet>) -> FixedBitSet {
         let mut all = FixedBitSet::with_capacity(self.first_mutant() + self.mutant_count);
         points.for_each(|points| all.union_with(points));

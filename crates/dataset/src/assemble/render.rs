@@ -83,7 +83,7 @@ pub(super) fn question(
     let instruction = fill_template(random.choose(&wording.instructions), &values);
     let question = fill_template(random.choose(&wording.questions), &values);
     let completion = fill_template(random.choose(&wording.answers), &values);
-    let prompt = format!("{instruction}\n\n{}\n\n{question}\n\n", code_block(&program.answer));
+    let prompt = format!("{instruction}\n\n{}\n\n{question}\n", code_block(&program.answer));
     Rendered { prompt, completion }
 }
 

@@ -99,10 +99,11 @@ impl<'a> Shown<'a> {
         let (example, points) = (&self.examples[index], self.coverage.points(index));
         self.indices.push(index);
         self.points.union_with(points);
-        points.ones().for_each(|point| self.held_out_counts[point] -= 1);
-        let mut others = self.held_out_counts.iter().enumerate();
-        self.has_new_points = others.any(|(point, count)| *count > 0 && !self.points.contains(point));
-        self.last_tests = self.points.ones().filter(|point| self.held_out_counts[*point] == 1).collect();
+        for point in points.ones() {
+            self.held_out_counts[point] -= 1;
+            self.last_tests.set(point, self.held_out_counts[point] == 1);
+        }
+        self.has_new_points = self.points.zeroes().any(|point| self.held_out_counts[point] > 0);
         self.bytes += example.size_bytes;
         let same_group = &mut self.counts_by_group[self.groups[index]];
         self.output_count += usize::from(example.returns() && *same_group == 0);

@@ -38,6 +38,39 @@ const REJECTED_CONFIG: &str = "\
     path: rejected/*
 ";
 
+const TRAINERS: &str = r#"
+## Training
+
+TRL takes the samples as they are:
+
+```python
+from datasets import load_dataset
+from trl import SFTConfig, SFTTrainer
+
+samples = load_dataset("PATH", split="train")
+SFTTrainer(model="Qwen/Qwen2.5-Coder-0.5B", train_dataset=samples, args=SFTConfig(output_dir="model")).train()
+```
+
+verl reads a Parquet file of tasks. `docs/training.md` of Case2Code Fleet has the reward function for them.
+
+```python
+import json
+from datasets import load_dataset
+
+def task(sample):
+    tests = {name: [sample[name]] for name in ("function_name", "examples", "shown", "code")}
+    prompt = sample["prompt"]
+    return {
+        "data_source": "case2code",
+        "prompt": [{"role": "user", "content": prompt}] if isinstance(prompt, str) else prompt,
+        "reward_model": {"style": "rule", "ground_truth": json.dumps(tests)},
+    }
+
+samples = load_dataset("PATH", split="train")
+samples.map(task, remove_columns=samples.column_names).to_parquet("tasks.parquet")
+```
+"#;
+
 /// Returns the dataset card. `run` is the content of `run.json`, or `None` if the run is not finished. `folders` are those
 /// that contain samples.
 pub fn render(run: Option<&Value>, folders: &[&str]) -> anyhow::Result<String> {
@@ -51,6 +84,11 @@ pub fn render(run: Option<&Value>, folders: &[&str]) -> anyhow::Result<String> {
     let splits = SPLITS.iter().filter(|(folder, _)| !samples.is_empty() && folders.contains(folder));
     let splits: String = splits.map(|(_, split)| *split).collect();
     let chat = run.is_some_and(|run| run["identity"]["chat"] == true);
+    // The cache of `datasets` takes folders with the same name and header for the same dataset.
+    let hash =
+        blake3::hash(run.map(|run| format!("{}{}", run["identity"], run["counts"])).unwrap_or_default().as_bytes());
+    let described = format!("  description: run {}\n  data_files:", &hash.to_hex()[..16]);
+    let [samples, rejected] = [samples, rejected].map(|config| config.replace("  data_files:", &described));
     let mut card = format!(
         "{HEADER}{samples}{splits}{rejected}---
 
@@ -68,7 +106,7 @@ rejected = load_dataset(\"PATH\", \"rejected\", split=\"train\")
 
 `PATH` is this folder. You can load it while the run is still writing, because files appear only when they are complete.
 `rejected` can be loaded as soon as an item was rejected.
-"
+{TRAINERS}"
     );
     add_columns(&mut card, "samples", TRAINING, if chat { &CHAT_SAMPLES } else { &SAMPLES })?;
     add_columns(&mut card, "rejected", REJECTED, &REJECTIONS)?;

@@ -203,10 +203,13 @@ fn run() -> Value {
 
 #[test]
 fn the_card_has_both_configurations_and_every_column() {
+    let mut descriptions = Vec::new();
     for run in [None, Some(&run())] {
         let card = card::render(run, &["data"]).expect("a card");
         let header = card.strip_prefix("---\n").and_then(|rest| rest.split_once("\n---\n")).expect("a header").0;
-        let configs: Vec<&str> = header.lines().skip_while(|line| *line != "configs:").collect();
+        let lines = header.lines().skip_while(|line| *line != "configs:");
+        let (described, configs): (Vec<&str>, Vec<&str>) = lines.partition(|line| line.starts_with("  description: "));
+        descriptions.push(described.concat());
         let expected = "configs:|- config_name: samples|  default: true|  data_files:|  - split: train|    path: data/*|\
                         - config_name: rejected|  data_files:|  - split: train|    path: rejected/*";
         assert_eq!(configs.join("|"), expected);
@@ -217,6 +220,7 @@ fn the_card_has_both_configurations_and_every_column() {
         }
         assert_eq!(card.contains("The run is not finished"), run.is_none());
     }
+    assert_ne!(descriptions[0], descriptions[1], "the cache of `datasets` would confuse the two");
 }
 
 #[test]
