@@ -248,6 +248,37 @@ fn a_full_server_asks_clients_to_try_again() {
 }
 
 #[test]
+fn scripts_that_hang_leave_a_sandbox_for_others() {
+    let server = Server::start(&["--slots", "2"]);
+    let body = json!({ "code": "while True: pass", "run_timeout": 60 }).to_string();
+    let hanging = [(); 3].map(|()| {
+        let mut stream = TcpStream::connect(&server.address).expect("the server listens");
+        write!(stream, "POST /run_code HTTP/1.1\r\nHost: x\r\nContent-Length: {}\r\n\r\n{body}", body.len())
+            .expect("it is read");
+        stream
+    });
+    // This script needs more than a quick run, so its second attempt comes after those of the others.
+    let script = json!({ "code": "import time\nwhile time.process_time() < 0.3: pass", "run_timeout": 60 });
+    for _ in 0..2 {
+        assert_eq!(server.post("/run_code", &script.to_string()).1["status"], "Success");
+    }
+    for stream in hanging {
+        stream.set_nonblocking(true).expect("an open connection");
+        assert!(stream.peek(&mut [0]).is_err(), "a script that hangs got its response first");
+    }
+}
+
+#[test]
+fn nemo_gym_can_open_and_close_sessions() {
+    let server = Server::start(&[]);
+    let session = json!({ "resources_session_id": "a" });
+    for path in ["/seed_session", "/close_session"] {
+        assert_eq!(server.post(path, &session.to_string()), (200, session.clone()));
+    }
+    assert_eq!(server.post("/aggregate_metrics", "{}"), (200, json!({})));
+}
+
+#[test]
 fn other_machines_need_a_password() {
     let output = case2code(&["serve", "--address", "0.0.0.0:0"]);
     assert_eq!(output.status.code(), Some(2));
@@ -255,5 +286,6 @@ fn other_machines_need_a_password() {
     let server = Server::start(&["--token", "secret"]);
     assert_eq!(server.post("/verify", "[]").0, 401);
     assert_eq!(server.post("/verify?token=wrong", "[]").0, 401);
+    assert_eq!(server.post("/verify?token=%73ecret", "[]").0, 200);
     assert_eq!(server.post("/verify?token=secret", "[]"), (200, json!([])));
 }

@@ -13,7 +13,7 @@ use std::{
 
 use axum::{
     Router,
-    body::{Body, to_bytes},
+    body::{Body, Bytes, to_bytes},
     extract::{Request, State},
     http::{HeaderValue, StatusCode, header},
     response::Response,
@@ -22,7 +22,7 @@ use axum::{
 use futures_util::{StreamExt, TryStreamExt, stream};
 use records::ScriptRun;
 use runtime::{error::Failure, shutdown::CancellationToken};
-use serde_json::{Value, json};
+use serde_json::{Map, Value, json};
 use tokio::{net::TcpListener, sync::Semaphore, time::timeout};
 
 use self::messages::{Answers, ScriptRequest};
@@ -37,6 +37,10 @@ const MAX_BODIES_KIB: usize = 1 << 20;
 const BODY_TIMEOUT: Duration = Duration::from_secs(30);
 /// Time that a request waits before the client is told to try again. Clients usually wait for 30 s.
 const MAX_WAIT: Duration = Duration::from_secs(15);
+/// A script gets a response within twice its limit and this time. verl waits a second longer, and then gives the reward 0.
+const SCRIPT_SPARE_TIME: Duration = Duration::from_secs(9);
+/// No program runs this long. So if an answer has no reward by then, there is probably no worker.
+const MAX_ANSWER_TIME: Duration = Duration::from_secs(10 * 60);
 
 /// What the server needs to work.
 pub struct Server {
@@ -48,7 +52,7 @@ pub struct Server {
     places: Semaphore,
     /// One permit for each KiB of their bodies.
     memory: Semaphore,
-    /// One permit for each request that is being worked on.
+    /// One permit for each request for `/verify` that is being worked on.
     permits: Semaphore,
     metrics: ServeMetrics,
 }
@@ -62,6 +66,10 @@ enum Refusal {
 }
 
 impl Refusal {
+    fn busy() -> Self {
+        Self::TryAgain("the server is busy".into())
+    }
+
     fn invalid(message: impl Into<String>) -> Self {
         Self::Invalid(StatusCode::BAD_REQUEST, message.into())
     }
@@ -99,15 +107,17 @@ impl Server {
         let app = Router::new()
             .route("/run_code", post(run_code))
             .route("/verify", post(verify))
-            // NeMo Gym sends this before each task.
-            .route("/seed_session", post(async || respond(StatusCode::OK, &json!({}))))
+            // NeMo Gym needs these, although this server has neither sessions nor metrics of its own.
+            .route("/seed_session", post(confirm_session))
+            .route("/close_session", post(confirm_session))
+            .route("/aggregate_metrics", post(aggregate_metrics))
             .with_state(Arc::clone(&server));
         let result = axum::serve(listener, app).with_graceful_shutdown(stop.cancelled_owned()).await;
         server.runner.shutdown().await;
         result
     }
 
-    /// Checks the password, reads the request, and waits until there is room for its work.
+    /// Checks the password, reads the request and does its work.
     async fn handle(
         &self,
         request: Request,
@@ -117,11 +127,11 @@ impl Server {
             let message = "send the header `Authorization: Bearer TOKEN`, or add ?token=TOKEN to the URL";
             return Err(Refusal::Invalid(StatusCode::UNAUTHORIZED, message.into()));
         }
-        let is_busy = || Refusal::TryAgain("the server is busy".into());
-        let _place = self.places.try_acquire().map_err(|_| is_busy())?;
+        let _place = self.places.try_acquire().map_err(|_| Refusal::busy())?;
         let length = request.headers().get(header::CONTENT_LENGTH).and_then(|value| value.to_str().ok()?.parse().ok());
         let body_kib = 1 + length.unwrap_or(MAX_BODY_BYTES).min(MAX_BODY_BYTES) / 1024;
-        let _memory = timeout(MAX_WAIT, self.memory.acquire_many(body_kib as u32)).await.map_err(|_| is_busy())?;
+        let _memory =
+            timeout(MAX_WAIT, self.memory.acquire_many(body_kib as u32)).await.map_err(|_| Refusal::busy())?;
         let body = timeout(BODY_TIMEOUT, to_bytes(request.into_body(), MAX_BODY_BYTES)).await;
         let body =
             body.map_err(|_| Refusal::Invalid(StatusCode::REQUEST_TIMEOUT, "the request is incomplete".into()))?;
@@ -131,7 +141,6 @@ impl Server {
         })?;
         let message = serde_json::from_slice(&body).map_err(|error| Refusal::invalid(format!("no JSON: {error}")))?;
         drop(body);
-        let _permit = timeout(MAX_WAIT, self.permits.acquire()).await.map_err(|_| is_busy())?;
         work(message).await
     }
 
@@ -139,10 +148,11 @@ impl Server {
         let Some(token) = &self.token else { return true };
         let header = request.headers().get(header::AUTHORIZATION).and_then(|value| value.to_str().ok());
         let in_header = header.and_then(|value| value.strip_prefix("Bearer "));
-        let in_query =
-            request.uri().query().and_then(|query| query.split('&').find_map(|it| it.strip_prefix("token=")));
+        let query = request.uri().query().unwrap_or_default().replace('+', "%2B");
+        let in_query = url::form_urlencoded::parse(query.as_bytes()).find(|(name, _)| name == "token");
+        let given = in_header.or(in_query.as_ref().map(|(_, value)| &**value));
         // Comparing hashes takes the same time for every wrong password.
-        in_header.or(in_query).is_some_and(|given| blake3::hash(given.as_bytes()) == *token)
+        given.is_some_and(|given| blake3::hash(given.as_bytes()) == *token)
     }
 
     /// Makes the response and counts it. Clients of this path repeat a request after the status `try_again`.
@@ -169,13 +179,27 @@ fn respond(status: StatusCode, body: &Value) -> Response {
     response
 }
 
+/// Repeats the id of a session of NeMo Gym, if the request has one.
+async fn confirm_session(body: Bytes) -> Response {
+    let mut fields: Map<String, Value> = serde_json::from_slice(&body).unwrap_or_default();
+    fields.retain(|name, _| name == "resources_session_id");
+    respond(StatusCode::OK, &fields.into())
+}
+
+/// Reads the whole request, because a client that is still sending would get an error instead of the response.
+async fn aggregate_metrics(body: Body) -> Response {
+    let _ = timeout(BODY_TIMEOUT, body.into_data_stream().try_for_each(async |_| Ok(()))).await;
+    respond(StatusCode::OK, &json!({}))
+}
+
 /// Runs a script, as SandboxFusion does.
 async fn run_code(State(server): State<Arc<Server>>, request: Request) -> Response {
     let started = Instant::now();
     let result = server.handle(request, async |message| {
         let request = ScriptRequest::read(message).map_err(Refusal::invalid)?;
-        let run = server.runner.run_script(&request.code, &request.stdin, request.cpu_limit_ms()).await?;
-        match run {
+        let run = server.runner.run_script(&request.code, &request.stdin, request.cpu_limit_ms());
+        let max_time = Duration::from_millis(2 * request.cpu_limit_ms()) + SCRIPT_SPARE_TIME;
+        match timeout(max_time.saturating_sub(started.elapsed()), run).await.map_err(|_| Refusal::busy())?? {
             // Others can be run, so the script itself breaks sandboxes.
             Err(problem) if problem == ALL_ATTEMPTS_FAILED => Ok(messages::script_response(ScriptRun {
                 stdout: String::new(),
@@ -194,6 +218,7 @@ async fn run_code(State(server): State<Arc<Server>>, request: Request) -> Respon
 async fn verify(State(server): State<Arc<Server>>, request: Request) -> Response {
     let started = Instant::now();
     let result = server.handle(request, async |message| {
+        let _permit = timeout(MAX_WAIT, server.permits.acquire()).await.map_err(|_| Refusal::busy())?;
         let answers = Answers::read(message).map_err(Refusal::invalid)?;
         let checked =
             answers.tasks().iter().enumerate().map(|(index, task)| {
@@ -202,7 +227,10 @@ async fn verify(State(server): State<Arc<Server>>, request: Request) -> Response
         let checked = checked.collect::<Result<Vec<_>, _>>()?;
         let mut work = Vec::with_capacity(checked.len());
         for task in &checked {
-            work.push(task.score(&server.runner, server.float_tolerance));
+            let reward = task.score(&server.runner, server.float_tolerance);
+            work.push(async {
+                Ok::<_, Refusal>(timeout(MAX_ANSWER_TIME, reward).await.map_err(|_| Refusal::busy())??)
+            });
         }
         let rewards = stream::iter(work).buffered(server.runner.concurrency(1)).try_collect().await?;
         Ok(answers.response(rewards))
