@@ -8,25 +8,23 @@ use object_store::{ObjectStoreExt as _, buffered::BufWriter, path::Path as Key};
 use runtime::error::Failure;
 use tokio::io::AsyncWriteExt as _;
 
-/// Where `--upload URL` copies the output of a run.
-pub fn target(url: &str, run: &str) -> Result<ObjectUrl, Failure> {
-    let url = format!("{}/{run}", url.trim_end_matches('/'));
-    ObjectUrl::parse(&url).map_err(|error| Failure::Usage(format!("--upload {url}: {error}")))
+/// The place that `--out URL` names.
+pub fn target(url: &str) -> Result<ObjectUrl, Failure> {
+    ObjectUrl::parse(url.trim_end_matches('/')).map_err(|error| Failure::Usage(format!("--out {url}: {error}")))
 }
 
 /// Copies a finished output folder. `run.json` comes last. If it is there already, the copy is complete, and nothing
 /// happens.
 pub async fn upload(folder: &Path, target: &ObjectUrl) -> Result<(), Failure> {
     let copied = copy(folder, target).await;
-    copied.map_err(|error| Failure::Unavailable(format!("--upload {}{}: {error:#}", target.base, target.key)))
+    copied.map_err(|error| Failure::Unavailable(format!("--out {}{}: {error:#}", target.base, target.key)))
 }
 
 async fn copy(folder: &Path, target: &ObjectUrl) -> anyhow::Result<()> {
     let key = |name: &str| Key::parse(format!("{}/{name}", target.key));
     let run = fs::read(folder.join("run.json"))?;
-    if let Ok(copied) = target.store.get(&key("run.json")?).await
-        && copied.bytes().await? == run
-    {
+    if let Ok(copied) = target.store.get(&key("run.json")?).await {
+        anyhow::ensure!(copied.bytes().await? == run, "it holds the output of another run; choose another place");
         return Ok(());
     }
     let mut names = files(folder, "")?;

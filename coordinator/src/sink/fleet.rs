@@ -2,7 +2,11 @@
 //!
 //! The seed and the shard size come with the run, which `submit` opens. The settings of `assemble` are the sink's own.
 
-use std::{convert::Infallible, path::PathBuf, time::Duration};
+use std::{
+    convert::Infallible,
+    path::{Path, PathBuf},
+    time::Duration,
+};
 
 use clap::Args;
 use dataset::assemble::{AssembleSettings, Assembler};
@@ -31,12 +35,12 @@ const PUBLISH_INTERVAL: Duration = Duration::from_secs(2);
 
 #[derive(Debug, Args)]
 pub(crate) struct SinkArgs {
-    /// Output folder
-    #[arg(long, value_name = "DIR")]
+    /// Output folder, or a place in object storage (s3:// or gs://) that gets the output when the run is complete
+    #[arg(long, value_name = "DIR|URL")]
     out: PathBuf,
-    /// When the run is complete, also copy its output to URL/RUN in object storage (s3:// or gs://)
-    #[arg(long, value_name = "URL")]
-    upload: Option<String>,
+    /// If --out is a URL, the output is first written to this folder [default: ./.case2code-sink/URL]
+    #[arg(long, value_name = "DIR")]
+    work_dir: Option<PathBuf>,
     #[command(flatten)]
     stay: StayArgs,
     #[command(flatten)]
@@ -47,20 +51,24 @@ pub(crate) struct SinkArgs {
 
 impl SinkArgs {
     pub(crate) async fn run(self, context: &Context) -> Result<(), Failure> {
-        let run = self.broker.run_name()?;
-        let target = self.upload.as_deref().map(|url| upload::target(url, run)).transpose()?;
-        self.receive(context).await?;
-        if let Some(target) = &target {
-            upload::upload(&self.out, target).await?;
+        self.broker.run_name()?;
+        match self.out.to_str().filter(|out| out.contains("://")) {
+            None => self.receive(&self.out, context).await?,
+            Some(url) => {
+                let target = upload::target(url)?;
+                let folder =
+                    self.work_dir.clone().unwrap_or_else(|| Path::new(".case2code-sink").join(url.replace("://", "/")));
+                self.receive(&folder, context).await?;
+                upload::upload(&folder, &target).await?;
+            }
         }
         self.stay.wait(context).await;
         Ok(())
     }
 
     /// Receives the outcomes of a run until all its samples are written.
-    async fn receive(&self, context: &Context) -> Result<(), Failure> {
-        let Self { out, broker, assemble, .. } = self;
-        broker.run_name()?;
+    async fn receive(&self, out: &Path, context: &Context) -> Result<(), Failure> {
+        let Self { broker, assemble, .. } = self;
         Assembler::new(assemble, 0)?; // reports invalid settings before any message is taken
         let folder = OutputFolder::open(out)?;
         let own_identity = to_map(assemble.identity());

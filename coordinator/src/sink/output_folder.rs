@@ -23,6 +23,10 @@ pub struct OutputFolder {
 impl OutputFolder {
     /// Opens or creates a folder and locks it. Refuses a folder with files that case2code did not write.
     pub fn open(path: &Path) -> Result<Self, Failure> {
+        if path.to_string_lossy().contains("://") {
+            let message = "only `case2code sink` can write to object storage; choose a folder";
+            return Err(Failure::Usage(format!("--out {}: {message}", path.display())));
+        }
         let state = path.join(".state");
         // If the folder cannot be read, creating the state folder in it will fail with a better message.
         let is_empty = fs::read_dir(path).map_or(true, |mut entries| entries.next().is_none());

@@ -74,8 +74,8 @@ fn a_fleet_writes_the_same_bytes_as_one_process() {
     let run = ["--run", "test", "--amqp-url", &url];
     let submit_flags = [&["submit", input, "--state", &state][..], &run, &shard].concat();
     let exec_flags = [&["--sandbox", "namespace", "--slots", "1"][..], &run].concat();
-    let upload = format!("file://{}", text("uploaded"));
-    let sink_flags = [&["sink", "--out", &fleet, "--upload", &upload][..], &run].concat();
+    let upload = format!("file://{}", text("uploaded/test"));
+    let sink_flags = [&["sink", "--out", &upload, "--work-dir", &fleet][..], &run].concat();
     let status = case2code(&[&["status"][..], &run].concat());
     assert_eq!(status.status.code(), Some(3), "the run must not exist yet");
 

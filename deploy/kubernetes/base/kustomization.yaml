@@ -11,7 +11,7 @@ patches:
     target: {labelSelector: "app in (submit, sink, worker-llm, worker-exec, serve)"}
 configMapGenerator:
   - name: case2code
-    literals: [CASE2CODE_RUN=demo, INPUT=/input, CASE2CODE_STARTUP_WAIT=300]
+    literals: [CASE2CODE_RUN=demo, INPUT=/input, OUTPUT=/data, CASE2CODE_STARTUP_WAIT=300]
   - name: llm
     literals: ["OPENAI_BASE_URL=http://vllm.llm.svc:8000/v1"]
 images:
