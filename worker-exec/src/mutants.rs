@@ -50,8 +50,8 @@ pub struct Findings {
     pub added_examples: String,
 }
 
-/// Runs the function and at most `max_mutants` mutants of it. While many survive, it searches again, with larger changes of
-/// the inputs that were useful so far. The calls include those with added inputs.
+/// Runs the function and at most `max_mutants` mutants of it. While many survive, it tries larger changes of the useful
+/// inputs. The returned calls include those with added inputs.
 ///
 /// # Errors
 /// The sandboxes failed. This says nothing about the function.
@@ -82,8 +82,8 @@ pub async fn run_with_mutants(
 }
 
 impl Findings {
-    /// The indices of the inputs that return a value and kill a mutant that no earlier one kills. `None` if another round
-    /// is not needed, or would have to repeat slow calls.
+    /// The indices of the inputs that return a value and are the first to kill some mutant. `None` if another round is
+    /// not needed, or would have to repeat slow calls.
     fn inputs_to_change(&self, calls: &[Call]) -> Option<Vec<usize>> {
         let (mut killed, mut useful) = (HashSet::<u32>::new(), Vec::new());
         for (call, mutants) in calls.iter().zip(&self.killed) {

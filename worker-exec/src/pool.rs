@@ -60,8 +60,8 @@ struct Shared {
     new_requests: Semaphore,
     /// One permit for each slot. A program that must run alone takes all of them.
     permits: Semaphore,
-    /// Scripts with [`MEDIUM_SCRIPT_LIMIT`], and those with more. Each kind gets at most half of the slots, so that scripts
-    /// that hang cannot make all others wait.
+    /// Permits for slow scripts: first for limits up to [`MEDIUM_SCRIPT_LIMIT`], then for higher ones. Each group gets
+    /// half of the slots, rounded up, so that scripts that hang leave room for others.
     slow_scripts: [Arc<Semaphore>; 2],
     /// The sandboxes that are open and not in use. The last one is used first.
     free_sandboxes: Mutex<Vec<Session>>,

@@ -69,7 +69,7 @@ pub(crate) struct CollectArgs {
     /// File for the rejected records (JSON Lines)
     #[arg(long, value_name = "FILE")]
     rejected: Option<PathBuf>,
-    /// Instead of the functions, print the decision on every top-level function in the input
+    /// Instead of the functions, print the decision on every function and usable method in the input
     #[arg(long)]
     explain: bool,
     #[command(flatten)]

@@ -35,7 +35,7 @@ const PUBLISH_INTERVAL: Duration = Duration::from_secs(2);
 
 #[derive(Debug, Args)]
 pub(crate) struct SinkArgs {
-    /// Output folder, or a place in object storage (s3:// or gs://) that gets the output when the run is complete
+    /// Output folder, or an s3:// or gs:// URL. With a URL, the output is uploaded when the run is complete
     #[arg(long, value_name = "DIR|URL")]
     out: PathBuf,
     /// If --out is a URL, the output is first written to this folder [default: ./.case2code-sink/URL]

@@ -97,7 +97,7 @@ impl Repository {
 }
 
 impl RepositoryPath {
-    /// Saves parsing this file again when a function needs code from it. `module` is the parsed `source`.
+    /// Remembers this file, so that it need not be parsed again. `module` is the parsed `source`.
     pub fn add_parsed(&self, module: &Module, source: &str) {
         let Self { repository, path } = self;
         let is_known = repository.parsed.lock().unwrap_or_else(PoisonError::into_inner).files.contains_key(path);

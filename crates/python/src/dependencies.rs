@@ -92,7 +92,7 @@ impl Bindings<'_, '_> {
             && let Some(reader) = pending.pop()
         {
             let mut needed = self.module.statement(reader).called_methods.clone();
-            // To other statements, the name of a method means nothing.
+            // A method's name is not global, so a global of that name is something else.
             let is_function = |name: &str| name == definition.name && !self.module.is_method(definition);
             for name in self.global_reads(reader).filter(|name| !is_function(name)) {
                 match self.defining_statements.get(name).copied().flatten() {

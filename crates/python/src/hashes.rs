@@ -98,7 +98,7 @@ impl Module<'_> {
     }
 
     fn code_lines_of(&self, index: usize) -> usize {
-        // A text can have several lines.
+        // A string literal can span several lines.
         let tokens = self.code_tokens(index).filter(|token| !is_layout(token));
         let mut lines: Vec<u32> = tokens.flat_map(|token| self.line(token.start())..=self.line(token.end())).collect();
         lines.dedup();

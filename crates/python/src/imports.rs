@@ -61,7 +61,7 @@ pub struct AllowedImports {
 }
 
 impl AllowedImports {
-    /// Also allows `modules` with everything below them, and if `is_broad`, what `--collect broad` allows.
+    /// Allows the default modules, and `modules` with all their parts. `is_broad` adds what `--collect broad` allows.
     pub fn new(modules: &[String], is_broad: bool) -> Self {
         Self { names: modules.to_vec(), is_broad, has_all: false }
     }

@@ -19,15 +19,15 @@ const NAMES_THAT_NEED_THE_OBJECT: [&str; 7] = ["__class__", "dir", "eval", "exec
 struct Method<'a> {
     node: &'a Stmt,
     name: &'a str,
-    /// The names in its parameters and annotations. They may be those of the class.
+    /// The names in its parameters and annotations. They may refer to members of the class.
     header_names: Vec<&'a str>,
     /// The methods that it calls on its object.
     called: Vec<&'a str>,
 }
 
 impl<'a> Module<'a> {
-    /// The methods of the module's classes that use `self` or `cls` for nothing, or only to call other such methods. They
-    /// return a value and have a parameter. Methods that would behave differently outside of their class are left out.
+    /// The methods that do not use `self` or `cls`, except to call other such methods. Each has a further parameter and
+    /// a `return`. Methods that would behave differently outside of their class are left out.
     pub(super) fn independent_methods(&self) -> Vec<Statement<'a>> {
         let (mut methods, mut module_names) = (Vec::new(), None::<HashSet<&str>>);
         for class in self.statements.iter().filter_map(|statement| statement.node.as_class_def_stmt()) {

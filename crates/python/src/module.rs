@@ -80,8 +80,8 @@ pub fn with_module<R>(source: &str, work: impl FnOnce(&Module) -> R) -> Result<R
     with_module_for(source, &AllowedImports::default(), work)
 }
 
-/// Like [`with_module`]. If `imports` are those of `--collect broad`, [`Module::definitions`] follows its rules: it also
-/// returns the methods that do not need their object, and accepts allowed imports and helpers inside a function.
+/// Like [`with_module`], but `imports` can switch on the rules of `--collect broad`. [`Module::definitions`] then
+/// includes methods that do not need their object. A function may then contain allowed imports and helpers.
 ///
 /// # Errors
 /// The same as for [`with_module`].

@@ -20,8 +20,7 @@ use super::{
     stdlib, with_module,
 };
 
-/// The search ends when the definitions that a function needs have this many lines, docstrings included. Their code would
-/// be far too long for a sample.
+/// The search gives up if a function needs more lines than this, docstrings included. The sample would be too long.
 const MAX_LINES: usize = 400;
 /// It also ends after this many names, which limits the length of a chain of imports.
 const MAX_NAMES: usize = 300;
@@ -42,8 +41,7 @@ enum BoundName {
         index: usize,
         source: Arc<str>,
         lines: usize,
-        /// The names that it reads, found when they are first needed. `None` if it contains an import, which may need the
-        /// repository.
+        /// The names that it reads, found on demand. `None` if it contains an import, which may need the repository.
         reads: OnceLock<Option<Vec<String>>>,
     },
     /// The name is bound twice or under a condition, or the module changes its value.

@@ -27,7 +27,7 @@ impl<'a> Statement<'a> {
         self.facts.get_or_init(|| StatementFacts::of(self.node))
     }
 
-    /// The same as [`StatementFacts::bound_names`], but most statements need no analysis for it. `source` is the module's.
+    /// Like [`StatementFacts::bound_names`], but usually without the full analysis. `source` is the module's source.
     pub fn bound_names(&self, source: &str) -> Vec<&str> {
         let (mut names, text) = (defined_names(self.node), &source[self.node.range()]);
         if names.is_empty() || self.facts.get().is_some() || text.contains("global") || text.contains(":=") {

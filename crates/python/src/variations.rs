@@ -110,8 +110,8 @@ impl Variations {
         self.make(count, Distance::Near)
     }
 
-    /// Makes up to `count` inputs by larger changes of the inputs with the indices `useful`. If there are none, the types
-    /// were probably wrong, so arguments get other types. Short inputs come first, because they are easier to read.
+    /// Makes up to `count` inputs by large changes. `useful` holds the indices of the inputs to change. If it is empty,
+    /// the types were probably wrong, so other types are tried. Short inputs come first: they are easier to read.
     pub fn take_distant(mut self, count: usize, useful: &[usize]) -> Vec<Input> {
         self.originals.retain(|(index, _)| useful.is_empty() || useful.contains(index));
         let mut made = self.make(count, if useful.is_empty() { Distance::OtherTypes } else { Distance::Far });
@@ -151,7 +151,7 @@ impl Variations {
                 *value = changer.value(value, true);
             }
         }
-        // Only an input without an argument shows its default value.
+        // A default value shows only if an input leaves the argument out.
         input.0.retain(|(name, _)| !optional.contains(name) || random.chance(85));
         input
     }

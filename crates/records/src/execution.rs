@@ -35,7 +35,7 @@ pub struct Execution {
     pub literal: bool,
     /// The lines of [`Function::code`] that ran, counted from 1. Null if they were not measured.
     pub lines: Option<Vec<u32>>,
-    /// Indices of the mutants that have another outcome for this input. Those that five earlier inputs kill may be missing.
+    /// Indices of the mutants that this input kills. A mutant that five earlier inputs kill may be missing.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub killed: Vec<u32>,
 }

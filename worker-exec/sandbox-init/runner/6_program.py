@@ -209,7 +209,7 @@ def send_input(example, index):
 
 
 def restore_names(own_names=globals(), saved_names=saved_names):
-    """A function can reach the namespace of this code through the stack, and empty it or shadow builtins such as `len`."""
+    """Repairs the runner's globals. A function can reach them through the stack, and clear them or shadow `len`."""
     if own_names.__len__() != saved_names.__len__():
         own_names.clear()
         own_names.update(saved_names)
@@ -273,7 +273,7 @@ def call_on_examples(job):
         restore = restore_names
         try:
             run_mutants(job, function)
-        except:  # without results, the worker knows that there are none
+        except:  # the worker then treats the function as not measured
             pass
         restore()
 

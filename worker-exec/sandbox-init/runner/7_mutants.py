@@ -8,8 +8,8 @@ MAX_STEPS = 5_000  # of one call of the function itself
 SPARE_STEPS = 50  # A mutant may take three times as many steps as the function, and this many more.
 MAX_MEASURE_STEPS = 300_000  # of all calls with examples. A function that needs more is not measured.
 MAX_SEARCH_STEPS = 8_000  # of all calls with further inputs
-MAX_KILLS = 5  # A mutant that this many examples kill is not tried on more. They are enough to show one and hold one out.
-MIN_RESULTS = 6  # While fewer examples have a result, each one that failed is made up for by an input with a new result.
+MAX_KILLS = 5  # A mutant is tried until this many examples kill it. That is enough to show one and hold one out.
+MIN_RESULTS = 6  # If fewer examples return a value, the search adds inputs to make up for those that failed.
 MAX_ADDED = 6
 MAX_ADDED_TEXT = 300  # longest result of an added input, in characters
 
@@ -19,7 +19,7 @@ reached = set()  # the mutants whose places the function has run
 
 
 class NoMutant:
-    """The value of `_mutant_` for the function itself. It equals no number, and records those that it is compared with."""
+    """The value of `_mutant_` for the unchanged function. `== n` is never true, and adds n to `reached`."""
 
     __eq__ = reached.add
 
@@ -77,7 +77,7 @@ class Mutants:
         return result, max_steps, result.startswith("!"), reached | self.reached_by_definition
 
     def begin(self, trial):
-        """Tells the worker which mutant or input comes next. If it ends the process, the worker leaves it out next time."""
+        """Tells the worker which mutant or input is next. If that ends the process, the worker skips it next time."""
         if self.job.is_unbuffered:
             send(b"M", number(trial))
 
@@ -131,7 +131,7 @@ class Mutants:
 
 
 def run_mutants(job, function):
-    """Runs all mutants on the examples, and then on further inputs. Adds those inputs that kill other mutants."""
+    """Runs all mutants on the examples, and then on further inputs. Adds the inputs that `search` finds useful."""
     send(b"M", number(0))
     flush()  # the results of the calls must not get lost if a mutant ends the process
     mutants = Mutants(job)

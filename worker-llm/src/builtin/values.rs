@@ -1,6 +1,6 @@
 //! Writes random values of a type as Python source.
 //!
-//! They use only builtin names and those of the program, because an import is lost when an input is copied into a sample.
+//! They use only builtins and the program's names, because an import is lost when an input is copied into a sample.
 
 use python::{
     Type,
@@ -144,7 +144,7 @@ impl<'r> ValueWriter<'r> {
         (0..length).map(|_| self.write(kind, depth + 1)).collect()
     }
 
-    /// A vector or matrix of small numbers. The arrays of one input have the same number of rows, so that they fit together.
+    /// A vector or matrix of small numbers. All arrays of one input have the same length, so that they fit together.
     fn array(&mut self, is_matrix: bool) -> String {
         let rows = *self.row_length.get_or_insert(2 + self.random.below(3));
         let is_matrix = self.random.chance(if is_matrix { 85 } else { 25 });

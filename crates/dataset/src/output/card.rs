@@ -84,7 +84,7 @@ pub fn render(run: Option<&Value>, folders: &[&str]) -> anyhow::Result<String> {
     let splits = SPLITS.iter().filter(|(folder, _)| !samples.is_empty() && folders.contains(folder));
     let splits: String = splits.map(|(_, split)| *split).collect();
     let chat = run.is_some_and(|run| run["identity"]["chat"] == true);
-    // The cache of `datasets` takes folders with the same name and header for the same dataset.
+    // The cache of `datasets` confuses folders with the same name and header. This hash makes the headers differ.
     let hash =
         blake3::hash(run.map(|run| format!("{}{}", run["identity"], run["counts"])).unwrap_or_default().as_bytes());
     let described = format!("  description: run {}\n  data_files:", &hash.to_hex()[..16]);

@@ -37,7 +37,7 @@ const MAX_BODIES_KIB: usize = 1 << 20;
 const BODY_TIMEOUT: Duration = Duration::from_secs(30);
 /// Time that a request waits before the client is told to try again. Clients usually wait for 30 s.
 const MAX_WAIT: Duration = Duration::from_secs(15);
-/// A script gets a response within twice its limit and this time. verl waits a second longer, and then gives the reward 0.
+/// A script gets a response within twice its limit plus this time. One second later, verl would give the reward 0.
 const SCRIPT_SPARE_TIME: Duration = Duration::from_secs(9);
 /// No program runs this long. So if an answer has no reward by then, there is probably no worker.
 const MAX_ANSWER_TIME: Duration = Duration::from_secs(10 * 60);
@@ -107,7 +107,7 @@ impl Server {
         let app = Router::new()
             .route("/run_code", post(run_code))
             .route("/verify", post(verify))
-            // NeMo Gym needs these, although this server has neither sessions nor metrics of its own.
+            // NeMo Gym calls these paths. They do nothing here.
             .route("/seed_session", post(confirm_session))
             .route("/close_session", post(confirm_session))
             .route("/aggregate_metrics", post(aggregate_metrics))

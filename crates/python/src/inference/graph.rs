@@ -45,7 +45,7 @@ pub(super) enum Trait {
     Matrix,
     /// A compiled regular expression.
     Pattern,
-    /// The function asks for its type, so inputs should have several.
+    /// The function checks the type of this value, so inputs should have different types.
     Polymorphic,
 }
 

@@ -57,7 +57,7 @@ impl Evaluator<'_> {
         self.graph.vote(value, &[Kind::Array], 30)
     }
 
-    /// Adds the evidence of `object.name` if arrays have this member. Returns whether they have.
+    /// If the program imports numpy and arrays have the member `name`, votes for an array and returns true.
     pub fn add_array_member(&mut self, object: Value, name: &str) -> bool {
         let is_member = self.graph.has_numpy && ARRAY_MEMBERS.split(' ').any(|member| member == name);
         if is_member {

@@ -49,7 +49,7 @@ impl<'m, 'a> SiteFinder<'m, 'a> {
         let mut finder =
             Self { module, function_names: vec![function.name.to_string()], sites: Vec::new(), steps: Vec::new() };
         finder.visit_parameters(&function.parameters);
-        // Without a last `return None`, the function does the same.
+        // A final `return None` gets no mutant, because removing it changes nothing.
         let returns_none = |last: &Stmt| {
             last.as_return_stmt().is_some_and(|last| last.value.as_deref().is_none_or(Expr::is_none_literal_expr))
         };

@@ -11,13 +11,13 @@ pub struct ValueChanger<'a> {
     pub compared: Vec<&'a Literal>,
     /// All constants of the function.
     pub constants: &'a [Literal],
-    /// Whether changes may be large. Small ones keep the sign of a number, the form of a text and the keys of a dict.
+    /// Whether changes may be large. Small ones keep the keys of a dict, and usually signs and the form of a text.
     pub is_distant: bool,
     pub random: &'a mut Random,
 }
 
 impl<'a> ValueChanger<'a> {
-    /// Only an outermost list or dict gets another length: inner ones may be rows of a matrix, or records.
+    /// A small change resizes only an outermost list or set. Inner ones may be rows of a matrix, or records.
     pub fn value(&mut self, value: &Literal, is_outermost: bool) -> Literal {
         if self.is_distant
             && self.random.chance(60)
@@ -71,7 +71,7 @@ impl<'a> ValueChanger<'a> {
         }
     }
 
-    /// Makes a large change. `None` leaves the value to a small change, which may be a large one of an item.
+    /// Makes a large change. `None` means that the caller should make an ordinary change instead.
     fn distant_value(&mut self, value: &Literal) -> Option<Literal> {
         if self.compared.contains(&&Literal::None) && self.random.chance(10) {
             return Some(Literal::None);
@@ -136,7 +136,7 @@ impl<'a> ValueChanger<'a> {
         (!fitting.is_empty() && self.random.chance(25)).then(|| *self.random.pick(&fitting))
     }
 
-    /// Another number of the same sign. Many functions take no negative numbers.
+    /// Another number. It rarely turns negative, because many functions take no negative numbers.
     fn int(&mut self, value: i64) -> i64 {
         if let Some(Literal::Int(constant)) = self.constant(&Literal::Int(value)) {
             return constant.saturating_add(self.random.between(-1, 1));

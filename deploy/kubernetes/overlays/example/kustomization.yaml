@@ -18,7 +18,7 @@ configMapGenerator:
     literals:
       - CASE2CODE_RUN=first # the name of the run; for another run, change it and apply again
       - INPUT=s3://bucket/code/ # the raw code; for files, add the component ../../input and set /input
-      - OUTPUT=s3://bucket/samples # gets the samples when all are written; may be left out
+      - OUTPUT=s3://bucket/samples # optional; the finished run is uploaded to OUTPUT/RUN
       - CASE2CODE_SHARD_SIZE=1000 # any other setting: this is --shard-size
   - name: llm
     namespace: case2code
