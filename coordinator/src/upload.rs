@@ -1,6 +1,6 @@
 //! Copies the output of a finished run to object storage.
 
-use std::{fs, path::Path};
+use std::{fmt::Display, fs, path::Path};
 
 use anyhow::Context as _;
 use collect::ObjectUrl;
@@ -10,7 +10,21 @@ use tokio::io::AsyncWriteExt as _;
 
 /// The place that `--out URL` names.
 pub fn target(url: &str) -> Result<ObjectUrl, Failure> {
-    ObjectUrl::parse(url.trim_end_matches('/')).map_err(|error| Failure::Usage(format!("--out {url}: {error}")))
+    let mut target = ObjectUrl::parse(url).map_err(|error| Failure::Usage(format!("--out {url}: {error}")))?;
+    target.key = target.key.split('/').filter(|part| !part.is_empty()).collect::<Vec<_>>().join("/");
+    Ok(target)
+}
+
+/// Fails if the place cannot be reached or has files. The user then learns that before the run, not after it.
+pub async fn check_empty(target: &ObjectUrl) -> Result<(), Failure> {
+    let message = |problem: &dyn Display| format!("--out {}{}: {problem}", target.base, target.key);
+    let prefix = Key::parse(&target.key).map_err(|error| Failure::Usage(message(&error)))?;
+    let listed = target.store.list_with_delimiter(Some(&prefix)).await;
+    let listed = listed.map_err(|error| Failure::Unavailable(message(&error)))?;
+    if listed.objects.is_empty() && listed.common_prefixes.is_empty() {
+        return Ok(());
+    }
+    Err(Failure::Usage(message(&"there are files already; choose another place")))
 }
 
 /// Copies a finished output folder. `run.json` comes last. If it is there already, the copy is complete, and nothing

@@ -38,7 +38,7 @@ pub(crate) struct SinkArgs {
     /// Output folder, or an s3:// or gs:// URL. With a URL, the output is uploaded when the run is complete
     #[arg(long, value_name = "DIR|URL")]
     out: PathBuf,
-    /// If --out is a URL, the output is first written to this folder [default: ./.case2code-sink/URL]
+    /// If --out is a URL, the output is first written to DIR/RUN [default: ./.case2code-sink/URL]
     #[arg(long, value_name = "DIR")]
     work_dir: Option<PathBuf>,
     #[command(flatten)]
@@ -51,15 +51,20 @@ pub(crate) struct SinkArgs {
 
 impl SinkArgs {
     pub(crate) async fn run(self, context: &Context) -> Result<(), Failure> {
-        self.broker.run_name()?;
+        let run = self.broker.run_name()?;
         match self.out.to_str().filter(|out| out.contains("://")) {
             None => self.receive(&self.out, context).await?,
             Some(url) => {
                 let target = upload::target(url)?;
                 let folder =
                     self.work_dir.clone().unwrap_or_else(|| Path::new(".case2code-sink").join(url.replace("://", "/")));
+                let folder = folder.join(run);
+                if !folder.join("run.json").exists() {
+                    upload::check_empty(&target).await?;
+                }
                 self.receive(&folder, context).await?;
                 upload::upload(&folder, &target).await?;
+                tracing::info!(url, "copied the output");
             }
         }
         self.stay.wait(context).await;

@@ -76,6 +76,7 @@ fn a_fleet_writes_the_same_bytes_as_one_process() {
     let exec_flags = [&["--sandbox", "namespace", "--slots", "1"][..], &run].concat();
     let upload = format!("file://{}", text("uploaded/test"));
     let sink_flags = [&["sink", "--out", &upload, "--work-dir", &fleet][..], &run].concat();
+    let fleet = text("fleet/test");
     let status = case2code(&[&["status"][..], &run].concat());
     assert_eq!(status.status.code(), Some(3), "the run must not exist yet");
 
@@ -91,7 +92,7 @@ fn a_fleet_writes_the_same_bytes_as_one_process() {
 
     // One worker and the sink are killed while they work.
     wait_until("outcomes on disk", DEADLINE, || {
-        journaled_outcomes(fleet.as_ref()) > 30 || folder.path().join("fleet/run.json").exists()
+        journaled_outcomes(fleet.as_ref()) > 30 || folder.path().join("fleet/test/run.json").exists()
     });
     first_exec.0.kill().expect("it runs");
     sink.0.kill().expect("it runs");
@@ -102,7 +103,7 @@ fn a_fleet_writes_the_same_bytes_as_one_process() {
         let staying = [&flags[..], &["--stay", "--metrics-addr", &address]].concat();
         let mut process = Running::start("case2code", &staying);
         wait_until("the run is complete", DEADLINE, || {
-            let run = std::fs::read_to_string(folder.path().join("fleet/run.json")).unwrap_or_default();
+            let run = std::fs::read_to_string(folder.path().join("fleet/test/run.json")).unwrap_or_default();
             let ready = program("case2code").arg("probe").env("CASE2CODE_METRICS_ADDR", &address).status();
             run.contains("\"complete\": true") && ready.expect("it starts").success()
         });
@@ -117,6 +118,8 @@ fn a_fleet_writes_the_same_bytes_as_one_process() {
     assert!(same, "{} and {}", counts(alone.as_ref()), counts(fleet.as_ref()));
     assert_eq!(parts(fleet.as_ref()).len(), 12);
     assert!(parts(&folder.path().join("uploaded/test")) == parts(fleet.as_ref()), "the upload differs");
+    let other_run = case2code(&["sink", "--out", &upload, "--work-dir", &text("fleet"), "--run", "other"]);
+    assert_eq!(other_run.status.code(), Some(2), "another run may not use the same place");
     succeed(&submit_flags); // does nothing, because everything is submitted already
     let status = succeed(&[&["status", "--json"][..], &run].concat());
     let status: serde_json::Value = serde_json::from_slice(&status.stdout).expect("JSON");

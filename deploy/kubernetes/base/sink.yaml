@@ -15,7 +15,7 @@ spec:
       containers:
         - name: case2code
           image: case2code/coordinator:0.1.0
-          args: [sink, --out, $(OUTPUT)/$(CASE2CODE_RUN), --work-dir, /data/$(CASE2CODE_RUN), --stay]
+          args: [sink, --out, $(OUTPUT)/$(CASE2CODE_RUN), --work-dir, /data, --stay]
           envFrom:
             - configMapRef: {name: case2code}
             - secretRef: {name: store, optional: true} # AWS_ACCESS_KEY_ID …, if the account has no role
