@@ -2,6 +2,7 @@
 
 use std::{
     collections::VecDeque,
+    hash::{BuildHasher as _, BuildHasherDefault, DefaultHasher},
     sync::{Arc, Mutex, MutexGuard, PoisonError},
     time::{Duration, Instant},
 };
@@ -63,6 +64,9 @@ struct Shared {
     /// Permits for slow scripts: first for limits up to [`MEDIUM_SCRIPT_LIMIT`], then for higher ones. Each group gets
     /// half of the slots, rounded up, so that scripts that hang leave room for others.
     slow_scripts: [Arc<Semaphore>; 2],
+    /// Locks, chosen by a hash of the script. A script with many tests waits for a permit with one of them at a time, so
+    /// that different scripts take turns.
+    turns: [AsyncMutex<()>; 256],
     /// The sandboxes that are open and not in use. The last one is used first.
     free_sandboxes: Mutex<Vec<Session>>,
 }
@@ -93,6 +97,7 @@ impl Pool {
             new_requests: Semaphore::new(0),
             permits: Semaphore::new(slots),
             slow_scripts: [(); 2].map(|()| Arc::new(Semaphore::new(slots.div_ceil(2)))),
+            turns: std::array::from_fn(|_| AsyncMutex::new(())),
             free_sandboxes: Mutex::new(vec![first]),
         });
         let mut tasks = JoinSet::new();
@@ -109,9 +114,13 @@ impl Pool {
     /// in it may be the reason.
     pub async fn run(&self, job: &Job<'_>, sharing: Sharing) -> Result<ProcessReport, StageError> {
         let (reply, result) = oneshot::channel();
-        let permits = Arc::clone(&self.shared.slow_scripts[usize::from(job.cpu_limit > MEDIUM_SCRIPT_LIMIT)]);
-        let permit =
-            if job.is_script && sharing != Sharing::Sandbox { permits.acquire_owned().await.ok() } else { None };
+        let mut permit = None;
+        if job.is_script && sharing != Sharing::Sandbox {
+            let is_long = job.cpu_limit > MEDIUM_SCRIPT_LIMIT;
+            let hash = BuildHasherDefault::<DefaultHasher>::new().hash_one((job.program, is_long));
+            let _turn = self.shared.turns[usize::from(hash as u8)].lock().await;
+            permit = Arc::clone(&self.shared.slow_scripts[usize::from(is_long)]).acquire_owned().await.ok();
+        }
         let request = Request { message: job.message(), sharing, _slow_script: permit, reply };
         if sharing == Sharing::Sandbox || job.is_script {
             lock(&self.shared.requests).push_back(request);

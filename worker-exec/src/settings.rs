@@ -68,7 +68,7 @@ pub struct ExecSettings {
     /// Container runtime for `--sandbox docker`, such as runsc for gVisor [default: the engine's default]
     #[arg(long, value_name = "NAME")]
     pub runtime: Option<String>,
-    /// Number of programs that run at the same time [default: number of cores]
+    /// Number of programs that run at the same time [default: number of cores; for `serve` at least 8]
     #[arg(long, value_name = "N")]
     pub slots: Option<usize>,
     /// CPU seconds allowed for one call; the sandbox allows twice as many, because a busy machine needs more

@@ -19,6 +19,9 @@ use worker_exec::settings::{ExecSettings, ImportsArg};
 
 use crate::command::{Context, print};
 
+/// Without `--slots`, there are at least this many sandboxes, so that a few answers that hang do not occupy all of them.
+const MIN_DEFAULT_SLOTS: usize = 8;
+
 #[derive(Debug, Args)]
 pub(crate) struct ServeArgs {
     /// Address to listen on. With port 0, the first line of the output names the port that was free
@@ -64,7 +67,8 @@ impl ServeArgs {
         let runner = match &self.broker.run {
             Some(_) => unless_stopped(stop, ProgramRunner::connect(&self.broker, telemetry)).await,
             None => {
-                let settings = self.exec.clone().with_imports(&self.imports.imports);
+                let mut settings = self.exec.clone().with_imports(&self.imports.imports);
+                settings.slots = settings.slots.or(Some(settings.slots().max(MIN_DEFAULT_SLOTS)));
                 ProgramRunner::start_local(&settings, telemetry).await
             }
         };
