@@ -40,6 +40,11 @@ def is_allowed_name(name):
     return bool(name) and (name in ALLOWED or is_allowed_name(name.rpartition(".")[0]))
 
 
+def is_harmless(name):
+    """Whether a function may import this itself. Only for the module's imports do screens find the clock and the like."""
+    return is_allowed_name(name) and name.split(".")[0] not in ("datetime", "random", "uuid")
+
+
 def is_allowed_import(node):
     """A module that is allowed in part may be imported. What the code uses of it is checked name by name."""
     is_allowed = lambda name: is_allowed_name(name) or name in PARTLY_ALLOWED
@@ -99,7 +104,8 @@ def called_methods(method, class_names):
     header -= collections.Counter(words(method.args.args[0]) if has_object else [])
     names = [*header.elements(), *(word for node in method.body for word in words(node))]
     called = [node.func.attr for node in inside if isinstance(node, ast.Call) and isinstance(node.func, ast.Attribute)
-              and isinstance(node.func.value, ast.Name) and node.func.value.id == self]
+              and isinstance(node.func.value, ast.Name) and node.func.value.id == self
+              and node.func.lineno == node.func.end_lineno]
     attributes = [node.attr for node in inside if isinstance(node, ast.Attribute)]
     if (names.count(self) > len(called) or set(names) & {method.name, *called, *NEED_THE_OBJECT}
             or set(header) & set(class_names) or len(class_names[method.name]) > 1
@@ -156,7 +162,7 @@ class Module:
         reasons = {
             "no_arguments": not function.args.args,
             "no_return": not returns,
-            "import_inside": not all(is_allowed_import(node) and all(map(is_allowed_name, full_names(node).values()))
+            "import_inside": not all(is_allowed_import(node) and all(map(is_harmless, full_names(node).values()))
                                      for node in inside if isinstance(node, IMPORTS)),
             "nested_def": {node.name for node in function.body if isinstance(node, ast.FunctionDef)}
                           & {getattr(node.value, "id", None) for node in returns},
@@ -194,8 +200,11 @@ def load(path):
 
 def is_found_in_repository(own, function):
     """Whether every name that the function needs has one definition or one allowed import, in any file."""
-    needed = [(own, function.name), *((own, name) for name in reads(function) - {function.name})]
-    meanings, imports, lines = {function.name: own}, set(), 0
+    methods = [function]
+    for method in methods:
+        methods += set(own.methods.get(method, [])) - set(methods)
+    needed = [(own, function.name), *((own, name) for name in set().union(*map(reads, methods)) - {function.name})]
+    meanings, imports, lines = {method.name: own for method in methods}, set(), 0
     for module, name in needed:
         nodes, meaning, more = module.binders.get(name, []), module, []
         if (module, name) == needed[0]:

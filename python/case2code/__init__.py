@@ -67,7 +67,7 @@ def load(out: Union[str, "os.PathLike[str]"], split: str = "train") -> Dataset:
     # Without `data_files`, the cache of `datasets` returns the samples of any earlier folder with the same name.
     patterns = {"train": "data/part-*", "validation": "validation/part-*"}
     files = {name: pattern for name, pattern in patterns.items() if any(Path(out).glob(pattern))}
-    return load_dataset(os.fspath(out), data_files=files, split=split)
+    return load_dataset(os.path.abspath(out), data_files=files, split=split)
 
 
 def start_worker(name: str) -> NoReturn:

@@ -5,7 +5,7 @@ use std::{collections::BTreeSet, ops::RangeInclusive};
 use ruff_python_ast::{self as ast, Stmt};
 use ruff_text_size::{Ranged, TextSize};
 
-use super::module::Module;
+use super::{module::Module, statement::is_import};
 
 /// A statement or branch of a function.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -62,7 +62,7 @@ impl Module<'_> {
     /// Whether the module binds `name`, but only by importing it.
     pub fn only_imports(&self, name: &str) -> bool {
         let mut binding = self.statements.iter().filter(|statement| statement.facts().bound_names.contains(name));
-        self.binds(name) && binding.all(|statement| matches!(statement.node, Stmt::Import(_) | Stmt::ImportFrom(_)))
+        self.binds(name) && binding.all(|statement| is_import(statement.node))
     }
 
     /// The source of the imports, functions, classes and assignments, without assignments that read a name at once which

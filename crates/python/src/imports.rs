@@ -88,9 +88,11 @@ impl AllowedImports {
         self.has_all || ends.any(|end| is_listed(&full_name[..end]))
     }
 
-    /// Whether code may use every part of what this statement imports.
-    pub(super) fn allows_all_of(&self, statement: &Stmt) -> bool {
-        imports_of(statement, self).iter().all(|(_, import)| import.is_allowed && self.allows_name(&import.full_name()))
+    /// Whether a function may contain this import. Nothing checks what the function uses of it, so all of it must be
+    /// harmless.
+    pub(super) fn allows_inner_import(&self, statement: &Stmt) -> bool {
+        let is_harmless = |name: &str| self.allows_name(name) && !stdlib::may_read_outside(name);
+        imports_of(statement, self).iter().all(|(_, import)| import.is_allowed && is_harmless(&import.full_name()))
     }
 
     /// Whether a context may contain this statement. This is false only for imports that are not allowed. For

@@ -22,7 +22,7 @@ struct Method<'a> {
     /// The names in its parameters and annotations. They may refer to members of the class.
     header_names: Vec<&'a str>,
     /// The methods that it calls on its object.
-    called: Vec<&'a str>,
+    called: HashSet<&'a str>,
 }
 
 impl<'a> Module<'a> {
@@ -49,17 +49,22 @@ impl<'a> Module<'a> {
                 is_new_name && !header_names.iter().any(|name| times_bound.contains_key(name))
             });
             // Removes the methods that call a dependent one, then those that call these, and so on.
-            let indices = loop {
-                let first = self.statements.len() + methods.len();
-                let indices: HashMap<&str, usize> = found.iter().map(|method| method.name).zip(first..).collect();
-                found.retain(|method| method.called.iter().all(|name| indices.contains_key(name)));
-                if found.len() == indices.len() {
-                    break indices;
-                }
-            };
+            let mut callers = HashMap::<&str, Vec<&str>>::default();
+            for method in &found {
+                method.called.iter().for_each(|name| callers.entry(name).or_default().push(method.name));
+            }
+            let mut kept: HashSet<&str> = found.iter().map(|method| method.name).collect();
+            let mut removed: Vec<&str> = callers.keys().copied().filter(|name| !kept.contains(name)).collect();
+            while let Some(name) = removed.pop() {
+                removed.extend(callers.remove(name).into_iter().flatten().filter(|caller| kept.remove(caller)));
+            }
+            found.retain(|method| kept.contains(method.name));
+            let first = self.statements.len() + methods.len();
+            let indices: HashMap<&str, usize> = found.iter().map(|method| method.name).zip(first..).collect();
             for Method { node, called, .. } in found {
                 let mut statement = Statement::new(node);
                 statement.called_methods = called.iter().map(|name| indices[name]).collect();
+                statement.called_methods.sort_unstable();
                 methods.push(statement);
             }
         }
@@ -77,7 +82,7 @@ impl<'a> Module<'a> {
         if !has_parameters || !is_plain {
             return None;
         }
-        let (mut names, mut header_names, mut called) = (Vec::new(), Vec::new(), Vec::new());
+        let (mut names, mut header_names, mut called) = (Vec::new(), Vec::new(), HashSet::default());
         let tokens = self.tokens.in_range(def.range());
         for (at, token) in tokens.iter().enumerate().filter(|(_, token)| token.kind() == TokenKind::Name) {
             let name = &self.source[token.range()];
@@ -91,7 +96,7 @@ impl<'a> Module<'a> {
             if object.is_some_and(|object| object.name() == name) {
                 let [dot, method, bracket] = tokens[at + 1..].first_chunk()?;
                 let is_call = dot.kind() == TokenKind::Dot && bracket.kind() == TokenKind::Lpar;
-                called.push(is_call.then_some(&self.source[method.range()])?);
+                called.insert(is_call.then_some(&self.source[method.range()])?);
             }
             names.push(name);
             header_names.extend((token.start() < def.body.first()?.start()).then_some(name));
@@ -127,7 +132,7 @@ impl<'a> Module<'a> {
         if rest_of_line.trim_start().starts_with('#') {
             end += rest_of_line.trim_end().len();
         }
-        let indent = start - self.source[..start].rfind('\n').map_or(0, |newline| newline + 1);
+        let indent = start - self.source[..start].rfind(['\n', '\x0c']).map_or(0, |newline| newline + 1);
         let mut removed: Vec<Range<usize>> = Vec::new();
         if let (Some(object), Some(next)) = (object_of(def), def.parameters.args.get(1)) {
             removed.push(object.start().to_usize()..next.start().to_usize());
@@ -146,7 +151,7 @@ impl<'a> Module<'a> {
         let texts: Vec<Range<usize>> = texts.map(|token| token.range().to_std_range()).collect();
         for (newline, _) in self.source[start..end].match_indices('\n') {
             let line = start + newline + 1;
-            if !texts.iter().any(|text| text.start < line && line <= text.end) {
+            if texts.get(texts.partition_point(|text| text.end < line)).is_none_or(|text| line <= text.start) {
                 let blanks =
                     self.source[line..end].bytes().take(indent).take_while(|byte| matches!(byte, b' ' | b'\t'));
                 removed.push(line..line + blanks.count());

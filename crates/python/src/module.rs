@@ -1,6 +1,6 @@
 //! Parses a module and lists its top-level functions.
 
-use std::cell::OnceCell;
+use std::{cell::OnceCell, collections::BTreeSet};
 
 use records::reason::Reason;
 use ruff_python_ast::{self as ast, PythonVersion, Stmt, token::Tokens};
@@ -140,20 +140,22 @@ impl<'a> Module<'a> {
     /// The basic requirements that a function fails.
     pub(super) fn basic_reasons(&self, node: &Stmt, def: &ast::StmtFunctionDef) -> Vec<Reason> {
         // No example can show a function as its result.
-        let is_returned = |inner: &ast::StmtFunctionDef| {
-            contains_statement(node, &|statement| {
-                let value = statement.as_return_stmt().and_then(|it| it.value.as_ref()?.as_name_expr());
-                value.is_some_and(|name| name.id == inner.name.id)
-            })
+        let nested = def.body.iter().filter_map(Stmt::as_function_def_stmt).filter(|inner| !inner.is_async);
+        let nested: BTreeSet<&str> = nested.map(|inner| inner.name.as_str()).collect();
+        let returns_nested = |statement: &Stmt| {
+            let value = statement.as_return_stmt().and_then(|it| it.value.as_ref()?.as_name_expr());
+            value.is_some_and(|name| nested.contains(name.id.as_str()))
         };
-        let mut nested = def.body.iter().filter_map(Stmt::as_function_def_stmt).filter(|inner| !inner.is_async);
         let is_rejected_import =
-            |it: &Stmt| is_import(it) && !self.inner_imports.is_some_and(|imports| imports.allows_all_of(it));
+            |it: &Stmt| is_import(it) && !self.inner_imports.is_some_and(|imports| imports.allows_inner_import(it));
         let reasons = [
             (def.parameters.args.is_empty(), Reason::NoArguments),
             (!contains_statement(node, &Stmt::is_return_stmt), Reason::NoReturn),
             (contains_statement(node, &is_rejected_import), Reason::ImportInside),
-            (nested.any(|inner| self.inner_imports.is_none() || is_returned(inner)), Reason::NestedDef),
+            (
+                !nested.is_empty() && (self.inner_imports.is_none() || contains_statement(node, &returns_nested)),
+                Reason::NestedDef,
+            ),
         ];
         reasons.into_iter().filter(|(applies, _)| *applies).map(|(_, reason)| reason).collect()
     }

@@ -166,15 +166,31 @@ impl Module<'_> {
         load: &LoadFile<E>,
     ) -> Result<Option<String>, E> {
         let (mut found, mut line_count) = (FoundCode::default(), 0);
-        let reads = global_reads(self.statement(definition.index)).into_iter().filter(|name| *name != definition.name);
-        let mut pending: VecDeque<(String, String)> = reads.map(|name| (path.to_owned(), name)).collect();
+        let (mut reads, mut methods) = (BTreeSet::new(), BTreeSet::from([definition.index]));
+        let mut unread = vec![definition.index];
+        while let Some(index) = unread.pop() {
+            reads.extend(global_reads(self.statement(index)).into_iter().filter(|name| *name != definition.name));
+            for method in self.statement(index).called_methods.iter().filter(|method| methods.insert(**method)) {
+                unread.push(*method);
+                found
+                    .statements
+                    .entry(path.to_owned())
+                    .or_default()
+                    .insert((*method, self.statement_source(*method).into()));
+            }
+            if methods.len() > MAX_NAMES {
+                return Ok(None);
+            }
+        }
+        let mut pending: VecDeque<(String, String)> = reads.into_iter().map(|name| (path.to_owned(), name)).collect();
         // Imports are followed last, because reading another file takes long and the search often fails before.
         let mut imports = Vec::<(String, Import)>::new();
         // The function itself is not part of its context.
         let function = (path.to_owned(), definition.name.clone());
         let mut seen: HashSet<(String, String)> = pending.iter().chain([&function]).cloned().collect();
         // For each name in the context, its file or its import.
-        let mut meanings = HashMap::from_iter([(definition.name.clone(), path.to_owned())]);
+        let own_names = methods.iter().flat_map(|index| defined_names(self.statement(*index).node));
+        let mut meanings: HashMap<String, String> = own_names.map(|name| (name.to_owned(), path.to_owned())).collect();
         loop {
             let Some((path, name)) = pending.pop_front() else {
                 let Some((importer, import)) = imports.pop() else { break };

@@ -5,6 +5,7 @@ use ruff_python_ast::Stmt;
 
 use super::{
     Bindings, Definition, Dependencies, dependencies::program_statements, imports::ImportedName, scope::defined_names,
+    statement::is_import, stdlib,
 };
 
 /// Parameters that example inputs cannot contain.
@@ -77,8 +78,7 @@ impl Bindings<'_, '_> {
     /// not count.
     fn changed_name(&self, index: usize) -> Option<&str> {
         let node = self.module.statement(index).node;
-        let is_import = matches!(node, Stmt::Import(_) | Stmt::ImportFrom(_));
-        defined_names(node).into_iter().find(|name| !is_import && self.changed_names.contains(name))
+        defined_names(node).into_iter().find(|name| !is_import(node) && self.changed_names.contains(name))
     }
 
     /// The first thing that the statement reads from outside the program.
@@ -88,10 +88,7 @@ impl Bindings<'_, '_> {
         if let Some((name, what)) = EXTERNAL_BUILTINS.iter().find(is_external) {
             return Some(format!("`{name}` reads {what}"));
         }
-        // Only these modules have members in the lists above.
-        let may_read = |imported: ImportedName| {
-            ["datetime", "random", "uuid"].iter().any(|module| imported.full_name.starts_with(module))
-        };
+        let may_read = |imported: ImportedName| stdlib::may_read_outside(&imported.full_name);
         if !facts.free_names.keys().filter_map(|name| self.imported(name)).any(may_read) {
             return None;
         }

@@ -47,3 +47,8 @@ pub(super) fn is_builtin(name: &str) -> bool {
 pub(super) fn is_allowed_module(module: &str) -> bool {
     ALLOWED_MODULES.contains(&module)
 }
+
+/// Whether the name belongs to an allowed module that has members which read the clock or random numbers.
+pub(super) fn may_read_outside(full_name: &str) -> bool {
+    matches!(full_name.split('.').next(), Some("datetime" | "random" | "uuid"))
+}

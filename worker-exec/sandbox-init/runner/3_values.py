@@ -49,7 +49,7 @@ def source_of(value):
     columns. Their own repr() rounds numbers and leaves out the middle of long values."""
     try:
         return rebuilding_source(value)
-    except RecursionError:  # the value contains itself
+    except (RecursionError, AttributeError, TypeError, ValueError):  # the value contains itself, or is of a rare kind
         return repr(value)
 
 
@@ -72,7 +72,7 @@ def rebuilding_source(value):
         if value.ndim > 1 and not value.size:
             return "np.empty(%r%s)" % (value.shape, dtype)
         return "np.array(" + source(value.tolist()) + dtype + ")"
-    if package == "numpy" and hasattr(value, "dtype") and value.dtype.kind in "biufc":
+    if package == "numpy" and isinstance(value, sys.modules["numpy"].generic) and value.dtype.kind in "biufc":
         return "np.%s(%s)" % (name, source(value.item()))
     if package == "pandas" and name in ("Series", "DataFrame"):
         rows = value.index.tolist()

@@ -21,6 +21,16 @@ const WORDS: [&str; 17] = [
 /// one element.
 const MAX_VALUES: usize = 2_000;
 
+/// The type itself if its values can be in a set or be keys, and otherwise a text. One unhashable key would spoil all inputs.
+fn hashable(kind: &Type) -> &Type {
+    static TEXT: Type = Type::Str { known: Vec::new(), typical: &[], is_numeric: false };
+    match kind {
+        Type::List(..) | Type::Set(_) | Type::Dict { .. } | Type::Object(_) | Type::Array { .. } => &TEXT,
+        Type::Tuple(parts) | Type::AnyOf(parts) if parts.iter().any(|part| hashable(part) != part) => &TEXT,
+        _ => kind,
+    }
+}
+
 /// Writes the values of one input.
 pub(super) struct ValueWriter<'r> {
     pub random: &'r mut Random,
@@ -98,7 +108,7 @@ impl<'r> ValueWriter<'r> {
             Type::List(element, min_length) => format!("[{}]", self.elements(element, *min_length, depth).join(", ")),
             Type::Iterator(element) => format!("iter([{}])", self.elements(element, 1, depth).join(", ")),
             Type::Set(element) => {
-                let mut elements = self.elements(element, 0, depth);
+                let mut elements = self.elements(hashable(element), 0, depth);
                 elements.sort();
                 elements.dedup();
                 if elements.is_empty() { "set()".into() } else { format!("{{{}}}", elements.join(", ")) }
@@ -115,7 +125,11 @@ impl<'r> ValueWriter<'r> {
                 if entries.is_empty() {
                     let (key, value) = &**others;
                     for _ in 0..1 + self.random.below(4) {
-                        written.push(format!("{}: {}", self.write(key, depth + 1), self.write(value, depth + 1)));
+                        written.push(format!(
+                            "{}: {}",
+                            self.write(hashable(key), depth + 1),
+                            self.write(value, depth + 1)
+                        ));
                     }
                 }
                 format!("{{{}}}", written.join(", "))

@@ -27,7 +27,7 @@ struct Merit {
     /// The examples that are not shown still reach every point that this example and a shown one reach.
     leaves_tests: bool,
     /// If the prompt shows this example too, at most 60% of the shown ones have its output, or at most 30% raise an
-    /// exception. While it shows fewer than `min` examples, these are shares of `min`.
+    /// exception on purpose. While it shows fewer than `min` examples, these are shares of `min`.
     is_varied: bool,
     /// The shown examples have at most [`MAX_SHOWN_BYTES`].
     is_short: bool,
@@ -85,7 +85,12 @@ impl<'a> Shown<'a> {
     fn merit(&self, index: usize) -> Merit {
         let (example, points) = (&self.examples[index], self.coverage.points(index));
         let same_group = self.counts_by_group[self.groups[index]];
-        let max_percent = if example.returns() { 60 } else { 30 };
+        let max_percent = match example.result {
+            Ok(_) => 60,
+            Err(raised) if raised.explicit => 30,
+            // The input does not suit the function, so the example teaches little.
+            Err(_) => 0,
+        };
         Merit {
             adds_needed_output: self.output_count < 2 && example.returns() && same_group == 0,
             new_points: if self.has_new_points { points.difference_count(&self.points) } else { 0 },

@@ -50,18 +50,27 @@ impl Literal {
             Expr::BytesLiteral(literal) => Self::Bytes(literal.value.bytes().collect()),
             Expr::List(list) => Self::List(all(&list.elts)?),
             Expr::Tuple(tuple) => Self::Tuple(all(&tuple.elts)?),
-            Expr::Set(set) => Self::Set(all(&set.elts)?),
+            Expr::Set(set) => Self::Set(all(&set.elts).filter(|items| items.iter().all(Self::is_hashable))?),
             Expr::Call(call)
                 if call.arguments.is_empty() && call.func.as_name_expr().is_some_and(|name| name.id == "set") =>
             {
                 Self::Set(Vec::new())
             }
             Expr::Dict(dict) => {
-                let pair = |item: &DictItem| Some((Self::of(item.key.as_ref()?)?, Self::of(&item.value)?));
+                let pair = |item: &DictItem| {
+                    Some((Self::of(item.key.as_ref()?).filter(Self::is_hashable)?, Self::of(&item.value)?))
+                };
                 Self::Dict(dict.items.iter().map(pair).collect::<Option<_>>()?)
             }
             _ => return None,
         })
+    }
+
+    fn is_hashable(&self) -> bool {
+        match self {
+            Self::Tuple(items) => items.iter().all(Self::is_hashable),
+            other => !matches!(other, Self::List(_) | Self::Set(_) | Self::Dict(_)),
+        }
     }
 
     /// Writes the literal as Python source.
@@ -181,9 +190,22 @@ mod tests {
             assert_eq!(Literal::parse(source).map(|literal| literal.source()).as_deref(), Some(expected), "{source}");
         }
         let huge = "9".repeat(30);
-        for source in
-            ["f(1)", "1 + 2", "x", "f'a'", "[1 2]", "{1: 2, 3}", "{**a}", "1j", "1e999", "[1", "'a", &huge, ""]
-        {
+        for source in [
+            "f(1)",
+            "1 + 2",
+            "x",
+            "f'a'",
+            "[1 2]",
+            "{1: 2, 3}",
+            "{**a}",
+            "{[1]: 2}",
+            "1j",
+            "1e999",
+            "[1",
+            "'a",
+            &huge,
+            "",
+        ] {
             assert_eq!(Literal::parse(source), None, "{source}");
         }
     }

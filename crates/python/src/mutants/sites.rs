@@ -181,7 +181,14 @@ impl<'a> Visitor<'a> for SiteFinder<'_, '_> {
                 return self.visit_body(&r#while.orelse);
             }
             Stmt::FunctionDef(def) => self.function_names.push(def.name.to_string()),
-            Stmt::For(r#for) if !r#for.is_async => self.count_turns(&r#for.iter),
+            Stmt::For(r#for) if !r#for.is_async => {
+                self.count_turns(&r#for.iter);
+                // The loop ends after its first turn.
+                self.replace(
+                    &r#for.iter,
+                    format!("dict(zip([0], ({}))).values()", &self.module.source[r#for.iter.range()]),
+                );
+            }
             _ => {}
         }
         visitor::walk_stmt(self, statement);

@@ -136,3 +136,8 @@ from numpy import round
 
 def replaced_builtin(vector):
     return round(vector)
+
+
+def imports_the_clock(year):
+    import datetime
+    return datetime.date.today().year - year

@@ -1,0 +1,6 @@
+def limit(x):
+    return min(x, 19)
+
+
+def clamp(x):
+    return limit(x)

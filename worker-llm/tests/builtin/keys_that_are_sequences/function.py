@@ -1,0 +1,2 @@
+def f(table):
+    return [len(key) for key in table.keys()]
