@@ -181,7 +181,10 @@ fn attacks_with_numpy_and_pandas() {
     let (python, imports) = (Some(format!("{folder}/bin/python3").into()), vec!["numpy".into(), "pandas".into()]);
     let attacks = attacks();
     let is_attack = |case: &Case| attacks.iter().any(|attack| attack.name == case.name);
-    run_cases_with(ExecSettings { python, imports, ..settings(SandboxChoice::Namespace) }, is_attack);
+    let usual = settings(SandboxChoice::Namespace);
+    // The loaded packages count towards the limit. The attacks need about as much free memory as without them.
+    let memory_limit = usual.memory_limit + 128;
+    run_cases_with(ExecSettings { python, imports, memory_limit, ..usual }, is_attack);
 }
 
 #[test]
