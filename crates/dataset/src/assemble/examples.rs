@@ -44,6 +44,7 @@ pub(super) enum DropReason {
     UndefinedInput,
     TypeError,
     Address,
+    ModuleName,
     TooLong,
     Repeated,
 }
@@ -57,6 +58,7 @@ impl DropReason {
             Self::UndefinedInput => "input reads a name that the answer does not define",
             Self::TypeError => "TypeError or AttributeError",
             Self::Address => "holds a memory address",
+            Self::ModuleName => "names the module in which the sandbox runs programs",
             Self::TooLong => "output too long",
             Self::Repeated => "repeated input",
         }
@@ -177,7 +179,10 @@ fn check_example(example: &ExecutedExample, max_output_chars: usize) -> Result<(
     if has_address(text) || example.arguments.iter().any(|(_, source)| has_address(source)) {
         return Err(DropReason::Address);
     }
-    if text.chars().count() > max_output_chars {
+    if !example.has_literal_output && (text.contains("<class 'program.") || text.contains("module 'program'")) {
+        return Err(DropReason::ModuleName);
+    }
+    if text.len() > max_output_chars && text.chars().count() > max_output_chars {
         return Err(DropReason::TooLong);
     }
     Ok(())
@@ -213,4 +218,19 @@ fn has_address(text: &str) -> bool {
             // The sandbox replaces the address in the repr of an object by `at 0x...`.
             digits >= MIN_ADDRESS_DIGITS || text[..x].ends_with(" at 0")
         })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_output_may_not_name_the_module_of_the_sandbox() {
+        for (repr, expected) in [("<class 'program.Point'>", Err(DropReason::ModuleName)), ("<class 'int'>", Ok(()))] {
+            let (input, outcome) = (String::new(), Outcome::Return(repr.into()));
+            let execution =
+                Execution { input, arguments: Vec::new(), outcome, literal: false, lines: None, killed: Vec::new() };
+            assert_eq!(check_example(&ExecutedExample::new(&execution).expect("it returned"), 100), expected);
+        }
+    }
 }
