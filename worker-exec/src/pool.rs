@@ -64,8 +64,8 @@ struct Shared {
     /// Permits for slow scripts: first for limits up to [`MEDIUM_SCRIPT_LIMIT`], then for higher ones. Each group gets
     /// half of the slots, rounded up, so that scripts that hang leave room for others.
     slow_scripts: [Arc<Semaphore>; 2],
-    /// Locks, chosen by a hash of the script. A script with many tests waits for a permit with one of them at a time, so
-    /// that different scripts take turns.
+    /// A request holds the lock of its script while it waits for `slow_scripts`. So a script with many tests has one
+    /// place in that queue, and different scripts take turns. A hash of the script chooses the lock.
     turns: [AsyncMutex<()>; 256],
     /// The sandboxes that are open and not in use. The last one is used first.
     free_sandboxes: Mutex<Vec<Session>>,

@@ -22,7 +22,7 @@ use super::{
 
 /// The search gives up if a function needs more lines than this, docstrings included. The sample would be too long.
 const MAX_LINES: usize = 400;
-/// It also ends after this many names, which limits the length of a chain of imports.
+/// The search ends after this many names, which limits the length of a chain of imports.
 const MAX_NAMES: usize = 300;
 
 /// The names that a file offers to the other files of its repository.
