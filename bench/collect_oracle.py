@@ -23,6 +23,8 @@ import collect as closure  # noqa: E402
 
 IMPORTS = (ast.Import, ast.ImportFrom)
 NEED_THE_OBJECT = {"__class__", "dir", "eval", "exec", "locals", "super", "vars"}
+REPLACED_BY_STAR = {"math": "pow", "re": "compile",
+                    **dict.fromkeys(["numpy", "pylab", "scipy"], "abs all any bool divmod max min pow round sum")}
 MAX_LINES, MAX_NAMES = 400, 300  # of the search in a repository
 
 
@@ -78,7 +80,8 @@ def binders(body):
     """For each name, the statements that bind it."""
     found = collections.defaultdict(list)
     for node in body:
-        for name in closure.module_bindings(ast.Module([node], [])):
+        is_star = isinstance(node, ast.ImportFrom) and node.names[0].name == "*"
+        for name in REPLACED_BY_STAR.get(node.module, "").split() if is_star else closure.module_bindings(ast.Module([node], [])):
             found[name].append(node)
     return dict(found)
 

@@ -199,7 +199,7 @@ impl Stage for Executor {
             ..Job::new(&input.function.name, &program, &input.examples, self.cpu_limit)
         };
         let id = &input.function.id;
-        let (calls, findings) = run_with_mutants(&self.pool, &input.function, &job, self.max_mutants).await?;
+        let (calls, findings) = run_with_mutants(&self.pool, &input, &job, self.max_mutants).await?;
         let verdict = match calls {
             Err((reason, detail)) => Rejection::of(&input, reason, detail).into(),
             Ok(first) => {

@@ -4,7 +4,7 @@ use std::{collections::HashSet, time::Duration};
 
 use python::{Input, Mutants, Variations, mutants_of, random::Random};
 use queue::stage::StageError;
-use records::{Function, Mutant, Outcome, PROCESS_ENDED};
+use records::{Function, GeneratedInputs, Mutant, Outcome, PROCESS_ENDED, WriteMethod};
 
 use crate::{
     function_run::{Calls, quick_result},
@@ -23,6 +23,11 @@ const GOOD_SCORE_PERCENT: usize = 75;
 /// Number of inputs in each later round of the search.
 const LATER_CANDIDATES: usize = 250;
 const MAX_ROUNDS: usize = 4;
+/// The builtin writer only guesses its inputs, so the search is wider. It tries this many inputs in a round.
+const WIDE_CANDIDATES: usize = 600;
+const MAX_WIDE_ROUNDS: usize = 12;
+/// The wide search ends after this many rounds in a row without a find. With a good score, half as many are enough.
+const MAX_IDLE_ROUNDS: usize = 4;
 /// CPU time for one mutant or one candidate. Usually all of them together need far less.
 const TRIAL_LIMIT: Duration = Duration::from_millis(200);
 /// A function is not measured if its mutants take longer than this, for example because the program forges reports.
@@ -57,44 +62,79 @@ pub struct Findings {
 /// The sandboxes failed. This says nothing about the function.
 pub async fn run_with_mutants(
     pool: &Pool,
-    function: &Function,
+    inputs: &GeneratedInputs,
     job: &Job<'_>,
     max_mutants: usize,
 ) -> Result<(Calls, Findings), StageError> {
-    let Some(first) = Experiment::new(function, job, max_mutants, None) else {
+    let function = &inputs.function;
+    let first = Experiment::new(function, job, max_mutants, 0, |mut variations| {
+        [variations.take(NEAR_CANDIDATES), variations.take_distant(DISTANT_CANDIDATES, &[0, 1, 2, 3, 4])].concat()
+    });
+    let Some(first) = first else {
         return Ok((pool.run_function(&function.id, job).await?, Findings::default()));
     };
     let (mut calls, mut findings) = first.run(pool, &function.id, job).await?;
-    for _ in 1..MAX_ROUNDS {
-        let Some(useful) = calls.as_ref().ok().and_then(|calls| findings.inputs_to_change(calls)) else { break };
-        let examples = format!("{}\n{}", job.examples, findings.added_examples);
-        let job = Job { examples: &examples, ..job.clone() };
-        let next = Experiment::new(function, &job, max_mutants, Some(&useful));
-        let Some(next) = next.filter(|next| !next.candidates.is_empty()) else { break };
-        let (next_calls, mut found) = next.run(pool, &function.id, &job).await?;
-        if found.added_examples.is_empty() {
+    let (is_wide, mut idle_rounds) = (inputs.generation.method.write == WriteMethod::Builtin, 0);
+    for round in 1..if is_wide { MAX_WIDE_ROUNDS } else { MAX_ROUNDS } {
+        let Some(Progress { useful, is_weak, is_complete }) = findings.progress(&calls, max_mutants) else { break };
+        let max_idle_rounds = match (is_wide, is_weak) {
+            (true, true) => MAX_IDLE_ROUNDS,
+            (true, false) if !is_complete => MAX_IDLE_ROUNDS / 2,
+            _ => usize::from(is_weak),
+        };
+        if idle_rounds >= max_idle_rounds {
             break;
         }
-        found.added_examples.insert_str(0, &findings.added_examples);
-        (calls, findings) = (next_calls, found);
+        let examples = format!("{}\n{}", job.examples, findings.added_examples);
+        let job = Job { examples: &examples, ..job.clone() };
+        let next = Experiment::new(function, &job, max_mutants, round, |variations| match is_wide {
+            true => variations.take_wide(WIDE_CANDIDATES, &useful, useful.is_empty() || is_weak && idle_rounds > 0),
+            false => variations.take_distant(LATER_CANDIDATES, &useful),
+        });
+        let Some(next) = next.filter(|next| !next.candidates.is_empty()) else { break };
+        let (next_calls, mut found) = next.run(pool, &function.id, &job).await?;
+        if found.mutants.is_none() {
+            break;
+        } else if found.added_examples.is_empty() {
+            idle_rounds += 1;
+        } else {
+            found.added_examples.insert_str(0, &findings.added_examples);
+            (calls, findings, idle_rounds) = (next_calls, found, 0);
+        }
     }
     Ok((calls, findings))
 }
 
+/// How far the search has come.
+struct Progress {
+    /// The indices of the inputs that are the first to kill some mutant. Empty if no input returns a value.
+    useful: Vec<usize>,
+    /// Whether many mutants survive, or the examples are too few or too alike for a sample.
+    is_weak: bool,
+    /// Whether all mutants are killed, and the function has no others.
+    is_complete: bool,
+}
+
 impl Findings {
-    /// The indices of the inputs that return a value and are the first to kill some mutant. `None` if another round is
-    /// not needed, or would have to repeat slow calls.
-    fn inputs_to_change(&self, calls: &[Call]) -> Option<Vec<usize>> {
-        let (mut killed, mut useful) = (HashSet::<u32>::new(), Vec::new());
+    /// `None` if the function was not measured, or if another round would have to repeat slow calls.
+    fn progress(&self, calls: &Calls, max_mutants: usize) -> Option<Progress> {
+        let calls = calls.as_ref().ok().filter(|calls| !calls.iter().any(misbehaves))?;
+        let (mut killed, mut useful, mut results) = (HashSet::<u32>::new(), Vec::new(), Vec::new());
         for (call, mutants) in calls.iter().zip(&self.killed) {
             let before = killed.len();
             killed.extend(mutants);
-            if killed.len() > before && matches!(call.outcome, Outcome::Return(_)) {
-                useful.push(call.index);
+            useful.extend((killed.len() > before).then_some(call.index));
+            if let Outcome::Return(result) = &call.outcome {
+                results.push(result);
             }
         }
-        let is_weak = killed.len() * 100 < self.mutants.as_ref()?.len() * GOOD_SCORE_PERCENT;
-        (is_weak && !calls.iter().any(misbehaves)).then_some(useful)
+        let count = self.mutants.as_ref()?.len();
+        let is_varied = results.len() > 2 && results.iter().any(|result| *result != results[0]);
+        Some(Progress {
+            useful: if results.is_empty() { Vec::new() } else { useful },
+            is_weak: !is_varied || killed.len() * 100 < count * GOOD_SCORE_PERCENT,
+            is_complete: killed.len() == count && count < max_mutants,
+        })
     }
 }
 
@@ -108,22 +148,23 @@ fn misbehaves(call: &Call) -> bool {
 
 impl Experiment {
     /// Makes at most `max_mutants`. The same function and inputs always give the same experiment. Returns `None` if there
-    /// is nothing to change in the function, or if the program is too long. Later rounds name the `useful` inputs.
-    fn new(function: &Function, job: &Job, max_mutants: usize, useful: Option<&[usize]>) -> Option<Self> {
+    /// is nothing to change in the function, or if the program is too long.
+    /// If the function has more mutants, each round chooses others.
+    fn new(
+        function: &Function,
+        job: &Job,
+        max_mutants: usize,
+        round: usize,
+        candidates: impl FnOnce(Variations) -> Vec<Input>,
+    ) -> Option<Self> {
         if max_mutants == 0 || job.program.len() > MAX_PROGRAM_BYTES {
             return None;
         }
-        let mut random = Random::of(format!("mutants {}", function.id));
+        let seeded = |text: &str| Random::of([text.as_bytes(), &vec![0; round]].concat());
+        let mut random = seeded(&format!("mutants {}", function.id));
         let Mutants { program, changes } = mutants_of(job.program, &function.name, max_mutants, &mut random)?;
-        let variations = Variations::new(function, job.examples, Random::of(job.examples));
-        let candidates = variations.map_or_else(Vec::new, |mut variations| match useful {
-            None => {
-                let mut candidates = variations.take(NEAR_CANDIDATES);
-                candidates.extend(variations.take_distant(DISTANT_CANDIDATES, &[0, 1, 2, 3, 4]));
-                candidates
-            }
-            Some(useful) => variations.take_distant(LATER_CANDIDATES, useful),
-        });
+        let candidates =
+            Variations::new(function, job.examples, seeded(job.examples)).map_or_else(Vec::new, candidates);
         let job = MutantJob {
             program,
             mutant_count: changes.len(),

@@ -174,7 +174,13 @@ fn type_schema(kind: &Type) -> Option<Value> {
             type_schema(&kinds[0])?;
             json!({ "anyOf": kinds.iter().filter_map(type_schema).collect::<Vec<_>>() })
         }
-        Type::Iterator(_) | Type::Function(_) | Type::Object(_) | Type::Class | Type::Array { .. } => return None,
+        Type::Iterator(_)
+        | Type::Function(_)
+        | Type::Object(_)
+        | Type::Expressions(_)
+        | Type::File(_)
+        | Type::Array { .. }
+        | Type::Frame { .. } => return None,
     })
 }
 

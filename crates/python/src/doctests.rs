@@ -1,18 +1,26 @@
 //! Finds the calls of a function that its own docstring shows. Their arguments are natural and valid.
 
+use foldhash::HashMap;
 use ruff_python_ast::{
-    self as ast, Expr,
+    self as ast, Expr, Stmt,
     visitor::{self, Visitor},
 };
 
 use crate::{Input, literals::Literal, with_module};
 
-/// The calls of the function `name` in the lines of `code` that start with `>>>`, if all their arguments are literals.
+/// The calls of the function `name` in the examples of its docstring, if all their arguments are literals or variables
+/// that hold one.
 pub fn doctest_inputs(code: &str, name: &str, parameters: &[String]) -> Vec<Input> {
-    let mut finder = CallFinder { name, parameters, inputs: Vec::new() };
-    for line in code.lines().filter_map(|line| line.trim().strip_prefix(">>> ")).filter(|line| line.contains(name)) {
-        // A statement of several lines does not parse, and is left out.
-        let _ = with_module(line, |module| module.statements.iter().for_each(|it| finder.visit_stmt(it.node)));
+    let docstring = with_module(code, |module| {
+        let first = module.statements.last()?.node.as_function_def_stmt()?.body.first()?;
+        Some(first.as_expr_stmt()?.value.as_string_literal_expr()?.value.to_string())
+    });
+    let mut finder = CallFinder { name, parameters, variables: HashMap::default(), inputs: Vec::new() };
+    for example in docstring.ok().flatten().unwrap_or_default().split(">>> ").skip(1) {
+        let continued = example.lines().skip(1).map_while(|line| line.trim().strip_prefix("... "));
+        let source = example.lines().take(1).chain(continued).collect::<Vec<_>>().join("\n");
+        // An example that does not parse is left out.
+        let _ = with_module(&source, |module| module.statements.iter().for_each(|it| finder.visit_stmt(it.node)));
     }
     finder.inputs
 }
@@ -20,10 +28,16 @@ pub fn doctest_inputs(code: &str, name: &str, parameters: &[String]) -> Vec<Inpu
 struct CallFinder<'f> {
     name: &'f str,
     parameters: &'f [String],
+    /// The values that earlier examples assigned. `None` for those that are no literals.
+    variables: HashMap<String, Option<Literal>>,
     inputs: Vec<Input>,
 }
 
 impl CallFinder<'_> {
+    fn value_of(&self, expression: &Expr) -> Option<Literal> {
+        Literal::of(expression).or_else(|| self.variables.get(expression.as_name_expr()?.id.as_str())?.clone())
+    }
+
     fn input_of(&self, call: &ast::ExprCall) -> Option<Input> {
         let name = match &*call.func {
             Expr::Attribute(attribute) => &attribute.attr.id,
@@ -32,11 +46,11 @@ impl CallFinder<'_> {
         let (by_position, others) = self.parameters.split_at_checked(call.arguments.args.len())?;
         let mut arguments = Vec::new();
         for (parameter, value) in by_position.iter().zip(&call.arguments.args) {
-            arguments.push((parameter.clone(), Literal::of(value)?));
+            arguments.push((parameter.clone(), self.value_of(value)?));
         }
         for parameter in others {
             if let Some(keyword) = call.arguments.find_keyword(parameter) {
-                arguments.push((parameter.clone(), Literal::of(&keyword.value)?));
+                arguments.push((parameter.clone(), self.value_of(&keyword.value)?));
             }
         }
         (name == self.name).then_some(Input(arguments))
@@ -44,6 +58,15 @@ impl CallFinder<'_> {
 }
 
 impl<'a> Visitor<'a> for CallFinder<'_> {
+    fn visit_stmt(&mut self, statement: &'a Stmt) {
+        visitor::walk_stmt(self, statement);
+        if let Stmt::Assign(assign) = statement
+            && let [Expr::Name(name)] = &assign.targets[..]
+        {
+            self.variables.insert(name.id.to_string(), self.value_of(&assign.value));
+        }
+    }
+
     fn visit_expr(&mut self, expression: &'a Expr) {
         self.inputs.extend(expression.as_call_expr().and_then(|call| self.input_of(call)));
         visitor::walk_expr(self, expression);

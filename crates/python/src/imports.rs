@@ -14,28 +14,36 @@ use super::{Bindings, scope::imported_name, stdlib};
 /// on more than their arguments, the second execution shows it.
 #[rustfmt::skip]
 const HARMLESS_NAMES: &[&str] = &[
-    "ast", "codecs.BOM_UTF8", "codecs.decode", "codecs.encode", "codecs.lookup", "colorsys", "contextlib.ExitStack",
-    "contextlib.closing", "contextlib.contextmanager", "contextlib.nullcontext", "contextlib.redirect_stdout",
-    "contextlib.suppress", "csv", "errno", "fnmatch.fnmatchcase", "fnmatch.translate", "html.entities", "io.BytesIO",
-    "io.StringIO", "ipaddress", "logging.getLogger", "os.PathLike", "os.altsep", "os.curdir", "os.extsep",
-    "os.fsdecode", "os.fsencode", "os.fspath", "os.linesep", "os.name", "os.pardir", "os.path.altsep",
-    "os.path.basename", "os.path.commonpath", "os.path.commonprefix", "os.path.curdir", "os.path.dirname",
-    "os.path.extsep", "os.path.isabs", "os.path.join", "os.path.normcase", "os.path.normpath", "os.path.pardir",
-    "os.path.pathsep", "os.path.sep", "os.path.split", "os.path.splitdrive", "os.path.splitext", "os.pathsep",
-    "os.sep", "pathlib.PurePath", "pathlib.PurePosixPath", "pathlib.PureWindowsPath", "pprint.pformat", "shlex.join",
-    "shlex.quote", "shlex.split", "stat", "stringprep", "sys.byteorder", "sys.float_info", "sys.getdefaultencoding",
-    "sys.hexversion", "sys.intern", "sys.maxsize", "sys.maxunicode", "sys.platform", "sys.version_info", "time.gmtime",
-    "time.strftime", "time.strptime", "time.struct_time", "token", "urllib.parse", "warnings.catch_warnings",
-    "warnings.filterwarnings", "warnings.simplefilter", "warnings.warn", "xml.sax.saxutils.escape", "xml.sax.saxutils.quoteattr",
-    "xml.sax.saxutils.unescape",
+    "ast", "codecs.BOM_UTF16_BE", "codecs.BOM_UTF16_LE", "codecs.BOM_UTF32_BE", "codecs.BOM_UTF32_LE",
+    "codecs.BOM_UTF8", "codecs.decode", "codecs.encode", "codecs.escape_decode", "codecs.lookup", "colorsys",
+    "contextlib.ExitStack", "contextlib.closing", "contextlib.contextmanager", "contextlib.nullcontext",
+    "contextlib.redirect_stdout", "contextlib.suppress", "csv", "email.errors", "email.utils.formataddr",
+    "email.utils.parseaddr", "email.utils.parsedate", "email.utils.parsedate_to_datetime", "email.utils.quote",
+    "email.utils.unquote", "errno", "fnmatch.filter", "fnmatch.fnmatch", "fnmatch.fnmatchcase", "fnmatch.translate",
+    "graphlib", "hmac", "html.entities", "inspect.Parameter", "inspect.cleandoc", "inspect.getmro", "inspect.isbuiltin",
+    "inspect.isclass", "inspect.iscoroutinefunction", "inspect.isfunction", "inspect.isgenerator", "inspect.ismethod",
+    "inspect.ismodule", "inspect.signature", "io.BytesIO", "io.SEEK_CUR", "io.SEEK_END", "io.SEEK_SET", "io.StringIO",
+    "io.TextIOBase", "ipaddress", "logging.getLogger", "os.PathLike", "os.SEEK_CUR", "os.SEEK_END", "os.SEEK_SET",
+    "os.altsep", "os.curdir", "os.extsep", "os.fsdecode", "os.fsencode", "os.fspath", "os.linesep", "os.name",
+    "os.pardir", "os.path.altsep", "os.path.basename", "os.path.commonpath", "os.path.commonprefix", "os.path.curdir",
+    "os.path.dirname", "os.path.extsep", "os.path.isabs", "os.path.join", "os.path.normcase", "os.path.normpath",
+    "os.path.pardir", "os.path.pathsep", "os.path.sep", "os.path.split", "os.path.splitdrive", "os.path.splitext",
+    "os.pathsep", "os.sep", "pathlib.PurePath", "pathlib.PurePosixPath", "pathlib.PureWindowsPath",
+    "posixpath.basename", "posixpath.dirname", "posixpath.join", "posixpath.normpath", "posixpath.sep",
+    "posixpath.split", "posixpath.splitext", "pprint.pformat", "quopri", "reprlib", "shlex.join", "shlex.quote",
+    "shlex.split", "socket.inet_aton", "socket.inet_ntoa", "stat", "stringprep", "sys.byteorder", "sys.float_info",
+    "sys.getdefaultencoding", "sys.hexversion", "sys.intern", "sys.maxsize", "sys.maxunicode", "sys.platform",
+    "sys.version_info", "time.gmtime", "time.strftime", "time.strptime", "time.struct_time", "token", "urllib.parse",
+    "warnings.catch_warnings", "warnings.filterwarnings", "warnings.simplefilter", "warnings.warn",
+    "xml.sax.saxutils.escape", "xml.sax.saxutils.quoteattr", "xml.sax.saxutils.unescape",
 ];
 
 /// The modules that `import MODULE` may bind although only parts of them are allowed. Packages are not listed: `import xml`
 /// does not import `xml.sax`.
 #[rustfmt::skip]
 const PARTLY_ALLOWED_MODULES: &[&str] = &[
-    "codecs", "contextlib", "fnmatch", "io", "logging", "os", "os.path", "pathlib", "pprint", "shlex", "sys", "time",
-    "warnings",
+    "codecs", "contextlib", "email.utils", "fnmatch", "inspect", "io", "logging", "os", "os.path", "pathlib",
+    "posixpath", "pprint", "shlex", "socket", "sys", "time", "warnings",
 ];
 
 /// Modules of the standard library that read or change something outside of the program. Rejections do not suggest

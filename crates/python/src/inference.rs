@@ -6,6 +6,7 @@ mod graph;
 mod kind;
 mod modules;
 mod names;
+pub(crate) mod objects;
 mod patterns;
 mod types;
 
@@ -47,11 +48,22 @@ pub enum Type {
     },
     /// Bytes, with the values that the function looks for in them.
     Bytes(Vec<Vec<u8>>),
-    /// An array of numbers. The program imports numpy as `np`.
+    /// An array of numbers.
     Array {
+        /// An expression for the module, usually `np`.
+        numpy: String,
         /// Whether it needs two dimensions.
         is_matrix: bool,
     },
+    /// A data frame or a series.
+    Frame {
+        /// An expression for the module, usually `pd`.
+        pandas: String,
+        /// The name of each column and the type of its cells. A series has one column with an empty name.
+        columns: Vec<(String, Type)>,
+    },
+    /// An open file. Its content is a string or bytes.
+    File(Box<Type>),
     /// A list, with its minimum length.
     List(Box<Type>, usize),
     /// A tuple with these items.
@@ -71,8 +83,8 @@ pub enum Type {
     Function(Box<Type>),
     /// An object with these attributes.
     Object(Vec<(String, Type)>),
-    /// A class.
-    Class,
+    /// One of these expressions, such as classes or dates.
+    Expressions(&'static [&'static str]),
     /// One of these values.
     OneOf(Vec<Literal>),
     /// Any of these types. The first one is the most likely.
@@ -104,9 +116,7 @@ pub fn parameter_types(program: &str, name: &str) -> Result<Vec<Parameter>, Synt
             _ => None,
         })?;
         let mut evaluator = Evaluator::new(module.source);
-        let mut imports = statements().filter_map(Stmt::as_import_stmt).flat_map(|import| &import.names);
-        evaluator.graph.has_numpy =
-            imports.any(|alias| &alias.name == "numpy" && alias.asname.as_deref() == Some("np"));
+        statements().for_each(|statement| evaluator.add_packages(statement));
         statements().for_each(|statement| evaluator.visit_stmt(statement));
         let function = evaluator.names[name];
         let mut parameters = Vec::new();
@@ -115,6 +125,14 @@ pub fn parameter_types(program: &str, name: &str) -> Result<Vec<Parameter>, Synt
             let value = evaluator.graph.part(function, Part::Entry(name.clone()));
             if let Some(annotation) = parameter.annotation() {
                 evaluator.add_declared_type(value, annotation, ANNOTATION_WEIGHT);
+            }
+            // Without a seed, the results would differ from run to run.
+            if matches!(name.as_str(), "random_state" | "seed")
+                && parameter.default().is_some_and(Expr::is_none_literal_expr)
+            {
+                let kind = Type::Int { known: Vec::new(), is_small: true };
+                parameters.push(Parameter { name, kind, constants: Vec::new(), is_optional: false });
+                continue;
             }
             let is_immutable =
                 |default: &Expr| !matches!(default, Expr::List(_) | Expr::Dict(_) | Expr::Set(_) | Expr::Call(_));

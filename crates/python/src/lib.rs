@@ -7,7 +7,7 @@
 //!   source.
 //! - [`Module::context_from_repository`] finds what a function needs from other files of its repository.
 //! - [`examples_block`] finds the example inputs in a model's answer, and [`program_defining`] a function.
-//! - [`parameter_types`] infers the types of a function's parameters.
+//! - [`parameter_types`] infers the types of a function's parameters, and [`random_arguments`] writes values of them.
 //! - [`mutants_of`] changes a function in one small place, and [`Variations`] changes its inputs.
 //! - [`literals`] reads and writes literals and the output of `repr`.
 
@@ -34,6 +34,7 @@ mod screens;
 mod source;
 mod statement;
 mod stdlib;
+mod values;
 mod variations;
 
 pub use anatomy::{CoveragePoint, CoveragePoints};
@@ -50,4 +51,5 @@ pub use reformat::reformatted;
 pub use repository::{LoadFile, RepositoryFile};
 pub use rewrite::RemovedParts;
 pub use source::{DecodeError, decode, normalize};
+pub use values::random_arguments;
 pub use variations::{Input, Variations};

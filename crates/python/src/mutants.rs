@@ -14,7 +14,6 @@ use ruff_python_ast::Stmt;
 use ruff_source_file::LineRanges;
 use ruff_text_size::TextRange;
 
-pub(crate) use self::sites::assigned_constants;
 use self::sites::{Site, SiteFinder, Wrap};
 use crate::{Module, random::Random, with_module};
 

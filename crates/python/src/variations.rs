@@ -13,11 +13,12 @@ use ruff_python_ast::{
 
 use self::change::ValueChanger;
 use crate::{
-    Parameter, entries,
+    Parameter, Type, entries,
     literals::{Literal, strings::quote},
-    mutants::assigned_constants,
     parameter_types,
     random::Random,
+    random_arguments,
+    values::ValueWriter,
     with_module,
 };
 
@@ -26,6 +27,18 @@ const MAX_TEXT: usize = 20;
 /// Maximum number of attempts for each input. A bool has only two values, so many attempts repeat a known input.
 const ATTEMPTS_PER_INPUT: usize = 5;
 
+/// With these words, a program treats values of different types differently.
+const TYPE_CHECKS: [&str; 8] = [
+    "isinstance(",
+    "type(",
+    "hasattr(",
+    "getattr(",
+    "callable(",
+    "isscalar(",
+    "except TypeError",
+    "except AttributeError",
+];
+
 /// The arguments of one call: names and values.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Input(pub Vec<(String, Literal)>);
@@ -33,29 +46,38 @@ pub struct Input(pub Vec<(String, Literal)>);
 impl Input {
     /// The input as a line of a Python list.
     pub fn line(&self) -> String {
-        let arguments = self.0.iter().map(|(name, value)| format!("{}: {}", quote(name), value.source()));
-        format!("    {{{}}},\n", arguments.collect::<Vec<_>>().join(", "))
+        format!("    {},\n", self.source())
     }
 
-    /// The arguments as a dict in the format of Python's module `marshal`.
+    fn source(&self) -> String {
+        let arguments = self.0.iter().map(|(name, value)| format!("{}: {}", quote(name), value.source()));
+        format!("{{{}}}", arguments.collect::<Vec<_>>().join(", "))
+    }
+
+    /// The dict of arguments in the format of Python's module `marshal`. If one is no literal, the source of the dict.
     pub fn marshalled(&self) -> Vec<u8> {
-        Literal::marshalled_dict(self.0.iter().map(|(name, value)| (name.as_str(), value)))
+        if !self.0.iter().any(|(_, value)| value.has_code()) {
+            return Literal::marshalled_dict(self.0.iter().map(|(name, value)| (name.as_str(), value)));
+        }
+        let mut bytes = Vec::new();
+        Literal::Str(self.source()).marshal(&mut bytes);
+        bytes
     }
 }
 
 /// Inputs made from others by changing some arguments. The same function, inputs and random numbers always give
 /// the same result.
 pub struct Variations {
-    /// The inputs that consist of literals, each with its index in `examples`.
+    /// The inputs to change, each with its index in `examples`.
     originals: Vec<(usize, Input)>,
     known_values: BTreeMap<String, KnownValues>,
-    /// The constants with which the function compares its parameters, as in the dictionary of a fuzzer. Inputs near these
-    /// values reach other branches.
-    compared: Vec<(String, Literal)>,
-    /// All numbers and short texts in the function's code and in the variables that it may read.
+    parameters: Vec<Parameter>,
+    /// All numbers and short texts in the program, as in the dictionary of a fuzzer.
     constants: Vec<Literal>,
-    /// The parameters that a call can leave out.
-    optional: Vec<String>,
+    /// Whether the program looks at the types of values.
+    checks_types: bool,
+    /// Whether the function returns a value for some input.
+    has_results: bool,
     known: HashSet<Vec<u8>>,
     random: Random,
 }
@@ -69,11 +91,11 @@ struct KnownValues {
 }
 
 impl Variations {
-    /// `examples` is the code that builds the known inputs. Returns `None` if none of them consists of literals.
+    /// `examples` is the code that builds the known inputs. Returns `None` if it writes out none of them.
     pub fn new(function: &Function, examples: &str, random: Random) -> Option<Self> {
         let parse = |entry: Vec<(String, String)>| -> Option<Input> {
             let is_named = !entry.is_empty() && entry.iter().all(|(name, _)| function.parameters.contains(name));
-            let arguments = entry.into_iter().map(|(name, source)| Some((name, Literal::parse(&source)?)));
+            let arguments = entry.into_iter().map(|(name, source)| Some((name, Literal::parse_with_code(&source)?)));
             if is_named { arguments.collect::<Option<_>>().map(Input) } else { None }
         };
         let entries = entries(examples)?.into_iter().enumerate();
@@ -87,19 +109,16 @@ impl Variations {
         known_values.values_mut().for_each(|known| known.are_choices = are_choices(&known.values));
         let program = function.program();
         // A program with a syntax error has no constants.
-        let compared =
-            |parameter: Parameter| parameter.constants.into_iter().map(move |it| (parameter.name.clone(), it));
         let parameters = parameter_types(&program, &function.name).unwrap_or_default();
-        let optional = parameters.iter().filter(|it| it.is_optional).map(|it| it.name.clone()).collect();
-        let compared = parameters.into_iter().flat_map(compared);
-        let constants = constants_of(&program, &function.name);
-        let compared = compared.collect();
+        let constants = constants_of(&program);
+        let checks_types = TYPE_CHECKS.iter().any(|check| program.contains(check));
         (!originals.is_empty()).then_some(Self {
             originals,
             known_values,
-            compared,
+            parameters,
             constants,
-            optional,
+            checks_types,
+            has_results: true,
             known,
             random,
         })
@@ -113,10 +132,30 @@ impl Variations {
     /// Makes up to `count` inputs by large changes. `useful` holds the indices of the inputs to change. If it is empty,
     /// the types were probably wrong, so other types are tried. Short inputs come first: they are easier to read.
     pub fn take_distant(mut self, count: usize, useful: &[usize]) -> Vec<Input> {
-        self.originals.retain(|(index, _)| useful.is_empty() || useful.contains(index));
+        self.keep(useful);
         let mut made = self.make(count, if useful.is_empty() { Distance::OtherTypes } else { Distance::Far });
         made.sort_by_cached_key(|input| input.marshalled().len());
         made
+    }
+
+    /// Like [`Self::take_distant`], but for inputs whose types were only guessed. It also writes wholly new inputs. Values
+    /// of other types often look unnatural, so they come last, and only if the program checks types or `is_stuck` is set.
+    pub fn take_wide(mut self, count: usize, useful: &[usize], is_stuck: bool) -> Vec<Input> {
+        self.keep(useful);
+        let mut made: Vec<Input> =
+            (0..count / 4).map(|_| random_arguments(&self.parameters, &mut self.random)).collect();
+        made.retain(|input| self.known.insert(input.marshalled()));
+        made.extend(self.make(count / 2, Distance::Far));
+        made.sort_by_cached_key(|input| input.marshalled().len());
+        if is_stuck || self.checks_types {
+            made.extend(self.make(count - made.len(), Distance::OtherTypes));
+        }
+        made
+    }
+
+    fn keep(&mut self, useful: &[usize]) {
+        self.has_results = !useful.is_empty();
+        self.originals.retain(|(index, _)| useful.is_empty() || useful.contains(index));
     }
 
     fn make(&mut self, count: usize, distance: Distance) -> Vec<Input> {
@@ -129,11 +168,18 @@ impl Variations {
     }
 
     fn vary(&mut self, original: usize, distance: Distance) -> Input {
-        let Self { originals, known_values, compared, constants, optional, random, .. } = self;
-        let mut input = originals[original].1.clone();
-        let (always_changed, is_distant) = (random.below(input.0.len()), distance != Distance::Near);
-        for (at, (name, value)) in input.0.iter_mut().enumerate() {
-            if at != always_changed && !random.chance(40) {
+        let Self { originals, known_values, parameters, constants, has_results, random, .. } = self;
+        let Input(original) = &originals[original].1;
+        let parameter = |name: &str| parameters.iter().find(|parameter| parameter.name == name);
+        let mut arguments = original.clone();
+        let (always_changed, is_distant) = (random.below(arguments.len()), distance != Distance::Near);
+        // An odd type should be in an example only if it is the reason for the result.
+        let percent_of_others =
+            if distance == Distance::OtherTypes && *has_results { 0 } else { 40.min(100 / original.len()) };
+        let mut neighbours = Vec::new();
+        original.iter().filter(|_| is_distant).for_each(|(_, value)| value.walk(&mut |it| neighbours.push(it)));
+        for (at, (name, value)) in arguments.iter_mut().enumerate() {
+            if at != always_changed && !random.chance(percent_of_others) {
                 continue;
             }
             let known = &known_values[name];
@@ -141,19 +187,38 @@ impl Variations {
                 *value = random.pick(&known.values).clone();
                 continue;
             }
-            let compared = compared.iter().filter(|(parameter, _)| parameter == name).map(|(_, value)| value).collect();
-            let mut changer = ValueChanger { compared, constants, is_distant, random };
-            if distance == Distance::OtherTypes && changer.random.chance(60) {
-                *value = changer.any_value();
-                continue;
-            }
-            for _ in 0..=changer.random.below(if is_distant { 3 } else { 1 }) {
+            let mut changer = ValueChanger {
+                compared: parameter(name).map_or(&[], |parameter| &parameter.constants),
+                may_be_large: parameter(name).is_some_and(|parameter| may_be_large(&parameter.kind)),
+                neighbours: &neighbours,
+                constants,
+                distance,
+                random,
+            };
+            for _ in 0..=changer.random.below(if distance == Distance::Far { 3 } else { 1 }) {
                 *value = changer.value(value, true);
             }
         }
-        // A default value shows only if an input leaves the argument out.
-        input.0.retain(|(name, _)| !optional.contains(name) || random.chance(85));
-        input
+        // A default value shows only if an input leaves the argument out, and an option only if an input sets it.
+        arguments.retain(|(name, _)| parameter(name).is_none_or(|it| !it.is_optional) || random.chance(85));
+        if is_distant
+            && let Some(option) = parameters.get(random.below(parameters.len()))
+            && original.iter().all(|(name, value)| *name != option.name || *value == Literal::None)
+        {
+            arguments.retain(|(name, _)| *name != option.name);
+            // Options such as weights must have the shape of another argument.
+            let value = match &random.pick(original).1 {
+                other @ (Literal::List(_) | Literal::Code { .. })
+                    if option.constants.contains(&Literal::None) && random.chance(30) =>
+                {
+                    other.clone()
+                }
+                _ => ValueWriter::new(random).value(&option.kind),
+            };
+            arguments.push((option.name.clone(), value));
+            arguments.sort_by_key(|(name, _)| parameters.iter().position(|parameter| parameter.name == *name));
+        }
+        Input(arguments)
     }
 }
 
@@ -165,6 +230,13 @@ enum Distance {
     OtherTypes,
 }
 
+fn may_be_large(kind: &Type) -> bool {
+    match kind {
+        Type::AnyOf(kinds) => kinds.iter().any(may_be_large),
+        kind => matches!(kind, Type::Int { is_small: false, .. }),
+    }
+}
+
 fn are_choices(values: &[Literal]) -> bool {
     let texts = values.iter().filter_map(|value| if let Literal::Str(text) = value { Some(text) } else { None });
     let texts: Vec<&String> = texts.collect();
@@ -172,9 +244,8 @@ fn are_choices(values: &[Literal]) -> bool {
     texts.len() == values.len() && texts.len() >= 3.max(2 * distinct.len())
 }
 
-/// The numbers and short texts in the last function called `name` and in the module's variables, except those in
-/// docstrings and error messages.
-fn constants_of(program: &str, name: &str) -> Vec<Literal> {
+/// The numbers and short texts in a program, in order, except those in docstrings and error messages.
+fn constants_of(program: &str) -> Vec<Literal> {
     struct Constants(Vec<Literal>);
     impl<'a> Visitor<'a> for Constants {
         fn visit_stmt(&mut self, statement: &'a Stmt) {
@@ -186,7 +257,19 @@ fn constants_of(program: &str, name: &str) -> Vec<Literal> {
 
         fn visit_expr(&mut self, expression: &'a Expr) {
             let constant = match expression {
+                Expr::StringLiteral(it) if matches!(it.value.to_str(), "nan" | "inf" | "-inf") => {
+                    self.0.extend(Literal::parse_with_code(&format!("float('{}')", it.value)));
+                    Literal::of(expression)
+                }
                 Expr::StringLiteral(_) | Expr::BytesLiteral(_) | Expr::NumberLiteral(_) => Literal::of(expression),
+                Expr::Attribute(it)
+                    if it.attr.contains("nan") || it.attr.ends_with("na") || it.attr.ends_with("null") =>
+                {
+                    Literal::parse_with_code("float('nan')")
+                }
+                Expr::Attribute(it) if it.attr.ends_with("inf") || it.attr.ends_with("finite") => {
+                    Literal::parse_with_code("float('inf')")
+                }
                 _ => None,
             };
             let is_useful =
@@ -198,14 +281,8 @@ fn constants_of(program: &str, name: &str) -> Vec<Literal> {
         fn visit_annotation(&mut self, _: &'a Expr) {}
     }
     let constants = with_module(program, |module| {
-        let functions = module.statements.iter().filter_map(|statement| statement.node.as_function_def_stmt());
         let mut constants = Constants(Vec::new());
-        if let Some(function) = functions.rev().find(|function| function.name.as_str() == name) {
-            constants.visit_body(&function.body);
-        }
-        for constant in module.statements.iter().flat_map(|statement| assigned_constants(statement.node)) {
-            constants.visit_expr(constant);
-        }
+        module.statements.iter().for_each(|statement| constants.visit_stmt(statement.node));
         constants.0
     });
     constants.unwrap_or_default()
@@ -261,8 +338,16 @@ mod tests {
     }
 
     #[test]
-    fn inputs_that_are_no_literals_do_not_change() {
-        let blocks = ["[dict(a=f(1))]", "[dict(b=1)]", "[dict()]", "[dict(a=i) for i in range(3)]"];
+    fn literals_inside_of_calls_change() {
+        let values = variations(IDENTITY, "examples = [dict(a=__import__('m').Box(kind, (True), of=lambda: True))]", 9);
+        let sources: BTreeSet<String> = values.iter().map(Literal::source).collect();
+        let expected = ["(False), of=lambda: True", "(True), of=lambda: False"];
+        assert_eq!(sources, expected.map(|rest| format!("__import__('m').Box(kind, {rest})")).into());
+    }
+
+    #[test]
+    fn inputs_that_are_not_written_out_do_not_change() {
+        let blocks = ["[dict(a=x)]", "[dict(b=1)]", "[dict()]", "[dict(a=i) for i in range(3)]"];
         for block in blocks {
             assert_eq!(variations(IDENTITY, &format!("examples = {block}"), 5), [], "{block}");
         }

@@ -272,7 +272,7 @@ def call_on_examples(job):
     if job.mutants:
         restore = restore_names
         try:
-            run_mutants(job, function)
+            run_mutants(job, function, names)
         except:  # the worker then treats the function as not measured
             pass
         restore()

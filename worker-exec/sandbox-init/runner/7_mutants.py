@@ -7,7 +7,8 @@
 MAX_STEPS = 5_000  # of one call of the function itself
 SPARE_STEPS = 50  # A mutant may take three times as many steps as the function, and this many more.
 MAX_MEASURE_STEPS = 300_000  # of all calls with examples. A function that needs more is not measured.
-MAX_SEARCH_STEPS = 8_000  # of all calls with further inputs
+MAX_CANDIDATE_STEPS = 1_000  # of one call with a further input
+MEAN_SEARCH_STEPS = 75  # The search may take this many steps for each further input.
 MAX_KILLS = 5  # A mutant is tried until this many examples kill it. That is enough to show one and hold one out.
 MIN_RESULTS = 6  # If fewer examples return a value, the search adds inputs to make up for those that failed.
 MAX_ADDED = 6
@@ -31,6 +32,15 @@ def comparable(value):
         if "{" not in text and " at 0x" not in text:
             return text
     return hide_addresses(canonical_text(value))
+
+
+def builder(candidate):
+    """Returns a function that builds a further input anew each time, from the names of a program."""
+    source = load_value(candidate)
+    if type(source) is not str:
+        return lambda names: load_value(candidate)
+    code = compile(source, "<examples>", "eval", 0, True)
+    return lambda names: eval(code, names)
 
 
 class Mutants:
@@ -65,16 +75,24 @@ class Mutants:
         finally:
             self.steps += max_steps - steps_left(steps)
 
-    def expect(self, example):
+    def expect(self, example, max_steps=MAX_STEPS):
         """Calls the function itself. Returns its result, how many steps a mutant may take, whether the result is an
         exception, and the mutants that can have another result."""
         reached.clear()
         before = self.steps
-        result = self.call(0, example, MAX_STEPS)
+        result = self.call(0, example, max_steps)
         max_steps = 3 * (self.steps - before) + SPARE_STEPS
-        if result is None:
+        if result is None or " at 0x" in result:  # no sample shows an address
             return None, max_steps, False, ()
         return result, max_steps, result.startswith("!"), reached | self.reached_by_definition
+
+    def kills(self, mutant, build, result, max_steps, raises):
+        """Whether a mutant has another result for a further input."""
+        try:
+            example = build(self.functions[mutant][1])
+        except Exception:  # the input needs a constant that this mutant changes
+            return False
+        return self.call(mutant, example, max_steps, raises) != result
 
     def begin(self, trial):
         """Tells the worker which mutant or input is next. If that ends the process, the worker skips it next time."""
@@ -107,21 +125,30 @@ class Mutants:
         self.steps = 0
         # If a function has few results, each needs two examples: one to show, and one to test an answer with.
         rare = {it for it in results if results.count(it) == 1} if len(set(results)) < MIN_RESULTS <= len(results) else set()
+        max_search_steps = MEAN_SEARCH_STEPS * len(self.job.candidates)
         for index, candidate in enumerate(self.job.candidates):
-            if not alive and not rare and len(results) >= min_results or self.steps > MAX_SEARCH_STEPS:
+            has_results = len(results) >= min_results and len(set(results)) > 1
+            if not alive and not rare and has_results or self.steps > max_search_steps:
                 return
             self.begin(self.job.mutant_count + 1 + index)
-            result, max_steps, raises, affected = self.expect(load_value(candidate))
+            try:
+                build = builder(candidate)
+                example = build(self.functions[0][1])
+            except Exception:  # such as the 30th of February
+                continue
+            result, max_steps, raises, affected = self.expect(example, MAX_CANDIDATE_STEPS)
             if result is None or len(result) > MAX_ADDED_TEXT:
                 continue
             for mutant in alive:
-                if mutant in affected and self.call(mutant, load_value(candidate), max_steps, raises) != result:
+                if mutant in affected and self.kills(mutant, build, result, max_steps, raises):
                     break
             else:
-                if result not in rare and (raises or len(results) >= min_results or result in results):
+                if result not in rare and (raises or has_results or result in results and len(results) > 2):
                     continue
+            if self.kills(0, build, result, max_steps, raises):
+                continue  # the result changes from call to call, so the input would make the function unstable
             affected = sorted(affected.intersection(self.functions))
-            killed = [it for it in affected if self.call(it, load_value(candidate), max_steps, raises) != result]
+            killed = [it for it in affected if self.kills(it, build, result, max_steps, raises)]
             alive = [mutant for mutant in alive if mutant not in killed]
             rare.discard(result)
             if result not in results and len(set(results)) < MIN_RESULTS <= len(results):
@@ -130,7 +157,7 @@ class Mutants:
             yield index, killed
 
 
-def run_mutants(job, function):
+def run_mutants(job, function, names):
     """Runs all mutants on the examples, and then on further inputs. Adds the inputs that `search` finds useful."""
     send(b"M", number(0))
     flush()  # the results of the calls must not get lost if a mutant ends the process
@@ -147,7 +174,7 @@ def run_mutants(job, function):
     found = mutants.search(alive, results, min(MIN_RESULTS, len(expected)))
     for _, (index, mutants_of_input) in zip(range(MAX_ADDED), found):
         send(b"A", number(index))
-        example = load_value(job.candidates[index])
+        example = builder(job.candidates[index])(names)
         send_input(example, len(killed))
         call(job, function, example)
         killed.append(mutants_of_input)

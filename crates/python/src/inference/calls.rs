@@ -7,11 +7,13 @@ use super::{
     evaluate::{Evaluator, NUMBER, SEQUENCE},
     graph::{Part, Trait, Value},
     kind::Kind,
+    names::has_word,
+    objects::CLASS,
 };
 use crate::literals::Literal;
 
 /// The methods that identify the type of a value.
-const METHODS: [(Kind, &str); 7] = [
+const METHODS: [(Kind, &str); 8] = [
     (
         Kind::Str,
         "capitalize casefold center encode endswith expandtabs find format isalnum isalpha isascii isdecimal isdigit \
@@ -23,6 +25,7 @@ const METHODS: [(Kind, &str); 7] = [
     (Kind::List, "append extend insert pop remove reverse sort"),
     (Kind::Dict, "get items keys popitem setdefault update values"),
     (Kind::Set, "add difference discard intersection issubset issuperset symmetric_difference union"),
+    (Kind::File, "read readline readlines seek tell"),
     (Kind::Int, "bit_length to_bytes"),
     (Kind::Float, "is_integer"),
 ];
@@ -36,9 +39,14 @@ impl<'a> Evaluator<'a> {
             let value = self.value_of(&keyword.value);
             keywords.extend(keyword.arg.as_ref().map(|name| (name.as_str(), value)));
         }
+        let path = &self.source[call.func.range()];
+        let (root, rest) = path.split_at(path.find('.').unwrap_or(path.len()));
         let (collection, result) = match &*call.func {
+            function if self.is_unbound(function) && self.imports.contains_key(root) => {
+                return self.result_of_module_call(&[&self.imports[root], rest].concat(), &arguments);
+            }
             Expr::Attribute(ast::ExprAttribute { value: module, .. }) if self.is_unbound(module) => {
-                return self.result_of_module_call(&self.source[call.func.range()], &arguments);
+                return self.result_of_module_call(path, &arguments);
             }
             Expr::Attribute(attribute) => {
                 let object = self.value_of(&attribute.value);
@@ -78,6 +86,10 @@ impl<'a> Evaluator<'a> {
                 }
                 self.graph.new_value_of(Kind::Bool)
             }
+            ("issubclass", _) => {
+                self.graph.vote(first, &[CLASS], 10);
+                self.graph.new_value_of(Kind::Bool)
+            }
             ("getattr" | "hasattr", _) => {
                 self.graph.vote(first, &[Kind::Object], 3);
                 match sources.get(1).and_then(|name| self.literal(name)) {
@@ -105,10 +117,7 @@ impl<'a> Evaluator<'a> {
                 self.graph.new_value_of(Kind::Str)
             }
             ("ord", _) => {
-                let characters = ["a", "z", "B", "5", " "].map(|character| Literal::Str(character.into()));
-                self.graph.vote(first, &[Kind::Str], 3);
-                self.graph.facts(first).constants.extend(characters);
-                self.graph.facts(first).traits.insert(Trait::Choice);
+                self.require_character(first);
                 self.graph.new_value_of(Kind::Int)
             }
             ("abs" | "pow" | "round", _) => {
@@ -164,6 +173,13 @@ impl<'a> Evaluator<'a> {
         }
     }
 
+    pub fn require_character(&mut self, value: Value) {
+        let characters = ["a", "z", "B", "5", " "].map(|character| Literal::Str(character.into()));
+        self.graph.vote(value, &[Kind::Str], 3);
+        self.graph.facts(value).constants.extend(characters);
+        self.graph.facts(value).traits.insert(Trait::Choice);
+    }
+
     fn new_list_of_tuples(&mut self, items: &[Value]) -> Value {
         let tuple = self.graph.new_value_of(Kind::Tuple);
         self.graph.facts(tuple).parts.extend((0..).map(Part::Item).zip(items.iter().copied()));
@@ -177,11 +193,15 @@ impl<'a> Evaluator<'a> {
         if name == "copy" {
             return object;
         }
-        if self.add_array_member(object, name) {
+        if self.add_member(object, name) {
+            if has_word("drop drop_duplicates dropna fillna groupby reset_index set_index sort_values", name) {
+                // The result has the same columns.
+                arguments.iter().filter(|_| name != "fillna").for_each(|names| self.add_columns(object, *names));
+                return object;
+            }
             return self.graph.new_value();
         }
-        let has_method = |names: &str| names.split(' ').any(|method| method == name);
-        let kind = METHODS.iter().find(|(_, names)| has_method(names)).map(|(kind, _)| *kind);
+        let kind = METHODS.iter().find(|(_, names)| has_word(names, name)).map(|(kind, _)| *kind);
         if let Some(kind) = kind {
             self.graph.vote(object, &[kind], 3);
         }
@@ -197,6 +217,15 @@ impl<'a> Evaluator<'a> {
                 self.graph.vote(object, &[Kind::Object], 3);
                 let method = self.graph.part(object, Part::Attribute(name.into()));
                 self.call(method, arguments, &[])
+            }
+            (Some(Kind::File), _) => {
+                self.graph.vote(object, &[Kind::File], 20);
+                let content = self.graph.part(object, Part::Element);
+                match name {
+                    "read" | "readline" => content,
+                    "readlines" => self.graph.new_list_of(content),
+                    _ => self.graph.new_value_of(Kind::Int),
+                }
             }
             (Some(Kind::Str), "encode") => self.graph.new_value_of(Kind::Bytes),
             (Some(Kind::Str), "format") => self.graph.new_value_of(Kind::Str),

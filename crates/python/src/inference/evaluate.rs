@@ -1,6 +1,6 @@
 //! Follows the values through a program and collects what its statements and expressions show about them.
 
-use std::collections::HashMap;
+use std::collections::{BTreeMap, HashMap};
 
 use ruff_python_ast::{
     self as ast, CmpOp, Expr, Operator, Stmt,
@@ -11,7 +11,7 @@ use super::{
     graph::{Graph, Part, Trait, Value},
     kind::Kind,
 };
-use crate::literals::Literal;
+use crate::{AllowedImports, imports::imports_of, literals::Literal};
 
 pub(super) const NUMBER: &[Kind] = &[Kind::Int, Kind::Float];
 pub(super) const SEQUENCE: &[Kind] = &[Kind::List, Kind::Str];
@@ -20,7 +20,9 @@ pub(super) struct Evaluator<'a> {
     pub graph: Graph,
     pub source: &'a str,
     /// The value that each name has at the moment.
-    pub names: HashMap<&'a str, Value>,
+    pub names: BTreeMap<&'a str, Value>,
+    /// The full name of each imported name.
+    pub imports: HashMap<&'a str, String>,
     /// The function that contains the visited statement.
     function: Value,
 }
@@ -61,6 +63,23 @@ impl<'a> Visitor<'a> for Evaluator<'a> {
                 self.visit_body(&def.body);
                 (self.names, self.function) = (outer_names, outer_function);
             }
+            Stmt::Import(_) | Stmt::ImportFrom(_) => {
+                let imports = imports_of(statement, &AllowedImports::all());
+                self.imports.extend(imports.into_iter().map(|(name, import)| (name, import.full_name())));
+            }
+            Stmt::If(choice) => {
+                let condition = self.value_of(&choice.test);
+                self.graph.facts(condition).traits.insert(Trait::Condition);
+                let before = self.names.clone();
+                self.visit_body(&choice.body);
+                choice.elif_else_clauses.iter().for_each(|clause| self.visit_elif_else_clause(clause));
+                // After `if size is None: size = 3`, the uses of `size` also tell something about the argument.
+                for (name, value) in before {
+                    if self.graph.may_be(value, Kind::None) {
+                        self.graph.unify(value, self.names[name]);
+                    }
+                }
+            }
             _ => visitor::walk_stmt(self, statement),
         }
     }
@@ -77,7 +96,7 @@ impl<'a> Evaluator<'a> {
     pub fn new(source: &'a str) -> Self {
         let mut graph = Graph::default();
         let function = graph.new_value();
-        Self { graph, source, names: HashMap::new(), function }
+        Self { graph, source, names: BTreeMap::new(), imports: HashMap::new(), function }
     }
 
     /// The value of a number, text or constant such as `None`. `None` for other expressions.
@@ -166,8 +185,11 @@ impl<'a> Evaluator<'a> {
             }
             Expr::Attribute(attribute) => {
                 let object = self.value_of(&attribute.value);
-                if !self.add_array_member(object, &attribute.attr) {
+                if !self.add_member(object, &attribute.attr) {
                     self.graph.vote(object, &[Kind::Object], 2);
+                }
+                if &attribute.attr == "str" && self.graph.pandas.is_some() {
+                    return self.graph.vote(object, &[Kind::Str], 1);
                 }
                 self.graph.part(object, Part::Attribute(attribute.attr.to_string()))
             }
@@ -292,6 +314,14 @@ impl<'a> Evaluator<'a> {
             self.vote_array(collection, true);
         }
         let value = self.value_of(key);
+        if self.graph.pandas.is_some()
+            && self.graph.may_be(collection, Kind::Frame)
+            && (key.is_list_expr() || key.is_compare_expr())
+        {
+            // Some columns or some rows.
+            self.add_columns(collection, value);
+            return collection;
+        }
         self.item_at(collection, value, self.literal(key))
     }
 

@@ -4,7 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::{
     kind::Kind,
-    names::{typical_texts, usual_kind},
+    names::{last_word, typical_texts, usual_kind},
+    objects::kind_named,
 };
 use crate::literals::Literal;
 
@@ -43,6 +44,8 @@ pub(super) enum Trait {
     Choice,
     /// An array with two dimensions.
     Matrix,
+    /// The function uses it as a condition.
+    Condition,
     /// A compiled regular expression.
     Pattern,
     /// The function checks the type of this value, so inputs should have different types.
@@ -69,8 +72,10 @@ pub(super) struct Facts {
 
 #[derive(Debug, Default)]
 pub(super) struct Graph {
-    /// Whether the program imports numpy as `np`. Only then can an input be an array.
-    pub has_numpy: bool,
+    /// An expression for numpy, if the program imports it. Only then can an input be an array.
+    pub numpy: Option<String>,
+    /// The same for pandas and data frames.
+    pub pandas: Option<String>,
     facts: Vec<Facts>,
     /// For each value, the value that it was merged into, or itself.
     merged_into: Vec<usize>,
@@ -131,6 +136,10 @@ impl Graph {
         let new = self.new_value();
         if let Part::Entry(name) | Part::Attribute(name) = &part {
             self.facts(new).usual_kind = usual_kind(name);
+            match last_word(name).as_str() {
+                "df" | "dataframe" => self.vote(new, &[Kind::Frame], 30),
+                word => self.vote(new, kind_named(word).as_slice(), 1),
+            };
             let (texts, is_plural) = typical_texts(name);
             if !texts.is_empty() {
                 let text = if is_plural { self.part(new, Part::Element) } else { new };

@@ -13,6 +13,11 @@ pub(super) enum Kind {
     Bool,
     Bytes,
     Array,
+    Frame,
+    Series,
+    File,
+    /// A row of [`super::objects::STANDARD_OBJECTS`].
+    Standard(usize),
     Iterator,
     Function,
     Object,
@@ -32,6 +37,7 @@ impl Kind {
             Literal::Tuple(_) => Self::Tuple,
             Literal::Set(_) => Self::Set,
             Literal::Dict(_) => Self::Dict,
+            Literal::Code { .. } => Self::Object,
         }
     }
 }

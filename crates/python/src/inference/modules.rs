@@ -1,20 +1,47 @@
 //! Collects what calls into imported modules show about their arguments.
 
+use ruff_python_ast::Stmt;
+
 use super::{
     evaluate::{Evaluator, NUMBER},
-    graph::{Trait, Value},
+    graph::{Part, Trait, Value},
     kind::Kind,
-    names::typical_texts,
-    patterns::matching_texts,
+    names::{has_word, typical_texts},
+    objects::kind_with_member,
+    patterns::{formatted_times, matching_texts},
 };
-use crate::literals::Literal;
+use crate::{AllowedImports, imports::imports_of, literals::Literal};
 
 /// The attributes and methods by which an array of numpy is recognised.
 const ARRAY_MEMBERS: &str = "T all any argmax argmin argsort astype cumsum dot dtype flatten max mean min ndim ravel \
                              reshape shape size squeeze std sum tolist transpose var";
 
+/// The same for a data frame of pandas.
+const FRAME_MEMBERS: &str =
+    "assign columns dtypes groupby iterrows itertuples melt merge pivot_table select_dtypes set_index";
+/// The same for a series.
+const SERIES_MEMBERS: &str = "between map str to_frame unique value_counts";
+/// Both a data frame and a series have these.
+const PANDAS_MEMBERS: &str = "agg apply diff drop drop_duplicates dropna empty fillna head idxmax iloc isin isna isnull loc \
+                              median notna notnull nunique pct_change quantile rank rename reset_index rolling shift \
+                              sort_index sort_values tail to_dict to_numpy";
+
 impl Evaluator<'_> {
-    /// `full_name` is the function as the code names it, such as `os.path.join`.
+    /// If a top-level statement imports numpy or pandas, notes how an input can name the package.
+    pub fn add_packages(&mut self, statement: &Stmt) {
+        for (name, import) in imports_of(statement, &AllowedImports::all()) {
+            let full_name = import.full_name();
+            for (package, expression) in [("numpy", &mut self.graph.numpy), ("pandas", &mut self.graph.pandas)] {
+                if full_name == package {
+                    *expression = Some(name.to_owned());
+                } else if full_name.split('.').next() == Some(package) {
+                    expression.get_or_insert(format!("__import__('{package}')"));
+                }
+            }
+        }
+    }
+
+    /// `full_name` is the function with its module, such as `os.path.join`.
     pub fn result_of_module_call(&mut self, full_name: &str, arguments: &[Value]) -> Value {
         let mut parts = full_name.split('.');
         let (module, name) = (parts.next().unwrap_or_default(), parts.next_back().unwrap_or_default());
@@ -25,25 +52,43 @@ impl Evaluator<'_> {
                 let pattern = self.new_pattern(first);
                 return self.result_of_pattern_method(pattern, name, &arguments[1..]);
             }
-            ("os", _) => {
+            (_, "strptime") => {
+                if let Some(Literal::Str(format)) =
+                    arguments.get(1).and_then(|it| self.graph.facts(*it).constants.first())
+                {
+                    let times = formatted_times(format).map(Literal::Str);
+                    self.graph.facts(first).constants.extend(times);
+                }
+                &[Kind::Str]
+            }
+            ("struct", "unpack" | "unpack_from") if arguments.len() > 1 => {
+                self.graph.vote(arguments[1], &[Kind::Bytes], 3);
+                &[]
+            }
+            ("unicodedata", "bidirectional" | "category" | "combining" | "east_asian_width" | "name") => {
+                self.require_character(first);
+                &[]
+            }
+            ("os" | "ntpath" | "posixpath", _) => {
                 for argument in arguments {
                     self.graph.vote(*argument, &[Kind::Str], 12);
                     self.graph.facts(*argument).typical_texts = typical_texts("path").0;
                 }
                 return if name.starts_with("split") { self.graph.new_value() } else { first };
             }
-            ("np", "arange" | "empty" | "eye" | "full" | "identity" | "linspace" | "ones" | "zeros") => {
+            ("numpy", "arange" | "empty" | "eye" | "full" | "identity" | "linspace" | "ones" | "zeros") => {
                 self.graph.facts(first).traits.insert(Trait::Small);
                 &[]
             }
-            ("np", "array" | "asanyarray" | "asarray" | "atleast_1d") => return self.vote_array(first, false),
-            ("np", "abs" | "cos" | "exp" | "log" | "sin" | "sqrt") => &[Kind::Float, Kind::Array],
-            ("np", _) => {
+            ("numpy", "array" | "asanyarray" | "asarray" | "atleast_1d") => return self.vote_array(first, false),
+            ("numpy", "abs" | "cos" | "exp" | "log" | "sin" | "sqrt") => &[Kind::Float, Kind::Array],
+            ("numpy", _) => {
                 self.vote_array(first, full_name.contains("linalg") || matches!(name, "diag" | "trace"));
                 &[Kind::Array]
             }
+            ("pandas", _) => &[Kind::Series, Kind::Frame],
             ("math", _) => NUMBER,
-            ("base64" | "binascii" | "hashlib" | "zlib", _) => &[Kind::Bytes],
+            ("base64" | "binascii" | "hashlib" | "zlib", _) | ("io", "BytesIO") => &[Kind::Bytes],
             ("html" | "json" | "re" | "shlex" | "string" | "textwrap" | "unicodedata" | "urllib", _) => &[Kind::Str],
             _ => &[],
         };
@@ -57,30 +102,53 @@ impl Evaluator<'_> {
         self.graph.vote(value, &[Kind::Array], 30)
     }
 
-    /// If the program imports numpy and arrays have the member `name`, votes for an array and returns true.
-    pub fn add_array_member(&mut self, object: Value, name: &str) -> bool {
-        let is_member = self.graph.has_numpy && ARRAY_MEMBERS.split(' ').any(|member| member == name);
-        if is_member {
-            self.vote_array(object, name == "T");
+    /// Adds the evidence that an object has the attribute or method `name`. Returns whether it belongs to numpy or pandas.
+    pub fn add_member(&mut self, object: Value, name: &str) -> bool {
+        self.graph.vote(object, kind_with_member(name).as_slice(), 4);
+        let kinds: &[Kind] = match name {
+            _ if self.graph.numpy.is_some() && has_word(ARRAY_MEMBERS, name) => {
+                self.vote_array(object, name == "T");
+                return true;
+            }
+            _ if self.graph.pandas.is_none() => &[],
+            _ if has_word(FRAME_MEMBERS, name) => &[Kind::Frame],
+            _ if has_word(SERIES_MEMBERS, name) => &[Kind::Series],
+            _ if has_word(PANDAS_MEMBERS, name) || has_word(ARRAY_MEMBERS, name) => &[Kind::Frame, Kind::Series],
+            _ => &[],
+        };
+        self.graph.vote(object, kinds, 40);
+        !kinds.is_empty()
+    }
+
+    /// Takes the constant texts in `names` for columns of a data frame.
+    pub fn add_columns(&mut self, frame: Value, names: Value) {
+        for name in self.graph.constants_of(names) {
+            if let Literal::Str(name) = name {
+                self.graph.part(frame, Part::Entry(name));
+            }
         }
-        is_member
     }
 
     /// A compiled regular expression. Its constants are texts that it matches.
     fn new_pattern(&mut self, source: Value) -> Value {
         self.graph.vote(source, &[Kind::Str], 2);
         let texts = match self.graph.facts(source).constants.first() {
-            Some(Literal::Str(source)) => matching_texts(source),
+            Some(Literal::Str(source)) => matching_texts(source).into_iter().map(Literal::Str).collect(),
+            Some(Literal::Bytes(source)) => {
+                let texts = matching_texts(&String::from_utf8_lossy(source));
+                texts.into_iter().map(|text| Literal::Bytes(text.into_bytes())).collect()
+            }
             _ => Vec::new(),
         };
         let pattern = self.graph.new_value();
         self.graph.facts(pattern).traits.insert(Trait::Pattern);
-        self.graph.facts(pattern).constants = texts.into_iter().map(Literal::Str).collect();
+        self.graph.facts(pattern).constants = texts;
         pattern
     }
 
     pub fn result_of_pattern_method(&mut self, pattern: Value, name: &str, arguments: &[Value]) -> Value {
-        let text = self.graph.new_value_of(Kind::Str);
+        let kind = self.graph.facts(pattern).constants.first().map_or(Kind::Str, Kind::of);
+        let text = self.graph.new_value_of(kind);
         self.graph.facts(text).constants = self.graph.facts(pattern).constants.clone();
         if let Some(argument) = arguments.get(usize::from(name.starts_with("sub"))) {
             self.graph.unify(*argument, text);

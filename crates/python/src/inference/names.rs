@@ -3,7 +3,7 @@
 use super::kind::Kind;
 
 /// The last words of names, and texts that such values may have. Names that are usually no texts are missing.
-const TYPICAL_TEXTS: [(&str, &[&str]); 24] = [
+const TYPICAL_TEXTS: [(&str, &[&str]); 26] = [
     ("address host ip", &["192.168.0.17", "10.0.0.1", "localhost", "255.255.255.255"]),
     ("binary bits", &["1011", "0", "11111111", "10"]),
     ("char character ch letter", &["a", "Z", "7", " ", "_", "é"]),
@@ -14,6 +14,8 @@ const TYPICAL_TEXTS: [(&str, &[&str]); 24] = [
     ("dna rna seq sequence", &["GATTACA", "ACGT", "AAACCC", "TTGCA"]),
     ("email mail", &["anna@example.com", "bob.lee@mail.example.org", "no address", "x@y"]),
     ("charset codec encoding", &["utf-8", "ascii", "latin-1", "utf-16"]),
+    ("errors", &["strict", "ignore", "replace"]),
+    ("delimiter sep separator", &[",", " ", "-", ": "]),
     ("equation expr expression formula", &["1 + 2 * 3", "(a + b) * c", "2 * x = 8", "7 - 4"]),
     ("ext extension suffix", &[".txt", "py", ".tar.gz", ""]),
     ("file filename fname", &["notes.txt", "archive.tar.gz", "Photo 1.JPG", "README"]),
@@ -38,7 +40,7 @@ const USUAL_KINDS: [(Kind, &[Kind], &str); 2] = [
     (
         Kind::Int,
         &[Kind::Float, Kind::Str],
-        "age cols columns count day depth height hi high hour i idx index j k length limit lo low m minute month n num \
+        "age axis cols columns count day depth height hi high hour i idx index j k length limit lo low m minute month n num \
          number rows size start step width year",
     ),
     (
@@ -51,11 +53,16 @@ const USUAL_KINDS: [(Kind, &[Kind], &str); 2] = [
 /// The usual kind of a value with this name, and the kinds that it does not have then, although the code would allow it.
 pub(super) fn usual_kind(name: &str) -> Option<(Kind, &'static [Kind])> {
     let last = last_word(name);
-    let row = USUAL_KINDS.iter().find(|(_, _, names)| names.split(' ').any(|name| name == last));
+    let row = USUAL_KINDS.iter().find(|(_, _, names)| has_word(names, &last));
     row.map(|(usual, excluded, _)| (*usual, *excluded))
 }
 
-fn last_word(name: &str) -> String {
+/// Whether `word` is one of these words, which are separated by spaces.
+pub(super) fn has_word(words: &str, word: &str) -> bool {
+    words.split(' ').any(|other| other == word)
+}
+
+pub(super) fn last_word(name: &str) -> String {
     let last = name.rsplit('_').find(|word| !word.is_empty()).unwrap_or_default();
     // In `fileName`, the last word begins with its capital letter.
     let start = last.rfind(char::is_uppercase).filter(|at| last[*at..].len() > 1).unwrap_or_default();

@@ -1,4 +1,4 @@
-//! Writes texts that a regular expression matches. Random words hardly ever do.
+//! Writes texts that a regular expression or a time format matches. Random words hardly ever do.
 
 use regex_syntax::hir::{Class, Hir, HirKind};
 
@@ -17,6 +17,19 @@ pub fn matching_texts(pattern: &str) -> Vec<String> {
     let Ok(parsed) = parser.parse(&pattern.replace("\\Z", "$")) else { return Vec::new() };
     let mut random = Random::of(pattern);
     (0..TEXTS_PER_PATTERN).filter_map(|_| matching_text(&parsed, &mut random, &mut { MAX_STEPS })).collect()
+}
+
+/// Three times in a format of `strptime`.
+pub fn formatted_times(format: &str) -> [String; 3] {
+    const CODES: &str = "%Y %y %m %d %H %I %M %S %f %b %B %a %A %p %z %Z";
+    let times = [
+        "2024 24 02 29 23 11 59 01 250000 Feb February Thu Thursday PM +0100 UTC",
+        "1999 99 12 31 07 07 05 30 5 Dec December Fri Friday AM -0500 GMT",
+        "2023 23 07 04 12 12 00 00 000123 Jul July Tue Tuesday PM +0000 UTC",
+    ];
+    times.map(|time| {
+        CODES.split(' ').zip(time.split(' ')).fold(format.to_owned(), |text, (code, it)| text.replace(code, it))
+    })
 }
 
 fn matching_text(pattern: &Hir, random: &mut Random, steps_left: &mut usize) -> Option<String> {

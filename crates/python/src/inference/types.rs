@@ -7,6 +7,7 @@ use super::{
     evaluate::Evaluator,
     graph::{Graph, Part, Trait, Value},
     kind::Kind,
+    objects::{CLASS, STANDARD_OBJECTS, kind_named},
 };
 use crate::literals::Literal;
 
@@ -37,7 +38,8 @@ impl Graph {
         }
         let mut kinds = self.likely_kinds(value);
         if depth > 1 || !self.facts(value).traits.contains(&Trait::Polymorphic) {
-            kinds.truncate(if depth == 0 { MAX_KINDS } else { 1 });
+            let others = kinds.split_off(kinds.len().min(if depth == 0 { MAX_KINDS } else { 1 }));
+            kinds.extend(others.into_iter().filter(|kind| *kind == Kind::None));
         }
         let mut types: Vec<Type> = kinds.into_iter().map(|kind| self.type_of_kind(value, kind, depth)).collect();
         if types.len() == 1 { types.remove(0) } else { Type::AnyOf(types) }
@@ -46,7 +48,14 @@ impl Graph {
     /// The kinds that a value may have. The most likely one comes first.
     fn likely_kinds(&mut self, value: Value) -> Vec<Kind> {
         let mut votes = self.facts(value).votes.clone();
-        votes.retain(|kind, _| *kind != Kind::Array || self.has_numpy);
+        votes.retain(|kind, _| match kind {
+            Kind::Array => self.numpy.is_some(),
+            Kind::Frame | Kind::Series => self.pandas.is_some(),
+            _ => true,
+        });
+        if votes.is_empty() && self.facts(value).traits.contains(&Trait::Condition) {
+            votes.insert(Kind::Bool, 3);
+        }
         // The elements of a text are texts.
         let elements = self.elements_of(value);
         let is_text = |kind: &Kind| matches!(kind, Kind::Str | Kind::Bytes | Kind::None);
@@ -99,7 +108,19 @@ impl Graph {
                 Type::Int { known: constants.into_iter().filter_map(int).collect(), is_small }
             }
             Kind::Float => Type::Float,
-            Kind::Array => Type::Array { is_matrix: facts.traits.contains(&Trait::Matrix) },
+            Kind::Array => {
+                let is_matrix = facts.traits.contains(&Trait::Matrix);
+                Type::Array { numpy: self.numpy.clone().unwrap_or_default(), is_matrix }
+            }
+            Kind::Frame | Kind::Series => self.type_of_frame(value, kind, depth),
+            Kind::Standard(row) => Type::Expressions(STANDARD_OBJECTS[row].expressions),
+            Kind::File => {
+                let content = self.part(value, Part::Element);
+                let kinds =
+                    if self.may_be(content, Kind::Bytes) { &[Kind::Bytes][..] } else { &[Kind::Str, Kind::Bytes] };
+                let file = |kind: &Kind| Type::File(Box::new(self.type_of_kind(content, *kind, depth + 1)));
+                Type::AnyOf(kinds.iter().map(file).collect())
+            }
             Kind::Str => {
                 let text = |constant| if let Literal::Str(text) = constant { Some(text) } else { None };
                 let parts = self.with_parts(value, MAX_TEXT_LEVELS);
@@ -111,7 +132,7 @@ impl Graph {
             }
             Kind::Bytes => {
                 let bytes = |constant| if let Literal::Bytes(bytes) = constant { Some(bytes) } else { None };
-                Type::Bytes(constants.into_iter().filter_map(bytes).collect())
+                Type::Bytes(self.constants_of(value).into_iter().filter_map(bytes).collect())
             }
             Kind::List | Kind::Tuple | Kind::Set => self.type_of_collection(value, kind, depth),
             Kind::Iterator => Type::Iterator(self.type_of_part(value, Part::Element, depth)),
@@ -133,9 +154,28 @@ impl Graph {
                     _ => None,
                 });
                 // Only classes have just attributes such as `__name__`.
-                if attributes.is_empty() { Type::Class } else { Type::Object(attributes) }
+                if attributes.is_empty() { self.type_of_kind(value, CLASS, depth) } else { Type::Object(attributes) }
             }
         }
+    }
+
+    /// A data frame has the columns that the function names, and at least two.
+    fn type_of_frame(&mut self, value: Value, kind: Kind, depth: usize) -> Type {
+        let name = |(part, value): (&Part, &Value)| match part {
+            Part::Entry(name) if !name.is_empty() => Some((name.clone(), *value)),
+            _ => None,
+        };
+        let mut columns = vec![(String::new(), value)];
+        if kind == Kind::Frame {
+            columns = self.facts(value).parts.iter().filter_map(name).collect();
+            columns.extend(["a", "x1"].iter().skip(columns.len()).map(|name| (name.to_string(), self.new_value())));
+        }
+        let cell = |(name, column)| {
+            let kind = [Kind::Str, Kind::Float].into_iter().find(|kind| self.may_be(column, *kind));
+            (name, self.type_of_kind(column, kind.unwrap_or(Kind::Int), depth + 1))
+        };
+        let columns = columns.into_iter().map(cell).collect();
+        Type::Frame { pandas: self.pandas.clone().unwrap_or_default(), columns }
     }
 
     fn type_of_part(&mut self, value: Value, part: Part, depth: usize) -> Box<Type> {
@@ -261,18 +301,22 @@ impl Evaluator<'_> {
 
     fn add_class(&mut self, value: Value, name: &str, weight: u32) {
         let kind = match name.to_lowercase().as_str() {
-            "int" => Kind::Int,
-            "float" => Kind::Float,
+            "int" | "integral" => Kind::Int,
+            "float" | "number" | "real" => Kind::Float,
             "bool" => Kind::Bool,
             "str" => Kind::Str,
             "bytes" | "bytearray" => Kind::Bytes,
-            "ndarray" => Kind::Array,
+            "ndarray" | "arraylike" => Kind::Array,
+            "dataframe" => Kind::Frame,
+            "series" => Kind::Series,
+            "binaryio" | "bytesio" | "io" | "stringio" | "textio" => Kind::File,
             "list" | "sequence" | "iterable" => Kind::List,
             "tuple" => Kind::Tuple,
             "set" | "frozenset" => Kind::Set,
             "dict" | "mapping" => Kind::Dict,
             "callable" => Kind::Function,
             "iterator" => Kind::Iterator,
+            name if let Some(kind) = kind_named(name) => kind,
             _ => return,
         };
         self.graph.vote(value, &[kind], weight);

@@ -1,6 +1,7 @@
 //! Parses Python literals and writes them as source again.
 
 use ruff_python_ast::{DictItem, Expr, ExprUnaryOp, Number, UnaryOp};
+use ruff_text_size::{Ranged, TextRange};
 
 use super::strings::quote;
 use crate::with_module;
@@ -19,16 +20,65 @@ pub enum Literal {
     Tuple(Vec<Literal>),
     Set(Vec<Literal>),
     Dict(Vec<(Literal, Literal)>),
+    /// Any other expression, such as `date(2024, 2, 29)`. Only [`Literal::parse_with_code`] returns it.
+    Code {
+        /// The source before, between and after the values.
+        pieces: Vec<String>,
+        /// The arguments of a call, or the result of a lambda.
+        values: Vec<Literal>,
+    },
 }
 
 impl Literal {
     /// Reads a literal. Returns `None` for other expressions, complex numbers, and integers beyond 64 bits.
     pub fn parse(source: &str) -> Option<Self> {
+        Self::parse_with_code(source).filter(|literal| !literal.has_code())
+    }
+
+    /// Reads any expression. The parts that are no literals become [`Literal::Code`].
+    pub fn parse_with_code(source: &str) -> Option<Self> {
         let literal = with_module(source.trim(), |module| match &module.statements[..] {
-            [only] => only.node.as_expr_stmt().and_then(|statement| Self::of(&statement.value)),
+            [only] => only.node.as_expr_stmt().map(|statement| Self::with_code(&statement.value, module.source)),
             _ => None,
         });
         literal.ok().flatten()
+    }
+
+    fn with_code(expression: &Expr, source: &str) -> Self {
+        if let Some(literal) = Self::of(expression) {
+            return literal;
+        }
+        let read = |inner: &Expr| Self::with_code(inner, source);
+        let inner: Vec<&Expr> = match expression {
+            Expr::List(list) => return Self::List(list.iter().map(read).collect()),
+            Expr::Tuple(tuple) => return Self::Tuple(tuple.iter().map(read).collect()),
+            Expr::Dict(dict) => dict.iter_values().collect(),
+            Expr::Call(call) => call.arguments.iter_source_order().map(|argument| argument.value()).collect(),
+            Expr::Lambda(lambda) => vec![&lambda.body],
+            _ => Vec::new(),
+        };
+        let starts = std::iter::once(expression.start()).chain(inner.iter().map(Ranged::end));
+        let ends = inner.iter().map(Ranged::start).chain([expression.end()]);
+        let pieces = starts.zip(ends).map(|(start, end)| source[TextRange::new(start, end)].to_owned()).collect();
+        Self::Code { pieces, values: inner.into_iter().map(read).collect() }
+    }
+
+    /// Passes this value and all values inside it to `visit`.
+    pub(crate) fn walk<'a>(&'a self, visit: &mut impl FnMut(&'a Self)) {
+        visit(self);
+        match self {
+            Self::List(items) | Self::Tuple(items) | Self::Set(items) | Self::Code { values: items, .. } => {
+                items.iter().for_each(|item| item.walk(visit));
+            }
+            Self::Dict(items) => items.iter().flat_map(|(key, value)| [key, value]).for_each(|item| item.walk(visit)),
+            _ => {}
+        }
+    }
+
+    pub(crate) fn has_code(&self) -> bool {
+        let mut has_code = false;
+        self.walk(&mut |value| has_code |= matches!(value, Self::Code { .. }));
+        has_code
     }
 
     pub(crate) fn of(expression: &Expr) -> Option<Self> {
@@ -93,6 +143,10 @@ impl Literal {
                 let items = items.iter().map(|(key, value)| format!("{}: {}", key.source(), value.source()));
                 format!("{{{}}}", items.collect::<Vec<_>>().join(", "))
             }
+            Self::Code { pieces, values } => {
+                let values = values.iter().map(Self::source).chain([String::new()]);
+                pieces.iter().zip(values).map(|(piece, value)| format!("{piece}{value}")).collect()
+            }
         }
     }
 
@@ -108,12 +162,13 @@ impl Literal {
         bytes
     }
 
-    fn marshal(&self, to: &mut Vec<u8>) {
+    pub(crate) fn marshal(&self, to: &mut Vec<u8>) {
         let sized = |to: &mut Vec<u8>, kind: u8, length: usize| {
             to.push(kind);
             to.extend((length as u32).to_le_bytes());
         };
         match self {
+            Self::Code { .. } => Self::Str(self.source()).marshal(to),
             Self::None => to.push(b'N'),
             Self::Bool(value) => to.push(if *value { b'T' } else { b'F' }),
             Self::Int(value) => match i32::try_from(*value) {

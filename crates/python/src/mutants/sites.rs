@@ -286,7 +286,7 @@ impl<'a> Visitor<'a> for SiteFinder<'_, '_> {
 }
 
 /// The constants in the value that a statement assigns.
-pub fn assigned_constants(statement: &Stmt) -> Vec<&Expr> {
+fn assigned_constants(statement: &Stmt) -> Vec<&Expr> {
     struct Constants<'a>(Vec<&'a Expr>);
     impl<'a> Visitor<'a> for Constants<'a> {
         fn visit_expr(&mut self, expression: &'a Expr) {
@@ -313,7 +313,7 @@ pub fn assigned_constants(statement: &Stmt) -> Vec<&Expr> {
 fn is_log_call(expression: &Expr) -> bool {
     let Expr::Call(call) = expression else { return false };
     match &*call.func {
-        Expr::Name(name) => name.id.as_str() == "print",
+        Expr::Name(name) => matches!(name.id.as_str(), "print" | "warn"),
         Expr::Attribute(attribute) => matches!(
             &*attribute.value,
             Expr::Name(name) if matches!(name.id.as_str(), "logging" | "logger" | "log" | "LOG" | "LOGGER" | "warnings")

@@ -2,19 +2,30 @@
 //!
 //! They use only builtins and the program's names, because an import is lost when an input is copied into a sample.
 
-use python::{
-    Type,
+use crate::{
+    Input, Parameter, Type,
     literals::{
         Literal,
         strings::{quote, value as text_of},
     },
+    random::Random,
 };
-
-use python::random::Random;
 
 const WORDS: [&str; 17] = [
     "apple", "river", "Stone", "cat", "level", "blue", "Python", "banana", "hello", "world", "Anna", "noon", "tree42",
     "MIXED", "quick", "a", "x1",
+];
+
+const FUNCTIONS: [&str; 9] = [
+    "lambda *args: args[0]",
+    "lambda *args: args[-1]",
+    "lambda *args: args",
+    "lambda x: x * 2",
+    "str",
+    "int",
+    "bool",
+    "max",
+    "sum",
 ];
 
 /// Nested lists multiply: `x[39][39][39][39]` would need millions of values. After this many, lists get
@@ -25,15 +36,34 @@ const MAX_VALUES: usize = 2_000;
 fn hashable(kind: &Type) -> &Type {
     static TEXT: Type = Type::Str { known: Vec::new(), typical: &[], is_numeric: false };
     match kind {
-        Type::List(..) | Type::Set(_) | Type::Dict { .. } | Type::Object(_) | Type::Array { .. } => &TEXT,
+        Type::List(..)
+        | Type::Set(_)
+        | Type::Dict { .. }
+        | Type::Object(_)
+        | Type::Array { .. }
+        | Type::Frame { .. } => &TEXT,
         Type::Tuple(parts) | Type::AnyOf(parts) if parts.iter().any(|part| hashable(part) != part) => &TEXT,
         _ => kind,
     }
 }
 
+/// Writes one input. Some inputs use the defaults of some parameters.
+pub fn random_arguments(parameters: &[Parameter], random: &mut Random) -> Input {
+    // With many options, some random value is nearly always invalid. So some inputs set only few of them.
+    let percent_of_options = *random.pick(&[20, 70, 90]);
+    let mut writer = ValueWriter::new(random);
+    let mut arguments = Vec::new();
+    for parameter in parameters {
+        if !parameter.is_optional || writer.random.chance(percent_of_options) {
+            arguments.push((parameter.name.clone(), writer.value(&parameter.kind)));
+        }
+    }
+    Input(arguments)
+}
+
 /// Writes the values of one input.
 pub(super) struct ValueWriter<'r> {
-    pub random: &'r mut Random,
+    random: &'r mut Random,
     /// The values so far, with their types.
     written: Vec<(Type, String)>,
     /// The texts so far.
@@ -47,8 +77,13 @@ impl<'r> ValueWriter<'r> {
         Self { random, written: Vec::new(), texts: Vec::new(), row_length: None }
     }
 
+    /// A value for one argument.
+    pub fn value(&mut self, kind: &Type) -> Literal {
+        Literal::parse_with_code(&self.write(kind, 0)).unwrap_or(Literal::None)
+    }
+
     /// Writes a value. `depth` is its nesting within the argument.
-    pub fn write(&mut self, kind: &Type, depth: usize) -> String {
+    fn write(&mut self, kind: &Type, depth: usize) -> String {
         if let Type::AnyOf(kinds) = kind {
             let kind = if self.random.chance(60) { &kinds[0] } else { self.random.pick(kinds) };
             return self.write(kind, depth);
@@ -82,7 +117,15 @@ impl<'r> ValueWriter<'r> {
         match kind {
             Type::None => "None".into(),
             Type::Bool => (*self.random.pick(&["True", "False"])).into(),
-            Type::Class => (*self.random.pick(&["int", "str", "list", "dict", "bool", "ValueError"])).into(),
+            Type::Expressions(sources) => (*self.random.pick(sources)).into(),
+            Type::File(content) => {
+                let lines = 0..=self.random.below(3);
+                if let Type::Str { known, typical, is_numeric } = &**content {
+                    let text: String = lines.map(|_| self.text(known, typical, *is_numeric) + "\n").collect();
+                    return format!("__import__('io').StringIO({})", quote(&text));
+                }
+                format!("__import__('io').BytesIO({})", self.write(content, depth + 1))
+            }
             Type::OneOf(values) => self.random.pick(values).source(),
             Type::AnyOf(_) => self.write(kind, depth),
             Type::Int { known, is_small } => self.int(known, *is_small || depth > 0).to_string(),
@@ -98,13 +141,22 @@ impl<'r> ValueWriter<'r> {
                 self.texts.push(text.clone());
                 quote(&text)
             }
-            Type::Bytes(known) => {
-                let word = self.random.pick(&WORDS).as_bytes();
-                let known = known.get(self.random.below(known.len())).map_or(word, Vec::as_slice);
-                Literal::Bytes(self.random.pick(&[[known, b""], [known, word], [word, known], [word, b""]]).concat())
-                    .source()
+            Type::Bytes(known) => Literal::Bytes(self.bytes(known)).source(),
+            Type::Array { numpy, is_matrix } => format!("{numpy}.array({})", self.array(*is_matrix)),
+            Type::Frame { pandas, columns } => {
+                let rows = *self.row_length.get_or_insert(2 + self.random.below(3));
+                let mut cells = |kind| (0..rows).map(|_| self.write(kind, depth + 1)).collect::<Vec<_>>().join(", ");
+                if let [(name, kind)] = &columns[..]
+                    && name.is_empty()
+                {
+                    return format!("{pandas}.Series([{}])", cells(kind));
+                }
+                let written: Vec<String> =
+                    columns.iter().map(|(name, kind)| format!("{}: [{}]", quote(name), cells(kind))).collect();
+                // Another argument may name a column.
+                self.texts.extend(columns.iter().map(|(name, _)| name.clone()));
+                format!("{pandas}.DataFrame({{{}}})", written.join(", "))
             }
-            Type::Array { is_matrix } => self.array(*is_matrix),
             Type::List(element, min_length) => format!("[{}]", self.elements(element, *min_length, depth).join(", ")),
             Type::Iterator(element) => format!("iter([{}])", self.elements(element, 1, depth).join(", ")),
             Type::Set(element) => {
@@ -135,10 +187,7 @@ impl<'r> ValueWriter<'r> {
                 format!("{{{}}}", written.join(", "))
             }
             // The methods of an object seldom depend on their arguments.
-            Type::Function(_) if depth == 0 && self.random.chance(50) => {
-                let results = ["args[0]", "args[-1]", "len(args)"];
-                format!("lambda *args: {}", self.random.pick(&results))
-            }
+            Type::Function(_) if depth == 0 && self.random.chance(50) => (*self.random.pick(&FUNCTIONS)).into(),
             Type::Function(returned) => format!("lambda *args, **kwargs: {}", self.write(returned, depth + 1)),
             Type::Object(attributes) => {
                 let attributes: Vec<String> =
@@ -169,9 +218,25 @@ impl<'r> ValueWriter<'r> {
             format!("[{}]", numbers.collect::<Vec<_>>().join(", "))
         };
         match is_matrix {
-            true => format!("np.array([{}])", (0..rows).map(|_| row(columns)).collect::<Vec<_>>().join(", ")),
-            false => format!("np.array({})", row(rows)),
+            true => format!("[{}]", (0..rows).map(|_| row(columns)).collect::<Vec<_>>().join(", ")),
+            false => row(rows),
         }
+    }
+
+    /// Words, known values, or binary data.
+    fn bytes(&mut self, known: &[Vec<u8>]) -> Vec<u8> {
+        let word = self.random.pick(&WORDS).as_bytes();
+        if self.random.chance(if known.is_empty() { 50 } else { 20 }) {
+            // Binary formats have numbers of these widths. Many are small, such as the length of what follows.
+            let mut number = vec![0; *self.random.pick(&[1, 2, 4, 8])];
+            number[0] = *self.random.pick(&[0, 1, 2, 3, 5, 127, 200, 255]);
+            if self.random.chance(40) {
+                number.reverse();
+            }
+            return [&number, *self.random.pick(&[word, word, b""])].concat();
+        }
+        let known = known.get(self.random.below(known.len())).map_or(word, Vec::as_slice);
+        self.random.pick(&[[known, b""], [known, word], [word, known], [word, b""]]).concat()
     }
 
     /// Half of the numbers are near a known one.

@@ -1,17 +1,12 @@
 //! Writes inputs without a model.
 //!
 //! The first inputs are those that the function's docstring shows.
-//! The crate `python` infers the types of a function's parameters, and `values` writes random values of these types.
+//! The crate `python` infers the types of a function's parameters, and writes random values of these types.
 //! Some inputs will not suit the function. The sandbox finds out which ones, and they are left out of the sample.
 
-mod values;
-
-use python::{Input, Parameter, doctest_inputs, parameter_types};
+use python::{Input, doctest_inputs, parameter_types, random::Random, random_arguments};
 use queue::stage::Verdict;
 use records::{Function, GeneratedInputs, Generation, Rejection, WriteMethod, reason::Reason};
-
-use self::values::ValueWriter;
-use python::random::Random;
 
 const INPUTS_PER_FUNCTION: usize = 20;
 
@@ -33,8 +28,8 @@ pub fn write(function: &Function, seed: u64) -> Verdict<GeneratedInputs> {
     let mut random = Random::new(seed);
     let mut inputs: Vec<String> = Vec::new();
     let documented = doctest_inputs(&function.code, &function.name, &function.parameters);
-    let documented = documented.iter().take(INPUTS_PER_FUNCTION / 2).map(keyword_arguments);
-    for input in documented.chain((0..MAX_ATTEMPTS).map(|_| write_input(&parameters, &mut random))) {
+    let written = (0..MAX_ATTEMPTS).map(|_| random_arguments(&parameters, &mut random));
+    for input in documented.into_iter().take(INPUTS_PER_FUNCTION / 2).chain(written).map(keyword_arguments) {
         if !inputs.contains(&input) && inputs.len() < INPUTS_PER_FUNCTION {
             inputs.push(input);
         }
@@ -57,7 +52,7 @@ pub fn write(function: &Function, seed: u64) -> Verdict<GeneratedInputs> {
     Verdict::Pass(GeneratedInputs { function: function.clone(), examples, generation, repairs_left: 0 })
 }
 
-fn keyword_arguments(Input(arguments): &Input) -> String {
+fn keyword_arguments(Input(arguments): Input) -> String {
     arguments.iter().map(|(name, value)| format!("{name}={}", value.source())).collect::<Vec<_>>().join(", ")
 }
 
@@ -66,18 +61,4 @@ fn function_seed(run_seed: u64, id: &str) -> u64 {
     let mut first = [0; 8];
     first.copy_from_slice(&hash.as_bytes()[..8]);
     u64::from_le_bytes(first)
-}
-
-/// Writes the source of keyword arguments. Some inputs use the defaults of some parameters.
-fn write_input(parameters: &[Parameter], random: &mut Random) -> String {
-    // With many options, some random value is nearly always invalid. So some inputs set only few of them.
-    let percent_of_options = *random.pick(&[20, 70, 90]);
-    let mut writer = ValueWriter::new(random);
-    let mut arguments = Vec::new();
-    for parameter in parameters {
-        if !parameter.is_optional || writer.random.chance(percent_of_options) {
-            arguments.push(format!("{}={}", parameter.name, writer.write(&parameter.kind, 0)));
-        }
-    }
-    arguments.join(", ")
 }

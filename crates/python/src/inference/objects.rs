@@ -1,0 +1,84 @@
+//! Objects of the standard library that functions often take, and how a program shows that it needs one.
+
+use super::{kind::Kind, names::has_word};
+
+/// A type of object. The lists of words are separated by spaces.
+pub struct StandardObject {
+    /// Its classes in annotations and `isinstance`, and the last words of names for it. All are in lower case.
+    names: &'static str,
+    /// The attributes and methods by which it is recognised.
+    members: &'static str,
+    /// Some objects. The search for further inputs changes the literals in them.
+    pub expressions: &'static [&'static str],
+}
+
+/// The first row of [`STANDARD_OBJECTS`].
+pub(super) const CLASS: Kind = Kind::Standard(0);
+
+pub const STANDARD_OBJECTS: [StandardObject; 8] = [
+    StandardObject {
+        names: "class cls klass type",
+        members: "__bases__ __mro__ __name__ __qualname__",
+        expressions: &["int", "str", "float", "list", "dict", "bool", "object", "type", "ValueError"],
+    },
+    StandardObject {
+        names: "baseexception exc exception oserror",
+        members: "__cause__ __context__ __traceback__ errno strerror",
+        expressions: &["ValueError('bad')", "KeyError('id')", "OSError(2, 'missing')", "SystemExit(1)"],
+    },
+    StandardObject {
+        names: "date datetime dt",
+        members: "day hour isocalendar isoformat isoweekday microsecond minute month strftime timetuple toordinal tzinfo \
+                  utcoffset weekday year",
+        expressions: &[
+            "__import__('datetime').datetime(2024, 2, 29, 23, 59, 1)",
+            "__import__('datetime').datetime(1999, 12, 31, 7, 5)",
+            "__import__('datetime').datetime(2021, 1, 3, 12, tzinfo=__import__('datetime').timezone.utc)",
+            "__import__('datetime').date(2023, 7, 4)",
+        ],
+    },
+    StandardObject {
+        names: "timedelta",
+        members: "days microseconds seconds total_seconds",
+        expressions: &[
+            "__import__('datetime').timedelta(seconds=45)",
+            "__import__('datetime').timedelta(hours=5, minutes=30)",
+            "__import__('datetime').timedelta(days=3, seconds=7, microseconds=250)",
+        ],
+    },
+    StandardObject {
+        names: "match",
+        members: "group groupdict groups span",
+        expressions: &[
+            "__import__('re').match('.(.*)', '#41')",
+            "__import__('re').search('[0-9]+', 'room 12b')",
+            "__import__('re').match('(.*)=(.*)', 'size=7')",
+            "__import__('re').match('(-)?(.)(.*)', 'cat')",
+        ],
+    },
+    StandardObject {
+        names: "complex",
+        members: "conjugate imag real",
+        expressions: &["complex(1, 2)", "complex(-3, 0)", "complex(0.5, -1)"],
+    },
+    StandardObject {
+        names: "decimal fraction rational",
+        members: "as_tuple denominator numerator quantize",
+        expressions: &["__import__('fractions').Fraction(3, 4)", "__import__('decimal').Decimal('12.50')", "7"],
+    },
+    StandardObject {
+        names: "range slice",
+        members: "stop",
+        expressions: &["slice(1, 4)", "slice(None, 3)", "slice(2, None, 2)", "range(0, 6, 2)"],
+    },
+];
+
+/// The kind of object that this class or name suggests.
+pub(super) fn kind_named(name: &str) -> Option<Kind> {
+    STANDARD_OBJECTS.iter().position(|object| has_word(object.names, name)).map(Kind::Standard)
+}
+
+/// The kind of object that has this attribute or method.
+pub(super) fn kind_with_member(name: &str) -> Option<Kind> {
+    STANDARD_OBJECTS.iter().position(|object| has_word(object.members, name)).map(Kind::Standard)
+}
