@@ -102,7 +102,7 @@ def runs(row):
         elif error is not None:
             yield "raises now", f"{example['input'][:60]}: {error!r}"
             continue
-        elif repr(value) != example["output"] and not same(value, example["output"]):
+        elif (repr(value) != example["output"] or is_array(value)) and not same(value, example["output"]):
             yield "other output", f"{example['input'][:60]}: {example['output'][:60]}, now {repr(value)[:60]}"
             continue
         yield "shown" if index in row["shown"] else "held out", 1
@@ -179,7 +179,12 @@ def same(value, text):
         again = eval(text, names)
         return equal(value, again) or (repr(value) == repr(again) and "nan" in text)
     except BaseException:
-        return repr(value) == text
+        return repr(value) == text and not is_array(value)
+
+
+def is_array(value):
+    """The repr() of arrays and tables is rounded, so it does not count as their value."""
+    return hasattr(type(value), "__array__") or isinstance(value, (list, tuple)) and "array([" in repr(value)
 
 
 def equal(left, right):

@@ -23,8 +23,6 @@ import collect as closure  # noqa: E402
 
 IMPORTS = (ast.Import, ast.ImportFrom)
 NEED_THE_OBJECT = {"__class__", "dir", "eval", "exec", "locals", "super", "vars"}
-REPLACED_BY_STAR = {"math": "pow", "re": "compile",
-                    **dict.fromkeys(["numpy", "pylab", "scipy"], "abs all any bool divmod max min pow round sum")}
 MAX_LINES, MAX_NAMES = 400, 300  # of the search in a repository
 
 
@@ -80,8 +78,7 @@ def binders(body):
     """For each name, the statements that bind it."""
     found = collections.defaultdict(list)
     for node in body:
-        is_star = isinstance(node, ast.ImportFrom) and node.names[0].name == "*"
-        for name in REPLACED_BY_STAR.get(node.module, "").split() if is_star else closure.module_bindings(ast.Module([node], [])):
+        for name in closure.module_bindings(ast.Module([node], [])):
             found[name].append(node)
     return dict(found)
 
@@ -135,10 +132,24 @@ def changed_names(node):
         yield from changed_names(child)
 
 
+def hidden_by_star_imports(body):
+    """The public names that are bound before a star import, and the builtins that it probably replaces."""
+    stars = [(index, "." if node.level else node.module) for index, statement in enumerate(body) for node in ast.walk(statement)
+             if isinstance(node, ast.ImportFrom) and node.names[0].name == "*" and (node.level or node.module[0] != "_")]
+    if not stars:
+        return set()
+    last, modules = stars[-1][0], {module for _, module in stars}
+    builtins = "abs all any divmod max min pow round sum" if modules & {".", "numpy", "pylab", "scipy"} else "pow" * ("math" in modules)
+    public = lambda nodes: {name for name in binders([it for it in nodes if not isinstance(it, ast.Import)]) if name[0] != "_"}
+    return {*builtins.split(), *public(body[:last])} - public(body[last:])
+
+
 class Module:
     def __init__(self, path):
         self.path, self.tree = path, ast.parse(path.read_bytes())
         self.binders, self.changed = binders(self.tree.body), set(changed_names(self.tree))
+        for name in hidden_by_star_imports(self.tree.body):
+            self.binders.setdefault(name, []).append(ast.Pass())
         self.resolved = {name: node for name, (node, *others) in self.binders.items()
                          if not others and closure.resolves(node) and name in closure.bound_names(node)}
         self.methods = {}  # those that become functions, each with those that it calls

@@ -25,12 +25,15 @@ const LATER_CANDIDATES: usize = 250;
 const MAX_ROUNDS: usize = 4;
 /// The builtin writer only guesses its inputs, so the search is wider. It tries this many inputs in a round.
 const WIDE_CANDIDATES: usize = 600;
+/// Calls with data frames are far slower than others, so a round has fewer of them.
+const WIDE_CANDIDATES_WITH_PANDAS: usize = 200;
 const MAX_WIDE_ROUNDS: usize = 12;
 /// The wide search ends after this many rounds in a row without a find. With a good score, half as many are enough.
 const MAX_IDLE_ROUNDS: usize = 4;
 /// CPU time for one mutant or one candidate. Usually all of them together need far less.
 const TRIAL_LIMIT: Duration = Duration::from_millis(200);
 /// A function is not measured if its mutants take longer than this, for example because the program forges reports.
+/// No further round begins if the earlier ones together took longer.
 const MAX_TIME: Duration = Duration::from_secs(60);
 /// A longer program is not measured. No sample contains one.
 const MAX_PROGRAM_BYTES: usize = 200_000;
@@ -53,6 +56,8 @@ pub struct Findings {
     pub killed: Vec<Vec<u32>>,
     /// Code that adds inputs to the list `examples`. Empty if none was added.
     pub added_examples: String,
+    /// How long the experiment ran after its quick run.
+    time: Duration,
 }
 
 /// Runs the function and at most `max_mutants` mutants of it. While many survive, it tries larger changes of the useful
@@ -75,6 +80,8 @@ pub async fn run_with_mutants(
     };
     let (mut calls, mut findings) = first.run(pool, &function.id, job).await?;
     let (is_wide, mut idle_rounds) = (inputs.generation.method.write == WriteMethod::Builtin, 0);
+    let wide_count = if function.context.contains("pandas") { WIDE_CANDIDATES_WITH_PANDAS } else { WIDE_CANDIDATES };
+    let mut time = findings.time;
     for round in 1..if is_wide { MAX_WIDE_ROUNDS } else { MAX_ROUNDS } {
         let Some(Progress { useful, is_weak, is_complete }) = findings.progress(&calls, max_mutants) else { break };
         let max_idle_rounds = match (is_wide, is_weak) {
@@ -82,17 +89,18 @@ pub async fn run_with_mutants(
             (true, false) if !is_complete => MAX_IDLE_ROUNDS / 2,
             _ => usize::from(is_weak),
         };
-        if idle_rounds >= max_idle_rounds {
+        if idle_rounds >= max_idle_rounds || time > MAX_TIME {
             break;
         }
         let examples = format!("{}\n{}", job.examples, findings.added_examples);
         let job = Job { examples: &examples, ..job.clone() };
         let next = Experiment::new(function, &job, max_mutants, round, |variations| match is_wide {
-            true => variations.take_wide(WIDE_CANDIDATES, &useful, useful.is_empty() || is_weak && idle_rounds > 0),
+            true => variations.take_wide(wide_count, &useful, useful.is_empty() || is_weak && idle_rounds > 0),
             false => variations.take_distant(LATER_CANDIDATES, &useful),
         });
         let Some(next) = next.filter(|next| !next.candidates.is_empty()) else { break };
         let (next_calls, mut found) = next.run(pool, &function.id, &job).await?;
+        time += found.time;
         if found.mutants.is_none() {
             break;
         } else if found.added_examples.is_empty() {
@@ -201,6 +209,7 @@ impl Experiment {
             },
         };
         self.job.skipped_examples = calls.iter().filter(|call| misbehaves(call)).map(|call| call.index).collect();
+        let mut time = Duration::ZERO;
         for _ in 0..MAX_PROCESSES {
             let only_mutants = Job {
                 example_indices: Some(Vec::new()),
@@ -209,7 +218,8 @@ impl Experiment {
                 ..job.clone()
             };
             let report = pool.run_undisturbed(id, &only_mutants).await?;
-            if report.exit.wall_time > MAX_TIME {
+            time += report.exit.wall_time;
+            if time > MAX_TIME {
                 break;
             }
             let is_finished = report.exit.cause == ExitCause::Finished;
@@ -218,7 +228,7 @@ impl Experiment {
                 // If the two counts differ, the program has forged the report.
                 Some(_) if is_finished && report.calls.len() == report.mutants.added.len() => {
                     calls.extend(report.calls);
-                    return Ok((Ok(calls), self.findings(report.mutants)));
+                    return Ok((Ok(calls), Findings { time, ..self.findings(report.mutants) }));
                 }
                 // The function itself misbehaves for this input. Others like it may follow.
                 Some(trial) if (1..=candidates.len()).contains(&trial.saturating_sub(mutant_count)) => {
@@ -246,6 +256,6 @@ impl Experiment {
         let added = report.added.iter().filter_map(|index| candidates.get(*index)).map(Input::line);
         let added: String = added.collect();
         let added_examples = if added.is_empty() { added } else { format!("examples += [\n{added}]\n") };
-        Findings { mutants: Some(mutants), killed, added_examples }
+        Findings { mutants: Some(mutants), killed, added_examples, time: Duration::ZERO }
     }
 }

@@ -184,6 +184,15 @@ impl FunctionChecker<'_, '_> {
                 return Ok(Err(self.source.reject_function(&function, line, reason, &message)));
             }
         };
+        if self.settings.collect == CollectProfile::Broad {
+            let imports = python::imports_for_inputs(&function, &self.settings.imports);
+            // An import from `__future__` must stay the first statement.
+            let lines = function.context.split_inclusive('\n');
+            let is_future = |line: &&str| line.starts_with("from __future__") && !line.contains(['(', '\\']);
+            let at = lines.take_while(is_future).map(str::len).sum();
+            let at = if function.context[at..].contains("__future__") { function.context.len() } else { at };
+            function.context.insert_str(at, &imports);
+        }
         if self.settings.normalize {
             for text in [&mut function.code, &mut function.context] {
                 *text = python::reformatted(text).unwrap_or(std::mem::take(text));
@@ -217,7 +226,9 @@ impl FunctionChecker<'_, '_> {
     fn check(&self, definition: &Definition, context: &mut String) -> Result<Hashes, Problem> {
         if let Some(reason) = definition.reasons.first() {
             let all: Vec<&str> = definition.reasons.iter().map(|reason| reason.as_str()).collect();
-            return Err((*reason, all.join(", ")));
+            let has_only_imports = definition.reasons == [Reason::ImportInside];
+            let flag = has_only_imports.then(|| self.module.flag_for_inner_imports(definition)).flatten();
+            return Err((*reason, all.join(", ") + &self.hint(flag)));
         }
         let dependencies = self.bindings.as_ref().map(|it| it.needs(definition, MAX_CONTEXT_STATEMENTS));
         if let (Some(bindings), Some(dependencies)) = (&self.bindings, &dependencies) {
@@ -243,6 +254,13 @@ impl FunctionChecker<'_, '_> {
         Ok((self.module.fingerprint(definition, dependencies), similarity))
     }
 
+    /// The end of a rejection's detail. It does not suggest importing the package that the function itself is in.
+    fn hint(&self, flag: Option<String>) -> String {
+        let is_own = |name| self.repository.is_some_and(|file| file.path.split('/').any(|folder| folder == name));
+        let flag = flag.as_deref().filter(|flag| !flag.split([' ', ',']).any(is_own));
+        flag.map(|flag| [Rejection::FLAG_HINT, flag].concat()).unwrap_or_default()
+    }
+
     /// Checks that the function can run outside its module.
     fn check_dependencies(
         &self,
@@ -259,7 +277,7 @@ impl FunctionChecker<'_, '_> {
             if profile == CollectProfile::SelfContained { &dependencies.free } else { &dependencies.missing };
         if !undefined.is_empty() {
             let flag = bindings.flag_for(definition, dependencies).filter(|_| profile != CollectProfile::SelfContained);
-            let hint = flag.map(|flag| [Rejection::FLAG_HINT, &flag].concat()).unwrap_or_default();
+            let hint = self.hint(flag);
             return Err((Reason::UndefinedGlobal, format!("reads {}{hint}", undefined.join(", "))));
         }
         if let Some(line) = dependencies.circular_lines.first() {

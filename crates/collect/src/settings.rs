@@ -47,7 +47,7 @@ pub struct CollectSettings {
     #[arg(long, value_enum, default_value_t = CollectProfile::Broad)]
     pub collect: CollectProfile,
     /// Also accept functions that import these modules, such as `numpy,pandas`. The sandbox's Python must have them
-    #[arg(long, value_delimiter = ',', value_name = "MODULE,…")]
+    #[arg(long, value_delimiter = ',', value_name = "MODULE,…", value_parser = module_name)]
     pub imports: Vec<String>,
     /// Column that contains the Python source code
     #[arg(long, default_value = "content", value_name = "NAME")]
@@ -104,6 +104,11 @@ pub struct CollectSettings {
     #[arg(skip)]
     #[serde(skip)]
     pub seed: u64,
+}
+
+fn module_name(text: &str) -> Result<String, &'static str> {
+    let is_name = text.chars().all(|it| it.is_alphanumeric() || "._".contains(it));
+    is_name.then(|| text.to_owned()).ok_or("write the name that `import` takes, such as `sklearn` for scikit-learn")
 }
 
 impl CollectSettings {

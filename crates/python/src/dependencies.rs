@@ -66,6 +66,9 @@ impl<'a> Module<'a> {
                 defining_statements.entry(name).and_modify(|known| *known = None).or_insert(definition);
             }
         }
+        if allowed_imports.is_broad {
+            defining_statements.extend(self.names_hidden_by_star_imports().into_iter().map(|name| (name, None)));
+        }
         let changed_names = changed_names(self.statements.iter().map(|it| it.node));
         let imported_names = self.statements.iter().chain(&self.methods).map(|_| OnceCell::new()).collect();
         Bindings { module: self, allowed_imports, defining_statements, imports, imported_names, changed_names }
@@ -153,8 +156,7 @@ impl Bindings<'_, '_> {
         let used: HashSet<&str> =
             readers.flat_map(|index| self.imported_names(index)).map(|name| &*name.full_name).collect();
         let lacking = used.into_iter().filter(|name| !self.allowed_imports.allows_name(name));
-        let flags: Option<BTreeSet<String>> = lacking.map(AllowedImports::flag_for).collect();
-        flags.filter(|flags| flags.len() == 1)?.pop_first()
+        AllowedImports::flag_for(lacking)
     }
 
     /// The source of a function's context, in file order.

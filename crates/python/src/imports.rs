@@ -1,6 +1,6 @@
 //! Which modules the context of a function may import.
 
-use std::sync::LazyLock;
+use std::{collections::BTreeSet, sync::LazyLock};
 
 use foldhash::HashSet;
 use ruff_python_ast::{
@@ -127,13 +127,17 @@ impl AllowedImports {
         }
     }
 
-    /// The flag of `collect` that would allow this module, class or function, if there is one.
-    pub(super) fn flag_for(full_name: &str) -> Option<String> {
-        if Self::new(&[], true).allows_name(full_name) {
-            return Some("--collect broad".to_owned());
+    /// The flag of `collect` that would allow all these modules, classes and functions, if there is one.
+    pub(super) fn flag_for<'n>(full_names: impl Iterator<Item = &'n str>) -> Option<String> {
+        let (harmless, others): (Vec<&str>, Vec<&str>) =
+            full_names.partition(|name| Self::new(&[], true).allows_name(name));
+        if others.is_empty() {
+            return (!harmless.is_empty()).then(|| "--collect broad".to_owned());
         }
-        let package = full_name.split('.').next().unwrap_or_default();
-        (!package.is_empty() && !OUTSIDE_MODULES.contains(&package)).then(|| format!("--imports {package}"))
+        let packages: BTreeSet<&str> = others.iter().filter_map(|name| name.split('.').next()).collect();
+        let is_enough =
+            harmless.is_empty() && packages.iter().all(|it| !it.is_empty() && !OUTSIDE_MODULES.contains(it));
+        is_enough.then(|| format!("--imports {}", Vec::from_iter(packages).join(",")))
     }
 }
 

@@ -10,10 +10,12 @@ pub(crate) mod objects;
 mod patterns;
 mod types;
 
+use records::Function;
 use ruff_python_ast::{Expr, Stmt, visitor::Visitor};
 
 use self::{evaluate::Evaluator, graph::Part};
 use super::{
+    RemovedParts,
     literals::Literal,
     module::{SyntaxError, with_module},
 };
@@ -50,14 +52,14 @@ pub enum Type {
     Bytes(Vec<Vec<u8>>),
     /// An array of numbers.
     Array {
-        /// An expression for the module, usually `np`.
+        /// The program's name for the package, usually `np`.
         numpy: String,
         /// Whether it needs two dimensions.
         is_matrix: bool,
     },
     /// A data frame or a series.
     Frame {
-        /// An expression for the module, usually `pd`.
+        /// The program's name for the package, usually `pd`.
         pandas: String,
         /// The name of each column and the type of its cells. A series has one column with an empty name.
         columns: Vec<(String, Type)>,
@@ -102,6 +104,40 @@ pub struct Parameter {
     pub constants: Vec<Literal>,
     /// Whether a call can leave it out. A default that calls could change, such as a list, does not count.
     pub is_optional: bool,
+}
+
+/// The imports that a function's inputs need and its program lacks. `df.groupby("day").sum()` needs no import, but an
+/// input for it does. Only `packages` are considered.
+pub fn imports_for_inputs(function: &Function, packages: &[String]) -> String {
+    let is_free = |(package, alias): &(&str, &str)| {
+        let is_separator = |it: char| !it.is_alphanumeric() && it != '_';
+        let is_used = |code: &str| code.split(is_separator).any(|word| word == *alias);
+        // Docstrings often mention the alias.
+        let removed = RemovedParts { comments: true, docstrings: true, annotations: false };
+        packages.iter().any(|it| it == package)
+            && with_module(&function.program(), |it| is_used(&it.without(removed))) == Ok(false)
+    };
+    let lines = |imports: &[(&str, &str)]| {
+        imports.iter().map(|(package, alias)| format!("import {package} as {alias}\n")).collect::<String>()
+    };
+    let mut imports: Vec<_> = [("numpy", "np"), ("pandas", "pd")].into_iter().filter(is_free).collect();
+    if !imports.is_empty() {
+        let parameters = parameter_types(&(lines(&imports) + &function.program()), &function.name).unwrap_or_default();
+        imports.retain(|(_, alias)| parameters.iter().any(|parameter| parameter.kind.package() == Some(alias)));
+    }
+    lines(&imports)
+}
+
+impl Type {
+    /// The program's name for the package that values of this type most likely need.
+    fn package(&self) -> Option<&str> {
+        match self {
+            Self::Array { numpy: name, .. } | Self::Frame { pandas: name, .. } => Some(name),
+            Self::AnyOf(kinds) => kinds[0].package(),
+            Self::List(element, _) => element.package(),
+            _ => None,
+        }
+    }
 }
 
 /// Infers the types of the parameters of the last top-level function called `name`.

@@ -1,6 +1,9 @@
 //! Parses a module and lists its top-level functions.
 
-use std::{cell::OnceCell, collections::BTreeSet};
+use std::{
+    cell::{OnceCell, RefCell},
+    collections::BTreeSet,
+};
 
 use records::reason::Reason;
 use ruff_python_ast::{self as ast, PythonVersion, Stmt, token::Tokens};
@@ -10,7 +13,7 @@ use ruff_text_size::{Ranged, TextSize};
 
 use super::{
     depth::{max_depth, max_depth_of_source},
-    imports::AllowedImports,
+    imports::{AllowedImports, imports_of},
     source::encoding_in_comment,
     statement::{Statement, contains_statement, is_import},
 };
@@ -158,6 +161,18 @@ impl<'a> Module<'a> {
             ),
         ];
         reasons.into_iter().filter(|(applies, _)| *applies).map(|(_, reason)| reason).collect()
+    }
+
+    /// The flag of `collect` that would allow the imports inside a function, if there is one.
+    pub fn flag_for_inner_imports(&self, definition: &Definition) -> Option<String> {
+        let (allowed, names) = (self.inner_imports?, RefCell::new(Vec::new()));
+        contains_statement(self.statement(definition.index).node, &|statement| {
+            names.borrow_mut().extend(imports_of(statement, allowed).iter().map(|(_, import)| import.full_name()));
+            false
+        });
+        AllowedImports::flag_for(
+            names.into_inner().iter().map(String::as_str).filter(|name| !allowed.allows_name(name)),
+        )
     }
 
     /// The module's top-level functions in order, without `async def`, and the methods that do not need their object.

@@ -88,6 +88,9 @@ impl RepositoryFile {
                 names.entry(name.to_owned()).and_modify(|known| *known = BoundName::Unusable).or_insert(bound);
             }
         }
+        names.extend(
+            module.names_hidden_by_star_imports().into_iter().map(|name| (name.to_owned(), BoundName::Unusable)),
+        );
         let postpones_annotations = statements.iter().any(|statement| postpones_annotations(statement.node));
         Self { names, changed_imports, postpones_annotations }
     }

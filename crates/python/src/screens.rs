@@ -26,11 +26,19 @@ const EXTERNAL_MEMBERS: &[(&str, &str)] = &[
     ("datetime.datetime.now", "the clock"),
     ("datetime.datetime.today", "the clock"),
     ("datetime.datetime.utcnow", "the clock"),
+    ("pandas.Timestamp.now", "the clock"),
+    ("pandas.Timestamp.today", "the clock"),
+    ("pandas.Timestamp.utcnow", "the clock"),
     ("random.SystemRandom", "randomness without a seed"),
     ("uuid.getnode", "the machine's address"),
     ("uuid.uuid1", "the clock"),
     ("uuid.uuid4", "randomness without a seed"),
 ];
+
+/// These read the clock if they get one of the [`TEXTS_FOR_NOW`]. The second execution cannot shift their clock.
+const TIME_PARSERS: &[&str] =
+    &["numpy.datetime64", "pandas.Period", "pandas.Timestamp", "pandas.date_range", "pandas.to_datetime"];
+const TEXTS_FOR_NOW: &[&str] = &["'now'", "\"now\"", "'today'", "\"today\""];
 
 /// Members of `random` that draw no number themselves.
 const RANDOM_STATE_MEMBERS: &[&str] = &["random.Random", "random.getstate", "random.seed", "random.setstate"];
@@ -88,7 +96,10 @@ impl Bindings<'_, '_> {
         if let Some((name, what)) = EXTERNAL_BUILTINS.iter().find(is_external) {
             return Some(format!("`{name}` reads {what}"));
         }
-        let may_read = |imported: ImportedName| stdlib::may_read_outside(&imported.full_name);
+        let may_read = |imported: ImportedName| {
+            stdlib::may_read_outside(&imported.full_name)
+                || ["numpy", "pandas"].iter().any(|it| imported.full_name.starts_with(it))
+        };
         if !facts.free_names.keys().filter_map(|name| self.imported(name)).any(may_read) {
             return None;
         }
@@ -97,6 +108,11 @@ impl Bindings<'_, '_> {
             if let Some((_, what)) = EXTERNAL_MEMBERS.iter().find(|(member, _)| member == name) {
                 return Some(format!("`{name}` reads {what}"));
             }
+        }
+        if let Some(name) = used.iter().find(|name| TIME_PARSERS.contains(name))
+            && TEXTS_FOR_NOW.iter().any(|text| self.module.statement_source(index).contains(text))
+        {
+            return Some(format!("`{name}` reads the clock"));
         }
         let draws = |name: &&&str| name.starts_with("random.") && !RANDOM_STATE_MEMBERS.contains(*name);
         let drawn = used.iter().find(draws).filter(|_| !used.contains(&"random.seed"));

@@ -8,10 +8,7 @@ use ruff_python_ast::{
 };
 use ruff_text_size::Ranged;
 
-use super::{
-    scope::{StatementFacts, defined_names},
-    stdlib,
-};
+use super::scope::{StatementFacts, defined_names};
 
 #[derive(Debug)]
 pub(super) struct Statement<'a> {
@@ -33,12 +30,10 @@ impl<'a> Statement<'a> {
     /// Like [`StatementFacts::bound_names`], but usually without the full analysis. `source` is the module's source.
     pub fn bound_names(&self, source: &str) -> Vec<&str> {
         let (mut names, text) = (defined_names(self.node), &source[self.node.range()]);
-        if let (Stmt::ImportFrom(import), ["*"]) = (self.node, &names[..]) {
-            return stdlib::builtins_replaced_by(import.module.as_deref().unwrap_or_default()).to_vec();
-        }
         if names.is_empty() || self.facts.get().is_some() || text.contains("global") || text.contains(":=") {
             return self.facts().bound_names.iter().map(|name| &**name).collect();
         }
+        names.retain(|name| *name != "*");
         names.sort_unstable();
         names.dedup();
         names

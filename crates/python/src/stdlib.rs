@@ -44,16 +44,6 @@ pub(super) fn is_builtin(name: &str) -> bool {
     NAMES.contains(name)
 }
 
-/// The builtins that `from MODULE import *` replaces, for the modules with which this is common.
-pub(super) fn builtins_replaced_by(module: &str) -> &'static [&'static str] {
-    match module {
-        "math" => &["pow"],
-        "re" => &["compile"],
-        "numpy" | "pylab" | "scipy" => &["abs", "all", "any", "bool", "divmod", "max", "min", "pow", "round", "sum"],
-        _ => &[],
-    }
-}
-
 pub(super) fn is_allowed_module(module: &str) -> bool {
     ALLOWED_MODULES.contains(&module)
 }

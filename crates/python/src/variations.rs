@@ -2,7 +2,10 @@
 
 mod change;
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::{
+    cell::OnceCell,
+    collections::{BTreeMap, BTreeSet},
+};
 
 use foldhash::HashSet;
 use records::Function;
@@ -10,6 +13,7 @@ use ruff_python_ast::{
     Expr, Stmt,
     visitor::{self, Visitor},
 };
+use ruff_text_size::Ranged;
 
 use self::change::ValueChanger;
 use crate::{
@@ -24,6 +28,8 @@ use crate::{
 
 /// Texts in the function's code that are longer, in bytes, do not become parts of inputs.
 const MAX_TEXT: usize = 20;
+/// Longer inputs are not changed. Nobody could read the result, and the search would be slow.
+const MAX_INPUT_BYTES: usize = 2_000;
 /// Maximum number of attempts for each input. A bool has only two values, so many attempts repeat a known input.
 const ATTEMPTS_PER_INPUT: usize = 5;
 
@@ -76,6 +82,8 @@ pub struct Variations {
     constants: Vec<Literal>,
     /// Whether the program looks at the types of values.
     checks_types: bool,
+    /// Whether it calls `hash`, whose result for classes and functions depends on their address.
+    has_hashes: bool,
     /// Whether the function returns a value for some input.
     has_results: bool,
     known: HashSet<Vec<u8>>,
@@ -93,10 +101,19 @@ struct KnownValues {
 impl Variations {
     /// `examples` is the code that builds the known inputs. Returns `None` if it writes out none of them.
     pub fn new(function: &Function, examples: &str, random: Random) -> Option<Self> {
+        let (program, own_names) = (function.program(), OnceCell::new());
+        let parse_argument = |(name, source): (String, String)| {
+            let mut words = source.split(|it: char| !it.is_alphanumeric() && it != '_');
+            let is_own_name = |word| own_names.get_or_init(|| names_only_in(examples, &program)).contains(word);
+            Some((
+                name,
+                Literal::parse_with_code(&source).filter(|value| !value.has_code() || !words.any(is_own_name))?,
+            ))
+        };
         let parse = |entry: Vec<(String, String)>| -> Option<Input> {
             let is_named = !entry.is_empty() && entry.iter().all(|(name, _)| function.parameters.contains(name));
-            let arguments = entry.into_iter().map(|(name, source)| Some((name, Literal::parse_with_code(&source)?)));
-            if is_named { arguments.collect::<Option<_>>().map(Input) } else { None }
+            let is_short = entry.iter().map(|(_, source)| source.len()).sum::<usize>() <= MAX_INPUT_BYTES;
+            (is_named && is_short).then(|| entry.into_iter().map(parse_argument).collect::<Option<_>>().map(Input))?
         };
         let entries = entries(examples)?.into_iter().enumerate();
         let originals: Vec<(usize, Input)> =
@@ -107,7 +124,6 @@ impl Variations {
             known_values.entry(name.clone()).or_default().values.push(value.clone());
         }
         known_values.values_mut().for_each(|known| known.are_choices = are_choices(&known.values));
-        let program = function.program();
         // A program with a syntax error has no constants.
         let parameters = parameter_types(&program, &function.name).unwrap_or_default();
         let constants = constants_of(&program);
@@ -118,6 +134,7 @@ impl Variations {
             parameters,
             constants,
             checks_types,
+            has_hashes: program.contains("hash("),
             has_results: true,
             known,
             random,
@@ -144,13 +161,19 @@ impl Variations {
         self.keep(useful);
         let mut made: Vec<Input> =
             (0..count / 4).map(|_| random_arguments(&self.parameters, &mut self.random)).collect();
-        made.retain(|input| self.known.insert(input.marshalled()));
+        made.retain(|input| self.is_new(input));
         made.extend(self.make(count / 2, Distance::Far));
         made.sort_by_cached_key(|input| input.marshalled().len());
-        if is_stuck || self.checks_types {
+        if (is_stuck || self.checks_types) && !self.has_hashes {
             made.extend(self.make(count - made.len(), Distance::OtherTypes));
         }
         made
+    }
+
+    /// Remembers an input. Returns false if it is known or too long.
+    fn is_new(&mut self, input: &Input) -> bool {
+        let bytes = input.marshalled();
+        bytes.len() <= MAX_INPUT_BYTES && self.known.insert(bytes)
     }
 
     fn keep(&mut self, useful: &[usize]) {
@@ -162,7 +185,7 @@ impl Variations {
         let turns = (0..self.originals.len()).cycle().take(count * ATTEMPTS_PER_INPUT);
         let new_input = |original: usize| {
             let input = self.vary(original, distance);
-            self.known.insert(input.marshalled()).then_some(input)
+            self.is_new(&input).then_some(input)
         };
         turns.filter_map(new_input).take(count).collect()
     }
@@ -228,6 +251,15 @@ enum Distance {
     Near,
     Far,
     OtherTypes,
+}
+
+/// The names that `examples` binds, except by statements that `program` has as well. A sample cannot use them.
+fn names_only_in(examples: &str, program: &str) -> HashSet<String> {
+    let names = with_module(examples, |module| {
+        let own = module.statements.iter().filter(|it| program.lines().all(|line| *line != examples[it.node.range()]));
+        own.flat_map(|statement| statement.bound_names(examples)).map(str::to_owned).collect()
+    });
+    names.unwrap_or_default()
 }
 
 fn may_be_large(kind: &Type) -> bool {
@@ -343,6 +375,15 @@ mod tests {
         let sources: BTreeSet<String> = values.iter().map(Literal::source).collect();
         let expected = ["(False), of=lambda: True", "(True), of=lambda: False"];
         assert_eq!(sources, expected.map(|rest| format!("__import__('m').Box(kind, {rest})")).into());
+    }
+
+    #[test]
+    fn inputs_change_only_if_the_program_has_their_names() {
+        let import = "from collections import deque\n";
+        let examples = format!("{import}examples = [dict(a=deque([1]))]");
+        assert_eq!(variations(IDENTITY, &examples, 3), []);
+        assert_ne!(variations(&format!("{import}{IDENTITY}"), &examples, 3), []);
+        assert_eq!(variations(IDENTITY, &format!("examples = [dict(a={:?})]", [1; 1000]), 3), [], "too long");
     }
 
     #[test]

@@ -44,52 +44,90 @@ def canonical_text(value):
         return repr(value)
 
 
-def source_of(value):
-    """Works like repr(), but writes values of numpy and pandas as code that gives an equal value, apart from the types of
-    columns. Their own repr() rounds numbers and leaves out the middle of long values."""
+def source_of(value, is_checked=False):
+    """Works like repr(), but writes values of numpy and pandas as code that gives an equal value. Their own repr() rounds
+    numbers and leaves out the middle of long values. If there is no such code, the text contains `<inexact …>`, and no
+    sample shows it. `is_checked` tries the code, which takes time."""
     try:
-        return rebuilding_source(value)
+        return rebuilding_source(value, is_checked)
     except (RecursionError, AttributeError, TypeError, ValueError):  # the value contains itself, or is of a rare kind
-        return repr(value)
+        return "<inexact %r>" % (value,)
 
 
-def rebuilding_source(value):
-    cls, source = type(value), rebuilding_source
-    if cls is list:
-        return "[" + ", ".join([source(item) for item in value]) + "]"
-    if cls is tuple:
-        return "(" + ", ".join([source(item) for item in value]) + (",)" if len(value) == 1 else ")")
+def rebuilding_source(value, is_checked=False):
+    cls = type(value)
+    if cls is list or cls is tuple:
+        items = ", ".join([rebuilding_source(item, is_checked) for item in value])
+        return "[" + items + "]" if cls is list else "(" + items + (",)" if len(value) == 1 else ")")
     if cls is dict:
-        return "{" + ", ".join([source(key) + ": " + source(item) for key, item in value.items()]) + "}"
+        return "{" + ", ".join([": ".join([rebuilding_source(it, is_checked) for it in pair]) for pair in value.items()]) + "}"
     if cls is float and value - value != 0:
         return {"nan": "np.nan", "inf": "np.inf"}.get(repr(value), "-np.inf")
-    package, name = str(cls.__module__).partition(".")[0], cls.__name__
-    if package == "numpy" and name == "ndarray":
-        is_default = value.dtype.name in ("int64", "float64", "bool", "complex128")
+    if cls is float or cls in SCALARS:
+        return repr(value)
+    package = str(cls.__module__).partition(".")[0]
+    if package not in ("numpy", "pandas") or isinstance(value, type):
+        text = repr(value)
+        # An object such as a named tuple may contain arrays and tables.
+        return "<inexact %s>" % text if "array([" in text or "\n" in text else text
+    text = numpy_source(value) if package == "numpy" else pandas_source(value)
+    return text if "\n" not in text and (not is_checked or rebuilds(text, value)) else "<inexact %s>" % text
+
+
+def numpy_source(value):
+    name, source = type(value).__name__, rebuilding_source
+    if name == "ndarray":
+        is_default = value.dtype in (int, float, bool, complex)
         if value.dtype.kind == "U":
             is_default = value.dtype.itemsize == 4 * max([1, *map(len, value.ravel().tolist())])
         dtype = "" if is_default and value.size else ", dtype=%r" % str(value.dtype)
         if value.ndim > 1 and not value.size:
             return "np.empty(%r%s)" % (value.shape, dtype)
-        return "np.array(" + source(value.tolist()) + dtype + ")"
-    if package == "numpy" and isinstance(value, sys.modules["numpy"].generic) and value.dtype.kind in "biufc":
+        return "np.array(" + source((value.astype(str) if value.dtype.kind == "M" else value).tolist()) + dtype + ")"
+    if isinstance(value, sys.modules["numpy"].generic) and value.dtype.kind in "biufc":
         return "np.%s(%s)" % (name, source(value.item()))
-    if package == "pandas" and name in ("Series", "DataFrame"):
-        rows = value.index.tolist()
-        index = "" if rows == [*range(len(rows))] else ", index=" + source(rows)
-        if name == "DataFrame":
-            types = {column: str(dtype) for column, dtype in value.dtypes.items()}
-            types = "" if rows or not types else ".astype(" + source(types) + ")"
-            return "pd.DataFrame(" + source(value.to_dict("list")) + index + ")" + types
-        if not rows:
-            index = ", dtype=%r" % str(value.dtype)
-        label = "" if value.name is None else ", name=" + source(value.name)
-        return "pd.Series(" + source(value.tolist()) + index + label + ")"
-    if package == "pandas" and name.endswith("Index"):
-        return "pd.Index(" + source(value.tolist()) + ")"
-    if package == "pandas" and name in ("Timestamp", "Timedelta"):
+    return "np." + repr(value).removeprefix("np.")
+
+
+def pandas_source(value):
+    name, source = type(value).__name__, rebuilding_source
+    if name in ("Timestamp", "Timedelta"):
         return "pd.%s(%r)" % (name, str(value))
-    return repr(value)
+    if name == "MultiIndex":
+        return "pd.MultiIndex.from_tuples(%s, names=%s)" % (source(value.tolist()), source([*value.names]))
+    if name not in ("Series", "DataFrame") and not name.endswith("Index") or name == "RangeIndex":
+        return "pd." + repr(value).strip("<>")  # such as `<NA>`
+    # pandas finds these types by itself.
+    is_default = lambda dtype: len(value) and str(dtype) in ("int64", "float64", "bool", "str")
+    options = ""
+    if name in ("Series", "DataFrame"):
+        rows = value.index.tolist()
+        if value.index.names != [None]:
+            options = ", index=" + source(value.index)
+        elif rows != [*range(len(rows))] or rows and value.empty:
+            options = ", index=" + source(rows)
+    if name == "DataFrame":
+        types = {column: str(dtype) for column, dtype in value.dtypes.items() if not is_default(dtype)}
+        text = "pd.DataFrame(" + source(value.to_dict("list")) + options + ")"
+        text += ".astype(%s)" % source(types) if types else ""
+        return text + ("" if value.columns.name is None else ".rename_axis(columns=%s)" % source(value.columns.name))
+    options += "" if is_default(value.dtype) else ", dtype=%r" % str(value.dtype)
+    options += "" if value.name is None else ", name=" + source(value.name)
+    return "pd.%s(%s%s)" % (name if name == "Series" else "Index", source(value.tolist()), options)
+
+
+def rebuilds(text, value):
+    """Whether the code gives this value of numpy or pandas again."""
+    try:
+        again = eval(text, {"np": sys.modules["numpy"], "pd": sys.modules.get("pandas")})
+        if hasattr(value, "equals"):
+            names = lambda it: [axis.names for axis in getattr(it, "axes", ())]
+            return type(value) is type(again) and value.equals(again) and names(value) == names(again)
+        if hasattr(value, "tolist"):
+            return (value.dtype, value.shape, repr(value.tolist())) == (again.dtype, again.shape, repr(again.tolist()))
+        return again is value or repr(again) == repr(value) and bool(again == value)
+    except Exception:
+        return False
 
 
 def hide_addresses(text):

@@ -180,11 +180,11 @@ def example_order(job, count):
     return range(count)[::-1] if job.is_second_run else range(count)
 
 
-def describe(value):
+def describe(value, is_checked=False):
     """The repr() of a value, and whether that is Python source that gives the same value."""
     if type(value) in SCALARS or is_literal(value):
         return repr(value), True
-    return hide_addresses(source_of(value) if "numpy" in modules else repr(value)), False
+    return hide_addresses(source_of(value, is_checked) if "numpy" in modules else repr(value)), False
 
 
 def send_input(example, index):
@@ -229,7 +229,7 @@ def call(job, function, example):
             if job.is_second_run:
                 end_lines()
             set_digit_limit(0)
-        text, literal = describe(value)
+        text, literal = describe(value, True)
         result, canonical_result = field(text), NO_TEXT
         if len(result) > MAX_REPR_BYTES:
             value = None

@@ -82,7 +82,7 @@ class Mutants:
         before = self.steps
         result = self.call(0, example, max_steps)
         max_steps = 3 * (self.steps - before) + SPARE_STEPS
-        if result is None or " at 0x" in result:  # no sample shows an address
+        if result is None or " at 0x" in result or "<inexact " in result:  # no sample shows these
             return None, max_steps, False, ()
         return result, max_steps, result.startswith("!"), reached | self.reached_by_definition
 

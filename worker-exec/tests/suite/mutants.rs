@@ -1,15 +1,20 @@
 //! Tests the work with mutants in real sandboxes.
 
 use crate::common::{record, run_record, settings, start};
-use records::{ExecutedFunction, Execution, Outcome};
+use records::{ExecutedFunction, Execution, Outcome, WriteMethod};
 use worker_exec::{ExecSettings, settings::SandboxChoice};
 
 /// Runs the function `f` on these values of its parameter `x`, with and without mutants.
 fn run(code: &str, values: &[&str]) -> [ExecutedFunction; 2] {
+    run_written_by(WriteMethod::Plain, code, values)
+}
+
+fn run_written_by(method: WriteMethod, code: &str, values: &[&str]) -> [ExecutedFunction; 2] {
     let runtime = tokio::runtime::Runtime::new().expect("a runtime");
     [40, 0].map(|mutants| {
         let entries: Vec<String> = values.iter().map(|value| format!("dict(x={value})")).collect();
         let mut record = record("test", "f", code.into(), format!("examples = [{}]", entries.join(", ")));
+        record.generation.method = method.into();
         record.function.parameters = vec!["x".into()];
         let executed = runtime.block_on(async {
             let executor = start(&ExecSettings { mutants, ..settings(SandboxChoice::Namespace) }).await;
@@ -58,6 +63,24 @@ fn later_rounds_build_on_the_inputs_of_earlier_ones() {
 fn other_types_are_tried_if_no_input_works() {
     let [executed, _] = run("def f(x):\n    return x.hex()[1:]\n", &["'a'", "'b'", "'c'"]);
     assert!(executed.executions.iter().filter(|it| matches!(it.outcome, Outcome::Return(_))).count() >= 3);
+}
+
+#[test]
+fn literals_inside_of_calls_are_changed_and_invalid_ones_are_skipped() {
+    let code = "from datetime import date\ndef f(x):\n    return x.day > 27\n";
+    let [executed, _] = run(code, &["date(2023, 2, 1)", "date(2023, 2, 9)"]);
+    assert_eq!(surviving(&executed, executed.executions.len()), Vec::<&str>::new());
+    assert!(executed.executions.iter().all(|it| it.arguments[0].1.starts_with("date(")));
+    assert_eq!(executed.stable, Some(true));
+}
+
+#[test]
+fn the_search_is_wider_for_guessed_inputs() {
+    let finds_class = |method| {
+        let [executed, _] = run_written_by(method, "def f(x):\n    return isinstance(x, type)\n", &["1", "2", "3"]);
+        executed.executions.iter().any(|it| it.outcome == Outcome::Return("True".into()))
+    };
+    assert_eq!([WriteMethod::Builtin, WriteMethod::Plain].map(finds_class), [true, false]);
 }
 
 #[test]

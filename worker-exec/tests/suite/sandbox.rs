@@ -172,19 +172,44 @@ fn process() {
     run_cases(SandboxChoice::Process, |_| true);
 }
 
-#[test]
-#[ignore = "long: make test-all runs it"]
-fn attacks_with_numpy_and_pandas() {
-    let folder = format!("{}/numpy-and-pandas", env!("CARGO_TARGET_TMPDIR"));
+/// Installs the packages into a folder with this name.
+fn settings_with_numpy_and_pandas(name: &str) -> ExecSettings {
+    let folder = format!("{}/{name}", env!("CARGO_TARGET_TMPDIR"));
     let install = r#"/usr/bin/python3 -m venv "$0" && "$0/bin/pip" install --quiet numpy pandas"#;
     assert!(Command::new("sh").args(["-c", install, &folder]).status().expect("a shell").success());
     let (python, imports) = (Some(format!("{folder}/bin/python3").into()), vec!["numpy".into(), "pandas".into()]);
-    let attacks = attacks();
-    let is_attack = |case: &Case| attacks.iter().any(|attack| attack.name == case.name);
     let usual = settings(SandboxChoice::Namespace);
     // The loaded packages count towards the limit. The attacks need about as much free memory as without them.
-    let memory_limit = usual.memory_limit + 128;
-    run_cases_with(ExecSettings { python, imports, memory_limit, ..usual }, is_attack);
+    ExecSettings { python, imports, memory_limit: usual.memory_limit + 128, ..usual }
+}
+
+#[test]
+#[ignore = "long: make test-all runs it"]
+fn attacks_with_numpy_and_pandas() {
+    let attacks = attacks();
+    let is_attack = |case: &Case| attacks.iter().any(|attack| attack.name == case.name);
+    run_cases_with(settings_with_numpy_and_pandas("packages-for-attacks"), is_attack);
+}
+
+#[tokio::test]
+#[ignore = "long: make test-all runs it"]
+async fn values_of_numpy_and_pandas_are_exact_code_or_marked() {
+    let exact = [
+        "np.array([0.3333333333333333, np.nan])",
+        "np.dtype('int8')",
+        "pd.Series([1, pd.NA], dtype='Int64')",
+        "pd.Series([0.5], index=pd.Index(['a'], name='shop'), dtype='float32')",
+        "pd.DataFrame({}, index=[0, 1])",
+    ];
+    let inexact = ["np.linalg.eigh(np.eye(2))", "np.matrix([[1 / 3]])", "pd.DataFrame([[1, 2]], columns=['a', 'a'])"];
+    let executor = start(&settings_with_numpy_and_pandas("packages-for-values")).await;
+    for value in exact.iter().chain(&inexact) {
+        let code = format!("import numpy as np\nimport pandas as pd\ndef f():\n    return {value}\n");
+        let executed = run_record(&executor, record("test", "f", code, "examples = [{}]".into())).await;
+        let output = executed["executions"][0]["outcome"]["return"].as_str().unwrap_or_default();
+        assert!(if exact.contains(value) { output == *value } else { output.starts_with("<inexact ") }, "{executed}");
+    }
+    executor.shutdown().await;
 }
 
 #[test]

@@ -102,7 +102,7 @@ fn inputs_depend_only_on_the_seed_and_the_function() {
 
 #[test]
 fn the_calls_in_the_docstring_come_first() {
-    let code = "def f(a, b=1):\n    '''\n    >>> f('x-1', b=[2])\n    >>> f(unknown)\n    >>> print(f(7))\n    '''\n    return a\n";
+    let code = "def f(a, b=1):\n    '''\n    >>> f('x-1', b=[2])\n    >>> f(unknown)\n    >>> n = (\n    ... 7)\n    >>> print(f(n))\n    '''\n    return a\n";
     let examples = write(&Function { parameters: vec!["a".into(), "b".into()], ..function("x", code) }, 0).examples;
     assert!(examples.starts_with("examples = [\n    dict(a='x-1', b=[2]),\n    dict(a=7),\n"), "{examples}");
 }
@@ -112,6 +112,17 @@ fn only_programs_that_import_numpy_get_arrays() {
     let code = "def f(x):\n    return x[:, 0].mean()\n";
     assert!(write(&function("x", &format!("import numpy as np\n{code}")), 0).examples.contains("x=np.array([["));
     assert!(!write(&function("x", code), 0).examples.contains("np."));
+}
+
+#[test]
+fn data_frames_have_the_columns_that_the_function_names() {
+    let code = "import pandas\ndef f(df):\n    return df[df.price > 3].groupby('shop')['sold'].sum()\n";
+    let examples = write(&function("x", code), 0).examples;
+    let first = examples.lines().nth(1).expect("an input");
+    assert!(
+        ["pandas.DataFrame({", "'price': [", "'shop': [", "'sold': ["].iter().all(|it| first.contains(it)),
+        "{first}"
+    );
 }
 
 #[test]

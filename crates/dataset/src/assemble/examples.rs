@@ -1,6 +1,9 @@
 //! The calls of a function as examples, and which of them are worth showing.
 
-use std::{borrow::Cow, collections::BTreeMap};
+use std::{
+    borrow::Cow,
+    collections::{BTreeMap, BTreeSet},
+};
 
 use python::{
     AllowedImports,
@@ -45,6 +48,7 @@ pub(super) enum DropReason {
     TypeError,
     Address,
     ModuleName,
+    Inexact,
     TooLong,
     Repeated,
 }
@@ -59,6 +63,7 @@ impl DropReason {
             Self::TypeError => "TypeError or AttributeError",
             Self::Address => "holds a memory address",
             Self::ModuleName => "names the module in which the sandbox runs programs",
+            Self::Inexact => "no code rebuilds the output exactly",
             Self::TooLong => "output too long",
             Self::Repeated => "repeated input",
         }
@@ -144,14 +149,17 @@ pub(super) fn useful_examples(
     let calls = all.iter().flatten().filter(|example| !example.has_literal_arguments);
     let calls: Vec<String> = calls.map(ExecutedExample::keyword_arguments).collect();
     let mut are_names_defined = are_names_defined(&executed.function, &calls).into_iter();
-    for example in all {
+    let mut reprs = BTreeSet::new();
+    for (example, Execution { input, .. }) in all.into_iter().zip(&executed.executions) {
         let checked = example.ok_or(DropReason::Limit).and_then(|example| {
             if !example.has_literal_arguments && are_names_defined.next() != Some(true) {
                 return Err(DropReason::UndefinedInput);
             }
             check_example(&example, max_output_chars)?;
             // An input counts as repeated only if an earlier example with this input is used.
-            if inputs.add(example.arguments) { Ok(example) } else { Err(DropReason::Repeated) }
+            // Different code can build the same value. A `repr` with `<` does not tell the value.
+            let is_new = example.has_literal_arguments || input.contains('<') || reprs.insert(input);
+            if is_new && inputs.add(example.arguments) { Ok(example) } else { Err(DropReason::Repeated) }
         });
         match checked {
             Ok(example) => examples.push(example),
@@ -181,6 +189,10 @@ fn check_example(example: &ExecutedExample, max_output_chars: usize) -> Result<(
     }
     if !example.has_literal_output && (text.contains("<class 'program.") || text.contains("module 'program'")) {
         return Err(DropReason::ModuleName);
+    }
+    // The sandbox marks values of numpy and pandas in this way.
+    if !example.has_literal_output && text.contains("<inexact ") {
+        return Err(DropReason::Inexact);
     }
     if text.len() > max_output_chars && text.chars().count() > max_output_chars {
         return Err(DropReason::TooLong);
@@ -225,8 +237,12 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_output_may_not_name_the_module_of_the_sandbox() {
-        for (repr, expected) in [("<class 'program.Point'>", Err(DropReason::ModuleName)), ("<class 'int'>", Ok(()))] {
+    fn outputs_that_cannot_be_reproduced_are_dropped() {
+        for (repr, expected) in [
+            ("<class 'program.Point'>", Err(DropReason::ModuleName)),
+            ("[<inexact np.matrix([[0.33]])>]", Err(DropReason::Inexact)),
+            ("<class 'int'>", Ok(())),
+        ] {
             let (input, outcome) = (String::new(), Outcome::Return(repr.into()));
             let execution =
                 Execution { input, arguments: Vec::new(), outcome, literal: false, lines: None, killed: Vec::new() };

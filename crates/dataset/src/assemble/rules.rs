@@ -67,7 +67,11 @@ impl Candidate<'_> {
 fn nothing_returned(candidate: &Candidate<'_>) -> Option<String> {
     let executions = &candidate.executed.executions;
     let has_returned = executions.iter().any(|execution| matches!(execution.outcome, Outcome::Return(_)));
-    (!has_returned).then(|| format!("none of {} examples returned a value", executions.len()))
+    let first = || match executions.first().map(|execution| &execution.outcome) {
+        Some(Outcome::Error(error)) => format!("; the first one raised {:.200}", error.text()),
+        _ => String::new(),
+    };
+    (!has_returned).then(|| format!("none of {} examples returned a value{}", executions.len(), first()))
 }
 
 fn undefined_name(candidate: &Candidate<'_>) -> Option<String> {

@@ -43,6 +43,7 @@ impl<'a> Evaluator<'a> {
         let (root, rest) = path.split_at(path.find('.').unwrap_or(path.len()));
         let (collection, result) = match &*call.func {
             function if self.is_unbound(function) && self.imports.contains_key(root) => {
+                sources.iter().take(1).for_each(|it| self.vote_operands_of_reduction(rest.trim_start_matches('.'), it));
                 return self.result_of_module_call(&[&self.imports[root], rest].concat(), &arguments);
             }
             Expr::Attribute(ast::ExprAttribute { value: module, .. }) if self.is_unbound(module) => {
@@ -50,6 +51,12 @@ impl<'a> Evaluator<'a> {
             }
             Expr::Attribute(attribute) => {
                 let object = self.value_of(&attribute.value);
+                if self.graph.may_be(object, Kind::Frame) {
+                    let columns =
+                        keywords.iter().filter(|(name, _)| has_word("by columns id_vars index on subset values", name));
+                    columns.for_each(|(_, names)| self.add_columns(object, *names));
+                }
+                self.vote_operands_of_reduction(&attribute.attr, &attribute.value);
                 (object, self.result_of_method(object, &attribute.attr, &arguments, sources))
             }
             function @ Expr::Name(name) if self.is_unbound(function) => {
@@ -67,6 +74,21 @@ impl<'a> Evaluator<'a> {
             self.call(*function, &[element], &[]);
         }
         result
+    }
+
+    /// In `np.mean(a == b)` and `(a - b).sum()`, `a` and `b` are probably arrays.
+    fn vote_operands_of_reduction(&mut self, function: &str, argument: &Expr) {
+        let mut operands = Vec::from_iter(has_word("all any mean median norm std sum", function).then_some(argument));
+        while let Some(operand) = operands.pop() {
+            match operand {
+                Expr::BinOp(operation) => operands.extend([&*operation.left, &*operation.right]),
+                Expr::Compare(compare) => operands.extend(compare.comparators.iter().chain([&*compare.left])),
+                Expr::Name(name) if let Some(value) = self.names.get(name.id.as_str()) => {
+                    _ = self.graph.vote(*value, &[Kind::Array], 8)
+                }
+                _ => {}
+            }
+        }
     }
 
     /// Whether the expression is the name of a module, class or builtin function.

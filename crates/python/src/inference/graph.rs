@@ -12,6 +12,9 @@ use crate::literals::Literal;
 /// Maximum number of constants that are kept for one value.
 const MAX_CONSTANTS: usize = 24;
 
+/// The weight of the name `df`. It outweighs one member that arrays have as well.
+pub(super) const FRAME_NAME_WEIGHT: u32 = 35;
+
 /// How deep a value is searched for another one.
 const MAX_DEPTH: usize = 5;
 
@@ -72,7 +75,7 @@ pub(super) struct Facts {
 
 #[derive(Debug, Default)]
 pub(super) struct Graph {
-    /// An expression for numpy, if the program imports it. Only then can an input be an array.
+    /// The program's name for numpy, if it imports it. Only then can an input be an array.
     pub numpy: Option<String>,
     /// The same for pandas and data frames.
     pub pandas: Option<String>,
@@ -137,7 +140,7 @@ impl Graph {
         if let Part::Entry(name) | Part::Attribute(name) = &part {
             self.facts(new).usual_kind = usual_kind(name);
             match last_word(name).as_str() {
-                "df" | "dataframe" => self.vote(new, &[Kind::Frame], 30),
+                "df" | "dataframe" => self.vote(new, &[Kind::Frame], FRAME_NAME_WEIGHT),
                 word => self.vote(new, kind_named(word).as_slice(), 1),
             };
             let (texts, is_plural) = typical_texts(name);

@@ -26,17 +26,21 @@ const PANDAS_MEMBERS: &str = "agg apply diff drop drop_duplicates dropna empty f
                               median notna notnull nunique pct_change quantile rank rename reset_index rolling shift \
                               sort_index sort_values tail to_dict to_numpy";
 
+/// Whether `frame.name` is probably a column.
+pub(super) fn is_column(name: &str) -> bool {
+    [ARRAY_MEMBERS, FRAME_MEMBERS, PANDAS_MEMBERS, "at iat index name values"]
+        .iter()
+        .all(|members| !has_word(members, name))
+}
+
 impl Evaluator<'_> {
     /// If a top-level statement imports numpy or pandas, notes how an input can name the package.
     pub fn add_packages(&mut self, statement: &Stmt) {
         for (name, import) in imports_of(statement, &AllowedImports::all()) {
-            let full_name = import.full_name();
-            for (package, expression) in [("numpy", &mut self.graph.numpy), ("pandas", &mut self.graph.pandas)] {
-                if full_name == package {
-                    *expression = Some(name.to_owned());
-                } else if full_name.split('.').next() == Some(package) {
-                    expression.get_or_insert(format!("__import__('{package}')"));
-                }
+            match import.full_name().as_str() {
+                "numpy" => self.graph.numpy = Some(name.to_owned()),
+                "pandas" => self.graph.pandas = Some(name.to_owned()),
+                _ => {}
             }
         }
     }
@@ -85,6 +89,13 @@ impl Evaluator<'_> {
             ("numpy", _) => {
                 self.vote_array(first, full_name.contains("linalg") || matches!(name, "diag" | "trace"));
                 &[Kind::Array]
+            }
+            ("scipy", _) => &[Kind::Float, Kind::Array],
+            ("pandas", "to_datetime") => {
+                let dates = typical_texts("date").0.iter().take(3).map(|date| Literal::Str(date.to_string()));
+                self.graph.facts(first).constants = dates.collect();
+                self.graph.facts(first).traits.insert(Trait::Choice);
+                &[]
             }
             ("pandas", _) => &[Kind::Series, Kind::Frame],
             ("math", _) => NUMBER,

@@ -5,8 +5,9 @@ use ruff_python_ast::{Expr, Operator};
 use super::{
     ANNOTATION_WEIGHT, Type,
     evaluate::Evaluator,
-    graph::{Graph, Part, Trait, Value},
+    graph::{FRAME_NAME_WEIGHT, Graph, Part, Trait, Value},
     kind::Kind,
+    modules::is_column,
     objects::{CLASS, STANDARD_OBJECTS, kind_named},
 };
 use crate::literals::Literal;
@@ -48,7 +49,10 @@ impl Graph {
     /// The kinds that a value may have. The most likely one comes first.
     fn likely_kinds(&mut self, value: Value) -> Vec<Kind> {
         let mut votes = self.facts(value).votes.clone();
-        votes.retain(|kind, _| match kind {
+        // In statistics, `df` is a number: the degrees of freedom.
+        let is_number = self.may_be(value, Kind::Int) && self.facts(value).parts.is_empty();
+        votes.retain(|kind, count| match kind {
+            Kind::Frame if is_number && *count == FRAME_NAME_WEIGHT => false,
             Kind::Array => self.numpy.is_some(),
             Kind::Frame | Kind::Series => self.pandas.is_some(),
             _ => true,
@@ -163,14 +167,19 @@ impl Graph {
     fn type_of_frame(&mut self, value: Value, kind: Kind, depth: usize) -> Type {
         let name = |(part, value): (&Part, &Value)| match part {
             Part::Entry(name) if !name.is_empty() => Some((name.clone(), *value)),
+            Part::Attribute(name) if is_column(name) => Some((name.clone(), *value)),
             _ => None,
         };
         let mut columns = vec![(String::new(), value)];
         if kind == Kind::Frame {
             columns = self.facts(value).parts.iter().filter_map(name).collect();
+            columns.retain(|(_, column)| !self.may_be(*column, Kind::Function));
             columns.extend(["a", "x1"].iter().skip(columns.len()).map(|name| (name.to_string(), self.new_value())));
         }
         let cell = |(name, column)| {
+            if self.facts(column).traits.contains(&Trait::Choice) && !self.facts(column).constants.is_empty() {
+                return (name, self.type_of(column, depth + 1));
+            }
             let kind = [Kind::Str, Kind::Float].into_iter().find(|kind| self.may_be(column, *kind));
             (name, self.type_of_kind(column, kind.unwrap_or(Kind::Int), depth + 1))
         };

@@ -66,6 +66,7 @@ impl<'a> ValueChanger<'a> {
             Literal::List(items) => Literal::List(self.items(items, is_outermost)),
             Literal::Set(items) => Literal::Set(self.items(items, is_outermost)),
             Literal::Tuple(items) => Literal::Tuple(self.items(items, false)),
+            Literal::Code { pieces, .. } if pieces[0] == "float(" => value.clone(),
             Literal::Code { pieces, values } => {
                 Literal::Code { pieces: pieces.clone(), values: self.items(values, false) }
             }

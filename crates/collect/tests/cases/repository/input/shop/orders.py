@@ -1,11 +1,11 @@
 """Functions that need code from other files."""
 import re
+from .text.words import *
 from typing import Dict, List
 
 from shop.text.words import cached, conditional, language, price as format_price, shop_import, shorten, words
 from .circular import back
 from .missing import gone
-from .text.words import *
 from .text import words as whole_module
 from .registry import HANDLERS, handle
 from .names import TABLE_SIZE, add_tax, format as format_number, normalize as clean

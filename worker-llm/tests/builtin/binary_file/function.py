@@ -1,0 +1,4 @@
+import struct
+
+def f(file):
+    return struct.unpack('>h', file.read(2))[0]

@@ -1,0 +1,2 @@
+def f(found):
+    return found.group(0).upper()

@@ -1,0 +1,4 @@
+from base64 import b64encode as encoded
+
+def f(x):
+    return encoded(x)

@@ -1,0 +1,4 @@
+from datetime import datetime
+
+def f(text):
+    return datetime.strptime(text, '%d %b %Y').month
