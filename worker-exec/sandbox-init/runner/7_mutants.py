@@ -36,10 +36,9 @@ def comparable(value):
 
 def builder(candidate):
     """Returns a function that builds a further input anew each time, from the names of a program."""
-    source = load_value(candidate)
-    if type(source) is not str:
+    if candidate[:1] == b"{":  # a marshalled dict; all others are its source
         return lambda names: load_value(candidate)
-    code = compile(source, "<examples>", "eval", 0, True)
+    code = compile(load_value(candidate), "<examples>", "eval", 0, True)
     return lambda names: eval(code, names)
 
 
@@ -126,8 +125,9 @@ class Mutants:
         # If a function has few results, each needs two examples: one to show, and one to test an answer with.
         rare = {it for it in results if results.count(it) == 1} if len(set(results)) < MIN_RESULTS <= len(results) else set()
         max_search_steps = MEAN_SEARCH_STEPS * len(self.job.candidates)
+        has_results = False
         for index, candidate in enumerate(self.job.candidates):
-            has_results = len(results) >= min_results and len(set(results)) > 1
+            has_results = has_results or len(results) >= min_results and len(set(results)) > 1
             if not alive and not rare and has_results or self.steps > max_search_steps:
                 return
             self.begin(self.job.mutant_count + 1 + index)
