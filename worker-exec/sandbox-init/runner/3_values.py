@@ -49,8 +49,13 @@ def source_of(value, is_checked=False):
     numbers and leaves out the middle of long values. If there is no such code, the text contains `<inexact …>`, and no
     sample shows it. `is_checked` tries the code, which takes time."""
     try:
-        return rebuilding_source(value, is_checked)
-    except (RecursionError, AttributeError, TypeError, ValueError):  # the value contains itself, or is of a rare kind
+        text = rebuilding_source(value, is_checked)
+        if is_checked and type(value) in (list, tuple, dict) and ("np.array(" in text or "pd." in text):
+            value_of(text)  # the items beside an array must be code as well
+        return text
+    except MemoryError:
+        raise
+    except Exception:  # the value contains itself, or is of a rare kind
         return "<inexact %r>" % (value,)
 
 
@@ -116,10 +121,14 @@ def pandas_source(value):
     return "pd.%s(%s%s)" % (name if name == "Series" else "Index", source(value.tolist()), options)
 
 
+def value_of(text):
+    return eval(text, {"np": sys.modules["numpy"], "pd": sys.modules.get("pandas")})
+
+
 def rebuilds(text, value):
     """Whether the code gives this value of numpy or pandas again."""
     try:
-        again = eval(text, {"np": sys.modules["numpy"], "pd": sys.modules.get("pandas")})
+        again = value_of(text)
         if hasattr(value, "equals"):
             names = lambda it: [axis.names for axis in getattr(it, "axes", ())]
             return type(value) is type(again) and value.equals(again) and names(value) == names(again)

@@ -201,7 +201,12 @@ async fn values_of_numpy_and_pandas_are_exact_code_or_marked() {
         "pd.Series([0.5], index=pd.Index(['a'], name='shop'), dtype='float32')",
         "pd.DataFrame({}, index=[0, 1])",
     ];
-    let inexact = ["np.linalg.eigh(np.eye(2))", "np.matrix([[1 / 3]])", "pd.DataFrame([[1, 2]], columns=['a', 'a'])"];
+    let inexact = [
+        "np.linalg.eigh(np.eye(2))",
+        "np.matrix([[1 / 3]])",
+        "(np.eye(2), int)",
+        "pd.DataFrame([[1, 2]], columns=['a', 'a'])",
+    ];
     let executor = start(&settings_with_numpy_and_pandas("packages-for-values")).await;
     for value in exact.iter().chain(&inexact) {
         let code = format!("import numpy as np\nimport pandas as pd\ndef f():\n    return {value}\n");
