@@ -157,7 +157,7 @@ fn misbehaves(call: &Call) -> bool {
 impl Experiment {
     /// Makes at most `max_mutants`. The same function and inputs always give the same experiment. Returns `None` if there
     /// is nothing to change in the function, or if the program is too long.
-    /// If the function has more mutants, each round chooses others.
+    /// If the function has more than `max_mutants`, each round makes its own random choice of them.
     fn new(
         function: &Function,
         job: &Job,

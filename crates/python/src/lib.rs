@@ -7,7 +7,7 @@
 //!   source.
 //! - [`Module::context_from_repository`] finds what a function needs from other files of its repository.
 //! - [`examples_block`] finds the example inputs in a model's answer, and [`program_defining`] a function.
-//! - [`parameter_types`] infers the types of a function's parameters, and [`random_arguments`] writes values of them.
+//! - [`parameter_types`] infers the types of a function's parameters. [`random_arguments`] writes inputs of these types.
 //! - [`mutants_of`] changes a function in one small place, and [`Variations`] changes its inputs.
 //! - [`literals`] reads and writes literals and the output of `repr`.
 

@@ -60,7 +60,8 @@ impl Input {
         format!("{{{}}}", arguments.collect::<Vec<_>>().join(", "))
     }
 
-    /// The dict of arguments in the format of Python's module `marshal`. If one is no literal, the source of the dict.
+    /// The arguments in the format of Python's module `marshal`. They are a dict if all of them are literals, and
+    /// otherwise a string with the source code of that dict.
     pub fn marshalled(&self) -> Vec<u8> {
         if !self.0.iter().any(|(_, value)| value.has_code()) {
             return Literal::marshalled_dict(self.0.iter().map(|(name, value)| (name.as_str(), value)));

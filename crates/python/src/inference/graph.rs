@@ -47,7 +47,7 @@ pub(super) enum Trait {
     Choice,
     /// An array with two dimensions.
     Matrix,
-    /// The function uses it as a condition.
+    /// The value is the condition of an `if`, so it may be a bool.
     Condition,
     /// A compiled regular expression.
     Pattern,

@@ -21,7 +21,7 @@ const FRAME_MEMBERS: &str =
     "assign columns dtypes groupby iterrows itertuples melt merge pivot_table select_dtypes set_index";
 /// The same for a series.
 const SERIES_MEMBERS: &str = "between map str to_frame unique value_counts";
-/// Both a data frame and a series have these.
+/// The attributes and methods that both a data frame and a series have.
 const PANDAS_MEMBERS: &str = "agg apply diff drop drop_duplicates dropna empty fillna head idxmax iloc isin isna isnull loc \
                               median notna notnull nunique pct_change quantile rank rename reset_index rolling shift \
                               sort_index sort_values tail to_dict to_numpy";
@@ -34,7 +34,7 @@ pub(super) fn is_column(name: &str) -> bool {
 }
 
 impl Evaluator<'_> {
-    /// If a top-level statement imports numpy or pandas, notes how an input can name the package.
+    /// Remembers the name under which a statement imports numpy or pandas, such as `np`.
     pub fn add_packages(&mut self, statement: &Stmt) {
         for (name, import) in imports_of(statement, &AllowedImports::all()) {
             match import.full_name().as_str() {
