@@ -1,6 +1,8 @@
 //! Publishes collected items to the queues, grouped into shards. Both `run` and `submit` use it.
 
-use collect::{Collector, Item};
+use std::ops::Range;
+
+use collect::Item;
 use futures_util::{StreamExt, TryStreamExt, stream};
 use queue::{Queue, QueueName};
 use records::{
@@ -10,11 +12,13 @@ use records::{
 use runtime::{error::Failure, shutdown::CancellationToken};
 use tokio::sync::mpsc;
 
+use crate::resume::items::Items;
+
 /// Number of items that are collected and published together.
 pub const CHUNK_SIZE: usize = 256;
 
 /// Collects items on their own thread, so that parsing does not block other tasks.
-pub fn collect_chunks(mut collector: Collector) -> mpsc::Receiver<Result<Vec<Item>, Failure>> {
+pub fn collect_chunks(mut collector: Items) -> mpsc::Receiver<Result<Vec<Item>, Failure>> {
     let (sender, receiver) = mpsc::channel(4);
     tokio::task::spawn_blocking(move || {
         loop {
@@ -39,36 +43,41 @@ pub fn collect_chunks(mut collector: Collector) -> mpsc::Receiver<Result<Vec<Ite
     receiver
 }
 
-/// Publishes the items for which `is_needed` is true: functions to the workers, rejections to the sink. Also closes the
-/// shards that end in the chunk. After an error it is safe to publish the chunk again.
+/// Publishes items: functions to the workers, rejections to the sink. After an error it is safe to publish them again.
 pub async fn publish_chunk<Q: Queue>(
     queue: &Q,
     run: &RunOpen,
     chunk: Vec<Item>,
-    is_needed: impl Fn(&Address) -> bool,
     stop: &CancellationToken,
 ) -> Result<(), Failure> {
-    let next_items = chunk.iter().map(|item| item.index + 1);
-    let shard_ends: Vec<u64> = next_items.filter(|next| next.is_multiple_of(run.shard_size)).collect();
-    let messages = chunk.into_iter().filter_map(|item| {
+    let messages = chunk.into_iter().map(|item| {
         let address = address(run, item.index / run.shard_size, item.index);
-        is_needed(&address).then(|| match item.outcome {
+        match item.outcome {
             Ok(function) => (QueueName::Functions, Message::new(address, &function)),
             Err(rejection) => (QueueName::Outcomes, Message::new(address, &rejection)),
-        })
+        }
     });
     stream::iter(messages)
         .map(async |(to, message)| publish(queue, to, &message, stop).await)
         .buffer_unordered(CHUNK_SIZE)
         .try_collect::<()>()
-        .await?;
-    for end in shard_ends {
-        close_shard(queue, run, end / run.shard_size - 1, run.shard_size, stop).await?;
+        .await
+}
+
+/// Closes the full shards whose last item has one of these numbers.
+pub async fn close_shards<Q: Queue>(
+    queue: &Q,
+    run: &RunOpen,
+    items: Range<u64>,
+    stop: &CancellationToken,
+) -> Result<(), Failure> {
+    for shard in items.start / run.shard_size..items.end / run.shard_size {
+        close_shard(queue, run, shard, run.shard_size, stop).await?;
     }
     Ok(())
 }
 
-/// Tells the sink that all `items` are published.
+/// Tells the sink that all items are published. `items` is the number after the last one.
 pub async fn close_run<Q: Queue>(
     queue: &Q,
     run: &RunOpen,

@@ -10,10 +10,10 @@ use dataset::{
     shard::ShardSummary,
 };
 use records::Sample;
-use runtime::{error::Failure, saved_state};
+use runtime::{error::Failure, format, saved_state};
 use serde_json::{Value, json};
 
-use crate::run_status::RunStatus;
+use crate::{resume::saved::format_of, run_status::RunStatus};
 
 /// Writes a dataset card that says that the run is not finished yet.
 pub fn write_initial_card(out: &Path) -> anyhow::Result<()> {
@@ -24,6 +24,7 @@ pub fn write_initial_card(out: &Path) -> anyhow::Result<()> {
 pub fn write_results(
     out: &Path,
     identity: &Value,
+    versions: &[String],
     usage: Option<Value>,
     total: &ShardSummary,
     status: &RunStatus,
@@ -32,7 +33,8 @@ pub fn write_results(
     // This is the only output that depends on time and machine.
     let run = json!({
         "complete": true,
-        "version": env!("CARGO_PKG_VERSION"),
+        "version": format::VERSION,
+        "versions": versions,
         "identity": identity,
         "counts": {
             "items": total.items,
@@ -96,8 +98,8 @@ pub fn is_unfinished(out: &Path) -> bool {
 }
 
 pub fn read_run_json(out: &Path) -> Result<Value, Failure> {
-    match saved_state::read_json(&out.join("run.json"))? {
-        Some(run) => Ok(run),
+    match saved_state::read_json::<Value>(&out.join("run.json"))? {
+        Some(run) => format::ensure_readable(format_of(&run["identity"]), out.display()).map(|()| run),
         None if out.join("verdicts.jsonl").exists() => {
             Err(Failure::Usage(format!("{}: this folder holds an evaluation, not a run", out.display())))
         }

@@ -3,9 +3,11 @@
 use std::{num::NonZeroU64, path::PathBuf};
 
 use collect::{CollectSettings, Input, InputIdentity};
-use records::message::{RunId, SCHEMA};
+use dataset::assemble::AssembleSettings;
+use records::message::RunId;
 use runtime::{
     error::Failure,
+    format::{FORMAT, VERSION},
     shutdown::{CancellationToken, unless_stopped},
 };
 use serde::{Deserialize, Serialize};
@@ -30,7 +32,8 @@ pub async fn list_inputs(
     stop: &CancellationToken,
 ) -> Result<(Vec<Input>, Map<String, Value>), Failure> {
     let (arguments, collect) = (arguments.to_owned(), collect.clone());
-    let mut identity = to_map(json!({ "schema": SCHEMA, "seed": shared.seed, "shard_size": shared.shard_size }));
+    let mut identity =
+        to_map(json!({ "schema": FORMAT, "version": VERSION, "seed": shared.seed, "shard_size": shared.shard_size }));
     // Listing millions of files takes a while, so it runs on its own thread.
     let listed = tokio::task::spawn_blocking(move || {
         let inputs = Input::discover(&arguments, &collect)?;
@@ -41,6 +44,13 @@ pub async fn list_inputs(
     unless_stopped(stop, async { listed.await.map_err(anyhow::Error::from)? }).await
 }
 
+/// The part of the identity that belongs to the process that writes the samples.
+pub fn of_samples(settings: &AssembleSettings) -> Map<String, Value> {
+    let mut identity = to_map(json!({ "schema": FORMAT, "wording_file": settings.wording }));
+    identity.extend(to_map(settings.identity()));
+    identity
+}
+
 /// The fields of a JSON object. Any other value gives an empty map.
 pub(crate) fn to_map(value: Value) -> Map<String, Value> {
     match value {
@@ -49,7 +59,7 @@ pub(crate) fn to_map(value: Value) -> Map<String, Value> {
     }
 }
 
-/// Derives the id of a run from its identity, so that the same command continues the same run.
+/// Derives the id of a new run.
 pub fn derive_run_id(identity: &Value) -> RunId {
     RunId(blake3::hash(identity.to_string().as_bytes()).to_hex()[..16].to_owned())
 }

@@ -6,6 +6,7 @@
 //! - `sink`: writes the results to disk, for `run` as well as for a fleet (`case2code sink`)
 //! - `feed`: publishes collected items, for both `run` and `submit`
 //! - `identity`: the settings that a run must keep when it is resumed
+//! - `resume`: continues a stopped run, also after an upgrade
 //! - `run_status`, [`metrics`]: how far a run is, for the terminal, for `status` and for Prometheus
 //! - `finish`: the files and messages at the end of a run
 //! - `reassemble`: makes samples again from the saved records of a run
@@ -21,6 +22,7 @@ mod finish;
 mod identity;
 pub mod metrics;
 mod reassemble;
+mod resume;
 mod run;
 mod run_status;
 mod show;

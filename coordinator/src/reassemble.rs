@@ -12,7 +12,8 @@ use serde_json::{Value, json};
 
 use crate::{
     finish,
-    identity::to_map,
+    identity::{self, to_map},
+    resume::saved,
     run_status::{RunStatus, unix_time},
     sink::output_folder::OutputFolder,
 };
@@ -28,10 +29,10 @@ pub fn reassemble(from: &Path, out: &Path, settings: &AssembleSettings, seed: Op
         return Err(Failure::Usage(format!("{} holds no records", from.join(stages::FOLDER).display())));
     }
     let mut identity = to_map(run["identity"].clone());
-    identity.extend(to_map(settings.identity()));
+    identity.extend(identity::of_samples(settings));
     identity.insert("seed".into(), json!(seed));
     let folder = OutputFolder::open(out)?;
-    if !folder.is_finished(&identity)? {
+    if !folder.is_finished(&identity, None)? {
         if finish::is_unfinished(out) {
             return Err(Failure::Usage(format!("--out {}: {}", out.display(), finish::UNFINISHED)));
         }
@@ -42,7 +43,14 @@ pub fn reassemble(from: &Path, out: &Path, settings: &AssembleSettings, seed: Op
             summaries.push(write_parts(target, &mut stages::records(&part)?, &assembler)?);
         }
         let usage = Some(run["usage"].clone()).filter(|usage| !usage.is_null());
-        finish::write_results(out, &Value::Object(identity), usage, &ShardSummary::sum(&summaries), &status)?;
+        finish::write_results(
+            out,
+            &Value::Object(identity),
+            &saved::versions_after(&run),
+            usage,
+            &ShardSummary::sum(&summaries),
+            &status,
+        )?;
     }
     Ok(folder.remove_state().map_err(anyhow::Error::from)?)
 }

@@ -3,7 +3,7 @@
 use std::{path::PathBuf, sync::Arc};
 
 use clap::Args;
-use collect::{CollectSettings, Collector};
+use collect::CollectSettings;
 use dataset::assemble::{AssembleSettings, Assembler};
 use queue::{
     Queue, QueueName,
@@ -11,7 +11,11 @@ use queue::{
     memory::MemoryQueue,
 };
 use records::message::RunOpen;
-use runtime::{error::Failure, saved_state, shutdown::CancellationToken};
+use runtime::{
+    error::Failure,
+    saved_state,
+    shutdown::{CancellationToken, unless_stopped},
+};
 use serde_json::{Map, Value, json};
 use worker_exec::{Executor, settings::ExecSettings};
 use worker_llm::{Writer, budget::Budget, settings::WriterSettings};
@@ -20,11 +24,12 @@ use crate::{
     command::{Context, InputArgs, print},
     dry_run, feed, finish,
     identity::{self, SharedSettings, to_map},
+    resume::{items::Corpus, saved::Sources},
     sink::{
         BATCH_SIZE, drain,
         monitor::{RunMonitor, save_usage},
         output_folder::OutputFolder,
-        shards::{Shards, StateEvent},
+        shards::{Shards, StageSettings},
     },
 };
 
@@ -49,6 +54,8 @@ pub(crate) struct RunArgs {
     exec: ExecSettings,
     #[command(flatten)]
     assemble: AssembleSettings,
+    #[command(flatten)]
+    stages: StageSettings,
 }
 
 impl RunArgs {
@@ -70,16 +77,18 @@ impl RunArgs {
         Assembler::new(&self.assemble, self.shared.seed)?; // reports invalid settings before anything is paid for
         let (inputs, mut identity) =
             identity::list_inputs(&self.inputs.paths, &self.collect, &self.shared, stop).await?;
-        for stage in [self.writer.identity(), self.exec.identity(), self.assemble.identity()] {
+        for stage in [self.writer.identity(), self.exec.identity(), json!({ "prompts_dir": self.writer.prompts_dir })] {
             identity.extend(to_map(stage));
         }
+        identity.extend(identity::of_samples(&self.assemble));
+        let sources = Some(Sources { arguments: &self.inputs.paths, settings: &self.collect });
         let folder = OutputFolder::open(out)?;
-        if folder.is_finished(&identity)? {
+        if folder.is_finished(&identity, sources)? {
             return Ok(folder.remove_state().map_err(anyhow::Error::from)?);
         }
         let budget =
             self.writer.budget(saved_state::read_json(&folder.state_file("usage.json"))?.unwrap_or_default())?;
-        let mut shards = Shards::open(folder, self.assemble.clone())?;
+        let mut shards = Shards::open(folder, self.assemble.clone(), self.stages)?;
         // Earlier processes may have spent the whole budget. The run can then be finished only without the model.
         let has_budget = !budget.exhausted().is_cancelled();
         let status = shards.run_status();
@@ -90,17 +99,18 @@ impl RunArgs {
         let writer = Writer::start(&self.writer, budget.clone()).await?;
         let executor = Arc::new(Executor::start(&self.exec).await?);
         identity.extend(service_identity(&writer, &executor));
-        let identity = Value::Object(identity);
         if let Some(before) = shards.run() {
-            shards.folder().ensure_same_identity(&before.identity, &identity)?;
+            shards.folder().ensure_continues(&before.identity, &identity, sources)?;
+            shards.take_over(Value::Object(identity.clone()))?;
         }
+        let identity = Value::Object(identity);
         let run = RunOpen {
-            run_id: identity::derive_run_id(&identity),
+            run_id: shards.run().map_or_else(|| identity::derive_run_id(&identity), |run| run.run_id.clone()),
             seed: self.shared.seed,
             shard_size: self.shared.shard_size.get(),
             identity,
         };
-        shards.save_event(StateEvent::Open(run.clone())).map_err(anyhow::Error::from)?;
+        shards.open_run(&run)?;
         finish::write_initial_card(out)?;
 
         let others = [writer.metrics().collectors(), executor.metrics().collectors()];
@@ -109,9 +119,9 @@ impl RunArgs {
         context.telemetry.ready_while(|| true);
         let stop_or_limit = if has_budget { budget.stops(stop) } else { stop.child_token() };
         let queue = self.start_workers(writer, Arc::clone(&executor), metrics, &stop_or_limit);
-        let collector = Collector::from_inputs(inputs, &self.collect)?;
+        let corpus = Corpus { inputs, settings: self.collect.clone() };
         let result = tokio::select! {
-            result = process_items(&queue, &run, collector, shards, &monitor, &stop_or_limit) => result,
+            result = process_items(&queue, &run, corpus, shards, &monitor, &stop_or_limit) => result,
             never = monitor.watch(out, Some(&budget)) => match never {},
         };
         executor.shutdown().await;
@@ -122,7 +132,7 @@ impl RunArgs {
         };
         let total = shards.total();
         let usage = usage_of(&budget, &run.identity["model"], total.accepted);
-        finish::write_results(out, &run.identity, Some(usage), &total, &shards.run_status())?;
+        finish::write_results(out, &run.identity, &shards.state().versions, Some(usage), &total, &shards.run_status())?;
         Ok(shards.into_folder().remove_state().map_err(anyhow::Error::from)?)
     }
 
@@ -162,23 +172,29 @@ impl RunArgs {
 async fn process_items(
     queue: &MemoryQueue,
     run: &RunOpen,
-    collector: Collector,
-    shards: Shards,
+    corpus: Corpus,
+    mut shards: Shards,
     monitor: &RunMonitor,
     stop: &CancellationToken,
 ) -> Result<Shards, Failure> {
-    let is_finished = shards.finished_items();
+    monitor.update(&shards);
+    let resumed = tokio::task::spawn_blocking(move || Ok((corpus.remaining(&mut shards)?, shards)));
+    let (remaining, shards) = unless_stopped(stop, async { resumed.await? }).await?;
+    let first_index = shards.state().first_index();
     let mut outcomes = queue.consume(QueueName::Outcomes, u16::MAX);
-    let (sink_monitor, give_up) = (monitor.clone(), stop.clone());
-    let mut sink = tokio::spawn(async move { drain(shards, &mut outcomes, &sink_monitor, &give_up).await });
+    let (sink_queue, sink_monitor, give_up) = (queue.clone(), monitor.clone(), stop.clone());
+    let mut sink =
+        tokio::spawn(async move { drain(shards, &sink_queue, &mut outcomes, &sink_monitor, &give_up).await });
     let feed = async {
-        let (mut chunks, mut items) = (feed::collect_chunks(collector), 0);
+        let (mut chunks, mut end) = (feed::collect_chunks(remaining.items), remaining.end);
+        feed::close_shards(queue, run, first_index..end, stop).await?;
         while let Some(chunk) = chunks.recv().await {
-            let chunk = chunk?;
-            items += chunk.len() as u64;
-            feed::publish_chunk(queue, run, chunk, |address| !is_finished(address), stop).await?;
+            let (chunk, start) = (chunk?, end);
+            end = chunk.last().map_or(end, |last| end.max(last.index + 1));
+            feed::publish_chunk(queue, run, chunk, stop).await?;
+            feed::close_shards(queue, run, start..end, stop).await?;
         }
-        feed::close_run(queue, run, items, stop).await
+        feed::close_run(queue, run, end, stop).await
     };
     let fed = tokio::select! {
         fed = feed => fed,

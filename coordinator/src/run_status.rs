@@ -7,6 +7,9 @@ use serde::{Deserialize, Serialize};
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct RunStatus {
+    /// The format that the sink writes. 0 if it is older than 3.
+    #[serde(default)]
+    pub format: u64,
     /// The id of the run. `None` until the sink has learned it.
     pub run_id: Option<RunId>,
     /// Number of items. `None` until all are submitted.

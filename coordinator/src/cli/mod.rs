@@ -10,7 +10,7 @@ use std::{io::ErrorKind, path::PathBuf};
 use clap::{CommandFactory, FromArgMatches, Parser, Subcommand};
 use runtime::{error::Failure, settings, telemetry::Telemetry};
 
-use crate::{command::Context, doctor, run, show, sink::fleet, status, submit};
+use crate::{command::Context, doctor, resume, run, show, sink::fleet, status, submit};
 
 /// Turns raw Python code into Case2Code training data, and scores models on it.
 #[derive(Debug, Parser)]
@@ -66,7 +66,7 @@ enum Command {
 
 /// Parses the command line and runs the command.
 pub fn main() -> Result<(), Failure> {
-    let matches = settings::read(help::shorten(Cli::command()))?;
+    let matches = settings::read_with_saved(help::shorten(Cli::command()), resume::settings::of_run)?;
     let cli = Cli::from_arg_matches(&matches).map_err(|error| Failure::Usage(error.to_string()))?;
     if let Some(file) = &cli.config {
         settings::check_keys(file, &known_keys())?;

@@ -17,16 +17,21 @@ use queue::{
 use records::message::RunOpen;
 use runtime::{
     error::Failure,
-    saved_state::{self, check_identity},
+    saved_state,
     shutdown::{CancellationToken, unless_stopped},
 };
 use serde_json::{Map, Value};
 
-use super::{BATCH_SIZE, drain, monitor::RunMonitor, output_folder::OutputFolder, shards::Shards};
+use super::{
+    BATCH_SIZE, drain,
+    monitor::RunMonitor,
+    output_folder::OutputFolder,
+    shards::{Shards, StageSettings},
+};
 use crate::{
     command::{Context, StayArgs},
     finish,
-    identity::to_map,
+    identity::{self, to_map},
     upload,
 };
 
@@ -47,6 +52,17 @@ pub(crate) struct SinkArgs {
     broker: BrokerSettings,
     #[command(flatten)]
     assemble: AssembleSettings,
+    #[command(flatten)]
+    stages: StageSettings,
+}
+
+/// The folder that the sink writes to. `out` is the value of `--out`, which may be a URL.
+pub(crate) fn local_folder(out: &Path, work_dir: Option<&Path>, run: &str) -> PathBuf {
+    match (out.to_str().filter(|out| out.contains("://")), work_dir) {
+        (None, _) => out.to_owned(),
+        (Some(_), Some(work_dir)) => work_dir.join(run),
+        (Some(url), None) => Path::new(".case2code-sink").join(url.replace("://", "/")).join(run),
+    }
 }
 
 impl SinkArgs {
@@ -56,9 +72,7 @@ impl SinkArgs {
             None => self.receive(&self.out, context).await?,
             Some(url) => {
                 let target = upload::target(url)?;
-                let folder =
-                    self.work_dir.clone().unwrap_or_else(|| Path::new(".case2code-sink").join(url.replace("://", "/")));
-                let folder = folder.join(run);
+                let folder = local_folder(&self.out, self.work_dir.as_deref(), run);
                 if !folder.join("run.json").exists() {
                     upload::check_empty(&target).await?;
                 }
@@ -76,18 +90,21 @@ impl SinkArgs {
         let Self { broker, assemble, .. } = self;
         Assembler::new(assemble, 0)?; // reports invalid settings before any message is taken
         let folder = OutputFolder::open(out)?;
-        let own_identity = to_map(assemble.identity());
-        if folder.is_finished(&own_identity)? {
+        let own_identity = identity::of_samples(assemble);
+        if folder.is_finished(&own_identity, None)? {
             return Ok(folder.remove_state().map_err(anyhow::Error::from)?);
         }
         let queue = unless_stopped(&context.stop, RabbitQueue::connect_with_lock(broker, Role::Sink)).await?;
-        let shards = Shards::open(folder, assemble.clone())?;
-        let (saved, own) = (shards.folder().state_file("sink.json"), Value::Object(own_identity.clone()));
-        match shards.run() {
-            Some(_) => check_identity(&saved, &own, format_args!("--out {}", out.display()))?,
-            // Nothing has been received yet, so the settings may still change.
-            None => saved_state::replace(&saved, own.to_string().as_bytes())?,
+        let mut shards = Shards::open(folder, assemble.clone(), self.stages)?;
+        let settings_file = shards.folder().state_file("sink.json");
+        // Until something has been received, the settings may still change.
+        if let Some(run) = shards.run() {
+            if let Some(before) = saved_state::read_json(&settings_file)? {
+                shards.folder().ensure_continues(&before, &own_identity, None)?;
+            }
+            shards.take_over(run.identity.clone())?;
         }
+        saved_state::replace(&settings_file, &serde_json::to_vec(&own_identity)?)?;
         finish::write_initial_card(out)?;
 
         let monitor = RunMonitor::new(&context.telemetry, queue.metrics().collectors())?;
@@ -97,7 +114,7 @@ impl SinkArgs {
         context.telemetry.ready_while(move || watched.is_connected());
         let mut consumer = SinkConsumer { outcomes, stop: context.stop.clone() };
         let result = tokio::select! {
-            result = drain(shards, &mut consumer, &monitor, &context.stop) => result,
+            result = drain(shards, &queue, &mut consumer, &monitor, &context.stop) => result,
             never = monitor.watch(out, None) => match never {},
             never = publish_periodically(&queue, &monitor) => match never {},
             never = queue.keep_reporting("sink", || None) => match never {},
@@ -120,7 +137,14 @@ impl SinkArgs {
         let mut identity = run.map_or_else(Map::new, |run| to_map(run.identity.clone()));
         identity.extend(own_identity);
         // Each worker counts only its own usage.
-        finish::write_results(out, &Value::Object(identity), None, &shards.total(), &shards.run_status())?;
+        finish::write_results(
+            out,
+            &Value::Object(identity),
+            &shards.state().versions,
+            None,
+            &shards.total(),
+            &shards.run_status(),
+        )?;
         shards.into_folder().remove_state().map_err(anyhow::Error::from)?;
         queue.close().await;
         Ok(())

@@ -8,13 +8,17 @@ use std::{
     path::PathBuf,
 };
 
-use runtime::saved_state::Journal;
+use records::ItemOutcome;
+use runtime::{format::FORMAT, saved_state::Journal};
 use serde::Deserialize;
 use serde_json::value::RawValue;
 
 /// A line of a journal, as it is read back.
 #[derive(Deserialize)]
 struct Line<'a> {
+    /// The format version. Formats 1 and 2 lack it.
+    #[serde(default)]
+    schema: u64,
     /// The number of the item in the run.
     index: u64,
     #[serde(borrow)]
@@ -34,11 +38,11 @@ impl ShardJournal {
     pub fn open(path: PathBuf) -> anyhow::Result<Self> {
         let mut lines = BTreeMap::new();
         let journal = Journal::open(&path, |line, start| match serde_json::from_slice::<Line<'_>>(line) {
-            Ok(Line { index, .. }) => {
+            Ok(Line { schema, index, record }) if schema <= FORMAT && ItemOutcome::read(record.get()).is_ok() => {
                 lines.entry(index).or_insert((start, line.len()));
                 true
             }
-            Err(_) => false,
+            _ => false,
         })?;
         Ok(Self { path, journal, lines })
     }
@@ -55,7 +59,7 @@ impl ShardJournal {
         for (index, record) in outcomes.filter(|(index, _)| !self.lines.contains_key(index)) {
             if let Entry::Vacant(entry) = new.entry(index) {
                 let start = text.len();
-                write!(text, r#"{{"index":{index},"record":"#)?;
+                write!(text, r#"{{"index":{index},"schema":{FORMAT},"record":"#)?;
                 text.extend_from_slice(record);
                 text.extend_from_slice(b"}\n");
                 entry.insert((self.journal.bytes() + start as u64, text.len() - start));

@@ -3,6 +3,8 @@
 //!
 //! - [`drain`]: the loop that takes messages from the queue. It acknowledges them only after they are on disk
 //! - [`shards`]: tracks which outcomes each shard has, and writes its samples when it is complete
+//! - [`state`]: which shards are closed, sealed and written
+//! - [`shard_keys`]: which items the written shards contain
 //! - [`journal`]: saves the outcomes of one shard as they arrive
 //! - [`output_folder`]: the folder of the run
 //! - [`monitor`]: shows how far the run is
@@ -12,23 +14,29 @@ pub mod fleet;
 pub mod journal;
 pub mod monitor;
 pub mod output_folder;
+mod shard_keys;
 pub mod shards;
+pub mod state;
 
 use std::time::Duration;
 
 use anyhow::Context;
 use futures_util::future::join_all;
-use queue::{Consumer, Delivery, Receipt};
-use records::RecordType;
+use queue::{Consumer, Delivery, Queue, QueueName, Receipt};
+use records::{RecordType, message::Message};
 use runtime::shutdown::CancellationToken;
 
 use self::{
     monitor::RunMonitor,
-    shards::{Change, Shards, StateEvent},
+    shards::{Change, Shards},
+    state::StateEvent,
 };
 
 /// Number of messages that are written with one sync. More would need more memory, as a message may have 16 MiB.
 pub const BATCH_SIZE: usize = 64;
+
+/// Number of items in one reply to `submit`, which then has about 4 MB.
+const INVENTORY_PAGE: usize = 50_000;
 
 /// How long a batch that is not full waits for further messages.
 const BATCH_TIMEOUT: Duration = Duration::from_millis(20);
@@ -40,6 +48,7 @@ const RETRY_DELAY: Duration = Duration::from_secs(1);
 /// `give_up` is cancelled.
 pub async fn drain(
     mut shards: Shards,
+    queue: &impl Queue,
     consumer: &mut impl Consumer,
     monitor: &RunMonitor,
     give_up: &CancellationToken,
@@ -48,6 +57,7 @@ pub async fn drain(
     let mut batch = Vec::new();
     loop {
         let (mut changes, mut receipts, mut early) = (Vec::new(), Vec::new(), Vec::new());
+        let mut requests = Vec::new();
         for Delivery { message, receipt, .. } in batch {
             if shards.run().is_none() && message.record_type != RecordType::RunOpen {
                 early.push(receipt);
@@ -55,9 +65,11 @@ pub async fn drain(
             }
             match shards.read(&message) {
                 Ok(change) => {
-                    // No other message can be read before the run is open.
-                    if let Change::State(open @ StateEvent::Open(_)) = &change {
-                        shards.save_event(open.clone())?;
+                    match &change {
+                        // No other message can be read before the run is open.
+                        Change::State(StateEvent::Open(run)) => shards.open_run(run)?,
+                        Change::Seal(request) => requests.push((message.address, request.from_index)),
+                        _ => {}
                     }
                     changes.push(change);
                     receipts.push(receipt);
@@ -71,6 +83,12 @@ pub async fn drain(
             }
         }
         shards = write(shards, changes, monitor, give_up).await?;
+        for (address, from_index) in requests.into_iter().filter(|(address, _)| address.reply_to.is_some()) {
+            let inventory = tokio::task::block_in_place(|| shards.inventory(from_index, INVENTORY_PAGE))?;
+            if let Err(error) = queue.publish(QueueName::Outcomes, &Message::new(address, &inventory)).await {
+                tracing::warn!(%error, "could not reply to `submit`; it will ask again");
+            }
+        }
         let acknowledged = join_all(receipts.into_iter().map(Receipt::ack)).await;
         if let Some(error) = acknowledged.into_iter().find_map(Result::err) {
             tracing::warn!(%error, "could not acknowledge messages; they will come again and be dropped as duplicates");

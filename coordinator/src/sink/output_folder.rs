@@ -10,9 +10,11 @@ use evaluate::evaluation::holds_evaluation;
 use runtime::{
     error::Failure,
     lock_file::LockFile,
-    saved_state::{self, ensure_same_identity, lock_folder},
+    saved_state::{self, lock_folder},
 };
 use serde_json::{Map, Value};
+
+use crate::resume::saved::{self, Sources};
 
 /// An open output folder. No other process can use it at the same time.
 pub struct OutputFolder {
@@ -64,18 +66,21 @@ impl OutputFolder {
 
     /// Whether the run in this folder is finished. Fails if it is another run: one of the settings in `identity` was
     /// different.
-    pub fn is_finished(&self, identity: &Map<String, Value>) -> Result<bool, Failure> {
+    pub fn is_finished(&self, identity: &Map<String, Value>, sources: Option<Sources<'_>>) -> Result<bool, Failure> {
         let Some(run) = saved_state::read_json::<Value>(&self.path.join("run.json"))? else { return Ok(false) };
-        let known = |name: &String| Some((name.clone(), run["identity"].get(name)?.clone()));
-        let before = identity.keys().filter_map(known).collect();
-        self.ensure_same_identity(&Value::Object(before), &Value::Object(identity.clone()))?;
+        self.ensure_continues(&run["identity"], identity, sources)?;
         runtime::print_note!("{} is complete already; nothing to do", self.path.display());
         Ok(true)
     }
 
     /// Checks that the run in this folder is resumed with its old settings.
-    pub fn ensure_same_identity(&self, before: &Value, now: &Value) -> Result<(), Failure> {
-        ensure_same_identity(before, now, format_args!("--out {}", self.path.display()))
+    pub fn ensure_continues(
+        &self,
+        before: &Value,
+        now: &Map<String, Value>,
+        sources: Option<Sources<'_>>,
+    ) -> Result<(), Failure> {
+        saved::ensure_continues(before, now, sources, format_args!("--out {}", self.path.display()))
     }
 
     /// Deletes the state of a finished run. The output stays.

@@ -1,59 +1,65 @@
 //! Writes the samples of a shard once it has as many outcomes as its closing message says.
 
 use std::{
-    collections::{BTreeMap, HashMap, HashSet},
+    collections::{BTreeMap, HashMap},
     io,
 };
 
 use anyhow::Context;
 use dataset::{
     assemble::{AssembleSettings, Assembler},
+    output::upgrade_parts,
     shard::{ShardSummary, Target, write_parts},
 };
 use records::{
     ExecutedFunction, MessageBody, RecordType, Rejection,
-    message::{Address, Message, RunClosed, RunOpen, ShardClosed},
+    message::{Address, Inventory, InventoryRequest, ItemKey, Message, RunOpen},
 };
-use runtime::{failpoint, saved_state::Journal};
-use serde::{Deserialize, Serialize};
+use runtime::{
+    failpoint,
+    format::{FORMAT, VERSION, ensure_readable},
+    saved_state::{self, Journal},
+};
+use serde_json::Value;
 
-use super::{journal::ShardJournal, output_folder::OutputFolder};
-use crate::run_status::{RunStatus, unix_time};
+use super::{
+    journal::ShardJournal,
+    output_folder::OutputFolder,
+    shard_keys,
+    state::{RunState, StateEvent},
+};
+use crate::{
+    resume::{keys, saved},
+    run_status::{RunStatus, unix_time},
+};
+
+/// What a run keeps besides its samples.
+#[derive(Clone, Copy, Debug, clap::Args)]
+pub struct StageSettings {
+    /// Do not keep the complete records in stages/. `assemble DIR` needs them, and `show` says less without them
+    #[arg(long, help_heading = "Samples")]
+    pub no_stages: bool,
+}
 
 /// The state of a run on disk.
 pub struct Shards {
     folder: OutputFolder,
     settings: AssembleSettings,
+    stages: StageSettings,
     events: Journal,
-    /// The run. `None` until it is open.
-    run: Option<RunOpen>,
-    /// The number of items of each closed shard.
-    closed: HashMap<u64, u64>,
-    /// The end of the run. `None` until all items are submitted.
-    run_closed: Option<RunClosed>,
-    /// The shards whose samples are written.
-    written: BTreeMap<u64, ShardSummary>,
-    /// The journals of the other shards.
+    state: RunState,
+    /// The journals of the shards that are not written yet.
     open: HashMap<u64, ShardJournal>,
     duplicates: u64,
     resumed_outcomes: u64,
     started_unix_s: f64,
 }
 
-/// A line of `.state/run.jsonl`.
-#[derive(Clone, Serialize, Deserialize)]
-#[serde(rename_all = "snake_case")]
-pub enum StateEvent {
-    Open(RunOpen),
-    ShardClosed(ShardClosed),
-    RunClosed(RunClosed),
-    /// The samples of a shard are written.
-    Done(ShardSummary),
-}
-
 /// What a message changes.
 pub enum Change {
     State(StateEvent),
+    /// Seals the shards. The sender waits for a reply.
+    Seal(InventoryRequest),
     /// The outcome of an item, as JSON without line breaks.
     Outcome {
         shard: u64,
@@ -64,25 +70,23 @@ pub enum Change {
 
 impl Shards {
     /// Restores the state from an output folder.
-    pub fn open(folder: OutputFolder, settings: AssembleSettings) -> anyhow::Result<Self> {
+    pub fn open(folder: OutputFolder, settings: AssembleSettings, stages: StageSettings) -> anyhow::Result<Self> {
         let (events, saved) = Journal::open_records(&folder.state_file("run.jsonl"))?;
         let mut shards = Self {
             folder,
             settings,
             events,
-            run: None,
-            closed: HashMap::new(),
-            run_closed: None,
-            written: BTreeMap::new(),
+            stages,
+            state: RunState::default(),
             open: HashMap::new(),
             duplicates: 0,
             resumed_outcomes: 0,
             started_unix_s: unix_time(),
         };
-        saved.into_iter().for_each(|event| shards.apply(event));
+        saved.into_iter().for_each(|event| shards.state.apply(event));
         for shard in shards.folder.shards_with_journal()? {
             let journal = ShardJournal::open(shards.folder.journal_path(shard))?;
-            if shards.written.contains_key(&shard) {
+            if shards.state.written.contains(&shard) {
                 journal.remove()?; // the process ended after writing the shard, just before this step
             } else {
                 shards.open.insert(shard, journal);
@@ -93,7 +97,50 @@ impl Shards {
     }
 
     pub fn run(&self) -> Option<&RunOpen> {
-        self.run.as_ref()
+        self.state.run.as_ref()
+    }
+
+    pub fn state(&self) -> &RunState {
+        &self.state
+    }
+
+    /// Takes over the run that is open, and replaces its identity. The parts of an older format are migrated. Older
+    /// programs refuse the run from then on.
+    pub fn take_over(&mut self, identity: Value) -> anyhow::Result<()> {
+        let before = self.run().context("the run was never opened")?.clone();
+        if saved::format_of(&before.identity) < FORMAT {
+            upgrade_parts(self.folder.path(), &Assembler::new(&self.settings, before.seed)?)?;
+        }
+        let mut run = RunOpen { identity, ..before.clone() };
+        run.identity["schema"] = FORMAT.into();
+        if run != before {
+            let path = self.folder.state_file("run.jsonl");
+            let mut events = vec![StateEvent::Open(run.clone())];
+            events.extend(saved::release_of(&before.identity).map(|release| StateEvent::Version(release.into())));
+            events.extend(Journal::open_records(&path)?.1.into_iter().skip(1));
+            let mut lines = String::new();
+            self.state = RunState::default();
+            for event in events {
+                lines += &(serde_json::to_string(&event)? + "\n");
+                self.state.apply(event);
+            }
+            saved_state::replace(&path, lines.as_bytes())?;
+            self.events = Journal::open(&path, |_, _| true)?;
+        }
+        self.save_event(StateEvent::Version(VERSION.into()))?;
+        self.write_complete_shards()
+    }
+
+    /// Opens the run unless it is open, and notes the version that publishes its items.
+    pub fn open_run(&mut self, run: &RunOpen) -> anyhow::Result<()> {
+        if self.run().is_none() {
+            self.save_event(StateEvent::Open(run.clone()))?;
+            self.take_over(run.identity.clone())?;
+        }
+        if let Some(version) = run.identity["version"].as_str() {
+            self.save_event(StateEvent::Version(version.into()))?;
+        }
+        Ok(())
     }
 
     pub fn folder(&self) -> &OutputFolder {
@@ -106,46 +153,87 @@ impl Shards {
 
     /// Number of outcomes on disk, including those of earlier processes.
     fn outcomes(&self) -> u64 {
-        let written: u64 = self.written.values().map(|summary| summary.items).sum();
-        written + self.open.values().map(|journal| journal.items().len() as u64).sum::<u64>()
+        self.state.total.items + self.open.values().map(|journal| journal.items().len() as u64).sum::<u64>()
     }
 
     pub fn run_status(&self) -> RunStatus {
         RunStatus {
-            run_id: self.run.as_ref().map(|run| run.run_id.clone()),
-            items: self.run_closed.as_ref().map(|closed| closed.items),
+            format: FORMAT,
+            run_id: self.run().map(|run| run.run_id.clone()),
+            items: self.state.items(),
             outcomes: self.outcomes(),
             resumed_outcomes: self.resumed_outcomes,
             duplicates: self.duplicates,
-            shards: self.run_closed.as_ref().map(|closed| closed.shards),
-            written: self.written.len() as u64,
+            shards: self.state.shards(),
+            written: self.state.written.len() as u64,
             open: self.open.len() as u64,
             started_unix_s: self.started_unix_s,
         }
     }
 
-    /// Returns a function that says which items have an outcome on disk now. A resumed run does not publish them again.
-    pub fn finished_items(&self) -> impl Fn(&Address) -> bool + Send + use<> {
-        let written: HashSet<u64> = self.written.keys().copied().collect();
-        let open: HashMap<u64, HashSet<u64>> =
-            self.open.iter().map(|(shard, journal)| (*shard, journal.items().collect())).collect();
-        move |Address { shard, index, .. }| {
-            written.contains(shard) || open.get(shard).is_some_and(|items| items.contains(index))
+    /// The number after the last item that has an outcome or is in a closed shard.
+    pub fn end_index(&self) -> u64 {
+        let closed = self.state.closed.last_key_value().map(|(shard, count)| shard * self.state.shard_size() + count);
+        let received = self.open.values().filter_map(|journal| Some(journal.items().max()? + 1));
+        received.chain(closed).fold(self.state.first_index(), u64::max)
+    }
+
+    /// The items of a shard that have an outcome, by their numbers.
+    pub fn keys(&self, shard: u64) -> anyhow::Result<BTreeMap<u64, ItemKey>> {
+        if self.state.written.contains(&shard) {
+            return Ok((shard * self.state.shard_size()..).zip(shard_keys::load(&self.folder, shard)?).collect());
         }
+        let Some(journal) = self.open.get(&shard) else { return Ok(BTreeMap::new()) };
+        journal
+            .items()
+            .zip(journal.records()?)
+            .map(|(index, record)| Ok((index, keys::of_outcome(&record?)?)))
+            .collect()
+    }
+
+    /// Writes all shards with the outcomes that they have, unless those before `first_shard` are sealed already.
+    pub fn seal(&mut self, first_shard: u64) -> anyhow::Result<()> {
+        if first_shard > self.state.first_shard {
+            // One number stays unused, so that a late message that closes the run is recognised as old.
+            let unused = self.end_index().div_ceil(self.state.shard_size());
+            self.save_event(StateEvent::Sealed { first_shard: first_shard.max(unused + 1) })?;
+            failpoint::pass("shards.sealed");
+        }
+        self.write_complete_shards()
+    }
+
+    /// Up to `limit` items of the sealed shards.
+    pub fn inventory(&self, from_index: u64, limit: usize) -> anyhow::Result<Inventory> {
+        let first_shard = self.state.first_shard;
+        let mut items = Vec::new();
+        for shard in self.state.written.range((from_index / self.state.shard_size()).min(first_shard)..first_shard) {
+            for (index, key) in self.keys(*shard)?.range(from_index..) {
+                if items.len() == limit {
+                    return Ok(Inventory { first_shard, items, next_index: Some(*index) });
+                }
+                items.push(*key);
+            }
+        }
+        Ok(Inventory { first_shard, items, next_index: None })
     }
 
     pub fn total(&self) -> ShardSummary {
-        ShardSummary::sum(self.written.values())
+        self.state.total.clone()
     }
 
     pub fn is_run_finished(&self) -> bool {
-        self.run_closed.as_ref().is_some_and(|closed| self.written.len() as u64 == closed.shards)
+        self.state.shards() == Some(self.state.written.len() as u64)
     }
 
     /// Reads a message. The error says why it does not belong to this run.
     pub fn read(&self, message: &Message) -> Result<Change, String> {
         let Address { ref run_id, shard, index, .. } = message.address;
-        if let Some(run) = &self.run {
+        let request =
+            (message.record_type == RecordType::InventoryRequest).then(|| message.decode::<InventoryRequest>());
+        let request = request.transpose().map_err(|error| error.to_string())?;
+        // The address of a request names its caller.
+        let run_id = request.as_ref().map_or(run_id, |request| &request.run_id);
+        if let Some(run) = self.run() {
             if run.run_id != *run_id {
                 return Err(format!("belongs to run {run_id}, this is run {}", run.run_id));
             }
@@ -158,7 +246,15 @@ impl Shards {
         // Records are written again, because the received text may contain line breaks.
         let outcome = |record| Change::Outcome { shard, index, record };
         let change = match message.record_type {
-            RecordType::RunOpen => message.decode().map(StateEvent::Open).map(state),
+            RecordType::RunOpen => {
+                let run: RunOpen = message.decode().map_err(|error| error.to_string())?;
+                if !run.identity.is_object() {
+                    return Err("the run has no identity".into());
+                }
+                ensure_readable(saved::format_of(&run.identity), "the run").map_err(|error| error.to_string())?;
+                Ok(state(StateEvent::Open(run)))
+            }
+            RecordType::InventoryRequest => message.decode().map(Change::Seal),
             RecordType::ShardClosed => message.decode().map(StateEvent::ShardClosed).map(state),
             RecordType::RunClosed => message.decode().map(StateEvent::RunClosed).map(state),
             RecordType::ExecutedFunction => {
@@ -176,12 +272,13 @@ impl Shards {
         for change in changes {
             match change {
                 Change::State(event) => self.save_event(event.clone())?,
+                Change::Seal(request) => self.seal(request.first_shard)?,
                 Change::Outcome { shard, index, record } => outcomes.entry(*shard).or_default().push((*index, record)),
             }
         }
         for (shard, outcomes) in outcomes {
             let total = outcomes.len();
-            let new = if self.written.contains_key(&shard) {
+            let new = if !self.state.takes(shard) {
                 0
             } else {
                 if !self.open.contains_key(&shard) {
@@ -191,45 +288,34 @@ impl Shards {
             };
             self.duplicates += (total - new) as u64;
         }
+        self.write_complete_shards()
+    }
+
+    fn write_complete_shards(&mut self) -> anyhow::Result<()> {
         let is_complete = |(shard, journal): &(&u64, &ShardJournal)| {
-            self.closed.get(*shard).is_some_and(|items| *items == journal.items().len() as u64)
+            let outcomes = journal.items().len() as u64;
+            **shard < self.state.first_shard && outcomes > 0 || self.state.closed.get(*shard) == Some(&outcomes)
         };
         let complete: Vec<u64> = self.open.iter().filter(is_complete).map(|(shard, _)| *shard).collect();
         complete.into_iter().try_for_each(|shard| self.write_samples(shard))
     }
 
     /// Saves a change of the run's state, unless it is known already.
-    pub fn save_event(&mut self, event: StateEvent) -> io::Result<()> {
-        let is_known = match &event {
-            StateEvent::Open(_) => self.run.is_some(),
-            StateEvent::ShardClosed(closed) => {
-                self.closed.contains_key(&closed.shard) || self.written.contains_key(&closed.shard)
-            }
-            StateEvent::RunClosed(_) => self.run_closed.is_some(),
-            StateEvent::Done(_) => false,
-        };
-        if !is_known {
+    fn save_event(&mut self, event: StateEvent) -> io::Result<()> {
+        if !self.state.knows(&event) {
             self.events.append_record(&event)?;
-            self.apply(event);
+            self.state.apply(event);
         }
         Ok(())
     }
 
-    fn apply(&mut self, event: StateEvent) {
-        match event {
-            StateEvent::Open(run) => self.run = Some(run),
-            StateEvent::ShardClosed(closed) => _ = self.closed.insert(closed.shard, closed.count),
-            StateEvent::RunClosed(closed) => self.run_closed = Some(closed),
-            StateEvent::Done(summary) => _ = self.written.insert(summary.shard, summary),
-        }
-    }
-
     fn write_samples(&mut self, shard: u64) -> anyhow::Result<()> {
-        let seed = self.run.as_ref().map(|run| run.seed).context("the run was never opened")?;
+        let seed = self.run().map(|run| run.seed).context("the run was never opened")?;
         let assembler = Assembler::new(&self.settings, seed)?;
-        let target = Target { out: self.folder.path(), shard, keep_stages: true };
+        let target = Target { out: self.folder.path(), shard, keep_stages: !self.stages.no_stages };
         let Some(journal) = self.open.get(&shard) else { return Ok(()) };
         let summary = write_parts(target, &mut journal.records()?, &assembler)?;
+        shard_keys::save(&self.folder, shard, &self.keys(shard)?.into_values().collect::<Vec<_>>())?;
         self.save_event(StateEvent::Done(summary))?;
         failpoint::pass("shard.done");
         self.open.remove(&shard).map_or(Ok(()), ShardJournal::remove)?;

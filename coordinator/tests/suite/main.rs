@@ -18,3 +18,4 @@ mod run;
 mod serve;
 mod spending;
 mod stages;
+mod upgrade;

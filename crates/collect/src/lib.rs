@@ -18,6 +18,7 @@ mod benchmarks;
 mod candidates;
 mod collector;
 mod columns;
+pub mod content_identity;
 mod discover;
 mod excluded_ids;
 mod explain;

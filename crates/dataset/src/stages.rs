@@ -8,11 +8,16 @@ use std::{
 };
 
 use anyhow::Context;
+use runtime::{format, saved_state};
+use serde_json::{Value, json};
 
 use crate::output::{parts::AtomicFile, read::numbered_files};
 
 /// The name of the folder.
 pub const FOLDER: &str = "stages";
+
+/// The file that has the format version. Formats 1 and 2 lack it.
+const FORMAT_FILE: &str = "format.json";
 
 /// Writes the file of a shard.
 pub(crate) struct StageWriter {
@@ -24,6 +29,10 @@ impl StageWriter {
     pub fn new(out: &Path, shard: u64) -> anyhow::Result<Self> {
         let file = AtomicFile::new(&out.join(FOLDER).join("outcomes"), &format!("part-{shard:05}.jsonl.zst"))?;
         let encoder = zstd::Encoder::new(file.create()?, zstd::DEFAULT_COMPRESSION_LEVEL)?;
+        let (path, version) = (out.join(FOLDER).join(FORMAT_FILE), json!({ "schema": format::FORMAT }));
+        if saved_state::read_json::<Value>(&path)?.as_ref() != Some(&version) {
+            saved_state::replace(&path, format!("{version}\n").as_bytes())?;
+        }
         Ok(Self { file, encoder })
     }
 
@@ -39,8 +48,11 @@ impl StageWriter {
     }
 }
 
-/// The files with the numbers of their shards, in order. Empty if the run has kept no records.
+/// The files with the numbers of their shards, in order. Empty if the run has kept no records. Fails if they have a
+/// newer format.
 pub fn outcome_parts(out: &Path) -> anyhow::Result<Vec<(u64, PathBuf)>> {
+    let version = saved_state::read_json::<Value>(&out.join(FOLDER).join(FORMAT_FILE))?.unwrap_or_default();
+    format::ensure_readable(version["schema"].as_u64().unwrap_or(0), out.join(FOLDER).display())?;
     numbered_files(&out.join(FOLDER).join("outcomes"), &["jsonl.zst"])
 }
 

@@ -6,7 +6,8 @@ use serde::{Deserialize, Serialize};
 
 use crate::{Function, MessageBody, RecordType};
 
-/// Version of the records and message headers. Messages of another version are moved to the queue `.dead`.
+/// Version of the message format. It rises only if an older process would misread a message, because processes of two
+/// versions work together during an upgrade. Newer messages are moved to the queue `.dead`.
 pub const SCHEMA: u32 = 1;
 
 /// Identifies a run. Created once, by `submit` or `run`.
@@ -99,8 +100,42 @@ pub struct ShardClosed {
 /// Control message: every item of the run has been published.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RunClosed {
-    /// Number of shards.
+    /// The number that the next shard would get.
     pub shards: u64,
-    /// Number of items.
+    /// The number that the next item would get.
     pub items: u64,
+}
+
+/// Control message: the collector has changed, so the numbers of the items no longer hold. The sink writes its open
+/// shards as they are, and replies with an [`Inventory`]. Repeating the request changes nothing.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct InventoryRequest {
+    /// The run.
+    pub run_id: RunId,
+    /// The remaining items are numbered from this shard, or from a later one.
+    pub first_shard: u64,
+    /// The page begins at the item with this number.
+    pub from_index: u64,
+}
+
+/// One page of the items that were finished before the collector changed.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Inventory {
+    /// The remaining items are numbered from this shard.
+    pub first_shard: u64,
+    /// The items of this page.
+    pub items: Vec<ItemKey>,
+    /// Where the next page begins. `None` on the last one.
+    pub next_index: Option<u64>,
+}
+
+/// Identifies an item by what it is, whatever its number.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub struct ItemKey {
+    /// Hash of the id.
+    pub id: u64,
+    /// Hash of the source. Rows of a corpus may share an id.
+    pub code: u64,
+    /// Whether the collector accepted the item.
+    pub is_function: bool,
 }

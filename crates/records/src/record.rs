@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize, de::IntoDeserializer};
 
 use crate::{
     EvaluationAnswer, EvaluationRequest, ExecutedFunction, Function, GeneratedInputs, Rejection, RepairRequest,
-    message::{RunClosed, RunOpen, ShardClosed},
+    message::{Inventory, InventoryRequest, RunClosed, RunOpen, ShardClosed},
 };
 
 /// What a message can contain: a record or a control message. In a file, a record has the same bytes.
@@ -41,7 +41,7 @@ macro_rules! message_bodies {
 }
 
 message_bodies!(Function, GeneratedInputs, RepairRequest, ExecutedFunction, Rejection);
-message_bodies!(EvaluationRequest, EvaluationAnswer, RunOpen, ShardClosed, RunClosed);
+message_bodies!(EvaluationRequest, EvaluationAnswer, RunOpen, ShardClosed, RunClosed, InventoryRequest, Inventory);
 
 impl<T: MessageBody> MessageBody for Box<T> {
     const TYPE: RecordType = T::TYPE;
@@ -85,6 +85,10 @@ pub enum RecordType {
     ShardClosed,
     /// [`RunClosed`](crate::message::RunClosed), the last message of a run.
     RunClosed,
+    /// An [`InventoryRequest`] for the sink.
+    InventoryRequest,
+    /// The sink's [`Inventory`].
+    Inventory,
 }
 
 impl RecordType {
@@ -95,7 +99,7 @@ impl RecordType {
 
     /// Whether it is a control message, which is about the run and not about an item.
     pub fn is_control(self) -> bool {
-        matches!(self, Self::RunOpen | Self::ShardClosed | Self::RunClosed)
+        matches!(self, Self::RunOpen | Self::ShardClosed | Self::RunClosed | Self::InventoryRequest)
     }
 }
 

@@ -49,7 +49,7 @@ impl Failure {
             Self::Unavailable(_) => 3,
             Self::Interrupted | Self::Stopped(_) | Self::InputCut => 130,
             Self::Limit(_) => 5,
-            Self::Other(_) => 1,
+            Self::Other(error) => error.downcast_ref().map_or(1, Self::exit_code),
         }
     }
 }

@@ -17,6 +17,7 @@
 pub mod descriptors;
 pub mod error;
 pub mod failpoint;
+pub mod format;
 pub mod lock_file;
 pub mod log_throttle;
 pub mod parallel;

@@ -11,7 +11,7 @@ use anyhow::Context;
 use serde::{Serialize, de::DeserializeOwned};
 use serde_json::Value;
 
-use crate::{error::Failure, failpoint, lock_file::LockFile};
+use crate::{error::Failure, failpoint, format, lock_file::LockFile};
 
 /// Replaces a file in one step. After a crash it has either the old content or the new one.
 pub fn replace(path: &Path, content: &[u8]) -> anyhow::Result<()> {
@@ -50,30 +50,35 @@ pub struct Journal {
 }
 
 impl Journal {
-    /// Opens or creates a journal. Calls `is_valid` for each line with its position in the file. A crash may have left
-    /// an incomplete line at the end. Everything after the last valid line is removed.
+    /// Opens or creates a journal. Calls `is_valid` for each complete line with its position in the file. A crash may
+    /// have left an incomplete line at the end, which is removed.
+    ///
+    /// # Errors
+    /// A line is JSON, but not valid. Another program must have written it, so the file stays as it is.
     pub fn open(path: &Path, mut is_valid: impl FnMut(&[u8], u64) -> bool) -> anyhow::Result<Self> {
-        let mut open = || -> io::Result<Self> {
+        let mut open = || -> anyhow::Result<Self> {
             let file = OpenOptions::new().read(true).append(true).create(true).open(path)?;
             sync_folder_of(path)?;
             let (mut reader, mut line, mut bytes) = (BufReader::with_capacity(1 << 20, &file), Vec::new(), 0);
-            let (mut position, mut invalid_lines, mut damaged_lines) = (0, 0u64, 0);
+            let (mut number, mut damaged_lines) = (0u64, 0u64);
             while reader.read_until(b'\n', &mut line)? > 0 && line.ends_with(b"\n") {
-                let is_valid = is_valid(&line, position);
-                position += line.len() as u64;
-                if is_valid {
-                    (bytes, damaged_lines) = (position, invalid_lines);
-                } else {
-                    invalid_lines += 1;
+                number += 1;
+                if !is_valid(&line, bytes) {
+                    if let Ok(unknown) = serde_json::from_slice::<Value>(&line) {
+                        format::ensure_readable(unknown["schema"].as_u64().unwrap_or(0), format!("line {number}"))?;
+                        let advice = "continue with the version of case2code that wrote it, or a newer one";
+                        return Err(Failure::Usage(format!("line {number} has an unknown format; {advice}")).into());
+                    }
+                    damaged_lines += 1;
                 }
+                bytes += line.len() as u64;
                 line.clear();
             }
             if damaged_lines > 0 {
-                // A crash damages only the end of a file. Valid lines follow here, so the disk must be at fault.
                 tracing::error!(journal = %path.display(), damaged_lines, "the journal has damaged lines");
             }
-            let removed_bytes = file.metadata()?.len() - bytes;
-            if removed_bytes > 0 {
+            if !line.is_empty() {
+                let removed_bytes = line.len();
                 tracing::warn!(journal = %path.display(), removed_bytes, "removed an incomplete line from the journal");
                 file.set_len(bytes)?;
                 file.sync_data()?;

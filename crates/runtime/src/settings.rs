@@ -24,6 +24,15 @@ use crate::{error::Failure, log_throttle::LogThrottle};
 /// Reads the settings of this process. `command` may have subcommands, and a flag `--config` for the settings file.
 /// Ends the process after `--help` and after wrong flags.
 pub fn read(command: Command) -> Result<ArgMatches, Failure> {
+    read_with_saved(command, |_, _| Ok(Map::new()))
+}
+
+/// Like [`read`], for subcommands that continue earlier work. `saved` gets the name of the subcommand and what the user
+/// gave, and returns the settings of that work. They take the place of the defaults.
+pub fn read_with_saved(
+    command: Command,
+    saved: impl FnOnce(&str, &ArgMatches) -> Result<Map<String, Value>, Failure>,
+) -> Result<ArgMatches, Failure> {
     let command = without_empty_variables(command);
     let mut arguments: Vec<OsString> = std::env::args_os().collect();
     let matches = command.clone().get_matches_from(&arguments);
@@ -39,7 +48,33 @@ pub fn read(command: Command) -> Result<ArgMatches, Failure> {
     // After `--` come no more flags.
     let end = arguments.iter().position(|argument| argument == "--").unwrap_or(arguments.len());
     arguments.splice(end..end, added.iter().cloned());
-    Ok(command.try_get_matches_from(arguments).unwrap_or_else(|error| with_source(error, &added).exit()))
+    let parse = |arguments: &[OsString]| {
+        command.clone().try_get_matches_from(arguments).unwrap_or_else(|error| with_source(error, &added).exit())
+    };
+    let all = parse(&arguments);
+    let (Some(subcommand), Some((name, given))) = (subcommand, all.subcommand()) else { return Ok(all) };
+    let mut saved = saved(name, given)?;
+    saved.retain(|key, _| !file.contains_key(key));
+    let mut inherited = Vec::new();
+    for flag in subcommand.get_arguments() {
+        if saved.get(flag.get_id().as_str()).is_some_and(|value| !is_default(flag, value)) {
+            inherited.extend(further_arguments(flag, given, &saved)?);
+        }
+    }
+    if inherited.is_empty() {
+        return Ok(all);
+    }
+    crate::print_note!("settings taken from the run: {}", inherited.join(" ".as_ref()).display());
+    arguments.splice(end..end, inherited);
+    Ok(parse(&arguments))
+}
+
+fn is_default(flag: &Arg, value: &Value) -> bool {
+    let defaults: Vec<_> = flag.get_default_values().iter().map(|text| text.to_string_lossy()).collect();
+    match (defaults.as_slice(), value.as_f64()) {
+        ([default], Some(number)) => default.parse() == Ok(number),
+        _ => texts(value) == defaults,
+    }
 }
 
 /// Says where a wrong value comes from if the user did not give its flag. `added` holds the flags from elsewhere.

@@ -1,4 +1,4 @@
-//! Sends requests to the workers of a run and receives their replies.
+//! Sends requests to the workers or the sink of a run and receives their replies.
 //!
 //! Replies come to a queue that the broker deletes together with the caller's connection. The caller publishes its
 //! requests again after it has reconnected, and when they seem to be lost. So a worker may do the same work twice, and
@@ -20,7 +20,7 @@ use lapin::{
     types::FieldTable,
 };
 use records::{
-    Record,
+    MessageBody,
     message::{Address, Message, RunId},
 };
 use runtime::log_throttle::LogThrottle;
@@ -77,7 +77,7 @@ impl Caller {
     }
 
     /// Publishes a request and waits for the reply, without a timeout.
-    pub async fn call<T: Record>(&self, request: &T) -> Result<Message, QueueError> {
+    pub async fn call<T: MessageBody>(&self, request: &T) -> Result<Message, QueueError> {
         let index = self.next_request.fetch_add(1, Ordering::Relaxed);
         let (sender, mut reply) = oneshot::channel();
         self.pending.lock().insert(index, sender);
@@ -135,10 +135,10 @@ async fn read_from_new_queue(
     let exclusive = QueueDeclareOptions { exclusive: true, auto_delete: true, ..QueueDeclareOptions::default() };
     let declared = with_timeout(channel.queue_declare("".into(), exclusive, FieldTable::default())).await?;
     let name = declared.name().clone();
-    // The replies come from worker-exec, which publishes to this exchange only. Binding again does nothing, unless
-    // somebody has deleted the queues of the run.
+    let replier = if to == QueueName::Outcomes { "sink" } else { "worker-exec" };
+    // Binding again does nothing, unless somebody has deleted the queues of the run.
     let bind = || {
-        let (exchange, options) = (queue.topology().worker_exec_exchange(), QueueBindOptions::default());
+        let (exchange, options) = (queue.topology().exchange_of(replier), QueueBindOptions::default());
         with_timeout(channel.queue_bind(name.clone(), exchange, name.clone(), options, FieldTable::default()))
     };
     bind().await?;

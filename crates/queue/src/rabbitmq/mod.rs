@@ -224,7 +224,7 @@ impl Queue for RabbitQueue {
         let properties = wire::properties(message);
         match &message.address.reply_to {
             // If the queue for the reply does not exist, the caller has ended and nobody needs the reply.
-            Some(caller) if to == QueueName::Outcomes => {
+            Some(caller) if to == QueueName::Outcomes && !message.record_type.is_control() => {
                 self.inner.publisher.publish(caller.as_str().into(), false, &message.body, properties).await
             }
             _ => self.publish_bytes(to, &message.body, properties).await,

@@ -1,5 +1,8 @@
 //! `case2code submit`: publishes items to the workers of a fleet. After a restart it continues at its cursor on disk.
 
+mod cursor;
+mod remaining;
+
 use std::{
     num::NonZeroU32,
     path::{Path, PathBuf},
@@ -7,17 +10,17 @@ use std::{
 };
 
 use clap::Args;
-use collect::{CollectSettings, Collector};
+use collect::CollectSettings;
 use queue::{
     QueueError, QueueName,
     rabbitmq::{BrokerSettings, RabbitQueue, Role, claim},
 };
-use records::message::{Address, RunId, RunOpen};
+use records::message::{RunId, RunOpen};
 use runtime::{
     error::Failure,
     failpoint,
     log_throttle::LogThrottle,
-    saved_state::{self, ensure_same_identity, lock_folder},
+    saved_state::{self, lock_folder},
     shutdown::unless_stopped,
     telemetry::register,
 };
@@ -25,12 +28,20 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use tokio::time::sleep;
 
+use self::{
+    cursor::{Cursor, Numbered},
+    remaining::SinkProgress,
+};
 use crate::{
     command::{Context, InputArgs, StayArgs},
     feed,
     identity::{self, SharedSettings},
     metrics::CoordinatorMetrics,
-    run_status::{RunStatus, unix_time},
+    resume::{
+        items::Corpus,
+        saved::{Sources, ensure_continues},
+    },
+    run_status::unix_time,
 };
 
 /// How often `submit` checks whether there is room in the queues.
@@ -66,19 +77,9 @@ struct SubmitSettings {
     again: bool,
 }
 
-/// How far the submission is, as saved in `cursor.json`. The broker has confirmed all items before `next`.
-#[derive(Serialize, Deserialize)]
-struct Cursor {
-    run_id: RunId,
-    identity: Value,
-    next: u64,
-    complete: bool,
-}
-
-impl Cursor {
-    fn save(&self, state: &Path) -> anyhow::Result<()> {
-        saved_state::replace(&state.join("cursor.json"), &serde_json::to_vec(self)?)
-    }
+/// The value of `--state`, or its default.
+pub(crate) fn state_folder(state: Option<&Path>, run: &str) -> PathBuf {
+    state.map_or_else(|| Path::new(".case2code-submit").join(run), Path::to_owned)
 }
 
 impl SubmitArgs {
@@ -94,21 +95,23 @@ impl SubmitArgs {
         let Self { broker, shared, submit: settings, .. } = self;
         let collect = CollectSettings { seed: shared.seed, ..self.collect };
         let (name, stop) = (broker.run_name()?, &context.stop);
-        let state = settings.state.unwrap_or_else(|| Path::new(".case2code-submit").join(name));
+        let state = state_folder(settings.state.as_deref(), name);
         let (inputs, identity) = identity::list_inputs(&self.inputs.paths, &collect, &shared, stop).await?;
-        let identity = Value::Object(identity);
         let location = format!("--state {}", state.display());
         let _lock = lock_folder(&state, &location)?;
-        let mut cursor = match saved_state::read_json::<Cursor>(&state.join("cursor.json"))? {
-            Some(cursor) => {
-                ensure_same_identity(&cursor.identity, &identity, &location)?;
-                cursor
-            }
-            None => Cursor { run_id: new_run_id(&identity), identity: identity.clone(), next: 0, complete: false },
-        };
-        if settings.again {
-            (cursor.next, cursor.complete) = (0, false);
+        let saved = saved_state::read_json::<Cursor>(&state.join("cursor.json"))?;
+        if let Some(saved) = &saved {
+            let sources = Sources { arguments: &self.inputs.paths, settings: &collect };
+            ensure_continues(&saved.identity, &identity, Some(sources), &location)?;
         }
+        let identity = Value::Object(identity);
+        let mut cursor = match saved {
+            Some(saved) => Cursor { identity: identity.clone(), complete: saved.complete && !settings.again, ..saved },
+            None => {
+                let (run_id, numbered) = (new_run_id(&identity), Some(Numbered::default()));
+                Cursor { run_id, identity: identity.clone(), next: 0, complete: false, numbered }
+            }
+        };
         let queue = unless_stopped(stop, RabbitQueue::connect_with_lock(&broker, Role::Submit)).await?;
         let metrics = CoordinatorMetrics::unregistered().map_err(anyhow::Error::from)?;
         for collectors in [metrics.submit_collectors(), queue.metrics().collectors()] {
@@ -118,11 +121,12 @@ impl SubmitArgs {
         context.telemetry.ready_while(move || watched.is_connected());
         // The run id must be saved before it claims the run's name. Otherwise a crash could leave the name taken forever.
         cursor.save(&state)?;
-        if cursor.next > 0 || cursor.complete {
+        if cursor.next > 0 && !settings.again || cursor.complete {
             // The sink first publishes that the run is finished, and then gives up its name.
             let is_held = claim::is_held_by(&queue, &cursor.run_id).await.map_err(anyhow::Error::from)?;
             // If the sink is done, an earlier process may have ended before it could save that it was complete.
-            let is_finished = is_finished(&queue, &cursor.run_id).await.map_err(anyhow::Error::from)?;
+            let is_finished =
+                SinkProgress::read(&queue, &cursor.run_id).await.map_err(anyhow::Error::from)?.is_finished();
             if !is_finished && !is_held {
                 return Err(Failure::Usage(format!(
                     "run `{name}` was submitted, but the broker does not know it any more; was it purged? Use --again \
@@ -132,7 +136,7 @@ impl SubmitArgs {
             if cursor.complete || is_finished {
                 cursor.complete = true;
                 cursor.save(&state)?;
-                runtime::print_note!("all {} items were submitted already", cursor.next);
+                runtime::print_note!("all {} items were submitted already", cursor.submitted());
                 queue.close().await;
                 return Ok(());
             }
@@ -154,41 +158,41 @@ impl SubmitArgs {
         }
         feed::publish_to_sink(&queue, &run, &run, stop).await?;
 
-        // Everything is collected again, which gives the same items. Those before the cursor are skipped.
-        let mut chunks = feed::collect_chunks(Collector::from_inputs(inputs, &collect)?);
-        let mut items = 0;
-        while let Some(mut chunk) = unless_stopped(stop, async { chunks.recv().await.transpose() }).await? {
-            items += chunk.len() as u64;
-            chunk.retain(|item| item.index >= cursor.next);
-            if items <= cursor.next {
-                continue;
-            }
+        let corpus = Corpus { inputs, settings: collect };
+        let items = remaining::items(&queue, &run, &corpus, &mut cursor, &state, settings.again);
+        let Some(items) = unless_stopped(stop, items).await? else {
+            runtime::print_note!("the sink has finished the run");
+            queue.close().await;
+            return Ok(());
+        };
+        cursor.save(&state)?;
+        let mut chunks = feed::collect_chunks(items);
+        while let Some(chunk) = unless_stopped(stop, async { chunks.recv().await.transpose() }).await? {
+            let Some(end) = chunk.last().map(|last| last.index + 1) else { continue };
             unless_stopped(stop, wait_for_room(&queue, settings.in_flight.get(), &metrics)).await?;
             let outcomes: Vec<&str> = chunk
                 .iter()
                 .map(|item| item.outcome.as_ref().map_or_else(|rejection| rejection.reason.as_str(), |_| "function"))
                 .collect();
-            feed::publish_chunk(&queue, &run, chunk, |_: &Address| true, stop).await?;
+            cursor.numbered.get_or_insert_default().extend(&chunk);
+            cursor.save(&state)?;
+            feed::publish_chunk(&queue, &run, chunk, stop).await?;
+            feed::close_shards(&queue, &run, cursor.next..end, stop).await?;
             outcomes.into_iter().for_each(|outcome| metrics.submitted.with_label_values(&[outcome]).inc());
-            cursor.next = items;
+            cursor.next = end;
             failpoint::pass("cursor.before_write");
             cursor.save(&state)?;
             failpoint::pass("cursor.written");
         }
-        feed::close_run(&queue, &run, items, stop).await?;
+        cursor.numbered.get_or_insert_default().is_all = true;
+        cursor.save(&state)?;
+        feed::close_run(&queue, &run, cursor.next, stop).await?;
         cursor.complete = true;
         cursor.save(&state)?;
-        runtime::print_note!("{items} items submitted");
+        runtime::print_note!("{} items submitted", cursor.submitted());
         queue.close().await;
         Ok(())
     }
-}
-
-/// Whether the sink has published that all samples of this run are written.
-async fn is_finished(queue: &RabbitQueue, run_id: &RunId) -> Result<bool, QueueError> {
-    let message = queue.peek(QueueName::Progress).await?;
-    let status = message.and_then(|message| serde_json::from_slice::<RunStatus>(&message).ok());
-    Ok(status.is_some_and(|status| status.run_id.as_ref() == Some(run_id) && status.is_finished()))
 }
 
 /// Creates a run id that depends on the time, so that two submissions of the same input are two runs.

@@ -1,0 +1,88 @@
+//! The items that a run has left, with their numbers.
+//!
+//! Numbers hold only while the collector finds the same items, so a resumed run checks that first. If it finds others,
+//! the sink *seals* its shards: it writes them with the outcomes that they have. The remaining items then get new
+//! numbers, from a shard that has never been used.
+
+use collect::{CollectSettings, Collector, Input, Item};
+use records::{Rejection, message::ItemKey, reason::Reason};
+use runtime::error::Failure;
+
+use super::keys::{self, Progress};
+use crate::sink::shards::Shards;
+
+/// Items in the order of their numbers. Nothing comes after an error.
+pub type Items = Box<dyn Iterator<Item = Result<Item, Failure>> + Send>;
+
+/// What is left to publish.
+pub struct Remaining {
+    pub items: Items,
+    /// All numbers below this one are taken, also if `items` is empty.
+    pub end: u64,
+}
+
+/// The input of a run. It can be collected several times.
+#[derive(Clone)]
+pub struct Corpus {
+    pub inputs: Vec<Input>,
+    pub settings: CollectSettings,
+}
+
+impl Corpus {
+    fn collect(&self) -> Result<Collector, Failure> {
+        Collector::from_inputs(self.inputs.clone(), &self.settings)
+    }
+
+    /// The items that are not in sealed shards, numbered from `first_index`. With sealed items, this reads the whole
+    /// input before it returns.
+    pub fn items(&self, sealed: &[ItemKey], first_index: u64) -> Result<Items, Failure> {
+        let mut progress = Vec::new().into_iter();
+        if !sealed.is_empty() {
+            let collected: Result<Vec<_>, Failure> = self.collect()?.map(|item| Ok(keys::of_item(&item?))).collect();
+            progress = keys::compare(sealed, &collected?).into_iter();
+        }
+        let outcomes = self.collect()?.filter_map(move |item| match (progress.next(), item) {
+            (Some(Progress::Finished), Ok(_)) => None,
+            (Some(Progress::Duplicate), Ok(Item { outcome: Ok(function), .. })) => {
+                let detail = "the run has finished this function under another id";
+                Some(Ok(Err(Box::new(Rejection::of(&function, Reason::Duplicate, detail)))))
+            }
+            (_, item) => Some(item.map(|item| item.outcome)),
+        });
+        Ok(Box::new(outcomes.zip(first_index..).map(|(outcome, index)| Ok(Item { index, outcome: outcome? }))))
+    }
+
+    /// The items that have no outcome in `shards`. Seals the shards if the collector has changed.
+    pub fn remaining(&self, shards: &mut Shards) -> Result<Remaining, Failure> {
+        if let Some(remaining) = self.remaining_with_same_numbers(shards)? {
+            return Ok(remaining);
+        }
+        runtime::print_note!("the collector finds other items than before; those that are finished stay as they are");
+        shards.seal(shards.state().first_shard + 1)?;
+        let end = shards.state().first_index();
+        Ok(Remaining { items: self.items(&shards.inventory(0, usize::MAX)?.items, end)?, end })
+    }
+
+    /// Returns `None` if the numbers in `shards` do not fit the items.
+    fn remaining_with_same_numbers(&self, shards: &Shards) -> Result<Option<Remaining>, Failure> {
+        let (state, end) = (shards.state(), shards.end_index());
+        let mut items = self.items(&shards.inventory(0, usize::MAX)?.items, state.first_index())?;
+        // These were in flight, so they are few.
+        let mut unfinished = Vec::new();
+        for shard in state.first_shard..end.div_ceil(state.shard_size()) {
+            let (finished, first) = (shards.keys(shard)?, shard * state.shard_size());
+            for index in first..end.min(first.saturating_add(state.shard_size())) {
+                let Some(item) = items.next().transpose()? else { return Ok(None) };
+                match finished.get(&index) {
+                    Some(key) if *key == keys::of_item(&item) => {}
+                    None if !state.written.contains(&shard) => unfinished.push(Ok(item)),
+                    _ => return Ok(None),
+                }
+            }
+        }
+        if state.has_last_item() && items.next().transpose()?.is_some() {
+            return Ok(None);
+        }
+        Ok(Some(Remaining { items: Box::new(unfinished.into_iter().chain(items)), end }))
+    }
+}

@@ -1,0 +1,73 @@
+//! The settings that a command takes from the run that it continues. So new defaults do not change a run.
+
+use std::{
+    fs::File,
+    io::{BufRead, BufReader},
+    path::{Path, PathBuf},
+};
+
+use clap::ArgMatches;
+use runtime::{error::Failure, format::ensure_readable, saved_state::read_json};
+use serde_json::{Map, Value};
+
+use super::saved::{format_of, implied_settings};
+use crate::{identity::to_map, sink::fleet::local_folder, submit::state_folder};
+
+/// The settings of the run that `command` continues, by the names of their flags. Empty for a new run.
+///
+/// # Errors
+/// The run has a newer format. Nothing in its folder has been touched yet.
+pub fn of_run(command: &str, given: &ArgMatches) -> Result<Map<String, Value>, Failure> {
+    let path = |name: &str| given.try_get_one::<PathBuf>(name).ok().flatten().map(PathBuf::as_path);
+    let run = given.try_get_one::<String>("run").ok().flatten();
+    let folder = match (command, path("out"), run) {
+        ("run" | "show" | "report", Some(out), _) => out.to_owned(),
+        ("sink", Some(out), Some(run)) => local_folder(out, path("work_dir"), run),
+        ("submit", _, Some(run)) => state_folder(path("state"), run),
+        _ => return Ok(Map::new()),
+    };
+    // The command itself reports files that cannot be read.
+    let read = |name: &str| read_json::<Value>(&folder.join(name)).ok().flatten();
+    let identity = match read(if command == "submit" { "cursor.json" } else { "run.json" }) {
+        Some(mut file) => file.get_mut("identity").map(Value::take),
+        None => match identity_in_state(&folder) {
+            Some(identity) if command == "sink" => {
+                ensure_readable(format_of(&identity), folder.display())?;
+                read(".state/sink.json")
+            }
+            identity => identity,
+        },
+    };
+    let Some(identity) = identity else { return Ok(Map::new()) };
+    ensure_readable(format_of(&identity), folder.display())?;
+    if matches!(command, "show" | "report") {
+        return Ok(Map::new());
+    }
+    let mut settings = implied_settings(&identity);
+    settings.extend(to_map(identity).into_iter().filter_map(as_setting));
+    Ok(settings)
+}
+
+fn identity_in_state(out: &Path) -> Option<Value> {
+    let line = BufReader::new(File::open(out.join(".state/run.jsonl")).ok()?).lines().next()?.ok()?;
+    serde_json::from_str::<Value>(&line).ok()?.pointer_mut("/open/identity").map(Value::take)
+}
+
+/// The flag and its value for an entry of an identity. Most entries have the name of their flag.
+fn as_setting((key, value): (String, Value)) -> Option<(String, Value)> {
+    let flag = match key.as_str() {
+        "timeout_s" => "timeout",
+        "memory_limit_mib" => "memory_limit",
+        "answers" => "n",
+        "added_inputs" => "inputs",
+        "wording_file" => "wording",
+        "exclude" | "decontaminate" => return Some((key, value.get("arguments")?.clone())),
+        // These describe what a flag named, and are no values of it.
+        "inputs" | "python" | "wording" | "version" => return None,
+        "model" if value == "builtin" => return None,
+        // Only the user may choose less isolation, or the folder of a socket.
+        "sandbox" if value != "docker" && value != "namespace" => return None,
+        other => other,
+    };
+    Some((flag.to_owned(), value))
+}

@@ -1,0 +1,112 @@
+//! The state of a run, and the events in `.state/run.jsonl` that it is made of.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use dataset::shard::ShardSummary;
+use records::message::{RunClosed, RunOpen, ShardClosed};
+use serde::{Deserialize, Serialize};
+
+/// A line of `.state/run.jsonl`.
+#[derive(Clone, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum StateEvent {
+    Open(RunOpen),
+    /// This version of the program takes part in the run.
+    Version(String),
+    ShardClosed(ShardClosed),
+    RunClosed(RunClosed),
+    /// The shards before this one take no more outcomes, because the collector has changed.
+    Sealed {
+        first_shard: u64,
+    },
+    /// The samples of a shard are written.
+    Done(ShardSummary),
+}
+
+#[derive(Default)]
+pub struct RunState {
+    /// The run. `None` until it is open.
+    pub run: Option<RunOpen>,
+    pub versions: Vec<String>,
+    /// The first shard that is not sealed.
+    pub first_shard: u64,
+    /// The number of items of each closed shard that is not sealed.
+    pub closed: BTreeMap<u64, u64>,
+    /// The end of the run. `None` until all items are submitted.
+    run_closed: Option<RunClosed>,
+    /// The shards whose samples are written.
+    pub written: BTreeSet<u64>,
+    /// The counts of the written shards.
+    pub total: ShardSummary,
+    sealed_shards: u64,
+    sealed_items: u64,
+}
+
+impl RunState {
+    /// Whether an event changes nothing. Messages may arrive twice, or after their shard was sealed.
+    pub fn knows(&self, event: &StateEvent) -> bool {
+        match event {
+            StateEvent::Open(_) => self.run.is_some(),
+            StateEvent::Version(version) => self.versions.contains(version),
+            StateEvent::ShardClosed(ShardClosed { shard, .. }) => {
+                self.closed.contains_key(shard) || !self.takes(*shard)
+            }
+            StateEvent::RunClosed(closed) => self.run_closed.is_some() || closed.shards < self.first_shard,
+            StateEvent::Sealed { first_shard } => *first_shard <= self.first_shard,
+            StateEvent::Done(summary) => self.written.contains(&summary.shard),
+        }
+    }
+
+    pub fn apply(&mut self, event: StateEvent) {
+        if self.knows(&event) {
+            return;
+        }
+        match event {
+            StateEvent::Open(run) => self.run = Some(run),
+            StateEvent::Version(version) => self.versions.push(version),
+            StateEvent::ShardClosed(closed) => _ = self.closed.insert(closed.shard, closed.count),
+            StateEvent::RunClosed(closed) => self.run_closed = Some(closed),
+            StateEvent::Sealed { first_shard } => {
+                (self.first_shard, self.closed, self.run_closed) = (first_shard, BTreeMap::new(), None);
+                (self.sealed_shards, self.sealed_items) = (self.written.len() as u64, self.total.items);
+            }
+            StateEvent::Done(summary) => {
+                self.written.insert(summary.shard);
+                self.total = ShardSummary::sum([&self.total, &summary]);
+                if summary.shard < self.first_shard {
+                    self.sealed_shards += 1;
+                    self.sealed_items += summary.items;
+                }
+            }
+        }
+    }
+
+    /// Whether a shard still takes outcomes.
+    pub fn takes(&self, shard: u64) -> bool {
+        shard >= self.first_shard && !self.written.contains(&shard)
+    }
+
+    pub fn shard_size(&self) -> u64 {
+        self.run.as_ref().map_or(1, |run| run.shard_size.max(1))
+    }
+
+    /// The first number of an item that is not sealed.
+    pub fn first_index(&self) -> u64 {
+        self.first_shard * self.shard_size()
+    }
+
+    /// Whether the collector has announced its last item. Only the last shard can be smaller than the others.
+    pub fn has_last_item(&self) -> bool {
+        self.run_closed.is_some() || self.closed.last_key_value().is_some_and(|(_, count)| *count < self.shard_size())
+    }
+
+    /// Number of shards of the whole run. `None` until all items are submitted.
+    pub fn shards(&self) -> Option<u64> {
+        Some(self.sealed_shards + self.run_closed.as_ref()?.shards - self.first_shard)
+    }
+
+    /// Number of items of the whole run. `None` until all are submitted.
+    pub fn items(&self) -> Option<u64> {
+        Some(self.sealed_items + self.run_closed.as_ref()?.items.saturating_sub(self.first_index()))
+    }
+}

@@ -1,0 +1,230 @@
+//! What the releases have stored opens whole, and a run survives a change of the collector.
+
+use std::{
+    collections::BTreeSet,
+    fs,
+    path::Path,
+    process::{Command, Output},
+    time::Duration,
+};
+
+use dataset::output::{read_rejections, read_samples};
+use parquet::arrow::arrow_reader::ParquetRecordBatchReaderBuilder;
+use serde_json::{Value, json};
+use tempfile::TempDir;
+
+use crate::{
+    broker::Broker,
+    process::{Running, counts, parts, program, repository},
+};
+
+const DEADLINE: Duration = Duration::from_secs(900);
+const RELEASES: [&str; 2] = ["a76d395", "8f9fe95"];
+/// The command of `releases/record`.
+const RUN: &str = "run corpus --writer builtin --sandbox namespace --shard-size 4";
+
+fn unpack(release: &str) -> TempDir {
+    let folder = tempfile::tempdir().expect("a folder");
+    let archive = repository().join(format!("coordinator/tests/releases/{release}.tar.gz"));
+    assert!(Command::new("tar").arg("-xf").arg(archive).current_dir(&folder).status().expect("tar").success());
+    for out in ["stopped", "stopped-without-stages"] {
+        let state = folder.path().join(out).join(".state/run.jsonl");
+        if state.exists() {
+            // The tests run with any version of Python.
+            edit(&state, |event| _ = event["open"]["identity"].as_object_mut().expect("a table").remove("python"));
+        }
+    }
+    folder
+}
+
+/// Edits the first JSON value of a file.
+fn edit(file: &Path, change: impl FnOnce(&mut Value)) {
+    let text = fs::read_to_string(file).expect("a file");
+    let mut values = serde_json::Deserializer::from_str(&text).into_iter::<Value>();
+    let mut first = values.next().expect("a value").expect("JSON");
+    change(&mut first);
+    fs::write(file, first.to_string() + &text[values.byte_offset()..]).expect("a file");
+}
+
+fn command(folder: &Path, line: &str) -> Command {
+    let mut command = program("case2code");
+    command.current_dir(folder).args(line.split_whitespace());
+    command
+}
+
+fn expect_exit(code: i32, folder: &Path, line: &str) -> String {
+    let Output { status, stderr, .. } = command(folder, line).output().expect("it starts");
+    let stderr = String::from_utf8_lossy(&stderr).into_owned();
+    assert_eq!(status.code(), Some(code), "{line}: {stderr}");
+    stderr
+}
+
+fn crash(folder: &Path, line: &str, failpoint: &str) {
+    let output = command(folder, line).env("CASE2CODE_FAILPOINT", failpoint).output().expect("it starts");
+    assert_eq!(output.status.code(), None, "{line}: {}", String::from_utf8_lossy(&output.stderr));
+}
+
+/// The ids in an output folder. Fails if one occurs twice.
+fn ids(out: &Path) -> BTreeSet<String> {
+    let samples = read_samples(out).expect("samples").into_iter().map(|sample| sample.id);
+    let mut ids = BTreeSet::new();
+    for id in samples.chain(read_rejections(out).expect("rejections").into_iter().map(|rejection| rejection.id)) {
+        assert!(ids.insert(id.clone()), "{id} occurs twice");
+    }
+    ids
+}
+
+fn run_json(out: &Path) -> Value {
+    serde_json::from_slice(&fs::read(out.join("run.json")).expect("run.json")).expect("JSON")
+}
+
+#[test]
+fn a_stopped_run_of_a_release_continues_with_the_same_command() {
+    for (release, out) in [("a76d395", "stopped"), ("a76d395", "stopped-without-stages"), ("8f9fe95", "stopped")] {
+        let folder = unpack(release);
+        let (finished, stopped) = (folder.path().join("finished"), folder.path().join(out));
+        let before = read_samples(&stopped).expect("samples");
+        expect_exit(0, folder.path(), &format!("{RUN} --out {out}"));
+        assert_eq!(ids(&stopped), ids(&finished), "{release}");
+        assert_eq!(counts(&stopped)["items"], counts(&finished)["items"]);
+        let after = read_samples(&stopped).expect("samples");
+        assert!(!before.is_empty() && after.len() > 2 * before.len() && after.starts_with(&before), "{release}");
+        let run = run_json(&stopped);
+        assert_eq!(run["versions"], json!([format!("0.1.0 ({release})"), env!("CARGO_PKG_VERSION")]));
+        for setting in ["collect", "shown"] {
+            assert_eq!(run["identity"][setting], run_json(&finished)["identity"][setting], "{release}");
+        }
+        let schema = |bytes: Vec<u8>| {
+            let part = ParquetRecordBatchReaderBuilder::try_new(bytes::Bytes::from(bytes)).expect("Parquet");
+            format!("{:?}", part.schema().fields())
+        };
+        let data = parts(&stopped).into_iter().filter(|(name, _)| name.starts_with("data"));
+        assert_eq!(data.map(|(_, bytes)| schema(bytes)).collect::<BTreeSet<_>>().len(), 1, "{release}");
+        assert!(expect_exit(0, folder.path(), &format!("{RUN} --out {out}")).contains("complete already"));
+    }
+}
+
+#[test]
+fn a_run_of_a_release_refuses_other_settings_and_other_input() {
+    for release in RELEASES {
+        let folder = unpack(release);
+        assert!(expect_exit(2, folder.path(), &format!("{RUN} --out stopped --seed 1")).contains("seed (was 0, is 1)"));
+        fs::write(folder.path().join("corpus/roman.py"), "").expect("a file");
+        assert!(expect_exit(2, folder.path(), &format!("{RUN} --out stopped")).contains("settings: inputs"));
+    }
+}
+
+#[test]
+fn a_finished_run_of_a_release_opens_whole() {
+    for release in RELEASES {
+        let folder = unpack(release);
+        let folder = folder.path();
+        assert!(expect_exit(0, folder, &format!("{RUN} --out finished")).contains("complete already"));
+        for line in ["show finished", "report finished", "assemble finished --out again"] {
+            expect_exit(0, folder, line);
+        }
+        assert_eq!(ids(&folder.join("again")), ids(&folder.join("finished")));
+        let accepted = |out: &str| counts(&folder.join(out))["accepted"].as_u64().expect("a number");
+        assert!(2 * accepted("again") > accepted("finished"), "{release}");
+    }
+}
+
+#[test]
+fn newer_and_unknown_formats_are_refused_and_stay_as_they_are() {
+    let (resume, assemble) = (format!("{RUN} --out stopped"), "assemble finished --out again");
+    let edited = [
+        ("stopped/.state/run.jsonl", "/open/identity/schema", resume.as_str()),
+        ("finished/run.json", "/identity/schema", assemble),
+        ("finished/run.json", "/identity/schema", "show finished"),
+    ];
+    for (file, pointer, line) in edited {
+        let folder = unpack("8f9fe95");
+        edit(&folder.path().join(file), |value| *value.pointer_mut(pointer).expect("a version") = json!(99));
+        assert!(expect_exit(2, folder.path(), line).contains("has format version 99"), "{file}");
+    }
+    let appended = [
+        ("stopped/.state/run.jsonl", r#"{"paused":true}"#, resume.as_str(), "unknown format"),
+        ("stopped/.state/journal-00001.jsonl", r#"{"index":7,"record":{}}"#, &resume, "unknown format"),
+        ("stopped/.state/journal-00001.jsonl", r#"{"schema":99,"item":7}"#, &resume, "has format version 99"),
+        ("finished/stages/format.json", r#"{"schema":99}"#, assemble, "has format version 99"),
+    ];
+    for (file, added, line, message) in appended {
+        let folder = unpack("8f9fe95");
+        let file = folder.path().join(file);
+        let text = format!("{}{added}\n", fs::read_to_string(&file).unwrap_or_default());
+        fs::write(&file, &text).expect("a file");
+        assert!(expect_exit(2, folder.path(), line).contains(message), "{added}");
+        assert_eq!(fs::read_to_string(&file).expect("a file"), text);
+    }
+}
+
+/// Writes rows with a function and a method each. `--collect broad` finds both, and `closure` only the function. Returns
+/// the ids that `profile` gives.
+fn corpus_with_methods(folder: &Path, rows: usize, profile: &str) -> BTreeSet<String> {
+    let row = |k| {
+        // Most are rejected at once, which keeps the test short.
+        let value = if k % 10 == 0 { format!("n * {k} + 1") } else { format!("unknown(n, {k})") };
+        let content =
+            format!("def f(n):\n    return {value}\nclass C:\n    def g(self, n):\n        return 2 - {value}\n");
+        format!("{}\n", json!({ "id": k.to_string(), "content": content }))
+    };
+    fs::write(folder.join("rows.jsonl"), (0..rows).map(row).collect::<String>()).expect("a corpus");
+    let methods = (0..rows).map(|k| format!("{k}#4")).filter(|_| profile == "broad");
+    (0..rows).map(|k| k.to_string()).chain(methods).collect()
+}
+
+#[test]
+fn a_run_has_every_function_once_if_the_collector_finds_more_or_fewer() {
+    for (before, after, flags) in [("closure", "broad", ""), ("broad", "closure", "--no-stages")] {
+        let folder = tempfile::tempdir().expect("a folder");
+        let (folder, out) = (folder.path(), folder.path().join("out"));
+        let expected = corpus_with_methods(folder, 300, after);
+        let run = format!("run rows.jsonl --writer builtin --sandbox namespace --slots 1 --out out {flags}");
+        crash(folder, &format!("{run} --shard-size 16 --collect {before}"), "shard.done=2");
+        let finished = ids(&out);
+        edit(&out.join(".state/run.jsonl"), |event| {
+            event["open"]["identity"]["collect"] = json!(after);
+            // A newer version has one more setting.
+            event["open"]["identity"].as_object_mut().expect("a table").remove("min_lines");
+        });
+        crash(folder, &run, "shards.sealed=1");
+        crash(folder, &run, "shard.done=3");
+        expect_exit(0, folder, &run);
+        let ids = ids(&out);
+        assert!(ids.is_superset(&expected) && ids.is_superset(&finished), "{before}: {ids:?}");
+        assert_eq!(counts(&out)["items"], ids.len());
+        assert_eq!(out.join("stages").exists(), flags.is_empty());
+    }
+}
+
+#[test]
+fn a_fleet_has_every_function_once_if_the_collector_finds_more_or_fewer() {
+    let broker = Broker::shared();
+    for (before, after, has_old_cursor, again) in
+        [("closure", "broad", true, ""), ("broad", "closure", false, ""), ("closure", "broad", false, "--again")]
+    {
+        let folder = tempfile::tempdir().expect("a folder");
+        let (folder, out) = (folder.path(), folder.path().join("out"));
+        let expected = corpus_with_methods(folder, 600, after);
+        let run = format!("--run upgrade-{before}{again} --amqp-url {}", broker.url());
+        let submit = format!("submit rows.jsonl --state state {run}");
+        // The second chunk is published, but the cursor does not say so.
+        crash(folder, &format!("{submit} --shard-size 100 --collect {before}"), "cursor.before_write=2");
+        edit(&folder.join("state/cursor.json"), |cursor| {
+            cursor["identity"]["collect"] = json!(after);
+            if has_old_cursor {
+                cursor.as_object_mut().expect("a table").remove("numbered");
+            }
+        });
+        let start = |name, flags| Running::start(name, &format!("{flags} {run}").split(' ').collect::<Vec<_>>());
+        let _workers =
+            [start("worker-llm", "--writer builtin"), start("worker-exec", "--sandbox namespace --mutants 0")];
+        let mut sink = Running(command(folder, &format!("sink --out out {run}")).spawn().expect("it starts"));
+        crash(folder, &format!("{submit} {again}"), "cursor.before_write=1");
+        expect_exit(0, folder, &submit);
+        assert_eq!(sink.wait(DEADLINE), Some(0));
+        let ids = ids(&out);
+        assert!(ids.is_superset(&expected), "{before}: {:?}", expected.difference(&ids));
+        assert_eq!(counts(&out)["items"], ids.len());
+    }
+}
