@@ -58,7 +58,7 @@ impl Estimate {
             return Ok("the builtin writer uses no model: no prompts, no calls, no tokens\n".to_owned());
         }
         let Self { calls, prompt_tokens, .. } = self;
-        let completion_tokens = calls * u64::from(self.settings.max_tokens);
+        let completion_tokens = calls * u64::from(self.settings.n.0) * u64::from(self.settings.max_tokens);
         let cost = match self.settings.price()? {
             Some(price) => {
                 let cost = price.of(*prompt_tokens, completion_tokens);

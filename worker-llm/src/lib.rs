@@ -10,6 +10,7 @@
 //! - [`budget`]: counts tokens and cost, and stops the run at a limit
 //! - [`structured`]: asks for answers in JSON, and converts them to Python
 //! - [`builtin`]: infers inputs from the function's source, without a model
+//! - `fill`: adds changed copies of inputs, up to `--inputs`
 //!
 //! Beside that path:
 //!
@@ -22,6 +23,7 @@ pub mod budget;
 pub mod builtin;
 pub mod client;
 pub mod estimate;
+mod fill;
 pub mod metrics;
 pub mod model;
 pub mod process;

@@ -1,9 +1,12 @@
 //! Prometheus metrics of the writer and its client. Their help texts also make up `docs/metrics.md`.
 
-use prometheus::{CounterVec, HistogramOpts, HistogramVec, IntCounterVec, IntGaugeVec, Opts};
+use prometheus::{CounterVec, GaugeVec, HistogramOpts, HistogramVec, IntCounter, IntCounterVec, IntGaugeVec, Opts};
 use runtime::telemetry::Collectors;
 
-use crate::budget::Usage;
+use crate::budget::{Price, Usage};
+
+/// Bucket limits for the times of requests, in seconds.
+const BUCKETS: [f64; 8] = [0.1, 0.3, 1.0, 3.0, 10.0, 30.0, 100.0, 300.0];
 
 /// All metrics of a writer. Clones share their values.
 #[derive(Clone, Debug)]
@@ -15,12 +18,17 @@ pub struct Metrics {
     completion_tokens: IntCounterVec,
     waiting_s: CounterVec,
     pub(crate) answer_s: HistogramVec,
+    pub(crate) first_byte_s: HistogramVec,
+    pub(crate) cache: IntCounterVec,
+    price: GaugeVec,
     pub(crate) in_flight: IntGaugeVec,
     pub(crate) limit: IntGaugeVec,
     pub(crate) resting: IntGaugeVec,
     pub(crate) written: IntCounterVec,
     pub(crate) asked_again: IntCounterVec,
     pub(crate) repairs: IntCounterVec,
+    pub(crate) mutated_inputs: IntCounter,
+    pub(crate) schemas_refused: IntCounter,
 }
 
 impl Metrics {
@@ -75,8 +83,29 @@ impl Metrics {
                     "case2code_llm_answer_seconds",
                     "Time from a request to its whole answer, without waiting. It grows with the load of the server.",
                 )
-                .buckets(vec![0.1, 0.3, 1.0, 3.0, 10.0, 30.0, 100.0, 300.0]),
+                .buckets(BUCKETS.into()),
                 &["endpoint"],
+            )?,
+            first_byte_s: HistogramVec::new(
+                HistogramOpts::new(
+                    "case2code_llm_first_byte_seconds",
+                    "Time from a request to the first byte of its answer. Most servers send it only when the answer \
+                     is complete.",
+                )
+                .buckets(BUCKETS.into()),
+                &["endpoint"],
+            )?,
+            cache: counter(
+                "case2code_llm_cache_total",
+                "Requests looked up in the folder of --cache, by outcome: `hit` or `miss`. Only misses cost tokens.",
+                &["outcome"],
+            )?,
+            price: GaugeVec::new(
+                Opts::new(
+                    "case2code_llm_price",
+                    "Price of a million tokens, by kind: `prompt` or `completion`. It is absent without --price.",
+                ),
+                &["kind"],
             )?,
             in_flight: gauge(
                 "case2code_llm_in_flight",
@@ -111,6 +140,15 @@ impl Metrics {
                  If few of them give inputs, --repair 0 saves their tokens.",
                 &["cause", "outcome"],
             )?,
+            mutated_inputs: IntCounter::new(
+                "case2code_writer_mutated_inputs_total",
+                "Inputs that --inputs added by changing others. They cost no tokens.",
+            )?,
+            schemas_refused: IntCounter::new(
+                "case2code_writer_schemas_refused_total",
+                "Requests with a JSON schema that the server refused. They were sent again without it. If the server \
+                 accepts no schemas, use --structured off.",
+            )?,
         })
     }
 
@@ -124,13 +162,32 @@ impl Metrics {
             Box::new(self.completion_tokens.clone()),
             Box::new(self.waiting_s.clone()),
             Box::new(self.answer_s.clone()),
+            Box::new(self.first_byte_s.clone()),
+            Box::new(self.cache.clone()),
+            Box::new(self.price.clone()),
             Box::new(self.in_flight.clone()),
             Box::new(self.limit.clone()),
             Box::new(self.resting.clone()),
             Box::new(self.written.clone()),
             Box::new(self.asked_again.clone()),
             Box::new(self.repairs.clone()),
+            Box::new(self.mutated_inputs.clone()),
+            Box::new(self.schemas_refused.clone()),
         ]
+    }
+
+    /// Sets the price, and creates the series of a server with the value 0. Otherwise `rate()` would miss their first
+    /// event.
+    pub(crate) fn initialize(&self, model: &str, endpoint: &str, price: Option<Price>) {
+        self.record(model, endpoint, &Usage::default());
+        self.answer_s.with_label_values(&[endpoint]);
+        self.first_byte_s.with_label_values(&[endpoint]);
+        self.cache.with_label_values(&["hit"]);
+        self.cache.with_label_values(&["miss"]);
+        if let Some(price) = price {
+            self.price.with_label_values(&["prompt"]).set(price.prompt);
+            self.price.with_label_values(&["completion"]).set(price.completion);
+        }
     }
 
     /// Adds the usage of a request to the counters.

@@ -23,6 +23,9 @@ const MAX_ATTEMPTS: u64 = 3;
 /// Distance between the seeds of two rounds. Attempts within a round add 1 each.
 const SEEDS_PER_ROUND: u64 = 1_000;
 
+/// If a server gives fewer answers than `--n`, each of them adds this to the seed of the request for the rest.
+const SEEDS_PER_ANSWER: u64 = 500;
+
 /// Distance between the seeds of the rounds, of repaired answers, and of repairs after an execution.
 const SEEDS_PER_PHASE: u64 = 500_000;
 
@@ -62,7 +65,11 @@ impl Prompts {
     /// [`Failure::Usage`] for a wrong template.
     pub fn load(settings: &WriterSettings) -> Result<Self, Failure> {
         let load = |name: &str| PromptTemplate::load(name, settings.prompts_dir.as_deref());
-        Ok(Self { python: load(&settings.prompt)?, json: load("write-inputs-json")?, repair: load("repair")? })
+        Ok(Self {
+            python: load(&settings.prompt)?,
+            json: load(&settings.structured_prompt)?,
+            repair: load(&settings.repair_prompt)?,
+        })
     }
 }
 
@@ -76,6 +83,7 @@ struct Question<'t, 'a> {
     schema: Option<&'a InputsSchema>,
     seed: u64,
     max_attempts: u64,
+    answer_count: usize,
     deadline: Instant,
 }
 
@@ -140,10 +148,15 @@ impl ModelWriter {
                 schema: schema.as_ref().filter(|_| self.settings.structured == Structured::Json),
                 seed: seed + u64::from(round) * SEEDS_PER_ROUND,
                 max_attempts: MAX_ATTEMPTS,
+                answer_count: self.settings.n.0 as usize,
                 deadline,
             };
             match self.ask(&question).await {
-                Ok(answer) => first_failure = first_failure.or(add_answer(&mut record, answer).err()),
+                Ok(answers) => {
+                    let failures = answers.into_iter().filter_map(|answer| add_answer(&mut record, answer).err());
+                    let closest = failures.reduce(|closest, next| if closest.0 < next.0 { next } else { closest });
+                    first_failure = first_failure.or(closest);
+                }
                 // The inputs of the earlier rounds are enough.
                 Err(CallError::Refused(_)) if !record.examples.is_empty() => break,
                 Err(CallError::Refused(detail)) => {
@@ -213,10 +226,11 @@ impl ModelWriter {
             schema: schema.as_ref(),
             seed,
             max_attempts: 1,
+            answer_count: 1,
             deadline,
         };
-        let answer = match self.ask(&question).await {
-            Ok(Answer { inputs: Ok(inputs), reply, template }) => {
+        let answer = match self.ask(&question).await.map(|mut answers| answers.pop()) {
+            Ok(Some(Answer { inputs: Ok(inputs), reply, template })) => {
                 let inputs = ExtractedInputs { method: WriteMethod::Repaired, ..inputs };
                 Some(Answer { inputs: Ok(inputs), reply, template })
             }
@@ -235,11 +249,12 @@ impl ModelWriter {
     }
 
     /// Asks for JSON if the question has a schema and the server accepts schemas, otherwise for Python code.
-    async fn ask<'t>(&self, question: &Question<'t, '_>) -> Result<Answer<'t>, CallError> {
+    async fn ask<'t>(&self, question: &Question<'t, '_>) -> Result<Vec<Answer<'t>>, CallError> {
         if question.schema.is_some() && self.accepts_schemas.get() != Some(&false) {
             match self.ask_until_complete(question, question.schema).await {
                 // It may refuse all schemas, only this one, or the function.
                 Err(CallError::Refused(reason) | CallError::Service(StageError::Failed(reason))) => {
+                    self.metrics.schemas_refused.inc();
                     self.find_out_about_schemas(&reason, question.deadline).await.map_err(CallError::Service)?;
                 }
                 answer => return answer,
@@ -260,12 +275,12 @@ impl ModelWriter {
         self.accepts_schemas.get_or_try_init(find_out).await.map(drop)
     }
 
-    /// Repeats a question until an answer is complete. If none is, it returns the one that came closest.
+    /// Repeats a question until an answer is complete. If none is, it returns those of the attempt that came closest.
     async fn ask_until_complete<'t>(
         &self,
         question: &Question<'t, '_>,
         schema: Option<&InputsSchema>,
-    ) -> Result<Answer<'t>, CallError> {
+    ) -> Result<Vec<Answer<'t>>, CallError> {
         let template = if schema.is_some() { question.json_template } else { question.python_template };
         let variables = PromptVariables { structured: schema.is_some(), ..question.variables };
         let mut prompt = template.render(question.function, variables).map_err(|error| {
@@ -276,31 +291,40 @@ impl ModelWriter {
             prompt.push_str(BLOCK_START);
         }
         // Salvaged inputs are better than none. The later `Reason` lists a reason, the closer the answer came to being usable.
-        let quality = |answer: &Answer| (answer.inputs.is_ok(), answer.inputs.as_ref().err().copied());
-        let mut best: Option<Answer> = None;
+        let quality = |answers: &[Answer]| {
+            answers.iter().map(|answer| (answer.inputs.is_ok(), answer.inputs.as_ref().err().copied())).max()
+        };
+        let mut best = Vec::new();
         for attempt in 0..question.max_attempts {
-            let mut request = self.client.request(&prompt, (question.seed + attempt) & 0x7fff_ffff);
-            if let Some(schema) = schema {
-                request.set_schema(&schema.to_json());
+            let mut answers = Vec::new();
+            // Some servers always give one answer.
+            while answers.len() < question.answer_count {
+                let missing = question.answer_count - answers.len();
+                let seed = question.seed + attempt + SEEDS_PER_ANSWER * answers.len() as u64;
+                let mut request = self.client.request(&prompt, seed & 0x7fff_ffff);
+                request.set_answer_count(missing);
+                if let Some(schema) = schema {
+                    request.set_schema(&schema.to_json());
+                }
+                if begins_block {
+                    request.add_stop(BLOCK_END);
+                }
+                for reply in self.client.ask(&request, question.deadline).await?.split().take(missing) {
+                    answers.push(Answer { inputs: extract_inputs(&reply, schema, begins_block), reply, template });
+                }
             }
-            if begins_block {
-                request.add_stop(BLOCK_END);
+            if answers.iter().flat_map(|answer| &answer.inputs).any(|inputs| inputs.method != WriteMethod::Salvaged) {
+                return Ok(answers);
             }
-            let reply = self.client.ask(&request, question.deadline).await?;
-            let answer = Answer { inputs: extract_inputs(&reply, schema, begins_block), reply, template };
-            let reason = match &answer.inputs {
-                Ok(inputs) if inputs.method != WriteMethod::Salvaged => return Ok(answer),
-                Ok(_) => "salvaged",
-                Err(reason) => reason.as_str(),
-            };
             if attempt + 1 < question.max_attempts {
+                let reason = quality(&answers).and_then(|(_, reason)| reason).map_or("salvaged", Reason::as_str);
                 self.metrics.asked_again.with_label_values(&[reason]).inc();
             }
-            if best.as_ref().is_none_or(|best| quality(best) < quality(&answer)) {
-                best = Some(answer);
+            if quality(&best) < quality(&answers) {
+                best = answers;
             }
         }
-        Ok(best.expect("a question is asked at least once"))
+        Ok(best)
     }
 
     /// A record without inputs. `seed` is that of the function's first request, so the record does not depend on

@@ -8,11 +8,18 @@ use runtime::{error::Failure, profile::ProfileArg};
 
 use crate::{Writer, budget::Usage, metrics::Metrics, settings::WriterSettings};
 
+/// The settings of the writer that `-h` shows. `--help` shows all.
+const COMMON: [&str; 6] = ["writer", "llm_url", "model", "cache", "price", "max_cost"];
+
 /// The `main` function of the program `worker-llm`.
 #[tokio::main]
 pub async fn main() -> ExitCode {
     let command = Command::new("worker-llm").about("Fleet worker: writes example inputs with an LLM");
-    WorkerProcess::run(WriterSettings::augment_args(ProfileArg::augment_args(command)), work).await
+    let command = WriterSettings::augment_args(ProfileArg::augment_args(command)).mut_args(|option| {
+        let is_common = COMMON.contains(&option.get_id().as_str());
+        option.hide_short_help(!is_common)
+    });
+    WorkerProcess::run(command.next_help_heading("General"), work).await
 }
 
 async fn work(worker: WorkerProcess) -> Result<(), Failure> {

@@ -2,7 +2,7 @@
 
 use std::{path::PathBuf, time::Duration};
 
-use clap::{Args, ValueEnum};
+use clap::{Arg, ArgMatches, Args, Command, FromArgMatches, ValueEnum, value_parser};
 use runtime::{error::Failure, profile::Profile, settings::finite};
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};
@@ -49,6 +49,36 @@ pub enum Api {
     Completion,
 }
 
+/// The value of `--n`. If a command has declared an `--n` of its own before, as `eval` has, this one is 1.
+#[derive(Clone, Copy, Debug, Serialize, Deserialize)]
+pub struct AnswersPerRequest(pub u32);
+
+impl Args for AnswersPerRequest {
+    fn augment_args(command: Command) -> Command {
+        if command.get_arguments().any(|option| option.get_long() == Some("n")) {
+            return command;
+        }
+        let help = "Number of answers to ask for in one request. Their inputs become one list. A server that gives \
+                    fewer is asked for the rest";
+        let parser = clap::builder::TypedValueParser::map(value_parser!(u32), Self);
+        command.arg(Arg::new("n").long("n").value_name("N").default_value("1").value_parser(parser).help(help))
+    }
+
+    fn augment_args_for_update(command: Command) -> Command {
+        Self::augment_args(command)
+    }
+}
+
+impl FromArgMatches for AnswersPerRequest {
+    fn from_arg_matches(matches: &ArgMatches) -> Result<Self, clap::Error> {
+        Ok(matches.try_get_one("n").ok().flatten().copied().unwrap_or(Self(1)))
+    }
+
+    fn update_from_arg_matches(&mut self, matches: &ArgMatches) -> Result<(), clap::Error> {
+        Self::from_arg_matches(matches).map(|updated| *self = updated)
+    }
+}
+
 /// Settings of the writer.
 ///
 /// The API key is not one of them. It comes only from `OPENAI_API_KEY`, so that it never appears in a process list or
@@ -83,6 +113,12 @@ pub struct WriterSettings {
     /// Name of the prompt template
     #[arg(long, value_name = "NAME", default_value = "write-inputs")]
     pub prompt: String,
+    /// Name of the prompt template that asks for JSON
+    #[arg(long, value_name = "NAME", default_value = "write-inputs-json")]
+    pub structured_prompt: String,
+    /// Name of the prompt template that shows the model what went wrong
+    #[arg(long, value_name = "NAME", default_value = "repair")]
+    pub repair_prompt: String,
     /// Folder with your own templates (NAME.jinja). They replace built-in templates of the same name
     #[arg(long, value_name = "DIR")]
     pub prompts_dir: Option<PathBuf>,
@@ -90,6 +126,9 @@ pub struct WriterSettings {
     /// schemas, the model is asked for Python code
     #[arg(long, value_enum, default_value_t = Structured::Auto)]
     pub structured: Structured,
+    /// Number of answers to ask for in one request.
+    #[command(flatten)]
+    pub n: AnswersPerRequest,
     /// Number of questions about each function. Each further question shows the inputs so far and asks for new ones
     #[arg(long, value_name = "R", default_value_t = 1)]
     pub rounds: u32,
@@ -98,6 +137,10 @@ pub struct WriterSettings {
     /// to 0
     #[arg(long, value_name = "N", default_value_t = 1)]
     pub repair: u32,
+    /// If fewer than N distinct inputs were written, add changed copies of them. This needs no request. The reference
+    /// profile sets this to 0
+    #[arg(long, value_name = "N", default_value_t = 0)]
+    pub inputs: u32,
     /// API of the server: chat completions, or plain completions for models without a chat template
     #[arg(long, value_enum, default_value_t = Api::Chat)]
     pub api: Api,
@@ -107,6 +150,13 @@ pub struct WriterSettings {
     /// Additional fields for the body of each request, as a JSON object, e.g. '{"top_k": 20}'
     #[arg(long, value_name = "JSON")]
     pub extra_body: Option<String>,
+    /// Timeout for connecting to a server, in seconds
+    #[arg(long, value_name = "SECONDS", default_value_t = 5, value_parser = value_parser!(u64).range(1..))]
+    pub llm_connect_timeout: u64,
+    /// Timeout for the first byte of an answer, in seconds. Most servers send it only when the answer is complete
+    /// [default: that of --llm-timeout]
+    #[arg(long, value_name = "SECONDS", value_parser = value_parser!(u64).range(1..))]
+    pub llm_first_byte_timeout: Option<u64>,
     /// Timeout for a whole answer, in seconds, at most 540. The connection is then closed and the request is sent again
     #[arg(long, value_name = "SECONDS", default_value_t = 300)]
     pub llm_timeout: u64,
@@ -144,12 +194,14 @@ impl WriterSettings {
             ("max-tokens", f64::from(self.max_tokens), 1.0..=f64::from(u32::MAX)),
             ("rounds", f64::from(self.rounds), 1.0..=64.0),
             ("repair", f64::from(self.repair), 0.0..=16.0),
-            ("llm-timeout", self.llm_timeout as f64, 1.0..=86_400.0),
+            ("n", f64::from(self.n.0), 1.0..=64.0),
+            ("inputs", f64::from(self.inputs), 0.0..=1_000.0),
         ];
         match ranges.into_iter().find(|(_, value, range)| !range.contains(value)) {
             Some((flag, value, range)) => {
                 Err(Failure::Usage(format!("--{flag} {value}: must be between {} and {}", range.start(), range.end())))
             }
+            None if self.llm_timeout == 0 => Err(Failure::Usage("--llm-timeout 0: must be at least 1".into())),
             None if self.stop.iter().any(String::is_empty) => {
                 Err(Failure::Usage("--stop: an empty text would end every answer at once".into()))
             }
@@ -213,7 +265,7 @@ impl WriterSettings {
     pub fn under(self, profile: Profile) -> Self {
         match profile {
             Profile::Strict => self,
-            Profile::Reference => Self { repair: 0, ..self.without_auto() },
+            Profile::Reference => Self { repair: 0, inputs: 0, ..self.without_auto() },
         }
     }
 
@@ -243,16 +295,20 @@ impl WriterSettings {
     /// The settings that determine which inputs are written, as a JSON object.
     pub fn identity(&self) -> Value {
         match self.writer {
-            WriterKind::Builtin => json!({ "writer": self.writer }),
+            WriterKind::Builtin => json!({ "writer": self.writer, "added_inputs": self.inputs }),
             WriterKind::Openai | WriterKind::Auto => json!({
                 "writer": self.writer,
                 "prompt": self.prompt,
+                "structured_prompt": self.structured_prompt,
+                "repair_prompt": self.repair_prompt,
                 "structured": self.structured,
                 "temperature": self.temperature,
                 "top_p": self.top_p,
                 "max_tokens": self.max_tokens,
+                "answers": self.n,
                 "rounds": self.rounds,
                 "repair": self.repair,
+                "added_inputs": self.inputs,
                 "api": self.api,
                 "stop": self.stop,
                 "extra_body": self.extra_body,

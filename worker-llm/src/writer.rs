@@ -11,6 +11,7 @@ use serde_json::{Value, json};
 use crate::{
     budget::Budget,
     builtin,
+    fill::fill,
     metrics::Metrics,
     model::ModelWriter,
     settings::{WriterKind, WriterSettings},
@@ -23,6 +24,8 @@ pub struct Writer {
     model: Option<ModelWriter>,
     /// Whether the builtin writer goes first although there is a model.
     is_auto: bool,
+    /// The value of `--inputs`.
+    min_inputs: usize,
     metrics: Metrics,
     budget: Budget,
 }
@@ -51,7 +54,7 @@ impl Writer {
             WriterKind::Openai | WriterKind::Auto => Some(ModelWriter::start(settings, &metrics, &budget).await?),
         };
         let is_auto = settings.writer == WriterKind::Auto;
-        Ok(Arc::new(Self { model, is_auto, metrics, budget }))
+        Ok(Arc::new(Self { model, is_auto, min_inputs: settings.inputs as usize, metrics, budget }))
     }
 
     /// The usage so far and its limits.
@@ -110,7 +113,10 @@ impl Stage for Writer {
             (Some(model), WriteTask::Write(function)) => model.write(function, request_seed).await?,
             (Some(model), WriteTask::Repair(request)) => model.repair(*request, request_seed).await?,
         };
-        let Verdict::Pass(written) = verdict else { return Ok(verdict) };
+        let Verdict::Pass(mut written) = verdict else { return Ok(verdict) };
+        if self.min_inputs > 0 {
+            self.metrics.mutated_inputs.inc_by(fill(&mut written, self.min_inputs, request_seed) as u64);
+        }
         self.metrics.written.with_label_values(&[&written.generation.method.to_string()]).inc();
         Ok(Verdict::Pass(written))
     }

@@ -1,4 +1,6 @@
-//! Which options the help texts show. All options can be used, whether they are shown or not.
+//! Arranges the help texts. `--help` lists every option, in groups. `-h` shows the common ones.
+
+use clap::{Arg, Command};
 
 /// Options that `-h` shows, with a text that fits on a line.
 const COMMON: [(&str, &str); 17] = [
@@ -21,60 +23,97 @@ const COMMON: [(&str, &str); 17] = [
     ("task", "Kinds of samples"),
 ];
 
-/// Options that few people need. `docs/settings.md` lists them; `--help` does not.
-const RARE: [&str; 23] = [
-    "api",
-    "content_column",
-    "docstrings",
-    "extra_body",
-    "id_column",
-    "license_column",
-    "llm_timeout",
-    "max_code_chars",
-    "max_line_bytes",
-    "max_output_chars",
-    "max_tokens",
-    "min_lines",
-    "names",
-    "normalize",
-    "prompts_dir",
-    "renderings",
-    "repair",
-    "rounds",
-    "skip_filters",
-    "stop",
-    "top_p",
-    "without_screens",
-    "wording",
+/// Options that `-h` also shows, with their whole text, except for `run`.
+const COMMON_ELSEWHERE: [&str; 9] =
+    ["address", "amqp_url", "completions", "explain", "imports", "k", "rejected", "run", "slots"];
+
+/// For a command with at most this many options, `-h` shows all.
+const FEW_OPTIONS: usize = 10;
+
+/// An option is in the group that its settings struct names, or else in that of the struct before it. These options
+/// belong to no such struct, and would end up in a group that has nothing to do with them.
+const GROUPS: [(&str, &[&str]); 2] = [
+    ("General", &["config", "metrics_addr", "seed"]),
+    ("Input and output", &["completions", "data", "dry_run", "no_stages", "out", "rejected", "shard_size"]),
 ];
 
 /// Settings of the writer that `eval` does not use.
-const NOT_FOR_EVAL: [&str; 6] = ["writer", "prompts_dir", "structured", "rounds", "repair", "inputs"];
+const NOT_FOR_EVAL: [&str; 7] =
+    ["writer", "structured", "structured_prompt", "rounds", "repair", "repair_prompt", "inputs"];
 
-/// Shortens the help texts of `run`, and adapts the settings of the writer for `eval`.
-pub(super) fn shorten(command: clap::Command) -> clap::Command {
-    let (more, others) = ("`--help` shows more options.", "docs/settings.md describes the other options.");
+/// Groups the options of all commands, shortens `-h`, and adapts the settings of the writer for `eval`.
+pub(super) fn shorten(command: Command) -> Command {
     let prompt = "`evaluate` adds to the item's prompt how the function will be called. `plain` is the item's prompt \
                   alone, for models that were tuned on such prompts";
-    command
-        .mut_args(shorten_option)
-        .mut_subcommand("run", |run| {
-            run.after_help(format!("{more} {others}")).after_long_help(others).mut_args(shorten_option)
-        })
-        .mut_subcommand("eval", |eval| {
-            eval.mut_arg("prompt", |arg| arg.default_value("evaluate").help(prompt))
-                .mut_args(|arg| if NOT_FOR_EVAL.contains(&arg.get_id().as_str()) { arg.hide(true) } else { arg })
-        })
+    command.mut_args(group).mut_args(shorten_option).mut_subcommands(shorten_command).mut_subcommand("eval", |eval| {
+        eval.mut_arg("prompt", |arg| arg.default_value("evaluate").help(prompt)).mut_args(group_for_eval)
+    })
 }
 
-fn shorten_option(option: clap::Arg) -> clap::Arg {
-    let name = option.get_id().as_str();
-    if RARE.contains(&name) {
-        return option.hide(true);
+fn shorten_command(command: Command) -> Command {
+    let command = command.mut_args(group);
+    if command.get_arguments().count() <= FEW_OPTIONS {
+        return command;
     }
+    let is_run = command.get_name() == "run";
+    let command = command.after_help("`--help` lists all options.");
+    command.after_long_help("docs/settings.md explains environment variables and settings files.").mut_args(|option| {
+        let name = option.get_id().as_str();
+        let is_needed = option.is_positional() || option.is_required_set() || name == "out";
+        if !is_run && (is_needed || COMMON_ELSEWHERE.contains(&name)) { option } else { shorten_option(option) }
+    })
+}
+
+fn group(option: Arg) -> Arg {
+    let option = option.hide(false);
+    match GROUPS.iter().find(|(_, names)| names.contains(&option.get_id().as_str())) {
+        Some((heading, _)) if !option.is_positional() => option.help_heading(*heading),
+        _ => option,
+    }
+}
+
+fn group_for_eval(option: Arg) -> Arg {
+    if NOT_FOR_EVAL.contains(&option.get_id().as_str()) {
+        option.help_heading("Accepted, but without effect on an evaluation").hide_short_help(true)
+    } else if option.get_help_heading() == Some("Writing inputs") {
+        option.help_heading("Asking a model")
+    } else {
+        option
+    }
+}
+
+fn shorten_option(option: Arg) -> Arg {
+    let name = option.get_id().as_str();
     let Some((_, short)) = COMMON.iter().find(|(common, _)| *common == name) else {
         return option.hide_short_help(true);
     };
-    let long = option.get_help().cloned().unwrap_or_default();
+    let long = option.get_long_help().or(option.get_help()).cloned().unwrap_or_default();
     option.help(*short).long_help(long)
+}
+
+#[cfg(test)]
+mod tests {
+    use clap::CommandFactory;
+
+    use super::{super::Cli, shorten};
+
+    /// The options that have an entry of their own. Descriptions, which may name others, are indented further.
+    fn listed(help: &str) -> Vec<&str> {
+        help.lines().filter_map(|line| line.get(6..)?.strip_prefix("--")?.split([' ', '[']).next()).collect()
+    }
+
+    #[test]
+    fn long_help_lists_every_option_and_short_help_few() {
+        let mut program = shorten(Cli::command());
+        program.build();
+        for command in program.get_subcommands_mut() {
+            let (long, short) = (command.render_long_help().to_string(), command.render_help().to_string());
+            for option in command.get_arguments().filter_map(clap::Arg::get_long) {
+                assert!(listed(&long).contains(&option), "`{command} --help` lacks --{option}");
+            }
+            let without_group = command.get_arguments().filter(|option| option.get_help_heading().is_none());
+            assert!(without_group.count() <= 15, "{long}");
+            assert!(listed(&short).len() <= 22, "{short}");
+        }
+    }
 }

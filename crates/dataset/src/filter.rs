@@ -9,6 +9,7 @@ use runtime::{error::Failure, parallel};
 use crate::{
     assemble::{Assembler, assemble},
     output::rows::add_line,
+    published_rows,
 };
 
 /// Each thread works on about this many bytes of lines at a time.
@@ -89,11 +90,11 @@ fn split_lines(text: &[u8]) -> impl Iterator<Item = &[u8]> {
     })
 }
 
-/// Reads a line from the stage `execute`. It may also be a rejection of an earlier stage.
+/// Reads a line from the stage `execute`. It may also be a rejection of an earlier stage, or a published row.
 fn read_executed(source: &str, number: u64, text: &[u8]) -> Result<ExecutedFunction, Box<Rejection>> {
     match std::str::from_utf8(text).ok().and_then(|text| ItemOutcome::read(text).ok()) {
         Some(ItemOutcome::Executed(executed)) => Ok(*executed),
         Some(ItemOutcome::Rejected(rejection)) => Err(rejection),
-        None => read_record(source, number, text),
+        None => published_rows::read(source, number, text).unwrap_or_else(|| read_record(source, number, text)),
     }
 }

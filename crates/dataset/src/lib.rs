@@ -10,6 +10,7 @@
 pub mod assemble;
 pub mod filter;
 pub mod output;
+mod published_rows;
 pub mod random;
 pub mod shard;
 pub mod stages;

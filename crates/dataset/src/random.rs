@@ -38,19 +38,13 @@ impl Random {
     }
 
     /// Chooses an item. Its weight determines how likely it is chosen. `None` if all weights are 0.
-    pub fn choose_weighted<'a, T>(&mut self, items: &'a [T], weight: impl Fn(&T) -> u32) -> Option<&'a T> {
-        let mut left = self.below(items.iter().map(|item| weight(item) as usize).sum());
+    pub fn choose_weighted<'a, T>(&mut self, items: &'a [T], weight: impl Fn(&T) -> usize) -> Option<&'a T> {
+        let mut left = self.below(items.iter().map(&weight).sum());
         items.iter().find(|item| {
-            let chosen = left < weight(item) as usize;
-            left = left.saturating_sub(weight(item) as usize);
+            let chosen = left < weight(item);
+            left = left.saturating_sub(weight(item));
             chosen
         })
-    }
-
-    /// Chooses a text. An empty list counts as an empty text.
-    pub fn choose<'a>(&mut self, texts: &'a [String]) -> &'a str {
-        let index = self.below(texts.len());
-        texts.get(index).map_or("", String::as_str)
     }
 
     fn next(&mut self) -> u64 {

@@ -1,4 +1,4 @@
-use serde::{Deserialize, Deserializer, Serialize};
+use serde::{Deserialize, Deserializer, Serialize, Serializer, de::Error as _};
 use serde_json::{Map, Value};
 
 use super::Meta;
@@ -18,7 +18,7 @@ pub struct Sample {
     #[serde(deserialize_with = "text_or_messages")]
     pub prompt: String,
     /// The expected answer.
-    #[serde(alias = "output", deserialize_with = "text_or_messages")]
+    #[serde(flatten, serialize_with = "write_completion", deserialize_with = "completion_or_output")]
     pub completion: String,
     /// The function's name.
     #[serde(default)]
@@ -41,6 +41,9 @@ pub struct Sample {
     /// How the sample was made: model, prompt, seeds, Python version, image. Nothing here depends on time or machine.
     #[serde(default)]
     pub provenance: Map<String, Value>,
+    /// The columns of `--keep-raw` and `--for-eval`. Only `--format reference` writes them, and they are not read back.
+    #[serde(skip)]
+    pub published: Map<String, Value>,
 }
 
 impl Sample {
@@ -56,6 +59,23 @@ impl Sample {
 
 fn induction() -> String {
     "induction".to_owned()
+}
+
+fn write_completion<S: Serializer>(completion: &str, serializer: S) -> Result<S::Ok, S::Error> {
+    serializer.collect_map([("completion", completion)])
+}
+
+/// Published rows and those of the first release call the completion `output`. With `--legacy-columns`, a row has both.
+fn completion_or_output<'de, D: Deserializer<'de>>(deserializer: D) -> Result<String, D::Error> {
+    #[derive(Deserialize)]
+    struct Text(#[serde(deserialize_with = "text_or_messages")] String);
+    #[derive(Deserialize)]
+    struct Columns {
+        completion: Option<Text>,
+        output: Option<Text>,
+    }
+    let Columns { completion, output } = Columns::deserialize(deserializer)?;
+    completion.or(output).map(|Text(text)| text).ok_or_else(|| D::Error::missing_field("completion"))
 }
 
 /// Reads a text, or a list of messages, which files contain with `--chat`.

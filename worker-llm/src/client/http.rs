@@ -1,6 +1,6 @@
 //! Sends one request to one server and classifies its failure.
 
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use queue::stage::StageError;
 use reqwest::{Method, RequestBuilder, Response, header::RETRY_AFTER};
@@ -12,8 +12,6 @@ use super::{
     protocol::{Reply, Request},
 };
 
-const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
-
 /// Timeout for the list of models and for the server's metrics.
 const INFO_TIMEOUT: Duration = Duration::from_secs(8);
 
@@ -23,12 +21,21 @@ const MAX_RESPONSE_BYTES: usize = 2 << 20;
 /// How much of a server's error message appears in ours.
 const MAX_SERVER_MESSAGE_CHARS: usize = 300;
 
+/// How long a request may take, from its start.
+#[derive(Clone, Copy)]
+pub(super) struct Timeouts {
+    pub connect: Duration,
+    pub first_byte: Duration,
+    pub answer: Duration,
+}
+
 /// One OpenAI-compatible server.
 pub(super) struct Endpoint {
     /// The base URL, which includes `/v1`. It is also a label of metrics.
     pub url: String,
     api_key: Option<String>,
     http: reqwest::Client,
+    first_byte_timeout: Duration,
 }
 
 /// Leaves out the API key.
@@ -107,26 +114,30 @@ impl From<reqwest::Error> for RequestError {
 }
 
 impl Endpoint {
-    /// An endpoint with this base URL, and with a timeout for each answer.
-    pub fn new(url: &str, api_key: Option<String>, timeout: Duration) -> Result<Self, Failure> {
+    /// An endpoint with this base URL.
+    pub fn new(url: &str, api_key: Option<String>, timeouts: Timeouts) -> Result<Self, Failure> {
         let parsed = reqwest::Url::parse(url).ok().filter(|url| url.scheme().starts_with("http"));
         let Some(host) = parsed.as_ref().and_then(reqwest::Url::host_str) else {
             return Err(Failure::Usage(format!("--llm-url {url}: not a URL like http://127.0.0.1:8000/v1")));
         };
         runtime::tls::use_ring();
-        let mut http =
-            reqwest::Client::builder().http1_only().tcp_nodelay(true).connect_timeout(CONNECT_TIMEOUT).timeout(timeout);
+        let mut http = reqwest::Client::builder()
+            .http1_only()
+            .tcp_nodelay(true)
+            .connect_timeout(timeouts.connect)
+            .timeout(timeouts.answer);
         // A proxy from the environment cannot reach servers on this machine.
         if ["localhost", "127.0.0.1", "[::1]"].contains(&host) {
             http = http.no_proxy();
         }
         let http = http.build().map_err(anyhow::Error::from)?;
-        Ok(Self { url: url.trim_end_matches('/').to_owned(), api_key, http })
+        Ok(Self { url: url.trim_end_matches('/').to_owned(), api_key, http, first_byte_timeout: timeouts.first_byte })
     }
 
     /// The names of the server's models, or `None` if it has no list of them.
     pub async fn models(&self) -> Result<Option<Vec<String>>, RequestError> {
-        let models = match self.call(self.request(Method::GET, "/models").timeout(INFO_TIMEOUT)).await {
+        let response = self.request(Method::GET, "/models").timeout(INFO_TIMEOUT).send().await?;
+        let models = match Self::read_json(response).await {
             Err(error) if matches!(error.status, 404 | 405) => return Ok(None),
             models => models?,
         };
@@ -135,10 +146,14 @@ impl Endpoint {
     }
 
     /// Sends a request once. If the caller drops the future, the connection is closed, and a server such as vLLM stops
-    /// generating.
-    pub async fn send(&self, request: &Request) -> Result<Reply, RequestError> {
-        let body = self.call(self.request(Method::POST, request.path()).json(&request.body)).await?;
-        Reply::read(&body).ok_or_else(|| invalid_answer(&body.to_string()))
+    /// generating. Also returns the time until the first byte of the answer.
+    pub async fn send(&self, request: &Request) -> Result<(Reply, Duration), RequestError> {
+        let sent = Instant::now();
+        let response = self.request(Method::POST, request.path()).json(&request.body).send();
+        let response = tokio::time::timeout(self.first_byte_timeout, response).await;
+        let first_byte = sent.elapsed();
+        let body = Self::read_json(response.map_err(|_| RequestError::new("timed out"))??).await?;
+        Ok((Reply::read(&body).ok_or_else(|| invalid_answer(&body.to_string()))?, first_byte))
     }
 
     /// The number of requests in the server's queue, including those of other clients. `None` if the server does not
@@ -168,9 +183,8 @@ impl Endpoint {
         }
     }
 
-    /// Sends a request and reads the response, which must be JSON.
-    async fn call(&self, request: RequestBuilder) -> Result<Value, RequestError> {
-        let response = request.send().await?;
+    /// Reads a response, which must be JSON.
+    async fn read_json(response: Response) -> Result<Value, RequestError> {
         let status = response.status().as_u16();
         let retry_after = retry_after(&response);
         if response.status().is_success() {

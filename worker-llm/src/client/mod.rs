@@ -27,10 +27,10 @@ use crate::{
     settings::WriterSettings,
 };
 
-pub use protocol::{Reply, Request};
+pub use protocol::{Choice, Reply, Request};
 
 use cache::Cache;
-use http::{Endpoint, RequestError};
+use http::{Endpoint, RequestError, Timeouts};
 use pool::{Lease, Pool};
 use recent::RecentReplies;
 
@@ -86,13 +86,20 @@ impl Client {
     /// [`Failure::Unavailable`] if no server can be used, [`Failure::Usage`] for a wrong setting.
     pub async fn connect(settings: &WriterSettings, metrics: &Metrics, budget: &Budget) -> Result<Self, Failure> {
         let key = std::env::var("OPENAI_API_KEY").ok().map(|key| key.trim().to_owned()).filter(|key| !key.is_empty());
-        let timeout = Duration::from_secs(settings.llm_timeout).min(MAX_WAIT);
-        let endpoint = |url: &String| Endpoint::new(url, key.clone(), timeout);
+        let timeout = |seconds| Duration::from_secs(seconds).min(MAX_WAIT);
+        let timeouts = Timeouts {
+            connect: timeout(settings.llm_connect_timeout),
+            first_byte: timeout(settings.llm_first_byte_timeout.unwrap_or(settings.llm_timeout)),
+            answer: timeout(settings.llm_timeout),
+        };
+        let endpoint = |url: &String| Endpoint::new(url, key.clone(), timeouts);
         let endpoints = settings.llm_url.iter().map(endpoint).collect::<Result<Vec<_>, _>>()?;
         // Until the first of them answers, none works as far as we know.
         endpoints.iter().for_each(|endpoint| metrics.resting.with_label_values(&[&endpoint.url]).set(1));
         let cache = settings.cache.as_deref().map(Cache::open).transpose()?;
         let model = choose_model(&endpoints, settings.model.clone()).await?;
+        let price = settings.price()?;
+        endpoints.iter().for_each(|endpoint| metrics.initialize(&model, &endpoint.url, price));
         let client = Self {
             canary: Request::canary(settings, &model)?,
             pool: Pool::new(endpoints, settings.fixed_concurrency()?, metrics),
@@ -173,7 +180,11 @@ impl Client {
     /// See [`CallError`].
     pub async fn ask(&self, request: &Request, deadline: Instant) -> Result<Reply, CallError> {
         let known = match &self.cache {
-            Some(cache) => cache.get(request).await,
+            Some(cache) => {
+                let reply = cache.get(request).await;
+                self.metrics.cache.with_label_values(&[if reply.is_some() { "hit" } else { "miss" }]).inc();
+                reply
+            }
             None => self.recent.get(request),
         };
         if let Some(reply) = known {
@@ -273,7 +284,8 @@ impl Client {
     async fn send(&self, endpoint: &Endpoint, request: &Request) -> Result<Reply, RequestError> {
         self.record(endpoint, &Usage { calls: 1, ..Usage::default() });
         let sent = Instant::now();
-        let reply = endpoint.send(request).await?;
+        let (reply, first_byte) = endpoint.send(request).await?;
+        self.metrics.first_byte_s.with_label_values(&[&endpoint.url]).observe(first_byte.as_secs_f64());
         self.metrics.answer_s.with_label_values(&[&endpoint.url]).observe(sent.elapsed().as_secs_f64());
         self.record(endpoint, &reply.usage(request));
         Ok(reply)

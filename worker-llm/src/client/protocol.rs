@@ -54,9 +54,22 @@ impl Request {
 
     /// Identifies the API and the whole body. Files of the cache have this name.
     pub(super) fn hash(&self) -> blake3::Hash {
-        // The number is the version of the entries' format. Serialising a map of JSON values cannot fail.
-        let key = format!("2 {:?} {}", self.api, serde_json::to_string(&self.body).unwrap_or_default());
+        // Format 3 of the cache has the same names as format 2.
+        self.hash_in_format(2)
+    }
+
+    /// The hash with the number of a cache format.
+    pub(super) fn hash_in_format(&self, format: u64) -> blake3::Hash {
+        // Serialising a map of JSON values cannot fail.
+        let key = format!("{format} {:?} {}", self.api, serde_json::to_string(&self.body).unwrap_or_default());
         blake3::hash(key.as_bytes())
+    }
+
+    /// Asks for this number of answers.
+    pub fn set_answer_count(&mut self, count: usize) {
+        if count > 1 {
+            self.body.insert("n".into(), json!(count));
+        }
     }
 
     /// Asks for an answer in JSON under this schema.
@@ -87,17 +100,25 @@ pub struct Reply {
     pub prompt_tokens: u64,
     /// Prompt tokens that the server took from its own prefix cache.
     pub cached_tokens: u64,
-    /// Tokens in the answer.
+    /// Tokens in all answers together.
     pub completion_tokens: u64,
+    /// The answers after the first one, if the request asked for several.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub further: Vec<Choice>,
 }
 
-impl Reply {
-    /// Reads the body of a response. `None` if it has no answer, or reports an error: some servers do that with HTTP
-    /// status 200.
-    pub(super) fn read(body: &Value) -> Option<Self> {
-        let choice = &body["choices"][0];
-        let has_failed = SERVER_FAILURES.iter().any(|reason| choice["finish_reason"] == *reason);
-        if !body["error"].is_null() || !choice["error"].is_null() || has_failed {
+/// One of several answers to a request.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Choice {
+    /// See [`Reply::text`].
+    pub text: String,
+    /// See [`Reply::finish_reason`].
+    pub finish_reason: String,
+}
+
+impl Choice {
+    fn read(choice: &Value) -> Option<Self> {
+        if !choice["error"].is_null() {
             return None;
         }
         let text = match (&choice["message"], &choice["text"]) {
@@ -108,23 +129,53 @@ impl Reply {
             },
             (_, text) => text.as_str()?.to_owned(),
         };
+        Some(Self { text, finish_reason: choice["finish_reason"].as_str().unwrap_or_default().to_owned() })
+    }
+}
+
+impl Reply {
+    /// A reply without token counts. It leaves out answers that the server broke off, and is `None` if none is left.
+    pub(super) fn of(choices: impl IntoIterator<Item = Choice>) -> Option<Self> {
+        let mut choices = choices.into_iter().filter(|choice| !SERVER_FAILURES.contains(&&*choice.finish_reason));
+        let Choice { text, finish_reason } = choices.next()?;
+        Some(Self { text, finish_reason, further: choices.collect(), ..Self::default() })
+    }
+
+    /// One reply for each answer. The first one has all token counts.
+    pub(crate) fn split(mut self) -> impl Iterator<Item = Self> {
+        let further = std::mem::take(&mut self.further);
+        std::iter::once(self).chain(further.into_iter().filter_map(|choice| Self::of([choice])))
+    }
+
+    /// The texts of all answers.
+    pub(super) fn texts(&self) -> impl Iterator<Item = &str> {
+        std::iter::once(&*self.text).chain(self.further.iter().map(|choice| &*choice.text))
+    }
+
+    /// Reads the body of a response. `None` if it has no answer, or reports an error: some servers do that with HTTP
+    /// status 200.
+    pub(super) fn read(body: &Value) -> Option<Self> {
+        if !body["error"].is_null() {
+            return None;
+        }
+        let mut choices: Vec<&Value> = body["choices"].as_array()?.iter().collect();
+        choices.sort_by_key(|choice| choice["index"].as_u64());
         let tokens = |pointer: &str| {
             let count = body.pointer(pointer).and_then(Value::as_u64).unwrap_or_default();
             // A wrong count from a server must not make our sums overflow.
             count.min(u32::MAX.into())
         };
         Some(Self {
-            text,
-            finish_reason: choice["finish_reason"].as_str().unwrap_or_default().to_owned(),
             prompt_tokens: tokens("/usage/prompt_tokens"),
             cached_tokens: tokens("/usage/prompt_tokens_details/cached_tokens"),
             completion_tokens: tokens("/usage/completion_tokens"),
+            ..Self::of(choices.into_iter().filter_map(Choice::read))?
         })
     }
 
     /// Whether a chat model seems to have said nothing. Some servers answer like this while they start or are overloaded.
     pub(super) fn is_empty(&self, request: &Request) -> bool {
-        request.api == Api::Chat && self.finish_reason != "length" && self.text.trim().is_empty()
+        request.api == Api::Chat && self.finish_reason != "length" && self.texts().all(|text| text.trim().is_empty())
     }
 
     /// The token counts. If the server does not report them, they are estimated, so that limits still work.
@@ -137,7 +188,7 @@ impl Reply {
         };
         if usage.tokens() == 0 {
             usage.prompt_tokens = estimated_tokens(&json!(request.body).to_string());
-            usage.completion_tokens = estimated_tokens(&self.text);
+            usage.completion_tokens = self.texts().map(estimated_tokens).sum();
         }
         usage
     }

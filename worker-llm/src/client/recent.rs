@@ -36,10 +36,10 @@ impl RecentReplies {
             return;
         }
         state.order.push_back(hash);
-        state.bytes += reply.text.len();
+        state.bytes += reply.texts().map(str::len).sum::<usize>();
         while state.bytes > MAX_BYTES {
             let Some(oldest) = state.order.pop_front() else { return };
-            state.bytes -= state.replies.remove(&oldest).map_or(0, |reply| reply.text.len());
+            state.bytes -= state.replies.remove(&oldest).map_or(0, |reply| reply.texts().map(str::len).sum::<usize>());
         }
     }
 

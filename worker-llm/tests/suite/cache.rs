@@ -53,9 +53,10 @@ fn request_count(script: &Arc<Script>) -> usize {
     script.requests.lock().expect("no test panicked").len()
 }
 
-/// All files in a folder and its subfolders.
+/// All files in a folder and its subfolders, except the one that names the format.
 fn files(folder: &Path) -> Vec<std::path::PathBuf> {
     let entries = std::fs::read_dir(folder).expect("a folder").map(|entry| entry.expect("an entry").path());
+    let entries = entries.filter(|path| !path.ends_with("format.json"));
     entries.flat_map(|path| if path.is_dir() { files(&path) } else { vec![path] }).collect()
 }
 
@@ -151,4 +152,68 @@ async fn several_writers_can_share_a_folder() {
         write(&url, folder.path(), id, &[]).await;
     }
     assert_eq!(request_count(&script), before);
+}
+
+/// Each line of `releases/RELEASE/cases.jsonl` has flags, and what the release's `write-inputs --seed 7` wrote with them
+/// for a function of `examples/`. `cache/` is the cache that it left.
+#[tokio::test]
+async fn the_caches_of_the_releases_answer() {
+    let (url, script) = serve(ONE_MODEL, &[]).await;
+    for release in ["a76d395", "8f9fe95"] {
+        let stored = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/releases").join(release);
+        let folder = tempfile::tempdir().expect("a folder");
+        for file in files(&stored) {
+            let copy = folder.path().join(file.strip_prefix(&stored).expect("it is in there"));
+            std::fs::create_dir_all(copy.parent().expect("a folder")).expect("writable");
+            std::fs::copy(file, copy).expect("writable");
+        }
+        for case in std::fs::read_to_string(stored.join("cases.jsonl")).expect("cases").lines() {
+            let (flags, old): (Vec<String>, GeneratedInputs) = serde_json::from_str(case).expect("a case");
+            let flags: Vec<&str> = flags.iter().map(String::as_str).collect();
+            let writer = start_writer(&url, &folder.path().join("cache"), &flags).await;
+            let new = writer.process(WriteTask::Write(old.function), 7).await.expect("the server works");
+            let new = new.without_repair().expect("it has inputs");
+            assert_eq!(request_count(&script), 0, "{release} {flags:?}");
+            assert_eq!((new.examples, new.generation), (old.examples, old.generation), "{release} {flags:?}");
+        }
+        assert_eq!(std::fs::read(folder.path().join("cache/format.json")).expect("a file"), br#"{"format":3}"#);
+    }
+}
+
+#[tokio::test]
+async fn a_newer_cache_is_refused_and_left_alone() {
+    let folder = tempfile::tempdir().expect("a folder");
+    let (url, _) = serve(ONE_MODEL, &[]).await;
+    write(&url, folder.path(), "x", &[]).await;
+    let (file, entries) = (folder.path().join("format.json"), files(folder.path()));
+    let settings =
+        WriterSettings { cache: Some(folder.path().into()), ..Cli::parse_from(["test", "--llm-url", &url]).writer };
+    for (text, message) in [(r#"{"format": 4, "more": 1}"#, "has format 4"), ("?", "does not name a format")] {
+        std::fs::write(&file, text).expect("writable");
+        let budget = settings.budget(Usage::default()).expect("there is no limit");
+        let error = Writer::start(&settings, budget).await.expect_err(text).to_string();
+        assert!(error.contains(message), "{error}");
+        assert_eq!(std::fs::read_to_string(&file).expect("a file"), text);
+        assert_eq!(files(folder.path()), entries);
+    }
+}
+
+#[tokio::test]
+async fn several_answers_are_stored_and_metrics_count_the_hit() {
+    let folder = tempfile::tempdir().expect("a folder");
+    let (url, _) = serve(ONE_MODEL, &[Reply::Answers(&[(BLOCK, "stop"), ("examples = [dict(a=9)]", "stop")])]).await;
+    let writer = start_writer(&url, folder.path(), &["--n", "2", "--inputs", "8", "--price", "1,2"]).await;
+    assert_eq!(write_with(&writer, "x").await, write_with(&writer, "x").await);
+    let metrics = crate::client::metrics_of(&writer);
+    for line in [
+        r#"llm_cache_total{outcome="hit"} 1"#,
+        r#"llm_cache_total{outcome="miss"} 1"#,
+        r#"llm_price{kind="prompt"} 1"#,
+        r#"llm_price{kind="completion"} 2"#,
+        &format!(r#"llm_first_byte_seconds_count{{endpoint="{url}"}} 1"#),
+        "writer_mutated_inputs_total 10",
+        r#"writer_written_total{method="plain+mutated"} 2"#,
+    ] {
+        assert!(metrics.contains(&format!("case2code_{line}\n")), "{line} is not in {metrics}");
+    }
 }

@@ -447,3 +447,35 @@ async fn cancelled_work_closes_the_connection() {
     work.abort();
     wait_for_abandoned(&script, 1).await;
 }
+
+/// The writer's metrics, as Prometheus reads them.
+pub(crate) fn metrics_of(writer: &Writer) -> String {
+    let registry = prometheus::Registry::new();
+    runtime::telemetry::register(&registry, writer.metrics().collectors()).expect("distinct names");
+    prometheus::TextEncoder::new().encode_to_string(&registry.gather()).expect("valid metrics")
+}
+
+#[tokio::test]
+async fn a_refused_schema_is_counted() {
+    let (url, _) = serve_failing_on(&[("maxItems", Reply::Status(400, ""))]).await;
+    let writer = start_writer(&url, &["--structured", "json"]).await.expect("the server runs");
+    record_of(writer.process(task("x"), 7).await);
+    assert!(metrics_of(&writer).contains("case2code_writer_schemas_refused_total 1\n"));
+}
+
+#[tokio::test]
+async fn a_request_without_a_first_byte_is_sent_again() {
+    let writing = write_with(&[Reply::Hang], &["--llm-first-byte-timeout", "1", "--llm-connect-timeout", "30"]);
+    let (result, script) = tokio::time::timeout(Duration::from_secs(120), writing).await.expect("before --llm-timeout");
+    record_of(result);
+    assert!(request_count(&script) > 1);
+}
+
+#[test]
+fn the_help_of_the_worker_lists_every_setting() {
+    let help = std::process::Command::new(env!("CARGO_BIN_EXE_worker-llm")).arg("--help").output().expect("it starts");
+    let help = String::from_utf8_lossy(&help.stdout);
+    for option in <Cli as clap::CommandFactory>::command().get_arguments().filter_map(clap::Arg::get_long) {
+        assert!(help.contains(&format!("\n      --{option} ")), "--{option} is not in {help}");
+    }
+}

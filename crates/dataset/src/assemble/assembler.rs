@@ -7,6 +7,7 @@ use super::{
     examples::{self, ExecutedExample},
     measures::measure,
     program::Program,
+    published_columns::published_columns,
     render::{self, Rendered},
     rules::{Candidate, rules_of},
     select,
@@ -46,6 +47,9 @@ impl Assembler {
         if settings.chat && settings.format == Format::Reference {
             return Err(Failure::Usage("--chat: `--format reference` has no messages".into()));
         }
+        if (settings.keep_raw || settings.for_eval) && settings.format != Format::Reference {
+            return Err(Failure::Usage("--keep-raw and --for-eval need `--format reference`".into()));
+        }
         let skipped_rules = settings.skip_filters.iter().map(|name| parse_rule(name)).collect::<Result<_, _>>()?;
         let mut settings = settings.clone();
         settings.task.sort_unstable();
@@ -56,11 +60,15 @@ impl Assembler {
 
     /// What the samples look like in files.
     pub fn layout(&self) -> Layout {
-        Layout { format: self.settings.format, chat: self.settings.chat }
+        Layout { format: self.settings.format, chat: self.settings.chat, legacy_columns: self.settings.legacy_columns }
     }
 }
 
 fn parse_rule(name: &str) -> Result<Reason, Failure> {
+    // The first release had this rule. Now only `collect` checks it, so there is nothing to switch off here.
+    if name == Reason::ContextTooLong.as_str() {
+        return Ok(Reason::ContextTooLong);
+    }
     let rules = rules_of(Profile::Strict).iter().map(|rule| rule.reason);
     let all: Vec<Reason> = rules.chain([Reason::Undetermined, Reason::PromptTooLong]).collect();
     all.iter().copied().find(|reason| reason.as_str() == name).ok_or_else(|| {
@@ -118,6 +126,7 @@ pub fn assemble(executed: ExecutedFunction, assembler: &Assembler) -> Result<Vec
                 function_name: program.function_name.clone(),
                 code: program.source.clone(),
                 examples: examples.iter().map(ExecutedExample::to_record).collect(),
+                published: published_columns(settings, &candidate, &shown),
                 shown,
                 measures: Measures {
                     killed_by_shown: killed.iter().filter(|killed| **killed).count() as u32,

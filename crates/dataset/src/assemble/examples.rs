@@ -21,6 +21,8 @@ const MIN_ADDRESS_DIGITS: usize = 9;
 /// One call of the function with its outcome.
 #[derive(Clone, Debug)]
 pub(super) struct ExecutedExample<'a> {
+    /// `repr` of the arguments as a dict.
+    pub input: &'a str,
     /// Name and Python source of each argument, in order.
     pub arguments: &'a [(String, String)],
     /// `repr` of the returned value, or the exception.
@@ -86,6 +88,7 @@ impl<'a> ExecutedExample<'a> {
             execution.arguments.iter().map(|(name, source)| name.len() + source.len() + 3).sum();
         Some(Self {
             size_bytes: arguments_bytes + outcome_key.len(),
+            input: &execution.input,
             arguments: &execution.arguments,
             result,
             has_literal_output: execution.literal,

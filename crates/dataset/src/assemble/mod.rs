@@ -16,6 +16,7 @@ mod inputs;
 mod measures;
 mod program;
 pub mod published;
+mod published_columns;
 mod render;
 mod rules;
 mod select;

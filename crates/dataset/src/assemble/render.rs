@@ -42,9 +42,9 @@ pub(super) fn induction(
         && signature.allows_positional
         && shown.iter().all(|example| is_in_order(example) && is_clear(example));
     let names = [("signature", signature.text.as_str()), ("name", &program.function_name)];
-    let instruction = fill_template(random.choose(&wording.instructions), &names);
-    let function_header = fill_template(random.choose(&wording.function_headers), &names);
-    let header = random.choose(&wording.headers);
+    let instruction = fill_template(wording.instructions.choose(random), &names);
+    let function_header = fill_template(wording.function_headers.choose(random), &names);
+    let header = wording.headers.choose(random);
     let has_header = random.chance(order.header) && !header.is_empty();
 
     let writer = ExampleWriter { function_name: &program.function_name, positional, quoting: wording.quoting };
@@ -62,10 +62,10 @@ pub(super) fn induction(
             PromptPart::Function => &function_header,
             PromptPart::Examples => &examples,
         });
-        prompt.push_str(random.choose(separators));
+        prompt.push_str(separators.choose(random));
     }
     let (fence, code) = (code_block(&program.answer), program.answer.trim_end());
-    let completion = fill_template(random.choose(&wording.answers), &[("fence", &fence), ("code", code)]);
+    let completion = fill_template(wording.answers.choose(random), &[("fence", &fence), ("code", code)]);
     Rendered { prompt, completion }
 }
 
@@ -80,9 +80,9 @@ pub(super) fn question(
     let (call, input) = writer.call(example);
     let output = example.result.map_or_else(|raised| one_line(&raised.text()).into(), repr::to_source);
     let values = [("name", program.function_name.as_str()), ("call", &call), ("input", &input), ("output", &output)];
-    let instruction = fill_template(random.choose(&wording.instructions), &values);
-    let question = fill_template(random.choose(&wording.questions), &values);
-    let completion = fill_template(random.choose(&wording.answers), &values);
+    let instruction = fill_template(wording.instructions.choose(random), &values);
+    let question = fill_template(wording.questions.choose(random), &values);
+    let completion = fill_template(wording.answers.choose(random), &values);
     let prompt = format!("{instruction}\n\n{}\n\n{question}\n", code_block(&program.answer));
     Rendered { prompt, completion }
 }

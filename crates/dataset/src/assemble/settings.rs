@@ -125,6 +125,20 @@ pub struct AssembleSettings {
     /// Write prompts and completions as lists of messages, for models with a chat template
     #[arg(long)]
     pub chat: bool,
+    /// Also write the columns `output` and `messages`, for programs that read them. TRL cannot train on such samples.
+    /// `--format reference` ignores this
+    #[arg(long)]
+    #[serde(default)]
+    pub legacy_columns: bool,
+    /// With `--format reference`, also write the columns of the published intermediate files (`code`, `func_name`,
+    /// `example_inputs`, `example_outputs` …)
+    #[arg(long)]
+    #[serde(default)]
+    pub keep_raw: bool,
+    /// With `--format reference`, also write all columns of a published test set
+    #[arg(long)]
+    #[serde(default)]
+    pub for_eval: bool,
     /// Kinds of samples to make from each function, separated by commas
     #[arg(long, value_enum, value_delimiter = ',', default_value = "induction", value_name = "TASK,…")]
     pub task: Vec<Task>,

@@ -3,7 +3,9 @@
 use std::{borrow::Cow, path::Path};
 
 use runtime::{error::Failure, profile::Profile};
-use serde::Deserialize;
+use serde::{Deserialize, Deserializer, de::Error as _};
+
+use crate::random::Random;
 
 const STRICT: &str = include_str!("../../../../prompts/samples.toml");
 const REFERENCE: &str = include_str!("../../../../prompts/samples-reference.toml");
@@ -14,10 +16,10 @@ const REFERENCE: &str = include_str!("../../../../prompts/samples-reference.toml
 pub(super) struct Wording {
     #[serde(default)]
     pub quoting: Quoting,
-    pub instructions: Vec<String>,
-    pub headers: Vec<String>,
-    pub function_headers: Vec<String>,
-    pub answers: Vec<String>,
+    pub instructions: Texts,
+    pub headers: Texts,
+    pub function_headers: Texts,
+    pub answers: Texts,
     pub order: Order,
     pub formats: Vec<ExampleFormat>,
     pub deduction: QuestionWording,
@@ -42,16 +44,16 @@ pub(super) struct Order {
     pub arrangements: Vec<Arrangement>,
     pub header: f64,
     pub positional: f64,
-    pub separators: Vec<String>,
-    pub ends: Vec<String>,
+    pub separators: Texts,
+    pub ends: Texts,
 }
 
 #[derive(Clone, Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(super) struct Arrangement {
     pub parts: [PromptPart; 3],
-    #[serde(default = "default_weight")]
-    pub weight: u32,
+    #[serde(default = "default_weight", deserialize_with = "read_weight")]
+    pub weight: usize,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
@@ -67,8 +69,8 @@ pub(super) enum PromptPart {
 #[serde(deny_unknown_fields)]
 pub(super) struct ExampleFormat {
     pub name: String,
-    #[serde(default = "default_weight")]
-    pub weight: u32,
+    #[serde(default = "default_weight", deserialize_with = "read_weight")]
+    pub weight: usize,
     pub returns: String,
     pub raises: String,
     #[serde(default = "newline")]
@@ -85,13 +87,55 @@ pub(super) struct ExampleFormat {
 #[derive(Clone, Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(super) struct QuestionWording {
-    pub instructions: Vec<String>,
-    pub questions: Vec<String>,
-    pub answers: Vec<String>,
+    pub instructions: Texts,
+    pub questions: Texts,
+    pub answers: Texts,
 }
 
-fn default_weight() -> u32 {
-    1
+/// Texts of which each sample chooses one.
+#[derive(Clone, Debug, Deserialize)]
+#[serde(transparent)]
+pub(super) struct Texts(Vec<Text>);
+
+#[derive(Clone, Debug, Deserialize)]
+#[serde(untagged, expecting = "expected a text, or a table with `text` and a `weight` that is not negative")]
+enum Text {
+    Plain(String),
+    Weighted {
+        text: String,
+        #[serde(deserialize_with = "read_weight")]
+        weight: usize,
+    },
+}
+
+impl Text {
+    fn text(&self) -> &str {
+        let (Self::Plain(text) | Self::Weighted { text, .. }) = self;
+        text
+    }
+
+    fn weight(&self) -> usize {
+        if let Self::Weighted { weight, .. } = self { *weight } else { default_weight() }
+    }
+}
+
+impl Texts {
+    pub fn choose(&self, random: &mut Random) -> &str {
+        random.choose_weighted(&self.0, Text::weight).map_or("", Text::text)
+    }
+}
+
+/// The weight 1. Weights are kept as whole multiples of a small fraction, so that choices need no rounding.
+fn default_weight() -> usize {
+    1 << 16
+}
+
+fn read_weight<'de, D: Deserializer<'de>>(deserializer: D) -> Result<usize, D::Error> {
+    let weight = f64::deserialize(deserializer)?;
+    if !(0.0..=f64::from(u32::MAX)).contains(&weight) {
+        return Err(D::Error::custom(format!("the weight {weight} is not between 0 and {}", u32::MAX)));
+    }
+    Ok((weight * default_weight() as f64).ceil() as usize)
 }
 
 fn newline() -> String {
@@ -131,7 +175,7 @@ impl Wording {
     fn check(&self, profile: Profile) -> Result<(), String> {
         // In each of these lists, every text needs one of the placeholders.
         let signature: &[&str] = if profile == Profile::Strict { &["{signature}"] } else { &[""] };
-        let lists: [(&str, &[String], &[&str]); 12] = [
+        let lists: [(&str, &Texts, &[&str]); 12] = [
             ("instructions", &self.instructions, &[""]),
             ("headers", &self.headers, &[""]),
             ("function_headers", &self.function_headers, signature),
@@ -145,11 +189,13 @@ impl Wording {
             ("abduction.questions", &self.abduction.questions, &[""]),
             ("abduction.answers", &self.abduction.answers, &["{call}", "{input}"]),
         ];
-        for (name, texts, placeholders) in lists {
-            if texts.is_empty() {
+        for (name, Texts(texts), placeholders) in lists {
+            if texts.iter().all(|text| text.weight() == 0) {
                 return Err(format!("{name}: at least one text is needed"));
             }
-            if let Some(text) = texts.iter().find(|text| !placeholders.iter().any(|it| text.contains(it))) {
+            if let Some(text) =
+                texts.iter().map(Text::text).find(|text| !placeholders.iter().any(|it| text.contains(it)))
+            {
                 return Err(format!("{name}: `{text}` needs {}", placeholders.join(" or ")));
             }
         }

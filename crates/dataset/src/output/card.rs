@@ -3,11 +3,13 @@
 
 use std::fmt::Write;
 
+use records::Sample;
 use serde_json::Value;
 
 use super::{
-    columns::{CHAT_SAMPLES, Column, REJECTIONS, SAMPLES},
-    rows::{REJECTED, TRAINING, VALIDATION},
+    Layout,
+    columns::{Column, REJECTIONS},
+    rows::{REJECTED, Row, TRAINING, VALIDATION},
 };
 
 /// The patterns in the header also work during a run, because they do not match the names of unfinished parts, which
@@ -83,7 +85,14 @@ pub fn render(run: Option<&Value>, folders: &[&str]) -> anyhow::Result<String> {
     };
     let splits = SPLITS.iter().filter(|(folder, _)| !samples.is_empty() && folders.contains(folder));
     let splits: String = splits.map(|(_, split)| *split).collect();
-    let chat = run.is_some_and(|run| run["identity"]["chat"] == true);
+    let is_set = |setting: &str| run.is_some_and(|run| run["identity"][setting] == true);
+    let layout = Layout { chat: is_set("chat"), legacy_columns: is_set("legacy_columns"), ..Layout::default() };
+    let mut trainers = TRAINERS.to_owned();
+    if layout.legacy_columns {
+        trainers = trainers
+            .replace("as they are", "without the legacy columns")
+            .replace("train_dataset=samples", r#"train_dataset=samples.select_columns(["prompt", "completion"])"#);
+    }
     // The cache of `datasets` confuses folders with the same name and header. This hash makes the headers differ.
     let hash =
         blake3::hash(run.map(|run| format!("{}{}", run["identity"], run["counts"])).unwrap_or_default().as_bytes());
@@ -106,9 +115,9 @@ rejected = load_dataset(\"PATH\", \"rejected\", split=\"train\")
 
 `PATH` is this folder. You can load it while the run is still writing, because files appear only when they are complete.
 `rejected` can be loaded as soon as an item was rejected.
-{TRAINERS}"
+{trainers}"
     );
-    add_columns(&mut card, "samples", TRAINING, if chat { &CHAT_SAMPLES } else { &SAMPLES })?;
+    add_columns(&mut card, "samples", TRAINING, &Sample::columns(layout))?;
     add_columns(&mut card, "rejected", REJECTED, &REJECTIONS)?;
     card.push_str(
         "\nColumns of the type \"JSON in a string\" are strings only in Parquet files. JSON Lines files contain \

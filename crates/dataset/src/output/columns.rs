@@ -23,6 +23,8 @@ pub enum ColumnType {
     Text,
     /// A list of one message, `{role, content}`, with this role.
     Message(&'static str),
+    /// A list of two messages: the prompt and the completion.
+    Conversation,
     /// A list of `{input, output, error}`. Either `output` or `error` is null.
     Examples,
     /// A list of 32-bit integers.
@@ -48,6 +50,12 @@ pub const SAMPLES: [Column; 20] = samples(ColumnType::Text, ColumnType::Text);
 
 /// The columns of `data/` with `--chat`.
 pub const CHAT_SAMPLES: [Column; 20] = samples(ColumnType::Message("user"), ColumnType::Message("assistant"));
+
+/// The further columns of `data/` with `--legacy-columns`.
+pub const LEGACY: [Column; 2] = [
+    column("output", ColumnType::Text, "the same text as `completion`"),
+    column("messages", ColumnType::Conversation, "question and answer as a conversation; remove this column for TRL"),
+];
 
 const fn samples(prompt: ColumnType, completion: ColumnType) -> [Column; 20] {
     [
@@ -125,7 +133,9 @@ impl ColumnType {
         let structs = |fields: Vec<Field>| list(DataType::Struct(fields.into()));
         match self {
             Self::Text => (DataType::Utf8, "string"),
-            Self::Message(_) => (structs(vec![text("role", false), text("content", false)]), "list of {role, content}"),
+            Self::Message(_) | Self::Conversation => {
+                (structs(vec![text("role", false), text("content", false)]), "list of {role, content}")
+            }
             Self::Examples => (
                 structs(vec![text("input", false), text("output", true), text("error", true)]),
                 "list of {input, output, error}",

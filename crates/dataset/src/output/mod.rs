@@ -4,6 +4,7 @@
 //! - [`rows`]: converts records to rows of these columns, and back
 //! - [`parts`]: writes the files of a shard, which are called parts
 //! - [`read`]: reads parts
+//! - [`upgrade_parts`]: gives the parts of an older release the current columns
 //! - [`card`]: the dataset card, `README.md`
 //! - [`distributions`]: counts how long prompts are, how many examples they show, and so on
 //! - [`report`]: the page `report.html`
@@ -20,9 +21,11 @@ pub mod parts;
 pub mod read;
 pub mod report;
 pub mod rows;
+mod upgrade;
 
 pub use parts::PartWriter;
 pub use read::{read_rejections, read_samples};
+pub use upgrade::upgrade_parts;
 
 /// The format of the files in `data/` and `rejected/`.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, clap::ValueEnum)]
@@ -55,11 +58,13 @@ pub struct Layout {
     pub format: Format,
     /// Whether prompts and completions are lists of messages.
     pub chat: bool,
+    /// Whether samples also have the columns `output` and `messages`.
+    pub legacy_columns: bool,
 }
 
 impl From<Format> for Layout {
     fn from(format: Format) -> Self {
-        Self { format, chat: false }
+        Self { format, ..Self::default() }
     }
 }
 

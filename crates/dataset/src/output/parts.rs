@@ -106,7 +106,7 @@ fn parquet_writer<R: Row>(file: BufWriter<File>, layout: Layout) -> anyhow::Resu
         .set_max_row_group_bytes(Some(ROW_GROUP_BYTES))
         .build();
     let options = ArrowWriterOptions::new().with_properties(properties).with_skip_arrow_metadata(true);
-    Ok(ArrowWriter::try_new_with_options(file, schema(R::columns(layout)), options)?)
+    Ok(ArrowWriter::try_new_with_options(file, schema(&R::columns(layout)), options)?)
 }
 
 /// A file that appears under its name only when it is complete.

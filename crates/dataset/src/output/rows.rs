@@ -10,7 +10,7 @@ use serde_json::{Map, Value, json};
 
 use super::{
     Format, Layout,
-    columns::{CHAT_SAMPLES, Column, ColumnType, REJECTIONS, SAMPLES, schema},
+    columns::{CHAT_SAMPLES, Column, ColumnType, LEGACY, REJECTIONS, SAMPLES, schema},
 };
 
 /// The folder of the samples.
@@ -26,7 +26,7 @@ pub trait Row: Serialize + DeserializeOwned {
     const FOLDERS: &'static [&'static str];
 
     /// The columns of the parts.
-    fn columns(layout: Layout) -> &'static [Column];
+    fn columns(layout: Layout) -> Vec<Column>;
 
     /// The record in [`Format::Reference`].
     fn in_reference_format(&self) -> Value {
@@ -37,20 +37,23 @@ pub trait Row: Serialize + DeserializeOwned {
 impl Row for Sample {
     const FOLDERS: &'static [&'static str] = &[TRAINING, VALIDATION];
 
-    fn columns(layout: Layout) -> &'static [Column] {
-        if layout.chat { &CHAT_SAMPLES } else { &SAMPLES }
+    fn columns(layout: Layout) -> Vec<Column> {
+        let columns = if layout.chat { CHAT_SAMPLES } else { SAMPLES };
+        columns.into_iter().chain(LEGACY.into_iter().filter(|_| layout.legacy_columns)).collect()
     }
 
     fn in_reference_format(&self) -> Value {
-        json!({ "id": self.id, "prompt": self.prompt, "output": self.completion })
+        let mut row = json!({ "id": self.id, "prompt": self.prompt, "output": self.completion });
+        self.published.iter().for_each(|(name, value)| row[name] = value.clone());
+        row
     }
 }
 
 impl Row for Rejection {
     const FOLDERS: &'static [&'static str] = &[REJECTED];
 
-    fn columns(_: Layout) -> &'static [Column] {
-        &REJECTIONS
+    fn columns(_: Layout) -> Vec<Column> {
+        REJECTIONS.into()
     }
 }
 
@@ -58,7 +61,9 @@ impl Row for Rejection {
 pub(crate) fn add_line<R: Row>(row: &R, layout: Layout, lines: &mut Vec<u8>) -> serde_json::Result<()> {
     match layout {
         Layout { format: Format::Reference, .. } => serde_json::to_writer(&mut *lines, &row.in_reference_format())?,
-        Layout { chat: true, .. } => serde_json::to_writer(&mut *lines, &with_messages(row, R::columns(layout))?)?,
+        Layout { chat: true, .. } | Layout { legacy_columns: true, .. } => {
+            serde_json::to_writer(&mut *lines, &with_messages(row, &R::columns(layout))?)?
+        }
         _ => serde_json::to_writer(&mut *lines, row)?,
     }
     lines.push(b'\n');
@@ -66,8 +71,16 @@ pub(crate) fn add_line<R: Row>(row: &R, layout: Layout, lines: &mut Vec<u8>) -> 
 }
 
 /// The record as JSON, with a list of one message instead of the text in each column of the type `Message`.
+/// It has the legacy columns if `columns` has them.
 fn with_messages<R: Row>(row: &R, columns: &[Column]) -> serde_json::Result<Value> {
     let mut value = serde_json::to_value(row)?;
+    if columns.iter().any(|column| column.column_type == ColumnType::Conversation) {
+        value["output"] = value["completion"].clone();
+        value["messages"] = json!([
+            { "role": "user", "content": value["prompt"] },
+            { "role": "assistant", "content": value["completion"] },
+        ]);
+    }
     for Column { name, column_type, .. } in columns {
         if let ColumnType::Message(role) = column_type {
             let content = value[name].as_str().unwrap_or_default().trim_end();
@@ -79,7 +92,7 @@ fn with_messages<R: Row>(row: &R, columns: &[Column]) -> serde_json::Result<Valu
 
 /// Converts rows to a batch of columns. Fails if a value does not fit its column.
 pub(super) fn encode<R: Row>(rows: &[R], layout: Layout) -> anyhow::Result<RecordBatch> {
-    let columns = R::columns(layout);
+    let columns = &R::columns(layout);
     let mut values = rows.iter().map(|row| with_messages(row, columns)).collect::<Result<Vec<Value>, _>>()?;
     for column in json_columns::<R>() {
         for row in &mut values {
@@ -113,7 +126,7 @@ pub(super) fn decode<R: Row>(batch: &RecordBatch) -> anyhow::Result<Vec<R>> {
 
 fn json_columns<R: Row>() -> impl Iterator<Item = &'static str> {
     R::columns(Layout::default())
-        .iter()
+        .into_iter()
         .filter(|column| column.column_type == ColumnType::Json)
         .map(|column| column.name)
 }

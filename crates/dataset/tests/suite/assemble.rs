@@ -191,7 +191,10 @@ fn a_wording_file_is_used_and_its_mistakes_are_reported() -> Result {
     };
     let start = words.find("instructions = [").ok_or("no instructions")?;
     let instructions = words[start..].split("\n]").next().unwrap_or_default();
-    let settings = with(instructions, "instructions = [\"Mine, and {name}.\"")?;
+    let settings = with(
+        instructions,
+        "instructions = [{text = \"No\", weight = 0}, {text = \"Mine, and {name}.\", weight = 0.25}",
+    )?;
     assert_ne!(settings.identity(), AssembleSettings::default().identity());
     for line in assembled_from(&input, &settings, SEED)?.0.lines() {
         let sample: Sample = serde_json::from_str(line)?;
@@ -245,4 +248,38 @@ fn run_check(programs: &Value) -> Result<(usize, usize, Vec<Value>)> {
     let answer = child.wait_with_output()?;
     assert!(answer.status.success(), "the check itself failed");
     Ok(serde_json::from_reader(BufReader::new(answer.stdout.as_slice()))?)
+}
+
+#[test]
+fn published_columns_are_written_and_read_back() -> Result {
+    let input = include_bytes!("../assemble/ways/executed.jsonl");
+    let plain = AssembleSettings { profile: Profile::Reference, ..AssembleSettings::default() };
+    let examples = |input: &[u8]| -> Result<Vec<Value>> {
+        let samples = assembled_from(input, &plain, SEED)?.0;
+        samples.lines().map(|line| Ok(serde_json::from_str::<Value>(line)?["examples"].take())).collect()
+    };
+    let raw = "id prompt output code func_name example_str exec_status example_inputs example_outputs";
+    for (for_eval, columns) in [(false, raw), (true, &format!("{raw} parsed_inputs exec_code choosed_example_idx"))] {
+        let mut settings = AssembleSettings { keep_raw: !for_eval, for_eval, ..plain.clone() };
+        assert!(Assembler::new(&settings, SEED).is_err_and(|error| error.to_string().contains("--format reference")));
+        settings.format = dataset::output::Format::Reference;
+        let rows = assembled_from(input, &settings, SEED)?.0;
+        assert_eq!(rows.lines().count(), 5);
+        for row in rows.lines() {
+            let row: serde_json::Map<String, Value> = serde_json::from_str(row)?;
+            assert!(row.keys().eq(columns.split(' ')), "{row:?}");
+            let inputs = row["example_str"].as_str().and_then(python::entries).map(|inputs| inputs.len());
+            assert_eq!(inputs, row["example_outputs"].as_array().map(Vec::len));
+        }
+        assert_eq!(examples(rows.as_bytes())?, examples(input)?);
+    }
+    let damaged = br#"{"code": "", "func_name": "f", "example_inputs": ["1"], "example_outputs": []}"#;
+    assert!(assembled_from(damaged, &plain, SEED)?.1.contains("1 inputs but 0 outputs"));
+    Ok(())
+}
+
+#[test]
+fn a_rule_that_moved_to_collect_can_still_be_named() {
+    let settings = AssembleSettings { skip_filters: vec!["context_too_long".into()], ..AssembleSettings::default() };
+    assert!(Assembler::new(&settings, SEED).is_ok());
 }

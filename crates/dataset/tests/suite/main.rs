@@ -2,3 +2,4 @@
 
 mod assemble;
 mod output;
+mod releases;
