@@ -108,6 +108,7 @@ services:
       <<: *environment
       OPENAI_BASE_URL: "${OPENAI_BASE_URL:-http://host.docker.internal:8000/v1}"
       OPENAI_API_KEY: "${OPENAI_API_KEY:-}"
+      CASE2CODE_PRICE: "${PRICE:-}"
     volumes: ["${SETTINGS:-./settings.toml}:/etc/case2code/settings.toml:ro"]
     extra_hosts: ["host.docker.internal:host-gateway"]
     networks: [broker, edge]
@@ -156,8 +157,8 @@ services:
       - ${SETTINGS:-./settings.toml}:/etc/case2code/settings.toml:ro
       - sandboxes:/run/sandboxes:ro
     networks: [broker]
-    mem_limit: 1g
-    cpus: 1.0
+    mem_limit: ${EXEC_MEMORY:-1g}
+    cpus: ${EXEC_CPUS:-1.0}
     depends_on:
       rabbitmq: {condition: service_healthy}
       sandbox: {condition: service_started}
