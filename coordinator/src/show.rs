@@ -17,11 +17,18 @@ pub(crate) struct ReportArgs {
     /// Output folder of a finished run
     #[arg(value_name = "DIR")]
     out: PathBuf,
+    /// Print the numbers of the report as JSON, and write nothing
+    #[arg(long)]
+    json: bool,
 }
 
 impl ReportArgs {
     pub(crate) fn run(&self) -> Result<(), Failure> {
-        let page = report::render(&finish::read_run_json(&self.out)?, &self.out)?;
+        let run = finish::read_run_json(&self.out)?;
+        if self.json {
+            return print(&format!("{:#}\n", report::numbers(&run, &self.out)?));
+        }
+        let page = report::render(&run, &self.out)?;
         Ok(std::fs::write(self.out.join("report.html"), page).map_err(anyhow::Error::from)?)
     }
 }

@@ -1,8 +1,10 @@
 //! Commands that look after a fleet's run: `status`, `dead` and `purge`.
 
 use std::{
-    collections::BTreeMap,
+    collections::{BTreeMap, BTreeSet},
     fmt::{self, Display, Formatter},
+    io::IsTerminal,
+    time::Duration,
 };
 
 use clap::Args;
@@ -16,11 +18,18 @@ use serde_json::json;
 
 use crate::{command::print, run_status::RunStatus};
 
+const WATCH_INTERVAL: Duration = Duration::from_secs(2);
+/// `status` reads at most this many dead letters.
+const MAX_DEAD_LETTERS: usize = 1000;
+
 #[derive(Debug, Args)]
 pub(crate) struct StatusArgs {
     /// Print JSON
     #[arg(long)]
     json: bool,
+    /// Print the status every two seconds, until interrupted. With --json, each status is one line
+    #[arg(long)]
+    watch: bool,
     #[command(flatten)]
     broker: BrokerSettings,
 }
@@ -28,16 +37,34 @@ pub(crate) struct StatusArgs {
 impl StatusArgs {
     /// Shows the queues of a run, how far its sink is, and what keeps the run from going on.
     pub(crate) async fn run(self) -> Result<(), Failure> {
-        let broker = self.broker;
-        let queue = RabbitQueue::connect_to_existing(&broker, "status").await?;
-        let status = FleetStatus::read(&queue).await.map_err(anyhow::Error::from)?;
-        if self.json {
-            let mut json = json!(status);
-            json["run"] = json!(broker.run);
-            json["seconds_left"] = json!(status.sink.as_ref().and_then(RunStatus::seconds_left));
-            return print(&format!("{json:#}\n"));
+        let stop = runtime::shutdown::on_signals()?;
+        let queue = RabbitQueue::connect_to_existing(&self.broker, "status").await?;
+        if !self.watch {
+            return print(&self.text(&FleetStatus::read(&queue).await.map_err(anyhow::Error::from)?));
         }
-        print(&status.to_string())
+        let clear_screen = if std::io::stdout().is_terminal() { "\x1b[H\x1b[2J" } else { "" };
+        while let Some(status) = stop.run_until_cancelled(FleetStatus::read(&queue)).await {
+            match status {
+                Ok(status) => print(&format!("{clear_screen}{}", self.text(&status)))?,
+                Err(error) => tracing::warn!(%error, "cannot read the status; trying again"),
+            }
+            stop.run_until_cancelled(tokio::time::sleep(WATCH_INTERVAL)).await;
+        }
+        Ok(())
+    }
+
+    fn text(&self, status: &FleetStatus) -> String {
+        if !self.json {
+            return status.to_string();
+        }
+        let mut json = json!(status);
+        json["run"] = json!(self.broker.run);
+        json["seconds_left"] = json!(status.sink.as_ref().and_then(RunStatus::seconds_left));
+        if let Some(sink) = &status.sink {
+            json["sink"]["rate_per_s"] = json!(sink.rate_per_s());
+            json["sink"]["told_unix_s"] = json!(status.told_unix_s);
+        }
+        if self.watch { format!("{json}\n") } else { format!("{json:#}\n") }
     }
 }
 
@@ -47,6 +74,11 @@ struct FleetStatus {
     queues: Vec<QueueStatus>,
     /// What the sink has published last, if anything.
     sink: Option<RunStatus>,
+    /// When the sink published it, in seconds since 1970.
+    #[serde(skip)]
+    told_unix_s: Option<u64>,
+    /// The shards of an unfinished run that have an item among the dead letters.
+    shards_waiting_on_dead: BTreeSet<u64>,
     processes: Vec<ProcessStatus>,
     /// What keeps the run from going on, in full sentences.
     problems: Vec<String>,
@@ -69,11 +101,17 @@ impl FleetStatus {
             let unacknowledged = processes.iter().filter_map(|process| process.unacknowledged.get(name.as_str())).sum();
             queues.push(QueueStatus { queue: name.as_str(), depth: queue.depth(name).await?, unacknowledged });
         }
-        let message = queue.peek(QueueName::Progress).await?;
+        let (message, told_unix_s) = queue.run_status().await?.unwrap_or_default();
         // A sink of another version may publish something else. That is ignored.
-        let sink = message.and_then(|message| serde_json::from_slice(&message).ok());
+        let sink: Option<RunStatus> = serde_json::from_slice(&message).ok();
+        let mut shards_waiting_on_dead = BTreeSet::new();
+        if let Some(run_id) = sink.as_ref().filter(|sink| !sink.is_finished()).and_then(|sink| sink.run_id.as_ref()) {
+            let letters = queue.dead(MAX_DEAD_LETTERS).await?.into_iter();
+            let of_run = letters.filter(|letter| letter.run_id.as_ref() == Some(&run_id.0));
+            shards_waiting_on_dead.extend(of_run.filter_map(|letter| letter.shard));
+        }
         let (has_submit, has_sink) = (queue.is_locked("submit").await?, queue.is_locked("sink").await?);
-        let mut status = Self { queues, sink, processes, problems: Vec::new() };
+        let mut status = Self { queues, sink, told_unix_s, shards_waiting_on_dead, processes, problems: Vec::new() };
         status.problems = status.find_problems(has_submit, has_sink);
         Ok(status)
     }
@@ -153,6 +191,9 @@ fn describe(status: &RunStatus) -> String {
 
 #[derive(Debug, Args)]
 pub(crate) struct DeadArgs {
+    /// Print one JSON array instead of JSON Lines
+    #[arg(long)]
+    json: bool,
     /// Maximum number of messages to show, oldest first
     #[arg(long, value_name = "N", default_value_t = 100)]
     limit: usize,
@@ -165,6 +206,10 @@ impl DeadArgs {
     pub(crate) async fn run(self) -> Result<(), Failure> {
         let queue = RabbitQueue::connect_to_existing(&self.broker, "dead").await?;
         let letters = queue.dead(self.limit).await.map_err(anyhow::Error::from)?;
+        if self.json {
+            let is_control_code = |c: char| c.is_control() && c != '\n';
+            return print(&format!("{:#}\n", json!(letters)).replace(is_control_code, "\u{fffd}"));
+        }
         if letters.is_empty() {
             runtime::print_note!("there are no dead letters");
         }

@@ -211,7 +211,9 @@ impl Stage for Executor {
                     }
                     false => None,
                 };
-                Verdict::Pass(self.executed_function(&input, first, second, findings))
+                let executed = self.executed_function(&input, first, second, findings);
+                self.metrics().count_outcomes(&executed);
+                Verdict::Pass(executed)
             }
         };
         Ok(with_repair_request(&input, verdict))

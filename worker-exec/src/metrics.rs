@@ -1,6 +1,7 @@
 //! Prometheus metrics of the sandboxes and of the programs in them.
 
-use prometheus::{Histogram, HistogramOpts, IntCounter, IntCounterVec, IntGauge, Opts, Registry};
+use prometheus::{Counter, Histogram, HistogramOpts, IntCounter, IntCounterVec, IntGauge, Opts, Registry};
+use records::{ExecutedFunction, Limit, Outcome};
 use runtime::telemetry::{self, Collectors};
 
 use crate::report::{EXIT_CAUSES, ProcessExit};
@@ -10,6 +11,10 @@ use crate::report::{EXIT_CAUSES, ProcessExit};
 pub struct ExecMetrics {
     programs: IntCounterVec,
     program_seconds: Histogram,
+    outcomes: IntCounterVec,
+    cpu_seconds: Counter,
+    pub(crate) open: IntGauge,
+    pub(crate) opened: IntCounter,
     pub(crate) slots: IntGauge,
     pub(crate) busy: IntGauge,
     pub(crate) failed_to_open: IntCounter,
@@ -39,6 +44,26 @@ impl ExecMetrics {
                     "Wall-clock time of the processes that run programs. It grows if there are more slots than cores.",
                 )
                 .buckets(vec![0.001, 0.003, 0.01, 0.03, 0.1, 0.3, 1.0, 3.0, 10.0, 30.0]),
+            )?,
+            outcomes: IntCounterVec::new(
+                Opts::new(
+                    "case2code_exec_outcomes_total",
+                    "Recorded outcomes of inputs: return, error, or the limit that was hit. Many with `time`: read some \
+                     of these functions before you raise --timeout.",
+                ),
+                &["outcome"],
+            )?,
+            cpu_seconds: Counter::new(
+                "case2code_exec_cpu_seconds_total",
+                "CPU time of programs. Its rate is the number of cores that they use; the rest is overhead.",
+            )?,
+            open: IntGauge::new(
+                "case2code_exec_sandboxes",
+                "Sandboxes that are open. If it is 0 while work waits, the log says why none opens.",
+            )?,
+            opened: IntCounter::new(
+                "case2code_exec_sandboxes_opened_total",
+                "Attempts to open a sandbox. With more than one in a few thousand programs, see why they are retired.",
             )?,
             slots: IntGauge::new(
                 "case2code_exec_slots",
@@ -76,6 +101,9 @@ impl ExecMetrics {
         ["used_up", "anomaly", "failed_check"]
             .iter()
             .for_each(|label| drop(metrics.retired.with_label_values(&[label])));
+        for label in ["return", "error", "time", "memory", "output"] {
+            metrics.outcomes.with_label_values(&[label]);
+        }
         Ok(metrics)
     }
 
@@ -92,6 +120,10 @@ impl ExecMetrics {
         vec![
             Box::new(self.programs.clone()),
             Box::new(self.program_seconds.clone()),
+            Box::new(self.outcomes.clone()),
+            Box::new(self.cpu_seconds.clone()),
+            Box::new(self.open.clone()),
+            Box::new(self.opened.clone()),
             Box::new(self.slots.clone()),
             Box::new(self.busy.clone()),
             Box::new(self.failed_to_open.clone()),
@@ -103,5 +135,19 @@ impl ExecMetrics {
     pub(crate) fn count_process(&self, exit: &ProcessExit) {
         self.programs.with_label_values(&[EXIT_CAUSES[exit.cause as usize].1]).inc();
         self.program_seconds.observe(exit.wall_time.as_secs_f64());
+        self.cpu_seconds.inc_by(exit.cpu_time.as_secs_f64());
+    }
+
+    pub(crate) fn count_outcomes(&self, executed: &ExecutedFunction) {
+        for execution in &executed.executions {
+            let label = match execution.outcome {
+                Outcome::Return(_) => "return",
+                Outcome::Error(_) => "error",
+                Outcome::Limit(Limit::Time) => "time",
+                Outcome::Limit(Limit::Memory) => "memory",
+                Outcome::Limit(Limit::Output) => "output",
+            };
+            self.outcomes.with_label_values(&[label]).inc();
+        }
     }
 }

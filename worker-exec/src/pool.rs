@@ -21,8 +21,6 @@ use crate::{
 /// Largest number of short programs that go to a sandbox together. A program that hangs delays the others only for a
 /// moment.
 pub const MAX_BATCH_SIZE: usize = 8;
-/// A sandbox is replaced after this many programs, in case one of them has changed it unnoticed.
-const MAX_PROGRAMS: usize = 20_000;
 /// A sandbox gets a health check before its next program if the last check was longer ago. Its container may be gone.
 const CHECK_INTERVAL: Duration = Duration::from_secs(1);
 /// If no sandbox opens, no new attempt begins after this time, and the record goes back to its queue. A restart of the
@@ -88,6 +86,8 @@ impl Pool {
         metrics: ExecMetrics,
     ) -> Self {
         metrics.slots.set(slots as i64);
+        metrics.opened.inc();
+        metrics.open.inc();
         let shared = Arc::new(Shared {
             backend,
             sandbox_settings,
@@ -147,6 +147,7 @@ impl Pool {
         self.tasks.lock().await.shutdown().await;
         lock(&self.shared.requests).clear();
         lock(&self.shared.free_sandboxes).clear();
+        self.shared.metrics.open.set(0);
         self.shared.backend.close().await;
     }
 }
@@ -175,6 +176,10 @@ async fn run_slot(shared: Arc<Shared>) {
 }
 
 impl Shared {
+    fn max_programs(&self) -> usize {
+        self.sandbox_settings.max_programs.map_or(usize::MAX, usize::from)
+    }
+
     /// Waits for requests. Returns one, or several that may share a sandbox. Returns none if another slot has taken
     /// them.
     async fn next_batch(&self) -> Vec<Request> {
@@ -185,7 +190,7 @@ impl Shared {
         // Drops requests whose callers have stopped waiting.
         requests.retain(|request| !request.reply.is_closed());
         // Leaves the other slots their share.
-        let max_size = (requests.len() / self.slots).clamp(1, MAX_BATCH_SIZE);
+        let max_size = (requests.len() / self.slots).clamp(1, MAX_BATCH_SIZE).min(self.max_programs());
         let batched = requests.iter().take(max_size).take_while(|request| request.sharing == Sharing::Sandbox).count();
         let size = batched.max(1).min(requests.len());
         requests.drain(..size).collect()
@@ -208,7 +213,7 @@ impl Shared {
                     return Err(StageError::Failed(reason));
                 }
             }
-            None if sandbox.programs_run >= MAX_PROGRAMS => {
+            None if sandbox.programs_run >= self.max_programs() => {
                 self.retire(sandbox, "used_up", "it has run enough programs")
             }
             None => lock(&self.free_sandboxes).push(sandbox),
@@ -236,15 +241,20 @@ impl Shared {
     fn retire(&self, sandbox: Session, label: &str, reason: &str) {
         tracing::info!(cause = label, reason, programs = sandbox.programs_run, "retiring a sandbox");
         self.metrics.retired.with_label_values(&[label]).inc();
+        self.metrics.open.dec();
     }
 
     /// Opens a sandbox. Tries again for some seconds if that fails.
     async fn open(&self) -> Result<Session, StageError> {
         let started = Instant::now();
         loop {
+            self.metrics.opened.inc();
             let timer = self.metrics.open_seconds.start_timer();
             match Session::open(self.backend.as_ref(), &self.sandbox_settings).await {
-                Ok(session) => return Ok(session),
+                Ok(session) => {
+                    self.metrics.open.inc();
+                    return Ok(session);
+                }
                 Err(error) => {
                     timer.stop_and_discard();
                     self.metrics.failed_to_open.inc();

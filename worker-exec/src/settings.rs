@@ -1,6 +1,6 @@
 //! Settings of the execution stage.
 
-use std::{path::PathBuf, str::FromStr};
+use std::{num::NonZeroUsize, path::PathBuf, str::FromStr};
 
 use clap::Args;
 use runtime::{error::Failure, profile::Profile, settings::finite};
@@ -47,6 +47,8 @@ impl FromStr for SandboxChoice {
 pub struct SandboxSettings {
     /// Memory limit of a program.
     pub memory_bytes: u64,
+    /// Number of programs after which the sandbox is replaced, if there is such a limit.
+    pub max_programs: Option<NonZeroUsize>,
     /// Names of modules that are loaded before programs start.
     pub imports: Vec<String>,
 }
@@ -71,6 +73,9 @@ pub struct ExecSettings {
     /// Number of programs that run at the same time [default: number of cores; for `serve` at least 8]
     #[arg(long, value_name = "N")]
     pub slots: Option<usize>,
+    /// Replace a sandbox after this many programs, in case one of them has changed it unnoticed; 0 never does
+    #[arg(long, value_name = "N", default_value_t = 20_000)]
+    pub sandbox_programs: usize,
     /// CPU seconds allowed for one call; the sandbox allows twice as many, because a busy machine needs more
     #[arg(long, value_name = "SECONDS", default_value_t = 3.0, value_parser = finite)]
     pub timeout: f64,
@@ -141,7 +146,11 @@ impl ExecSettings {
 
     /// What the programs in a sandbox get.
     pub(crate) fn sandbox_settings(&self) -> SandboxSettings {
-        SandboxSettings { memory_bytes: self.memory_limit << 20, imports: self.imports.clone() }
+        SandboxSettings {
+            memory_bytes: self.memory_limit << 20,
+            max_programs: NonZeroUsize::new(self.sandbox_programs),
+            imports: self.imports.clone(),
+        }
     }
 
     /// Number of programs that run at the same time.

@@ -3,7 +3,7 @@
 use std::{
     fs::{self, File},
     io::Write,
-    num::NonZeroU32,
+    num::{NonZeroU32, NonZeroUsize},
     path::PathBuf,
 };
 
@@ -16,11 +16,18 @@ use evaluate::{
     item::read_items,
     make_test::{TestSet, make_test},
     runner::ProgramRunner,
+    score::{RESAMPLES, Scoring},
 };
 use queue::rabbitmq::BrokerSettings;
-use runtime::{error::Failure, saved_state::lock_folder, settings::finite, shutdown::unless_stopped};
+use runtime::{
+    error::Failure,
+    saved_state::lock_folder,
+    settings::finite,
+    shutdown::{on_signals, unless_stopped},
+    telemetry::Telemetry,
+};
 use serde::{Deserialize, Serialize};
-use worker_exec::settings::ExecSettings;
+use worker_exec::settings::{ExecSettings, ImportsArg, SandboxChoice};
 use worker_llm::settings::WriterSettings;
 
 use super::filters::SeedArg;
@@ -41,6 +48,21 @@ pub(crate) struct EvalArgs {
     /// Answers to score (JSON Lines: gen_answer_id, completions). Without this flag a model is asked for them
     #[arg(long, value_name = "FILE")]
     completions: Option<PathBuf>,
+    /// Continue the evaluation in the output folder. This also happens without the flag
+    #[arg(long)]
+    resume: bool,
+    /// Score only the first N items of the test set
+    #[arg(long, value_name = "N")]
+    max_items: Option<NonZeroUsize>,
+    /// Values of k for pass@k [default: 1, 2, 5, 10, 20, 50 and 100 as far as there are completions, and their number]
+    #[arg(long, value_name = "K,…", value_delimiter = ',')]
+    k: Vec<usize>,
+    /// Number of resamples of the items for the 95% confidence intervals
+    #[arg(long, value_name = "N", default_value_t = RESAMPLES, value_parser = clap::value_parser!(u32).range(1..=1_000_000))]
+    bootstrap: u32,
+    /// With --run: largest number of programs that are sent to the workers at once
+    #[arg(long, value_name = "N", default_value_t = 1000, value_parser = clap::value_parser!(u32).range(1..=100_000))]
+    programs_in_flight: u32,
     #[command(flatten)]
     score: ScoreSettings,
     #[command(flatten)]
@@ -73,6 +95,7 @@ impl EvalArgs {
         }
         let (seed, broker) = (self.seed.seed.unwrap_or(0), self.broker);
         let (out, stop) = (&self.out, &context.stop);
+        evaluate::format::check(out)?;
         let mut entries = fs::read_dir(out).into_iter().flatten().flatten();
         if !holds_evaluation(out) && (entries.any(|entry| entry.file_name() != ".state") || finish::is_unfinished(out))
         {
@@ -83,16 +106,22 @@ impl EvalArgs {
             return Err(Failure::Usage("--data and --completions cannot both be read from stdin".into()));
         }
         let _lock = lock_folder(&out.join(".state"), format_args!("--out {}", out.display()))?;
-        let (items, data_hash) = read_items(&self.data)?;
-        let completions = match &self.completions {
-            Some(file) => read_completions(file)?,
-            None => generate(&items, &data_hash, n.get(), &self.model, seed, out, stop).await?,
+        let (mut items, data_hash) = read_items(&self.data)?;
+        items.truncate(self.max_items.map_or(usize::MAX, usize::from));
+        let scoring = Scoring { k: self.k, resamples: self.bootstrap, seed };
+        let (completions, completions_file_hash) = match &self.completions {
+            Some(file) => read_completions(file).map(|(completions, hash)| (completions, Some(hash)))?,
+            None => {
+                scoring.check(n.get() as usize)?; // before any answer is paid for
+                (generate(&items, &data_hash, n.get(), &self.model, seed, out, stop).await?, None)
+            }
         };
-        let evaluation = Evaluation { items, data_hash, completions, float_tolerance, seed };
+        let evaluation = Evaluation { items, data_hash, completions, completions_file_hash, float_tolerance, scoring };
         let runner = match &broker.run {
             Some(_) => unless_stopped(stop, ProgramRunner::connect(&broker, &context.telemetry)).await?,
             None => ProgramRunner::start_local(&self.exec, &context.telemetry).await?,
         };
+        let runner = runner.with_max_in_flight(self.programs_in_flight as usize);
         let summary = evaluation.run(&runner, out, stop).await;
         runner.shutdown().await;
         print(&summary?.to_string())
@@ -107,15 +136,23 @@ pub(crate) struct CompareArgs {
     /// Output folder of the second evaluation, with the same test set
     #[arg(value_name = "B")]
     second: PathBuf,
+    /// Print JSON
+    #[arg(long)]
+    json: bool,
 }
 
 impl CompareArgs {
     pub(crate) fn run(&self) -> Result<(), Failure> {
-        print(&compare(&self.first, &self.second)?)
+        let comparison = compare(&self.first, &self.second)?;
+        if self.json {
+            return print(&format!("{:#}\n", serde_json::json!(comparison)));
+        }
+        print(&format!("A  {}\nB  {}\n\n{comparison}", self.first.display(), self.second.display()))
     }
 }
 
 #[derive(Debug, Args)]
+#[command(after_help = "With any option for running programs, only samples that reproduce their outputs are chosen.")]
 pub(crate) struct MakeTestArgs {
     /// File to write (JSON Lines, in the published form)
     #[arg(id = "test", value_name = "OUT")]
@@ -131,12 +168,40 @@ pub(crate) struct MakeTestArgs {
     held_out: usize,
     #[command(flatten)]
     seed: SeedArg,
+    #[command(flatten)]
+    exec: Option<ExecSettings>,
+    #[command(flatten)]
+    imports: ImportsArg,
 }
 
 impl MakeTestArgs {
     pub(crate) fn run(&self) -> Result<(), Failure> {
-        let seed = self.seed.seed.unwrap_or(0);
-        let TestSet { rows, samples } = make_test(&self.from, self.items, self.held_out, seed)?;
+        let context = Context { telemetry: Telemetry::of("make-test", None)?, stop: on_signals()? };
+        tokio::task::block_in_place(|| tokio::runtime::Handle::current().block_on(self.write(&context)))
+    }
+
+    /// Starts sandboxes if any of their settings is given.
+    async fn start_runner(&self, context: &Context) -> Result<Option<ProgramRunner>, Failure> {
+        let Some(exec) = &self.exec else { return Ok(None) };
+        match ProgramRunner::start_local(&exec.clone().with_imports(&self.imports.imports), &context.telemetry).await {
+            // The settings file of a fleet is also used on machines that have no sandbox.
+            Err(Failure::Unavailable(reason)) if exec.sandbox == SandboxChoice::Auto => {
+                tracing::warn!(reason, "there is no sandbox, so the samples are not run again");
+                Ok(None)
+            }
+            runner => runner.map(Some),
+        }
+    }
+
+    async fn write(&self, context: &Context) -> Result<(), Failure> {
+        let (seed, runner) = (self.seed.seed.unwrap_or(0), self.start_runner(context).await?);
+        let test_set =
+            unless_stopped(&context.stop, make_test(&self.from, self.items, self.held_out, seed, runner.as_ref()))
+                .await;
+        if let Some(runner) = runner {
+            runner.shutdown().await;
+        }
+        let TestSet { rows, samples } = test_set?;
         if rows.is_empty() {
             let message = "no sample is suitable: it needs held-out inputs, and no other sample may have similar code";
             return Err(Failure::Usage(message.into()));

@@ -84,7 +84,8 @@ fn a_fleet_gives_the_same_verdicts_as_one_process() {
     assert!(unfinished < test_items(&data), "the evaluation was already finished when it was killed");
 
     // Another evaluation uses the same workers at the same time.
-    let mut beside = Running::start("case2code", &[&what[..], &run, &["--out", &other]].concat());
+    let mut beside =
+        Running::start("case2code", &[&what[..], &run, &["--out", &other, "--programs-in-flight=2"]].concat());
     let mut eval = Running::start("case2code", &by_fleet);
     let second = Running::start("worker-exec", &worker);
     assert_eq!(eval.wait(DEADLINE), Some(0));

@@ -21,7 +21,7 @@ const CUT: &str = "```python\ndef double(x):\n    return x *";
 const WRONG: &str = "```python\ndef double(x):\n    return x + 2\n```";
 
 /// Starts a server with a model that gives right, wrong and incomplete answers. Returns its URL.
-fn model() -> (String, Requests) {
+pub fn model() -> (String, Requests) {
     let requests = Requests::default();
     let app = Router::new()
         .route("/v1/models", routing::get(|| async { json!({ "data": [{ "id": "half" }] }).to_string() }))
@@ -161,6 +161,53 @@ fn a_model_is_asked_only_once_for_each_answer() {
     let file = out.join("completions.jsonl").display().to_string();
     succeed(&eval(&["--out", &again.display().to_string(), "--completions", &file]));
     assert_eq!(fs::read(again.join("verdicts.jsonl")).expect("verdicts"), before);
+}
+
+#[test]
+fn flags_choose_items_scores_and_template() {
+    let folder = tempfile::tempdir().expect("a folder");
+    let (data, (url, requests)) = (test_set(folder.path()), model());
+    let eval = |flags: &str| {
+        let fixed = ["eval", "--data", &data, "--llm-url", &url, "--sandbox=namespace", "--out=out", "--prompts-dir=."];
+        let output = program("case2code").current_dir(&folder).args(fixed).args(flags.split(' ')).output();
+        output.expect("it starts").status.code()
+    };
+    fs::write(folder.path().join("own.jinja"), "{{ func_name }}: {{ prompt }}").expect("a template");
+    fs::write(folder.path().join("empty.jinja"), "Guess.").expect("a template");
+    for wrong in ["--k=0", "--k=2", "--max-items=0", "--prompt=empty", "--prompt=unknown"] {
+        assert_eq!(eval(wrong), Some(2), "{wrong}");
+    }
+    assert_eq!(eval("--prompt=own --n=4 --k=3 --max-items=2 --bootstrap=1"), Some(0));
+    let requests = requests.lock().expect("no panic");
+    assert_eq!(requests.len(), 8);
+    assert!(requests.iter().any(|request| request["messages"][0]["content"] == "double: This is item 1."));
+    let summary = fs::read(folder.path().join("out/summary.json")).expect("a summary");
+    let summary: Value = serde_json::from_slice(&summary).expect("JSON");
+    let score = &summary["pass_at"]["3"]["raw"];
+    assert_eq!((&score["items"], &summary["pass_at"]["1"]), (&json!(2), &Value::Null));
+    assert_eq!(score["ci95"][0], score["ci95"][1], "one resample has one mean");
+}
+
+#[test]
+fn with_a_sandbox_a_test_set_has_only_samples_that_reproduce() {
+    let folder = tempfile::tempdir().expect("a folder");
+    let path = |name: &str| folder.path().join(name).display().to_string();
+    let (out, file) = (path("out"), path("samples.jsonl"));
+    let flags = ["--writer=builtin", "--sandbox=namespace", "--format=jsonl", "--parse-threads=1"];
+    succeed(&[&["run", "examples/strings.py", "--out", &out][..], &flags].concat());
+    let part = fs::read_dir(path("out/data")).expect("data").flatten().next().expect("a part");
+    let mut samples = rows(&part.path());
+    let report: Value = serde_json::from_slice(&succeed(&["report", &out, "--json"]).stdout).expect("JSON");
+    assert_eq!(report["distributions"]["samples"], samples.len());
+    samples[0]["examples"][0]["output"] = json!("'never returned'");
+    fs::write(&file, samples.iter().map(|sample| format!("{sample}\n")).collect::<String>()).expect("a file");
+    let make = |name: &str, flag: &str| {
+        succeed(&["make-test", &path(name), "--from", &file, "--held-out=0", flag]);
+        rows(path(name).as_ref())
+    };
+    let unchecked = make("unchecked", "--seed=0");
+    assert_eq!(unchecked[0]["id"], samples[0]["id"]);
+    assert_eq!(make("checked", "--sandbox=namespace"), unchecked[1..]);
 }
 
 #[test]

@@ -1,7 +1,7 @@
 //! A fleet of real processes with a real broker writes the same bytes as a run in one process.
 
 use std::{
-    io::{Read, Write},
+    io::{BufRead, BufReader, Read, Write},
     time::Duration,
 };
 
@@ -57,6 +57,51 @@ fn the_status_says_what_keeps_a_run_from_going_on() {
     connection.read_to_string(&mut answer).expect("an answer");
     let resting = format!("case2code_llm_resting{{endpoint=\"{llm}\",run=\"stuck\"}} 1");
     assert!(answer.contains(&resting), "{answer}");
+}
+
+#[test]
+fn a_fleet_can_be_watched() {
+    let (broker, folder) = (Broker::shared(), tempfile::tempdir().expect("a folder"));
+    let text = |name: &str| folder.path().join(name).display().to_string();
+    let (url, address) = (broker.url(), format!("127.0.0.1:{}", crate::broker::free_port()));
+    let run = ["--run", "watched", "--amqp-url", &url];
+    corpus(folder.path(), 2);
+    succeed(&[&["submit", &text("corpus.jsonl"), "--state", &text("state")][..], &run].concat());
+    let watch = program("case2code")
+        .args(["status", "--watch", "--json"])
+        .args(run)
+        .stdout(std::process::Stdio::piped())
+        .spawn();
+    let mut watch = Running(watch.expect("it starts"));
+    let mut lines = BufReader::new(watch.0.stdout.take().expect("a pipe")).lines().map_while(Result::ok);
+    let mut status = || serde_json::from_str::<serde_json::Value>(&lines.next().expect("a line")).expect("JSON");
+    assert!(status()["sink"].is_null());
+
+    let _writer = Running::start("worker-llm", &[&["--writer=builtin"][..], &run].concat());
+    let flags = ["--sandbox=namespace", "--slots=1", "--sandbox-programs=1", "--metrics-addr", &address];
+    let _executor = Running::start("worker-exec", &[&flags[..], &run].concat());
+    succeed(&[&["sink", "--out", &text("out")][..], &run].concat());
+    wait_until("the status shows the end", DEADLINE, || {
+        let sink = status()["sink"].take();
+        sink["outcomes"] == 2 && sink["told_unix_s"].is_u64() && sink["rate_per_s"].is_f64()
+    });
+    watch.terminate();
+    assert_eq!(watch.wait(DEADLINE), Some(0));
+    assert_eq!(succeed(&[&["dead", "--json"][..], &run].concat()).stdout, b"[]\n");
+
+    let sum = |name: &str| -> f64 {
+        let (mut answer, mut connection) = (String::new(), std::net::TcpStream::connect(&address).expect("metrics"));
+        connection.write_all(b"GET /metrics HTTP/1.0\r\n\r\n").expect("a request");
+        connection.read_to_string(&mut answer).expect("an answer");
+        let series = answer.lines().filter(|line| line.starts_with(&format!("case2code_{name}{{")));
+        series.filter_map(|line| line.rsplit(' ').next()?.parse::<f64>().ok()).reduce(|a, b| a + b).expect(name)
+    };
+    wait_until("no record is in flight", DEADLINE, || sum("stage_in_flight") == 0.0);
+    for name in ["stage_received_total", "stage_slots", "exec_outcomes_total", "exec_cpu_seconds_total"] {
+        assert!(sum(name) > 0.0, "{name}");
+    }
+    assert_eq!(sum("stage_queue_wait_seconds_count"), sum("stage_received_total"));
+    assert_eq!((sum("exec_sandboxes_opened_total"), sum("exec_sandboxes")), (sum("exec_programs_total"), 0.0));
 }
 
 #[test]

@@ -48,8 +48,9 @@ pub(super) fn parse_all(
             }
             candidates
         };
+        let threads = settings.parse_threads.map(usize::from);
         // Sending fails if the collector has stopped early.
-        let _ = parallel::for_each_in_order(next_batch, parse, |candidates| sender.send(candidates));
+        let _ = parallel::for_each_in_order_on(threads, next_batch, parse, |candidates| sender.send(candidates));
     };
     let mut thread = Some(thread::spawn(work));
     // A panic must not look like the end of the input.

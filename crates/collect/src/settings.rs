@@ -100,6 +100,10 @@ pub struct CollectSettings {
     /// Maximum size of a JSON line and of a Python file. Larger ones are rejected
     #[arg(long, default_value_t = 8 << 20, value_name = "BYTES")]
     pub max_line_bytes: u64,
+    /// Number of threads that parse. It does not change the output [default: number of cores]
+    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..=1024))]
+    #[serde(skip)]
+    pub parse_threads: Option<u16>,
     /// The run's seed, for `--sample`.
     #[arg(skip)]
     #[serde(skip)]

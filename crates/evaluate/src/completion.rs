@@ -37,10 +37,10 @@ enum Texts {
     Many(Vec<String>),
 }
 
-/// Reads completions in the order of the file.
-pub fn read_completions(path: &Path) -> Result<Vec<Completion>, Failure> {
+/// Reads completions in the order of the file. Also returns the hash of the file.
+pub fn read_completions(path: &Path) -> Result<(Vec<Completion>, String), Failure> {
     let row_kind = "completion (`gen_answer_id`, `completions`)";
-    let (rows, _): (Vec<Row>, _) = json_lines::read("--completions", path, row_kind)?;
+    let (rows, hash): (Vec<Row>, _) = json_lines::read("--completions", path, row_kind)?;
     let mut all = Vec::with_capacity(rows.len());
     for (row, Row { gen_answer_id, id, completions }) in (1..).zip(rows) {
         let Some(gen_answer_id) = gen_answer_id.or(id) else {
@@ -54,7 +54,7 @@ pub fn read_completions(path: &Path) -> Result<Vec<Completion>, Failure> {
         let completion = |completions| Completion { gen_answer_id: gen_answer_id.clone(), completions };
         all.extend(texts.into_iter().map(completion));
     }
-    Ok(all)
+    Ok((all, hash))
 }
 
 /// Groups completions by item id. The values are indices into `completions`, in ascending order.

@@ -13,17 +13,18 @@ use serde_json::json;
 
 use super::{
     completion::{self, Completion},
-    html_report,
+    format, html_report,
     item::Item,
     json_lines,
     runner::ProgramRunner,
+    score::Scoring,
     summary::Summary,
     verdict::{JudgedItem, Verdict, judge},
 };
 
 /// Whether a folder contains an evaluation, finished or not.
 pub fn holds_evaluation(out: &Path) -> bool {
-    [".state/generation.json", ".state/identity.json", "verdicts.jsonl"].iter().any(|file| out.join(file).exists())
+    [format::GENERATION_FILE, format::IDENTITY_FILE, "verdicts.jsonl"].iter().any(|file| out.join(file).exists())
 }
 
 /// What to evaluate, and how.
@@ -34,10 +35,12 @@ pub struct Evaluation {
     pub data_hash: String,
     /// The answers to it, in any order.
     pub completions: Vec<Completion>,
+    /// The hash of their file, if they come from one.
+    pub completions_file_hash: Option<String>,
     /// Largest difference at which two floats are equal.
     pub float_tolerance: f64,
-    /// The seed for confidence intervals.
-    pub seed: u64,
+    /// Which scores are computed.
+    pub scoring: Scoring,
 }
 
 impl Evaluation {
@@ -47,6 +50,7 @@ impl Evaluation {
         let answers = completion::indices_by_item(&self.completions);
         let answers_to = |item: &Item| answers.get(item.id.as_str()).map_or(&[][..], Vec::as_slice);
         let per_item = self.items.iter().map(|item| answers_to(item).len()).max().unwrap_or(0).max(1);
+        self.scoring.check(per_item)?;
         let unknown = self.completions.len() - self.items.iter().map(|item| answers_to(item).len()).sum::<usize>();
         if unknown > 0 {
             tracing::warn!(unknown, "ignoring completions that belong to no item of the test set");
@@ -55,21 +59,26 @@ impl Evaluation {
         let completions = serde_json::to_vec(&self.completions).map_err(anyhow::Error::from)?;
         let identity = json!({
             "data": self.data_hash,
+            "items": self.items.len(),
             "completions": blake3::hash(&completions).to_hex().as_str(),
             "float_tolerance": self.float_tolerance,
             "sandbox": environment.sandbox,
             "timeout_s": environment.timeout_s,
             "memory_limit_mib": environment.memory_limit_mib,
         });
-        let (mut journal, judged) = Journal::open_records::<JudgedItem>(&out.join(".state/items.jsonl"))?;
-        let saved = out.join(".state/identity.json");
-        if judged.is_empty() {
-            saved_state::replace(&saved, identity.to_string().as_bytes())?; // the settings may still change
-        } else {
-            saved_state::check_identity(&saved, &identity, format_args!("--out {}", out.display()))?;
+        let mut before = format::read(out, format::IDENTITY_FILE)?;
+        let old_hash =
+            || self.completions_file_hash.clone().unwrap_or_else(|| format::hash_in_format_1(&self.completions));
+        if let Some(before) = &mut before
+            && before["completions"] == old_hash()
+        {
+            before["completions"] = identity["completions"].clone();
         }
+        let (mut journal, judged) = Journal::open_records::<JudgedItem>(&out.join(".state/items.jsonl"))?;
+        // The settings may change until an item is judged.
+        format::save(out, format::IDENTITY_FILE, before.filter(|_| !judged.is_empty()), &identity)?;
         let mut judged: HashMap<String, JudgedItem> =
-            judged.into_iter().map(|item| (item.excluded.id.clone(), item)).collect();
+            judged.into_iter().map(|item| (item.excluded.id.clone(), format::upgrade_item(item, per_item))).collect();
 
         let mut progress = Progress::start("items");
         let remaining: Vec<&Item> = self.items.iter().filter(|item| !judged.contains_key(&item.id)).collect();
@@ -103,7 +112,7 @@ impl Evaluation {
         }
         rows.sort_by_key(|(position, _)| *position);
         json_lines::write(&out.join("verdicts.jsonl"), rows.into_iter().map(|(_, row)| row))?;
-        let summary = Summary::new(&judged, identity, environment.sandbox.clone(), unknown, self.seed);
+        let summary = Summary::new(&judged, identity, environment.sandbox.clone(), unknown, &self.scoring);
         let json = serde_json::to_string_pretty(&summary).map_err(anyhow::Error::from)? + "\n";
         saved_state::replace(&out.join("summary.json"), json.as_bytes())?;
         let page = html_report::render(&summary, &self.items, &self.completions, &judged)?;

@@ -1,6 +1,9 @@
 //! Asks a model for answers to a test set. Uses the client of the LLM worker.
 
-use std::{collections::HashMap, path::Path};
+use std::{
+    collections::{HashMap, hash_map::Entry},
+    path::Path,
+};
 
 use futures_util::{StreamExt, stream};
 use python::without_reasoning;
@@ -8,7 +11,7 @@ use queue::{consume::MAX_ATTEMPTS, stage::StageError};
 use runtime::{
     error::Failure,
     progress::Progress,
-    saved_state::{self, Journal},
+    saved_state::Journal,
     shutdown::{CancellationToken, unless_stopped},
 };
 use serde::{Deserialize, Serialize};
@@ -23,8 +26,10 @@ use worker_llm::{
 
 use super::{
     completion::{Completion, TRUNCATED_MARK},
+    format,
     item::Item,
     json_lines,
+    prompt::QuestionTemplate,
 };
 
 /// An answer in the journal `.state/completions.jsonl`.
@@ -48,7 +53,7 @@ pub async fn generate(
     out: &Path,
     stop: &CancellationToken,
 ) -> Result<Vec<Completion>, Failure> {
-    prompt(&settings.prompt, "", "")?;
+    let template = QuestionTemplate::load(&settings.prompt, settings.prompts_dir.as_deref())?;
     // A settings file may choose the builtin writer for `run`. It has no limits and no sampling settings.
     let settings = &WriterSettings { writer: WriterKind::Openai, ..settings.clone() };
     if settings.llm_url.is_empty() {
@@ -59,19 +64,36 @@ pub async fn generate(
     let budget = settings.budget(Usage::default())?;
     let metrics = Metrics::unregistered().map_err(anyhow::Error::from)?;
     let client = Client::connect(settings, &metrics, &budget).await?;
-    let asking = settings.identity();
-    let identity = json!({ "data": data_hash, "model": client.model, "n": n, "seed": seed, "asking": asking });
-    let location = format!("--out {}", out.display());
-    saved_state::check_identity(&out.join(".state/generation.json"), &identity, location)?;
+    let identity = json!({
+        "data": data_hash,
+        "model": client.model,
+        "n": n,
+        "seed": seed,
+        "prompt_blake3": template.hash,
+        "prompt": settings.prompt,
+        "temperature": settings.temperature,
+        "top_p": settings.top_p,
+        "max_tokens": settings.max_tokens,
+        "api": settings.api,
+        "stop": settings.stop,
+        "extra_body": settings.extra_body,
+    });
+    format::save(out, format::GENERATION_FILE, format::read_generation(out)?, &identity)?;
     let (mut journal, saved) = Journal::open_records::<SavedAnswer>(&out.join(".state/completions.jsonl"))?;
     let mut answers: HashMap<(String, u32), Option<String>> =
         saved.into_iter().map(|answer| ((answer.gen_answer_id, answer.index), answer.completions)).collect();
 
     let wanted = items.iter().flat_map(|item| (0..n).map(move |index| (item, index)));
+    for (item, index) in wanted.clone().take(format::items_asked_in_format_1(out)?.saturating_mul(n as usize)) {
+        if let Entry::Vacant(entry) = answers.entry((item.id.clone(), index)) {
+            journal.append_record(&SavedAnswer { gen_answer_id: item.id.clone(), index, completions: None })?;
+            entry.insert(None);
+        }
+    }
     let missing: Vec<(&Item, u32)> =
         wanted.clone().filter(|(item, index)| !answers.contains_key(&(item.id.clone(), *index))).collect();
     let requests = missing.into_iter().map(async |(item, index)| {
-        let prompt = prompt(&settings.prompt, &item.prompt, &item.func_name)?;
+        let prompt = template.render(&item.prompt, &item.func_name)?;
         let seed = request_seed(seed, &format!("{}/{index}", item.id));
         let completions = ask(&client, &client.request(&prompt, seed), &budget).await?;
         Ok::<_, Failure>(SavedAnswer { gen_answer_id: item.id.clone(), index, completions })
@@ -103,18 +125,6 @@ pub async fn generate(
     let completions: Vec<Completion> = wanted.filter_map(completion).collect();
     json_lines::write(&out.join("completions.jsonl"), &completions)?;
     Ok(completions)
-}
-
-/// The prompt for an item. `template` is the value of `--prompt`.
-fn prompt(template: &str, prompt: &str, function_name: &str) -> Result<String, Failure> {
-    match template {
-        "plain" => Ok(prompt.to_owned()),
-        "evaluate" => Ok(format!(
-            "{prompt}\n\nAnswer with one Python code block. The function is called as `{function_name}(**input_dict)`, so \
-             its parameters must have the names that the inputs have."
-        )),
-        other => Err(Failure::Usage(format!("--prompt {other}: an evaluation has only `evaluate` and `plain`"))),
-    }
 }
 
 /// Asks for one answer. Returns `None` if the server refuses this request or always fails on it.

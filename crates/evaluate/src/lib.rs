@@ -13,21 +13,23 @@
 //! 5. `score` computes pass@k, and [`summary`] the totals. `html_report` shows them.
 //!
 //! [`compare`] compares two evaluations. [`make_test`] builds a test set from samples. [`serve`] is an HTTP server that
-//! gives a [`reward`] to each answer, for reinforcement learning.
+//! gives a [`reward`] to each answer, for reinforcement learning. [`format`](mod@format) reads what earlier releases stored.
 
 pub mod compare;
 pub mod completion;
 pub mod evaluation;
+pub mod format;
 pub mod generate;
 mod html_report;
 pub mod item;
 mod json_lines;
 pub mod make_test;
+mod prompt;
 pub mod published;
 pub mod reference;
 pub mod reward;
 pub mod runner;
-mod score;
+pub mod score;
 pub mod serve;
 mod similarity;
 pub mod summary;

@@ -6,12 +6,15 @@ use std::{
 };
 
 use dataset::{output::read, random::Random};
+use futures_util::{StreamExt, TryStreamExt, stream};
 use python::literals::strings::json_ascii;
 use records::{Example, Sample};
 use runtime::error::Failure;
 use serde_json::{Value, json};
 
-use super::{evenly_spaced, similarity::SimilarityIndex};
+use super::{
+    evenly_spaced, item::Item, reference::ReferenceOutcomes, runner::ProgramRunner, similarity::SimilarityIndex,
+};
 
 /// How many suitable samples are compared with all others, for each item that is wanted. Many of them resemble others.
 const CANDIDATES_PER_ITEM: usize = 20;
@@ -26,8 +29,14 @@ pub struct TestSet {
 
 /// Chooses up to `items` samples from the output folder of a run, or from a file with samples. Each has at least
 /// `held_out` distinct inputs that the prompt does not show. Reads the samples several times, because they may need more
-/// memory than there is.
-pub fn make_test(from: &Path, items: usize, held_out: usize, seed: u64) -> Result<TestSet, Failure> {
+/// memory than there is. With a `runner`, only samples that reproduce their outputs are chosen.
+pub async fn make_test(
+    from: &Path,
+    items: usize,
+    held_out: usize,
+    seed: u64,
+    runner: Option<&ProgramRunner>,
+) -> Result<TestSet, Failure> {
     let (mut samples, mut has_examples) = (0, false);
     // The suitable samples with the smallest random numbers, each with its position among the functions.
     let mut candidates: BTreeMap<(usize, usize), Sample> = BTreeMap::new();
@@ -61,9 +70,39 @@ pub fn make_test(from: &Path, items: usize, held_out: usize, seed: u64) -> Resul
     let unique = candidates.iter().enumerate().filter(|(at, (_, sample))| !similarity.has_similar(*at, sample));
     let mut unique: Vec<(usize, &Sample)> = unique.map(|(_, ((_, position), sample))| (*position, sample)).collect();
     unique.sort_by_key(|(_, sample)| sample.code.lines().count());
+    if let Some(runner) = runner {
+        drop_unstable(&mut unique, items, runner).await?;
+    }
     let mut chosen = evenly_spaced(unique, items);
     chosen.sort_by_key(|(position, _)| *position);
     Ok(TestSet { rows: chosen.into_iter().map(|(_, sample)| published_row(sample)).collect(), samples })
+}
+
+/// Runs the candidates that would be chosen and removes those that fail, until all that would be chosen have passed.
+async fn drop_unstable(
+    candidates: &mut Vec<(usize, &Sample)>,
+    items: usize,
+    runner: &ProgramRunner,
+) -> Result<(), Failure> {
+    let mut is_stable: HashMap<usize, bool> = HashMap::new();
+    loop {
+        let mut unchecked = evenly_spaced(candidates.clone(), items);
+        unchecked.retain(|(position, _)| !is_stable.contains_key(position));
+        if unchecked.is_empty() {
+            return Ok(());
+        }
+        let checks = unchecked.into_iter().map(async |(position, sample)| {
+            let item: Item = serde_json::from_value(published_row(sample)).map_err(anyhow::Error::from)?;
+            let reference = ReferenceOutcomes::compute(&item, runner, 0.0).await?;
+            let has_passed = reference.scoreable().count() == sample.examples.len();
+            if !has_passed {
+                tracing::warn!(id = sample.id, "leaving out a sample that does not reproduce its outputs");
+            }
+            Ok::<_, Failure>((position, has_passed))
+        });
+        is_stable.extend(stream::iter(checks).buffer_unordered(runner.concurrency(1)).try_collect::<Vec<_>>().await?);
+        candidates.retain(|(position, _)| is_stable.get(position) != Some(&false));
+    }
 }
 
 /// Reads one sample of each function, and passes every sample to `see`.
@@ -96,14 +135,25 @@ fn count_held_out(sample: &Sample) -> usize {
 
 fn published_row(sample: &Sample) -> Value {
     let inputs: String = sample.examples.iter().map(|example| format!("    dict({}),\n", example.input)).collect();
+    let block = format!("examples = [\n{inputs}]");
+    let entries = python::entries(&block).unwrap_or_default();
+    let as_dict = |entry: &Option<python::Entry>| {
+        let pairs: Vec<_> = entry.iter().flatten().map(|(name, source)| format!("'{name}': {source}")).collect();
+        json_ascii(&format!("{{{}}}", pairs.join(", ")))
+    };
     json!({
         "id": sample.id,
         "prompt": sample.prompt,
         "func_name": sample.function_name,
-        "example_str": format!("examples = [\n{inputs}]"),
+        "example_str": block,
+        "example_inputs": entries.iter().map(as_dict).collect::<Vec<_>>(),
+        "parsed_inputs": entries,
         "example_outputs": sample.examples.iter().map(|example| published_output(example, &sample.code)).collect::<Vec<_>>(),
         "choosed_example_idx": sample.shown, // spelt as published
         "code": sample.code,
+        "exec_code": sample.code,
+        "exec_status": true,
+        "output": format!("The function is:\n\n```python\n{}\n```", sample.code),
     })
 }
 

@@ -202,6 +202,12 @@ pub struct ExcludedInputs {
     pub shown: usize,
     /// Number of held-out inputs. The prompt shows neither them nor inputs that equal them.
     pub held_out: usize,
+    /// Whether a shown input is scoreable.
+    #[serde(default)]
+    pub shown_scoreable: bool,
+    /// Whether a held-out input is scoreable.
+    #[serde(default)]
+    pub held_out_scoreable: bool,
     /// The excluded inputs by index, with the reason.
     #[serde(rename = "aside")]
     pub reasons: BTreeMap<usize, Exclusion>,
@@ -219,6 +225,8 @@ impl ExcludedInputs {
             inputs: reference.inputs.len(),
             shown: count(|input| input.shown),
             held_out: count(|input| input.held_out),
+            shown_scoreable: count(|input| input.shown && input.expected.is_ok()) > 0,
+            held_out_scoreable: count(|input| input.held_out && input.expected.is_ok()) > 0,
             reasons: reference.inputs.iter().enumerate().filter_map(exclusion).collect(),
             problem: reference.problem.clone(),
         }

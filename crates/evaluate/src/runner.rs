@@ -16,6 +16,7 @@ use runtime::{
     error::Failure,
     telemetry::{Telemetry, register},
 };
+use tokio::sync::Semaphore;
 use worker_exec::{ExecSettings, Executor};
 
 use super::item::Item;
@@ -25,8 +26,6 @@ const OUTAGE_TIMEOUT: Duration = Duration::from_secs(120);
 const OUTAGE_RETRY_DELAY: Duration = Duration::from_secs(1);
 /// Largest request as JSON. The broker refuses larger messages.
 const MAX_REQUEST_BYTES: usize = 3 * json_size::MAX_BYTES;
-/// About how many programs are sent to a fleet at once.
-const PROGRAMS_IN_FLIGHT: usize = 1000;
 
 /// The problem recorded for a program that could not be run although others could. It is tried again when the
 /// evaluation is continued.
@@ -36,6 +35,10 @@ pub const ALL_ATTEMPTS_FAILED: &str = "every attempt to run the program failed";
 pub struct ProgramRunner {
     place: Place,
     environment: ExecutionEnvironment,
+    /// Largest number of programs that are sent to a fleet at once.
+    max_in_flight: usize,
+    /// One permit for each of them.
+    in_flight: Semaphore,
 }
 
 enum Place {
@@ -45,11 +48,21 @@ enum Place {
 }
 
 impl ProgramRunner {
+    fn new(environment: ExecutionEnvironment, place: Place) -> Self {
+        let max_in_flight = Semaphore::MAX_PERMITS;
+        Self { place, environment, max_in_flight, in_flight: Semaphore::new(max_in_flight) }
+    }
+
+    /// Limits the number of programs that are sent to a fleet at once.
+    pub fn with_max_in_flight(self, max_in_flight: usize) -> Self {
+        Self { max_in_flight, in_flight: Semaphore::new(max_in_flight), ..self }
+    }
+
     /// Starts sandboxes in this process.
     pub async fn start_local(settings: &ExecSettings, telemetry: &Telemetry) -> Result<Self, Failure> {
         let executor = Executor::start(settings).await?;
         executor.metrics().register(&telemetry.registry).map_err(anyhow::Error::from)?;
-        Ok(Self { environment: executor.place(), place: Place::Local(executor) })
+        Ok(Self::new(executor.place(), Place::Local(executor)))
     }
 
     /// Connects to the broker of a fleet and waits until a worker replies.
@@ -66,7 +79,7 @@ impl ProgramRunner {
         tracing::info!(python = answer.place.sandbox.python, "connected to the workers");
         let watched = queue.clone();
         telemetry.ready_while(move || watched.is_connected());
-        Ok(Self { environment: answer.place, place: Place::Fleet(queue, caller) })
+        Ok(Self::new(answer.place, Place::Fleet(queue, caller)))
     }
 
     /// The sandbox and limits that programs run with.
@@ -79,7 +92,7 @@ impl ProgramRunner {
     pub fn concurrency(&self, answers: usize) -> usize {
         match &self.place {
             Place::Local(executor) => executor.concurrency(),
-            Place::Fleet(..) => PROGRAMS_IN_FLIGHT.div_ceil(answers.max(1)),
+            Place::Fleet(..) => self.max_in_flight.div_ceil(answers.max(1)),
         }
     }
 
@@ -158,7 +171,10 @@ impl ProgramRunner {
         }
         let answer = match &self.place {
             Place::Local(executor) => run_locally(executor, &request).await?,
-            Place::Fleet(_, caller) => call(caller, &request).await?,
+            Place::Fleet(_, caller) => {
+                let _permit = self.in_flight.acquire().await;
+                call(caller, &request).await?
+            }
         };
         match answer {
             None => Ok(Err(ALL_ATTEMPTS_FAILED.to_owned())),

@@ -2,12 +2,48 @@
 
 use std::fmt;
 
+use runtime::error::Failure;
 use serde::{Deserialize, Serialize};
 
-/// Number of resamples for a confidence interval.
-const RESAMPLES: usize = 2000;
+/// Default number of resamples for a confidence interval.
+pub const RESAMPLES: u32 = 2000;
 /// Separates this use of the seed from others.
 const SEED_CONTEXT: &str = "case2code eval 2026-11 resamples of the items";
+
+/// Which scores are computed, and how. None of this changes a verdict.
+#[derive(Clone, Debug)]
+pub struct Scoring {
+    /// The values of k. If there are none, the usual ones are taken.
+    pub k: Vec<usize>,
+    /// Number of resamples for a confidence interval.
+    pub resamples: u32,
+    /// The seed of the resamples.
+    pub seed: u64,
+}
+
+impl Default for Scoring {
+    fn default() -> Self {
+        Self { k: Vec::new(), resamples: RESAMPLES, seed: 0 }
+    }
+}
+
+impl Scoring {
+    /// Fails if a k cannot be computed from this many answers to each item.
+    pub fn check(&self, answers: usize) -> Result<(), Failure> {
+        match self.k.iter().find(|k| !(1..=answers).contains(k)) {
+            Some(k) => Err(Failure::Usage(format!("--k {k}: must be from 1 to {answers}, the completions per item"))),
+            None => Ok(()),
+        }
+    }
+
+    /// The values of k for this many answers to each item.
+    pub(super) fn ks(&self, answers: usize) -> Vec<usize> {
+        if !self.k.is_empty() {
+            return self.k.clone();
+        }
+        [1, 2, 5, 10, 20, 50, 100].into_iter().filter(|k| *k < answers).chain([answers]).collect()
+    }
+}
 
 /// pass@k for one k and one kind of verdict.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -18,6 +54,7 @@ pub struct Score {
     pub ci95: Option<[f64; 2]>,
     /// Items for which one of the first k answers in the file is right, as the published evaluation counts.
     pub passed: usize,
+    /// Number of items.
     pub items: usize,
 }
 
@@ -33,12 +70,17 @@ impl fmt::Display for Score {
 }
 
 /// Computes pass@k. `items` says for each item which of its answers are right.
-pub fn pass_at_k(items: &[Vec<bool>], k: usize, seed: u64) -> Score {
+pub fn pass_at_k(items: &[Vec<bool>], k: usize, scoring: &Scoring) -> Score {
     let estimates: Vec<f64> =
         items.iter().map(|correct| unbiased(correct.len(), correct.iter().filter(|c| **c).count(), k)).collect();
     let passed = items.iter().filter(|correct| correct.iter().take(k).any(|is_correct| *is_correct)).count();
     let mean = (!estimates.is_empty()).then(|| estimates.iter().sum::<f64>() / estimates.len() as f64);
-    Score { unbiased: mean, ci95: confidence_interval(&estimates, seed), passed, items: items.len() }
+    Score {
+        unbiased: mean,
+        ci95: confidence_interval(&estimates, scoring.resamples, scoring.seed),
+        passed,
+        items: items.len(),
+    }
 }
 
 /// The estimate for one item with `n` answers of which `c` are right: 1 - C(n-c, k) / C(n, k).
@@ -50,13 +92,13 @@ fn unbiased(n: usize, c: usize, k: usize) -> f64 {
 }
 
 /// Draws resamples of the items and returns the range that holds the middle 95% of their means.
-fn confidence_interval(estimates: &[f64], seed: u64) -> Option<[f64; 2]> {
-    if estimates.is_empty() {
+fn confidence_interval(estimates: &[f64], resamples: u32, seed: u64) -> Option<[f64; 2]> {
+    if estimates.is_empty() || resamples == 0 {
         return None;
     }
     let mut stream = blake3::Hasher::new_derive_key(SEED_CONTEXT).update(&seed.to_le_bytes()).finalize_xof();
     let mut random_bytes = vec![0; estimates.len() * 8];
-    let mut means: Vec<f64> = (0..RESAMPLES)
+    let mut means: Vec<f64> = (0..resamples)
         .map(|_| {
             stream.fill(&mut random_bytes);
             let (draws, _) = random_bytes.as_chunks::<8>();
@@ -73,7 +115,7 @@ fn confidence_interval(estimates: &[f64], seed: u64) -> Option<[f64; 2]> {
 
 #[cfg(test)]
 mod tests {
-    use super::{pass_at_k, unbiased};
+    use super::{Scoring, pass_at_k, unbiased};
 
     #[test]
     fn the_estimate_is_exact() {
@@ -93,13 +135,13 @@ mod tests {
     #[test]
     fn scores_include_the_published_count() {
         let items = [vec![false, true], vec![true, true], vec![false, false], vec![true, false]];
-        let one = pass_at_k(&items, 1, 0);
+        let one = pass_at_k(&items, 1, &Scoring::default());
         assert_eq!((one.unbiased, one.passed, one.items), (Some(0.5), 2, 4));
-        let two = pass_at_k(&items, 2, 0);
+        let two = pass_at_k(&items, 2, &Scoring::default());
         assert_eq!((two.unbiased, two.passed), (Some(0.75), 3));
         let [low, high] = two.ci95.expect("there are items");
         assert!(low < 0.75 && 0.75 < high && high <= 1.0, "{low} {high}");
-        assert_eq!(pass_at_k(&items, 2, 0), two);
-        assert_eq!(pass_at_k(&[], 1, 0).ci95, None);
+        assert_eq!(pass_at_k(&items, 2, &Scoring::default()), two);
+        assert_eq!(pass_at_k(&[], 1, &Scoring::default()).ci95, None);
     }
 }

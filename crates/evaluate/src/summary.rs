@@ -7,9 +7,10 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
 use super::{
+    format::FORMAT,
     published::RawVerdict,
     reference::{ExcludedInputs, Exclusion},
-    score::{Score, pass_at_k},
+    score::{Score, Scoring, pass_at_k},
     verdict::{CleanVerdict, JudgedItem, Verdict},
 };
 
@@ -54,6 +55,8 @@ pub struct InputCounts {
 /// The content of `summary.json`.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct Summary {
+    /// Version of the format of the evaluation.
+    pub format: u64,
     /// Version of this program.
     pub version: String,
     /// Everything that the verdicts depend on.
@@ -86,7 +89,13 @@ pub struct Summary {
 
 impl Summary {
     /// Summarises the verdicts on all items.
-    pub fn new(items: &[&JudgedItem], identity: Value, sandbox: SandboxInfo, unknown: usize, seed: u64) -> Self {
+    pub fn new(
+        items: &[&JudgedItem],
+        identity: Value,
+        sandbox: SandboxInfo,
+        unknown: usize,
+        scoring: &Scoring,
+    ) -> Self {
         let verdicts = || items.iter().flat_map(|item| &item.verdicts);
         let per_item = items.iter().map(|item| item.verdicts.len()).max().unwrap_or(0);
         let (mut inputs, mut set_aside) = (InputCounts::default(), BTreeMap::new());
@@ -102,13 +111,13 @@ impl Summary {
             // Items on which the verdict cannot be given are left out.
             let score = |is_correct: fn(&Verdict) -> Option<bool>| {
                 let of_item = |item: &&JudgedItem| item.verdicts.iter().map(is_correct).collect::<Option<Vec<_>>>();
-                pass_at_k(&items.iter().filter_map(of_item).collect::<Vec<_>>(), k, seed)
+                pass_at_k(&items.iter().filter_map(of_item).collect::<Vec<_>>(), k, scoring)
             };
             let [raw, clean, shown, held_out] = VERDICT_KINDS.map(|(_, is_correct)| score(is_correct));
             (k, Scores { raw, clean, shown, held_out })
         };
-        let usual = [1, 2, 5, 10, 20, 50, 100].into_iter().filter(|k| *k < per_item);
         let mut summary = Self {
+            format: FORMAT,
             version: env!("CARGO_PKG_VERSION").to_owned(),
             identity,
             sandbox,
@@ -124,7 +133,7 @@ impl Summary {
                 use CleanVerdict::{Correct, Unscoreable, Wrong};
                 [Correct, Wrong, Unscoreable].map(|verdict| (verdict, 0)).into()
             },
-            pass_at: usual.chain([per_item]).map(scores).collect(),
+            pass_at: scoring.ks(per_item).into_iter().map(scores).collect(),
             inputs,
             set_aside,
             items_set_aside: items.iter().filter(|item| item.excluded.has_all_inputs()).count(),

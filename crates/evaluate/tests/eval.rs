@@ -22,6 +22,7 @@ type Result<T = ()> = std::result::Result<T, Box<dyn std::error::Error>>;
 
 fn exec(slots: usize) -> ExecSettings {
     ExecSettings {
+        sandbox_programs: 20_000,
         sandbox: SandboxChoice::Namespace,
         python: None,
         sandbox_image: String::new(),
@@ -62,7 +63,17 @@ fn evaluation() -> Result<(Evaluation, Vec<(String, String)>)> {
             names.push((name(&case), file));
         }
     }
-    Ok((Evaluation { items, data_hash: String::new(), completions, float_tolerance: 0.0, seed: 0 }, names))
+    Ok((
+        Evaluation {
+            items,
+            data_hash: String::new(),
+            completions,
+            float_tolerance: 0.0,
+            completions_file_hash: None,
+            scoring: Default::default(),
+        },
+        names,
+    ))
 }
 
 /// Whether `actual` has all fields of `expected` with the same values. It may have more.
@@ -219,7 +230,7 @@ fn errors_name_the_invalid_row() -> Result {
         "{\"gen_answer_id\": \"a\", \"completions\": [\"x\", \"y\"]}\n{\"id\": 7, \"completions\": \"z\"}\n\
          {\"id\": 8, \"gen_answer_id\": \"b\", \"completions\": \"\\ud800\"}\n",
     )?;
-    let completions = read_completions(&path)?;
+    let (completions, _) = read_completions(&path)?;
     let read: Vec<_> = completions.iter().map(|c| (c.gen_answer_id.as_str(), c.completions.as_str())).collect();
     assert_eq!(read, [("a", "x"), ("a", "y"), ("7", "z"), ("b", "\u{fffd}")]);
     assert!(read_completions(&scratch.path().join("none")).is_err());

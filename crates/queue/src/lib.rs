@@ -13,7 +13,11 @@ pub mod rabbitmq;
 pub mod stage;
 pub mod worker_process;
 
-use std::{fmt, pin::Pin, time::Duration};
+use std::{
+    fmt,
+    pin::Pin,
+    time::{Duration, SystemTime},
+};
 
 use records::message::Message;
 use tokio_util::sync::CancellationToken;
@@ -153,6 +157,8 @@ pub struct Delivery {
     pub message: Message,
     /// How many times it was delivered before without being acknowledged.
     pub delivery_count: u64,
+    /// When it was published, by the clock of its publisher. `None` if that is not known.
+    pub published: Option<SystemTime>,
     /// Tells the queue what became of the message.
     pub receipt: Box<dyn Receipt>,
 }

@@ -121,7 +121,7 @@ impl Consumer for MemoryConsumer {
         }
         let message = self.0.waiting.lock().unwrap_or_else(PoisonError::into_inner).pop_front()?;
         let receipt = MemoryReceipt { channel: Arc::clone(&self.0), message: Some(message.clone()) };
-        Some(Delivery { message, delivery_count: 0, receipt: Box::new(receipt) })
+        Some(Delivery { message, delivery_count: 0, published: None, receipt: Box::new(receipt) })
     }
 
     async fn retire(self) {

@@ -5,23 +5,33 @@ use std::{
     sync::{Mutex, PoisonError, mpsc},
 };
 
-/// How many jobs per core may be started before the result of the first one is taken.
+/// How many jobs per thread may be started before the result of the first one is taken.
 const STARTED_AHEAD: usize = 4;
 
 /// Runs `work` on each job that `next` returns, until it returns none. Passes the results to `take`, in the order of the
 /// jobs. Both run on the calling thread. Stops at the first error of `take`.
 pub fn for_each_in_order<J: Send, R: Send, E>(
+    next: impl FnMut() -> Option<J>,
+    work: impl Fn(J) -> R + Sync,
+    take: impl FnMut(R) -> Result<(), E>,
+) -> Result<(), E> {
+    for_each_in_order_on(None, next, work, take)
+}
+
+/// Like [`for_each_in_order`], with this number of threads. `None` starts one for each core.
+pub fn for_each_in_order_on<J: Send, R: Send, E>(
+    threads: Option<usize>,
     mut next: impl FnMut() -> Option<J>,
     work: impl Fn(J) -> R + Sync,
     mut take: impl FnMut(R) -> Result<(), E>,
 ) -> Result<(), E> {
-    let cores = std::thread::available_parallelism().map_or(1, usize::from);
+    let threads = threads.unwrap_or_else(|| std::thread::available_parallelism().map_or(1, usize::from)).max(1);
     // Each job comes with the channel for its result.
     let (start, started) = mpsc::channel::<(J, mpsc::Sender<R>)>();
     let started = Mutex::new(started);
     std::thread::scope(|scope| {
         let start = start; // dropped at the end of this closure, which ends the threads
-        for _ in 0..cores {
+        for _ in 0..threads {
             scope.spawn(|| {
                 loop {
                     let job = started.lock().unwrap_or_else(PoisonError::into_inner).recv();
@@ -32,7 +42,7 @@ pub fn for_each_in_order<J: Send, R: Send, E>(
         }
         let mut results = VecDeque::new();
         loop {
-            while results.len() < cores * STARTED_AHEAD
+            while results.len() < threads * STARTED_AHEAD
                 && let Some(job) = next()
             {
                 let (sender, result) = mpsc::channel();
@@ -50,6 +60,14 @@ pub fn for_each_in_order<J: Send, R: Send, E>(
 #[cfg(test)]
 mod tests {
     use super::for_each_in_order;
+
+    #[test]
+    fn the_given_number_of_threads_works_at_once() {
+        let (mut jobs, all_started, mut threads) = (0..5, std::sync::Barrier::new(5), std::collections::HashSet::new());
+        let work = |_| (all_started.wait(), std::thread::current().id()).1;
+        let take = |thread| threads.insert(thread).then_some(()).ok_or("a thread had two jobs");
+        assert_eq!(super::for_each_in_order_on(Some(5), || jobs.next(), work, take), Ok(()));
+    }
 
     #[test]
     fn results_come_in_order_until_an_error() {

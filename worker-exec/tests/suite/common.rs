@@ -104,6 +104,7 @@ pub fn behaviours() -> Vec<Case> {
 /// Settings for one program at a time, with short limits.
 pub fn settings(sandbox: SandboxChoice) -> ExecSettings {
     ExecSettings {
+        sandbox_programs: 20_000,
         sandbox,
         // An ordinary user must be able to run it too.
         python: Some("/usr/bin/python3".into()),

@@ -81,7 +81,7 @@ pub async fn consume<S: Stage, Q: Queue>(
     stop: CancellationToken,
 ) {
     let concurrency = u16::try_from(concurrency.max(1)).unwrap_or(u16::MAX);
-    metrics.begin(S::NAME);
+    metrics.begin(S::NAME, concurrency);
     let slots = Arc::new(Semaphore::new(concurrency.into()));
     let mut consumers = vec![queue.consume(route.isolated, 1)];
     // Whether to take other than isolated records, and how many of each queue.

@@ -67,7 +67,8 @@ impl<S: Stage, Q: Queue> Worker<S, Q> {
     /// Processes a message, publishes what follows from it, and then acknowledges it.
     pub async fn handle(&self, delivery: Delivery, is_isolated: bool) {
         let stage = S::NAME.as_str();
-        let Delivery { message, delivery_count, receipt } = delivery;
+        let Delivery { message, delivery_count, published, receipt } = delivery;
+        let _in_flight = self.metrics.receive(S::NAME, published);
         let hash = self.hasher.hash_one(&message);
         let published_at = Arc::clone(self.unacknowledged.lock().await.entry(hash).or_default());
         // Waits if the same message is being processed already.

@@ -125,7 +125,8 @@ async fn pass_on(queue: &RabbitQueue, from: QueueName, subscription: Subscriptio
                 match read(queue, &receipt.delivery) {
                     Ok(message) => {
                         let delivery_count = wire::delivery_count(&receipt.delivery);
-                        let delivery = Delivery { message, delivery_count, receipt };
+                        let published = wire::published(&receipt.delivery.properties);
+                        let delivery = Delivery { message, delivery_count, published, receipt };
                         if let Err(unsent) = to.send(delivery).await {
                             requeue(unsent.0.receipt).await;
                         }

@@ -80,7 +80,17 @@ impl RabbitQueue {
 
     /// Publishes the run status to the queue `.progress`, where it replaces the previous one.
     pub async fn tell(&self, run_status: &[u8]) -> Result<(), QueueError> {
-        self.publish_bytes(QueueName::Progress, run_status, BasicProperties::default()).await
+        let now = std::time::UNIX_EPOCH.elapsed().unwrap_or_default().as_secs();
+        self.publish_bytes(QueueName::Progress, run_status, BasicProperties::default().with_timestamp(now)).await
+    }
+
+    /// Returns the latest run status, and when it was published, in seconds since 1970, if it says so.
+    pub async fn run_status(&self) -> Result<Option<(Vec<u8>, Option<u64>)>, QueueError> {
+        Ok(self
+            .read(QueueName::Progress, 1)
+            .await?
+            .pop()
+            .map(|message| (message.data, *message.properties.timestamp())))
     }
 
     /// Whether a process holds the lock of `role` (`submit` or `sink`).

@@ -1,5 +1,7 @@
 //! Converts messages to AMQP properties and back. The property `type` names the record, headers contain the rest.
 
+use std::time::{Duration, SystemTime, UNIX_EPOCH};
+
 use lapin::{
     BasicProperties,
     message::Delivery,
@@ -13,6 +15,9 @@ use records::{
 /// The header that says why a message became a dead letter.
 const REASON: &str = "reason";
 
+/// The header that says when a message was published, in milliseconds since 1970. Only metrics use it.
+const PUBLISHED: &str = "published_ms";
+
 /// The delivery mode of messages that survive a restart of the broker.
 pub const PERSISTENT: u8 = 2;
 
@@ -22,6 +27,7 @@ pub fn properties(message: &Message) -> BasicProperties {
     let mut number = |name: &str, value: u64| {
         headers.insert(name.into(), AMQPValue::LongLongInt(i64::try_from(value).unwrap_or(i64::MAX)));
     };
+    number(PUBLISHED, UNIX_EPOCH.elapsed().unwrap_or_default().as_millis() as u64);
     number("shard", message.address.shard);
     number("index", message.address.index);
     number("attempt", message.attempt.into());
@@ -61,6 +67,11 @@ pub fn copy_properties(properties: &BasicProperties, reason: Option<&str>) -> Ba
         copy = copy.with_reply_to(queue.clone());
     }
     copy
+}
+
+/// Returns when a message was published, if it says so.
+pub fn published(properties: &BasicProperties) -> Option<SystemTime> {
+    UNIX_EPOCH.checked_add(Duration::from_millis(number(properties.headers().as_ref()?, PUBLISHED)?))
 }
 
 /// Returns how many times a message was delivered before. Without the header of quorum queues, this is 1 for any

@@ -1,0 +1,58 @@
+//! The template that words the question to a model.
+
+use std::{fmt::Display, path::Path};
+
+use minijinja::{AutoEscape, Environment, UndefinedBehavior, context};
+use runtime::error::Failure;
+
+/// Evaluations store the hash of their template, so any change here keeps stopped ones from continuing.
+const BUILT_IN: [(&str, &str); 2] = [
+    (
+        "evaluate",
+        "{{ prompt }}\n\nAnswer with one Python code block. The function is called as `{{ func_name }}(**input_dict)`, \
+         so its parameters must have the names that the inputs have.\n",
+    ),
+    ("plain", "{{ prompt }}"),
+];
+
+/// A template that is known to show the item's prompt.
+pub struct QuestionTemplate {
+    name: String,
+    environment: Environment<'static>,
+    /// The BLAKE3 hash of its text.
+    pub hash: String,
+}
+
+impl QuestionTemplate {
+    /// Loads `NAME.jinja` from `folder` if it is there, and otherwise the built-in template of this name.
+    pub fn load(name: &str, folder: Option<&Path>) -> Result<Self, Failure> {
+        let file = folder.map(|folder| folder.join(format!("{name}.jinja"))).filter(|file| file.exists());
+        let text = match (file, BUILT_IN.iter().find(|(known, _)| *known == name)) {
+            (Some(file), _) => {
+                std::fs::read_to_string(&file).map_err(|error| invalid(name, format!("{}: {error}", file.display())))?
+            }
+            (None, Some((_, text))) => (*text).to_owned(),
+            (None, None) => return Err(invalid(name, "choose `evaluate`, `plain`, or a template in --prompts-dir")),
+        };
+        let hash = blake3::hash(text.as_bytes()).to_string();
+        let mut environment = Environment::new();
+        environment.set_auto_escape_callback(|_| AutoEscape::None);
+        environment.set_undefined_behavior(UndefinedBehavior::Strict);
+        environment.add_template_owned(name.to_owned(), text).map_err(|error| invalid(name, error))?;
+        let template = Self { name: name.to_owned(), environment, hash };
+        if !template.render("<&the prompt>", "f")?.contains("<&the prompt>") {
+            return Err(invalid(name, "the template must contain {{ prompt }}"));
+        }
+        Ok(template)
+    }
+
+    /// The question about an item.
+    pub fn render(&self, prompt: &str, func_name: &str) -> Result<String, Failure> {
+        let template = self.environment.get_template(&self.name);
+        template.and_then(|it| it.render(context! { prompt, func_name })).map_err(|error| invalid(&self.name, error))
+    }
+}
+
+fn invalid(name: &str, problem: impl Display) -> Failure {
+    Failure::Usage(format!("--prompt {name}: {problem}"))
+}
