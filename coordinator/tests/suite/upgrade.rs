@@ -161,7 +161,7 @@ fn newer_and_unknown_formats_are_refused_and_stay_as_they_are() {
 /// Writes rows with a function and a method each. `--collect broad` finds both, and `closure` only the function. Returns
 /// the ids that `profile` gives.
 fn corpus_with_methods(folder: &Path, rows: usize, profile: &str) -> BTreeSet<String> {
-    let row = |k| {
+    let row = |k: usize| {
         // Most are rejected at once, which keeps the test short.
         let value = if k % 10 == 0 { format!("n * {k} + 1") } else { format!("unknown(n, {k})") };
         let content =

@@ -11,7 +11,7 @@ spec:
     spec:
       containers:
         - name: case2code
-          image: case2code/coordinator:0.1.0
+          image: case2code/coordinator:0.2.0
           args: [serve, --address, "0.0.0.0:8080"]
           envFrom: [{configMapRef: {name: case2code}}]
           env:

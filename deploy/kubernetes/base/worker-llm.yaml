@@ -11,7 +11,7 @@ spec:
     spec:
       containers:
         - name: case2code
-          image: case2code/worker-llm:0.1.0
+          image: case2code/worker-llm:0.2.0
           envFrom:
             - configMapRef: {name: case2code}
             - configMapRef: {name: llm}

@@ -8,9 +8,9 @@ components:
   - ../../../prometheus # metrics and alerts; needs the Prometheus operator
   - ../../../grafana # dashboards for the sidecar of the Grafana chart
 images: # your registry
-  - {name: case2code/coordinator, newName: registry.example.org/case2code/coordinator, newTag: 0.1.0}
-  - {name: case2code/worker-llm, newName: registry.example.org/case2code/worker-llm, newTag: 0.1.0}
-  - {name: case2code/worker-exec, newName: registry.example.org/case2code/worker-exec, newTag: 0.1.0}
+  - {name: case2code/coordinator, newName: registry.example.org/case2code/coordinator, newTag: 0.2.0}
+  - {name: case2code/worker-llm, newName: registry.example.org/case2code/worker-llm, newTag: 0.2.0}
+  - {name: case2code/worker-exec, newName: registry.example.org/case2code/worker-exec, newTag: 0.2.0}
 configMapGenerator:
   - name: case2code
     namespace: case2code
