@@ -10,7 +10,9 @@ mod process;
 
 mod eval_fleet;
 mod eval_model;
+mod eval_upgrade;
 mod fleet;
+mod interface;
 mod machine;
 mod metrics_doc;
 mod objects;

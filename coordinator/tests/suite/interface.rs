@@ -1,0 +1,56 @@
+//! Everything that a release offered is still there. `tests/interface/README.md` explains the lists.
+
+use std::{collections::BTreeSet, fs, path::Path, process::Command};
+
+use coordinator::metrics::CoordinatorMetrics;
+use runtime::telemetry::Collectors;
+
+use crate::process::repository;
+
+fn collectors() -> prometheus::Result<Collectors> {
+    let coordinator = CoordinatorMetrics::unregistered()?;
+    let groups: [Collectors; 8] = [
+        vec![Box::new(runtime::telemetry::process_info()?)],
+        queue::consume::StageMetrics::unregistered()?.collectors(),
+        queue::rabbitmq::metrics::BrokerMetrics::unregistered()?.collectors(),
+        worker_llm::metrics::Metrics::unregistered()?.collectors(),
+        worker_exec::metrics::ExecMetrics::unregistered()?.collectors(),
+        evaluate::serve::ServeMetrics::unregistered()?.collectors(),
+        coordinator.submit_collectors(),
+        coordinator.sink_collectors(),
+    ];
+    Ok(groups.into_iter().flatten().collect())
+}
+
+fn current_interface(folder: &Path) -> BTreeSet<String> {
+    let programs = Path::new(env!("CARGO_BIN_EXE_case2code")).parent().expect("a folder");
+    let listed = Command::new("python3").arg(folder.join("list.py")).arg(programs).arg(repository()).output();
+    let listed = listed.expect("python3 is installed");
+    assert!(listed.status.success(), "{}", String::from_utf8_lossy(&listed.stderr));
+    let mut lines: BTreeSet<_> = String::from_utf8_lossy(&listed.stdout).lines().map(str::to_owned).collect();
+    for collector in collectors().expect("all names are valid") {
+        for (description, family) in collector.desc().iter().zip(collector.collect()) {
+            let kind = format!("{:?}", family.get_field_type()).to_lowercase();
+            lines.insert(format!("metric {} {kind} ({})", family.name(), description.variable_labels.join(", ")));
+        }
+    }
+    lines
+}
+
+#[test]
+fn nothing_that_was_released_is_removed() {
+    let folder = repository().join("coordinator/tests/interface");
+    let (current, snapshot) = (current_interface(&folder), folder.join("current.txt"));
+    if std::env::var_os("ACCEPT").is_some() {
+        fs::write(&snapshot, current.iter().map(|line| format!("{line}\n")).collect::<String>()).expect("a file");
+    }
+    let lines =
+        |path: &Path| -> BTreeSet<_> { fs::read_to_string(path).expect("a list").lines().map(str::to_owned).collect() };
+    let files = fs::read_dir(&folder).expect("a folder").map(|entry| entry.expect("a file").path());
+    let releases: Vec<_> = files.filter(|path| *path != snapshot && path.extension() == snapshot.extension()).collect();
+    assert!(releases.len() >= 2, "the list of a release is missing");
+    let removed: BTreeSet<_> = releases.iter().flat_map(|release| &lines(release) - &current).collect();
+    assert!(removed.is_empty(), "this was released and must keep working: {removed:#?}");
+    let changed = &lines(&snapshot) ^ &current;
+    assert!(changed.is_empty(), "the interface has changed; if that is intended, use ACCEPT=1: {changed:#?}");
+}
