@@ -54,6 +54,7 @@ pub fn write_results(
             "seconds": (status.seconds() * 1000.0).round() / 1000.0,
             "outcomes_resumed": status.resumed_outcomes,
             "duplicates_dropped": status.duplicates,
+            "outcomes_out_of_order": status.out_of_order,
         },
     });
     let report = out.join("report.html");

@@ -7,7 +7,7 @@ use dataset::{
     shard::{ShardSummary, Target, write_parts},
     stages,
 };
-use runtime::error::Failure;
+use runtime::{error::Failure, format::FORMAT};
 use serde_json::{Value, json};
 
 use crate::{
@@ -32,7 +32,12 @@ pub fn reassemble(from: &Path, out: &Path, settings: &AssembleSettings, seed: Op
     identity.extend(identity::of_samples(settings));
     identity.insert("seed".into(), json!(seed));
     let folder = OutputFolder::open(out)?;
-    if !folder.is_finished(&identity, None)? {
+    // Formats 1 and 2 lack some settings. They cannot have differed.
+    let mut comparable = identity.clone();
+    if finish::read_run_json(out).is_ok_and(|before| saved::format_of(&before["identity"]) < FORMAT) {
+        comparable.retain(|key, _| run["identity"].get(key).is_some());
+    }
+    if !folder.is_finished(&comparable, None)? {
         if finish::is_unfinished(out) {
             return Err(Failure::Usage(format!("--out {}: {}", out.display(), finish::UNFINISHED)));
         }

@@ -61,6 +61,11 @@ pub(crate) struct RunArgs {
 impl RunArgs {
     pub(crate) async fn run(mut self, context: &Context) -> Result<(), Failure> {
         self.collect = CollectSettings { seed: self.shared.seed, ..self.collect };
+        // The first release had this rule among the filters of `assemble`.
+        let moved = "context_too_long".to_owned();
+        if self.assemble.skip_filters.contains(&moved) && !self.collect.without_screens.contains(&moved) {
+            self.collect.without_screens.push(moved);
+        }
         self.writer = self.writer.under(self.assemble.profile);
         self.exec = self.exec.under(self.assemble.profile).with_imports(&self.collect.imports);
         if self.dry_run {
@@ -234,6 +239,7 @@ fn service_identity(writer: &Writer, executor: &Executor) -> Map<String, Value> 
 fn usage_of(budget: &Budget, model: &Value, accepted: u64) -> Value {
     let (total, mut usage) = (budget.total(), json!(budget.total()));
     usage["model"] = model.clone();
+    usage["seconds_waiting"] = json!(total.waiting_ms as f64 / 1000.0);
     usage["cost"] = json!(budget.cost());
     usage["tokens_per_accepted"] = json!((accepted > 0).then(|| total.tokens() / accepted));
     usage

@@ -20,6 +20,9 @@ pub struct RunStatus {
     pub resumed_outcomes: u64,
     /// Number of outcomes that arrived again and were dropped.
     pub duplicates: u64,
+    /// Number of outcomes that arrived after that of a later item.
+    #[serde(default)]
+    pub out_of_order: u64,
     /// Number of shards. `None` until all items are submitted.
     pub shards: Option<u64>,
     /// Number of shards whose samples are written.

@@ -16,7 +16,10 @@ use runtime::error::Failure;
 use serde::Serialize;
 use serde_json::json;
 
-use crate::{command::print, run_status::RunStatus};
+use crate::{
+    command::{Context, print},
+    run_status::RunStatus,
+};
 
 const WATCH_INTERVAL: Duration = Duration::from_secs(2);
 /// `status` reads at most this many dead letters.
@@ -36,8 +39,8 @@ pub(crate) struct StatusArgs {
 
 impl StatusArgs {
     /// Shows the queues of a run, how far its sink is, and what keeps the run from going on.
-    pub(crate) async fn run(self) -> Result<(), Failure> {
-        let stop = runtime::shutdown::on_signals()?;
+    pub(crate) async fn run(self, context: &Context) -> Result<(), Failure> {
+        let stop = &context.stop;
         let queue = RabbitQueue::connect_to_existing(&self.broker, "status").await?;
         if !self.watch {
             return print(&self.text(&FleetStatus::read(&queue).await.map_err(anyhow::Error::from)?));

@@ -19,13 +19,7 @@ use evaluate::{
     score::{RESAMPLES, Scoring},
 };
 use queue::rabbitmq::BrokerSettings;
-use runtime::{
-    error::Failure,
-    saved_state::lock_folder,
-    settings::finite,
-    shutdown::{on_signals, unless_stopped},
-    telemetry::Telemetry,
-};
+use runtime::{error::Failure, saved_state::lock_folder, settings::finite, shutdown::unless_stopped};
 use serde::{Deserialize, Serialize};
 use worker_exec::settings::{ExecSettings, ImportsArg, SandboxChoice};
 use worker_llm::settings::WriterSettings;
@@ -175,11 +169,6 @@ pub(crate) struct MakeTestArgs {
 }
 
 impl MakeTestArgs {
-    pub(crate) fn run(&self) -> Result<(), Failure> {
-        let context = Context { telemetry: Telemetry::of("make-test", None)?, stop: on_signals()? };
-        tokio::task::block_in_place(|| tokio::runtime::Handle::current().block_on(self.write(&context)))
-    }
-
     /// Starts sandboxes if any of their settings is given.
     async fn start_runner(&self, context: &Context) -> Result<Option<ProgramRunner>, Failure> {
         let Some(exec) = &self.exec else { return Ok(None) };
@@ -193,7 +182,7 @@ impl MakeTestArgs {
         }
     }
 
-    async fn write(&self, context: &Context) -> Result<(), Failure> {
+    pub(crate) async fn run(&self, context: &Context) -> Result<(), Failure> {
         let (seed, runner) = (self.seed.seed.unwrap_or(0), self.start_runner(context).await?);
         let test_set =
             unless_stopped(&context.stop, make_test(&self.from, self.items, self.held_out, seed, runner.as_ref()))

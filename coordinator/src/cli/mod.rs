@@ -97,13 +97,13 @@ pub fn main() -> Result<(), Failure> {
             Command::Assemble(args) => args.run(&context).await,
             Command::Submit(args) => args.run(&context).await,
             Command::Sink(args) => args.run(&context).await,
-            Command::Status(args) => args.run().await,
+            Command::Status(args) => args.run(&context).await,
             Command::Dead(args) => args.run().await,
             Command::Purge(args) => args.run().await,
             Command::Eval(args) => args.run(&context).await,
             Command::Serve(args) => args.run(&context).await,
             Command::Compare(args) => args.run(),
-            Command::MakeTest(args) => args.run(),
+            Command::MakeTest(args) => args.run(&context).await,
             Command::Report(args) => args.run(),
             Command::Show(args) => args.run(),
             Command::Doctor(args) => args.run().await,
@@ -124,13 +124,9 @@ fn is_broken_pipe(error: &anyhow::Error) -> bool {
     error.chain().any(|cause| io_error(cause) == Some(ErrorKind::BrokenPipe))
 }
 
-/// Options that say what a single command does. A settings file cannot contain them.
-const ONLY_ON_THE_COMMAND_LINE: [&str; 4] = ["dry_run", "out", "raw", "until_eof"];
-
 /// The valid keys of a settings file: the flags of all commands, so that one file can serve a whole fleet.
 fn known_keys() -> Vec<String> {
     let command = Cli::command();
     let flags = command.get_subcommands().chain([&command]).flat_map(clap::Command::get_arguments);
-    let names = flags.map(|flag| flag.get_id().to_string());
-    names.filter(|name| !ONLY_ON_THE_COMMAND_LINE.contains(&name.as_str())).collect()
+    flags.map(|flag| flag.get_id().to_string()).collect()
 }

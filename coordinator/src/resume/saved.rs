@@ -54,6 +54,9 @@ pub fn versions_after(run: &Value) -> Vec<String> {
 pub fn implied_settings(identity: &Value) -> Map<String, Value> {
     match format_of(identity) {
         1 => to_map(json!({ "mutants": 0, "min_mutation_score": 0.0, "legacy_columns": true })),
+        2 => to_map(json!({
+            "answers": 1, "added_inputs": 0, "keep_raw": false, "for_eval": false, "legacy_columns": false,
+        })),
         _ => Map::new(),
     }
 }
@@ -87,6 +90,9 @@ pub fn ensure_continues(
         now.remove("sandbox_image_digest"); // the image contains a part of the program
     }
     if format_of(saved) == 1 {
+        if let Some(Value::Array(screens)) = now.get_mut("without_screens") {
+            screens.retain(|screen| screen != "context_too_long"); // it was one of `skip_filters`
+        }
         // `--shown 6` meant 3..6.
         let maximum = |shown: &Value| shown.as_str()?.split_once("..").map(|(_, max)| max.to_owned());
         if now.get("shown").and_then(maximum) == maximum(&saved["shown"]) {
@@ -103,5 +109,7 @@ pub fn ensure_continues(
         now.insert("decontaminate".into(), content_identity::of_files(&settings.decontaminate)?);
         now.insert("exclude".into(), content_identity::of_files(&excluded)?);
     }
-    ensure_same_identity(saved, &Value::Object(now), location)
+    let mut before = implied_settings(saved);
+    before.extend(to_map(saved.clone()));
+    ensure_same_identity(&Value::Object(before), &Value::Object(now), location)
 }

@@ -51,6 +51,8 @@ pub struct Shards {
     /// The journals of the shards that are not written yet.
     open: HashMap<u64, ShardJournal>,
     duplicates: u64,
+    out_of_order: u64,
+    highest_index: u64,
     resumed_outcomes: u64,
     started_unix_s: f64,
 }
@@ -80,6 +82,8 @@ impl Shards {
             state: RunState::default(),
             open: HashMap::new(),
             duplicates: 0,
+            out_of_order: 0,
+            highest_index: 0,
             resumed_outcomes: 0,
             started_unix_s: unix_time(),
         };
@@ -164,6 +168,7 @@ impl Shards {
             outcomes: self.outcomes(),
             resumed_outcomes: self.resumed_outcomes,
             duplicates: self.duplicates,
+            out_of_order: self.out_of_order,
             shards: self.state.shards(),
             written: self.state.written.len() as u64,
             open: self.open.len() as u64,
@@ -273,7 +278,11 @@ impl Shards {
             match change {
                 Change::State(event) => self.save_event(event.clone())?,
                 Change::Seal(request) => self.seal(request.first_shard)?,
-                Change::Outcome { shard, index, record } => outcomes.entry(*shard).or_default().push((*index, record)),
+                Change::Outcome { shard, index, record } => {
+                    self.out_of_order += u64::from(*index < self.highest_index);
+                    self.highest_index = self.highest_index.max(*index);
+                    outcomes.entry(*shard).or_default().push((*index, record));
+                }
             }
         }
         for (shard, outcomes) in outcomes {

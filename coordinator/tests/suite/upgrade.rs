@@ -88,7 +88,10 @@ fn a_stopped_run_of_a_release_continues_with_the_same_command() {
         assert_eq!(ids(&stopped), ids(&finished), "{release}");
         assert_eq!(counts(&stopped)["items"], counts(&finished)["items"]);
         let after = read_samples(&stopped).expect("samples");
-        assert!(!before.is_empty() && after.len() > 2 * before.len() && after.starts_with(&before), "{release}");
+        assert!(
+            !before.is_empty() && after.len() > 2 * before.len() && before.iter().all(|row| after.contains(row)),
+            "{release}"
+        );
         let run = run_json(&stopped);
         assert_eq!(run["versions"], json!([format!("0.1.0 ({release})"), env!("CARGO_PKG_VERSION")]));
         for setting in ["collect", "shown"] {

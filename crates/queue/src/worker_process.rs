@@ -25,6 +25,7 @@ use crate::{
 
 /// Fleet worker: takes records from the queues of a run, and publishes the results.
 #[derive(Args)]
+#[command(next_help_heading = "General")]
 struct WorkerArgs {
     /// Settings file (TOML). Its keys are the names of the flags, with underscores
     #[arg(long, value_name = "FILE", env = "CASE2CODE_CONFIG")]

@@ -5,6 +5,7 @@
 //! all of them. The variable of a flag is named `CASE2CODE_…` after it, and so is its key in the settings file.
 
 use std::{
+    any::TypeId,
     ffi::OsString,
     path::{Path, PathBuf},
     time::{Duration, Instant},
@@ -21,6 +22,9 @@ use serde_json::{Map, Value};
 
 use crate::{error::Failure, log_throttle::LogThrottle};
 
+/// Options that say what a single command does. They have no effect in a settings file.
+const ONLY_ON_THE_COMMAND_LINE: [&str; 4] = ["dry_run", "out", "raw", "until_eof"];
+
 /// Reads the settings of this process. `command` may have subcommands, and a flag `--config` for the settings file.
 /// Ends the process after `--help` and after wrong flags.
 pub fn read(command: Command) -> Result<ArgMatches, Failure> {
@@ -36,7 +40,10 @@ pub fn read_with_saved(
     let command = without_empty_variables(command);
     let mut arguments: Vec<OsString> = std::env::args_os().collect();
     let matches = command.clone().get_matches_from(&arguments);
-    let file = matches.get_one::<PathBuf>("config").map(|file| read_file(file)).transpose()?.unwrap_or_default();
+    let mut file = matches.get_one::<PathBuf>("config").map(|file| read_file(file)).transpose()?.unwrap_or_default();
+    for key in ONLY_ON_THE_COMMAND_LINE.into_iter().filter(|key| file.remove(*key).is_some()) {
+        tracing::warn!("`{key}` has no effect in a settings file; give it on the command line");
+    }
     let (subcommand, matches) = match matches.subcommand() {
         Some((name, matches)) => (command.find_subcommand(name), matches),
         None => (None, &matches),
@@ -112,6 +119,13 @@ fn further_arguments(flag: &Arg, matches: &ArgMatches, file: &Map<String, Value>
         None if source == Some(ValueSource::EnvVariable) => return Ok(Vec::new()),
         None => file.get(id).map_or_else(Vec::new, texts),
     };
+    let is_bool = flag.get_value_parser().type_id() == TypeId::of::<bool>();
+    let spelled = |value: String| match value.to_lowercase().as_str() {
+        "true" | "1" | "yes" | "on" if is_bool => "true".to_owned(),
+        "false" | "0" | "no" | "off" if is_bool => "false".to_owned(),
+        _ => value,
+    };
+    let values: Vec<String> = values.into_iter().map(spelled).collect();
     if !matches!(flag.get_action(), ArgAction::SetTrue) {
         return Ok(values.into_iter().map(|value| format!("--{name}={value}").into()).collect());
     }
