@@ -45,7 +45,7 @@ pub fn reassemble(from: &Path, out: &Path, settings: &AssembleSettings, seed: Op
         let mut summaries: Vec<ShardSummary> = Vec::new();
         for (shard, part) in parts {
             let target = Target { out, shard, keep_stages: false };
-            summaries.push(write_parts(target, &mut stages::records(&part)?, &assembler)?);
+            summaries.push(write_parts(target, stages::records(&part)?, &assembler)?);
         }
         let usage = Some(run["usage"].clone()).filter(|usage| !usage.is_null());
         finish::write_results(

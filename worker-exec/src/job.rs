@@ -53,7 +53,7 @@ pub struct MutantJob {
     pub program: String,
     /// Number of mutants in the program.
     pub mutant_count: usize,
-    /// The arguments of further inputs, see [`python::Input::marshalled`]. Those that kill a surviving mutant become examples.
+    /// The arguments of further inputs, see [`inputs::Input::marshalled`]. Those that kill a surviving mutant become examples.
     pub candidates: Vec<Vec<u8>>,
     /// Examples to leave out, because the function itself hits a limit or ends the process.
     pub skipped_examples: Vec<usize>,

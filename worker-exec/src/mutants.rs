@@ -1,8 +1,12 @@
 //! Measures how well the inputs of a function determine it: runs its mutants, and adds inputs that kill further ones.
 
-use std::{collections::HashSet, time::Duration};
+use std::time::Duration;
 
-use python::{Input, Mutants, Variations, mutants_of, random::Random};
+use inputs::{
+    Input,
+    search::{MAX_PROCESSES, MAX_PROGRAM_BYTES, MAX_TIME, Progress, Search, TRIAL_LIMIT},
+};
+use mutants::{Mutants, mutants_of};
 use queue::stage::StageError;
 use records::{Function, GeneratedInputs, Mutant, Outcome, PROCESS_ENDED, WriteMethod};
 
@@ -13,32 +17,6 @@ use crate::{
     protocol::ExitCause,
     report::{Call, MutantReport},
 };
-
-/// If mutants survive, this many inputs with small changes are tried.
-const NEAR_CANDIDATES: usize = 80;
-/// After them come this many with large changes of the first inputs, which are usually the most typical ones.
-const DISTANT_CANDIDATES: usize = 30;
-/// The search goes on while the examples kill fewer than this share of the mutants.
-const GOOD_SCORE_PERCENT: usize = 75;
-/// Number of inputs in each later round of the search.
-const LATER_CANDIDATES: usize = 250;
-const MAX_ROUNDS: usize = 4;
-/// The builtin writer only guesses its inputs, so the search is wider. It tries this many inputs in a round.
-const WIDE_CANDIDATES: usize = 600;
-/// Calls with data frames are far slower than others, so a round has fewer of them.
-const WIDE_CANDIDATES_WITH_PANDAS: usize = 200;
-const MAX_WIDE_ROUNDS: usize = 12;
-/// The wide search ends after this many rounds in a row without a find. With a good score, half as many are enough.
-const MAX_IDLE_ROUNDS: usize = 4;
-/// CPU time for one mutant or one candidate. Usually all of them together need far less.
-const TRIAL_LIMIT: Duration = Duration::from_millis(200);
-/// A function is not measured if its mutants take longer than this, for example because the program forges reports.
-/// No further round begins if the earlier ones together took longer.
-const MAX_TIME: Duration = Duration::from_secs(60);
-/// A longer program is not measured. No sample contains one.
-const MAX_PROGRAM_BYTES: usize = 200_000;
-/// A function is not measured if its mutants or inputs end this many processes.
-const MAX_PROCESSES: usize = 5;
 
 /// The mutants of a function, and the further inputs that may be tried on them.
 struct Experiment {
@@ -72,77 +50,38 @@ pub async fn run_with_mutants(
     max_mutants: usize,
 ) -> Result<(Calls, Findings), StageError> {
     let function = &inputs.function;
-    let first = Experiment::new(function, job, max_mutants, 0, |mut variations| {
-        [variations.take(NEAR_CANDIDATES), variations.take_distant(DISTANT_CANDIDATES, &[0, 1, 2, 3, 4])].concat()
-    });
+    let mut search = Search::new(function, inputs.generation.method.write == WriteMethod::Builtin);
+    let first = Experiment::new(function, job, max_mutants, &search, || search.first_round(job.examples));
     let Some(first) = first else {
         return Ok((pool.run_function(&function.id, job).await?, Findings::default()));
     };
     let (mut calls, mut findings) = first.run(pool, &function.id, job).await?;
-    let (is_wide, mut idle_rounds) = (inputs.generation.method.write == WriteMethod::Builtin, 0);
-    let wide_count = if function.context.contains("pandas") { WIDE_CANDIDATES_WITH_PANDAS } else { WIDE_CANDIDATES };
     let mut time = findings.time;
-    for round in 1..if is_wide { MAX_WIDE_ROUNDS } else { MAX_ROUNDS } {
-        let Some(Progress { useful, is_weak, is_complete }) = findings.progress(&calls, max_mutants) else { break };
-        let max_idle_rounds = match (is_wide, is_weak) {
-            (true, true) => MAX_IDLE_ROUNDS,
-            (true, false) if !is_complete => MAX_IDLE_ROUNDS / 2,
-            _ => usize::from(is_weak),
-        };
-        if idle_rounds >= max_idle_rounds || time > MAX_TIME {
-            break;
-        }
+    while let Some(progress) = findings.progress(&calls, max_mutants).filter(|_| time <= MAX_TIME) {
         let examples = format!("{}\n{}", job.examples, findings.added_examples);
         let job = Job { examples: &examples, ..job.clone() };
-        let next = Experiment::new(function, &job, max_mutants, round, |variations| match is_wide {
-            true => variations.take_wide(wide_count, &useful, useful.is_empty() || is_weak && idle_rounds > 0),
-            false => variations.take_distant(LATER_CANDIDATES, &useful),
-        });
-        let Some(next) = next.filter(|next| !next.candidates.is_empty()) else { break };
+        let Some(candidates) = search.next_round(&examples, &progress) else { break };
+        let Some(next) = Experiment::new(function, &job, max_mutants, &search, || candidates) else { break };
         let (next_calls, mut found) = next.run(pool, &function.id, &job).await?;
         time += found.time;
         if found.mutants.is_none() {
             break;
-        } else if found.added_examples.is_empty() {
-            idle_rounds += 1;
-        } else {
+        }
+        search.end_round(!found.added_examples.is_empty());
+        if !found.added_examples.is_empty() {
             found.added_examples.insert_str(0, &findings.added_examples);
-            (calls, findings, idle_rounds) = (next_calls, found, 0);
+            (calls, findings) = (next_calls, found);
         }
     }
     Ok((calls, findings))
-}
-
-/// How far the search has come.
-struct Progress {
-    /// The indices of the inputs that are the first to kill some mutant. Empty if no input returns a value.
-    useful: Vec<usize>,
-    /// Whether many mutants survive, or the examples are too few or too alike for a sample.
-    is_weak: bool,
-    /// Whether all mutants are killed, and the function has no others.
-    is_complete: bool,
 }
 
 impl Findings {
     /// `None` if the function was not measured, or if another round would have to repeat slow calls.
     fn progress(&self, calls: &Calls, max_mutants: usize) -> Option<Progress> {
         let calls = calls.as_ref().ok().filter(|calls| !calls.iter().any(misbehaves))?;
-        let (mut killed, mut useful, mut results) = (HashSet::<u32>::new(), Vec::new(), Vec::new());
-        for (call, mutants) in calls.iter().zip(&self.killed) {
-            let before = killed.len();
-            killed.extend(mutants);
-            useful.extend((killed.len() > before).then_some(call.index));
-            if let Outcome::Return(result) = &call.outcome {
-                results.push(result);
-            }
-        }
-        let count = self.mutants.as_ref()?.len();
-        let is_varied = results.len() > 2 && results.iter().any(|result| *result != results[0]);
-        Some(Progress {
-            useful: if results.is_empty() { Vec::new() } else { useful },
-            is_weak: !is_varied || killed.len() * 100 < count * GOOD_SCORE_PERCENT,
-            is_complete: killed.len() == count && count < max_mutants,
-        })
+        let calls = calls.iter().map(|call| &call.outcome).zip(&self.killed);
+        Some(Progress::of(calls, self.mutants.as_ref()?.len(), max_mutants))
     }
 }
 
@@ -162,17 +101,15 @@ impl Experiment {
         function: &Function,
         job: &Job,
         max_mutants: usize,
-        round: usize,
-        candidates: impl FnOnce(Variations) -> Vec<Input>,
+        search: &Search,
+        candidates: impl FnOnce() -> Vec<Input>,
     ) -> Option<Self> {
         if max_mutants == 0 || job.program.len() > MAX_PROGRAM_BYTES {
             return None;
         }
-        let seeded = |text: &str| Random::of([text.as_bytes(), &vec![0; round]].concat());
-        let mut random = seeded(&format!("mutants {}", function.id));
+        let mut random = search.random(&format!("mutants {}", function.id));
         let Mutants { program, changes } = mutants_of(job.program, &function.name, max_mutants, &mut random)?;
-        let candidates =
-            Variations::new(function, job.examples, seeded(job.examples)).map_or_else(Vec::new, candidates);
+        let candidates = candidates();
         let job = MutantJob {
             program,
             mutant_count: changes.len(),

@@ -1,12 +1,13 @@
 //! Writes inputs without a model.
 //!
 //! The first inputs are those that the function's docstring shows.
-//! The crate `python` infers the types of a function's parameters, and writes random values of these types.
+//! The crate `inputs` infers the types of a function's parameters, and writes random values of these types.
 //! Some inputs will not suit the function. The sandbox finds out which ones, and they are left out of the sample.
 
-use python::{Input, doctest_inputs, parameter_types, random::Random, random_arguments};
+use inputs::{Input, doctest_inputs, parameter_types, random_arguments};
 use queue::stage::Verdict;
 use records::{Function, GeneratedInputs, Generation, Rejection, WriteMethod, reason::Reason};
+use runtime::random::Random;
 
 const INPUTS_PER_FUNCTION: usize = 20;
 

@@ -2,8 +2,10 @@
 
 use std::collections::BTreeSet;
 
-use python::{Entry, Variations, entries, literals::Literal, random::Random};
+use inputs::Variations;
+use python::{Entry, entries, literals::Literal};
 use records::GeneratedInputs;
+use runtime::random::Random;
 
 /// No further input is added beyond this size, because the record has to fit into a message.
 const MAX_ADDED_BYTES: usize = 256 << 10;

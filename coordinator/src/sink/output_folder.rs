@@ -5,11 +5,11 @@ use std::{
     path::{Path, PathBuf},
 };
 
-use dataset::output::holds_finished_run;
 use evaluate::evaluation::holds_evaluation;
 use runtime::{
     error::Failure,
     lock_file::LockFile,
+    output_folder::holds_finished_run,
     saved_state::{self, lock_folder},
 };
 use serde_json::{Map, Value};

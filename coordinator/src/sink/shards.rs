@@ -323,7 +323,7 @@ impl Shards {
         let assembler = Assembler::new(&self.settings, seed)?;
         let target = Target { out: self.folder.path(), shard, keep_stages: !self.stages.no_stages };
         let Some(journal) = self.open.get(&shard) else { return Ok(()) };
-        let summary = write_parts(target, &mut journal.records()?, &assembler)?;
+        let summary = write_parts(target, journal.records()?, &assembler)?;
         shard_keys::save(&self.folder, shard, &self.keys(shard)?.into_values().collect::<Vec<_>>())?;
         self.save_event(StateEvent::Done(summary))?;
         failpoint::pass("shard.done");

@@ -185,7 +185,7 @@ impl FunctionChecker<'_, '_> {
             }
         };
         if self.settings.collect == CollectProfile::Broad {
-            let imports = python::imports_for_inputs(&function, &self.settings.imports);
+            let imports = inputs::imports_for_inputs(&function, &self.settings.imports);
             // An import from `__future__` must stay the first statement.
             let lines = function.context.split_inclusive('\n');
             let is_future = |line: &&str| line.starts_with("from __future__") && !line.contains(['(', '\\']);

@@ -8,8 +8,7 @@ use std::{
     path::{Path, PathBuf},
 };
 
-use dataset::output::is_written_by_us;
-use runtime::error::Failure;
+use runtime::{error::Failure, output_folder::is_written_by_us};
 
 use super::{
     CollectSettings,

@@ -1,12 +1,16 @@
 use std::{
     collections::HashSet,
+    fs::File,
+    io::BufReader,
     path::{Path, PathBuf},
 };
 
-use anyhow::ensure;
-use dataset::output::read;
-use records::{Rejection, Sample};
-use runtime::error::Failure;
+use anyhow::{Context, ensure};
+use arrow_array::cast::AsArray;
+use parquet::arrow::{ProjectionMask, arrow_reader::ParquetRecordBatchReaderBuilder};
+use records::Sample;
+use runtime::{error::Failure, output_folder::numbered_files};
+use serde::Deserialize;
 
 /// Ids of everything that earlier runs accepted or rejected (`--exclude`), stored as hashes.
 pub(super) struct ExcludedIds(HashSet<blake3::Hash>);
@@ -30,10 +34,43 @@ impl ExcludedIds {
     }
 }
 
+/// The files with the samples and rejections of a run.
+pub(super) fn parts_of(out: &Path) -> anyhow::Result<Vec<PathBuf>> {
+    let mut parts = Vec::new();
+    for folder in ["data", "validation", "rejected"] {
+        parts.extend(numbered_files(&out.join(folder), &["parquet", "jsonl"])?.into_iter().map(|(_, part)| part));
+    }
+    Ok(parts)
+}
+
 fn ids_of(folder: &Path) -> anyhow::Result<Vec<blake3::Hash>> {
-    let samples = read::all::<Sample>(folder)?.map(|sample| Ok(blake3::hash(sample?.function_id().as_bytes())));
-    let rejections = read::all::<Rejection>(folder)?.map(|rejection| Ok(blake3::hash(rejection?.id.as_bytes())));
-    let ids = samples.chain(rejections).collect::<anyhow::Result<Vec<_>>>()?;
+    let mut ids = Vec::new();
+    for part in parts_of(folder)? {
+        let add = |id: &str| ids.push(blake3::hash(Sample::function_id_of(id).as_bytes()));
+        read_ids(&part, add).with_context(|| format!("reading {}", part.display()))?;
+    }
     ensure!(!ids.is_empty(), "this is not an output folder: data/ and rejected/ contain nothing");
     Ok(ids)
+}
+
+fn read_ids(part: &Path, mut add: impl FnMut(&str)) -> anyhow::Result<()> {
+    #[derive(Deserialize)]
+    struct Row {
+        id: String,
+    }
+    let file = File::open(part)?;
+    if part.extension().is_some_and(|extension| extension == "jsonl") {
+        for row in serde_json::Deserializer::from_reader(BufReader::new(file)).into_iter::<Row>() {
+            add(&row?.id);
+        }
+        return Ok(());
+    }
+    let reader = ParquetRecordBatchReaderBuilder::try_new(file)?;
+    let only_ids = ProjectionMask::columns(reader.parquet_schema(), ["id"]);
+    for batch in reader.with_projection(only_ids).build()? {
+        let batch = batch?;
+        let ids = batch.column_by_name("id").and_then(AsArray::as_string_opt::<i32>).context("no column `id`")?;
+        ids.iter().flatten().for_each(&mut add);
+    }
+    Ok(())
 }

@@ -3,12 +3,10 @@ use std::{
     path::{Path, PathBuf},
 };
 
-use dataset::output::read;
-use records::{Rejection, Sample};
 use runtime::error::Failure;
 use serde::{Deserialize, Serialize};
 
-use super::{Input, input::FileVersion};
+use super::{Input, excluded_ids::parts_of, input::FileVersion};
 
 /// Identifies the input files of a run, which can only resume with the same ones.
 ///
@@ -70,8 +68,7 @@ impl InputIdentity {
     pub fn of_outputs(folders: &[PathBuf]) -> Result<Self, Failure> {
         let mut files = Vec::new();
         for folder in folders {
-            files.extend(read::parts::<Sample>(folder)?);
-            files.extend(read::parts::<Rejection>(folder)?);
+            files.extend(parts_of(folder)?);
         }
         Ok(Self { arguments: as_texts(folders), ..Self::of_files(&files)? })
     }

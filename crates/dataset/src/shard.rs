@@ -93,7 +93,7 @@ pub struct Target<'a> {
 /// complete or in its former state.
 pub fn write_parts(
     target: Target<'_>,
-    records: &mut (dyn Iterator<Item = anyhow::Result<String>> + Send),
+    records: impl Iterator<Item = anyhow::Result<String>> + Send,
     assembler: &Assembler,
 ) -> anyhow::Result<ShardSummary> {
     let Target { out, shard, keep_stages } = target;

@@ -8,10 +8,10 @@ use std::{
 };
 
 use anyhow::Context;
-use runtime::{format, saved_state};
+use runtime::{format, output_folder::numbered_files, saved_state};
 use serde_json::{Value, json};
 
-use crate::output::{parts::AtomicFile, read::numbered_files};
+use crate::output::parts::AtomicFile;
 
 /// The name of the folder.
 pub const FOLDER: &str = "stages";

@@ -143,10 +143,12 @@ impl AllowedImports {
 
 /// `from ..module import name`, or `import name` without a module.
 #[derive(Clone, Debug)]
-pub(super) struct Import {
+pub struct Import {
     /// Number of dots.
     pub level: usize,
+    /// The module after `from`.
     pub module: Option<String>,
+    /// The name after `import`.
     pub name: String,
     /// Whether the import has an `as`.
     pub is_renamed: bool,
@@ -167,7 +169,7 @@ impl Import {
 }
 
 /// The names that an import statement binds, each with its import.
-pub(super) fn imports_of<'a>(statement: &'a Stmt, allowed_imports: &AllowedImports) -> Vec<(&'a str, Import)> {
+pub fn imports_of<'a>(statement: &'a Stmt, allowed_imports: &AllowedImports) -> Vec<(&'a str, Import)> {
     let (level, module, names) = match statement {
         Stmt::Import(import) => (0, None, &import.names),
         Stmt::ImportFrom(import) => {

@@ -46,13 +46,15 @@ pub struct SyntaxError {
 /// A parsed module. [`with_module`] creates it.
 #[derive(Debug)]
 pub struct Module<'a> {
-    pub(super) source: &'a str,
-    pub(super) tokens: &'a Tokens,
+    /// The text that was parsed.
+    pub source: &'a str,
+    /// Its tokens, with comments.
+    pub tokens: &'a Tokens,
     lines: OnceCell<LineIndex>,
     /// The imports that a function may contain. `None` unless the rules of `--collect broad` apply.
     inner_imports: Option<&'a AllowedImports>,
     /// The module's top-level statements.
-    pub(super) statements: Vec<Statement<'a>>,
+    pub statements: Vec<Statement<'a>>,
     /// The methods that do not need their object. Their indices follow those of `statements`. Empty unless the rules
     /// of `--collect broad` apply.
     pub(super) methods: Vec<Statement<'a>>,
@@ -217,7 +219,7 @@ impl<'a> Module<'a> {
     }
 
     /// Number of the line with this offset, from 1.
-    pub(super) fn line(&self, offset: TextSize) -> u32 {
+    pub fn line(&self, offset: TextSize) -> u32 {
         let lines = self.lines.get_or_init(|| LineIndex::from_source_text(self.source));
         u32::try_from(lines.line_index(offset).get()).unwrap_or(u32::MAX)
     }

@@ -10,8 +10,10 @@ use ruff_text_size::Ranged;
 
 use super::scope::{StatementFacts, defined_names};
 
+/// A top-level statement or a method.
 #[derive(Debug)]
-pub(super) struct Statement<'a> {
+pub struct Statement<'a> {
+    /// Its syntax tree.
     pub node: &'a Stmt,
     /// For a method, the indices of the methods that it calls.
     pub called_methods: Vec<usize>,
@@ -19,15 +21,15 @@ pub(super) struct Statement<'a> {
 }
 
 impl<'a> Statement<'a> {
-    pub fn new(node: &'a Stmt) -> Self {
+    pub(super) fn new(node: &'a Stmt) -> Self {
         Self { node, called_methods: Vec::new(), facts: OnceCell::new() }
     }
 
-    pub fn facts(&self) -> &StatementFacts<'a> {
+    pub(super) fn facts(&self) -> &StatementFacts<'a> {
         self.facts.get_or_init(|| StatementFacts::of(self.node))
     }
 
-    /// Like [`StatementFacts::bound_names`], but usually without the full analysis. `source` is the module's source.
+    /// The names that the statement binds, usually found without the full analysis. `source` is the module's source.
     pub fn bound_names(&self, source: &str) -> Vec<&str> {
         let (mut names, text) = (defined_names(self.node), &source[self.node.range()]);
         if names.is_empty() || self.facts.get().is_some() || text.contains("global") || text.contains(":=") {

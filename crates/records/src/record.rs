@@ -2,7 +2,10 @@
 
 use std::fmt;
 
-use serde::{Deserialize, Serialize, de::IntoDeserializer};
+use serde::{
+    Deserialize, Serialize,
+    de::{DeserializeOwned, IntoDeserializer},
+};
 
 use crate::{
     EvaluationAnswer, EvaluationRequest, ExecutedFunction, Function, GeneratedInputs, Rejection, RepairRequest,
@@ -10,32 +13,25 @@ use crate::{
 };
 
 /// What a message can contain: a record or a control message. In a file, a record has the same bytes.
-///
-/// Each type has its own implementation, because generic code would be compiled in `coordinator`, and the compiler does
-/// not optimise that crate.
-pub trait MessageBody: Sized {
+pub trait MessageBody: Serialize + DeserializeOwned {
     /// The type of the message.
     const TYPE: RecordType;
 
     /// Writes the value as JSON, without line breaks.
-    fn to_json(&self) -> serde_json::Result<Vec<u8>>;
+    fn to_json(&self) -> serde_json::Result<Vec<u8>> {
+        serde_json::to_vec(self)
+    }
 
     /// Reads a value from JSON.
-    fn from_json(json: &[u8]) -> serde_json::Result<Self>;
+    fn from_json(json: &[u8]) -> serde_json::Result<Self> {
+        serde_json::from_slice(json)
+    }
 }
 
 macro_rules! message_bodies {
     ($($type:ident),+) => {
         $(impl MessageBody for $type {
             const TYPE: RecordType = RecordType::$type;
-
-            fn to_json(&self) -> serde_json::Result<Vec<u8>> {
-                serde_json::to_vec(self)
-            }
-
-            fn from_json(json: &[u8]) -> serde_json::Result<Self> {
-                serde_json::from_slice(json)
-            }
         })+
     };
 }
@@ -45,14 +41,6 @@ message_bodies!(EvaluationRequest, EvaluationAnswer, RunOpen, ShardClosed, RunCl
 
 impl<T: MessageBody> MessageBody for Box<T> {
     const TYPE: RecordType = T::TYPE;
-
-    fn to_json(&self) -> serde_json::Result<Vec<u8>> {
-        (**self).to_json()
-    }
-
-    fn from_json(json: &[u8]) -> serde_json::Result<Self> {
-        T::from_json(json).map(Self::new)
-    }
 }
 
 /// A record about one function.

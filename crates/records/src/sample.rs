@@ -49,11 +49,16 @@ pub struct Sample {
 impl Sample {
     /// The id of the function.
     pub fn function_id(&self) -> &str {
-        let function = self.id.rsplit_once('/').and_then(|(rest, k)| {
+        Self::function_id_of(&self.id)
+    }
+
+    /// The id of the function that has a sample with this id.
+    pub fn function_id_of(id: &str) -> &str {
+        let function = id.rsplit_once('/').and_then(|(rest, k)| {
             k.parse::<u32>().ok()?;
-            rest.strip_suffix(&self.task)?.strip_suffix('/')
+            ["/induction", "/deduction", "/abduction"].iter().find_map(|task| rest.strip_suffix(task))
         });
-        function.unwrap_or(&self.id)
+        function.unwrap_or(id)
     }
 }
 

@@ -9,10 +9,7 @@
 //! - [`distributions`]: counts how long prompts are, how many examples they show, and so on
 //! - [`report`]: the page `report.html`
 
-use std::path::Path;
-
 use serde::{Deserialize, Serialize};
-use serde_json::Value;
 
 pub mod card;
 pub mod columns;
@@ -66,16 +63,4 @@ impl From<Format> for Layout {
     fn from(format: Format) -> Self {
         Self { format, ..Self::default() }
     }
-}
-
-/// Whether `case2code` wrote this folder: as the output of a run or an evaluation, or as the state of `submit`.
-pub fn is_written_by_us(path: &Path) -> bool {
-    let has = |name: &str| path.join(name).exists();
-    has(".state/lock") || (has("cursor.json") && has("lock")) || holds_finished_run(path)
-}
-
-/// Whether a folder contains the output of a finished run.
-pub fn holds_finished_run(path: &Path) -> bool {
-    let run = std::fs::read(path.join("run.json")).ok().and_then(|text| serde_json::from_slice::<Value>(&text).ok());
-    run.is_some_and(|run| run.get("identity").is_some())
 }

@@ -11,6 +11,7 @@ use arrow_array::RecordBatch;
 use arrow_schema::ArrowError;
 use parquet::arrow::arrow_reader::ParquetRecordBatchReaderBuilder;
 use records::{Rejection, Sample};
+use runtime::output_folder::numbered_files;
 
 use super::rows::{Row, decode};
 
@@ -40,25 +41,6 @@ pub fn parts<R: Row>(out: &Path) -> anyhow::Result<Vec<PathBuf>> {
         parts.extend(numbered_files(&out.join(folder), &["parquet", "jsonl"])?);
     }
     Ok(parts.into_iter().map(|(_, path)| path).collect())
-}
-
-/// The files `part-NNNNN` with one of these extensions, in the order of their numbers. Empty if the folder does not exist.
-pub(crate) fn numbered_files(folder: &Path, extensions: &[&str]) -> anyhow::Result<Vec<(u64, PathBuf)>> {
-    let mut files = Vec::new();
-    if folder.exists() {
-        for entry in folder.read_dir().with_context(|| format!("reading {}", folder.display()))? {
-            let path = entry?.path();
-            let name = path.file_name().and_then(|name| name.to_str()?.strip_prefix("part-")?.split_once('.'));
-            if let Some((number, extension)) = name
-                && let Ok(number) = number.parse()
-                && extensions.contains(&extension)
-            {
-                files.push((number, path));
-            }
-        }
-    }
-    files.sort_unstable();
-    Ok(files)
 }
 
 /// Iterates over the rows of one part, in order. If the part cannot be opened, the iterator returns a single error.

@@ -64,7 +64,7 @@ impl Literal {
     }
 
     /// Passes this value and all values inside it to `visit`.
-    pub(crate) fn walk<'a>(&'a self, visit: &mut impl FnMut(&'a Self)) {
+    pub fn walk<'a>(&'a self, visit: &mut impl FnMut(&'a Self)) {
         visit(self);
         match self {
             Self::List(items) | Self::Tuple(items) | Self::Set(items) | Self::Code { values: items, .. } => {
@@ -75,13 +75,15 @@ impl Literal {
         }
     }
 
-    pub(crate) fn has_code(&self) -> bool {
+    /// Whether a part of the value is no literal.
+    pub fn has_code(&self) -> bool {
         let mut has_code = false;
         self.walk(&mut |value| has_code |= matches!(value, Self::Code { .. }));
         has_code
     }
 
-    pub(crate) fn of(expression: &Expr) -> Option<Self> {
+    /// The value of an expression, if it is a literal.
+    pub fn of(expression: &Expr) -> Option<Self> {
         let all = |items: &[Expr]| items.iter().map(Self::of).collect::<Option<Vec<_>>>();
         Some(match expression {
             Expr::NoneLiteral(_) => Self::None,
@@ -162,7 +164,8 @@ impl Literal {
         bytes
     }
 
-    pub(crate) fn marshal(&self, to: &mut Vec<u8>) {
+    /// Appends the value in the format of Python's module `marshal`. Code becomes a string.
+    pub fn marshal(&self, to: &mut Vec<u8>) {
         let sized = |to: &mut Vec<u8>, kind: u8, length: usize| {
             to.push(kind);
             to.extend((length as u32).to_le_bytes());

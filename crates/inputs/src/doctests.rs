@@ -1,12 +1,13 @@
 //! Finds the calls of a function that its own docstring shows. Their arguments are natural and valid.
 
 use foldhash::HashMap;
+use python::{literals::Literal, with_module};
 use ruff_python_ast::{
     self as ast, Expr, Stmt,
     visitor::{self, Visitor},
 };
 
-use crate::{Input, literals::Literal, with_module};
+use crate::Input;
 
 /// The calls of the function `name` in the examples of its docstring, if all their arguments are literals or variables
 /// that hold one.

@@ -10,7 +10,7 @@ use super::{
     objects::kind_with_member,
     patterns::{formatted_times, matching_texts},
 };
-use crate::{AllowedImports, imports::imports_of, literals::Literal};
+use python::{AllowedImports, imports_of, literals::Literal};
 
 /// The attributes and methods by which an array of numpy is recognised.
 const ARRAY_MEMBERS: &str = "T all any argmax argmin argsort astype cumsum dot dtype flatten max mean min ndim ravel \

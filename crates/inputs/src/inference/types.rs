@@ -10,7 +10,7 @@ use super::{
     modules::is_column,
     objects::{CLASS, STANDARD_OBJECTS, kind_named},
 };
-use crate::literals::Literal;
+use python::literals::Literal;
 
 /// Maximum nesting of a type. An object could otherwise contain itself forever.
 const MAX_DEPTH: usize = 5;

@@ -2,7 +2,7 @@
 
 use regex_syntax::hir::{Class, Hir, HirKind};
 
-use crate::random::Random;
+use runtime::random::Random;
 
 const TEXTS_PER_PATTERN: usize = 8;
 /// Number of parts of a pattern that are visited for one text. Nested repetitions could need billions.

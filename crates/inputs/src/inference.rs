@@ -10,15 +10,11 @@ pub(crate) mod objects;
 mod patterns;
 mod types;
 
+use python::{RemovedParts, SyntaxError, literals::Literal, with_module};
 use records::Function;
 use ruff_python_ast::{Expr, Stmt, visitor::Visitor};
 
 use self::{evaluate::Evaluator, graph::Part};
-use super::{
-    RemovedParts,
-    literals::Literal,
-    module::{SyntaxError, with_module},
-};
 
 /// The weight of an annotation. It outweighs how the function uses the parameter.
 const ANNOTATION_WEIGHT: u32 = 1000;

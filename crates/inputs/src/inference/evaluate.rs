@@ -11,7 +11,7 @@ use super::{
     graph::{Graph, Part, Trait, Value},
     kind::Kind,
 };
-use crate::{AllowedImports, imports::imports_of, literals::Literal};
+use python::{AllowedImports, imports_of, literals::Literal};
 
 pub(super) const NUMBER: &[Kind] = &[Kind::Int, Kind::Float];
 pub(super) const SEQUENCE: &[Kind] = &[Kind::List, Kind::Str];

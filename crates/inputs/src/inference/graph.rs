@@ -7,7 +7,7 @@ use super::{
     names::{last_word, typical_texts, usual_kind},
     objects::kind_named,
 };
-use crate::literals::Literal;
+use python::literals::Literal;
 
 /// Maximum number of constants that are kept for one value.
 const MAX_CONSTANTS: usize = 24;

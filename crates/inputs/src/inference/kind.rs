@@ -1,4 +1,4 @@
-use crate::literals::Literal;
+use python::literals::Literal;
 
 /// A type of value. If two are equally likely, the first one is chosen.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]

@@ -9,13 +9,14 @@
 
 mod sites;
 
+use python::{Module, with_module};
 use records::Mutant;
 use ruff_python_ast::Stmt;
 use ruff_source_file::LineRanges;
 use ruff_text_size::TextRange;
+use runtime::random::Random;
 
 use self::sites::{Site, SiteFinder, Wrap};
-use crate::{Module, random::Random, with_module};
 
 /// The mutants of a function.
 #[derive(Clone, Debug, PartialEq, Eq)]

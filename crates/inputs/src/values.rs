@@ -2,14 +2,13 @@
 //!
 //! They use only builtins and the program's names, because an import is lost when an input is copied into a sample.
 
-use crate::{
-    Input, Parameter, Type,
-    literals::{
-        Literal,
-        strings::{quote, value as text_of},
-    },
-    random::Random,
+use python::literals::{
+    Literal,
+    strings::{quote, value as text_of},
 };
+use runtime::random::Random;
+
+use crate::{Input, Parameter, Type};
 
 const WORDS: [&str; 17] = [
     "apple", "river", "Stone", "cat", "level", "blue", "Python", "banana", "hello", "world", "Anna", "noon", "tree42",

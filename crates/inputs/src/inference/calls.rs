@@ -10,7 +10,7 @@ use super::{
     names::has_word,
     objects::CLASS,
 };
-use crate::literals::Literal;
+use python::literals::Literal;
 
 /// The methods that identify the type of a value.
 const METHODS: [(Kind, &str); 8] = [

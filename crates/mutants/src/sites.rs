@@ -9,7 +9,7 @@ use ruff_python_ast::{
 use ruff_source_file::LineRanges;
 use ruff_text_size::{Ranged, TextRange};
 
-use crate::{Module, literals::strings::quote};
+use python::{Module, literals::strings::quote};
 
 /// No mutant replaces a call `f(x)` of these functions by `x`. The next operation would fail, so every input would kill it.
 const TYPE_CHANGING: [&str; 8] = ["chr", "enumerate", "iter", "len", "next", "ord", "range", "type"];

@@ -8,23 +8,21 @@ use std::{
 };
 
 use foldhash::HashSet;
+use python::{
+    entries,
+    literals::{Literal, strings::quote},
+    with_module,
+};
 use records::Function;
 use ruff_python_ast::{
     Expr, Stmt,
     visitor::{self, Visitor},
 };
 use ruff_text_size::Ranged;
+use runtime::random::Random;
 
 use self::change::ValueChanger;
-use crate::{
-    Parameter, Type, entries,
-    literals::{Literal, strings::quote},
-    parameter_types,
-    random::Random,
-    random_arguments,
-    values::ValueWriter,
-    with_module,
-};
+use crate::{Parameter, Type, facts::ProgramFacts, parameter_types, random_arguments, values::ValueWriter};
 
 /// Texts in the function's code that are longer, in bytes, do not become parts of inputs.
 const MAX_TEXT: usize = 20;
@@ -32,18 +30,6 @@ const MAX_TEXT: usize = 20;
 const MAX_INPUT_BYTES: usize = 2_000;
 /// Maximum number of attempts for each input. A bool has only two values, so many attempts repeat a known input.
 const ATTEMPTS_PER_INPUT: usize = 5;
-
-/// With these words, a program treats values of different types differently.
-const TYPE_CHECKS: [&str; 8] = [
-    "isinstance(",
-    "type(",
-    "hasattr(",
-    "getattr(",
-    "callable(",
-    "isscalar(",
-    "except TypeError",
-    "except AttributeError",
-];
 
 /// The arguments of one call: names and values.
 #[derive(Clone, Debug, PartialEq)]
@@ -128,14 +114,14 @@ impl Variations {
         // A program with a syntax error has no constants.
         let parameters = parameter_types(&program, &function.name).unwrap_or_default();
         let constants = constants_of(&program);
-        let checks_types = TYPE_CHECKS.iter().any(|check| program.contains(check));
+        let ProgramFacts { checks_types, has_hashes, .. } = ProgramFacts::of(&program);
         (!originals.is_empty()).then_some(Self {
             originals,
             known_values,
             parameters,
             constants,
             checks_types,
-            has_hashes: program.contains("hash("),
+            has_hashes,
             has_results: true,
             known,
             random,

@@ -1,7 +1,10 @@
 //! Changes one argument of an input.
 
+use python::literals::Literal;
+use runtime::random::Random;
+
 use super::Distance;
-use crate::{inference::objects::STANDARD_OBJECTS, literals::Literal, random::Random};
+use crate::inference::objects::STANDARD_OBJECTS;
 
 /// Parts of texts that many functions treat specially, although they do not name them.
 const SPECIAL_TEXTS: [&str; 20] = [
