@@ -3,11 +3,8 @@
 //! With a schema, even a small model cannot misspell a parameter or answer in prose. The crate `python` infers the types.
 //! JSON has no tuples, sets and bytes, so they are converted from lists and strings.
 
-use python::{
-    Type,
-    literals::{Literal, strings::quote},
-    parameter_types,
-};
+use inputs::{Type, parameter_types};
+use python::literals::{Literal, strings::quote};
 use records::{Function, WriteMethod, reason::Reason};
 use serde_json::{Map, Value, json};
 
