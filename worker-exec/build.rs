@@ -12,7 +12,8 @@ fn main() {
         "Cargo.toml",
         "Cargo.lock",
         "build.rs",
-        "runner",
+        "runner/boot.py",
+        "runner/case2code_runner",
         "denied-syscalls.txt",
         "denied-without-namespaces.txt",
     ] {

@@ -1,5 +1,5 @@
 //! Translates the lists of denied system calls into Rust code with the numbers of the target architecture.
-//! `src/seccomp.rs` includes it.
+//! `src/seccomp.rs` includes it. Also bundles the Python package for `src/runner.rs`.
 
 use std::{env, fs, path::Path};
 
@@ -15,6 +15,21 @@ fn main() {
         let entries: String = calls.filter(exists).map(rust_entry).collect();
         fs::write(Path::new(&out).join(format!("{name}.rs")), format!("&[\n{entries}]")).expect("OUT_DIR is writable");
     }
+    fs::write(Path::new(&out).join("runner.rs"), bundle("runner/case2code_runner")).expect("OUT_DIR is writable");
+}
+
+/// A Rust slice with the name and the source of each module of a Python package.
+fn bundle(package: &str) -> String {
+    println!("cargo::rerun-if-changed={package}");
+    let mut modules = Vec::new();
+    for file in fs::read_dir(package).expect("the package exists") {
+        let file = file.expect("the package is readable");
+        if let Some(name) = file.file_name().to_string_lossy().strip_suffix(".py") {
+            modules.push([name.to_owned(), fs::read_to_string(file.path()).expect("a module is text")]);
+        }
+    }
+    modules.sort();
+    format!("&{modules:?}")
 }
 
 /// Translates an entry of a list of system calls into a Rust tuple. It is `name`, `name@architecture`,

@@ -12,7 +12,7 @@ use records::{
 use crate::{
     executor::{Executor, second_job},
     function_run::quick_result,
-    job::Job,
+    job::{Job, JobKind, Run},
     pool::MEDIUM_SCRIPT_LIMIT,
     protocol::ExitCause,
     report::{Call, ProcessReport},
@@ -34,7 +34,7 @@ impl Executor {
         let EvaluationRequest { function, examples, manner, runs, cpu_limit_ms } = request;
         let cpu_limit = cpu_limit_ms.map_or(self.cpu_limit, |limit| self.cpu_limit.min(Duration::from_millis(limit)));
         let job = Job {
-            is_evaluation: *manner == CallStyle::Published,
+            kind: if *manner == CallStyle::Published { JobKind::Evaluation } else { JobKind::Calls },
             ..Job::new(&function.name, &function.code, examples, cpu_limit)
         };
         let ran = match runs {
@@ -54,7 +54,7 @@ impl Executor {
             RunMode::Script => {
                 let asked = cpu_limit_ms.map(|limit| Duration::from_millis(limit).min(MAX_SCRIPT_TIME));
                 let cpu_limit = asked.unwrap_or(self.cpu_limit);
-                let job = Job { is_script: true, is_urgent: true, cpu_limit, ..job };
+                let job = Job { kind: JobKind::Script, is_urgent: true, cpu_limit, ..job };
                 RunResult::Script(self.run_script(&function.id, &job).await?)
             }
         };
@@ -102,7 +102,7 @@ impl Executor {
     /// Runs a test item's own code twice, the second time with another hash seed, random seed, clock and order of the
     /// examples. If a call ends the process, the remaining calls run in a new one.
     async fn run_twice(&self, id: &str, job: Job<'_>) -> Result<RepeatedRun, StageError> {
-        let job = Job { has_canonical_results: true, ..job };
+        let job = Job { run: Run::First, ..job };
         let quick = self.pool.run_quickly(&job).await?;
         let quick = quick.and_then(|report| Some((report.exit.cpu_time, quick_result(&job, report)?)));
         let (cpu_time, first) = match quick {

@@ -12,7 +12,7 @@ use runtime::error::Failure;
 
 use crate::{
     function_run::Calls,
-    job::Job,
+    job::{Job, Run},
     metrics::ExecMetrics,
     mutants::{Findings, run_with_mutants},
     pool::{MAX_BATCH_SIZE, Pool},
@@ -175,7 +175,7 @@ impl Executor {
 pub(crate) fn second_job<'a>(job: &Job<'a>, first: &[Call]) -> Job<'a> {
     let within_limits = first.iter().rev().filter(|call| !matches!(call.outcome, Outcome::Limit(_)));
     Job {
-        is_second_run: true,
+        run: Run::Second,
         cpu_limit: job.cpu_limit * SECOND_RUN_LIMIT_FACTOR,
         example_indices: Some(within_limits.map(|call| call.index).collect()),
         ..job.clone()
@@ -195,7 +195,7 @@ impl Stage for Executor {
             return Ok(Rejection::of(&input, Reason::DefinitionFailed, detail).into());
         }
         let job = Job {
-            has_canonical_results: self.has_stability_check,
+            run: if self.has_stability_check { Run::First } else { Run::Only },
             ..Job::new(&input.function.name, &program, &input.examples, self.cpu_limit)
         };
         let id = &input.function.id;

@@ -2,12 +2,38 @@
 
 use std::time::Duration;
 
+use inputs::search::BUDGET;
 use python::literals::Literal;
 
 /// The enforced CPU limit is this multiple of the configured one. Programs that share a core need up to twice the CPU
 /// time for the same work, so a program that meets the limit on an idle machine also meets it on a busy one.
 /// Scripts get exactly their limit, because their clients do not wait much longer.
 const BUSY_FACTOR: u32 = 2;
+
+/// How a program runs.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum JobKind {
+    /// The function is called on its examples, which have a module of their own.
+    Calls,
+    /// As in the published evaluation, in one module with its examples. See the runner's `evaluation.py`.
+    Evaluation,
+    /// As a script: `examples` is the text on its stdin, and no function is called. See the runner's `script.py`.
+    Script,
+}
+
+/// The place of a job in a stability check.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Run {
+    /// There is no check.
+    Only,
+    /// Each result also comes in a canonical form, in which sets and dicts are sorted. An evaluation sends the inputs
+    /// instead.
+    First,
+    /// Like the first run, but changes everything that an outcome must not depend on: the hash seed, the seed of
+    /// `random` and the clock. Each call gets a fresh module, so that it does not see what earlier calls changed.
+    /// Records which lines each call executes.
+    Second,
+}
 
 /// The work of one process: define the function, build the list `examples`, call the function on some of them.
 #[derive(Clone, Debug)]
@@ -20,22 +46,13 @@ pub struct Job<'a> {
     pub examples: &'a str,
     /// Indices of the examples to call the function on, in this order. `None` means all of them.
     pub example_indices: Option<Vec<usize>>,
-    /// Whether this is the second run of a stability check. It changes everything that an outcome must not depend on:
-    /// the hash seed, the seed of `random` and the clock. Each call also gets a fresh module, so that it does not see
-    /// what earlier calls changed. The second run records which lines each call executes.
-    pub is_second_run: bool,
-    /// Whether each result also comes in a canonical form, in which sets and dicts are sorted. In an evaluation this
-    /// asks for the inputs instead.
-    pub has_canonical_results: bool,
+    /// How the program runs.
+    pub kind: JobKind,
+    /// The place of the job in a stability check.
+    pub run: Run,
     /// Whether the process sends each result at once. The results of earlier calls are then known even if a later call
     /// ends the process. Sending all results together is faster.
     pub is_unbuffered: bool,
-    /// Whether the program runs as in the published evaluation, in one module with its examples. See
-    /// `sandbox-init/runner/8_evaluation.py`.
-    pub is_evaluation: bool,
-    /// Whether the program is a script. Then `examples` is the text on its stdin, and no function is called. See
-    /// `sandbox-init/runner/9_script.py`.
-    pub is_script: bool,
     /// Whether somebody waits for the answer. Then a program that sleeps for too long is not repeated while all others
     /// wait.
     pub is_urgent: bool,
@@ -49,7 +66,7 @@ pub struct Job<'a> {
 /// The part of a job that is about mutants.
 #[derive(Clone, Debug, Default)]
 pub struct MutantJob {
-    /// The program with all mutants. Empty if there are none.
+    /// The program with all mutants.
     pub program: String,
     /// Number of mutants in the program.
     pub mutant_count: usize,
@@ -57,7 +74,7 @@ pub struct MutantJob {
     pub candidates: Vec<Vec<u8>>,
     /// Examples to leave out, because the function itself hits a limit or ends the process.
     pub skipped_examples: Vec<usize>,
-    /// Mutants to leave out, because they end the process. They count from 1.
+    /// Mutants to leave out, because they end the process.
     pub skipped_mutants: Vec<usize>,
 }
 
@@ -69,11 +86,9 @@ impl<'a> Job<'a> {
             program,
             examples,
             example_indices: None,
-            is_second_run: false,
-            has_canonical_results: false,
+            kind: JobKind::Calls,
+            run: Run::Only,
             is_unbuffered: false,
-            is_evaluation: false,
-            is_script: false,
             is_urgent: false,
             mutants: None,
             cpu_limit,
@@ -87,30 +102,37 @@ impl<'a> Job<'a> {
         let text = |text: &str| Literal::Str(text.to_owned());
         let list =
             |numbers: &[usize]| Literal::List(numbers.iter().map(|number| Literal::Int(*number as i64)).collect());
-        let no_mutants = MutantJob::default();
-        let mutants = self.mutants.unwrap_or(&no_mutants);
+        let dict = |fields: Vec<(&str, Literal)>| {
+            Literal::Dict(fields.into_iter().map(|(name, value)| (text(name), value)).collect())
+        };
+        let mutants = self.mutants.map_or(Literal::None, |mutants| {
+            dict(vec![
+                ("program", text(&mutants.program)),
+                ("mutant_count", Literal::Int(mutants.mutant_count as i64)),
+                ("candidates", Literal::List(mutants.candidates.iter().cloned().map(Literal::Bytes).collect())),
+                ("skipped_examples", list(&mutants.skipped_examples)),
+                ("skipped_mutants", list(&mutants.skipped_mutants)),
+                ("budget", dict(BUDGET.map(|(name, limit)| (name, Literal::Int(limit))).into())),
+            ])
+        });
         let attributes = [
             ("function_name", text(self.function_name)),
             ("program", text(self.program)),
             ("examples", text(self.examples)),
             ("example_indices", self.example_indices.as_deref().map_or(Literal::None, list)),
-            ("is_second_run", Literal::Bool(self.is_second_run)),
-            ("has_canonical_results", Literal::Bool(self.has_canonical_results)),
+            ("kind", Literal::Int(self.kind as i64)),
+            ("run", Literal::Int(self.run as i64)),
             ("is_unbuffered", Literal::Bool(self.is_unbuffered)),
-            ("is_evaluation", Literal::Bool(self.is_evaluation)),
-            ("is_script", Literal::Bool(self.is_script)),
-            ("mutants", text(&mutants.program)),
-            ("mutant_count", Literal::Int(mutants.mutant_count as i64)),
-            ("candidates", Literal::List(mutants.candidates.iter().cloned().map(Literal::Bytes).collect())),
-            ("skipped_examples", list(&mutants.skipped_examples)),
-            ("skipped_mutants", list(&mutants.skipped_mutants)),
+            ("mutants", mutants),
         ];
         let payload = Literal::marshalled_dict(attributes.iter().map(|(name, value)| (*name, value)));
         // Programs that import modules run in an interpreter that has already loaded the common ones. The interpreter
         // for all others is smaller and starts processes faster. Only the speed depends on this guess.
-        let has_imports = self.is_evaluation || self.program.contains("import") || self.examples.contains("import");
-        let kind = usize::from(self.is_second_run) | usize::from(has_imports) << 1 | usize::from(self.is_script) << 2;
-        let cpu_limit_ms = (self.cpu_limit * if self.is_script { 1 } else { BUSY_FACTOR }).as_millis() as usize;
+        let has_imports =
+            self.kind == JobKind::Evaluation || self.program.contains("import") || self.examples.contains("import");
+        let is_script = self.kind == JobKind::Script;
+        let kind = usize::from(self.run == Run::Second) | usize::from(has_imports) << 1 | usize::from(is_script) << 2;
+        let cpu_limit_ms = (self.cpu_limit * if is_script { 1 } else { BUSY_FACTOR }).as_millis() as usize;
         [&[number(payload.len()), number(cpu_limit_ms), number(kind)].concat()[..], &payload].concat()
     }
 }

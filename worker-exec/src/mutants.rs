@@ -15,7 +15,7 @@ use crate::{
     job::{Job, MutantJob},
     pool::Pool,
     protocol::ExitCause,
-    report::{Call, MutantReport},
+    report::{Call, MutantReport, Trial},
 };
 
 /// The mutants of a function, and the further inputs that may be tried on them.
@@ -168,10 +168,8 @@ impl Experiment {
                     return Ok((Ok(calls), Findings { time, ..self.findings(report.mutants) }));
                 }
                 // The function itself misbehaves for this input. Others like it may follow.
-                Some(trial) if (1..=candidates.len()).contains(&trial.saturating_sub(mutant_count)) => {
-                    candidates.truncate(trial - mutant_count - 1)
-                }
-                Some(trial) if (1..=mutant_count).contains(&trial) => self.job.skipped_mutants.push(trial),
+                Some(Trial::Candidate(index)) if index < candidates.len() => candidates.truncate(index),
+                Some(Trial::Mutant(index)) if index < mutant_count => self.job.skipped_mutants.push(index),
                 _ => break,
             }
         }
@@ -185,7 +183,7 @@ impl Experiment {
         }
         // Nobody knows which examples kill a mutant that ended the process, so it does not count.
         let measured: Vec<u32> =
-            (0..changes.len() as u32).filter(|mutant| !job.skipped_mutants.contains(&(*mutant as usize + 1))).collect();
+            (0..changes.len() as u32).filter(|mutant| !job.skipped_mutants.contains(&(*mutant as usize))).collect();
         // The program may have forged the numbers, so some may not exist.
         let index = |mutant: &u32| measured.binary_search(mutant).ok().map(|index| index as u32);
         let killed = report.killed.iter().map(|mutants| mutants.iter().filter_map(index).collect()).collect();

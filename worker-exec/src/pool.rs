@@ -14,7 +14,11 @@ use tokio::{
 };
 
 use crate::{
-    job::Job, metrics::ExecMetrics, report::ProcessReport, sandbox::backend::Backend, session::Session,
+    job::{Job, JobKind},
+    metrics::ExecMetrics,
+    report::ProcessReport,
+    sandbox::backend::Backend,
+    session::Session,
     settings::SandboxSettings,
 };
 
@@ -115,14 +119,14 @@ impl Pool {
     pub async fn run(&self, job: &Job<'_>, sharing: Sharing) -> Result<ProcessReport, StageError> {
         let (reply, result) = oneshot::channel();
         let mut permit = None;
-        if job.is_script && sharing != Sharing::Sandbox {
+        if job.kind == JobKind::Script && sharing != Sharing::Sandbox {
             let is_long = job.cpu_limit > MEDIUM_SCRIPT_LIMIT;
             let hash = BuildHasherDefault::<DefaultHasher>::new().hash_one((job.program, is_long));
             let _turn = self.shared.turns[usize::from(hash as u8)].lock().await;
             permit = Arc::clone(&self.shared.slow_scripts[usize::from(is_long)]).acquire_owned().await.ok();
         }
         let request = Request { message: job.message(), sharing, _slow_script: permit, reply };
-        if sharing == Sharing::Sandbox || job.is_script {
+        if sharing == Sharing::Sandbox || job.kind == JobKind::Script {
             lock(&self.shared.requests).push_back(request);
         } else {
             // Its function has already begun, so it goes first.

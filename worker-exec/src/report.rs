@@ -5,7 +5,10 @@ use std::time::Duration;
 
 use records::{Limit, Outcome, PROCESS_ENDED, RaisedError, json_size};
 
-use crate::protocol::{EXIT_OUT_OF_MEMORY, ExitCause, MAX_EXAMPLES};
+use crate::protocol::{
+    EXIT_OUT_OF_MEMORY, ExitCause, MAX_EXAMPLES, frame_kind,
+    result_kind::{HIT_LIMIT, RAISED, RETURNED},
+};
 
 const SIGKILL: i32 = nix::libc::SIGKILL;
 
@@ -101,11 +104,22 @@ pub struct ProcessReport {
 pub struct MutantReport {
     /// The last mutant that began, or the last further input. While it is `None`, the function is still
     /// being called on its examples.
-    pub trial: Option<usize>,
+    pub trial: Option<Trial>,
     /// Indices of the candidates that became examples.
     pub added: Vec<usize>,
     /// For each example, the indices of the mutants that it kills.
     pub killed: Vec<Vec<u32>>,
+}
+
+/// A part of the work on mutants.
+#[derive(Clone, Copy, Debug)]
+pub enum Trial {
+    /// The unchanged function runs on the examples.
+    Original,
+    /// The mutant with this index runs on the examples.
+    Mutant(usize),
+    /// The further input with this index is tried.
+    Candidate(usize),
 }
 
 impl ProcessReport {
@@ -138,21 +152,16 @@ impl ProcessReport {
         let mut rest = Reader(payload);
         let is_between_calls = self.calls.last().is_none_or(|call| call.is_finished);
         match kind {
-            // The process has given up its rights.
-            b'L' if !self.is_restricted => self.is_restricted = true,
-            // The function is defined.
-            b'P' if self.is_restricted && !self.is_defined => self.is_defined = true,
-            // A failure outside of the calls.
-            b'X' if is_between_calls && self.failure.is_none() => self.failure = Some(lossy(payload)),
-            // The number of examples.
-            b'N' if self.is_defined && self.example_count.is_none() => {
+            frame_kind::RESTRICTED if !self.is_restricted => self.is_restricted = true,
+            frame_kind::DEFINED if self.is_restricted && !self.is_defined => self.is_defined = true,
+            frame_kind::FAILURE if is_between_calls && self.failure.is_none() => self.failure = Some(lossy(payload)),
+            frame_kind::EXAMPLE_COUNT if self.is_defined && self.example_count.is_none() => {
                 let count = rest.number()? as usize;
                 // The runner never sends any other number, and the worker allocates memory for this many calls.
                 self.example_count = Some(count).filter(|count| (1..=MAX_EXAMPLES).contains(count));
                 self.example_count?;
             }
-            // The start of a call.
-            b'S' if is_between_calls => {
+            frame_kind::CALL if is_between_calls => {
                 let index = rest.number()? as usize;
                 if index >= self.example_count? || self.calls.iter().any(|call| call.index == index) {
                     return None;
@@ -165,19 +174,18 @@ impl ProcessReport {
                 }
                 self.calls.push(call);
             }
-            // The result of the call.
-            b'R' if !is_between_calls => {
+            frame_kind::RESULT if !is_between_calls => {
                 let call = self.calls.last_mut()?;
                 let [kind] = rest.bytes()?;
                 call.outcome = match (kind, rest.0) {
-                    (b'l', b"memory") => Outcome::Limit(Limit::Memory),
-                    (b'l', b"output") => Outcome::Limit(Limit::Output),
-                    (b'r' | b'e', _) => {
+                    (HIT_LIMIT, b"memory") => Outcome::Limit(Limit::Memory),
+                    (HIT_LIMIT, b"output") => Outcome::Limit(Limit::Output),
+                    (RETURNED | RAISED, _) => {
                         let (flag, first, second) = (rest.flag()?, rest.text()?, rest.text()?);
                         while !rest.0.is_empty() {
                             call.lines.push(rest.number()?);
                         }
-                        if kind == b'r' {
+                        if kind == RETURNED {
                             (call.is_literal, call.canonical) = (flag, second);
                             Outcome::Return(first)
                         } else {
@@ -188,28 +196,29 @@ impl ProcessReport {
                 };
                 call.is_finished = true;
             }
-            // A mutant or a further input begins.
-            b'M' if self.example_count.is_some() && is_between_calls => {
-                self.mutants.trial = Some(rest.number()? as usize)
+            frame_kind::MUTANTS_BEGIN if self.example_count.is_some() && is_between_calls => {
+                self.mutants.trial = Some(Trial::Original)
             }
-            // An input becomes the next example.
-            b'A' if self.mutants.trial.is_some() && is_between_calls => {
+            frame_kind::MUTANT if self.mutants.trial.is_some() && is_between_calls => {
+                self.mutants.trial = Some(Trial::Mutant(rest.number()? as usize))
+            }
+            frame_kind::CANDIDATE if self.mutants.trial.is_some() && is_between_calls => {
+                self.mutants.trial = Some(Trial::Candidate(rest.number()? as usize))
+            }
+            frame_kind::ADDED if self.mutants.trial.is_some() && is_between_calls => {
                 self.mutants.added.push(rest.number()? as usize);
                 self.example_count = self.example_count.map(|count| count + 1);
             }
-            // The mutants that the next example kills.
-            b'K' if is_between_calls && Some(self.mutants.killed.len()) < self.example_count => {
+            frame_kind::KILLED if is_between_calls && Some(self.mutants.killed.len()) < self.example_count => {
                 let mut killed = Vec::new();
                 while !rest.0.is_empty() {
                     killed.push(rest.number()?);
                 }
                 self.mutants.killed.push(killed);
             }
-            // Printed text.
-            b'T' if self.example_count.is_some() => self.printed.extend(payload),
-            // What a script printed, read by `sandbox-init`. The program itself can only send capital letters.
-            b'o' => self.printed.extend(payload),
-            b'r' => self.printed_errors.extend(payload),
+            frame_kind::PRINTED if self.example_count.is_some() => self.printed.extend(payload),
+            frame_kind::STDOUT => self.printed.extend(payload),
+            frame_kind::STDERR => self.printed_errors.extend(payload),
             _ => return None,
         }
         Some(())

@@ -11,6 +11,7 @@ use tokio::{
 
 use crate::{
     job::Job,
+    protocol::frame_kind,
     report::{ProcessExit, ProcessReport},
     sandbox::backend::{Backend, Connection, OPEN_DEADLINE},
     settings::SandboxSettings,
@@ -122,7 +123,7 @@ impl Session {
             let (mut reports, mut report) = (Vec::new(), ProcessReport::default());
             while reports.len() < job_count {
                 match receive(reader).await? {
-                    (b'e', payload) => {
+                    (frame_kind::EXIT, payload) => {
                         let exit = ProcessExit::read(&payload).context("sandbox-init sent an invalid message")?;
                         reports.push(std::mem::take(&mut report).finish(exit));
                     }
@@ -149,6 +150,6 @@ async fn receive(reader: &mut (dyn AsyncRead + Send + Unpin)) -> anyhow::Result<
     reader.read_exact(&mut body).await.context(lost)?;
     let payload = body.split_off(1);
     // `sandbox-init` has ended, for this reason.
-    ensure!(body[0] != b'!', "{}", String::from_utf8_lossy(&payload));
+    ensure!(body[0] != frame_kind::FATAL, "{}", String::from_utf8_lossy(&payload));
     Ok((body[0], payload))
 }

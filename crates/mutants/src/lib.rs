@@ -22,7 +22,7 @@ use self::sites::{Site, SiteFinder, Wrap};
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Mutants {
     /// The program with all mutants. It reads these global variables, which the caller has to define:
-    /// - `_mutant_`: the number of a mutant, from 1. With 0, the function does what the original does.
+    /// - `_mutant_`: the index of a mutant, from 0. With any other value, the function does what the original does.
     /// - `_steps_`: an iterator over positive numbers. Each turn of a loop takes one, and so does each recursive call. A
     ///   mutant that does not end by itself ends when there are no more.
     /// - `_compress_`: `itertools.compress`
@@ -78,8 +78,8 @@ impl Site {
 }
 
 fn with_all_mutants(source: &str, sites: &[Site], mut wraps: Vec<Wrap>) -> String {
-    for (index, site) in sites.iter().enumerate() {
-        let (number, mutated) = (index + 1, site.mutated(source));
+    for (number, site) in sites.iter().enumerate() {
+        let mutated = site.mutated(source);
         if !site.is_statement {
             let before = format!("(({mutated}) if _mutant_ == {number} else (");
             wraps.push(Wrap { range: site.whole, is_expression: true, before, after: "))" });

@@ -18,6 +18,7 @@
 mod cleanup;
 mod frame;
 mod namespace;
+#[expect(dead_code, reason = "most frames are only passed on to the worker")]
 mod protocol;
 mod runner;
 mod seccomp;
@@ -66,7 +67,7 @@ fn main() -> ExitCode {
     };
     let Err(message) = result else { return ExitCode::SUCCESS };
     let mut output = Vec::new();
-    frame::push(&mut output, b'!', message.as_bytes());
+    frame::push(&mut output, protocol::frame_kind::FATAL, message.as_bytes());
     let _ = frame::flush(&mut output);
     ExitCode::FAILURE
 }
@@ -104,7 +105,7 @@ fn serve(python: &str, separation: Separation) -> Result<(), String> {
     let start = |settings: &_, kind| Runner::start(python, separation, settings, kind);
     let first_runner = start(&jobs.settings, FIRST_KIND)?;
     let mut output = Vec::new();
-    frame::push(&mut output, b'h', first_runner.greeting.as_bytes());
+    frame::push(&mut output, protocol::frame_kind::GREETING, first_runner.greeting.as_bytes());
     frame::flush(&mut output).map_err(lost_worker)?;
     // The other kinds start when a job needs them.
     let mut runners = BTreeMap::from([(FIRST_KIND, first_runner)]);

@@ -1,4 +1,5 @@
 //! What the worker and `sandbox-init` agree on. The worker includes this file, too.
+//! The runner has its part in `protocol.py`. The test `runner::rust_and_python_agree` compares the two.
 
 /// Longest `repr()` of a value, in bytes of UTF-8. A call that returns a longer one gets the outcome `output`.
 pub const MAX_REPR_BYTES: usize = 64 << 10;
@@ -8,6 +9,58 @@ pub const MAX_EXAMPLES: usize = 1000;
 pub const SCRATCH_BYTES: u64 = 16 << 20;
 /// Exit status of a process that ran out of memory outside of the program's own code.
 pub const EXIT_OUT_OF_MEMORY: i32 = 71;
+/// The descriptor on which the runner receives requests.
+pub const CONTROL_FD: i32 = 3;
+
+/// The kinds of frames. A program's process can only send capital letters. The others come from `sandbox-init`.
+pub mod frame_kind {
+    /// The process has given up its rights.
+    pub const RESTRICTED: u8 = b'L';
+    /// The function is defined.
+    pub const DEFINED: u8 = b'P';
+    /// A failure outside of the calls, as text.
+    pub const FAILURE: u8 = b'X';
+    /// The number of examples.
+    pub const EXAMPLE_COUNT: u8 = b'N';
+    /// A call begins: the index of its example, and its input.
+    pub const CALL: u8 = b'S';
+    /// The result of the call. See [`super::result_kind`].
+    pub const RESULT: u8 = b'R';
+    /// The calls are complete, and the work on mutants begins.
+    pub const MUTANTS_BEGIN: u8 = b'B';
+    /// The mutant with this index is next. Mutants count from 0, as in records.
+    pub const MUTANT: u8 = b'M';
+    /// The further input with this index is next.
+    pub const CANDIDATE: u8 = b'C';
+    /// The further input with this index becomes the next example.
+    pub const ADDED: u8 = b'A';
+    /// The indices of the mutants that the next example kills.
+    pub const KILLED: u8 = b'K';
+    /// Text that an evaluation printed.
+    pub const PRINTED: u8 = b'T';
+    /// The job is complete.
+    pub const FINISHED: u8 = b'Z';
+    /// The sandbox is ready.
+    pub const GREETING: u8 = b'h';
+    /// What a script wrote to stdout.
+    pub const STDOUT: u8 = b'o';
+    /// What a script wrote to stderr.
+    pub const STDERR: u8 = b'r';
+    /// How the process ended.
+    pub const EXIT: u8 = b'e';
+    /// Why `sandbox-init` has ended.
+    pub const FATAL: u8 = b'!';
+}
+
+/// The first byte of a result.
+pub mod result_kind {
+    /// The call returned a value.
+    pub const RETURNED: u8 = b'r';
+    /// The call raised an exception.
+    pub const RAISED: u8 = b'e';
+    /// The call hit a limit.
+    pub const HIT_LIMIT: u8 = b'l';
+}
 
 /// Why a process ended.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]

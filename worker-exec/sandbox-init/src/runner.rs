@@ -16,7 +16,7 @@ use std::{
 use crate::{
     Separation,
     frame::{RunnerKind, SandboxSettings},
-    protocol::{EXIT_OUT_OF_MEMORY, MAX_EXAMPLES, MAX_REPR_BYTES, SCRATCH_BYTES},
+    protocol::{CONTROL_FD, SCRATCH_BYTES},
     seccomp,
 };
 
@@ -24,27 +24,14 @@ use crate::{
 const ANSWER_DEADLINE: Duration = Duration::from_secs(30);
 /// Limit for all steps of a process together. It is far below the broker's consumer timeout of 30 minutes.
 pub const PROCESS_WALL_LIMIT: Duration = Duration::from_secs(8 * 60);
-/// The descriptor on which the runner receives requests.
-const CONTROL_FD: RawFd = 3;
 /// Stack size of a program. It influences outcomes, because the recursion depth and the addresses of objects depend on
 /// it.
 const STACK_BYTES: u64 = 8 << 20;
 
-/// Compiles [`RUNNER`] and runs it with its own copy of Python's builtins.
-const START: &str = include_str!("../runner/0_start.py");
-/// The source of the runner: one script, split into several files.
-const RUNNER: &str = concat!(
-    include_str!("../runner/1_preload.py"),
-    include_str!("../runner/2_restrict.py"),
-    include_str!("../runner/3_values.py"),
-    include_str!("../runner/4_lines.py"),
-    include_str!("../runner/5_clock.py"),
-    include_str!("../runner/6_program.py"),
-    include_str!("../runner/7_mutants.py"),
-    include_str!("../runner/8_evaluation.py"),
-    include_str!("../runner/9_script.py"),
-    include_str!("../runner/10_main.py"),
-);
+/// Imports [`PACKAGE`] from its arguments and runs it.
+const BOOT: &str = include_str!("../runner/boot.py");
+/// The name and the source of each module of `case2code_runner`.
+const PACKAGE: &[[&str; 2]] = include!(concat!(env!("OUT_DIR"), "/runner.rs"));
 
 /// A running Python runner. It has one thread and never reads anything from a program.
 pub struct Runner {
@@ -63,22 +50,18 @@ impl Runner {
     ) -> Result<Self, String> {
         let (control, theirs) = socket_pair().map_err(|error| format!("cannot create a socket: {error}"))?;
         let hex = |filter: Vec<u8>| filter.iter().map(|byte| format!("{byte:02x}")).collect::<String>();
-        let constants = [
-            ("HAS_PRELOADED_MODULES", u64::from(kind.has_preloaded_modules)),
-            ("HAS_UID_PER_PROGRAM", u64::from(separation == Separation::Uids)),
-            ("HAS_PID_NAMESPACE_PER_PROGRAM", u64::from(separation == Separation::PidNamespaces)),
-            ("MAX_REPR_BYTES", MAX_REPR_BYTES as u64),
-            ("MAX_EXAMPLES", MAX_EXAMPLES as u64),
-            ("EXIT_OUT_OF_MEMORY", EXIT_OUT_OF_MEMORY as u64),
-            ("CLONE", libc::SYS_clone as u64),
-            ("CAPSET", libc::SYS_capset as u64),
-            ("SECCOMP", libc::SYS_seccomp as u64),
+        // `settings.py` reads these.
+        let settings = [
+            format!("has_preloaded_modules={}", kind.has_preloaded_modules),
+            format!("has_uid_per_program={}", separation == Separation::Uids),
+            format!("has_pid_namespace_per_program={}", separation == Separation::PidNamespaces),
+            format!("imports={}", sandbox_settings.imports[..kind.import_count].join(" ")),
+            format!("runner_filter={}", hex(seccomp::for_runner(separation))),
+            format!("program_filter={}", hex(seccomp::for_programs(separation))),
+            format!("clone={}", libc::SYS_clone),
+            format!("capset={}", libc::SYS_capset),
+            format!("seccomp={}", libc::SYS_seccomp),
         ];
-        let mut source: String = constants.iter().map(|(name, value)| format!("{name} = {value}\n")).collect();
-        source += &format!("IMPORTS = {:?}\n", &sandbox_settings.imports[..kind.import_count]);
-        source += &format!("RUNNER_FILTER = '{}'\n", hex(seccomp::for_runner(separation)));
-        source += &format!("PROGRAM_FILTER = '{}'\n", hex(seccomp::for_programs(separation)));
-        source += RUNNER;
         let control_fd = theirs.as_raw_fd();
         let memory_bytes = sandbox_settings.memory_bytes;
         let after_fork = move || {
@@ -110,7 +93,8 @@ impl Runner {
             })
         };
         let mut command = Command::new(python);
-        command.args(["-s", "-S", "-B", "-c", START, &source]).stdin(Stdio::null()).stdout(Stdio::null());
+        command.args(["-s", "-S", "-B", "-c", BOOT]).args(PACKAGE.as_flattened()).arg("--").args(settings);
+        command.stdin(Stdio::null()).stdout(Stdio::null());
         command.env_clear().env("PYTHONHASHSEED", kind.hash_seed.to_string()).env("PYTHONUTF8", "1").env("TZ", "UTC");
         // The image sets PATH. The runner removes both variables again.
         command.env("PATH", std::env::var_os("PATH").unwrap_or_default());

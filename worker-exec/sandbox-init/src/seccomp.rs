@@ -1,4 +1,6 @@
 //! The system call filters of the runner and its programs, as BPF code.
+//!
+//! `seccompiler` cannot build them: it has one action for all matches, and no ranges of numbers for x32 and unknown calls.
 
 use crate::Separation;
 

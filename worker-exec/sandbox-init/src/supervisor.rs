@@ -13,7 +13,7 @@ use crate::{
     Separation,
     cleanup::{self, Scratch},
     frame::{self, Job},
-    protocol::{ExitCause, MAX_REPR_BYTES},
+    protocol::{ExitCause, MAX_REPR_BYTES, frame_kind},
     runner::{PROCESS_WALL_LIMIT, Runner, check},
 };
 
@@ -72,7 +72,7 @@ impl Supervisor {
         // A program that has sent its last frame may still be running.
         cleanup::kill(pid, uid)?;
         let (status, usage) = wait(pid)?;
-        for (kind, file) in [b'o', b'r'].into_iter().zip(stdio.iter().skip(1)) {
+        for (kind, file) in [frame_kind::STDOUT, frame_kind::STDERR].into_iter().zip(stdio.iter().skip(1)) {
             pass_text(kind, file, output)?;
         }
         let mut report = vec![cause as u8];
@@ -82,7 +82,7 @@ impl Supervisor {
         if let Err(problem) = self.scratch.clean(uid) {
             report.extend(problem.to_string().into_bytes());
         }
-        frame::push(output, b'e', &report);
+        frame::push(output, frame_kind::EXIT, &report);
         Ok(())
     }
 
@@ -137,7 +137,7 @@ fn pass_results(pid: libc::pid_t, mut results: PipeReader, job: &Job, output: &m
                 return Ok(ExitCause::OutputLimit);
             }
             let Some(payload) = rest.get(..length) else { break };
-            if *kind == b'Z' {
+            if *kind == frame_kind::FINISHED {
                 return Ok(ExitCause::Finished);
             }
             frame::push(output, *kind, payload);

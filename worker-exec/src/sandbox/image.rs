@@ -10,7 +10,7 @@ use bollard::{
 };
 use futures_util::TryStreamExt;
 
-use super::{backend::SANDBOX_INIT, tar};
+use super::backend::SANDBOX_INIT;
 
 const DOCKERFILE: &str = include_str!("../../../deploy/sandbox.Dockerfile");
 /// Name of the sandbox images. The tag is a hash of everything that goes into the image.
@@ -52,7 +52,7 @@ pub async fn ensure(engine: &Engine, base: &str) -> anyhow::Result<Image> {
     let tag = format!("{NAME}:{}", &hash.to_hex()[..16]);
     if engine.inspect_image(&tag).await.as_ref().is_err_and(is_missing) {
         tracing::info!(image = tag, base, "building the sandbox image; this happens once");
-        let context = tar::archive(&[("Dockerfile", DOCKERFILE.as_bytes()), ("sandbox-init", SANDBOX_INIT)]);
+        let context = build_context().context("cannot pack the files of the sandbox image")?;
         let arguments = HashMap::from([("BASE", base)]);
         let options = BuildImageOptionsBuilder::default().t(&tag).rm(true).forcerm(true).buildargs(&arguments).build();
         let steps = builder.build_image(options, None, Some(bollard::body_full(context.into())));
@@ -61,4 +61,16 @@ pub async fn ensure(engine: &Engine, base: &str) -> anyhow::Result<Image> {
     let digests = base_image.repo_digests.unwrap_or_default();
     let digest = digests.iter().find_map(|digest| Some(digest.split_once('@')?.1.to_owned()));
     Ok(Image { tag, digest: digest.unwrap_or(id) })
+}
+
+/// The files of the image, as the tar archive that the engine expects.
+fn build_context() -> std::io::Result<Vec<u8>> {
+    let mut archive = tar::Builder::new(Vec::new());
+    for (name, content) in [("Dockerfile", DOCKERFILE.as_bytes()), ("sandbox-init", SANDBOX_INIT)] {
+        let mut header = tar::Header::new_ustar();
+        header.set_mode(0o755);
+        header.set_size(content.len() as u64);
+        archive.append_data(&mut header, name, content)?;
+    }
+    archive.into_inner()
 }

@@ -9,7 +9,6 @@ mod docker;
 mod image;
 mod local;
 mod socket;
-mod tar;
 
 use std::sync::Arc;
 

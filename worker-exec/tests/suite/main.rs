@@ -10,5 +10,6 @@ mod imports;
 mod leaks;
 mod mutants;
 mod pool;
+mod runner;
 mod sandbox;
 mod unprotected;

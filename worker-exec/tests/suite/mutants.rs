@@ -152,7 +152,7 @@ fn a_program_that_forges_reports_about_mutants_harms_only_itself() {
                  frame = lambda kind, *body: kind + number(4 * len(body)) + b''.join(map(number, body))\n";
     let forgeries = [
         // Reports more added inputs than there are examples.
-        "os.write(3, frame(b'L') + frame(b'M', 0) + 3 * frame(b'A', 0) + frame(b'P') + frame(b'N', 1))\nos._exit(0)\n",
+        "os.write(3, frame(b'L') + frame(b'B') + 3 * frame(b'A', 0) + frame(b'P') + frame(b'N', 1))\nos._exit(0)\n",
         // Reports a step that does not exist, and ends the process each time.
         "if '_mutant_' in globals():\n    os.write(3, frame(b'M', 1000))\n    os._exit(0)\n",
     ];

@@ -1,30 +1,46 @@
-# Runs a script like `python script.py`, with text on stdin. `sandbox-init` has connected the descriptors 0, 1 and 2 to
-# files in memory. It reads what the script printed from them, however the process ends.
+"""Runs a script like `python script.py`, with text on stdin. `sandbox-init` has connected the descriptors 0, 1 and 2 to
+files in memory. It reads what the script printed from them, however the process ends."""
+
+from __future__ import annotations
+
+import _io
+import builtins
+import posix
+import sys
+from posix import _exit as exit_process
+from sys import modules
+
+from .job import Job
+from .program import new_module
+
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from typing import Any, NoReturn, TextIO
 
 
-def connect_stdio(stdin):
+def connect_stdio(stdin: str) -> tuple[TextIO, TextIO]:
     """Gives the process standard streams that read and write these files. Returns those for output."""
     data = stdin.encode("utf-8", "surrogatepass")
     while data:
         data = data[posix.write(0, data) :]
     posix.lseek(0, 0, 0)
 
-    def stream(fd, mode, buffer, errors, **options):
-        text = _io.TextIOWrapper(buffer(_io.FileIO(fd, mode, closefd=False)), "utf-8", errors, "\n", **options)
+    def stream(fd: int, mode: str, buffer: Any, errors: str, **options: bool) -> Any:
+        text: Any = _io.TextIOWrapper(buffer(_io.FileIO(fd, mode, closefd=False)), "utf-8", errors, "\n", **options)
         text.mode = mode
         return text
 
-    sys.stdin = sys.__stdin__ = stream(0, "r", _io.BufferedReader, "strict")
-    sys.stdout = sys.__stdout__ = stream(1, "w", _io.BufferedWriter, "strict")
-    sys.stderr = sys.__stderr__ = stream(2, "w", _io.BufferedWriter, "backslashreplace", line_buffering=True)
+    sys.stdin = sys.__stdin__ = stream(0, "r", _io.BufferedReader, "strict")  # type: ignore[misc]
+    sys.stdout = sys.__stdout__ = stream(1, "w", _io.BufferedWriter, "strict")  # type: ignore[misc]
+    sys.stderr = sys.__stderr__ = stream(2, "w", _io.BufferedWriter, "backslashreplace", line_buffering=True)  # type: ignore[misc]
     return sys.stdout, sys.stderr
 
 
-def run_threads_in_turn():
+def run_threads_in_turn() -> None:
     """Programs cannot start threads. Many scripts start one thread, only to get a larger stack, and wait for it."""
     import threading
 
-    def start(thread):
+    def start(thread: threading.Thread) -> None:
         try:
             thread.run()
         except SystemExit:
@@ -32,16 +48,18 @@ def run_threads_in_turn():
         except BaseException as error:
             print_traceback(error)
 
-    threading.Thread.start = start
-    threading.Thread.join = lambda thread, timeout=None: None
+    threading.Thread.start = start  # type: ignore[method-assign, assignment]
+    threading.Thread.join = lambda thread, timeout=None: None  # type: ignore[method-assign, assignment]
 
 
-def print_traceback(error):
+def print_traceback(error: BaseException) -> None:
     # The first frame is that of the caller.
-    sys.excepthook(type(error), error.with_traceback(error.__traceback__.tb_next), error.__traceback__)
+    sys.excepthook(
+        type(error), error.with_traceback(error.__traceback__ and error.__traceback__.tb_next), error.__traceback__
+    )
 
 
-def exit_status(code):
+def exit_status(code: object) -> int:
     """The exit status for the argument of `sys.exit`."""
     if code is None or isinstance(code, int):
         return (code or 0) & 0xFF
@@ -49,7 +67,7 @@ def exit_status(code):
     return 1
 
 
-def run_script(job):
+def run_script(job: Job) -> NoReturn:
     """Runs a script and ends the process with its exit status."""
     status = 1
     try:
@@ -74,5 +92,3 @@ def run_script(job):
                 stream.flush()
     finally:
         exit_process(status)
-
-

@@ -1,18 +1,27 @@
-# Describes values without running code of the program, except for `repr()` and the like.
+"""Describes values without running code of the program, except for `repr()` and the like."""
+
+from __future__ import annotations
+
+import sys
+from sys import modules
+
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from typing import Any
 
 # Deepest nesting of a literal. CPython's parser accepts 200 brackets, and source around the literal needs some of them.
 MAX_NESTING = 100
 SCALARS = frozenset((int, bool, str, bytes, type(None), bytearray, range, type(...)))
 
 
-def is_literal(value, parents=()):
+def is_literal(value: Any, parents: tuple[int, ...] = ()) -> bool:
     """Whether the repr() of a value is Python source that gives the same value. Accepts only builtin types, not their
     subclasses."""
-    cls = type(value)
+    cls: type = type(value)
     if cls in SCALARS:
         return True
     if cls is float or cls is complex:
-        return value - value == 0  # neither infinite nor NaN
+        return not value - value  # neither infinite nor NaN
     if cls not in (list, tuple, set, frozenset, dict) or id(value) in parents or len(parents) == MAX_NESTING:
         return False
     parents = (*parents, id(value))
@@ -22,9 +31,9 @@ def is_literal(value, parents=()):
     return True
 
 
-def canonical(value):
+def canonical(value: Any) -> str:
     """Works like repr() but sorts the contents of sets and dicts, so that equal values have equal texts."""
-    cls = type(value)
+    cls: type = type(value)
     if cls is list:
         return "[" + ", ".join([canonical(item) for item in value]) + "]"
     if cls is tuple:
@@ -37,14 +46,14 @@ def canonical(value):
     return source_of(value) if "numpy" in sys.modules else repr(value)
 
 
-def canonical_text(value):
+def canonical_text(value: Any) -> str:
     try:
         return canonical(value)
     except RecursionError:  # the value contains itself
         return repr(value)
 
 
-def source_of(value, is_checked=False):
+def source_of(value: Any, is_checked: bool = False) -> str:
     """Works like repr(), but writes values of numpy and pandas as code that gives an equal value. Their own repr() rounds
     numbers and leaves out the middle of long values. If there is no such code, the text contains `<inexact …>`, and no
     sample shows it. `is_checked` tries the code, which takes time."""
@@ -59,13 +68,17 @@ def source_of(value, is_checked=False):
         return "<inexact %r>" % (value,)
 
 
-def rebuilding_source(value, is_checked=False):
-    cls = type(value)
+def rebuilding_source(value: Any, is_checked: bool = False) -> str:
+    cls: type = type(value)
     if cls is list or cls is tuple:
         items = ", ".join([rebuilding_source(item, is_checked) for item in value])
         return "[" + items + "]" if cls is list else "(" + items + (",)" if len(value) == 1 else ")")
     if cls is dict:
-        return "{" + ", ".join([": ".join([rebuilding_source(it, is_checked) for it in pair]) for pair in value.items()]) + "}"
+        return (
+            "{"
+            + ", ".join([": ".join([rebuilding_source(it, is_checked) for it in pair]) for pair in value.items()])
+            + "}"
+        )
     if cls is float and value - value != 0:
         return {"nan": "np.nan", "inf": "np.inf"}.get(repr(value), "-np.inf")
     if cls is float or cls in SCALARS:
@@ -79,7 +92,7 @@ def rebuilding_source(value, is_checked=False):
     return text if "\n" not in text and (not is_checked or rebuilds(text, value)) else "<inexact %s>" % text
 
 
-def numpy_source(value):
+def numpy_source(value: Any) -> str:
     name, source = type(value).__name__, rebuilding_source
     if name == "ndarray":
         is_default = value.dtype in (int, float, bool, complex)
@@ -94,7 +107,7 @@ def numpy_source(value):
     return "np." + repr(value).removeprefix("np.")
 
 
-def pandas_source(value):
+def pandas_source(value: Any) -> str:
     name, source = type(value).__name__, rebuilding_source
     if name in ("Timestamp", "Timedelta"):
         return "pd.%s(%r)" % (name, str(value))
@@ -102,8 +115,11 @@ def pandas_source(value):
         return "pd.MultiIndex.from_tuples(%s, names=%s)" % (source(value.tolist()), source([*value.names]))
     if name not in ("Series", "DataFrame") and not name.endswith("Index") or name == "RangeIndex":
         return "pd." + repr(value).strip("<>")  # such as `<NA>`
+
     # pandas finds these types by itself.
-    is_default = lambda dtype: len(value) and str(dtype) in ("int64", "float64", "bool", "str")
+    def is_default(dtype: object) -> bool:
+        return len(value) > 0 and str(dtype) in ("int64", "float64", "bool", "str")
+
     options = ""
     if name in ("Series", "DataFrame"):
         rows = value.index.tolist()
@@ -121,17 +137,20 @@ def pandas_source(value):
     return "pd.%s(%s%s)" % (name if name == "Series" else "Index", source(value.tolist()), options)
 
 
-def value_of(text):
+def value_of(text: str) -> Any:
     return eval(text, {"np": sys.modules["numpy"], "pd": sys.modules.get("pandas")})
 
 
-def rebuilds(text, value):
+def axis_names(value: object) -> list[object]:
+    return [axis.names for axis in getattr(value, "axes", ())]
+
+
+def rebuilds(text: str, value: Any) -> bool:
     """Whether the code gives this value of numpy or pandas again."""
     try:
         again = value_of(text)
         if hasattr(value, "equals"):
-            names = lambda it: [axis.names for axis in getattr(it, "axes", ())]
-            return type(value) is type(again) and value.equals(again) and names(value) == names(again)
+            return type(value) is type(again) and value.equals(again) and axis_names(value) == axis_names(again)
         if hasattr(value, "tolist"):
             return (value.dtype, value.shape, repr(value.tolist())) == (again.dtype, again.shape, repr(again.tolist()))
         return again is value or repr(again) == repr(value) and bool(again == value)
@@ -139,7 +158,7 @@ def rebuilds(text, value):
         return False
 
 
-def hide_addresses(text):
+def hide_addresses(text: str) -> str:
     """Replaces memory addresses in a repr(), because they differ between sandboxes."""
     hidden, *parts = str.split(text, " at 0x")  # the text may belong to a subclass of `str` with other methods
     for part in parts:
@@ -148,3 +167,21 @@ def hide_addresses(text):
     return hidden
 
 
+def describe(value: Any, is_checked: bool = False) -> tuple[str, bool]:
+    """The repr() of a value, and whether that is Python source that gives the same value."""
+    if type(value) in SCALARS or is_literal(value):
+        return repr(value), True
+    return hide_addresses(source_of(value, is_checked) if "numpy" in modules else repr(value)), False
+
+
+def class_name_of(value: object) -> str:
+    return type.__repr__(type(value))[8:-2]
+
+
+def comparable(value: object) -> str:
+    """A text that is equal for equal values."""
+    if type(value) in SCALARS or "numpy" not in modules:
+        text = repr(value)
+        if "{" not in text and " at 0x" not in text:
+            return text
+    return hide_addresses(canonical_text(value))

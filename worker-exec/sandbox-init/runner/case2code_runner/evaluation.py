@@ -1,7 +1,38 @@
-# Runs a completion of a model in the same way as the published evaluation. Program, examples and the published script
-# share one module, and the text that they print is kept. So a program that interferes with the script, for example by
-# defining `r`, `ex`, `e` or its own `print`, has the same effect here. In addition, this code records the result of
-# each call itself.
+"""Runs a completion of a model in the same way as the published evaluation. Program, examples and the published script
+share one module, and the text that they print is kept. So a program that interferes with the script, for example by
+defining `r`, `ex`, `e` or its own `print`, has the same effect here. In addition, this code records the result of
+each call itself."""
+
+from __future__ import annotations
+
+import _io
+import builtins
+import sys
+
+from .calls import send_input
+from .errors import fail, send_error
+from .frames import field, finish, flag, number, send, send_limit
+from .job import Job, example_order
+from .program import new_module
+from .protocol import (
+    CALL,
+    DEFINED,
+    EXAMPLE_COUNT,
+    FAILURE,
+    MAX_EXAMPLES,
+    MAX_REPR_BYTES,
+    ONLY_RUN,
+    PRINTED,
+    RESULT,
+    RETURNED,
+)
+from .values import is_literal
+
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from collections.abc import Iterable
+    from types import CodeType, FrameType
+    from typing import Any
 
 # What `reliability_guard` of the published script disables. The lists come from `human-eval`.
 DISABLED_BUILTINS = "exit quit open help"
@@ -17,7 +48,7 @@ PRELUDE = "import sys\nimport copy\nimport json\n"
 MAX_PRINTED_BYTES, PRINTED_FRAME_BYTES = 8 << 20, 1 << 18
 
 
-def disable_functions(source):
+def disable_functions(source: str) -> None:
     import os
 
     for name in DISABLED_BUILTINS.split():
@@ -26,7 +57,7 @@ def disable_functions(source):
     for name in DISABLED_OS_FUNCTIONS.split():
         setattr(os, name, None)
     for name in DISABLED_MODULES.split():
-        sys.modules[name] = None
+        sys.modules[name] = None  # type: ignore[assignment]
     for module, names in DISABLED_FUNCTIONS:
         # Importing these modules takes longer than most programs, so it happens only if the program may use them.
         if any(word in source for word in (module, *IMPORTED_BY[module])):
@@ -38,14 +69,15 @@ def disable_functions(source):
                 setattr(imported, name, None)
 
 
-def stack_depth():
-    frame, count = sys._getframe(1), 0
+def stack_depth() -> int:
+    frame: FrameType | None = sys._getframe(1)
+    count = 0
     while frame is not None:
         frame, count = frame.f_back, count + 1
     return count
 
 
-def run_published_call(call, print_result, print_error, names):
+def run_published_call(call: CodeType, print_result: CodeType, print_error: CodeType, names: dict[str, Any]) -> None:
     """Runs the body of the published loop for one example, and sends the result of the call."""
     try:
         exec(call, names)
@@ -62,12 +94,12 @@ def run_published_call(call, print_result, print_error, names):
         return send_error(error)
     if len(text) > 4 * MAX_REPR_BYTES:
         return send_limit(b"output")
-    send(b"R", b"r", flag(literal), text, field(""))
+    send(RESULT, RETURNED, flag(literal), text, field(""))
 
 
-def evaluate(job):
+def evaluate(job: Job) -> None:
     printed, examples = _io.BytesIO(), None
-    sys.stdout = sys.__stdout__ = stdout = _io.TextIOWrapper(printed, encoding="utf-8", errors="strict")
+    sys.stdout = sys.__stdout__ = stdout = _io.TextIOWrapper(printed, encoding="utf-8", errors="strict")  # type: ignore[misc]
     try:
         disable_functions(job.program + job.examples)
         names = new_module("__main__")
@@ -77,14 +109,15 @@ def evaluate(job):
         exec(compile_step("def reliability_guard(maximum_memory_bytes=None):\n    pass\n"), names)
         sys.setrecursionlimit(sys.getrecursionlimit() + stack_depth() + EXTRA_DEPTH)
         exec(program, names)
-        send(b"P")
+        send(DEFINED)
         exec(compile_step(PRINT_INPUTS), names)
         exec(compile_step(PRINT_OUTPUTS_START), names)
         given = names["examples"]
         if not isinstance(given, (list, tuple)) or not 1 <= len(given) <= MAX_EXAMPLES:
             raise ValueError("the program spoilt the list `examples`")
         examples = given
-        send(b"N", number(len(examples)))
+        send(EXAMPLE_COUNT, number(len(examples)))
+        turns: Iterable[tuple[int, Any]]
         if job.example_indices is None and not job.is_second_run:
             turns = enumerate(examples)  # like the published script: the program can change the list meanwhile
         else:
@@ -92,10 +125,10 @@ def evaluate(job):
         print_call = compile_step(PRINT_CALL)
         print_result, print_error = compile_step(PRINT_RESULT), compile_step(PRINT_ERROR)
         for index, names["ex"] in turns:
-            if job.has_canonical_results and isinstance(names["ex"], dict):
+            if job.run != ONLY_RUN and isinstance(names["ex"], dict):
                 send_input(names["ex"], index)
             else:
-                send(b"S", number(index), field(""))
+                send(CALL, number(index), field(""))
             exec(print_call, names)
             run_published_call(call, print_result, print_error, names)
         exec(compile_step(PRINT_OUTPUTS_END), names)
@@ -106,13 +139,13 @@ def evaluate(job):
             fail(error)
         finish()  # without the last frame, because the program has ended the script during the calls
     if len(content) > MAX_PRINTED_BYTES:
-        send(b"X", b"output limit: all that it printed is longer than %d bytes" % MAX_PRINTED_BYTES)
+        send(FAILURE, b"output limit: all that it printed is longer than %d bytes" % MAX_PRINTED_BYTES)
         finish()
     for at in range(0, len(content), PRINTED_FRAME_BYTES):
-        send(b"T", bytes(content[at : at + PRINTED_FRAME_BYTES]))
+        send(PRINTED, bytes(content[at : at + PRINTED_FRAME_BYTES]))
 
 
-def compile_step(source):
+def compile_step(source: str) -> CodeType:
     return compile(source, "<evaluation>", "exec", 0, True)
 
 
@@ -133,5 +166,3 @@ PRINT_CALL = 'print("<|OUT|>")'
 PRINT_RESULT = "print('<|RETURN|>', json.dumps(repr(r)))"
 PRINT_ERROR = "print('<|EXCEPTION|>', json.dumps(str(type(e)) + ': ' + str(e)))"
 PRINT_OUTPUTS_END = 'print("############ <|EXAMPLE OUTPUT END|> ############")'
-
-

@@ -1,6 +1,18 @@
-# Records which lines of the program a call executes. `begin_lines()` and `end_lines()` stand around each call.
+"""Records which lines of the program a call executes. `begin_lines()` and `end_lines()` stand around each call."""
 
-lines, program_code = set(), []
+from __future__ import annotations
+
+import sys
+
+from .program import compiled
+
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from types import CodeType, FrameType
+    from typing import Any
+
+lines: set[int] = set()
+program_code: list[CodeType] = []
 add_line = lines.add
 monitoring = getattr(sys, "monitoring", None)  # since Python 3.12; much faster, as it reports each line only once
 
@@ -10,11 +22,11 @@ if monitoring:
     EVENTS = LINE | monitoring.events.PY_START
     set_line_events = monitoring.set_local_events
 
-    def record_line(_, line):
+    def record_line(_: CodeType, line: int) -> object:
         add_line(line)
         return DISABLE
 
-    def begin_lines():
+    def begin_lines() -> None:
         lines.clear()
         if not program_code:
             program_code.append(compiled["<program>"])
@@ -23,7 +35,7 @@ if monitoring:
         for code in program_code:
             set_line_events(LINE_TOOL, code, EVENTS)
 
-    def end_lines():
+    def end_lines() -> None:
         for code in program_code:
             set_line_events(LINE_TOOL, code, 0)
 
@@ -32,18 +44,20 @@ if monitoring:
 else:
     set_trace = sys.settrace
 
-    def record_line(frame, event, _):
+    def trace_line(frame: FrameType, event: str, _: object) -> Any:
         if frame.f_code.co_filename != "<program>":
             return None
         if event == "line":
             add_line(frame.f_lineno)
-        return record_line
+        return trace_line
 
-    def begin_lines():
+    def begin_lines() -> None:
         lines.clear()
-        set_trace(record_line)
+        set_trace(trace_line)
 
-    def end_lines():
+    def end_lines() -> None:
         set_trace(None)
 
 
+def executed_lines() -> bytes:
+    return b"".join([line.to_bytes(4, "little") for line in sorted(lines)[:5000]]) if lines else b""

@@ -1,9 +1,16 @@
-# Takes rights away. The runner first gives up everything that it does not need itself, and the processes that it forks
-# inherit these restrictions. Each of them then gives up the rest, before it reads its job. `sandbox-init` has already
-# set the limits for memory, file sizes and open files when it started the runner. It also ends programs that take too long.
+"""Takes rights away. The runner first gives up everything that it does not need itself, and the processes that it forks
+inherit these restrictions. Each of them then gives up the rest, before it reads its job. `sandbox-init` has already
+set the limits for memory, file sizes and open files when it started the runner. It also ends programs that take too long."""
 
-CONTROL_FD = 3  # receives requests in the runner; `src/runner.rs` has the same number
-RESULTS_FD = 3  # receives the results in the process of a program
+from __future__ import annotations
+
+import ctypes
+import posix
+import sys
+
+from .frames import RESULTS_FD
+from .settings import Settings
+
 LANDLOCK_CREATE_RULESET, LANDLOCK_ADD_RULE, LANDLOCK_RESTRICT_SELF = 444, 445, 446
 PR_SET_PDEATHSIG, PR_SET_DUMPABLE, PR_SET_NO_NEW_PRIVS = 1, 4, 38
 SIGKILL, SIGCHLD, CLONE_PARENT, CLONE_NEWPID = 9, 17, 0x8000, 0x20000000
@@ -16,9 +23,9 @@ syscall = libc.syscall
 syscall.restype, syscall.argtypes = ctypes.c_long, [ctypes.c_long] + [ctypes.c_void_p] * 5
 
 
-def kernel(number, *arguments):
+def kernel(number: int, *arguments: object) -> int:
     """Makes a system call that Python has no function for."""
-    result = syscall(number, *arguments, *(0,) * (5 - len(arguments)))
+    result: int = syscall(number, *arguments, *(0,) * (5 - len(arguments)))
     if result < 0:
         raise OSError(ctypes.get_errno(), posix.strerror(ctypes.get_errno()))
     return result
@@ -29,20 +36,18 @@ class Filter(ctypes.Structure):
 
     _fields_ = [("length", ctypes.c_uint16), ("code", ctypes.c_char_p)]
 
-    def __init__(self, digits):
-        code = bytes.fromhex(digits)
+    def __init__(self, code: bytes) -> None:
         super().__init__(len(code) // 8, code)
 
-    def install(self):
-        kernel(SECCOMP, SECCOMP_SET_MODE_FILTER, SECCOMP_FILTER_FLAG_SPEC_ALLOW, ctypes.byref(self))
+    def install(self, settings: Settings) -> None:
+        kernel(settings.seccomp, SECCOMP_SET_MODE_FILTER, SECCOMP_FILTER_FLAG_SPEC_ALLOW, ctypes.byref(self))
 
 
 # Created before the first fork, so that programs start faster.
-program_filter = Filter(PROGRAM_FILTER)
 capability_header, no_capabilities = (ctypes.c_uint32 * 2)(0x20080522, 0), (ctypes.c_uint32 * 6)()
 
 
-def restrict_files():
+def restrict_files() -> bool:
     """Allows this process and its children only to read the interpreter's files and to write to the current folder,
     which is the scratch folder. Returns false if the kernel does not have Landlock."""
     version = syscall(LANDLOCK_CREATE_RULESET, 0, 0, 1, 0, 0)
@@ -76,20 +81,20 @@ def restrict_files():
     return True
 
 
-def restrict_runner():
+def restrict_runner(settings: Settings) -> bool:
     """Gives up all rights that neither the runner nor its programs need. Returns whether Landlock is active."""
-    if HAS_UID_PER_PROGRAM:
+    if settings.has_uid_per_program:
         posix.setgroups([])
     if libc.prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0):
         raise OSError("no_new_privs")
     libc.prctl(PR_SET_DUMPABLE, 0, 0, 0, 0)
     has_landlock = restrict_files()
-    Filter(RUNNER_FILTER).install()
+    Filter(settings.runner_filter).install(settings)
     posix.dup2(1, 2)  # stdout is /dev/null. Until here, errors on stderr reach `sandbox-init`.
     return has_landlock
 
 
-def restrict_program(results_fd, stdio, uid):
+def restrict_program(settings: Settings, program_filter: Filter, results_fd: int, stdio: list[int], uid: int) -> None:
     """Gives up all other rights, in a process that has just been forked. Only then does it read its job."""
     posix.setsid()
     posix.dup2(results_fd, RESULTS_FD)
@@ -104,8 +109,6 @@ def restrict_program(results_fd, stdio, uid):
         posix.setresgid(uid, uid, uid)
         posix.setresuid(uid, uid, uid)  # from here on it can neither trace nor signal the runner, which has uid 0
     else:
-        kernel(CAPSET, capability_header, no_capabilities)
+        kernel(settings.capset, capability_header, no_capabilities)
     libc.prctl(PR_SET_PDEATHSIG, SIGKILL, 0, 0, 0)  # ends the program together with `sandbox-init`
-    program_filter.install()
-
-
+    program_filter.install(settings)

@@ -1,0 +1,73 @@
+"""Calls a function once, and sends its input and its result."""
+
+from __future__ import annotations
+
+import sys
+
+from .errors import MAX_TEXT, send_error
+from .frames import NO_TEXT, field, flag, number, send, send_limit
+from .guard import restore_names
+from .job import Job
+from .lines import begin_lines, end_lines, executed_lines
+from .protocol import CALL, MAX_REPR_BYTES, ONLY_RUN, RESULT, RETURNED
+from .values import canonical_text, class_name_of, describe
+
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from collections.abc import Callable
+    from typing import Any
+
+# Python limits how many digits an integer may have when it is converted to text. The program runs with the default
+# limit. There is no limit while this code takes a repr().
+set_digit_limit = getattr(sys, "set_int_max_str_digits", lambda _: None)
+DEFAULT_DIGIT_LIMIT = getattr(sys.int_info, "default_max_str_digits", 0)
+
+
+def send_input(example: dict[str, Any], index: int) -> bool:
+    """Sends the input of a call before the call can change it. Returns whether it fits into a record."""
+    pairs = []
+    fields: list[bytes] = []
+    set_digit_limit(0)
+    for name, value in dict.items(example):
+        try:
+            text, literal = describe(value)
+        except BaseException:
+            text, literal = "<" + class_name_of(value) + " whose repr() failed>", False
+        pairs.append(repr(name) + ": " + text)
+        fields += field(name), flag(literal), field(text)
+    text = "{" + ", ".join(pairs) + "}"
+    whole = field(text)
+    fits = len(whole) <= MAX_REPR_BYTES
+    if fits:
+        send(CALL, number(index), whole, *fields)
+    else:
+        send(CALL, number(index), field(text[:MAX_TEXT]))
+    return fits
+
+
+def call(job: Job, function: Callable[..., object], example: dict[str, Any]) -> None:
+    """Calls the function and sends the result."""
+    restore = restore_names
+    try:
+        set_digit_limit(DEFAULT_DIGIT_LIMIT)
+        if job.is_second_run:
+            begin_lines()
+        try:
+            value = function(**example)
+        finally:
+            restore()
+            if job.is_second_run:
+                end_lines()
+            set_digit_limit(0)
+        text, literal = describe(value, True)
+        result, canonical_result = field(text), NO_TEXT
+        if len(result) > MAX_REPR_BYTES:
+            value = None
+            return send_limit(b"output")
+        if job.run != ONLY_RUN:
+            is_canonical = literal and "{" not in text
+            canonical_result = result if is_canonical else field(canonical_text(value)[:MAX_REPR_BYTES])
+        value = None  # runs `__del__` now, so that it counts as part of this call if it hangs
+    except BaseException as error:
+        return send_error(error)
+    send(RESULT, RETURNED, flag(literal), result, canonical_result, executed_lines())

@@ -1,0 +1,74 @@
+"""Runs a job of any kind from its first frame to its last."""
+
+from __future__ import annotations
+
+from marshal import loads as load_value
+
+from .calls import call, send_input
+from .clock import shift_clock
+from .errors import fail
+from .evaluation import evaluate
+from .frames import NO_TEXT, flush, number, send, send_limit, set_buffering
+from .guard import restore_names
+from .job import Job, example_order
+from .mutants import run_mutants
+from .program import build_examples, define, reseed, seed
+from .protocol import CALL, DEFINED, EVALUATION, EXAMPLE_COUNT, FINISHED, RESTRICTED, SCRIPT
+from .script import run_script
+
+
+def call_on_examples(job: Job) -> None:
+    """Defines the function and calls it on its examples."""
+    try:
+        function, names = define(job)
+        send(DEFINED)
+        examples = build_examples(job, names)
+    except BaseException as error:
+        fail(error)
+    send(EXAMPLE_COUNT, number(len(examples)))
+    for turn, index in enumerate(example_order(job, len(examples))):
+        if job.is_second_run and turn:
+            # Defines everything anew, so that the call does not see what earlier calls changed in default arguments,
+            # globals or classes. A sample shows what the function returns when it is called for the first time.
+            names.clear()
+            function, names = define(job)
+            example = (
+                load_value(job.literal_examples[index]) if job.literal_examples else build_examples(job, names)[index]
+            )
+        else:
+            example = examples[index]
+        reseed(job)
+        if job.is_second_run and job.literal_examples:
+            send(CALL, number(index), NO_TEXT)  # the worker has the input from the first run
+            call(job, function, example)
+        elif send_input(example, index):
+            call(job, function, example)
+        else:
+            send_limit(b"output")
+    if job.mutants:
+        restore = restore_names
+        try:
+            run_mutants(job, job.mutants, function, names)
+        except:  # noqa: E722 (the program may have shadowed `BaseException`)
+            pass  # the worker then treats the function as not measured
+        restore()
+
+
+def run(job: Job) -> None:
+    """Runs a program and sends its results."""
+    set_buffering(not job.is_unbuffered)
+    seed(job)
+    if job.is_second_run:
+        shift_clock(job.program + job.examples)
+        # Gives later objects of every size other addresses, on which the order in a set of plain objects depends.
+        _padding = [bytes(size) for _ in range(3) for size in range(0, 480, 16)]
+    send(RESTRICTED)  # after this frame, the worker blames every failure on the program and not on the sandbox
+    if job.kind == SCRIPT:
+        flush()
+        run_script(job)
+    if job.kind == EVALUATION:
+        evaluate(job)
+    else:
+        call_on_examples(job)
+    send(FINISHED)
+    flush()

@@ -1,0 +1,64 @@
+"""The work of one process. `src/job.rs` of the worker explains the fields."""
+
+from __future__ import annotations
+
+from .protocol import SECOND_RUN
+
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from collections.abc import Sequence
+    from typing import Any
+
+
+class Budget:
+    """The limits of the search, from `inputs::search::BUDGET`."""
+
+    max_steps: int
+    spare_steps: int
+    max_measure_steps: int
+    max_candidate_steps: int
+    mean_search_steps: int
+    max_kills: int
+    min_results: int
+    max_added: int
+    max_added_text: int
+
+    def __init__(self, fields: dict[str, int]) -> None:
+        self.__dict__ = fields
+
+
+class MutantJob:
+    program: str
+    mutant_count: int
+    candidates: list[bytes]
+    skipped_examples: list[int]
+    skipped_mutants: list[int]
+    budget: Budget
+
+    def __init__(self, fields: dict[str, Any]) -> None:
+        self.__dict__ = fields
+        self.budget = Budget(fields["budget"])
+
+
+class Job:
+    kind: int
+    run: int
+    function_name: str
+    program: str
+    examples: str
+    example_indices: list[int] | None
+    is_unbuffered: bool
+    mutants: MutantJob | None
+
+    def __init__(self, fields: dict[str, Any]) -> None:
+        self.__dict__ = fields
+        self.mutants = fields["mutants"] and MutantJob(fields["mutants"])
+        self.is_second_run = self.run == SECOND_RUN
+        self.literal_examples: list[bytes] | None = None  # marshalled, once they are built
+
+
+def example_order(job: Job, count: int) -> Sequence[int]:
+    """Indices of the examples to call. The default is all of them, in the second run in reverse order."""
+    if job.example_indices is not None:
+        return job.example_indices
+    return range(count)[::-1] if job.is_second_run else range(count)

@@ -1,0 +1,90 @@
+"""Defines the function of a program and builds its examples."""
+
+from __future__ import annotations
+
+import builtins
+import sys
+from marshal import dumps as dump_value
+from sys import modules
+
+from .job import Job
+from .protocol import MAX_EXAMPLES
+
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from collections.abc import Callable, Sequence
+    from types import CodeType
+    from typing import Any
+
+BUILTIN_NAMES = frozenset(dir(builtins))
+LITERAL_NAMES = frozenset(["dict", "examples"])  # all names in code that builds the examples from literals alone
+
+new_module_object = type(sys)
+compiled: dict[str, CodeType] = {}
+
+
+def new_module(name: str, content: dict[str, Any] | tuple[()] = ()) -> dict[str, Any]:
+    """Creates a module and returns its namespace."""
+    modules[name] = module = new_module_object(name)
+    module.__dict__.update(content, __name__=name, __builtins__=builtins.__dict__)
+    return module.__dict__
+
+
+def execute(name: str, source: str, names: dict[str, Any]) -> None:
+    """Runs source code in a namespace. Compiles it only the first time."""
+    if name not in compiled:
+        compiled[name] = compile(source, name, "exec", 0, True)
+    exec(compiled[name], names)
+
+
+def reseed(job: Job) -> None:
+    """Gives the modules for random numbers the same state before each call. Only programs that mention them need this."""
+    if "random" in job.program or "random" in job.examples:
+        seed(job)
+
+
+def seed(job: Job) -> None:
+    for name in ("random", "numpy.random"):
+        random = modules.get(name)
+        try:
+            if random is not None:
+                random.seed(int(job.is_second_run))
+        except BaseException:  # the program has replaced this function
+            pass
+
+
+def define(job: Job) -> tuple[Callable[..., object], dict[str, Any]]:
+    """Runs the program's definitions. Returns the function and the program's namespace."""
+    reseed(job)
+    names = new_module("program")
+    execute("<program>", job.program, names)
+    if job.function_name not in names:
+        raise NameError("the program does not define " + job.function_name)
+    return names[job.function_name], names
+
+
+def build_examples(job: Job, program_names: dict[str, Any]) -> Sequence[dict[str, Any]]:
+    """Builds the list `examples`. Its code can read the program's names but not change them."""
+    reseed(job)
+    names = new_module("examples", program_names)
+    names.pop("examples", None)
+    execute("<examples>", job.examples, names)
+    # The published pipeline runs both in one namespace, so a function may use names that only this code defines.
+    for name in names:
+        if name != "examples" and name not in program_names and name not in BUILTIN_NAMES:
+            program_names[name] = names[name]
+    examples = names.get("examples")
+    if not isinstance(examples, (list, tuple)):
+        raise TypeError("the block builds no list `examples`")
+    if not 1 <= len(examples) <= MAX_EXAMPLES:
+        raise ValueError("the list `examples` is empty or has more than %d entries" % MAX_EXAMPLES)
+    for index, example in enumerate(examples):
+        if not isinstance(example, dict) or any(type(name) is not str for name in dict.keys(example)):
+            raise TypeError("entry %d of `examples` is no dict whose keys are strings" % index)
+    if LITERAL_NAMES.issuperset(compiled["<examples>"].co_names):
+        # Many calls need an unchanged example. Copying one takes less time than running the code again.
+        try:
+            job.literal_examples = [*map(dump_value, examples)]
+        except ValueError:  # there is a lambda among the arguments
+            pass
+    return examples

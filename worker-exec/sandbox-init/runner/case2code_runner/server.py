@@ -1,0 +1,106 @@
+"""The main loop of the runner: receives requests and forks a process for each."""
+
+from __future__ import annotations
+
+import _socket
+import gc
+import posix
+import sys
+from marshal import dumps as dump_value
+from marshal import loads as load_value
+from posix import _exit as exit_process
+from sys import modules
+
+from .calls import DEFAULT_DIGIT_LIMIT, set_digit_limit
+from .dispatch import run
+from .frames import RESULTS_FD
+from .guard import hide_package
+from .job import Budget, Job
+from .lines import lines, program_code
+from .preload import preload
+from .program import compiled
+from .protocol import CALLS, CONTROL_FD, EXIT_OUT_OF_MEMORY, FIRST_RUN, SECOND_RUN
+from .restrict import CLONE_NEWPID, CLONE_PARENT, SIGCHLD, Filter, libc, restrict_program, restrict_runner, syscall
+from .settings import Settings
+
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from typing import NoReturn
+
+
+def run_program(
+    settings: Settings, program_filter: Filter, job_fd: int, results_fd: int, stdio: list[int], uid: int
+) -> NoReturn:
+    """Runs one program, in a process that has just been forked. Never returns."""
+    status = 70
+    try:
+        restrict_program(settings, program_filter, results_fd, stdio, uid)
+        job = load_value(posix.pread(job_fd, posix.fstat(job_fd).st_size, 0))
+        posix.close(job_fd)
+        gc.enable()
+        run(Job(job))
+        status = 0
+    except MemoryError:
+        status = EXIT_OUT_OF_MEMORY
+    finally:
+        exit_process(status)
+
+
+def warm_up() -> None:
+    """Runs a harmless program some times. Python optimises code while it runs. Without this, each new process would do so
+    again, and would have to copy the memory that this changes."""
+    control_fd, null = posix.dup(CONTROL_FD), posix.open("/dev/null", posix.O_WRONLY)
+    posix.dup2(null, RESULTS_FD)
+    job = dict(kind=CALLS, function_name="f", example_indices=None, is_unbuffered=False)
+    job.update(program="def f(x):\n    return [x]\n", examples="examples = [{'x': 1}, {'x': 2}, {}]")
+    mutants = {
+        "program": "def f(x):\n    return x if _mutant_ == 0 else [x]\n",
+        "mutant_count": 2,
+        "candidates": [dump_value({"x": 3})],
+        "skipped_examples": [],
+        "skipped_mutants": [],
+        "budget": dict.fromkeys(Budget.__annotations__, 100),  # more than this program needs
+    }
+    for turn in [FIRST_RUN, SECOND_RUN] * 10:
+        run(Job(dict(job, run=turn, mutants=dict(mutants) if turn == FIRST_RUN else None)))
+        compiled.clear()
+    del modules["program"], modules["examples"]
+    program_code.clear()
+    lines.clear()
+    set_digit_limit(DEFAULT_DIGIT_LIMIT)
+    posix.dup2(control_fd, CONTROL_FD)
+    posix.close(control_fd)
+    posix.close(null)
+
+
+def main() -> NoReturn:
+    settings = Settings(sys.argv[1:])
+    sys.argv[:] = [""]
+    program_filter = Filter(settings.program_filter)  # created before the first fork, so that programs start faster
+    preload(settings)
+    hide_package()
+    warm_up()
+    control = _socket.socket(fileno=CONTROL_FD)
+    version = ".".join(map(str, sys.version_info[:3]))
+    sys.modules["__main__"] = type(sys)("__main__")
+    has_landlock = restrict_runner(settings)
+    # Keeps the memory small and unchanged, so that forks are fast.
+    gc.collect()
+    getattr(libc, "malloc_trim", int)(0)  # only glibc has it
+    gc.disable()
+    gc.freeze()
+    control.send(("%s\nlandlock=%d" % (version, has_landlock)).encode())
+    flags = SIGCHLD | CLONE_PARENT | (CLONE_NEWPID if settings.has_pid_namespace_per_program else 0)
+    while True:
+        request, ancillary, _, _ = control.recvmsg(4, _socket.CMSG_SPACE(20))
+        if not request:
+            posix._exit(0)
+        data = ancillary[0][2]
+        fds = [int.from_bytes(data[at : at + 4], sys.byteorder) for at in range(0, len(data), 4)]
+        job_fd, results_fd, *stdio = fds
+        pid = syscall(settings.clone, flags, 0, 0, 0, 0)
+        if pid == 0:
+            run_program(settings, program_filter, job_fd, results_fd, stdio, int.from_bytes(request, "little"))
+        for fd in fds:
+            posix.close(fd)
+        control.send(str(pid).encode())

@@ -1,0 +1,17 @@
+"""How `sandbox-init` has set up this runner. See `sandbox-init/src/runner.rs`."""
+
+from __future__ import annotations
+
+
+class Settings:
+    def __init__(self, arguments: list[str]) -> None:
+        """Reads arguments of the form `name=value`."""
+        values = dict(argument.split("=", 1) for argument in arguments)
+        self.has_preloaded_modules = values["has_preloaded_modules"] == "true"
+        self.has_uid_per_program = values["has_uid_per_program"] == "true"
+        self.has_pid_namespace_per_program = values["has_pid_namespace_per_program"] == "true"
+        self.imports = values["imports"].split()
+        self.runner_filter = bytes.fromhex(values["runner_filter"])
+        self.program_filter = bytes.fromhex(values["program_filter"])
+        # The numbers of these system calls depend on the architecture.
+        self.clone, self.capset, self.seccomp = int(values["clone"]), int(values["capset"]), int(values["seccomp"])

@@ -1,0 +1,56 @@
+"""Run with `python3 -m unittest discover -s tests` in the folder of the package."""
+
+import marshal
+import pkgutil
+import subprocess
+import sys
+import unittest
+
+import case2code_runner
+from case2code_runner import guard, job, mutants, protocol, values
+
+
+def mutants_of_comparison(**limits):
+    plan = {
+        "program": "def f(x):\n    return x < 3 if _mutant_ == 0 else x >= 3 if _mutant_ == 1 else x > 3\n",
+        "mutant_count": 2,
+        "candidates": [marshal.dumps({"x": x}, 2) for x in (9, 3)],
+        "skipped_mutants": [],
+        "budget": dict.fromkeys(job.Budget.__annotations__, 100) | limits,
+    }
+    fields = dict(function_name="f", program="", examples="examples = [dict(x=1), dict(x=5)]", is_unbuffered=False)
+    work = job.Job(dict(fields, run=protocol.ONLY_RUN, mutants=plan))
+    return mutants.Mutants(work, work.mutants)
+
+
+def measure(subject):
+    return subject.measure([subject.expect(example, 100) for example in subject.examples])
+
+
+class Modules(unittest.TestCase):
+    def test_each_module_imports_alone_and_without_typing(self):
+        for module in pkgutil.iter_modules(case2code_runner.__path__):
+            code = f"import sys, case2code_runner.{module.name}; assert 'typing' not in sys.modules"
+            subprocess.run([sys.executable, "-SBc", code], check=True)
+
+    def test_values_are_described_without_order_or_address(self):
+        self.assertEqual(values.comparable({2: 0, 1: 0}), "{1: 0, 2: 0}")
+        self.assertEqual(values.describe(object()), ("<object object at 0x...>", False))
+        self.assertEqual(values.describe([float("nan")]), ("[nan]", False))
+
+    def test_guard_repairs_every_namespace(self):
+        cleared, shadowed, subject = {"a": 1}, {}, guard.Guard()
+        subject.protect([cleared, shadowed])
+        cleared.clear()
+        shadowed["len"] = None
+        subject.restore()
+        self.assertEqual((cleared, shadowed), ({"a": 1}, {}))
+
+    def test_search_finds_the_input_that_kills_a_survivor(self):
+        subject = mutants_of_comparison()
+        self.assertEqual(measure(subject), [[0], [0]])
+        self.assertEqual(list(subject.search([1], ["False", "True"], 2)), [(1, [1])])
+
+    def test_limits_come_with_the_job(self):
+        self.assertEqual(measure(mutants_of_comparison(max_kills=1)), [[0], []])
+        self.assertIsNone(measure(mutants_of_comparison(max_measure_steps=0)))
