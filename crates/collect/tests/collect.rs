@@ -1,8 +1,7 @@
 //! Tests of `case2code collect`. Each folder in `tests/cases/` is a test case. It contains the command's arguments
-//! (`args`, with paths relative to the folder), the input files, and the expected output: `functions.jsonl` and
-//! `rejected.jsonl`, or `explain.jsonl`.
+//! (`args`, with paths relative to the folder) and the input files. The expected output is `tests/snapshots/CASE.snap`.
 //!
-//! `ACCEPT=1 cargo test --workspace --test collect` updates the expected output. Check the diff before you commit it.
+//! `INSTA_UPDATE=always cargo test --workspace --test collect` updates it. Check the diff before you commit it.
 
 use std::{
     fs,
@@ -32,17 +31,17 @@ fn cases_have_the_expected_output() -> TestResult {
         fs::read_dir(&root)?.map(|entry| Ok(entry?.path())).collect::<std::io::Result<_>>()?;
     cases.sort();
     assert!(!cases.is_empty(), "no cases in {}", root.display());
-    let mut differing = Vec::new();
     for case in &cases {
-        differing.extend(check(case)?);
+        let (name, output) = (case.strip_prefix(&root)?.display().to_string(), output_of(case)?);
+        insta::with_settings!({ prepend_module_to_snapshot => false, omit_expression => true }, {
+            insta::assert_snapshot!(name, output);
+        });
     }
-    let list = differing.join("\n\n");
-    assert!(differing.is_empty(), "{list}\n\nto accept the new output: ACCEPT=1 cargo test --workspace --test collect");
     Ok(())
 }
 
-/// Runs a test case and returns the differences from its expected output.
-fn check(case: &Path) -> Result<Vec<String>, Box<dyn std::error::Error>> {
+/// Runs a test case and returns all that it writes.
+fn output_of(case: &Path) -> Result<String, Box<dyn std::error::Error>> {
     let args = fs::read_to_string(case.join("args"))?;
     let command = CollectSettings::augment_args(clap::Command::new("collect"))
         .arg(clap::Arg::new("explain").long("explain").action(clap::ArgAction::SetTrue))
@@ -58,45 +57,17 @@ fn check(case: &Path) -> Result<Vec<String>, Box<dyn std::error::Error>> {
     // Paths and some ids start with the path of the case, which depends on the machine.
     let prefix = format!("{}/", case.display());
     let text = |bytes| String::from_utf8(bytes).map(|text| text.replace(&prefix, ""));
-    let mut found = Vec::new();
     if matches.get_flag("explain") {
         let mut decisions = Vec::new();
         explain(&paths, &settings, &mut decisions)?;
-        found.push(("explain.jsonl", text(decisions)?));
+        Ok(format!("# decisions\n{}", text(decisions)?))
     } else {
         let (mut functions, mut rejected) = (Vec::new(), Vec::new());
         let counts = run_filter(&paths, &settings, &mut functions, Some(&mut rejected))?;
         let (functions, rejected) = (text(functions)?, text(rejected)?);
         assert_eq!(counts.passed, functions.lines().count() as u64);
         assert_eq!(counts.rejected, rejected.lines().count() as u64);
-        found.extend([("functions.jsonl", functions), ("rejected.jsonl", rejected)]);
-    }
-
-    let mut differing = Vec::new();
-    for (name, text) in found {
-        let path = case.join(name);
-        if std::env::var_os("ACCEPT").is_some() {
-            fs::write(&path, &text)?;
-        }
-        let expected = fs::read_to_string(&path).unwrap_or_default();
-        if text != expected {
-            differing.push(first_difference(&path, &expected, &text));
-        }
-    }
-    Ok(differing)
-}
-
-fn first_difference(path: &Path, expected: &str, found: &str) -> String {
-    let (mut expected, mut found, mut line) = (expected.lines(), found.lines(), 0);
-    loop {
-        line += 1;
-        match (expected.next(), found.next()) {
-            (Some(one), Some(other)) if one == other => {}
-            (one, other) => {
-                let (one, other) = (one.unwrap_or("nothing"), other.unwrap_or("nothing"));
-                return format!("{}:{line}\n  expected {one}\n  found    {other}", path.display());
-            }
-        }
+        Ok(format!("# functions\n{functions}# rejected\n{rejected}"))
     }
 }
 

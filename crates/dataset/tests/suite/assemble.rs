@@ -1,8 +1,8 @@
 //! Tests of how executed functions become samples.
 //!
-//! Each folder in `tests/assemble/` is a case. `executed.jsonl` is the input, and `expected.jsonl` and `rejected.jsonl`
-//! are the output. `settings.json` contains settings that differ from the defaults. To accept a changed output, run
-//! `ACCEPT=1 cargo test --workspace --test suite every_case`.
+//! Each folder in `tests/assemble/` is a case. `executed.jsonl` is the input, and `settings.json` contains settings
+//! that differ from the defaults. The expected output is `tests/snapshots/CASE.snap`. To accept a changed output, run
+//! `INSTA_UPDATE=always cargo test --workspace --test suite every_case`.
 
 use std::{
     fs,
@@ -84,22 +84,14 @@ fn assembled_from(input: &[u8], settings: &AssembleSettings, seed: u64) -> Resul
 
 #[test]
 fn every_case_has_the_expected_output() -> Result {
-    let accept = std::env::var_os("ACCEPT").is_some();
     for case in cases()? {
+        let name = case.file_name().ok_or("a case has no name")?.display().to_string();
         let (samples, rejections) = assembled(&case, SEED)?;
-        for (name, text) in [("expected.jsonl", samples), ("rejected.jsonl", rejections)] {
-            let path = case.join(name);
-            if accept {
-                fs::write(&path, &text)?;
-            }
-            let wanted = fs::read_to_string(&path)?;
-            let lines = text.lines().map(Some).chain(std::iter::repeat(None));
-            for (at, wanted) in wanted.lines().enumerate() {
-                let got = lines.clone().nth(at).flatten();
-                assert_eq!(got, Some(wanted), "{}:{}; `ACCEPT=1` accepts it", path.display(), at + 1);
-            }
-            assert_eq!(text.lines().count(), wanted.lines().count(), "{}", path.display());
-        }
+        insta::with_settings!({
+            snapshot_path => "../snapshots", prepend_module_to_snapshot => false, omit_expression => true
+        }, {
+            insta::assert_snapshot!(name, format!("# samples\n{samples}# rejected\n{rejections}"));
+        });
     }
     Ok(())
 }

@@ -1,4 +1,4 @@
-"""Names in every kind of scope. explain.jsonl is what CPython 3.11's symbol tables say about this file."""
+"""Names in every kind of scope. The snapshot is what CPython 3.11's symbol tables say about this file."""
 from __future__ import annotations
 import collections.abc, math as m
 import numpy as np
