@@ -53,7 +53,7 @@ pub(crate) struct RunArgs {
     #[command(flatten)]
     exec: ExecSettings,
     #[command(flatten)]
-    assemble: AssembleSettings,
+    pub assemble: AssembleSettings,
     #[command(flatten)]
     stages: StageSettings,
 }

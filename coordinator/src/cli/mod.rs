@@ -67,11 +67,16 @@ enum Command {
 /// Parses the command line and runs the command.
 pub fn main() -> Result<(), Failure> {
     let matches = settings::read_with_saved(help::shorten(Cli::command()), resume::settings::of_run)?;
-    let cli = Cli::from_arg_matches(&matches).map_err(|error| Failure::Usage(error.to_string()))?;
+    let mut cli = Cli::from_arg_matches(&matches).map_err(|error| Failure::Usage(error.to_string()))?;
     if let Some(file) = &cli.config {
         settings::check_keys(file, &known_keys())?;
     }
     let (name, matches) = matches.subcommand().ok_or_else(|| Failure::Usage("no command given; see --help".into()))?;
+    match (&mut cli.command, resume::settings::shown_of_run(name, matches)) {
+        (Command::Run(args), Some(shown)) => args.assemble.shown = shown,
+        (Command::Sink(args), Some(shown)) => args.assemble.shown = shown,
+        _ => {}
+    }
     // The name of the run is a label of all metrics in a fleet.
     let run = matches.try_get_one::<String>("run").ok().flatten();
     let runtime = tokio::runtime::Builder::new_multi_thread().enable_all().build().map_err(anyhow::Error::from)?;

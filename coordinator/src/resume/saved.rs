@@ -1,6 +1,6 @@
 //! The identity that a run has stored, in any format, and whether a command fits it.
 
-use std::{fmt::Display, path::PathBuf};
+use std::{collections::BTreeSet, fmt::Display, path::PathBuf};
 
 use collect::{CollectSettings, content_identity};
 use dataset::output::read;
@@ -93,10 +93,12 @@ pub fn ensure_continues(
         if let Some(Value::Array(screens)) = now.get_mut("without_screens") {
             screens.retain(|screen| screen != "context_too_long"); // it was one of `skip_filters`
         }
-        // `--shown 6` meant 3..6.
-        let maximum = |shown: &Value| shown.as_str()?.split_once("..").map(|(_, max)| max.to_owned());
-        if now.get("shown").and_then(maximum) == maximum(&saved["shown"]) {
-            now.remove("shown");
+        // Format 1 has these lists in another order than the command.
+        for key in ["task", "skip_filters"] {
+            let entries = |list: &Value| Some(list.as_array()?.iter().map(Value::to_string).collect::<BTreeSet<_>>());
+            if now.get(key).and_then(entries) == entries(&saved[key]) {
+                now.remove(key);
+            }
         }
     }
     if let Some(Sources { arguments, settings }) = sources.filter(|_| saved["inputs"].is_array()) {

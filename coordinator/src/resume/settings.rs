@@ -7,6 +7,7 @@ use std::{
 };
 
 use clap::ArgMatches;
+use dataset::assemble::ShownRange;
 use runtime::{error::Failure, format::ensure_readable, saved_state::read_json};
 use serde_json::{Map, Value};
 
@@ -45,7 +46,19 @@ pub fn of_run(command: &str, given: &ArgMatches) -> Result<Map<String, Value>, F
     }
     let mut settings = implied_settings(&identity);
     settings.extend(to_map(identity).into_iter().filter_map(as_setting));
+    if settings.get("profile").is_some_and(|it| it == "strict")
+        && settings.get("answer").is_some_and(|it| it == "no-comments")
+    {
+        settings.remove("answer"); // the profile implies it
+    }
     Ok(settings)
+}
+
+/// `--shown 6` meant `3..6` in format 1. Returns the range of the run if the user gave only its maximum.
+pub fn shown_of_run(command: &str, given: &ArgMatches) -> Option<ShownRange> {
+    let maximum: usize = given.try_get_raw("shown").ok()??.next()?.to_str()?.parse().ok()?;
+    let saved: ShownRange = of_run(command, given).ok()?.get("shown")?.as_str()?.parse().ok()?;
+    (saved.max == maximum).then_some(saved)
 }
 
 fn identity_in_state(out: &Path) -> Option<Value> {

@@ -51,7 +51,7 @@ pub(crate) struct SinkArgs {
     #[command(flatten)]
     broker: BrokerSettings,
     #[command(flatten)]
-    assemble: AssembleSettings,
+    pub assemble: AssembleSettings,
     #[command(flatten)]
     stages: StageSettings,
 }

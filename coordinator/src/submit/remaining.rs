@@ -63,6 +63,7 @@ pub async fn items(
                 cursor.restart_at(inventory.first_shard * run.shard_size);
             }
             sealed = inventory.items;
+            runtime::print_note!("the sink has {} items of an earlier collector; submitting the others", sealed.len());
         }
         let sealed_items = sealed.len() as u64;
         if let Some(numbered) = cursor.numbered.clone() {

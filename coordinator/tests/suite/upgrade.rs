@@ -108,6 +108,16 @@ fn a_stopped_run_of_a_release_continues_with_the_same_command() {
 }
 
 #[test]
+fn flags_keep_the_meaning_that_they_had_when_the_run_began() {
+    let folder = unpack("a76d395");
+    let out = folder.path().join("stopped");
+    let sorted = json!(["context_too_long", "identity"]);
+    edit(&out.join(".state/run.jsonl"), |event| event["open"]["identity"]["skip_filters"] = sorted);
+    expect_exit(0, folder.path(), &format!("{RUN} --out stopped --shown 8 --skip-filters identity,context_too_long"));
+    assert_eq!(run_json(&out)["identity"]["shown"], "3..8");
+}
+
+#[test]
 fn a_run_of_a_release_refuses_other_settings_and_other_input() {
     for release in RELEASES {
         let folder = unpack(release);

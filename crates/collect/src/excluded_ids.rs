@@ -9,7 +9,7 @@ use anyhow::{Context, ensure};
 use arrow_array::cast::AsArray;
 use parquet::arrow::{ProjectionMask, arrow_reader::ParquetRecordBatchReaderBuilder};
 use records::Sample;
-use runtime::{error::Failure, output_folder::numbered_files};
+use runtime::{error::Failure, format::ensure_readable, output_folder::numbered_files, saved_state::read_json};
 use serde::Deserialize;
 
 /// Ids of everything that earlier runs accepted or rejected (`--exclude`), stored as hashes.
@@ -36,6 +36,8 @@ impl ExcludedIds {
 
 /// The files with the samples and rejections of a run.
 pub(super) fn parts_of(out: &Path) -> anyhow::Result<Vec<PathBuf>> {
+    let run: serde_json::Value = read_json(&out.join("run.json"))?.unwrap_or_default();
+    ensure_readable(run["identity"]["schema"].as_u64().unwrap_or(0), out.display())?;
     let mut parts = Vec::new();
     for folder in ["data", "validation", "rejected"] {
         parts.extend(numbered_files(&out.join(folder), &["parquet", "jsonl"])?.into_iter().map(|(_, part)| part));

@@ -35,7 +35,7 @@ fn upgrade<R: Row + 'static>(out: &Path, layout: Layout) -> anyhow::Result<()> {
     let (wanted, known) = (names(layout), names(Layout { legacy_columns: true, ..layout }));
     let extension = if layout.format == Format::Parquet { "parquet" } else { "jsonl" };
     for folder in R::FOLDERS.iter().map(|folder| out.join(folder)) {
-        for (shard, part) in read::numbered_files(&folder, &[extension])? {
+        for (shard, part) in runtime::output_folder::numbered_files(&folder, &[extension])? {
             let found = column_names(&part, layout.format).with_context(|| format!("reading {}", part.display()))?;
             if let Some(name) = found.iter().find(|name| !known.contains(&name.as_str())) {
                 bail!("{} has the unknown column `{name}`; continue with the version that wrote it", part.display());
