@@ -26,7 +26,7 @@ pub fn write(function: &Function, seed: u64) -> Verdict<GeneratedInputs> {
         Err(error) => return reject(format!("the source cannot be analysed: {error}")),
     };
     let seed = function_seed(seed, &function.id);
-    let mut random = Random::new(seed);
+    let mut random = Random::new(seed, "");
     let mut inputs: Vec<String> = Vec::new();
     let documented = doctest_inputs(&function.code, &function.name, &function.parameters);
     let written = (0..MAX_ATTEMPTS).map(|_| random_arguments(&parameters, &mut random));

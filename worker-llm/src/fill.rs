@@ -20,7 +20,7 @@ pub(crate) fn fill(record: &mut GeneratedInputs, wanted: usize, seed: u64) -> us
     let computed = written.iter().filter(|entry| entry.is_none()).count();
     let mut known: BTreeSet<_> = written.into_iter().flatten().map(normalized).collect();
     let missing = wanted.saturating_sub(known.len() + computed);
-    let variations = (missing > 0).then(|| Variations::new(&record.function, &record.examples, Random::new(seed)));
+    let variations = (missing > 0).then(|| Variations::new(&record.function, &record.examples, Random::new(seed, "")));
     let Some(mut variations) = variations.flatten() else { return 0 };
     let (mut lines, mut added) = (String::new(), 0);
     for input in (0..MAX_ATTEMPTS).flat_map(|_| variations.take(missing)) {

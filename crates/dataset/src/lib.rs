@@ -5,13 +5,11 @@
 //! - [`shard`]: does this for all items of a shard and writes the shard's files
 //! - [`stages`]: keeps the complete records of a run in `OUT/stages/`
 //! - [`output`]: the files of a dataset: Parquet or JSON Lines, the dataset card and the report
-//! - [`random`]: all random choices
 
 pub mod assemble;
 pub mod filter;
 pub mod output;
 mod published_rows;
-pub mod random;
 pub mod shard;
 pub mod stages;
 

@@ -5,11 +5,12 @@ use std::{
     path::Path,
 };
 
-use dataset::{output::read, random::Random};
+use dataset::output::read;
 use futures_util::{StreamExt, TryStreamExt, stream};
 use python::literals::strings::json_ascii;
 use records::{Example, Sample};
 use runtime::error::Failure;
+use runtime::random::Random;
 use serde_json::{Value, json};
 
 use super::{

@@ -62,7 +62,7 @@ impl<'a> Search<'a> {
 
     /// The random choices about `subject` in this round.
     pub fn random(&self, subject: &str) -> Random {
-        Random::of([subject.as_bytes(), &vec![0; self.round]].concat())
+        Random::new(self.round as u64, subject)
     }
 
     /// The inputs to try in the first round. `examples` is the code that builds the known ones.

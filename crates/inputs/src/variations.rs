@@ -322,7 +322,7 @@ mod tests {
             validation: false,
             meta: Default::default(),
         };
-        let variations = Variations::new(&function, examples, Random::new(1));
+        let variations = Variations::new(&function, examples, Random::new(1, ""));
         let inputs = variations.map_or_else(Vec::new, |mut variations| variations.take(count));
         inputs.into_iter().map(|Input(mut arguments)| arguments.remove(0).1).collect()
     }

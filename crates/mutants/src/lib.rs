@@ -128,7 +128,7 @@ mod tests {
     fn each_mutant_differs_in_one_place() {
         let source = "def f(a, b=2):\n    '''Doc.'''\n    total = 0\n    while a > 0 and b:\n        total += a  # sum\n        \
                       a -= 1\n    if not total: raise ValueError('none')\n    return [x for x in range(total) if x != abs(b)]\n";
-        let made = mutants_of(source, "f", usize::MAX, &mut Random::new(0)).expect("a function");
+        let made = mutants_of(source, "f", usize::MAX, &mut Random::new(0, "")).expect("a function");
         let lines: Vec<String> = made.changes.iter().map(|it| format!("{}: {}", it.line, it.code)).collect();
         let expected = [
             "1: def f(a, b=3):",
@@ -170,15 +170,16 @@ mod tests {
             "{}",
             made.program
         );
-        let continued = mutants_of("def f(a):\n    if a > 1: \\\n        return a\n", "f", 99, &mut Random::new(0));
+        let continued = mutants_of("def f(a):\n    if a > 1: \\\n        return a\n", "f", 99, &mut Random::new(0, ""));
         assert!(with_module(&continued.expect("a function").program, |_| ()).is_ok());
-        let few = mutants_of(source, "f", 5, &mut Random::new(0)).expect("a function");
+        let few = mutants_of(source, "f", 5, &mut Random::new(0, "")).expect("a function");
         assert_eq!(few.changes.len(), 5);
-        let made = mutants_of("def f(a):\n    return len(a) == 0\n", "f", 99, &mut Random::new(0)).expect("a function");
+        let made =
+            mutants_of("def f(a):\n    return len(a) == 0\n", "f", 99, &mut Random::new(0, "")).expect("a function");
         let with_zero = made.changes.iter().filter(|it| it.code.ends_with("= 0")).map(|it| it.code.as_str());
         assert_eq!(with_zero.collect::<Vec<_>>(), ["return len(a) != 0"], "`<=` would be the same as `==`");
         let table = "SIZES = {'s': 1, 'm': 2}\n\ndef f(a):\n    return SIZES[a]\n";
-        let made = mutants_of(table, "f", 99, &mut Random::new(0)).expect("a function");
+        let made = mutants_of(table, "f", 99, &mut Random::new(0, "")).expect("a function");
         let lines: Vec<String> = made.changes.iter().map(|it| format!("{}: {}", it.line, it.code)).collect();
         assert_eq!(lines.len(), 9);
         assert!(lines.contains(&"1: SIZES = {'s': 2, 'm': 2}".to_owned()), "{lines:?}");

@@ -94,7 +94,7 @@ proptest! {
     #[test]
     fn every_mutant_parses(program in program(), max in 1..200usize, seed in any::<u64>()) {
         prop_assert!(with_module(&program, |_| ()).is_ok(), "the original does not parse");
-        let mutants = mutants_of(&program, "f", max, &mut Random::new(seed)).expect("the last line has mutants");
+        let mutants = mutants_of(&program, "f", max, &mut Random::new(seed, "")).expect("the last line has mutants");
         prop_assert!(mutants.changes.len() <= max);
         // This program contains all mutants.
         let parsed = with_module(&mutants.program, |_| ());

@@ -1,48 +1,76 @@
-//! Random choices that are the same in every run.
+//! Random choices that depend only on the run's seed and an id, so that every run makes the same ones.
 
 use std::io::{BufReader, Read as _};
 
-/// A random number generator whose numbers depend only on the seed.
+/// Changing this text changes every random choice.
+const KEY_CONTEXT: &str = "case2code assemble 2026-11 draws of a sample, rows and arrangements";
+
+/// A random number generator. It reads the output of BLAKE3, which no version of a library can change.
 pub struct Random(BufReader<blake3::OutputReader>);
 
 impl Random {
-    /// A generator whose numbers depend only on `seed`.
-    pub fn new(seed: u64) -> Self {
-        Self::of(seed.to_le_bytes())
+    /// `seed` is the seed of the run, and `id` is usually the id of a sample.
+    pub fn new(seed: u64, id: &str) -> Self {
+        let mut hasher = blake3::Hasher::new_derive_key(KEY_CONTEXT);
+        hasher.update(&seed.to_le_bytes()).update(id.as_bytes());
+        Self(BufReader::with_capacity(blake3::BLOCK_LEN, hasher.finalize_xof()))
     }
 
     /// A generator whose numbers depend only on `text`.
-    pub fn of(text: impl AsRef<[u8]>) -> Self {
-        Self(BufReader::with_capacity(1024, blake3::Hasher::new().update(text.as_ref()).finalize_xof()))
-    }
-
-    /// The next 64 bits.
-    pub fn bits(&mut self) -> u64 {
-        let mut bytes = [0; 8];
-        self.0.read_exact(&mut bytes).expect("the output of the hash has no end");
-        u64::from_le_bytes(bytes)
-    }
-
-    /// A number from 0 to `end - 1`, or 0 if `end` is 0.
-    pub fn below(&mut self, end: usize) -> usize {
-        // The remainder is less than a usize, so the conversion cannot fail.
-        usize::try_from(self.bits() % (end.max(1) as u64)).unwrap_or(0)
+    pub fn of(text: &str) -> Self {
+        Self::new(0, text)
     }
 
     /// A number from `min` to `max`, including both.
     pub fn between(&mut self, min: i64, max: i64) -> i64 {
-        let width = u64::try_from(max.saturating_sub(min)).unwrap_or(0).saturating_add(1);
-        min.saturating_add(i64::try_from(self.bits() % width).unwrap_or(0))
+        let width = usize::try_from(max.saturating_sub(min)).unwrap_or(0).saturating_add(1);
+        min.saturating_add_unsigned(self.below(width) as u64)
     }
 
-    /// Returns true with this probability.
+    /// Returns true in this share of the calls.
     pub fn chance(&mut self, percent: usize) -> bool {
         self.below(100) < percent
     }
 
     /// Chooses an item. There must be one.
-    pub fn pick<'t, T>(&mut self, from: &'t [T]) -> &'t T {
-        let at = self.below(from.len());
-        &from[at]
+    pub fn pick<'a, T>(&mut self, items: &'a [T]) -> &'a T {
+        &items[self.below(items.len())]
+    }
+
+    /// A number from 0 to `bound - 1`, or 0 if `bound` is 0.
+    pub fn below(&mut self, bound: usize) -> usize {
+        // The upper half of the 128-bit product is almost uniform for small bounds.
+        let wide = u128::from(self.next()) * bound as u128;
+        usize::try_from(wide >> 64).unwrap_or(0)
+    }
+
+    /// Returns true with this probability.
+    pub fn with_probability(&mut self, probability: f64) -> bool {
+        // An f64 represents every fraction of 53 bits exactly.
+        let fraction = (self.next() >> 11) as f64 / (1u64 << 53) as f64;
+        fraction < probability
+    }
+
+    /// Brings the items into random order.
+    pub fn shuffle<T>(&mut self, items: &mut [T]) {
+        for end in (1..items.len()).rev() {
+            items.swap(end, self.below(end + 1));
+        }
+    }
+
+    /// Chooses an item. Its weight determines how likely it is chosen. `None` if all weights are 0.
+    pub fn choose_weighted<'a, T>(&mut self, items: &'a [T], weight: impl Fn(&T) -> usize) -> Option<&'a T> {
+        let mut left = self.below(items.iter().map(&weight).sum());
+        items.iter().find(|item| {
+            let chosen = left < weight(item);
+            left = left.saturating_sub(weight(item));
+            chosen
+        })
+    }
+
+    fn next(&mut self) -> u64 {
+        let mut bytes = [0; 8];
+        self.0.read_exact(&mut bytes).expect("the reader has no end and no errors");
+        u64::from_le_bytes(bytes)
     }
 }

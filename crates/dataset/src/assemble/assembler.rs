@@ -1,5 +1,5 @@
 use records::{ExecutedFunction, Measures, Mutant, Rejection, Sample, reason::Reason};
-use runtime::{error::Failure, profile::Profile};
+use runtime::{error::Failure, profile::Profile, random::Random};
 use serde_json::{Map, Value, json};
 
 use super::{
@@ -14,10 +14,7 @@ use super::{
     settings::{AssembleSettings, Task},
     wording::Wording,
 };
-use crate::{
-    output::{Format, Layout},
-    random::Random,
-};
+use crate::output::{Format, Layout};
 
 const MAX_PROMPT_CHARS: usize = 32_768;
 /// Some mutants change a constant outside the function. The shown examples must kill at least this share of them.

@@ -11,7 +11,7 @@ use super::{
     signature::Signature,
     wording::{ExampleFormat, PromptPart, QuestionWording, Quoting, Wording},
 };
-use crate::random::Random;
+use runtime::random::Random;
 
 /// The columns `prompt` and `completion` of a sample.
 pub(super) struct Rendered {
@@ -34,7 +34,7 @@ pub(super) fn induction(
     };
     // Every sample makes the same number of random choices in the same order, even if it does not use them all.
     let order = &wording.order;
-    let prefers_positional = random.chance(order.positional);
+    let prefers_positional = random.with_probability(order.positional);
     let format = choose_format(&wording.formats, shown, random);
     // Without the call around them, several values would not show which parameter each belongs to.
     let is_clear = |example: &&ExecutedExample| format.returns.contains("{call}") || example.arguments.len() < 2;
@@ -45,7 +45,7 @@ pub(super) fn induction(
     let instruction = fill_template(wording.instructions.choose(random), &names);
     let function_header = fill_template(wording.function_headers.choose(random), &names);
     let header = wording.headers.choose(random);
-    let has_header = random.chance(order.header) && !header.is_empty();
+    let has_header = random.with_probability(order.header) && !header.is_empty();
 
     let writer = ExampleWriter { function_name: &program.function_name, positional, quoting: wording.quoting };
     let mut examples = writer.examples(shown, format);

@@ -4,7 +4,7 @@ use fixedbitset::FixedBitSet;
 use foldhash::HashMap;
 
 use super::{coverage::Coverage, examples::ExecutedExample, settings::ShownRange};
-use crate::random::Random;
+use runtime::random::Random;
 
 /// A function with fewer examples holds none out.
 const MIN_EXAMPLES_TO_HOLD_OUT: usize = 5;

@@ -5,7 +5,7 @@ use std::{borrow::Cow, path::Path};
 use runtime::{error::Failure, profile::Profile};
 use serde::{Deserialize, Deserializer, de::Error as _};
 
-use crate::random::Random;
+use runtime::random::Random;
 
 const STRICT: &str = include_str!("../../../../prompts/samples.toml");
 const REFERENCE: &str = include_str!("../../../../prompts/samples-reference.toml");

@@ -16,7 +16,7 @@ use super::{
     read::{self, parts},
     rows::Row,
 };
-use crate::random::Random;
+use runtime::random::Random;
 
 /// The page shows at most this many samples and this many rejections.
 const MAX_ROWS: usize = 50;
