@@ -1,4 +1,4 @@
-//! The published rule for raw verdicts. It compares the text that the published script (`8_evaluation.py`) prints.
+//! The published rule for raw verdicts. It compares the text that the published script (`case2code_runner/evaluation.py`) prints.
 
 use serde::{Deserialize, Serialize};
 
