@@ -4,7 +4,7 @@
 usage: bench/collect_oracle.py [--imports MODULE,…] FOLDER…
 
 It prints the same lines as `case2code collect --explain`, but uses CPython's parser and symbol tables. It extends
-oracles/collect.py in ../shared, which specifies `--collect closure`. Only the lists of modules come from the Rust code.
+closure_oracle.py, which specifies `--collect closure`. Only the lists of modules come from the Rust code.
 """
 import argparse
 import ast
@@ -16,10 +16,8 @@ import re
 import symtable
 import sys
 
+import closure_oracle as closure
 import replay
-
-sys.path.insert(0, str(replay.SHARED / "oracles"))
-import collect as closure  # noqa: E402
 
 IMPORTS = (ast.Import, ast.ImportFrom)
 NEED_THE_OBJECT = {"__class__", "dir", "eval", "exec", "locals", "super", "vars"}

@@ -13,10 +13,9 @@ import time
 import urllib.request
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent
-SHARED = pathlib.Path(os.environ.get("CASE2CODE_SHARED", ROOT.parent / "shared"))
-BIN = ROOT / "target" / os.environ.get("CASE2CODE_BUILD", "debug")
-FUNCTIONS = SHARED / "data/functions.jsonl"
-COMPLETIONS = SHARED / "data/completions.jsonl"
+BIN = pathlib.Path(os.environ.get("CASE2CODE_BIN") or ROOT / "target" / os.environ.get("CASE2CODE_BUILD", "debug")).resolve()
+EXAMPLES = sorted((ROOT / "examples").glob("*.py"))
+TEST_SET = "dataset/test.jsonl of https://github.com/choosewhatulike/case2code"
 
 
 def free_port():
@@ -26,10 +25,10 @@ def free_port():
 
 
 @contextlib.contextmanager
-def replay_llm(*flags, corpus=(FUNCTIONS, COMPLETIONS), port=None):
-    """Starts an LLM server that replays recorded answers. Yields its base URL."""
+def replay_llm(*flags, corpus, port=None):
+    """Starts an LLM server that replays the answers of a corpus. Yields its base URL."""
     port = port or free_port()
-    command = [SHARED / "tools/replay-llm", "--functions", corpus[0], "--completions", corpus[1]]
+    command = [ROOT / "bench/replay_llm.py", "--functions", corpus[0], "--completions", corpus[1]]
     server = subprocess.Popen([sys.executable, *map(str, command), "--port", str(port), *map(str, flags)],
                               stdout=subprocess.PIPE, text=True)
     try:
@@ -40,24 +39,28 @@ def replay_llm(*flags, corpus=(FUNCTIONS, COMPLETIONS), port=None):
         server.wait()
 
 
-def copies(folder, number):
-    """Writes copies of the published functions and of the recorded answers, each with other function names. Returns
-    both paths."""
-    completions = {row["id"]: row for row in map(json.loads, COMPLETIONS.open())}
+def write_corpus(folder, entries):
+    """Writes functions and an LLM's answers for them. Each entry is an id, code and examples. Returns both paths."""
     paths = folder / "raw.jsonl", folder / "completions.jsonl"
     with paths[0].open("w") as functions, paths[1].open("w") as answers:
-        for copy in range(number):
-            for row in map(json.loads, FUNCTIONS.open()):
-                names = re.findall(r"^def +([A-Za-z_]\w*)", row["content"], re.M)
-                # A name after a dot is not the function but an attribute.
-                name = re.compile(r"(?<![\w.])(" + "|".join(names) + r")\b")
-                other = lambda text: name.sub(rf"\g<1>_{copy}", text)
-                answer = completions[row["id"]]
-                row = {**row, "id": f"{row['id']}_{copy}", "content": other(row["content"])}
-                functions.write(json.dumps(row) + "\n")
-                answer = {**answer, "id": row["id"], "completion": other(answer["completion"])}
-                answers.write(json.dumps(answer) + "\n")
+        for key, code, examples in entries:
+            functions.write(json.dumps({"id": key, "content": code}) + "\n")
+            answers.write(json.dumps({"id": key, "completion": f"```python\n{examples.strip()}\n```"}) + "\n")
     return paths
+
+
+def corpus(folder, number):
+    """Writes a corpus of `number` functions: renamed copies of those in examples/ that need no other code."""
+    records = [record for record in generated_inputs(folder) if not record["function"]["context"]]
+
+    def copy(at):
+        record = records[at % len(records)]
+        name = record["function"]["name"]
+        # A name after a dot is not the function but an attribute.
+        code = re.sub(rf"(?<![\w.]){name}(?=\()", f"{name}_{at}", record["function"]["code"])
+        return f"{name}_{at}", code, record["examples"]
+
+    return write_corpus(folder, map(copy, range(number)))
 
 
 def requests_served(url):
@@ -125,17 +128,17 @@ def shards_done(out):
         return 0
 
 
-def case2code(*arguments, **options):
+def case2code(*arguments, programs=BIN, **options):
     """Runs `case2code` and waits for its end."""
-    return subprocess.run([str(BIN / "case2code"), *map(str, arguments)], check=True, **options)
+    return subprocess.run([str(programs.resolve() / "case2code"), *map(str, arguments)], check=True, **options)
 
 
-def generated_inputs(folder):
-    """Returns the published functions with their example inputs, which it also writes to `folder`."""
+def generated_inputs(folder, programs=BIN):
+    """Returns the functions of examples/ with inputs by the built-in writer, which it also writes to `folder`."""
     functions, inputs = folder / "functions.jsonl", folder / "inputs.jsonl"
-    with replay_llm() as url:
-        case2code("collect", FUNCTIONS, "--collect", "reference", stdout=functions.open("w"), stderr=subprocess.DEVNULL)
-        case2code("write-inputs", functions, "--llm-url", url, stdout=inputs.open("w"), stderr=subprocess.DEVNULL)
+    options = {"programs": programs, "stderr": subprocess.DEVNULL}
+    case2code("collect", *EXAMPLES, stdout=functions.open("w"), **options)
+    case2code("write-inputs", functions, "--writer", "builtin", stdout=inputs.open("w"), **options)
     return [json.loads(line) for line in inputs.open()]
 
 
