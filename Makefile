@@ -35,10 +35,16 @@ test-all: cargo ## also the long tests, the Python package, and a fleet with com
 	./deploy/tests/fleet
 	./deploy/tests/stock-host
 
-lint: cargo ## formatting, clippy and the documentation's links
+lint: cargo target/lint/installed ## formatting, clippy, ruff, mypy and the documentation's links
+	target/lint/bin/python .ci/lint.py
 	cargo fmt --check
 	cargo clippy --locked --workspace --all-targets -- -D warnings
 	RUSTDOCFLAGS="-D warnings" cargo doc --locked --workspace --no-deps
+
+target/lint/installed: .ci/requirements.txt
+	python3 -m venv target/lint
+	target/lint/bin/pip install --quiet --requirement $<
+	touch $@
 
 clean: ## delete build results and the demo's output
 	cargo clean
