@@ -7,13 +7,18 @@
 //! in one program, and a variable chooses one of them, because compiling each by itself would take longer than running
 //! it. Untch, Offutt and Harrold (1993) call this a mutant schema.
 
+mod calls;
+mod patterns;
 mod sites;
+mod state;
+mod texts;
 
-use python::{Module, with_module};
+use std::collections::HashSet;
+
+use python::{Module, presentation::syntax::function, with_module};
 use records::Mutant;
-use ruff_python_ast::Stmt;
 use ruff_source_file::LineRanges;
-use ruff_text_size::TextRange;
+use ruff_text_size::{Ranged, TextRange};
 use runtime::random::Random;
 
 use self::sites::{Site, SiteFinder, Wrap};
@@ -23,42 +28,61 @@ use self::sites::{Site, SiteFinder, Wrap};
 pub struct Mutants {
     /// The program with all mutants. It reads these global variables, which the caller has to define:
     /// - `_mutant_`: the index of a mutant, from 0. With any other value, the function does what the original does.
-    /// - `_steps_`: an iterator over positive numbers. Each turn of a loop takes one, and so does each recursive call. A
-    ///   mutant that does not end by itself ends when there are no more.
+    /// - `_steps_`: an iterator over positive numbers. Each turn of a loop takes one, and so does each call of one of
+    ///   the program's functions. A mutant that does not end by itself ends when there are no more.
     /// - `_compress_`: `itertools.compress`
     pub program: String,
     /// What each mutant changes.
     pub changes: Vec<Mutant>,
+    /// Whether a call may change what later calls see. Even if not, the mutants of tables and defaults take effect only
+    /// when the program is defined.
+    pub has_state: bool,
 }
 
-/// Of `max` mutants, at most one in this many changes a constant outside the function.
+/// Of `max` mutants, tables and classes get one in this many, and more only if the functions leave room.
 const MAX_SHARE_OF_CONSTANTS: usize = 4;
 
-/// Makes at most `max` mutants of the last top-level function called `name`, and of the constants outside of functions.
-/// If there are more, `random` chooses. Returns `None` if there are none.
+/// Makes at most `max` mutants of a program. If there are more, `random` chooses. Returns `None` if there are none, or
+/// if no top-level function is called `name`.
 pub fn mutants_of(program: &str, name: &str, max: usize, random: &mut Random) -> Option<Mutants> {
     let made = with_module(program, |module| {
-        let function = module.statements.iter().rev().find_map(|statement| match statement.node {
-            Stmt::FunctionDef(def) if def.name.as_str() == name => Some(def),
-            _ => None,
-        })?;
-        let mut choose = |mut sites: Vec<Site>, max: usize| {
-            while sites.len() > max {
-                sites.swap_remove(random.below(sites.len()));
-            }
-            sites
-        };
-        let constants = choose(SiteFinder::of_constants(module).sites, max / MAX_SHARE_OF_CONSTANTS);
-        let SiteFinder { sites, steps, .. } = SiteFinder::of_function(module, function);
-        let mut sites = choose(sites, max - constants.len());
-        sites.extend(constants);
+        function(module, name)?;
+        let SiteFinder { sites, steps, .. } = SiteFinder::of(module);
+        let mut sites = choose(module, sites, max, random);
         sites.sort_by_key(|site| (site.whole.start(), site.whole.end(), site.edit.start()));
         (!sites.is_empty()).then(|| Mutants {
             changes: sites.iter().map(|site| site.describe(module)).collect(),
             program: with_all_mutants(module.source, &sites, steps),
+            has_state: state::has_state(module),
         })
     });
     made.ok().flatten()
+}
+
+/// Keeps one mutant of each line first, then conditions, then the others.
+fn choose(module: &Module, mut sites: Vec<Site>, max: usize, random: &mut Random) -> Vec<Site> {
+    let mut edits = HashSet::new();
+    sites.retain(|it| module.source[it.edit] != it.replacement && edits.insert((it.edit, it.replacement.clone())));
+    for last in 1..sites.len() {
+        sites.swap(last, random.below(last + 1));
+    }
+    sites.sort_by_key(|site| !site.is_condition);
+    let functions: Vec<_> = module.statements.iter().filter_map(|it| it.node.as_function_def_stmt()).collect();
+    let (mut lines, mut outside, mut ranked) = (HashSet::new(), 0, Vec::new());
+    for site in sites {
+        let is_outside = !functions.iter().any(|it| it.range().contains_range(site.whole));
+        outside += usize::from(is_outside);
+        let rank = match (is_outside, lines.insert(module.line(site.edit.start()))) {
+            (false, true) => 0,
+            (false, false) if site.is_condition => 1,
+            (true, _) if outside <= max / MAX_SHARE_OF_CONSTANTS => 2,
+            (false, false) => 3,
+            (true, _) => 4,
+        };
+        ranked.push((rank, site));
+    }
+    ranked.sort_by_key(|(rank, _)| *rank);
+    ranked.into_iter().take(max).map(|(_, site)| site).collect()
 }
 
 impl Site {
@@ -78,8 +102,17 @@ impl Site {
 }
 
 fn with_all_mutants(source: &str, sites: &[Site], mut wraps: Vec<Wrap>) -> String {
+    let counted: Vec<TextRange> = wraps.iter().map(|wrap| wrap.range).collect();
     for (number, site) in sites.iter().enumerate() {
-        let mutated = site.mutated(source);
+        let mut mutated = site.mutated(source);
+        // The copy lacks the counters of the original, and may be recursive.
+        if counted.iter().any(|range| site.whole.contains_range(*range)) {
+            mutated = if site.is_statement {
+                format!("_steps_.__next__(); {mutated}")
+            } else {
+                format!("_steps_.__next__() and ({mutated})")
+            };
+        }
         if !site.is_statement {
             let before = format!("(({mutated}) if _mutant_ == {number} else (");
             wraps.push(Wrap { range: site.whole, is_expression: true, before, after: "))" });
@@ -124,6 +157,34 @@ fn with_all_mutants(source: &str, sites: &[Site], mut wraps: Vec<Wrap>) -> Strin
 mod tests {
     use super::*;
 
+    fn mutants(program: &str, max: usize) -> Mutants {
+        mutants_of(program, "f", max, &mut Random::new(0, "")).expect("a function")
+    }
+
+    #[test]
+    fn helpers_texts_and_library_calls_have_mutants() {
+        let program = "def g(s):\n    return s.splitlines()\ndef f(s):\n    s = s.strip('ab')\n    \
+                       b = s.encode('utf-8') + b'!'\n    s = max(g(s), key=len)\n    return f'{s:>4}'\n";
+        let all = mutants(program, 99).changes.into_iter().map(|it| it.code).collect::<Vec<_>>().join("\n");
+        for wanted in ["return [s]", "s.lstrip('ab')", "s.strip('a')", "XX!XX", "max(g(s), )", "min(", "f'{s:}'"] {
+            assert!(all.contains(wanted), "{wanted} in {all}");
+        }
+        assert!(!all.contains("XXutf") && !all.contains(" - "), "{all}");
+        assert_eq!(mutants(program, 5).changes.iter().map(|it| it.line).collect::<Vec<_>>(), [2, 4, 5, 6, 7]);
+    }
+
+    #[test]
+    fn state_is_what_outlives_a_call() {
+        for (start, has_state) in [
+            ("@lru_cache(9)\ndef f(a):", true),
+            ("def f(a, seen=[]):\n    seen.append(a)", true),
+            ("T = {}\ndef f(a):\n    t = T\n    t[a] = 1", true),
+            ("T = {}\ndef f(a):\n    a.append(T[0])", false),
+        ] {
+            assert_eq!(mutants(&format!("{start}\n    return a\n"), 9).has_state, has_state, "{start}");
+        }
+    }
+
     #[test]
     fn each_mutant_differs_in_one_place() {
         let source = "def f(a, b=2):\n    '''Doc.'''\n    total = 0\n    while a > 0 and b:\n        total += a  # sum\n        \
@@ -133,7 +194,6 @@ mod tests {
         let expected = [
             "1: def f(a, b=3):",
             "1: def f(a, b=1):",
-            "3: pass",
             "3: total = 1",
             "3: total = -1",
             "4: while True and b:",
@@ -152,12 +212,13 @@ mod tests {
             "7: if True: raise ValueError('none')",
             "7: if False: raise ValueError('none')",
             "7: if total: raise ValueError('none')",
+            "7: if not total: raise LookupError",
             "8: pass",
             "8: return [x for x in range(total) if True]",
             "8: return [x for x in range(total) if False]",
             "8: return [x for x in range(total) if x < abs(b)]",
             "8: return [x for x in range(total) if x > abs(b)]",
-            "8: return [x for x in range(total) if x != (b)]",
+            "8: return [x for x in range(total) if x != b]",
         ];
         let mut sorted = lines.clone();
         sorted.sort();
@@ -165,11 +226,6 @@ mod tests {
         wanted.sort();
         assert_eq!(sorted, wanted);
         assert!(with_module(&made.program, |_| ()).is_ok(), "{}", made.program);
-        assert!(
-            made.program.contains("    total = 0\n") || made.program.contains("else: total = "),
-            "{}",
-            made.program
-        );
         let continued = mutants_of("def f(a):\n    if a > 1: \\\n        return a\n", "f", 99, &mut Random::new(0, ""));
         assert!(with_module(&continued.expect("a function").program, |_| ()).is_ok());
         let few = mutants_of(source, "f", 5, &mut Random::new(0, "")).expect("a function");
@@ -181,7 +237,7 @@ mod tests {
         let table = "SIZES = {'s': 1, 'm': 2}\n\ndef f(a):\n    return SIZES[a]\n";
         let made = mutants_of(table, "f", 99, &mut Random::new(0, "")).expect("a function");
         let lines: Vec<String> = made.changes.iter().map(|it| format!("{}: {}", it.line, it.code)).collect();
-        assert_eq!(lines.len(), 9);
+        assert_eq!(lines.len(), 7);
         assert!(lines.contains(&"1: SIZES = {'s': 2, 'm': 2}".to_owned()), "{lines:?}");
     }
 }

@@ -1,24 +1,27 @@
-//! Finds the places of a function that mutants change, and what replaces them.
+//! Finds the places of a program that mutants change, and what replaces them.
 
 use ruff_python_ast::{
-    self as ast, CmpOp, Decorator, Expr, ExprContext, FString, Int, Number, Operator, Pattern, Stmt, TString,
-    TypeParams, UnaryOp,
+    self as ast, CmpOp, Decorator, Expr, ExprContext, Int, Number, Operator, Pattern, Stmt, TString, TypeParams,
+    UnaryOp,
     token::TokenKind,
     visitor::{self, Visitor},
 };
 use ruff_source_file::LineRanges;
 use ruff_text_size::{Ranged, TextRange};
 
-use python::{Module, literals::strings::quote};
+use python::{
+    Module,
+    presentation::syntax::{Nodes, assignment, first_name, is_remark, last_name, variable},
+};
 
-/// No mutant replaces a call `f(x)` of these functions by `x`. The next operation would fail, so every input would kill it.
-const TYPE_CHANGING: [&str; 8] = ["chr", "enumerate", "iter", "len", "next", "ord", "range", "type"];
+use crate::texts::is_sequence;
 
 /// A place in which one mutant differs from the function.
 pub struct Site {
     /// The smallest expression or statement around the place.
     pub whole: TextRange,
     pub is_statement: bool,
+    pub is_condition: bool,
     /// The text that is different, and what replaces it.
     pub edit: TextRange,
     pub replacement: String,
@@ -35,47 +38,60 @@ pub struct Wrap {
 
 /// Finds the places that mutants change.
 pub struct SiteFinder<'m, 'a> {
-    module: &'m Module<'a>,
-    /// The function and those inside it. Their calls may be recursive.
-    function_names: Vec<String>,
+    pub module: &'m Module<'a>,
+    pub nodes: Nodes<'a>,
+    /// The regular expressions, and the sets of characters.
+    pub patterns: Vec<&'a Expr>,
+    pub sets: Vec<&'a Expr>,
+    /// Texts for which any other would fail, such as the name of an encoding.
+    pub fixed_texts: Vec<TextRange>,
+    /// All functions and methods. Their calls may be recursive.
+    pub function_names: Vec<&'a str>,
+    /// The variables that have a value at this place. `None` outside of functions.
+    assigned: Option<Vec<String>>,
     pub sites: Vec<Site>,
     /// Code to insert that counts the turns of loops and the recursive calls.
     pub steps: Vec<Wrap>,
 }
 
 impl<'m, 'a> SiteFinder<'m, 'a> {
-    /// Finds all places of a function.
-    pub fn of_function(module: &'m Module<'a>, function: &'a ast::StmtFunctionDef) -> Self {
-        let mut finder =
-            Self { module, function_names: vec![function.name.to_string()], sites: Vec::new(), steps: Vec::new() };
-        finder.visit_parameters(&function.parameters);
-        // A final `return None` gets no mutant, because removing it changes nothing.
-        let returns_none = |last: &Stmt| {
-            last.as_return_stmt().is_some_and(|last| last.value.as_deref().is_none_or(Expr::is_none_literal_expr))
+    /// Finds all places of a program.
+    pub fn of(module: &'m Module<'a>) -> Self {
+        let nodes = Nodes::of_module(module);
+        let mut finder = Self {
+            module,
+            patterns: nodes.patterns(),
+            sets: Self::character_sets(&nodes.expressions),
+            fixed_texts: Vec::new(),
+            function_names: nodes
+                .statements
+                .iter()
+                .copied()
+                .filter_map(Stmt::as_function_def_stmt)
+                .map(|it| it.name.as_str())
+                .collect(),
+            nodes,
+            assigned: None,
+            sites: Vec::new(),
+            steps: Vec::new(),
         };
-        let ends_with_none = function.body.last().is_some_and(returns_none);
-        finder.visit_body(&function.body[..function.body.len() - usize::from(ends_with_none)]);
-        finder
-    }
-
-    /// Finds the numbers, texts and truth values that the module assigns to its variables, such as those in a table.
-    pub fn of_constants(module: &'m Module<'a>) -> Self {
-        let mut finder = Self { module, function_names: Vec::new(), sites: Vec::new(), steps: Vec::new() };
-        for statement in &module.statements {
-            for constant in assigned_constants(statement.node) {
-                finder.visit_expr(constant);
-            }
-        }
+        module.statements.iter().for_each(|statement| finder.visit_stmt(statement.node));
         finder
     }
 }
 
 impl SiteFinder<'_, '_> {
-    fn add(&mut self, whole: impl Ranged, edit: TextRange, replacement: impl Into<String>) {
-        self.sites.push(Site { whole: whole.range(), is_statement: false, edit, replacement: replacement.into() });
+    pub fn add(&mut self, whole: impl Ranged, edit: TextRange, replacement: impl Into<String>) {
+        self.sites.push(Site {
+            whole: whole.range(),
+            is_statement: false,
+            is_condition: false,
+            edit,
+            replacement: replacement.into(),
+        });
     }
 
-    fn replace(&mut self, expression: &Expr, replacement: impl Into<String>) {
+    pub fn replace(&mut self, expression: &Expr, replacement: impl Into<String>) {
         self.add(expression, expression.range(), replacement);
     }
 
@@ -84,13 +100,89 @@ impl SiteFinder<'_, '_> {
         if !condition.is_boolean_literal_expr() {
             self.replace(condition, "True");
             self.replace(condition, "False");
+            self.sites.iter_mut().rev().take(2).for_each(|site| site.is_condition = true);
         }
     }
 
-    /// Whether the expression is the name of an imported module.
-    fn is_import(&self, expression: &Expr) -> bool {
+    fn change_statement(&mut self, statement: &Stmt, edit: TextRange, replacement: &str) {
+        if self.assigned.is_some() && self.is_alone(statement) {
+            let (whole, replacement) = (statement.range(), replacement.to_owned());
+            self.sites.push(Site { whole, is_statement: true, is_condition: false, edit, replacement });
+        }
+    }
+
+    /// Deletes the statement, unless every input would fail then. Changes a `return` or `raise` that has to stay.
+    fn delete(&mut self, statement: &Stmt) {
+        let is_alone = self.is_alone(statement);
+        match statement {
+            Stmt::Return(it) => match it.value.as_deref() {
+                None => return self.change_statement(statement, statement.range(), "return True"),
+                Some(value) if value.is_none_literal_expr() => return self.replace(value, "True"),
+                // It is negated. To a caller that tests it, `None` is the same as `False`.
+                Some(Expr::BooleanLiteral(_)) => return,
+                Some(value) if !is_alone => return self.replace(value, "None"),
+                Some(_) => {}
+            },
+            Stmt::Raise(it) if !is_alone => return it.exc.iter().for_each(|it| self.replace(it, "LookupError")),
+            Stmt::Assign(it) => {
+                let parts = it.targets.iter().flat_map(|it| Nodes::of_expression(it).expressions);
+                let mut names = parts.filter_map(Expr::as_name_expr).filter(|it| it.ctx.is_store());
+                if names.any(|name| !self.assigned.iter().flatten().any(|it| name.id == *it)) {
+                    return;
+                }
+            }
+            Stmt::Raise(_)
+            | Stmt::AugAssign(_)
+            | Stmt::Expr(_)
+            | Stmt::Delete(_)
+            | Stmt::Break(_)
+            | Stmt::Continue(_) => {}
+            _ => return,
+        }
+        self.change_statement(statement, statement.range(), "pass");
+    }
+
+    /// Whether the expression is a text or a list, or a variable that is assigned one.
+    fn holds_sequence(&self, expression: &Expr) -> bool {
+        let mut assigned = self.nodes.statements.iter().copied().filter_map(assignment);
+        is_sequence(expression)
+            || assigned.any(|(name, value)| variable(expression) == Some(name) && is_sequence(value))
+    }
+
+    fn change_operation(&mut self, whole: &Expr, operation: &ast::ExprBinOp) {
+        let (operands, source) = ([&*operation.left, &*operation.right], self.module.source);
+        if operands.iter().any(|it| self.holds_sequence(it)) {
+            for kept in operands {
+                if operation.op == Operator::Add || (operation.op == Operator::Mult && self.holds_sequence(kept)) {
+                    self.replace(whole, format!("({})", &source[kept.range()]));
+                }
+            }
+        } else if let Some(other) = other_operator(operation.op).filter(|_| first_name(operands[1]) != "re") {
+            self.add(whole, self.operator_between(operands[0], operands[1]), other);
+        }
+    }
+
+    fn change_subscript(&mut self, whole: &Expr, item: &ast::ExprSubscript) {
+        self.fixed_texts.push(item.slice.range());
+        let Expr::Slice(slice) = &*item.slice else { return };
+        let source = self.module.source;
+        let parts = [&slice.lower, &slice.upper, &slice.step].map(|it| it.as_deref());
+        // A number has mutants of its own.
+        for part in parts.into_iter().flatten().filter(|it| !it.is_number_literal_expr()) {
+            self.add(whole, part.range(), "None");
+        }
+        for bound in parts[..2].iter().flatten().filter(|it| it.is_name_expr()) {
+            self.add(whole, bound.range(), format!("{} + 1", &source[bound.range()]));
+        }
+    }
+
+    /// Whether the expression is an imported module, or a part of one.
+    pub fn is_import(&self, expression: &Expr) -> bool {
+        if let Expr::Attribute(attribute) = expression {
+            return self.is_import(&attribute.value);
+        }
         let Expr::Name(name) = expression else { return false };
-        let imports = self.module.statements.iter().filter_map(|statement| statement.node.as_import_stmt());
+        let imports = self.nodes.statements.iter().filter_map(|statement| statement.as_import_stmt());
         let mut modules = imports.flat_map(|import| &import.names).map(|it| it.asname.as_ref().unwrap_or(&it.name));
         modules.any(|module| module.split('.').next() == Some(name.id.as_str()))
     }
@@ -126,31 +218,28 @@ impl SiteFinder<'_, '_> {
 
 impl<'a> Visitor<'a> for SiteFinder<'_, '_> {
     fn visit_body(&mut self, body: &'a [Stmt]) {
+        let (count, assigned) = (self.sites.len(), self.assigned.clone());
         for (index, statement) in body.iter().enumerate() {
             // An assignment directly before `raise` usually builds the message.
             if !(statement.is_assign_stmt() && body.get(index + 1).is_some_and(Stmt::is_raise_stmt)) {
                 self.visit_stmt(statement);
             }
         }
+        // Reached sites serve as coverage, so each branch needs one, unless it only writes messages.
+        if self.sites.len() == count
+            && let Some(first) = body.iter().find(|it| it.is_pass_stmt() || it.is_assign_stmt())
+        {
+            self.change_statement(first, first.range(), if first.is_pass_stmt() { "raise" } else { "pass" });
+        }
+        self.assigned = assigned;
     }
 
     fn visit_stmt(&mut self, statement: &'a Stmt) {
-        match statement {
-            Stmt::Expr(expression) if expression.value.is_literal_expr() || is_log_call(&expression.value) => return,
-            Stmt::Raise(_)
-            | Stmt::Return(_)
-            | Stmt::Assign(_)
-            | Stmt::AugAssign(_)
-            | Stmt::Expr(_)
-            | Stmt::Break(_)
-            | Stmt::Continue(_)
-                if self.is_alone(statement) =>
-            {
-                let (whole, replacement) = (statement.range(), "pass".to_owned());
-                self.sites.push(Site { whole, is_statement: true, edit: whole, replacement });
-            }
-            _ => {}
+        let is_metadata = assignment(statement).is_some_and(|(name, _)| name.starts_with("__") && name.ends_with("__"));
+        if is_remark(statement) || is_metadata || statement.is_type_alias_stmt() {
+            return;
         }
+        self.delete(statement);
         match statement {
             // The wording of messages is not worth an example.
             Stmt::Raise(_) => return,
@@ -158,11 +247,12 @@ impl<'a> Visitor<'a> for SiteFinder<'_, '_> {
                 self.force(&assert.test);
                 return self.visit_expr(&assert.test);
             }
-            Stmt::AugAssign(assign) if self.is_alone(statement) => {
-                if let Some(other) = other_operator(assign.op) {
-                    let edit = self.operator_between(&assign.target, &assign.value);
-                    let (whole, replacement) = (statement.range(), format!("{other}="));
-                    self.sites.push(Site { whole, is_statement: true, edit, replacement });
+            Stmt::AugAssign(assign) => {
+                let edit = self.operator_between(&assign.target, &assign.value);
+                if self.holds_sequence(&assign.target) || self.holds_sequence(&assign.value) {
+                    self.change_statement(statement, edit, "=");
+                } else if let Some(other) = other_operator(assign.op) {
+                    self.change_statement(statement, edit, &format!("{other}="));
                 }
             }
             Stmt::If(r#if) => {
@@ -171,7 +261,7 @@ impl<'a> Visitor<'a> for SiteFinder<'_, '_> {
             }
             Stmt::While(r#while) => {
                 self.force(&r#while.test);
-                self.count_steps(r#while.test.range(), "next(_steps_) and (", ")");
+                self.count_steps(r#while.test.range(), "_steps_.__next__() and (", ")");
                 let count_before = self.sites.len();
                 self.visit_expr(&r#while.test);
                 // Most loops count up to a limit one by one. For them, `!=` is the same as `<`.
@@ -180,7 +270,13 @@ impl<'a> Visitor<'a> for SiteFinder<'_, '_> {
                 self.visit_body(&r#while.body);
                 return self.visit_body(&r#while.orelse);
             }
-            Stmt::FunctionDef(def) => self.function_names.push(def.name.to_string()),
+            Stmt::FunctionDef(def) => {
+                self.visit_parameters(&def.parameters);
+                let outer = self.assigned.replace(def.parameters.iter().map(|it| it.name().to_string()).collect());
+                self.visit_body(&def.body);
+                self.assigned = outer;
+                return;
+            }
             Stmt::For(r#for) if !r#for.is_async => {
                 self.count_turns(&r#for.iter);
                 // The loop ends after its first turn.
@@ -205,11 +301,17 @@ impl<'a> Visitor<'a> for SiteFinder<'_, '_> {
                     }
                 }
             }
-            Expr::BinOp(operation) => {
-                if let Some(other) = other_operator(operation.op) {
-                    let edit = self.operator_between(&operation.left, &operation.right);
-                    self.add(expression, edit, other);
-                }
+            Expr::BinOp(operation) => self.change_operation(expression, operation),
+            Expr::Subscript(item) if item.ctx.is_load() => self.change_subscript(expression, item),
+            Expr::Name(name) if name.ctx.is_store() => {
+                self.assigned.iter_mut().for_each(|it| it.push(name.id.to_string()))
+            }
+            Expr::Attribute(flag)
+                if matches!(&*flag.attr, "I" | "IGNORECASE" | "M" | "MULTILINE" | "S" | "DOTALL")
+                    && flag.ctx.is_load()
+                    && self.is_import(&flag.value) =>
+            {
+                self.replace(expression, "0")
             }
             Expr::BoolOp(operation) => {
                 // Without this operand, the result depends on the others alone.
@@ -236,31 +338,13 @@ impl<'a> Visitor<'a> for SiteFinder<'_, '_> {
                 Number::Float(value) => self.replace(expression, format!("{:?}", value + 1.0)),
                 Number::Complex { .. } => {}
             },
-            Expr::StringLiteral(literal) => {
-                let text = literal.value.to_str();
-                self.replace(expression, quote(&format!("XX{text}XX")));
-                if !text.is_empty() {
-                    self.replace(expression, "''");
-                }
-            }
+            Expr::StringLiteral(_) | Expr::BytesLiteral(_) => self.change_text(expression),
+            Expr::FString(text) => return self.change_f_string(expression, text),
             Expr::Call(call) => {
-                if matches!(&*call.func, Expr::Name(name) if self.function_names.iter().any(|it| name.id == *it)) {
-                    self.count_steps(call.range(), "(next(_steps_) and ", ")");
+                if self.function_names.contains(&last_name(&call.func)) {
+                    self.count_steps(call.range(), "(_steps_.__next__() and ", ")");
                 }
-                // `sorted(x)` becomes `x`, and `x.strip()` becomes `x`.
-                let argument = match (&*call.arguments.args, &*call.arguments.keywords) {
-                    ([argument], []) if !argument.is_starred_expr() => Some(argument),
-                    _ => None,
-                };
-                let kept = match &*call.func {
-                    Expr::Attribute(method) if !self.is_import(&method.value) => Some(&*method.value),
-                    Expr::Name(name) if TYPE_CHANGING.contains(&name.id.as_str()) => None,
-                    Expr::Attribute(_) | Expr::Name(_) => argument,
-                    _ => None,
-                };
-                if let Some(kept) = kept {
-                    self.replace(expression, format!("({})", &self.module.source[kept.range()]));
-                }
+                self.change_call(expression, call);
             }
             _ => {}
         }
@@ -280,46 +364,8 @@ impl<'a> Visitor<'a> for SiteFinder<'_, '_> {
     fn visit_decorator(&mut self, _: &'a Decorator) {}
     fn visit_type_params(&mut self, _: &'a TypeParams) {}
     fn visit_pattern(&mut self, _: &'a Pattern) {}
-    fn visit_f_string(&mut self, _: &'a FString) {}
     fn visit_t_string(&mut self, _: &'a TString) {}
     fn visit_expr_context(&mut self, _: &'a ExprContext) {}
-}
-
-/// The constants in the value that a statement assigns.
-fn assigned_constants(statement: &Stmt) -> Vec<&Expr> {
-    struct Constants<'a>(Vec<&'a Expr>);
-    impl<'a> Visitor<'a> for Constants<'a> {
-        fn visit_expr(&mut self, expression: &'a Expr) {
-            match expression {
-                Expr::NumberLiteral(_) | Expr::StringLiteral(_) | Expr::BooleanLiteral(_) => self.0.push(expression),
-                _ => visitor::walk_expr(self, expression),
-            }
-        }
-
-        fn visit_f_string(&mut self, _: &'a FString) {}
-        fn visit_t_string(&mut self, _: &'a TString) {}
-    }
-    let value = match statement {
-        Stmt::Assign(assign) => Some(&assign.value),
-        Stmt::AnnAssign(assign) => assign.value.as_ref(),
-        _ => None,
-    };
-    let mut constants = Constants(Vec::new());
-    value.into_iter().for_each(|value| constants.visit_expr(value));
-    constants.0
-}
-
-/// Whether the expression only writes a message, which no example shows.
-fn is_log_call(expression: &Expr) -> bool {
-    let Expr::Call(call) = expression else { return false };
-    match &*call.func {
-        Expr::Name(name) => matches!(name.id.as_str(), "print" | "warn"),
-        Expr::Attribute(attribute) => matches!(
-            &*attribute.value,
-            Expr::Name(name) if matches!(name.id.as_str(), "logging" | "logger" | "log" | "LOG" | "LOGGER" | "warnings")
-        ),
-        _ => false,
-    }
 }
 
 /// Whether the operand is a constant for which only `==` and `!=` make sense, such as a text.
@@ -362,10 +408,12 @@ fn other_operator(operator: Operator) -> Option<&'static str> {
     Some(match operator {
         Operator::Add => "-",
         Operator::Sub | Operator::Mult => "+",
-        Operator::Div | Operator::FloorDiv | Operator::Pow => "*",
-        Operator::Mod => "//",
+        Operator::Pow => "*",
+        Operator::FloorDiv => "/",
+        Operator::Div | Operator::Mod => "//",
         Operator::LShift => ">>",
-        Operator::RShift => "<<",
+        // With `<<`, numbers would grow without limit.
+        Operator::RShift => "//",
         Operator::BitOr => "&",
         Operator::BitXor | Operator::BitAnd => "|",
         Operator::MatMult => return None,

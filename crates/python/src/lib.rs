@@ -8,6 +8,7 @@
 //! - [`Module::context_from_repository`] finds what a function needs from other files of its repository.
 //! - [`examples_block`] finds the example inputs in a model's answer, and [`program_defining`] a function.
 //! - [`literals`] reads and writes literals and the output of `repr`.
+//! - [`presentation`] tidies a program, and finds what a prompt must show of it.
 
 mod anatomy;
 mod changes;
@@ -20,6 +21,7 @@ mod imports;
 pub mod literals;
 mod methods;
 mod module;
+pub mod presentation;
 mod reformat;
 mod repository;
 mod rewrite;

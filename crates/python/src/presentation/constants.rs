@@ -1,0 +1,54 @@
+//! Finds the constants that a program's results may depend on.
+
+use ruff_python_ast::{Expr, Stmt};
+use ruff_text_size::{Ranged, TextRange};
+
+use super::syntax::{Nodes, assignment, is_remark};
+use crate::{literals::Literal, with_module};
+
+/// A number, a text or bytes in a program.
+#[derive(Clone, Debug, PartialEq)]
+pub struct Constant {
+    /// The line where it starts, from 1.
+    pub line: u32,
+    /// A number includes its sign.
+    pub value: Literal,
+}
+
+/// The constants in the order of the source, except docstrings, annotations, regular expressions and messages.
+pub fn constants(program: &str) -> Vec<Constant> {
+    with_module(program, |module| {
+        let nodes = Nodes::of_module(module);
+        let mut skipped = messages(&nodes);
+        skipped.extend(nodes.patterns().iter().map(|it| it.range()));
+        let mut found: Vec<_> = nodes.texts.iter().map(|it| (it.range, Literal::Str(it.value.to_string()))).collect();
+        for expression in nodes.expressions {
+            if let Expr::FString(text) = expression {
+                found.extend(text.value.literals().map(|it| (it.range, Literal::Str(it.value.to_string()))));
+            } else if let Some(value @ (Literal::Int(_) | Literal::Float(_) | Literal::Str(_) | Literal::Bytes(_))) =
+                Literal::of(expression)
+            {
+                found.push((expression.range(), value));
+            }
+        }
+        found.retain(|(range, _)| !skipped.iter().any(|it| it.contains_range(*range)));
+        found.sort_by_key(|(range, _)| range.start());
+        found.dedup_by(|inner, outer| outer.0.contains_range(inner.0));
+        found.into_iter().map(|(range, value)| Constant { line: module.line(range.start()), value }).collect()
+    })
+    .unwrap_or_default()
+}
+
+/// The places of docstrings, and of messages for exceptions and logs.
+pub(super) fn messages(nodes: &Nodes) -> Vec<TextRange> {
+    let ranges = nodes.statements.iter().enumerate().filter_map(|(index, statement)| match statement {
+        Stmt::Assert(assert) => assert.msg.as_ref().map(|it| it.range()),
+        _ if statement.is_raise_stmt() || is_remark(statement) => Some(statement.range()),
+        _ => {
+            let ((name, value), next) = (assignment(statement)?, nodes.statements.get(index + 1)?.as_raise_stmt()?);
+            let parts = Nodes::of_expression(next.exc.as_deref()?).expressions;
+            parts.iter().any(|it| super::syntax::variable(it) == Some(name)).then(|| value.range())
+        }
+    });
+    ranges.collect()
+}

@@ -1,0 +1,56 @@
+//! Sets the blank lines of a program.
+
+use ruff_python_ast::Stmt;
+use ruff_text_size::Ranged;
+
+use super::syntax::Nodes;
+use crate::{Module, statement::is_import};
+
+pub(super) fn with_usual_blank_lines(module: &Module) -> String {
+    let lines: Vec<&str> = module.source.split('\n').collect();
+    let starts: Vec<usize> = module.source.match_indices('\n').map(|(at, _)| at + 1).collect();
+    let line_of = |offset: ruff_text_size::TextSize| starts.partition_point(|start| *start <= offset.to_usize());
+    let mut is_in_text = vec![false; lines.len()];
+    for token in module.tokens.iter().filter(|token| !token.kind().is_any_newline()) {
+        is_in_text[line_of(token.start())..=line_of(token.end())][1..].fill(true);
+    }
+    // The number of blank lines before each line, where it is fixed.
+    let mut wanted = vec![None; lines.len()];
+    let mut set = |statement: &Stmt, count: usize| {
+        let mut line = line_of(statement.start());
+        while line > 0 && !is_in_text[line - 1] && lines[line - 1].trim_start().starts_with('#') {
+            line -= 1;
+        }
+        wanted[line].get_or_insert(count);
+    };
+    let is_definition = |it: &Stmt| it.is_function_def_stmt() || it.is_class_def_stmt();
+    for pair in module.statements.windows(2) {
+        if pair.iter().any(|it| is_definition(it.node)) {
+            set(pair[1].node, 2);
+        } else if is_import(pair[0].node) {
+            set(pair[1].node, usize::from(!is_import(pair[1].node)));
+        }
+    }
+    for statement in Nodes::of_module(module).statements {
+        let body = match statement {
+            Stmt::FunctionDef(def) => &def.body[..],
+            Stmt::ClassDef(class) => &class.body[..],
+            _ => continue,
+        };
+        body.iter().take(1).for_each(|first| set(first, 0));
+        body.windows(2).filter(|pair| pair.iter().any(is_definition)).for_each(|pair| set(&pair[1], 1));
+    }
+    let (mut text, mut follows_blank) = (String::new(), false);
+    for (index, line) in lines.into_iter().enumerate() {
+        let is_blank = line.trim().is_empty() && !is_in_text[index];
+        if !is_blank {
+            if !text.is_empty() && !is_in_text[index] {
+                let count = wanted[index].unwrap_or(usize::from(follows_blank && !text.ends_with(":\n")));
+                text.push_str(&"\n".repeat(count));
+            }
+            text.extend([line, "\n"]);
+        }
+        follows_blank = is_blank;
+    }
+    text
+}

@@ -1,0 +1,49 @@
+use super::*;
+
+#[test]
+fn a_tidy_program_reads_as_people_write_it() {
+    let program = "from __future__ import annotations\nX = '''a\n\n\nb'''\nimport os, re as _re\ndef f(a: Node = 1, b: int = 2) -> 'Tree':\n\n    a += 1\n\n\n    return _re.escape(X)\n";
+    let expected =
+        "import re\n\nX = '''a\n\n\nb'''\n\n\ndef f(a=1, b: int = 2):\n    a += 1\n\n    return re.escape(X)\n";
+    assert_eq!(tidy(program), expected);
+    for same in [expected, "def (", "", "import re as _re\n\n\ndef f(re):\n    return _re.escape(re)\n"] {
+        assert_eq!(tidy(same), same);
+    }
+}
+
+#[test]
+fn tables_and_the_names_of_the_signature_are_given() {
+    let program = "import re\nfrom typing import Any\nN = 7\ndef g(a):\n    return a\ndef f(a: Any):\n    weights = (7, 3, 1)\n    return re, g(a), weights, N\nf.x = 1\n";
+    let found = given(program, "f", &["'g'"], false);
+    assert_eq!(found.source, "from typing import Any\n\nN = 7\nweights = (7, 3, 1)\n");
+    assert_eq!(found.lines, [3..=3, 7..=7]);
+    assert!(given(program, "f", &["g(1)"], false).source.contains("def g"));
+    assert_eq!(given("import re\ndef f(a):\n    return re\n", "f", &[], true), Given::default());
+}
+
+#[test]
+fn examples_get_ordinary_imports() {
+    let mut sources = ["__import__('types').SimpleNamespace(a=__import__('datetime').date.min)".to_owned()];
+    let imports = readable_imports("from datetime import datetime\n", &mut sources);
+    assert_eq!(sources, ["SimpleNamespace(a=date.min)"]);
+    assert_eq!(with_imports("", &imports), "from datetime import date\nfrom types import SimpleNamespace\n");
+}
+
+#[test]
+fn getters_and_wrappers_are_trivial() {
+    let is_trivial = |result: &str| triviality(&format!("def f(a, b):\n    return {result}\n"), "f").is_some();
+    for result in ["a.b[0]", "a == b", "[a, b]", "bool(P.match(a))", "a.splitlines()"] {
+        assert!(is_trivial(result), "{result}");
+    }
+    for result in ["a % 2 == 0", "a[::-1]", "re.sub('x+', '', a)", "'<{}>'.format(a)", "a.strip().lower()"] {
+        assert!(!is_trivial(result), "{result}");
+    }
+}
+
+#[test]
+fn messages_and_patterns_are_no_constants() {
+    let program = "def f(a, b):\n    'Doc.'\n    assert a > -3, 'low'\n    return re.match('x', f'<{a}')\n";
+    let found: Vec<_> = constants(program).iter().map(|it| format!("{}: {}", it.line, it.value.source())).collect();
+    assert_eq!(found, ["3: -3", "4: '<'"]);
+    assert_eq!(unused_parameters(program, "f"), ["b"]);
+}

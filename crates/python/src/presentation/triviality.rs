@@ -1,0 +1,109 @@
+//! Recognises functions and parameters that teach nothing.
+
+use ruff_python_ast::{CmpOp, Expr, Stmt, UnaryOp};
+
+use super::{
+    given::{MAX_INNER_PATTERN, text_length},
+    syntax::{Nodes, assignment, function, is_remark, last_name, variable},
+};
+use crate::{literals::Literal, statement::is_import, with_module};
+
+/// Says why the function is a getter or a bare wrapper, if it is one.
+pub fn triviality(program: &str, name: &str) -> Option<String> {
+    let found = with_module(program, |module| {
+        let counts = |it: &&Stmt| !is_remark(it) && !it.is_assert_stmt() && !is_import(it);
+        let body: Vec<&Stmt> = function(module, name)?.body.iter().filter(counts).collect();
+        let (last, before) = body.split_last()?;
+        let returned = last.as_return_stmt()?.value.as_deref()?;
+        let patterns = Nodes::of_module(module).patterns();
+        let has_short_pattern =
+            (1..=MAX_INNER_PATTERN).contains(&patterns.into_iter().map(text_length).max().unwrap_or(0));
+        let result = match before {
+            [] => returned,
+            [Stmt::AugAssign(it)] if it.value.is_name_expr() && returned.is_name_expr() => return Some(OPERATOR),
+            [Stmt::Expr(it)] if returned.is_name_expr() => &*it.value,
+            [only] => match assignment(only)? {
+                (temporary, value) if variable(unwrapped(returned)) == Some(temporary) => value,
+                (_, value) if is_plain(value) => returned,
+                _ => return None,
+            },
+            _ => return None,
+        };
+        kind(unwrapped(result), has_short_pattern)
+    });
+    found.ok().flatten().map(|what| format!("The function only {what}."))
+}
+
+const OPERATOR: &str = "applies one operator to its parameters";
+
+fn kind(result: &Expr, has_short_pattern: bool) -> Option<&'static str> {
+    match result {
+        Expr::Attribute(_) | Expr::Subscript(_) if is_plain(result) => Some("looks up an attribute or an item"),
+        _ if is_plain(result) => Some("returns, converts or collects values that it is given"),
+        Expr::BinOp(it) if it.left.is_name_expr() && it.right.is_name_expr() => Some(OPERATOR),
+        Expr::UnaryOp(it) if it.operand.is_name_expr() => Some(OPERATOR),
+        Expr::BoolOp(it) if matches!(&it.values[..], [Expr::Name(_), Expr::Name(_)]) => Some(OPERATOR),
+        Expr::Compare(it) if it.left.is_name_expr() && matches!(&it.comparators[..], [Expr::Name(_)]) => Some(OPERATOR),
+        Expr::Call(call) => {
+            let teaches = match last_name(result) {
+                "sub" | "subn" | "findall" | "split" => has_short_pattern,
+                "format" | "strftime" => {
+                    Nodes::of_expression(result).expressions.iter().any(|it| it.is_string_literal_expr())
+                }
+                "isinstance" if call.arguments.args.first().is_some_and(is_plain) => return Some("checks a type"),
+                _ => false,
+            };
+            let mut arguments = call.arguments.args.iter().chain(call.arguments.keywords.iter().map(|it| &it.value));
+            (!teaches && is_plain(&call.func) && arguments.all(is_plain)).then_some("passes its parameters to one call")
+        }
+        _ => None,
+    }
+}
+
+/// The expression without conversions, `not` and `is None` around it.
+fn unwrapped(expression: &Expr) -> &Expr {
+    match expression {
+        Expr::UnaryOp(it) if it.op == UnaryOp::Not => unwrapped(&it.operand),
+        Expr::Compare(it)
+            if matches!((&it.ops[..], &it.comparators[..]), ([CmpOp::Is | CmpOp::IsNot], [Expr::NoneLiteral(_)])) =>
+        {
+            unwrapped(&it.left)
+        }
+        Expr::Call(it)
+            if matches!(variable(&it.func), Some("bool" | "list" | "str" | "tuple"))
+                && it.arguments.args.len() == 1 =>
+        {
+            unwrapped(&it.arguments.args[0])
+        }
+        other => other,
+    }
+}
+
+/// Whether the expression is a name, a constant, a getter, or a collection of these.
+fn is_plain(expression: &Expr) -> bool {
+    match expression {
+        Expr::Attribute(it) => is_plain(&it.value),
+        Expr::Starred(it) => is_plain(&it.value),
+        Expr::Subscript(it) => is_plain(&it.value) && is_plain(&it.slice),
+        Expr::Tuple(it) => it.elts.iter().all(is_plain),
+        Expr::List(it) => it.elts.iter().all(is_plain),
+        Expr::Set(it) => it.elts.iter().all(is_plain),
+        Expr::Dict(it) => it.items.iter().all(|item| item.key.iter().all(is_plain) && is_plain(&item.value)),
+        other => other.is_name_expr() || Literal::of(other).is_some(),
+    }
+}
+
+/// The parameters that the function's body never reads.
+pub fn unused_parameters(program: &str, name: &str) -> Vec<String> {
+    let found = with_module(program, |module| {
+        let def = function(module, name)?;
+        let nodes = Nodes::of(def.body.iter());
+        let loaded =
+            nodes.expressions.iter().copied().filter(|it| matches!(it, Expr::Name(name) if name.ctx.is_load()));
+        let updated = nodes.statements.iter().filter_map(|it| it.as_aug_assign_stmt()).map(|it| &*it.target);
+        let read: Vec<&str> = loaded.chain(updated).filter_map(variable).collect();
+        let names = def.parameters.iter().map(|it| it.name().as_str());
+        Some(names.filter(|it| !read.contains(it) && !read.contains(&"locals")).map(str::to_owned).collect())
+    });
+    found.ok().flatten().unwrap_or_default()
+}
