@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 
 use clap::Args;
 use dataset::{
-    output::{read, report},
+    output::{distributions::origin_name, read, report},
     stages,
 };
 use records::{ExecutedFunction, Execution, ItemOutcome, Mutant, Outcome, Rejection, Sample};
@@ -104,12 +104,15 @@ fn describe_executed(executed: &ExecutedFunction) -> String {
         None => "stability not checked",
     };
     text += &format!("--- outcomes: Python {}, {}, {stable}\n", sandbox.python, sandbox.backend);
-    for Execution { input, outcome, lines, .. } in executions {
+    for Execution { input, outcome, lines, origin, .. } in executions {
         text += &match outcome {
             Outcome::Return(repr) => format!("{input} -> {repr}"),
             Outcome::Error(error) => format!("{input} raises {}: {}", error.class, error.message),
             Outcome::Limit(limit) => format!("{input} hit the limit: {limit:?}"),
         };
+        if origin.is_some() {
+            text += &format!("   from {}", origin_name(*origin));
+        }
         text += &lines.as_ref().map_or_else(|| "\n".to_owned(), |lines| format!("   lines {lines:?}\n"));
     }
     if let Some(mutants) = mutants {
@@ -123,9 +126,17 @@ fn describe_executed(executed: &ExecutedFunction) -> String {
 
 fn describe_sample(sample: &Sample) -> String {
     let Sample { id, examples, shown, prompt, completion, .. } = sample;
+    let mut origins = String::new();
+    for (index, example) in examples.iter().enumerate().filter(|(_, example)| example.origin.is_some()) {
+        let side = if shown.contains(&index) { "shown" } else { "held out" };
+        origins += &format!("{side:8}  {:9}  {}\n", origin_name(example.origin), example.input);
+    }
+    if !origins.is_empty() {
+        origins = format!("--- origins\n{origins}\n");
+    }
     let (examples, shown) = (examples.len(), shown.len());
     format!(
-        "{id}: {examples} examples, {shown} shown\n\n--- prompt\n{}\n--- completion\n{}\n",
+        "{id}: {examples} examples, {shown} shown\n\n{origins}--- prompt\n{}\n--- completion\n{}\n",
         prompt.trim_end(),
         completion.trim_end()
     )

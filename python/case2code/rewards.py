@@ -19,7 +19,7 @@ from . import program
 __all__ = ["held_out_tests"]
 
 # The columns of a sample that the server needs.
-COLUMNS = ("function_name", "examples", "shown", "code", "task", "timeout", "partial")
+COLUMNS = ("function_name", "examples", "shown", "code", "given", "task", "timeout", "partial")
 # How long to go on if the server is busy or cannot be reached.
 RETRY_S = 600
 # The server refuses larger requests.

@@ -2,6 +2,7 @@
 
 use std::{collections::HashMap, path::Path};
 
+use python::literals::strings::quote;
 use runtime::error::Failure;
 use serde::{Deserialize, Serialize};
 
@@ -77,6 +78,19 @@ pub fn extract_program(answer: &str) -> String {
         (None, None) => return python_strip(&answer).to_owned(),
     };
     python_strip(block.split_once("```").map_or(block, |(block, _)| block)).to_owned()
+}
+
+/// Puts the code that the prompt gives before a program, which may define the same names again.
+pub(super) fn with_given(given: &str, program: &str) -> String {
+    if given.is_empty() {
+        program.to_owned()
+    } else if program.contains("__future__") {
+        // Such an import must be the first statement of the code that is compiled.
+        format!("{given}\nexec({})\n", quote(program))
+    } else {
+        // Without `pass`, an indented program would continue the last definition.
+        format!("{given}\npass\n{program}")
+    }
 }
 
 /// Does what Python's `str.strip()` does. Unlike Rust's `trim`, it also removes the four ASCII separators.

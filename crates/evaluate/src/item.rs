@@ -5,7 +5,7 @@ use std::{collections::HashSet, path::Path};
 use runtime::error::Failure;
 use serde::{Deserialize, Deserializer};
 
-use super::json_lines;
+use super::{json_lines, reward::null_as_default};
 
 /// One row of a test set. Columns that are not listed here are ignored.
 #[derive(Clone, Debug, Deserialize)]
@@ -26,6 +26,9 @@ pub struct Item {
     pub example_outputs: Vec<ExpectedOutput>,
     /// The reference solution.
     pub code: String,
+    /// The code that the prompt gives. It runs before the answer, and inputs can use it.
+    #[serde(default, deserialize_with = "null_as_default")]
+    pub given: String,
     /// Indices of the examples that the prompt shows.
     #[serde(default)]
     pub choosed_example_idx: Vec<usize>,

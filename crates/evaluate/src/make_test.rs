@@ -142,7 +142,7 @@ fn published_row(sample: &Sample) -> Value {
         let pairs: Vec<_> = entry.iter().flatten().map(|(name, source)| format!("'{name}': {source}")).collect();
         json_ascii(&format!("{{{}}}", pairs.join(", ")))
     };
-    json!({
+    let mut row = json!({
         "id": sample.id,
         "prompt": sample.prompt,
         "func_name": sample.function_name,
@@ -155,7 +155,11 @@ fn published_row(sample: &Sample) -> Value {
         "exec_code": sample.code,
         "exec_status": true,
         "output": format!("The function is:\n\n```python\n{}\n```", sample.code),
-    })
+    });
+    if !sample.given.is_empty() {
+        row["given"] = json!(sample.given);
+    }
+    row
 }
 
 /// What an example returned or raised, as the published script prints it.

@@ -8,13 +8,13 @@ use python::{
     literals::{Value, is_literal, repr, strings::quote},
     program_defining, with_module, without_reasoning,
 };
-use records::{Example, Outcome, SingleRun, text_or_messages};
+use records::{Outcome, SingleRun, text_or_messages};
 use runtime::error::Failure;
 use serde::{Deserialize, Serialize};
 use worker_exec::protocol::MAX_EXAMPLES;
 
 use super::{
-    completion::extract_program,
+    completion::{extract_program, with_given},
     reference::{Expected, MIN_ANSWER_TIME_MS, without_module},
     runner::ProgramRunner,
 };
@@ -36,7 +36,7 @@ pub struct Task {
     /// The function that the answer must define.
     pub function_name: String,
     /// Inputs with their expected results.
-    pub examples: Vec<Example>,
+    pub examples: Vec<TestCase>,
     /// Indices of the examples that the prompt showed. The others are the tests. If there are no others, all are. A shown
     /// example counts as a test only if the answer fails it.
     #[serde(default, deserialize_with = "null_as_default")]
@@ -44,6 +44,9 @@ pub struct Task {
     /// The sample's own code. Only its imports are used, for inputs such as `datetime.date(2024, 2, 29)`.
     #[serde(default, deserialize_with = "null_as_default")]
     pub code: String,
+    /// The code that the prompt gives. It runs before the answer, and inputs can use it.
+    #[serde(default, deserialize_with = "null_as_default")]
+    pub given: String,
     /// The kind of question. The tests are meant for `induction`, which is the default.
     #[serde(default)]
     pub task: Option<String>,
@@ -53,6 +56,14 @@ pub struct Task {
     /// Whether the reward is the share of the tests that pass. Otherwise it is 1 if all pass, and 0 if not.
     #[serde(default, deserialize_with = "null_as_default")]
     pub partial: bool,
+}
+
+/// The fields of a [`records::Example`] that scoring needs. Others, such as `origin`, may have any value.
+#[derive(Clone, Debug, Deserialize)]
+pub struct TestCase {
+    input: String,
+    output: Option<String>,
+    error: Option<String>,
 }
 
 /// The reward for an answer.
@@ -72,7 +83,7 @@ pub struct Reward {
 pub struct CheckedTask<'a> {
     task: &'a Task,
     /// The tests, followed by the shown examples.
-    examples: Vec<(&'a Example, Expected)>,
+    examples: Vec<(&'a TestCase, Expected)>,
     test_count: usize,
     /// Python code that builds the list `examples` from their inputs.
     inputs: String,
@@ -137,6 +148,7 @@ impl CheckedTask<'_> {
         if program.is_empty() {
             return Ok(self.without_result("the answer holds no code".into()));
         }
+        let program = with_given(&self.task.given, &program);
         let cpu_limit_ms = self.task.timeout.map_or(MIN_ANSWER_TIME_MS, |seconds| (seconds * 1000.0) as u64);
         let run = runner.run_tests(function_name, &program, &self.inputs, cpu_limit_ms).await?;
         let fails = |index: &usize| {
@@ -178,7 +190,7 @@ impl CheckedTask<'_> {
 }
 
 /// The outcome that passes a test. `None` if the example has none.
-fn expected(example: &Example) -> Option<Expected> {
+fn expected(example: &TestCase) -> Option<Expected> {
     match (&example.output, &example.error) {
         (Some(output), _) => {
             // Values such as `inf` have no literal, so the sandbox does not say whether their type is builtin.

@@ -19,7 +19,7 @@ use runtime::{
 use tokio::sync::Semaphore;
 use worker_exec::{ExecSettings, Executor};
 
-use super::item::Item;
+use super::{completion::with_given, item::Item};
 
 /// How long to wait for a sandbox before the evaluation fails.
 const OUTAGE_TIMEOUT: Duration = Duration::from_secs(120);
@@ -106,7 +106,8 @@ impl ProgramRunner {
         examples: Option<Vec<usize>>,
         cpu_limit_ms: Option<u64>,
     ) -> Result<SingleRun, Failure> {
-        let request = request(&item.id, &item.func_name, code, &item.example_str, RunMode::Once(examples));
+        let code = with_given(&item.given, code);
+        let request = request(&item.id, &item.func_name, &code, &item.example_str, RunMode::Once(examples));
         self.run_in_one_process(EvaluationRequest { manner: call_style, cpu_limit_ms, ..request }).await
     }
 
@@ -120,7 +121,8 @@ impl ProgramRunner {
 
     /// Runs the reference solution twice, the second time with another hash seed, clock and order of examples.
     pub async fn run_twice(&self, item: &Item, call_style: CallStyle) -> Result<RepeatedRun, Failure> {
-        let request = request(&item.id, &item.func_name, &item.code, &item.example_str, RunMode::Twice);
+        let code = with_given(&item.given, &item.code);
+        let request = request(&item.id, &item.func_name, &code, &item.example_str, RunMode::Twice);
         match self.run(EvaluationRequest { manner: call_style, ..request }).await? {
             Ok(RunResult::Twice(twice)) => Ok(twice),
             Ok(_) => Err(wrong_reply()),
@@ -195,6 +197,7 @@ fn request(id: &str, function_name: &str, code: &str, examples: &str, runs: RunM
         code: code.to_owned(),
         context: String::new(),
         validation: false,
+        calls: Vec::new(),
         meta: Meta::new(),
     };
     EvaluationRequest { function, examples: examples.to_owned(), manner: CallStyle::Apart, runs, cpu_limit_ms: None }

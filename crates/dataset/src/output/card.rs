@@ -60,7 +60,7 @@ import json
 from datasets import load_dataset
 
 def task(sample):
-    tests = {name: [sample[name]] for name in ("function_name", "examples", "shown", "code")}
+    tests = {name: [sample[name]] for name in ("function_name", "examples", "shown", "code", "given")}
     prompt = sample["prompt"]
     return {
         "data_source": "case2code",

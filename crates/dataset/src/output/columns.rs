@@ -25,7 +25,7 @@ pub enum ColumnType {
     Message(&'static str),
     /// A list of two messages: the prompt and the completion.
     Conversation,
-    /// A list of `{input, output, error}`. Either `output` or `error` is null.
+    /// A list of `{input, output, error, origin}`. Either `output` or `error` is null.
     Examples,
     /// A list of 32-bit integers.
     Indices,
@@ -46,10 +46,10 @@ const fn column(name: &'static str, column_type: ColumnType, description: &'stat
 }
 
 /// The columns of `data/`. They are the fields of [`records::Sample`].
-pub const SAMPLES: [Column; 20] = samples(ColumnType::Text, ColumnType::Text);
+pub const SAMPLES: [Column; 21] = samples(ColumnType::Text, ColumnType::Text);
 
 /// The columns of `data/` with `--chat`.
-pub const CHAT_SAMPLES: [Column; 20] = samples(ColumnType::Message("user"), ColumnType::Message("assistant"));
+pub const CHAT_SAMPLES: [Column; 21] = samples(ColumnType::Message("user"), ColumnType::Message("assistant"));
 
 /// The further columns of `data/` with `--legacy-columns`.
 pub const LEGACY: [Column; 2] = [
@@ -57,7 +57,7 @@ pub const LEGACY: [Column; 2] = [
     column("messages", ColumnType::Conversation, "question and answer as a conversation; remove this column for TRL"),
 ];
 
-const fn samples(prompt: ColumnType, completion: ColumnType) -> [Column; 20] {
+const fn samples(prompt: ColumnType, completion: ColumnType) -> [Column; 21] {
     [
         column(
             "id",
@@ -74,11 +74,14 @@ const fn samples(prompt: ColumnType, completion: ColumnType) -> [Column; 20] {
         column("completion", completion, "the answer"),
         column("function_name", ColumnType::Text, "name of the function"),
         column("code", ColumnType::Text, "the complete program: the function and the code of its module that it needs"),
+        column("given", ColumnType::Text, "the code that the prompt gives, if any; an answer need not repeat it"),
         column(
             "examples",
             ColumnType::Examples,
             "all examples, shown and held out: `input` is the source of the keyword arguments, `output` the `repr` of the \
-         returned value, and `error` the type and message of the exception; either `output` or `error` is null",
+         returned value, and `error` the type and message of the exception; either `output` or `error` is null; \
+         `origin` says where the input comes from: `doctest`, `test`, `call_site`, `model`, `rules` or `search` \
+         (null or `unknown` if an older release made it)",
         ),
         column("shown", ColumnType::Indices, "indices (from 0) of the examples that the prompt shows, in this order"),
         column("parameters", ColumnType::Names, "names of the function's parameters, in order"),
@@ -137,8 +140,8 @@ impl ColumnType {
                 (structs(vec![text("role", false), text("content", false)]), "list of {role, content}")
             }
             Self::Examples => (
-                structs(vec![text("input", false), text("output", true), text("error", true)]),
-                "list of {input, output, error}",
+                structs(vec![text("input", false), text("output", true), text("error", true), text("origin", true)]),
+                "list of {input, output, error, origin}",
             ),
             Self::Indices => (list(DataType::Int32), "list of int32"),
             Self::Names => (list(DataType::Utf8), "list of string"),

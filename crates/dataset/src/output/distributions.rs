@@ -2,9 +2,11 @@
 
 use std::collections::BTreeMap;
 
-use records::{Example, Sample};
+use records::{Example, Origin, Sample};
 use serde::Serialize;
 use serde_json::{Value, json};
+
+use super::rows::UNKNOWN_ORIGIN;
 
 /// The counted numbers, and the lower bounds of their bins.
 const HISTOGRAMS: [(&str, &[usize]); 5] = [
@@ -33,6 +35,8 @@ pub struct Distributions {
     histograms: [BTreeMap<usize, u64>; 5],
     /// Types of the outputs of all examples.
     output_types: BTreeMap<&'static str, u64>,
+    /// Origins of the inputs of all examples.
+    origins: BTreeMap<Option<Origin>, u64>,
 }
 
 impl Distributions {
@@ -53,6 +57,7 @@ impl Distributions {
         }
         for example in &sample.examples {
             *self.output_types.entry(output_type(example)).or_default() += 1;
+            *self.origins.entry(example.origin).or_default() += 1;
         }
     }
 
@@ -71,14 +76,24 @@ impl Distributions {
         histograms.chain([("output_types", output_types.collect())]).collect()
     }
 
+    /// The number of examples of each origin.
+    pub fn origins(&self) -> Vec<Bin> {
+        self.origins.iter().map(|(origin, count)| Bin { label: origin_name(*origin), count: *count }).collect()
+    }
+
     /// The distributions for `report --json`.
     pub fn to_json(&self) -> Value {
-        let mut distributions = json!({ "samples": self.samples });
+        let mut distributions = json!({ "samples": self.samples, "origins": self.origins() });
         for (name, bins) in self.bins() {
             distributions[name] = json!(bins);
         }
         distributions
     }
+}
+
+/// The name of an origin, as in the column `examples`.
+pub fn origin_name(origin: Option<Origin>) -> String {
+    json!(origin).as_str().unwrap_or(UNKNOWN_ORIGIN).to_owned()
 }
 
 /// The type of an output, as far as the first character of its `repr` shows it.

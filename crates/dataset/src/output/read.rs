@@ -13,7 +13,7 @@ use parquet::arrow::arrow_reader::ParquetRecordBatchReaderBuilder;
 use records::{Rejection, Sample};
 use runtime::output_folder::numbered_files;
 
-use super::rows::{Row, decode};
+use super::rows::{Row, decode, read_line};
 
 /// How many rows of a Parquet file are decoded at a time.
 const BATCH_ROWS: usize = 32;
@@ -50,9 +50,8 @@ pub fn rows<R: Row + 'static>(part: &Path) -> impl Iterator<Item = anyhow::Resul
     let rows = File::open(part).map_err(anyhow::Error::from).and_then(|file| -> anyhow::Result<Rows<R>> {
         if !is_parquet {
             let lines = BufReader::new(file).lines().enumerate();
-            let row = |(i, line): (usize, io::Result<String>)| {
-                serde_json::from_str(&line?).with_context(|| format!("line {}", i + 1))
-            };
+            let row =
+                |(i, line): (usize, io::Result<String>)| read_line(&line?).with_context(|| format!("line {}", i + 1));
             return Ok(Box::new(lines.map(row)));
         }
         let batches = ParquetRecordBatchReaderBuilder::try_new(file)?.with_batch_size(BATCH_ROWS).build()?;

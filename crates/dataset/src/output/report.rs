@@ -1,7 +1,7 @@
 //! Writes `report.html`, a page that explains what happened in a run. It contains everything it needs, so it can be
 //! opened without a network.
 
-use std::{collections::BTreeMap, path::Path};
+use std::{cmp::Reverse, collections::BTreeMap, path::Path};
 
 use anyhow::Context;
 use minijinja::{AutoEscape, Environment, value::Serde};
@@ -65,6 +65,7 @@ pub fn render(run: &Value, out: &Path) -> anyhow::Result<String> {
         "resumed": number(&run["last_process"]["outcomes_resumed"]),
         "counted_samples": distributions.samples,
         "charts": distributions.bins().iter().map(|(name, bins)| chart(name, bins)).collect::<Vec<_>>(),
+        "origins": shares(&distributions.origins()),
         "samples": samples,
         "rejections": rejections.iter().map(rejection_view).collect::<Vec<_>>(),
     })));
@@ -82,6 +83,13 @@ fn per_accepted(run: &Value) -> Value {
         "tokens": tokens.checked_div(accepted),
         "seconds": seconds.map(|seconds| (seconds / accepted as f64 * 10_000.0).round() / 10_000.0),
     })
+}
+
+fn shares(bins: &[Bin]) -> Vec<Value> {
+    let total = bins.iter().map(|bin| bin.count).sum();
+    bins.iter()
+        .map(|bin| json!({"label": bin.label, "count": bin.count, "percent": percent(bin.count, total)}))
+        .collect()
 }
 
 /// The highest bar has the height 100.
@@ -140,7 +148,9 @@ fn reason_rows(counts: &Value, examples: &BTreeMap<Reason, Value>) -> Vec<Value>
             "example": examples.get(reason),
         })
     };
-    Reason::ALL.iter().filter(|reason| count(reason) > 0).map(row).collect()
+    let mut reasons: Vec<&Reason> = Reason::ALL.iter().filter(|reason| count(reason) > 0).collect();
+    reasons.sort_by_key(|reason| Reverse(count(reason)));
+    reasons.into_iter().map(row).collect()
 }
 
 /// Shows the source code of the rejected item, or its whole record if that contains no code.

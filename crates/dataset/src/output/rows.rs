@@ -19,6 +19,9 @@ pub const TRAINING: &str = "data";
 pub const VALIDATION: &str = "validation";
 /// The folder of the rejections.
 pub const REJECTED: &str = "rejected";
+/// The origin of the examples in upgraded JSON Lines. `datasets` takes the types from the first part, so it would refuse
+/// the origins of later parts if the first had only null.
+pub(super) const UNKNOWN_ORIGIN: &str = "unknown";
 
 /// A type of record that parts contain: a sample or a rejection.
 pub trait Row: Serialize + DeserializeOwned {
@@ -68,6 +71,24 @@ pub(crate) fn add_line<R: Row>(row: &R, layout: Layout, lines: &mut Vec<u8>) -> 
     }
     lines.push(b'\n');
     Ok(())
+}
+
+/// Reads a line of JSON, also one of an upgraded part.
+pub(super) fn read_line<R: Row>(line: &str) -> serde_json::Result<R> {
+    serde_json::from_str(line).or_else(|_| {
+        serde_json::from_value(replace_origins(serde_json::from_str(line)?, &UNKNOWN_ORIGIN.into(), &Value::Null))
+    })
+}
+
+/// Replaces one origin by another in the examples of a row.
+pub(super) fn replace_origins(mut row: Value, from: &Value, to: &Value) -> Value {
+    let examples = row.get_mut("examples").and_then(Value::as_array_mut).into_iter().flatten();
+    for origin in examples.filter_map(|example| example.get_mut("origin")) {
+        if *origin == *from {
+            origin.clone_from(to);
+        }
+    }
+    row
 }
 
 /// The record as JSON, with a list of one message instead of the text in each column of the type `Message`.

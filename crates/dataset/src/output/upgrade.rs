@@ -9,9 +9,15 @@ use std::{
 use anyhow::{Context, bail};
 use parquet::arrow::arrow_reader::ParquetRecordBatchReaderBuilder;
 use records::{Rejection, Sample};
+use serde::{Deserialize, Serialize, Serializer, ser::Error as _};
 use serde_json::{Map, Value};
 
-use super::{Format, Layout, PartWriter, read, rows::Row};
+use super::{
+    Format, Layout, PartWriter,
+    columns::Column,
+    read,
+    rows::{Row, UNKNOWN_ORIGIN, replace_origins},
+};
 use crate::assemble::Assembler;
 
 /// Rewrites the parts in `out` that have other columns than `assembler` writes. The rows stay the same. Measurements that
@@ -23,11 +29,32 @@ use crate::assemble::Assembler;
 /// A part cannot be read or written, or has an unknown column. That part stays as it is.
 pub fn upgrade_parts(out: &Path, assembler: &Assembler) -> anyhow::Result<()> {
     let layout = assembler.layout();
-    // The published columns never change.
-    if layout.format != Format::Reference {
-        upgrade::<Sample>(out, layout)?;
+    match layout.format {
+        Format::Parquet => upgrade::<Sample>(out, layout)?,
+        Format::Jsonl => upgrade::<UpgradedLine>(out, layout)?,
+        // The published columns never change.
+        Format::Reference => {}
     }
     upgrade::<Rejection>(out, layout)
+}
+
+/// A sample that is written with [`UNKNOWN_ORIGIN`] in place of null.
+#[derive(Deserialize)]
+struct UpgradedLine(Sample);
+
+impl Serialize for UpgradedLine {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        let row = serde_json::to_value(&self.0).map_err(S::Error::custom)?;
+        replace_origins(row, &Value::Null, &UNKNOWN_ORIGIN.into()).serialize(serializer)
+    }
+}
+
+impl Row for UpgradedLine {
+    const FOLDERS: &'static [&'static str] = Sample::FOLDERS;
+
+    fn columns(layout: Layout) -> Vec<Column> {
+        Sample::columns(layout)
+    }
 }
 
 fn upgrade<R: Row + 'static>(out: &Path, layout: Layout) -> anyhow::Result<()> {

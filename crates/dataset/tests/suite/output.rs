@@ -24,10 +24,11 @@ fn sample(n: usize) -> Sample {
         "completion": "```python\ndef f(a):\n    return a\n```",
         "function_name": "f",
         "code": "def f(a):\n    return a\n",
+        "given": "A = 1\n".repeat(n % 2),
         "examples": if n.is_multiple_of(3) {
             json!([])
         } else {
-            json!([{"input": "a=1", "output": "", "error": null}, {"input": "a=2", "output": null, "error": "E: x"}])
+            json!([{"input": "a=1", "output": "", "origin": "test"}, {"input": "a=2", "output": null, "error": "E: x"}])
         },
         "shown": if n.is_multiple_of(3) { json!([]) } else { json!([1, 0]) },
         "parameters": if n.is_multiple_of(4) { json!([]) } else { json!(["a", "b_1"]) },
@@ -240,4 +241,18 @@ fn the_report_shows_counts_reasons_and_rows_and_escapes_them() {
         assert!(!html.contains(text), "{text} in the page");
     }
     assert_eq!(html, report::render(&run(), out.path()).expect("a page"));
+}
+
+#[test]
+fn the_report_opens_with_samples_orders_reasons_and_omits_zero_costs() {
+    let out = tempfile::tempdir().expect("a folder");
+    write(Format::Jsonl, out.path(), 0, &[Sample { shown: vec![1], ..sample(1) }], &rejections()).expect("parts");
+    let mut run = run();
+    assert!(report::render(&run, out.path()).expect("a page").contains("tokens"));
+    run["usage"] = json!({"calls": 0, "prompt_tokens": 0});
+    run["counts"] = json!({"rejected_by_reason": {"unreadable": 1, "only_none": 2}});
+    let html = report::render(&run, out.path()).expect("a page");
+    let order = ["Held-out tests", "# test", ">50.0%<", "From raw code", "only_none", "unreadable"];
+    assert!(order.map(|text| html.find(text).expect(text)).is_sorted(), "{html}");
+    assert!(!html.contains("tokens"), "{html}");
 }

@@ -40,7 +40,10 @@ fn upgraded_parts_are_like_new_parts_with_the_same_rows() -> Result<()> {
             let mut writer = PartWriter::new(&new.path().join("data"), 0, assembler.layout())?;
             samples[..samples.len() / 2].iter().try_for_each(|sample| writer.add(sample.clone()))?;
             writer.finish()?;
-            let expected = fs::read(&parts::<Sample>(new.path())?[0])?;
+            let mut expected = fs::read(&parts::<Sample>(new.path())?[0])?;
+            if format == Format::Jsonl {
+                expected = String::from_utf8(expected)?.replace(r#""origin":null"#, r#""origin":"unknown""#).into();
+            }
             for _ in 0..2 {
                 upgrade_parts(out.path(), &assembler)?;
                 assert_eq!(read_samples(out.path())?, samples);
@@ -63,7 +66,10 @@ fn legacy_columns_have_every_value_of_the_first_release() -> Result<()> {
     };
     let before = rows()?;
     upgrade_parts(out.path(), &assembler(Format::Jsonl, true)?)?;
-    for (old, new) in before.iter().zip(rows()?) {
+    for (old, mut new) in before.iter().zip(rows()?) {
+        for example in new["examples"].as_array_mut().expect("examples") {
+            assert_eq!(example.as_object_mut().and_then(|it| it.remove("origin")), Some(Value::from("unknown")));
+        }
         assert_eq!(new["completion"], old["output"]);
         old.iter().for_each(|(column, value)| assert_eq!(new[column], *value, "{column}"));
     }
