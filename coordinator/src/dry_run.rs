@@ -14,12 +14,13 @@ pub fn estimate(inputs: &[PathBuf], collect: &CollectSettings, writer: &WriterSe
     writer.budget(Usage::default())?;
     let mut estimate = Estimate::new(writer)?;
     let (mut functions, mut rejected) = (0u64, BTreeMap::<_, u64>::new());
-    let mut text = String::new();
+    let (mut text, mut shown) = (String::new(), 0);
     for item in Collector::new(inputs, collect)? {
         match item?.outcome {
             Ok(function) => {
                 let prompt = estimate.add(&function)?;
-                if let Some(prompt) = prompt.filter(|_| functions < SHOWN_PROMPTS) {
+                if let Some(prompt) = prompt.filter(|_| shown < SHOWN_PROMPTS) {
+                    shown += 1;
                     text += &format!("=== prompt for {}\n{}\n\n", function.id, prompt.trim_end());
                 }
                 functions += 1;

@@ -105,6 +105,7 @@ fn write_inputs((program, name): (&str, &str)) -> Option<String> {
         code: format!("{program}\n"),
         context: String::new(),
         validation: false,
+        calls: Vec::new(),
         meta: Default::default(),
     };
     match builtin::write(&function, 0) {

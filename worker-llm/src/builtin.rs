@@ -1,41 +1,22 @@
 //! Writes inputs without a model.
 //!
-//! The first inputs are those that the function's docstring shows.
-//! The crate `inputs` infers the types of a function's parameters, and writes random values of these types.
+//! The crate `inputs` starts with the calls that people wrote, and adds inputs by rules.
 //! Some inputs will not suit the function. The sandbox finds out which ones, and they are left out of the sample.
 
-use inputs::{Input, doctest_inputs, parameter_types, random_arguments};
+use inputs::{Input, first_inputs};
 use queue::stage::Verdict;
 use records::{Function, GeneratedInputs, Generation, Rejection, WriteMethod, reason::Reason};
 use runtime::random::Random;
 
-const INPUTS_PER_FUNCTION: usize = 20;
-
-/// Maximum number of attempts to write distinct inputs. A single bool allows only two.
-const MAX_ATTEMPTS: usize = 80;
-
 /// Writes inputs for a function, or rejects it if it has no parameter that can be passed by name. The same function and
 /// seed always give the same inputs.
 pub fn write(function: &Function, seed: u64) -> Verdict<GeneratedInputs> {
-    let reject = |detail: String| Verdict::from(Rejection::of(function, Reason::NoInputsInferred, detail));
-    let parameters = match parameter_types(&function.program(), &function.name) {
-        Ok(parameters) if parameters.is_empty() => {
-            return reject("the function has no parameter that can be passed by name".into());
-        }
-        Ok(parameters) => parameters,
-        Err(error) => return reject(format!("the source cannot be analysed: {error}")),
-    };
     let seed = function_seed(seed, &function.id);
-    let mut random = Random::new(seed, "");
-    let mut inputs: Vec<String> = Vec::new();
-    let documented = doctest_inputs(&function.code, &function.name, &function.parameters);
-    let written = (0..MAX_ATTEMPTS).map(|_| random_arguments(&parameters, &mut random));
-    for input in documented.into_iter().take(INPUTS_PER_FUNCTION / 2).chain(written).map(keyword_arguments) {
-        if !inputs.contains(&input) && inputs.len() < INPUTS_PER_FUNCTION {
-            inputs.push(input);
-        }
-    }
-    let lines: String = inputs.iter().map(|input| format!("    dict({input}),\n")).collect();
+    let inputs = match first_inputs(function, &mut Random::new(seed, "")) {
+        Ok(inputs) => inputs,
+        Err(detail) => return Rejection::of(function, Reason::NoInputsInferred, detail).into(),
+    };
+    let lines: String = inputs.into_iter().map(|input| format!("    dict({}),\n", keyword_arguments(input))).collect();
     let examples = format!("examples = [\n{lines}]\n");
     let generation = Generation {
         model: "builtin".into(),

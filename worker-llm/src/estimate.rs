@@ -5,6 +5,7 @@ use runtime::error::Failure;
 
 use crate::{
     budget::estimated_tokens,
+    known_calls,
     model::Prompts,
     prompt::PromptVariables,
     settings::{Structured, WriterKind, WriterSettings},
@@ -17,6 +18,8 @@ pub struct Estimate {
     /// `None` for the builtin writer, which has no prompts.
     prompts: Option<Prompts>,
     settings: WriterSettings,
+    /// Functions for which rules go first.
+    left_to_rules: u64,
     calls: u64,
     prompt_tokens: u64,
 }
@@ -28,15 +31,24 @@ impl Estimate {
     /// [`Failure::Usage`] for a wrong template.
     pub fn new(settings: &WriterSettings) -> Result<Self, Failure> {
         let prompts = (settings.writer != WriterKind::Builtin).then(|| Prompts::load(settings)).transpose()?;
-        Ok(Self { prompts, settings: settings.clone(), calls: 0, prompt_tokens: 0 })
+        Ok(Self { prompts, settings: settings.clone(), left_to_rules: 0, calls: 0, prompt_tokens: 0 })
     }
 
-    /// Adds a function. Returns the first prompt about it, or `None` for the builtin writer.
+    /// Adds a function. Returns the first prompt about it, or `None` if rules write its inputs.
     ///
     /// # Errors
     /// [`Failure::Usage`] if the template fails on this function.
     pub fn add(&mut self, function: &Function) -> Result<Option<String>, Failure> {
         let Some(prompts) = &self.prompts else { return Ok(None) };
+        let function = &mut function.clone();
+        known_calls::prepare(function, self.settings.ignores_calls);
+        if self.settings.tries_rules_first(function) {
+            self.left_to_rules += 1;
+            // With `--frugal`, only the sandbox can tell which functions need the model, so all are counted.
+            if !self.settings.frugal {
+                return Ok(None);
+            }
+        }
         let structured = self.settings.structured == Structured::Json && InputsSchema::of_function(function).is_some();
         let template = if structured { &prompts.json } else { &prompts.python };
         let variables = PromptVariables { structured, ..PromptVariables::default() };
@@ -67,8 +79,14 @@ impl Estimate {
             None => String::new(),
         };
         let auto = match self.settings.writer {
-            WriterKind::Auto => "With --writer auto, many functions need no call, so a run costs less.\n",
-            _ => "",
+            WriterKind::Auto if self.settings.frugal => {
+                "With --frugal, many functions need no call, so a run costs less.\n".to_owned()
+            }
+            WriterKind::Auto => format!(
+                "Rules go first for {} functions. These need a call only if their inputs are too weak.\n",
+                self.left_to_rules
+            ),
+            _ => String::new(),
         };
         Ok(format!(
             "calls              {calls}\n\

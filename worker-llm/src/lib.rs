@@ -10,6 +10,7 @@
 //! - [`budget`]: counts tokens and cost, and stops the run at a limit
 //! - [`structured`]: asks for answers in JSON, and converts them to Python
 //! - [`builtin`]: infers inputs from the function's source, without a model
+//! - `known_calls`: adds the calls that people wrote
 //! - `fill`: adds changed copies of inputs, up to `--inputs`
 //!
 //! Beside that path:
@@ -24,6 +25,7 @@ pub mod builtin;
 pub mod client;
 pub mod estimate;
 mod fill;
+mod known_calls;
 pub mod metrics;
 pub mod model;
 pub mod process;

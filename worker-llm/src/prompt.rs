@@ -74,6 +74,7 @@ impl PromptTemplate {
             code: "def probe(a):\n    return '<&{{ a }}>'\n".into(),
             context: String::new(),
             validation: false,
+            calls: Vec::new(),
             meta: serde_json::Map::new(),
         };
         let all_set =
@@ -94,8 +95,10 @@ impl PromptTemplate {
         let program = if context.is_empty() { code.to_owned() } else { format!("{context}\n\n{code}") };
         let (name, parameters) = (&function.name, &function.parameters);
         let PromptVariables { so_far, answer, problem, structured } = variables;
+        let calls = crate::known_calls::entries(function);
         self.environment.get_template(&self.name)?.render(context! {
-            count => INPUTS_PER_QUESTION, name, parameters, context, code, program, so_far, answer, problem, structured
+            count => INPUTS_PER_QUESTION, name, parameters, context, code, program, so_far, answer, problem, structured,
+            calls
         })
     }
 }

@@ -3,6 +3,7 @@
 use std::{path::PathBuf, time::Duration};
 
 use clap::{Arg, ArgMatches, Args, Command, FromArgMatches, ValueEnum, value_parser};
+use records::Function;
 use runtime::{error::Failure, profile::Profile, settings::finite};
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};
@@ -19,7 +20,7 @@ const BUILTIN_CONCURRENCY: usize = 32;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, ValueEnum)]
 #[serde(rename_all = "lowercase")]
 pub enum WriterKind {
-    /// Rules first, and a model for the functions whose inputs then turn out to be too weak.
+    /// Rules where the domain is evident, and a model for the other functions and where rules turn out too weak.
     Auto,
     /// A model behind an OpenAI-compatible server.
     Openai,
@@ -86,10 +87,18 @@ impl FromArgMatches for AnswersPerRequest {
 #[derive(Clone, Debug, Serialize, Deserialize, Args)]
 #[command(next_help_heading = "Writing inputs")]
 pub struct WriterSettings {
-    /// Who writes example inputs: builtin rules, a model behind an OpenAI-compatible server, or (`auto`) the model only for
-    /// functions that the inputs of the rules do not determine. In `write-inputs`, `auto` always asks the model
+    /// Who writes example inputs: builtin rules, a model behind an OpenAI-compatible server, or (`auto`) rules where
+    /// the domain is evident and the model elsewhere. In `write-inputs`, `auto` always asks the model
     #[arg(long, value_enum, default_value_t = WriterKind::Auto)]
     pub writer: WriterKind,
+    /// With `--writer auto`, try rules first for every function. This needs fewer tokens, but inputs are less natural
+    #[arg(long)]
+    #[serde(default)]
+    pub frugal: bool,
+    /// Whether the calls that people wrote are left out. Only the reference profile sets it.
+    #[arg(skip)]
+    #[serde(skip)]
+    pub ignores_calls: bool,
     /// Base URL of an OpenAI-compatible server, e.g. http://127.0.0.1:8000/v1. For several servers, repeat the flag or
     /// separate the URLs with commas
     #[arg(long, value_name = "URL", value_delimiter = ',', env = "OPENAI_BASE_URL")]
@@ -265,7 +274,7 @@ impl WriterSettings {
     pub fn under(self, profile: Profile) -> Self {
         match profile {
             Profile::Strict => self,
-            Profile::Reference => Self { repair: 0, inputs: 0, ..self.without_auto() },
+            Profile::Reference => Self { repair: 0, inputs: 0, ignores_calls: true, ..self.without_auto() },
         }
     }
 
@@ -273,6 +282,11 @@ impl WriterSettings {
     pub fn without_auto(self) -> Self {
         let writer = if self.writer == WriterKind::Auto { WriterKind::Openai } else { self.writer };
         Self { writer, ..self }
+    }
+
+    /// Whether rules write the first inputs of a function although there is a model.
+    pub(crate) fn tries_rules_first(&self, function: &Function) -> bool {
+        self.writer == WriterKind::Auto && (self.frugal || inputs::has_evident_domain(function))
     }
 
     /// The fields given with `--extra-body`.
@@ -298,6 +312,7 @@ impl WriterSettings {
             WriterKind::Builtin => json!({ "writer": self.writer, "added_inputs": self.inputs }),
             WriterKind::Openai | WriterKind::Auto => json!({
                 "writer": self.writer,
+                "frugal": self.frugal,
                 "prompt": self.prompt,
                 "structured_prompt": self.structured_prompt,
                 "repair_prompt": self.repair_prompt,

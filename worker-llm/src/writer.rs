@@ -2,7 +2,6 @@
 
 use std::sync::Arc;
 
-use python::merged;
 use queue::stage::{Stage, StageError, Verdict, WriteTask};
 use records::{GeneratedInputs, RepairRequest, WriteMethod, reason::StageName};
 use runtime::error::Failure;
@@ -12,6 +11,7 @@ use crate::{
     budget::Budget,
     builtin,
     fill::fill,
+    known_calls,
     metrics::Metrics,
     model::ModelWriter,
     settings::{WriterKind, WriterSettings},
@@ -22,8 +22,7 @@ use crate::{
 pub struct Writer {
     /// `None` for the builtin writer.
     model: Option<ModelWriter>,
-    /// Whether the builtin writer goes first although there is a model.
-    is_auto: bool,
+    settings: WriterSettings,
     /// The value of `--inputs`.
     min_inputs: usize,
     metrics: Metrics,
@@ -53,8 +52,7 @@ impl Writer {
             WriterKind::Builtin => None,
             WriterKind::Openai | WriterKind::Auto => Some(ModelWriter::start(settings, &metrics, &budget).await?),
         };
-        let is_auto = settings.writer == WriterKind::Auto;
-        Ok(Arc::new(Self { model, is_auto, min_inputs: settings.inputs as usize, metrics, budget }))
+        Ok(Arc::new(Self { model, settings: settings.clone(), min_inputs: settings.inputs as usize, metrics, budget }))
     }
 
     /// The usage so far and its limits.
@@ -85,17 +83,27 @@ impl Stage for Writer {
     type Output = GeneratedInputs;
     const NAME: StageName = StageName::WriteInputs;
 
-    async fn process(&self, task: WriteTask, seed: u64) -> Result<Verdict<GeneratedInputs>, StageError> {
+    async fn process(&self, mut task: WriteTask, seed: u64) -> Result<Verdict<GeneratedInputs>, StageError> {
         let request_seed = request_seed(seed, &queue::stage::Input::function(&task).id);
+        let function = match &mut task {
+            WriteTask::Write(function) => function,
+            WriteTask::Repair(request) => &mut request.inputs.function,
+        };
+        known_calls::prepare(function, self.settings.ignores_calls);
+        // If all of a model's list failed, the calls in it may be the cause.
+        let have_calls_failed = matches!(&task, WriteTask::Repair(request)
+            if !request.keep && request.inputs.generation.method.write != WriteMethod::Builtin);
         let verdict = match (&self.model, task) {
             (None, WriteTask::Write(function)) => builtin::write(&function, seed),
             // The builtin writer would write the same inputs again.
             (None, WriteTask::Repair(request)) => Verdict::Pass(GeneratedInputs { repairs_left: 0, ..request.inputs }),
-            (Some(model), WriteTask::Write(function)) if self.is_auto => match builtin::write(&function, seed) {
-                // If they turn out to be too weak, they come back as a repair.
-                Verdict::Pass(inputs) => Verdict::Pass(GeneratedInputs { repairs_left: 1, ..inputs }),
-                _ => model.write(function, request_seed).await?,
-            },
+            (Some(model), WriteTask::Write(function)) if self.settings.tries_rules_first(&function) => {
+                match builtin::write(&function, seed) {
+                    // If they turn out to be too weak, they come back as a repair.
+                    Verdict::Pass(inputs) => Verdict::Pass(GeneratedInputs { repairs_left: 1, ..inputs }),
+                    _ => model.write(function, request_seed).await?,
+                }
+            }
             (Some(model), WriteTask::Repair(request))
                 if request.inputs.generation.method.write == WriteMethod::Builtin =>
             {
@@ -103,10 +111,6 @@ impl Stage for Writer {
                 match model.write(builtin.function.clone(), request_seed).await? {
                     // They are weak, but better than none.
                     Verdict::Reject(_) if keep => Verdict::Pass(GeneratedInputs { repairs_left: 0, ..builtin }),
-                    Verdict::Pass(written) if keep => {
-                        let examples = merged(&written.examples, &builtin.examples);
-                        Verdict::Pass(GeneratedInputs { examples: examples.unwrap_or(written.examples), ..written })
-                    }
                     written => written,
                 }
             }
@@ -114,6 +118,9 @@ impl Stage for Writer {
             (Some(model), WriteTask::Repair(request)) => model.repair(*request, request_seed).await?,
         };
         let Verdict::Pass(mut written) = verdict else { return Ok(verdict) };
+        if written.generation.method.write != WriteMethod::Builtin && !have_calls_failed {
+            known_calls::add_to(&mut written);
+        }
         if self.min_inputs > 0 {
             self.metrics.mutated_inputs.inc_by(fill(&mut written, self.min_inputs, request_seed) as u64);
         }

@@ -1,5 +1,6 @@
 use std::sync::Arc;
 
+use inputs::calls::{CallIndex, FileCalls};
 use python::{Bindings, Definition, Dependencies, Fingerprint, Module, SyntaxError};
 use records::{Function, RawCode, Rejection, reason::Reason};
 use runtime::error::Failure;
@@ -108,7 +109,8 @@ pub(super) fn candidates_of(
         let has_one_function = own.iter().filter(|definition| !module.is_method(definition)).count() == 1;
         let candidate =
             |definition: &Definition| checker.candidate(definition, has_one_function && !module.is_method(definition));
-        own.iter().map(candidate).collect::<Result<Vec<_>, _>>()
+        let mut candidates = own.iter().map(candidate).collect::<Result<Vec<_>, _>>()?;
+        checker.add_calls(&mut candidates).map(|()| candidates)
     });
     match candidates {
         Err(error) => reject_all(Reason::SyntaxError, location.syntax_error_detail(&error, header_lines)),
@@ -157,6 +159,22 @@ type Problem = (Reason, String);
 type Hashes = (Fingerprint, Option<Similarity>);
 
 impl FunctionChecker<'_, '_> {
+    /// Gives the accepted functions the calls in their project, or else those in their own file.
+    fn add_calls(&self, candidates: &mut [Candidate]) -> Result<(), Failure> {
+        if self.settings.collect == CollectProfile::Reference || candidates.iter().all(Result::is_err) {
+            return Ok(());
+        }
+        let project = self.repository.map(RepositoryPath::calls).transpose()?.flatten();
+        let (index, path, header_lines) = match project.zip(self.repository) {
+            Some((index, file)) => (index, file.path.as_str(), 0),
+            None => (Arc::new(CallIndex::new(vec![FileCalls::of(self.module, "", false)])), "", self.header_lines),
+        };
+        for parsed in candidates.iter_mut().flatten() {
+            parsed.function.calls = index.calls_of(&parsed.function, path, parsed.line + header_lines);
+        }
+        Ok(())
+    }
+
     /// # Errors
     /// Another file of the repository cannot be read.
     fn candidate(&self, definition: &Definition, is_only_function: bool) -> Result<Candidate, Failure> {
@@ -169,6 +187,7 @@ impl FunctionChecker<'_, '_> {
             code: definition.code.clone(),
             context: String::new(),
             validation: false,
+            calls: Vec::new(),
             meta: raw.meta.clone(),
         };
         let mut checked = self.check(definition, &mut function.context);

@@ -7,7 +7,7 @@
 //!    (`table_rows`), whose `columns` `row` interprets.
 //! 3. `parser` distributes the raw code over all cores. `candidates` finds its functions and rejects those that do not
 //!    meet the settings, for example because they are part of one of the `benchmarks`. With `--collect broad`, functions
-//!    can take code from other files of their `repository`.
+//!    can take code from other files of their `repository`, and calls from their `projects`.
 //! 4. [`Collector`] numbers the results in input order. It rejects duplicates (`near_duplicates`), skips functions of
 //!    earlier runs (`excluded_ids`), and chooses those for validation (`splits`).
 //!
@@ -30,6 +30,7 @@ mod near_duplicates;
 mod object_file;
 mod objects;
 mod parser;
+mod projects;
 mod python_file;
 mod reader;
 mod repository;

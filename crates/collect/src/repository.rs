@@ -1,16 +1,16 @@
 //! Reads other files of a repository when a function needs code from them.
 
 use std::{
-    borrow::Cow,
     collections::HashMap,
     path,
     sync::{Arc, Mutex, PoisonError},
 };
 
+use inputs::calls::CallIndex;
 use python::{AllowedImports, Definition, Module, RepositoryFile};
 use runtime::error::Failure;
 
-use super::{CollectSettings, Input, input::InputKind, python_file::read_python_file};
+use super::{CollectSettings, Input, input::InputKind, projects::Projects, python_file::read_python_file};
 
 /// Parsed files stay in memory until their sources have this size in total. Then all of them are dropped.
 const MAX_PARSED_BYTES: usize = 64 << 20;
@@ -22,6 +22,7 @@ pub(super) struct Repository {
     settings: Arc<CollectSettings>,
     allowed_imports: AllowedImports,
     parsed: Mutex<ParsedFiles>,
+    projects: Projects,
 }
 
 #[derive(Debug)]
@@ -48,7 +49,11 @@ pub(super) struct RepositoryPath {
 impl Repository {
     fn new(files: HashMap<String, File>, settings: &Arc<CollectSettings>) -> Arc<Self> {
         let (settings, allowed_imports) = (Arc::clone(settings), settings.allowed_imports());
-        Arc::new(Self { files, settings, allowed_imports, parsed: Mutex::default() })
+        let projects = Projects::new(files.iter().map(|(path, file)| match file {
+            File::Input(input) => (path, input.size_bytes()),
+            File::Text(text) => (path, text.len() as u64),
+        }));
+        Arc::new(Self { files, settings, allowed_imports, parsed: Mutex::default(), projects })
     }
 
     /// A repository with these files: their paths and source code.
@@ -73,17 +78,20 @@ impl Repository {
         if let Some(parsed) = parsed().files.get(path) {
             return Ok(parsed.clone());
         }
-        let content = match file {
-            File::Text(text) => Cow::Borrowed(text.as_str()),
-            File::Input(input) => {
-                let code = read_python_file(input, &self.settings)?;
-                Cow::Owned(code.map_or_else(|_| String::new(), |raw| raw.content))
-            }
-        };
-        let source = python::normalize(&content);
+        let source = self.source_of(file)?;
         let file = RepositoryFile::parse(&source, &self.allowed_imports).ok().map(Arc::new);
         self.remember(path, file.clone(), source.len());
         Ok(file)
+    }
+
+    fn source_of(&self, file: &File) -> Result<String, Failure> {
+        Ok(match file {
+            File::Text(text) => python::normalize(text).into(),
+            File::Input(input) => {
+                let code = read_python_file(input, &self.settings)?;
+                code.map_or_else(|_| String::new(), |raw| python::normalize(&raw.content).into())
+            }
+        })
     }
 
     fn remember(&self, path: &str, file: Option<Arc<RepositoryFile>>, source_bytes: usize) {
@@ -97,6 +105,15 @@ impl Repository {
 }
 
 impl RepositoryPath {
+    /// The calls in the project of this file, if it is part of one.
+    ///
+    /// # Errors
+    /// Another file cannot be read.
+    pub fn calls(&self) -> Result<Option<Arc<CallIndex>>, Failure> {
+        let Self { repository, path } = self;
+        repository.projects.calls(path, |path| repository.source_of(&repository.files[path]))
+    }
+
     /// Remembers this file, so that it need not be parsed again. `module` is the parsed `source`.
     pub fn add_parsed(&self, module: &Module, source: &str) {
         let Self { repository, path } = self;

@@ -66,7 +66,16 @@ fn function(source: Option<FunctionSource>) -> Function {
         code: "def f(a):\n    return a + 1\n".into(),
     });
     let FunctionSource { name, parameters, code } = source;
-    Function { id: "x".into(), name, parameters, code, context: String::new(), validation: false, meta: Map::new() }
+    Function {
+        id: "x".into(),
+        name,
+        parameters,
+        code,
+        context: String::new(),
+        validation: false,
+        calls: Vec::new(),
+        meta: Map::new(),
+    }
 }
 
 fn task(case: &mut Case) -> WriteTask {

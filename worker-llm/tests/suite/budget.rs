@@ -30,6 +30,7 @@ fn function(id: &str) -> Function {
         code: "def f(a):\n    return a + 1\n".into(),
         context: String::new(),
         validation: false,
+        calls: Vec::new(),
         meta: serde_json::Map::new(),
     }
 }

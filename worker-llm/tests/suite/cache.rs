@@ -38,6 +38,7 @@ async fn write_with(writer: &Arc<Writer>, id: &str) -> GeneratedInputs {
         code: "def f(a):\n    return a\n".into(),
         context: String::new(),
         validation: false,
+        calls: Vec::new(),
         meta: serde_json::Map::new(),
     };
     let verdict = writer.process(WriteTask::Write(function), 7).await.expect("the server works");

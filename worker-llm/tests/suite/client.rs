@@ -31,6 +31,7 @@ fn function(id: &str) -> Function {
         code: "def f(a):\n    return f'<{a}>' + '{{ a & b }}'\n".into(),
         context: "import math".into(),
         validation: false,
+        calls: Vec::new(),
         meta: serde_json::Map::new(),
     }
 }

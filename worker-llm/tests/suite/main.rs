@@ -11,4 +11,5 @@ mod builtin;
 mod cache;
 mod client;
 mod completions;
+mod known_calls;
 mod published;

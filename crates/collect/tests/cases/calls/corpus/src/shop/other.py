@@ -1,0 +1,4 @@
+def clip(value, limit=1):
+    return value * limit
+
+clip("other")

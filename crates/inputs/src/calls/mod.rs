@@ -1,0 +1,27 @@
+//! Finds the calls of a function that people wrote.
+//!
+//! 1. `scan` lists the calls in a file and its docstrings. `evaluate` finds the `value` of each argument.
+//! 2. `index` follows imports to the function that each call means.
+//! 3. `select` chooses the calls and hints for one function.
+
+mod evaluate;
+mod index;
+mod scan;
+mod select;
+mod value;
+
+pub use index::CallIndex;
+use records::{Function, KnownCall, Origin};
+pub use scan::FileCalls;
+
+/// The complete calls in the function's own docstring.
+pub fn doctest_calls(function: &Function) -> Vec<KnownCall> {
+    if !function.code.contains(">>>") {
+        return Vec::new();
+    }
+    let calls = python::with_module(&function.program(), |module| {
+        let line = module.line(module.statements.last()?.node.as_function_def_stmt()?.name.range.start());
+        Some(CallIndex::new(vec![FileCalls::of(module, "", false)]).calls_of(function, "", line))
+    });
+    calls.into_iter().flatten().flatten().filter(|call| call.origin == Origin::Doctest).collect()
+}

@@ -1,0 +1,381 @@
+//! Lists the functions of one file, and the calls in its code and docstrings.
+
+use std::{collections::BTreeMap, mem};
+
+use foldhash::HashMap;
+use python::{Module, with_module};
+use records::Origin;
+use ruff_python_ast::{
+    self as ast, Expr, Stmt,
+    statement_visitor::{self, StatementVisitor},
+    visitor::{self, Visitor},
+};
+use ruff_text_size::Ranged;
+
+use super::{
+    evaluate::{Arguments, Environment},
+    value::{GlobalName, MAX_CALL_CHARS, Value, spread},
+};
+
+/// How often a statement is read, for the rows of all tables around it.
+const MAX_REPEATS: usize = 48;
+const MUTATING_METHODS: [&str; 10] =
+    ["add", "append", "extend", "insert", "pop", "remove", "reverse", "setdefault", "sort", "update"];
+
+/// The functions, imports and calls of one file.
+#[derive(Debug, Default)]
+pub struct FileCalls {
+    pub(super) module: String,
+    pub(super) folder: String,
+    /// The global names, with what they stand for if they are imports or aliases.
+    pub(super) globals: HashMap<String, Option<GlobalName>>,
+    pub(super) star_imports: Vec<String>,
+    /// By `name` or `Class.name`.
+    pub(super) functions: BTreeMap<String, Signature>,
+    pub(super) calls: Vec<Call>,
+}
+
+#[derive(Debug)]
+pub(super) struct Signature {
+    pub line: u32,
+    /// The names without `self`, and whether an argument is required.
+    pub parameters: Vec<(String, bool)>,
+    pub max_positional: usize,
+}
+
+#[derive(Debug)]
+pub(super) struct Call {
+    pub callee: GlobalName,
+    /// The function in whose code or docstring it is.
+    pub caller: String,
+    pub origin: Origin,
+    pub arguments: Arguments,
+}
+
+/// The [`GlobalName::module`] of a file.
+pub(super) fn module_of(path: &str) -> String {
+    format!("/{path}").trim_end_matches(".py").trim_end_matches("/__init__").to_owned()
+}
+
+pub(super) fn parent(path: &str) -> Option<&str> {
+    Some(path.rsplit_once('/')?.0)
+}
+
+impl FileCalls {
+    /// Reads the file at `path` of a repository.
+    pub fn of(module: &Module, path: &str, is_test: bool) -> Self {
+        let folder = parent(&format!("/{path}")).unwrap_or_default().to_owned();
+        let scopes = vec![HashMap::default()];
+        let mut scanner = Scanner {
+            file: Self { module: module_of(path), folder, ..Self::default() },
+            names: Environment { module: module_of(path), source: module.source.to_owned(), scopes },
+            origin: if is_test { Origin::Test } else { Origin::CallSite },
+            caller: String::new(),
+            repeats: 1,
+            max_calls: 256 + module.source.len() / 32,
+        };
+        let body = || module.statements.iter().map(|statement| statement.node);
+        body().for_each(|statement| scanner.visit_stmt(statement));
+        scanner.read_definitions(module, body(), None);
+        let Scanner { mut file, names, .. } = scanner;
+        for (name, value) in names.scopes.iter().flatten() {
+            let target = match value {
+                Value::Global(target) if *target != names.global(name) => Some(target.clone()),
+                _ => None,
+            };
+            file.globals.insert(name.clone(), target);
+        }
+        file
+    }
+}
+
+struct Scanner {
+    file: FileCalls,
+    names: Environment,
+    origin: Origin,
+    caller: String,
+    repeats: usize,
+    /// Keeps the memory proportional to the file's size.
+    max_calls: usize,
+}
+
+/// The functions, classes and docstrings of one scope.
+struct Definitions<'a>(Vec<&'a Stmt>);
+
+impl<'a> StatementVisitor<'a> for Definitions<'a> {
+    fn visit_stmt(&mut self, statement: &'a Stmt) {
+        match statement {
+            Stmt::FunctionDef(_) | Stmt::ClassDef(_) | Stmt::Expr(_) => self.0.push(statement),
+            _ => statement_visitor::walk_stmt(self, statement),
+        }
+    }
+}
+
+impl Scanner {
+    fn in_scope(&mut self, read: impl FnOnce(&mut Self)) -> HashMap<String, Value> {
+        self.names.scopes.push(HashMap::default());
+        read(self);
+        self.names.scopes.pop().unwrap_or_default()
+    }
+
+    /// Definitions are read after the other statements of their scope, because they see names that are bound later.
+    fn read_definitions<'a>(&mut self, module: &Module, body: impl Iterator<Item = &'a Stmt>, class: Option<&str>) {
+        let mut definitions = Definitions(Vec::new());
+        body.for_each(|statement| definitions.visit_stmt(statement));
+        for statement in definitions.0 {
+            match statement {
+                Stmt::FunctionDef(def) => self.read_function(module, def, class),
+                Stmt::ClassDef(def) => {
+                    let members = self.in_scope(|it| it.visit_body(&def.body));
+                    let name = if self.names.scopes.len() == 1 { def.name.as_str() } else { "<local>" };
+                    self.in_scope(|it| {
+                        for (member, value) in members.into_iter().filter(|(_, value)| *value != Value::Unknown) {
+                            it.names.bind(&format!("self.{member}"), value);
+                        }
+                        it.read_definitions(module, def.body.iter(), Some(name));
+                    });
+                }
+                _ => {
+                    let text = statement.as_expr_stmt().and_then(|it| it.value.as_string_literal_expr());
+                    self.read_doctests(text.map_or("", |text| text.value.to_str()));
+                }
+            }
+        }
+    }
+
+    fn read_function(&mut self, module: &Module, def: &ast::StmtFunctionDef, class: Option<&str>) {
+        let is_static = def.decorator_list.iter().any(|it| last_name(&it.expression) == "staticmethod");
+        let skipped = usize::from(class.is_some() && !is_static);
+        let (caller, origin) = (self.caller.clone(), self.origin);
+        if caller.is_empty() {
+            self.caller = class.map_or_else(|| def.name.to_string(), |class| format!("{class}.{}", def.name));
+            let parameters = def.parameters.iter_non_variadic_params().skip(skipped);
+            let signature = Signature {
+                line: module.line(def.name.start()),
+                parameters: parameters.map(|it| (it.name().to_string(), it.default.is_none())).collect(),
+                max_positional: (def.parameters.posonlyargs.len() + def.parameters.args.len()).saturating_sub(skipped),
+            };
+            self.file.functions.insert(self.caller.clone(), signature);
+        }
+        if def.name.starts_with("test_") {
+            self.origin = Origin::Test;
+        }
+        let tables: Vec<_> = def.decorator_list.iter().filter_map(|it| self.parametrized(&it.expression)).collect();
+        let rows: Vec<usize> = (0..tables.iter().map(|(_, rows)| rows.len()).max().unwrap_or(1)).collect();
+        let locals = self.in_scope(|it| {
+            it.repeat(&rows, |it, row| {
+                for (at, parameter) in def.parameters.iter().enumerate() {
+                    let value = match class {
+                        Some(class) if at < skipped => Value::Instance(it.names.global(class)),
+                        _ if caller.is_empty() => Value::Parameter(parameter.name().to_string()),
+                        _ => Value::Unknown,
+                    };
+                    it.names.bind(parameter.name(), value);
+                }
+                for (names, rows) in &tables {
+                    for (name, value) in names.iter().zip(&rows[row % rows.len()]) {
+                        it.names.bind(name, value.clone());
+                    }
+                }
+                it.visit_body(&def.body);
+            });
+            it.read_definitions(module, def.body.iter(), None);
+        });
+        if matches!(def.name.as_str(), "setUp" | "setup_method") {
+            for (name, value) in locals.into_iter().filter(|(name, _)| name.starts_with("self.")) {
+                self.names.bind(&name, value);
+            }
+        }
+        (self.caller, self.origin) = (caller, origin);
+    }
+
+    /// The names and rows of `pytest.mark.parametrize`. There is at least one row.
+    fn parametrized(&self, decorator: &Expr) -> Option<(Vec<String>, Vec<Vec<Value>>)> {
+        let call = decorator.as_call_expr().filter(|call| last_name(&call.func) == "parametrize")?;
+        let header = self.names.value(call.arguments.find_argument_value("argnames", 0)?);
+        let names: Vec<String> = match header.text() {
+            Some(text) => text.replace(',', " ").split_whitespace().map(str::to_owned).collect(),
+            None => header.items()?.iter().map(|name| name.text().map(str::to_owned)).collect::<Option<_>>()?,
+        };
+        let is_bare = names.len() == 1 && header.text().is_some();
+        let rows = self.names.items(call.arguments.find_argument_value("argvalues", 1)?)?.into_iter();
+        let rows = rows.filter_map(|row| if is_bare { Some(vec![row]) } else { row.items() });
+        let rows: Vec<_> = rows.filter(|row| row.len() == names.len()).collect();
+        (!rows.is_empty() && call.arguments.find_keyword("indirect").is_none()).then_some((names, rows))
+    }
+
+    fn read_doctests(&mut self, docstring: &str) {
+        if !docstring.contains(">>> ") {
+            return;
+        }
+        // Examples see only the globals.
+        let locals = self.names.scopes.split_off(1);
+        let (source, origin) = (mem::take(&mut self.names.source), mem::replace(&mut self.origin, Origin::Doctest));
+        self.in_scope(|it| {
+            for example in docstring.split(">>> ").skip(1) {
+                let continued = example.lines().skip(1).map_while(|line| line.trim().strip_prefix("... "));
+                let source = example.lines().take(1).chain(continued).collect::<Vec<_>>().join("\n");
+                it.names.source.clone_from(&source);
+                // An example that does not parse is left out.
+                let _ =
+                    with_module(&source, |module| module.statements.iter().for_each(|line| it.visit_stmt(line.node)));
+            }
+        });
+        self.names.scopes.extend(locals);
+        (self.names.source, self.origin) = (source, origin);
+    }
+
+    fn repeat<T: Clone>(&mut self, rows: &[T], mut read: impl FnMut(&mut Self, T)) {
+        let (rows, before) = (spread(rows, MAX_REPEATS / self.repeats), self.repeats);
+        self.repeats *= rows.len();
+        for row in rows {
+            read(self, row);
+        }
+        self.repeats = before;
+    }
+
+    fn read_loop(&mut self, target: &Expr, table: &Expr, read_body: impl Fn(&mut Self)) {
+        self.visit_expr(table);
+        let rows = self.names.items(table).filter(|rows| !rows.is_empty());
+        self.repeat(rows.as_deref().unwrap_or(&[Value::Unknown]), |it, row| {
+            it.assign(target, row);
+            read_body(it);
+        });
+    }
+
+    fn read_comprehension(&mut self, generators: &[ast::Comprehension], element: &Expr) {
+        let [first, others @ ..] = generators else { return };
+        self.in_scope(|it| {
+            it.read_loop(&first.target, &first.iter, |it| {
+                others.iter().for_each(|other| it.visit_comprehension(other));
+                first.ifs.iter().chain([element]).for_each(|part| it.visit_expr(part));
+            });
+        });
+    }
+
+    fn assign(&mut self, target: &Expr, value: Value) {
+        match target {
+            Expr::Name(name) => self.names.bind(&name.id, value),
+            Expr::Attribute(it) if last_name(&it.value) == "self" => {
+                self.names.bind(&format!("self.{}", it.attr), value)
+            }
+            Expr::Tuple(ast::ExprTuple { elts, .. }) | Expr::List(ast::ExprList { elts, .. }) => {
+                let mut items = value.items().filter(|items| items.len() == elts.len()).into_iter().flatten();
+                elts.iter().for_each(|target| self.assign(target, items.next().unwrap_or(Value::Unknown)));
+            }
+            Expr::Subscript(it) => self.assign(&it.value, Value::Unknown),
+            Expr::Starred(it) => self.assign(&it.value, Value::Unknown),
+            _ => {}
+        }
+    }
+
+    fn read_assignment(&mut self, targets: &[Expr], source: &Expr) {
+        self.visit_expr(source);
+        let value = self.names.value(source);
+        targets.iter().for_each(|target| self.assign(target, value.clone()));
+    }
+
+    fn read_import(&mut self, import: &ast::StmtImportFrom) {
+        let folder = (1..import.level).fold(&*self.file.folder, |folder, _| parent(folder).unwrap_or("/.."));
+        let parts = import.module.iter().flat_map(|module| module.split('.'));
+        let module = (import.level > 0).then_some(folder).into_iter().chain(parts).collect::<Vec<_>>().join("/");
+        for alias in &import.names {
+            if alias.name.as_str() == "*" {
+                self.file.star_imports.push(module.clone());
+            } else {
+                let value = Value::Global(GlobalName::of_module(&module).child(&alias.name));
+                self.names.bind(alias.asname.as_ref().unwrap_or(&alias.name), value);
+            }
+        }
+    }
+
+    fn call(&self, call: &ast::ExprCall) -> Option<Call> {
+        let skipped = match last_name(&call.func) {
+            "assertRaises" | "assertWarns" | "assert_raises" | "raises" => 2,
+            "assertRaisesRegex" | "assertWarnsRegex" => 3,
+            _ => 0,
+        };
+        let callee = if skipped == 0 { &*call.func } else { call.arguments.args.get(skipped - 1)? };
+        let Value::Global(callee) = self.names.value(callee) else { return None };
+        let mut arguments = self.names.arguments(call)?;
+        arguments.positional = arguments.positional.get(skipped..).filter(|it| it.len() < 32)?.to_vec();
+        let mut is_telling = false;
+        for value in arguments.positional.iter_mut().chain(arguments.keywords.iter_mut().map(|(_, value)| value)) {
+            *value = mem::replace(value, Value::Unknown).limited(MAX_CALL_CHARS / 3);
+            is_telling |= !matches!(value, Value::Unknown | Value::Instance(_));
+        }
+        is_telling.then(|| Call { callee, caller: self.caller.clone(), origin: self.origin, arguments })
+    }
+}
+
+impl<'a> Visitor<'a> for Scanner {
+    fn visit_stmt(&mut self, statement: &'a Stmt) {
+        match statement {
+            Stmt::FunctionDef(ast::StmtFunctionDef { name, .. }) | Stmt::ClassDef(ast::StmtClassDef { name, .. }) => {
+                let is_global = self.names.scopes.len() == 1;
+                self.names.bind(name, if is_global { Value::Global(self.names.global(name)) } else { Value::Unknown });
+            }
+            Stmt::Import(import) => {
+                for alias in &import.names {
+                    let top = alias.name.split('.').next().unwrap_or_default();
+                    let (name, module) =
+                        alias.asname.as_ref().map_or((top, top), |it| (it.as_str(), alias.name.as_str()));
+                    self.names.bind(name, Value::Global(GlobalName::of_module(&module.replace('.', "/"))));
+                }
+            }
+            Stmt::ImportFrom(import) => self.read_import(import),
+            Stmt::Assign(assign) => self.read_assignment(&assign.targets, &assign.value),
+            Stmt::AnnAssign(ast::StmtAnnAssign { target, value: Some(value), .. }) => {
+                self.read_assignment(std::slice::from_ref(&**target), value);
+            }
+            Stmt::For(each) => {
+                self.read_loop(&each.target, &each.iter, |it| it.visit_body(&each.body));
+                self.visit_body(&each.orelse);
+            }
+            _ => visitor::walk_stmt(self, statement),
+        }
+    }
+
+    fn visit_expr(&mut self, expression: &'a Expr) {
+        match expression {
+            Expr::Name(ast::ExprName { ctx, .. }) | Expr::Subscript(ast::ExprSubscript { ctx, .. })
+                if !ctx.is_load() =>
+            {
+                self.assign(expression, Value::Unknown);
+            }
+            Expr::ListComp(it) => self.read_comprehension(&it.generators, &it.elt),
+            Expr::SetComp(it) => self.read_comprehension(&it.generators, &it.elt),
+            Expr::Generator(it) => self.read_comprehension(&it.generators, &it.elt),
+            Expr::DictComp(it) => self.read_comprehension(&it.generators, &it.value),
+            Expr::Lambda(lambda) => {
+                self.in_scope(|it| {
+                    for parameter in lambda.parameters.iter().flat_map(|all| all.iter()) {
+                        it.names.bind(parameter.name(), Value::Unknown);
+                    }
+                    it.visit_expr(&lambda.body);
+                });
+            }
+            Expr::Call(call) => {
+                if self.file.calls.len() < self.max_calls && !call.arguments.is_empty() {
+                    self.file.calls.extend(self.call(call));
+                }
+                visitor::walk_expr(self, expression);
+                if let Expr::Attribute(method) = &*call.func
+                    && MUTATING_METHODS.contains(&method.attr.as_str())
+                    && !matches!(self.names.value(&method.value), Value::Global(_) | Value::Instance(_))
+                {
+                    self.assign(&method.value, Value::Unknown);
+                }
+            }
+            _ => visitor::walk_expr(self, expression),
+        }
+    }
+}
+
+fn last_name(expression: &Expr) -> &str {
+    match expression {
+        Expr::Attribute(attribute) => &attribute.attr,
+        Expr::Name(name) => &name.id,
+        _ => "",
+    }
+}

@@ -1,0 +1,123 @@
+//! What is known about the value of an expression without running it.
+
+use std::sync::Arc;
+
+use python::literals::Literal;
+
+/// The source of a call is shorter than this.
+pub(super) const MAX_CALL_CHARS: usize = 300;
+const MAX_DEPTH: usize = 8;
+
+#[derive(Clone, Debug, PartialEq)]
+pub(super) enum Value {
+    Unknown,
+    /// A literal other than a list, tuple or dict.
+    Literal(Literal),
+    /// Source that needs only builtins and cannot raise.
+    Code(String),
+    List(Arc<[Value]>),
+    Tuple(Arc<[Value]>),
+    Dict(Arc<[(Value, Value)]>),
+    /// A module, or something in it.
+    Global(GlobalName),
+    /// The result of calling a global, which may be a class.
+    Instance(GlobalName),
+    /// An unchanged parameter of the calling function.
+    Parameter(String),
+}
+
+#[derive(Clone, Debug, PartialEq)]
+pub(super) struct GlobalName {
+    /// A path without `.py`. It starts with `/`, unless it is from an absolute import and has to be searched for.
+    pub module: String,
+    pub attributes: Vec<String>,
+}
+
+impl GlobalName {
+    pub fn of_module(module: &str) -> Self {
+        Self { module: module.to_owned(), attributes: Vec::new() }
+    }
+
+    pub fn child(mut self, attribute: &str) -> Self {
+        self.attributes.push(attribute.to_owned());
+        self
+    }
+
+    pub fn dotted(&self) -> String {
+        format!("{}.{}", self.module, self.attributes.join("."))
+    }
+}
+
+impl Value {
+    /// Forgets a value that is deeply nested or has more than `max_parts` parts.
+    pub fn limited(self, mut max_parts: usize) -> Self {
+        if self.fits(&mut max_parts, 0) { self } else { Self::Unknown }
+    }
+
+    fn fits(&self, left: &mut usize, depth: usize) -> bool {
+        if *left == 0 || depth > MAX_DEPTH {
+            return false;
+        }
+        *left -= 1;
+        match self {
+            Self::List(items) | Self::Tuple(items) => items.iter().all(|item| item.fits(left, depth + 1)),
+            Self::Dict(items) => items.iter().all(|(key, it)| key.fits(left, depth + 1) && it.fits(left, depth + 1)),
+            Self::Global(name) | Self::Instance(name) => name.attributes.len() <= MAX_DEPTH,
+            Self::Code(source) => source.len() < MAX_CALL_CHARS,
+            _ => true,
+        }
+    }
+
+    /// What a loop over the value gets.
+    pub fn items(&self) -> Option<Vec<Self>> {
+        Some(match self {
+            Self::List(items) | Self::Tuple(items) => items.to_vec(),
+            Self::Dict(items) => items.iter().map(|(key, _)| key.clone()).collect(),
+            Self::Literal(Literal::Set(items)) => items.iter().cloned().map(Self::Literal).collect(),
+            Self::Literal(Literal::Str(text)) => text.chars().map(Self::of_text).collect(),
+            _ => return None,
+        })
+    }
+
+    pub fn of_text(text: impl Into<String>) -> Self {
+        Self::Literal(Literal::Str(text.into()))
+    }
+
+    pub fn text(&self) -> Option<&str> {
+        if let Self::Literal(Literal::Str(text)) = self { Some(text) } else { None }
+    }
+
+    pub fn integer(&self) -> Option<i64> {
+        if let Self::Literal(Literal::Int(number)) = self { Some(*number) } else { None }
+    }
+
+    pub fn is_hashable(&self) -> bool {
+        match self {
+            Self::Tuple(items) => items.iter().all(Self::is_hashable),
+            Self::Literal(literal) => !matches!(literal, Literal::Set(_)),
+            _ => false,
+        }
+    }
+
+    /// The value as an argument, if all of it is known.
+    pub fn literal(&self) -> Option<Literal> {
+        let all = |items: &[Self]| items.iter().map(Self::literal).collect::<Option<Vec<_>>>();
+        Some(match self {
+            Self::Literal(literal) => literal.clone(),
+            Self::Code(source) => Literal::Code { pieces: vec![source.clone()], values: Vec::new() },
+            Self::List(items) => Literal::List(all(items)?),
+            Self::Tuple(items) => Literal::Tuple(all(items)?),
+            Self::Dict(items) if items.iter().all(|(key, _)| key.is_hashable()) => {
+                let pairs = items.iter().map(|(key, value)| key.literal().zip(value.literal()));
+                Literal::Dict(pairs.collect::<Option<_>>()?)
+            }
+            _ => return None,
+        })
+    }
+}
+
+/// At most `count` items, evenly spread and in their order.
+pub(super) fn spread<T: Clone>(items: &[T], count: usize) -> Vec<T> {
+    let count = count.min(items.len());
+    (0..count).map(|at| items[at * items.len() / count].clone()).collect()
+}
