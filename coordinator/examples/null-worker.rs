@@ -177,7 +177,9 @@ fn executed(inputs: GeneratedInputs) -> ExecutedFunction {
             outcome: Outcome::Return(format!("[{number}, 'what the function gives back']")),
             literal: true,
             lines: Some(vec![2, 3, 5, 6]),
+            context_lines: Vec::new(),
             killed: Vec::new(),
+            origin: None,
         }
     };
     let executions = (0..EXAMPLES).map(execution).collect();

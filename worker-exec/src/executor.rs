@@ -2,10 +2,12 @@
 
 use std::time::Duration;
 
+use inputs::search::origins;
 use python::{Entry, entries};
 use queue::stage::{Stage, StageError, Verdict};
 use records::{
-    ExecutedFunction, Execution, Function, GeneratedInputs, Limit, Outcome, Rejection, SandboxInfo, json_size,
+    ExecutedFunction, Execution, Function, GeneratedInputs, Limit, Origin, Outcome, Rejection, SandboxInfo,
+    WriteMethod, json_size,
     reason::{Reason, StageName},
 };
 use runtime::error::Failure;
@@ -14,7 +16,7 @@ use crate::{
     function_run::Calls,
     job::{Job, Run},
     metrics::ExecMetrics,
-    mutants::{Findings, run_with_mutants},
+    mutants::{Findings, search},
     pool::{MAX_BATCH_SIZE, Pool},
     repair::with_repair_request,
     report::{Argument, Call},
@@ -122,7 +124,8 @@ impl Executor {
         input: &GeneratedInputs,
         first: Vec<Call>,
         second: Option<Calls>,
-        mut findings: Findings,
+        findings: Findings,
+        origin_of: impl Fn(usize) -> Origin,
     ) -> ExecutedFunction {
         // A second run that never called the function has no calls.
         let second = second.map(Result::unwrap_or_default);
@@ -134,27 +137,34 @@ impl Executor {
         let is_stable = second.as_ref().map(|_| first.iter().all(is_same));
         let lines = |call: &Call| {
             let is_measured = matches!(call.outcome, Outcome::Return(_) | Outcome::Error(_));
-            is_measured.then(|| function_lines(&input.function, &call.lines))
+            is_measured.then(|| split_lines(&input.function, &call.lines))
         };
         // The entries say nothing if the code builds more or fewer than it shows, for example in a loop.
         let needs_sources = first.iter().flat_map(|call| &call.arguments).any(|argument| !argument.is_literal);
         let entries = needs_sources.then(|| entries(&format!("{}\n{}", input.examples, findings.added_examples)));
         let entries = entries.flatten().filter(|entries| entries.len() == first.len()).unwrap_or_default();
-        let mut bytes = 0;
+        let (mut bytes, written_count) = (0, first.len().saturating_sub(findings.added.len()));
         let execution = |mut call: Call| {
             let mut lines = second_call(call.index).and_then(lines);
-            bytes += call.json_bytes() + 6 * lines.as_ref().map_or(0, Vec::len);
+            bytes += call.json_bytes() + 6 * lines.as_ref().map_or(0, |(context, own)| context.len() + own.len());
             // The broker refuses longer messages, and the worker would try to publish the record forever.
             if bytes > json_size::MAX_BYTES {
                 (call, lines) = (Call::unfinished(call.index, Outcome::Limit(Limit::Output)), None);
             }
+            let (origin, killed) = match call.index.checked_sub(written_count).and_then(|at| findings.added.get(at)) {
+                Some((origin, killed)) => (*origin, Some(killed)),
+                None => (origin_of(call.index), findings.written.as_ref().and_then(|it| it.get(&call.index))),
+            };
+            let (context_lines, lines) = lines.unzip();
             Execution {
                 lines,
+                context_lines: context_lines.unwrap_or_default(),
+                origin: Some(origin),
                 arguments: with_sources(call.arguments, entries.get(call.index).and_then(Option::as_ref)),
                 input: call.input,
                 outcome: call.outcome,
                 literal: call.is_literal,
-                killed: findings.killed.get_mut(call.index).map(std::mem::take).unwrap_or_default(),
+                killed: killed.cloned().unwrap_or_default(),
             }
         };
         let mut generation = input.generation.clone();
@@ -164,7 +174,7 @@ impl Executor {
             generation,
             executions: first.into_iter().map(execution).collect(),
             stable: is_stable,
-            mutants: findings.mutants,
+            mutants: (self.max_mutants > 0).then_some(findings.mutants),
             sandbox: self.info(),
         }
     }
@@ -199,21 +209,29 @@ impl Stage for Executor {
             ..Job::new(&input.function.name, &program, &input.examples, self.cpu_limit)
         };
         let id = &input.function.id;
-        let (calls, findings) = run_with_mutants(&self.pool, &input, &job, self.max_mutants).await?;
-        let verdict = match calls {
+        let findings = search(&self.pool, &input, &job, self.max_mutants).await?;
+        let by_rules = input.generation.method.write == WriteMethod::Builtin;
+        let origin_of = origins(&input.function, &input.examples, if by_rules { Origin::Rules } else { Origin::Model });
+        // A guess that has taken too long in the search is not worth the full time limit.
+        let (mut slow, mut example_indices) = (Vec::new(), None);
+        if let Some(measured) = findings.written.as_ref().filter(|_| by_rules)
+            && let Some(count) = entries(&input.examples).map(|entries| entries.len())
+        {
+            slow.extend((0..count).filter(|index| !measured.contains_key(index) && origin_of(*index) == Origin::Rules));
+            example_indices = Some((0..count + findings.added.len()).filter(|index| !slow.contains(index)).collect());
+        }
+        let examples = format!("{}\n{}", input.examples, findings.added_examples);
+        let job = Job { examples: &examples, example_indices, ..job };
+        let verdict = match self.pool.run_function(id, &job).await? {
             Err((reason, detail)) => Rejection::of(&input, reason, detail).into(),
-            Ok(first) => {
-                let examples = format!("{}\n{}", input.examples, findings.added_examples);
+            Ok(mut first) => {
+                first.extend(slow.into_iter().map(|index| Call::unfinished(index, Outcome::Limit(Limit::Time))));
+                first.sort_by_key(|call| call.index);
                 let second = match self.has_stability_check {
-                    true => {
-                        let job = Job { examples: &examples, ..job };
-                        Some(self.pool.run_function(id, &second_job(&job, &first)).await?)
-                    }
+                    true => Some(self.pool.run_function(id, &second_job(&job, &first)).await?),
                     false => None,
                 };
-                let executed = self.executed_function(&input, first, second, findings);
-                self.metrics().count_outcomes(&executed);
-                Verdict::Pass(executed)
+                Verdict::Pass(self.executed_function(&input, first, second, findings, origin_of))
             }
         };
         Ok(with_repair_request(&input, verdict))
@@ -244,11 +262,12 @@ fn with_sources(arguments: Vec<Argument>, entry: Option<&Entry>) -> Vec<(String,
     arguments.into_iter().map(with_source).collect()
 }
 
-/// Converts line numbers of the program to line numbers of the function's own code, and leaves out all others.
-fn function_lines(function: &Function, program_lines: &[u32]) -> Vec<u32> {
+/// Splits line numbers of the program into those of the context and those of the function's own code.
+fn split_lines(function: &Function, program_lines: &[u32]) -> (Vec<u32>, Vec<u32>) {
     let line_count = function.program().lines().count();
     let context_lines = (line_count - function.code.lines().count()) as u32;
     // The program may have forged the numbers, so both ends are checked.
     let function_range = context_lines + 1..=line_count as u32;
-    program_lines.iter().filter(|line| function_range.contains(line)).map(|line| line - context_lines).collect()
+    let own = program_lines.iter().filter(|line| function_range.contains(line)).map(|line| line - context_lines);
+    (program_lines.iter().copied().filter(|line| (1..=context_lines).contains(line)).collect(), own.collect())
 }

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use inputs::search::BUDGET;
+use inputs::search::{BUDGET, Candidate, Round};
 use python::literals::Literal;
 
 /// The enforced CPU limit is this multiple of the configured one. Programs that share a core need up to twice the CPU
@@ -19,6 +19,8 @@ pub enum JobKind {
     Evaluation,
     /// As a script: `examples` is the text on its stdin, and no function is called. See the runner's `script.py`.
     Script,
+    /// A round of the search for inputs, which `mutants` describes. See the runner's `search.py`.
+    Search,
 }
 
 /// The place of a job in a stability check.
@@ -56,7 +58,7 @@ pub struct Job<'a> {
     /// Whether somebody waits for the answer. Then a program that sleeps for too long is not repeated while all others
     /// wait.
     pub is_urgent: bool,
-    /// Mutants to run after the calls.
+    /// The work of a job of the kind `Search`.
     pub mutants: Option<&'a MutantJob>,
     /// CPU time that each step may take on an idle machine. The definition, the examples and each call are one step
     /// each.
@@ -68,12 +70,12 @@ pub struct Job<'a> {
 pub struct MutantJob {
     /// The program with all mutants.
     pub program: String,
-    /// Number of mutants in the program.
-    pub mutant_count: usize,
-    /// The arguments of further inputs, see [`inputs::Input::marshalled`]. Those that kill a surviving mutant become examples.
-    pub candidates: Vec<Vec<u8>>,
-    /// Examples to leave out, because the function itself hits a limit or ends the process.
-    pub skipped_examples: Vec<usize>,
+    /// Whether each call needs a fresh module.
+    pub has_state: bool,
+    /// What to try.
+    pub round: Round,
+    /// The round goes on at this input, because an earlier process has ended.
+    pub first_candidate: usize,
     /// Mutants to leave out, because they end the process.
     pub skipped_mutants: Vec<usize>,
 }
@@ -105,12 +107,21 @@ impl<'a> Job<'a> {
         let dict = |fields: Vec<(&str, Literal)>| {
             Literal::Dict(fields.into_iter().map(|(name, value)| (text(name), value)).collect())
         };
+        let numbers = |numbers: &[u32]| Literal::List(numbers.iter().map(|it| Literal::Int((*it).into())).collect());
+        let candidate = |Candidate { input, group, required }: &Candidate| {
+            Literal::Tuple(vec![Literal::Bytes(input.marshalled()), Literal::Int(*group as i64), numbers(required)])
+        };
+        let pair = |(result, path): &(String, String)| Literal::Tuple(vec![text(result), text(path)]);
         let mutants = self.mutants.map_or(Literal::None, |mutants| {
             dict(vec![
                 ("program", text(&mutants.program)),
-                ("mutant_count", Literal::Int(mutants.mutant_count as i64)),
-                ("candidates", Literal::List(mutants.candidates.iter().cloned().map(Literal::Bytes).collect())),
-                ("skipped_examples", list(&mutants.skipped_examples)),
+                ("has_state", Literal::Bool(mutants.has_state)),
+                ("goal", Literal::Int(mutants.round.goal as i64)),
+                ("candidates", Literal::List(mutants.round.candidates.iter().map(candidate).collect())),
+                ("first_candidate", Literal::Int(mutants.first_candidate as i64)),
+                ("wanted_kills", numbers(&mutants.round.wanted_kills)),
+                ("seen", Literal::List(mutants.round.seen.iter().map(pair).collect())),
+                ("steps_left", Literal::Int(mutants.round.steps_left as i64)),
                 ("skipped_mutants", list(&mutants.skipped_mutants)),
                 ("budget", dict(BUDGET.map(|(name, limit)| (name, Literal::Int(limit))).into())),
             ])

@@ -1,196 +1,148 @@
-//! Measures how well the inputs of a function determine it: runs its mutants, and adds inputs that kill further ones.
+//! Runs the rounds of the search for inputs ([`inputs::search`]) in sandboxes.
 
-use std::time::Duration;
+use std::{collections::BTreeMap, time::Duration};
 
-use inputs::{
-    Input,
-    search::{MAX_PROCESSES, MAX_PROGRAM_BYTES, MAX_TIME, Progress, Search, TRIAL_LIMIT},
-};
+use inputs::search::{Goal, MAX_PROCESSES, MAX_PROGRAM_BYTES, Observation, Search, Status, TRIAL_LIMIT};
 use mutants::{Mutants, mutants_of};
 use queue::stage::StageError;
-use records::{Function, GeneratedInputs, Mutant, Outcome, PROCESS_ENDED, WriteMethod};
+use records::{GeneratedInputs, Mutant, Origin, WriteMethod};
+use runtime::random::Random;
 
 use crate::{
-    function_run::{Calls, quick_result},
-    job::{Job, MutantJob},
+    job::{Job, JobKind, MutantJob},
     pool::Pool,
-    protocol::ExitCause,
-    report::{Call, MutantReport, Trial},
+    protocol::{ExitCause, MAX_EXAMPLES},
+    report::MutantReport,
 };
 
-/// The mutants of a function, and the further inputs that may be tried on them.
-struct Experiment {
-    changes: Vec<Mutant>,
-    candidates: Vec<Input>,
-    job: MutantJob,
-}
+/// Protects the worker from programs that forge frames to gain time. Others end far earlier, by their budget of steps.
+const MAX_CPU_TIME: Duration = Duration::from_secs(60);
 
-/// What an experiment has found out.
+/// What the search has found out.
 #[derive(Default)]
 pub struct Findings {
-    /// The mutants. `None` if they could not be measured.
-    pub mutants: Option<Vec<Mutant>>,
-    /// For each example, the indices of the mutants that it kills.
-    pub killed: Vec<Vec<u32>>,
-    /// Code that adds inputs to the list `examples`. Empty if none was added.
+    /// The mutants. Empty if they could not be measured.
+    pub mutants: Vec<Mutant>,
+    /// The mutants that each written input kills, by its index. Inputs that took too long are missing. `None` if the search
+    /// could not run at all.
+    pub written: Option<BTreeMap<usize, Vec<u32>>>,
+    /// The origin of each added input, and the mutants that it kills.
+    pub added: Vec<(Origin, Vec<u32>)>,
+    /// Code that adds these inputs to the list `examples`.
     pub added_examples: String,
-    /// How long the experiment ran after its quick run.
-    time: Duration,
 }
 
-/// Runs the function and at most `max_mutants` mutants of it. While many survive, it tries larger changes of the useful
-/// inputs. The returned calls include those with added inputs.
+/// Measures the inputs with at most `max_mutants` mutants, and searches for further ones.
 ///
 /// # Errors
 /// The sandboxes failed. This says nothing about the function.
-pub async fn run_with_mutants(
+pub async fn search(
     pool: &Pool,
     inputs: &GeneratedInputs,
     job: &Job<'_>,
     max_mutants: usize,
-) -> Result<(Calls, Findings), StageError> {
+) -> Result<Findings, StageError> {
     let function = &inputs.function;
-    let mut search = Search::new(function, inputs.generation.method.write == WriteMethod::Builtin);
-    let first = Experiment::new(function, job, max_mutants, &search, || search.first_round(job.examples));
-    let Some(first) = first else {
-        return Ok((pool.run_function(&function.id, job).await?, Findings::default()));
+    let mutants = (max_mutants > 0 && job.program.len() <= MAX_PROGRAM_BYTES)
+        .then(|| mutants_of(job.program, &function.name, max_mutants, &mut Random::of(&function.id)));
+    let Some(Mutants { program, changes, has_state }) = mutants.flatten() else { return Ok(Findings::default()) };
+    let by_rules = inputs.generation.method.write == WriteMethod::Builtin;
+    let mut search = Search::new(function, job.examples, by_rules, changes.len());
+    let mut rounds = Rounds {
+        pool,
+        id: &function.id,
+        job,
+        plan: MutantJob { program, has_state, ..MutantJob::default() },
+        cpu_limit: TRIAL_LIMIT.min(job.cpu_limit),
+        cpu_time: Duration::ZERO,
+        is_careful: false,
+        has_begun: false,
+        processes_left: MAX_PROCESSES,
     };
-    let (mut calls, mut findings) = first.run(pool, &function.id, job).await?;
-    let mut time = findings.time;
-    while let Some(progress) = findings.progress(&calls, max_mutants).filter(|_| time <= MAX_TIME) {
-        let examples = format!("{}\n{}", job.examples, findings.added_examples);
-        let job = Job { examples: &examples, ..job.clone() };
-        let Some(candidates) = search.next_round(&examples, &progress) else { break };
-        let Some(next) = Experiment::new(function, &job, max_mutants, &search, || candidates) else { break };
-        let (next_calls, mut found) = next.run(pool, &function.id, &job).await?;
-        time += found.time;
-        if found.mutants.is_none() {
-            break;
-        }
-        search.end_round(!found.added_examples.is_empty());
-        if !found.added_examples.is_empty() {
-            found.added_examples.insert_str(0, &findings.added_examples);
-            (calls, findings) = (next_calls, found);
-        }
+    while rounds.processes_left > 0
+        && let Some(round) = search.next_round()
+    {
+        (rounds.plan.round, rounds.plan.first_candidate) = (round, 0);
+        let (observations, steps) = rounds.run().await?;
+        search.end_round(&rounds.plan.round, observations, steps.into());
     }
-    Ok((calls, findings))
+    if !rounds.has_begun {
+        return Ok(Findings::default());
+    }
+    // If the measurement has not reached the end of a very long list, there may be no room left in it.
+    search.finds.truncate((MAX_EXAMPLES / 4).saturating_sub(search.measured.len()));
+    // Nobody knows which examples kill a mutant that ended the process, so it does not count.
+    let mut measured: Vec<usize> = (0..changes.len()).filter(|it| !rounds.plan.skipped_mutants.contains(it)).collect();
+    if search.finds.is_empty() && search.measured.values().all(|it| it.status == Status::Failed) {
+        measured.clear();
+    }
+    let index = |mutant: &u32| measured.binary_search(&(*mutant as usize)).ok().map(|index| index as u32);
+    let killed = |observation: &Observation| observation.killed.iter().filter_map(index).collect();
+    let lines: String = search.finds.iter().map(|find| find.input.line()).collect();
+    Ok(Findings {
+        mutants: measured.iter().map(|mutant| changes[*mutant].clone()).collect(),
+        written: Some(search.measured.iter().map(|(index, it)| (*index, killed(it))).collect()),
+        added: search.finds.iter().map(|find| (find.origin, killed(&find.observation))).collect(),
+        // A tuple can be added to a list as well as to a tuple.
+        added_examples: if lines.is_empty() { lines } else { format!("examples += (\n{lines})\n") },
+    })
 }
 
-impl Findings {
-    /// `None` if the function was not measured, or if another round would have to repeat slow calls.
-    fn progress(&self, calls: &Calls, max_mutants: usize) -> Option<Progress> {
-        let calls = calls.as_ref().ok().filter(|calls| !calls.iter().any(misbehaves))?;
-        let calls = calls.iter().map(|call| &call.outcome).zip(&self.killed);
-        Some(Progress::of(calls, self.mutants.as_ref()?.len(), max_mutants))
-    }
+/// Runs the rounds of one function.
+struct Rounds<'a> {
+    pool: &'a Pool,
+    id: &'a str,
+    job: &'a Job<'a>,
+    plan: MutantJob,
+    cpu_limit: Duration,
+    cpu_time: Duration,
+    /// Whether a quick run has failed. Careful runs give the same results, and say which call has ended a process.
+    is_careful: bool,
+    /// Whether any input has been tried.
+    has_begun: bool,
+    processes_left: usize,
 }
 
-fn misbehaves(call: &Call) -> bool {
-    match &call.outcome {
-        Outcome::Limit(_) => true,
-        Outcome::Error(error) => error.class == PROCESS_ENDED,
-        Outcome::Return(_) => false,
-    }
-}
-
-impl Experiment {
-    /// Makes at most `max_mutants`. The same function and inputs always give the same experiment. Returns `None` if there
-    /// is nothing to change in the function, or if the program is too long.
-    /// If the function has more than `max_mutants`, each round makes its own random choice of them.
-    fn new(
-        function: &Function,
-        job: &Job,
-        max_mutants: usize,
-        search: &Search,
-        candidates: impl FnOnce() -> Vec<Input>,
-    ) -> Option<Self> {
-        if max_mutants == 0 || job.program.len() > MAX_PROGRAM_BYTES {
-            return None;
-        }
-        let mut random = search.random(&format!("mutants {}", function.id));
-        let Mutants { program, changes } = mutants_of(job.program, &function.name, max_mutants, &mut random)?;
-        let candidates = candidates();
-        let job = MutantJob {
-            program,
-            mutant_count: changes.len(),
-            candidates: candidates.iter().map(Input::marshalled).collect(),
-            skipped_examples: Vec::new(),
-            skipped_mutants: Vec::new(),
-        };
-        Some(Self { changes, candidates, job })
-    }
-
-    /// Runs the function on its inputs, and then its mutants. The calls include those with added inputs.
-    ///
-    /// # Errors
-    /// The sandboxes failed. This says nothing about the function.
-    async fn run(mut self, pool: &Pool, id: &str, job: &Job<'_>) -> Result<(Calls, Findings), StageError> {
-        let mut calls = None;
-        if let Some(mut report) = pool.run_quickly(&Job { mutants: Some(&self.job), ..job.clone() }).await? {
-            let found = std::mem::take(&mut report.mutants);
-            if found.trial.is_some() && report.exit.cause != ExitCause::Finished {
-                // A mutant has ended the process. The calls were complete before.
-                report.exit.cause = ExitCause::Finished;
-                report.example_count = report.example_count.map(|count| count - found.added.len());
-                report.calls.truncate(report.example_count.unwrap_or(0));
-                calls = quick_result(job, report);
-            } else if let Some(calls) = quick_result(job, report) {
-                return Ok((calls, self.findings(found)));
-            }
-        }
-        let mut calls = match calls {
-            Some(Ok(calls)) => calls,
-            _ => match pool.run_carefully(id, job.clone()).await? {
-                Ok(calls) => calls,
-                never_called => return Ok((never_called, Findings::default())),
-            },
-        };
-        self.job.skipped_examples = calls.iter().filter(|call| misbehaves(call)).map(|call| call.index).collect();
-        let mut time = Duration::ZERO;
-        for _ in 0..MAX_PROCESSES {
-            let only_mutants = Job {
-                example_indices: Some(Vec::new()),
-                mutants: Some(&self.job),
-                cpu_limit: TRIAL_LIMIT.min(job.cpu_limit),
-                ..job.clone()
-            };
-            let report = pool.run_undisturbed(id, &only_mutants).await?;
-            time += report.exit.wall_time;
-            if time > MAX_TIME {
-                break;
-            }
-            let is_finished = report.exit.cause == ExitCause::Finished;
-            let (mutant_count, candidates) = (self.job.mutant_count, &mut self.job.candidates);
-            match report.mutants.trial {
-                // If the two counts differ, the program has forged the report.
-                Some(_) if is_finished && report.calls.len() == report.mutants.added.len() => {
-                    calls.extend(report.calls);
-                    return Ok((Ok(calls), Findings { time, ..self.findings(report.mutants) }));
+impl Rounds<'_> {
+    /// Runs the planned round. Returns what it reports, and the steps that it has used.
+    async fn run(&mut self) -> Result<(Vec<Observation>, u32), StageError> {
+        let mut all = Vec::new();
+        while self.processes_left > 0 {
+            let job =
+                Job { kind: JobKind::Search, mutants: Some(&self.plan), cpu_limit: self.cpu_limit, ..self.job.clone() };
+            let quick = if self.is_careful { None } else { self.pool.run_quickly(&job).await? };
+            let report = match quick.filter(|report| report.exit.cause == ExitCause::Finished) {
+                Some(report) => report,
+                None => {
+                    self.is_careful = true;
+                    self.pool.run_undisturbed(self.id, &job).await?
                 }
-                // The function itself misbehaves for this input. Others like it may follow.
-                Some(Trial::Candidate(index)) if index < candidates.len() => candidates.truncate(index),
-                Some(Trial::Mutant(index)) if index < mutant_count => self.job.skipped_mutants.push(index),
-                _ => break,
+            };
+            let MutantReport { candidate, mutant, observations, steps } = report.mutants;
+            all.extend(observations);
+            self.has_begun |= candidate.is_some();
+            self.cpu_time += report.exit.cpu_time;
+            match (report.exit.cause, candidate, mutant) {
+                _ if self.cpu_time > MAX_CPU_TIME || report.is_forged => break,
+                (ExitCause::Finished, ..) if let Some(steps) = steps => return Ok((all, steps)),
+                // The program may need more time for its imports.
+                (ExitCause::CpuLimit, None, _) if self.cpu_limit < self.job.cpu_limit => {
+                    self.cpu_limit = self.job.cpu_limit
+                }
+                (ExitCause::Finished, ..) | (_, None, _) => break,
+                (_, Some(candidate), Some(mutant)) => {
+                    self.plan.skipped_mutants.push(mutant);
+                    self.plan.first_candidate = candidate;
+                }
+                (_, Some(candidate), None) if self.plan.round.goal == Goal::Measure => {
+                    self.plan.first_candidate = candidate + 1
+                }
+                // The function itself misbehaves for a further input. Others like it would follow.
+                (_, Some(_), None) => break,
             }
+            self.processes_left -= 1;
         }
-        Ok((Ok(calls), Findings::default()))
-    }
-
-    fn findings(self, report: MutantReport) -> Findings {
-        let Self { changes, candidates, job } = self;
-        if report.killed.is_empty() {
-            return Findings::default();
-        }
-        // Nobody knows which examples kill a mutant that ended the process, so it does not count.
-        let measured: Vec<u32> =
-            (0..changes.len() as u32).filter(|mutant| !job.skipped_mutants.contains(&(*mutant as usize))).collect();
-        // The program may have forged the numbers, so some may not exist.
-        let index = |mutant: &u32| measured.binary_search(mutant).ok().map(|index| index as u32);
-        let killed = report.killed.iter().map(|mutants| mutants.iter().filter_map(index).collect()).collect();
-        let mutants = measured.iter().map(|mutant| changes[*mutant as usize].clone()).collect();
-        let added = report.added.iter().filter_map(|index| candidates.get(*index)).map(Input::line);
-        let added: String = added.collect();
-        let added_examples = if added.is_empty() { added } else { format!("examples += [\n{added}]\n") };
-        Findings { mutants: Some(mutants), killed, added_examples, time: Duration::ZERO }
+        self.processes_left = 0;
+        Ok((all, 0))
     }
 }

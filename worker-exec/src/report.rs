@@ -3,6 +3,7 @@
 
 use std::time::Duration;
 
+use inputs::search::{Observation, Status};
 use records::{Limit, Outcome, PROCESS_ENDED, RaisedError, json_size};
 
 use crate::protocol::{
@@ -102,24 +103,14 @@ pub struct ProcessReport {
 /// What a process reported about the mutants of the function.
 #[derive(Clone, Debug, Default)]
 pub struct MutantReport {
-    /// The last mutant that began, or the last further input. While it is `None`, the function is still
-    /// being called on its examples.
-    pub trial: Option<Trial>,
-    /// Indices of the candidates that became examples.
-    pub added: Vec<usize>,
-    /// For each example, the indices of the mutants that it kills.
-    pub killed: Vec<Vec<u32>>,
-}
-
-/// A part of the work on mutants.
-#[derive(Clone, Copy, Debug)]
-pub enum Trial {
-    /// The unchanged function runs on the examples.
-    Original,
-    /// The mutant with this index runs on the examples.
-    Mutant(usize),
-    /// The further input with this index is tried.
-    Candidate(usize),
+    /// The last input that began.
+    pub candidate: Option<usize>,
+    /// The last mutant that began with this input.
+    pub mutant: Option<usize>,
+    /// The inputs that the round reports, in their order.
+    pub observations: Vec<Observation>,
+    /// The steps that the round has used, once it is over.
+    pub steps: Option<u32>,
 }
 
 impl ProcessReport {
@@ -196,25 +187,22 @@ impl ProcessReport {
                 };
                 call.is_finished = true;
             }
-            frame_kind::MUTANTS_BEGIN if self.example_count.is_some() && is_between_calls => {
-                self.mutants.trial = Some(Trial::Original)
+            frame_kind::CANDIDATE if !self.is_defined => {
+                (self.mutants.candidate, self.mutants.mutant) = (Some(rest.number()? as usize), None);
             }
-            frame_kind::MUTANT if self.mutants.trial.is_some() && is_between_calls => {
-                self.mutants.trial = Some(Trial::Mutant(rest.number()? as usize))
+            frame_kind::MUTANT if self.mutants.candidate.is_some() => {
+                self.mutants.mutant = Some(rest.number()? as usize)
             }
-            frame_kind::CANDIDATE if self.mutants.trial.is_some() && is_between_calls => {
-                self.mutants.trial = Some(Trial::Candidate(rest.number()? as usize))
-            }
-            frame_kind::ADDED if self.mutants.trial.is_some() && is_between_calls => {
-                self.mutants.added.push(rest.number()? as usize);
-                self.example_count = self.example_count.map(|count| count + 1);
-            }
-            frame_kind::KILLED if is_between_calls && Some(self.mutants.killed.len()) < self.example_count => {
-                let mut killed = Vec::new();
+            frame_kind::STEPS if !self.is_defined => self.mutants.steps = Some(rest.number()?),
+            frame_kind::OBSERVATION if self.mutants.candidate.is_some() => {
+                let is_next = |index: &usize| self.mutants.observations.last().is_none_or(|last| last.index < *index);
+                let index = Some(rest.number()? as usize).filter(is_next)?;
+                let status = *[Status::Returned, Status::Raised, Status::Failed].get(rest.number()? as usize)?;
+                let (result, path, mut killed) = (rest.text()?, rest.text()?, Vec::new());
                 while !rest.0.is_empty() {
-                    killed.push(rest.number()?);
+                    killed.push(rest.number().filter(|mutant| killed.last() < Some(mutant))?);
                 }
-                self.mutants.killed.push(killed);
+                self.mutants.observations.push(Observation { index, status, result, path, killed });
             }
             frame_kind::PRINTED if self.example_count.is_some() => self.printed.extend(payload),
             frame_kind::STDOUT => self.printed.extend(payload),

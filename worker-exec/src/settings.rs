@@ -87,7 +87,7 @@ pub struct ExecSettings {
     pub stability: bool,
     /// Make up to N mutants of each function, which are copies with one small change, and add inputs that tell them apart;
     /// 0 makes none
-    #[arg(long, value_name = "N", default_value_t = 60)]
+    #[arg(long, value_name = "N", default_value_t = 100)]
     pub mutants: usize,
     /// Modules to load before programs start. They must be installed. From [`ImportsArg`], or the flag of `run`.
     #[arg(skip)]

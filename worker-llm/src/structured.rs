@@ -144,8 +144,8 @@ fn type_schema(kind: &Type) -> Option<Value> {
         Type::Int { .. } => json!({ "type": "integer" }),
         Type::Float => json!({ "type": "number" }),
         Type::Bool => json!({ "type": "boolean" }),
-        Type::Str { known, .. } if !known.is_empty() => json!({ "anyOf": [{ "enum": known }, text] }),
-        Type::Str { .. } | Type::Bytes(_) => text,
+        Type::Str(kind) if let known @ [_, ..] = &kind.compared()[..] => json!({ "anyOf": [{ "enum": known }, text] }),
+        Type::Str(_) | Type::Bytes(_) => text,
         Type::List(element, _) | Type::Set(element) => {
             json!({ "type": "array", "items": type_schema(element)?, "maxItems": MAX_LIST_ITEMS })
         }

@@ -59,6 +59,7 @@ fn executed(row: PublishedRow, location: &str) -> Result<ExecutedFunction, Strin
         code: format!("{}\n", row.code.trim_end()),
         context: String::new(),
         validation: false,
+        calls: Vec::new(),
         meta,
     };
     let generation = Generation {
@@ -88,5 +89,14 @@ fn execution(input: &str, outcome: &PublishedOutcome) -> Result<Execution, Strin
         _ => return Err("an output needs either `return` or `error`".into()),
     };
     let literal = matches!(&outcome, Outcome::Return(value) if is_literal(value));
-    Ok(Execution { input, arguments, outcome, literal, lines: None, killed: Vec::new() })
+    Ok(Execution {
+        input,
+        arguments,
+        outcome,
+        literal,
+        lines: None,
+        context_lines: Vec::new(),
+        killed: Vec::new(),
+        origin: None,
+    })
 }

@@ -1,54 +1,84 @@
 //! What the syntax tree of a program says about the inputs that are worth trying.
 
-use python::{AllowedImports, imports_of, with_module};
+use python::{AllowedImports, imports_of, literals::Literal, presentation::constants, with_module};
 use ruff_python_ast::{
-    ExceptHandler, Expr,
+    Expr, Stmt,
     visitor::{self, Visitor},
 };
 
-/// Functions whose names end like this look at the type of a value.
-const TYPE_CHECKS: [&str; 6] = ["isinstance", "type", "hasattr", "getattr", "callable", "isscalar"];
+use crate::{domain::number, texts::text_in};
+
+/// Longer texts of the program do not become parts of inputs.
+const MAX_TEXT_BYTES: usize = 20;
 
 #[derive(Default)]
 pub struct ProgramFacts {
-    /// Whether the program treats values of different types differently.
-    pub checks_types: bool,
-    /// Whether it calls `hash`, whose result for classes and functions depends on their address.
-    pub has_hashes: bool,
+    /// Whether the program checks the form of texts, and so expects malformed ones.
+    pub validates: bool,
+    /// Whether it compares a length, and so expects other lengths.
+    pub checks_lengths: bool,
+    /// Whether it expects negative numbers.
+    pub checks_signs: bool,
     pub imports_pandas: bool,
+    /// Its numbers.
+    pub numbers: Vec<f64>,
+    /// Its short texts, without patterns, formats and messages.
+    pub texts: Vec<String>,
+    /// Infinity and NaN, if it checks for them.
+    pub special_floats: Vec<Literal>,
 }
 
 impl ProgramFacts {
     pub fn of(program: &str) -> Self {
-        let facts = with_module(program, |module| {
-            let mut facts = Self::default();
-            for statement in &module.statements {
-                let mut imports = imports_of(statement.node, &AllowedImports::all()).into_iter();
-                facts.imports_pandas |= imports.any(|(_, it)| it.full_name().split('.').next() == Some("pandas"));
-                facts.visit_stmt(statement.node);
-            }
-            facts
-        });
-        facts.unwrap_or_default()
+        let mut facts = Self::default();
+        // A program with a syntax error has no facts.
+        let _ = with_module(program, |module| module.statements.iter().for_each(|it| facts.visit_stmt(it.node)));
+        let is_format = |text: &str| text.len() > 1 && text.contains(['%', '{']);
+        for constant in constants(program) {
+            facts.numbers.extend(number(&constant.value).filter(|it| !facts.numbers.contains(it)));
+            let text = text_in(&constant.value).filter(|it| (1..=MAX_TEXT_BYTES).contains(&it.len()) && !is_format(it));
+            facts.texts.extend(text.filter(|it| !facts.texts.contains(it)));
+        }
+        facts
+    }
+}
+
+fn called_name(expression: &Expr) -> &str {
+    match expression.as_call_expr().map(|call| &*call.func) {
+        Some(Expr::Name(name)) => &name.id,
+        Some(Expr::Attribute(attribute)) => &attribute.attr,
+        _ => "",
     }
 }
 
 impl<'a> Visitor<'a> for ProgramFacts {
-    fn visit_expr(&mut self, expression: &'a Expr) {
-        let name = match expression.as_call_expr().map(|call| &*call.func) {
-            Some(Expr::Name(name)) => name.id.as_str(),
-            Some(Expr::Attribute(attribute)) => attribute.attr.as_str(),
-            _ => "",
-        };
-        self.checks_types |= TYPE_CHECKS.iter().any(|check| name.ends_with(check));
-        self.has_hashes |= name.ends_with("hash");
-        visitor::walk_expr(self, expression);
+    fn visit_stmt(&mut self, statement: &'a Stmt) {
+        self.validates |= statement.is_try_stmt();
+        let mut imports = imports_of(statement, &AllowedImports::all()).into_iter();
+        self.imports_pandas |= imports.any(|(_, it)| it.full_name().split('.').next() == Some("pandas"));
+        visitor::walk_stmt(self, statement);
     }
 
-    fn visit_except_handler(&mut self, handler: &'a ExceptHandler) {
-        let ExceptHandler::ExceptHandler(clause) = handler;
-        let class = clause.type_.as_deref().and_then(Expr::as_name_expr);
-        self.checks_types |= class.is_some_and(|class| matches!(class.id.as_str(), "TypeError" | "AttributeError"));
-        visitor::walk_except_handler(self, handler);
+    fn visit_expr(&mut self, expression: &'a Expr) {
+        match called_name(expression) {
+            "isdigit" | "isdecimal" | "isnumeric" | "isalpha" | "isalnum" | "match" | "fullmatch" => {
+                self.validates = true
+            }
+            "abs" | "fabs" | "copysign" => self.checks_signs = true,
+            "isnan" | "isna" | "isnull" | "dropna" | "fillna" => {
+                self.special_floats.extend(Literal::parse_with_code("float('nan')"))
+            }
+            "isinf" | "isfinite" => self.special_floats.extend(Literal::parse_with_code("float('inf')")),
+            _ => {}
+        }
+        if let Expr::Compare(compare) = expression {
+            let operands = || compare.comparators.iter().chain([&*compare.left]);
+            let has_length = operands().any(|it| called_name(it) == "len");
+            let is_order = compare.ops.iter().any(|it| it.as_str().starts_with(['<', '>']));
+            self.checks_lengths |= has_length;
+            self.checks_signs |=
+                is_order && !has_length && operands().filter_map(|it| number(&Literal::of(it)?)).any(|it| it <= 0.0);
+        }
+        visitor::walk_expr(self, expression);
     }
 }

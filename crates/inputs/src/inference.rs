@@ -5,7 +5,7 @@ mod evaluate;
 mod graph;
 mod kind;
 mod modules;
-mod names;
+pub(crate) mod names;
 pub(crate) mod objects;
 mod patterns;
 mod types;
@@ -14,7 +14,12 @@ use python::{RemovedParts, SyntaxError, literals::Literal, with_module};
 use records::Function;
 use ruff_python_ast::{Expr, Stmt, visitor::Visitor};
 
-use self::{evaluate::Evaluator, graph::Part};
+use self::{
+    evaluate::Evaluator,
+    graph::{Part, Trait},
+    kind::Kind,
+};
+use crate::texts::TextType;
 
 /// The weight of an annotation. It outweighs how the function uses the parameter.
 const ANNOTATION_WEIGHT: u32 = 1000;
@@ -32,20 +37,15 @@ pub enum Type {
         known: Vec<i64>,
         /// Whether a large value would take long or be out of range.
         is_small: bool,
+        /// The smallest and the largest value that suit its name.
+        range: Option<(i64, i64)>,
     },
     /// A float.
     Float,
     /// A string.
-    Str {
-        /// Texts that the function compares it with or looks for in it.
-        known: Vec<String>,
-        /// Texts that are typical of the value's name.
-        typical: &'static [&'static str],
-        /// Whether the function converts it or its parts to numbers.
-        is_numeric: bool,
-    },
-    /// Bytes, with the values that the function looks for in them.
-    Bytes(Vec<Vec<u8>>),
+    Str(TextType),
+    /// Bytes.
+    Bytes(TextType),
     /// An array of numbers.
     Array {
         /// The program's name for the package, usually `np`.
@@ -96,6 +96,14 @@ pub struct Parameter {
     pub name: String,
     /// Its type.
     pub kind: Type,
+    /// Types to try if the function fails for `kind`.
+    pub other_kinds: Vec<Type>,
+    /// What is known about the texts in it, whatever its type.
+    pub text: TextType,
+    /// Whether an annotation or an operation shows its type.
+    pub has_evidence: bool,
+    /// Whether its annotation allows only a class that rules cannot build.
+    pub has_unknown_class: bool,
     /// The literals that the function compares it and its parts with.
     pub constants: Vec<Literal>,
     /// Whether a call can leave it out. A default that calls could change, such as a list, does not count.
@@ -124,7 +132,23 @@ pub fn imports_for_inputs(function: &Function, packages: &[String]) -> String {
     lines(&imports)
 }
 
+impl Parameter {
+    /// Whether rules can only pass something that stands in for a real argument.
+    pub fn needs_stand_in(&self) -> bool {
+        self.has_unknown_class || self.kind.is_stand_in()
+    }
+}
+
 impl Type {
+    fn is_stand_in(&self) -> bool {
+        match self {
+            Self::Object(_) | Self::Function(_) => true,
+            Self::AnyOf(kinds) => kinds[0].is_stand_in(),
+            Self::List(element, _) | Self::Iterator(element) => element.is_stand_in(),
+            _ => false,
+        }
+    }
+
     /// The program's name for the package that values of this type most likely need.
     fn package(&self) -> Option<&str> {
         match self {
@@ -158,19 +182,32 @@ pub fn parameter_types(program: &str, name: &str) -> Result<Vec<Parameter>, Synt
             if let Some(annotation) = parameter.annotation() {
                 evaluator.add_declared_type(value, annotation, ANNOTATION_WEIGHT);
             }
-            // Without a seed, the results would differ from run to run.
-            if matches!(name.as_str(), "random_state" | "seed")
-                && parameter.default().is_some_and(Expr::is_none_literal_expr)
+            if parameters.is_empty()
+                && let Some(topic) = names::topic_by_function(&definition.name, &name)
             {
-                let kind = Type::Int { known: Vec::new(), is_small: true };
-                parameters.push(Parameter { name, kind, constants: Vec::new(), is_optional: false });
-                continue;
+                let facts = evaluator.graph.facts(value);
+                facts.topic = facts.topic.filter(|own| own.is_closed).or(Some(topic));
             }
+            // Without a seed, the results would differ from run to run.
+            let is_seed = matches!(name.as_str(), "random_state" | "seed")
+                && parameter.default().is_some_and(Expr::is_none_literal_expr);
+            let facts = evaluator.graph.facts(value);
+            let most_votes = facts.votes.iter().filter(|(kind, _)| **kind != Kind::None).map(|(_, votes)| *votes).max();
+            let has_unknown_class = parameter.annotation().is_some()
+                && facts.traits.contains(&Trait::UnknownClass)
+                && most_votes < Some(ANNOTATION_WEIGHT);
             let is_immutable =
                 |default: &Expr| !matches!(default, Expr::List(_) | Expr::Dict(_) | Expr::Set(_) | Expr::Call(_));
-            let is_optional = parameter.default().is_some_and(is_immutable);
+            let is_optional = !is_seed && parameter.default().is_some_and(is_immutable);
             parameters.push(Parameter {
-                kind: evaluator.graph.type_of(value, 0),
+                kind: match is_seed {
+                    true => Type::Int { known: Vec::new(), is_small: true, range: None },
+                    false => evaluator.graph.type_of(value, 0),
+                },
+                other_kinds: evaluator.graph.other_types_of(value),
+                text: evaluator.graph.text_type(value),
+                has_evidence: most_votes.is_some(),
+                has_unknown_class,
                 constants: evaluator.graph.constants_of(value),
                 name,
                 is_optional,

@@ -1,18 +1,25 @@
 //! Makes inputs of a function without a model.
 //!
-//! - [`doctest_inputs`] finds the calls in a docstring.
+//! - [`calls`] finds the calls that people wrote.
 //! - [`parameter_types`] infers the types of the parameters, and [`random_arguments`] writes inputs of these types.
-//! - [`Variations`] changes inputs.
+//! - [`Variations`] changes inputs within their `domain`, and `shrink` makes them simpler.
 //! - [`search`] decides which changed inputs a sandbox tries, and how much work that may take.
 
-mod doctests;
+pub mod calls;
+mod domain;
 mod facts;
 mod inference;
+mod input;
+mod rules;
 pub mod search;
+mod shrink;
+mod texts;
 mod values;
 mod variations;
 
-pub use doctests::doctest_inputs;
 pub use inference::{Parameter, Type, imports_for_inputs, parameter_types};
+pub use input::Input;
+pub use rules::{first_inputs, has_evident_domain};
+pub use texts::TextType;
 pub use values::random_arguments;
-pub use variations::{Input, Variations};
+pub use variations::Variations;

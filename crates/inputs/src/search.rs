@@ -1,134 +1,326 @@
-//! The policy of the search for inputs that kill surviving mutants, and its budget. The sandbox only carries it out.
+//! The search for inputs that determine a function: its policy and its budget. The sandbox only carries out rounds.
+//!
+//! The first round measures the written inputs. Later ones try changed inputs, and keep those that kill a mutant or show
+//! a behaviour that has too few examples. The last ones shrink what was found. No input is tried twice.
 
-use std::{collections::HashSet, time::Duration};
+use std::{collections::BTreeMap, time::Duration};
 
-use records::{Function, Outcome};
+use records::{Function, Origin};
 use runtime::random::Random;
 
-use crate::{Input, Variations, facts::ProgramFacts};
+use crate::{Input, Variations, rules::guess, shrink::simpler_inputs, variations::written_inputs};
 
-/// If mutants survive, this many inputs with small changes are tried.
-const NEAR_CANDIDATES: usize = 80;
-/// After them come this many with large changes of the first inputs, which are usually the most typical ones.
-const DISTANT_CANDIDATES: usize = 30;
-/// The search goes on while the examples kill fewer than this share of the mutants.
-const GOOD_SCORE_PERCENT: usize = 75;
-/// Number of inputs in each later round of the search.
-const LATER_CANDIDATES: usize = 250;
-const MAX_ROUNDS: usize = 4;
-/// The builtin writer only guesses its inputs, so the search is wider. It tries this many inputs in a round.
-const WIDE_CANDIDATES: usize = 600;
-/// Calls with data frames are far slower than others, so a round has fewer of them.
-const WIDE_CANDIDATES_WITH_PANDAS: usize = 200;
-const MAX_WIDE_ROUNDS: usize = 12;
-/// The wide search ends after this many rounds in a row without a find. With a good score, half as many are enough.
-const MAX_IDLE_ROUNDS: usize = 4;
-/// CPU time for one mutant or one candidate. Usually all of them together need far less.
-pub const TRIAL_LIMIT: Duration = Duration::from_millis(200);
-/// A function is not measured if its mutants take longer than this, for example because the program forges reports.
-/// No further round begins if the earlier ones together took longer.
-pub const MAX_TIME: Duration = Duration::from_secs(60);
+/// Each mutant should be killed by one example to show, and by two to test an answer with.
+const WANTED_KILLS: u32 = 3;
+/// Number of inputs in a round.
+const CANDIDATES: usize = 160;
+/// Calls with data frames are far slower than others.
+const CANDIDATES_WITH_PANDAS: usize = 50;
+const MAX_SEARCH_ROUNDS: usize = 6;
+/// Below this mutation score, the search goes on after one round without a find.
+const GOOD_SCORE_PERCENT: usize = 85;
+/// Beyond this number, an input is only added if it is the first to kill a mutant.
+const MAX_ADDED: usize = 48;
+const MAX_SHRINK_ROUNDS: usize = 4;
+/// Number of simpler inputs that a round tries for each find.
+const SHRINK_CANDIDATES: usize = 16;
+/// Smaller inputs are simple enough.
+const MIN_SIZE_TO_SHRINK: usize = 16;
+/// The budget of a function. A step is a call, a turn of a loop or a recursive call.
+const MAX_STEPS: u64 = 600_000;
+/// CPU time for one call of a mutant. It only ends calls that take long without taking steps.
+pub const TRIAL_LIMIT: Duration = Duration::from_millis(100);
 /// A longer program is not measured. No sample contains one.
 pub const MAX_PROGRAM_BYTES: usize = 200_000;
-/// A function is not measured if its mutants or inputs end this many processes.
-pub const MAX_PROCESSES: usize = 5;
+/// The search ends after its mutants or inputs have ended this many processes.
+pub const MAX_PROCESSES: usize = 6;
 
-/// The limits of a round, by their names in the runner. A step is a turn of a loop or a recursive call.
-pub const BUDGET: [(&str, i64); 9] = [
-    ("max_steps", 5_000),           // of one call of the function itself
-    ("spare_steps", 50),            // A mutant may take three times the steps of the function, and this many more.
-    ("max_measure_steps", 300_000), // of all calls with examples. A function that needs more is not measured.
-    ("max_candidate_steps", 1_000), // of one call with a further input
-    ("mean_search_steps", 75),      // for each further input
-    ("max_kills", 5),               // A mutant is tried until this many examples kill it.
-    ("min_results", 6),             // If fewer examples return a value, inputs are added.
-    ("max_added", 6),
-    ("max_added_text", 300), // longest result of an added input, in characters
+/// The limits of a round, by their names in the runner.
+pub const BUDGET: [(&str, i64); 11] = [
+    ("max_steps", 5_000),         // of one call with a written input
+    ("max_candidate_steps", 600), // of one call with a further input
+    ("step_factor", 3),           // A mutant may take this many times the steps of the function,
+    ("spare_steps", 20),          // and this many more.
+    ("max_calls", 8_000),
+    ("max_finds", 24),
+    ("max_result_chars", 300), // of a further input
+    ("wanted_values", 14),     // different returned values
+    ("wanted_per_kind", 7),    // examples for each of None, True and False
+    ("wanted_per_error", 3),
+    ("max_paths", 16), // So many ways through the function get two examples each.
 ];
 
-/// The rounds of the search for one function.
+/// What the sandbox does in a round.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum Goal {
+    /// It reports every input. If the round has none, it takes the list `examples`.
+    #[default]
+    Measure,
+    /// It reports inputs that show something wanted.
+    Explore,
+    /// Of each group it reports the first input that kills the required mutants.
+    Shrink,
+}
+
+/// The work of one process.
+#[derive(Clone, Debug, Default)]
+pub struct Round {
+    /// What to report.
+    pub goal: Goal,
+    /// The inputs to try.
+    pub candidates: Vec<Candidate>,
+    /// For each mutant, how many more inputs should kill it.
+    pub wanted_kills: Vec<u32>,
+    /// The result and the path of each example so far.
+    pub seen: Vec<(String, String)>,
+    /// What is left of the function's budget.
+    pub steps_left: u64,
+}
+
+/// An input to try.
+#[derive(Clone, Debug)]
+pub struct Candidate {
+    /// The input.
+    pub input: Input,
+    /// For shrinking: the example that it would replace.
+    pub group: usize,
+    /// For shrinking: the mutants that it must kill.
+    pub required: Vec<u32>,
+}
+
+/// How a call of the unchanged function ended.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum Status {
+    /// It returned a value that a sample can show.
+    Returned,
+    /// It raised an exception on purpose.
+    Raised,
+    /// It failed by accident, or no sample can show its result.
+    Failed,
+    /// It took too long, or the budget did not reach it.
+    #[default]
+    TooSlow,
+}
+
+/// What the sandbox has found out about an input. The program may have forged it.
+#[derive(Clone, Debug, Default)]
+pub struct Observation {
+    /// The index of the input in its round.
+    pub index: usize,
+    /// How the call ended.
+    pub status: Status,
+    /// Equal for equal results.
+    pub result: String,
+    /// Equal for calls that reach the same places.
+    pub path: String,
+    /// All mutants that have another result.
+    pub killed: Vec<u32>,
+}
+
+/// An input that the search has added.
+pub struct Find {
+    /// The input.
+    pub input: Input,
+    /// `Rules` or `Search`.
+    pub origin: Origin,
+    /// What it does.
+    pub observation: Observation,
+    /// The mutants for which it was kept. Empty once no step makes it simpler.
+    required: Vec<u32>,
+}
+
+/// The search for one function.
 pub struct Search<'a> {
     function: &'a Function,
-    is_wide: bool,
-    round: usize,
+    written: Vec<Option<Input>>,
+    /// Whether all inputs are guesses of rules, so that further guesses are as good.
+    are_guessed: bool,
+    variations: Variations,
+    /// What the written inputs do, by their index.
+    pub measured: BTreeMap<usize, Observation>,
+    /// The added inputs.
+    pub finds: Vec<Find>,
+    wanted_kills: Vec<u32>,
+    steps_left: u64,
+    /// The goals of the rounds so far.
+    rounds: Vec<Goal>,
     idle_rounds: usize,
+    /// So many candidates of the current round are guesses.
+    guesses: usize,
 }
 
 impl<'a> Search<'a> {
-    /// `are_guessed` says whether rules wrote the first inputs.
-    pub fn new(function: &'a Function, are_guessed: bool) -> Self {
-        Self { function, is_wide: are_guessed, round: 0, idle_rounds: 0 }
+    /// `examples` is the code that builds the written inputs. `by_rules` says whether the builtin writer wrote it.
+    pub fn new(function: &'a Function, examples: &str, by_rules: bool, mutant_count: usize) -> Self {
+        Self {
+            function,
+            written: written_inputs(&function.program(), examples),
+            are_guessed: by_rules && function.calls.iter().all(|call| call.origin == Origin::Rules),
+            variations: Variations::without_inputs(function, Random::of(examples)),
+            measured: BTreeMap::new(),
+            finds: Vec::new(),
+            wanted_kills: vec![WANTED_KILLS; mutant_count],
+            steps_left: MAX_STEPS,
+            rounds: Vec::new(),
+            idle_rounds: 0,
+            guesses: 0,
+        }
     }
 
-    /// The random choices about `subject` in this round.
-    pub fn random(&self, subject: &str) -> Random {
-        Random::new(self.round as u64, subject)
-    }
-
-    /// The inputs to try in the first round. `examples` is the code that builds the known ones.
-    pub fn first_round(&self, examples: &str) -> Vec<Input> {
-        let Some(mut variations) = Variations::new(self.function, examples, self.random(examples)) else {
-            return Vec::new();
+    /// The next round, or `None` if the search is over. [`Self::end_round`] takes its results.
+    pub fn next_round(&mut self) -> Option<Round> {
+        let plain = |inputs: Vec<Input>| {
+            inputs.into_iter().map(|input| Candidate { input, group: 0, required: Vec::new() }).collect()
         };
-        [variations.take(NEAR_CANDIDATES), variations.take_distant(DISTANT_CANDIDATES, &[0, 1, 2, 3, 4])].concat()
+        let (goal, candidates): (Goal, Vec<Candidate>) = if self.rounds.is_empty() {
+            (Goal::Measure, plain(self.written.iter().cloned().collect::<Option<_>>().unwrap_or_default()))
+        } else if self.steps_left == 0 {
+            return None;
+        } else if let Some(inputs) = self.further_inputs().filter(|inputs| !inputs.is_empty()) {
+            (Goal::Explore, plain(inputs))
+        } else {
+            (Goal::Shrink, Some(self.simpler_inputs()).filter(|it| !it.is_empty())?)
+        };
+        self.rounds.push(goal);
+        let observations = self.measured.values().chain(self.finds.iter().map(|find| &find.observation));
+        let valid = observations.filter(|it| matches!(it.status, Status::Returned | Status::Raised));
+        let seen = valid.map(|it| (it.result.clone(), it.path.clone())).collect();
+        Some(Round { goal, candidates, wanted_kills: self.wanted_kills.clone(), seen, steps_left: self.steps_left })
     }
 
-    /// The inputs to try next. `None` if the search is over.
-    pub fn next_round(&mut self, examples: &str, progress: &Progress) -> Option<Vec<Input>> {
-        let Progress { ref useful, is_weak, is_complete } = *progress;
-        let (max_rounds, max_idle_rounds) = match (self.is_wide, is_weak) {
-            (true, true) => (MAX_WIDE_ROUNDS, MAX_IDLE_ROUNDS),
-            (true, false) if !is_complete => (MAX_WIDE_ROUNDS, MAX_IDLE_ROUNDS / 2),
-            _ => (MAX_ROUNDS, usize::from(is_weak)),
-        };
-        self.round += 1;
-        if self.round >= max_rounds || self.idle_rounds >= max_idle_rounds {
+    fn count(&self, goal: Goal) -> usize {
+        self.rounds.iter().filter(|it| **it == goal).count()
+    }
+
+    fn further_inputs(&mut self) -> Option<Vec<Input>> {
+        let (rounds, mutants) = (self.count(Goal::Explore), self.wanted_kills.len());
+        let killed = self.wanted_kills.iter().filter(|wanted| **wanted < WANTED_KILLS).count();
+        let max_idle_rounds = if killed * 100 < mutants * GOOD_SCORE_PERCENT { 2 } else { 1 };
+        let is_complete = rounds > 0 && self.wanted_kills.iter().all(|wanted| *wanted == 0);
+        if is_complete
+            || rounds == MAX_SEARCH_ROUNDS
+            || self.idle_rounds >= max_idle_rounds
+            || self.count(Goal::Shrink) > 0
+        {
             return None;
         }
-        let variations = Variations::new(self.function, examples, self.random(examples))?;
-        let candidates = if self.is_wide {
-            let is_slow = ProgramFacts::of(&self.function.context).imports_pandas;
-            let count = if is_slow { WIDE_CANDIDATES_WITH_PANDAS } else { WIDE_CANDIDATES };
-            variations.take_wide(count, useful, useful.is_empty() || is_weak && self.idle_rounds > 0)
-        } else {
-            variations.take_distant(LATER_CANDIDATES, useful)
-        };
-        Some(candidates).filter(|candidates| !candidates.is_empty())
+        let variations = &mut self.variations;
+        let count = if variations.facts.imports_pandas { CANDIDATES_WITH_PANDAS } else { CANDIDATES };
+        let is_stuck = variations.parents.is_empty();
+        let mut inputs = Vec::new();
+        for _ in 0..if self.are_guessed { count / 4 } else { 0 } {
+            let mut parameters = std::borrow::Cow::from(&variations.parameters);
+            // No input works, so the types were probably wrong.
+            if is_stuck {
+                for parameter in parameters.to_mut() {
+                    let other = parameter.other_kinds.get(variations.random.below(parameter.other_kinds.len() + 2));
+                    parameter.kind = other.unwrap_or(&parameter.kind).clone();
+                }
+            }
+            let input = guess(self.function, &parameters, &mut variations.random);
+            inputs.extend(variations.accepts(&input).then_some(input));
+        }
+        self.guesses = inputs.len();
+        inputs.extend(variations.take(count - inputs.len()));
+        Some(inputs)
     }
 
-    /// Notes whether a later round has found a useful input.
-    pub fn end_round(&mut self, has_found: bool) {
-        self.idle_rounds = if has_found { 0 } else { self.idle_rounds + 1 };
-    }
-}
-
-/// How far the search has come.
-pub struct Progress {
-    /// The indices of the inputs that are the first to kill some mutant. Empty if no input returns a value.
-    useful: Vec<usize>,
-    /// Whether many mutants survive, or the examples are too few or too alike for a sample.
-    is_weak: bool,
-    /// Whether all mutants are killed, and the function has no others.
-    is_complete: bool,
-}
-
-impl Progress {
-    /// `calls` has the outcome of each example, and which of `count` mutants it kills.
-    pub fn of<'a>(calls: impl Iterator<Item = (&'a Outcome, &'a Vec<u32>)>, count: usize, max_mutants: usize) -> Self {
-        let (mut killed, mut useful, mut results) = (HashSet::<u32>::new(), Vec::new(), Vec::new());
-        for (index, (outcome, mutants)) in calls.enumerate() {
-            let before = killed.len();
-            killed.extend(mutants);
-            useful.extend((killed.len() > before).then_some(index));
-            if let Outcome::Return(result) = outcome {
-                results.push(result);
+    fn simpler_inputs(&mut self) -> Vec<Candidate> {
+        let mut candidates = Vec::new();
+        if self.count(Goal::Shrink) < MAX_SHRINK_ROUNDS {
+            for (group, find) in self.finds.iter_mut().enumerate() {
+                let required = std::mem::take(&mut find.required);
+                if !required.is_empty() && find.input.size() >= MIN_SIZE_TO_SHRINK {
+                    let inputs = simpler_inputs(&find.input, &self.variations.parameters).into_iter();
+                    let inputs = inputs.filter(|input| self.variations.accepts(input)).take(SHRINK_CANDIDATES);
+                    candidates.extend(inputs.map(|input| Candidate { input, group, required: required.clone() }));
+                }
             }
         }
-        let is_varied = results.len() > 2 && results.iter().any(|result| *result != results[0]);
-        Self {
-            useful: if results.is_empty() { Vec::new() } else { useful },
-            is_weak: !is_varied || killed.len() * 100 < count * GOOD_SCORE_PERCENT,
-            is_complete: killed.len() == count && count < max_mutants,
+        candidates
+    }
+
+    /// Takes the results of a round, which has used this many steps.
+    pub fn end_round(&mut self, round: &Round, observations: Vec<Observation>, steps: u64) {
+        self.steps_left = self.steps_left.saturating_sub(steps);
+        self.idle_rounds += usize::from(round.goal == Goal::Explore);
+        for mut observation in observations {
+            observation.killed.retain(|mutant| (*mutant as usize) < self.wanted_kills.len());
+            match (round.goal, round.candidates.get(observation.index).cloned()) {
+                (Goal::Measure, _) => {
+                    self.count_kills(&observation);
+                    self.measured.insert(observation.index, observation);
+                }
+                (Goal::Explore, Some(Candidate { input, .. })) => self.add(input, observation),
+                (Goal::Shrink, Some(Candidate { input, group, required }))
+                    if observation.status == self.finds[group].observation.status =>
+                {
+                    self.finds[group] = Find { input, origin: Origin::Search, observation, required };
+                }
+                _ => {}
+            }
         }
+        if round.goal == Goal::Measure {
+            let with = |status| {
+                let indices = self.measured.iter().filter(move |(_, it)| it.status == status);
+                indices.filter_map(|(index, _)| self.written.get(*index)?.clone()).collect::<Vec<_>>()
+            };
+            let (returning, raising) = (with(Status::Returned), with(Status::Raised));
+            self.variations.start_from(if returning.is_empty() && !self.are_guessed {
+                raising.clone()
+            } else {
+                returning
+            });
+            raising.iter().for_each(|input| _ = self.variations.accepts(input));
+        }
+    }
+
+    /// Returns the mutants that were still wanted.
+    fn count_kills(&mut self, observation: &Observation) -> Vec<u32> {
+        let mut killed = observation.killed.clone();
+        killed.retain(|mutant| {
+            let wanted = &mut self.wanted_kills[*mutant as usize];
+            std::mem::replace(wanted, wanted.saturating_sub(1)) > 0
+        });
+        killed
+    }
+
+    fn add(&mut self, input: Input, observation: Observation) {
+        if self.variations.parents.is_empty() {
+            if observation.status != Status::Returned {
+                return;
+            }
+            // The first guess that works decides the types.
+            self.variations.start_from(vec![input.clone()]);
+        }
+        let is_first = observation.killed.iter().any(|mutant| self.wanted_kills[*mutant as usize] == WANTED_KILLS);
+        if !is_first && self.finds.len() >= MAX_ADDED || !self.variations.domain.admits(&input) {
+            return;
+        }
+        let mut required = self.count_kills(&observation);
+        if is_first {
+            self.idle_rounds = 0;
+        }
+        // Inputs that reach something new are changed more often.
+        let copies = if is_first { 4 } else { usize::from(!required.is_empty()) };
+        self.variations.parents.extend(std::iter::repeat_n(input.clone(), copies));
+        let origin = if observation.index < self.guesses { Origin::Rules } else { Origin::Search };
+        required.retain(|_| origin == Origin::Search);
+        self.finds.push(Find { input, origin, observation, required });
+    }
+}
+
+/// Where each written input comes from. `writer` is the origin of those that are no known calls.
+pub fn origins(function: &Function, examples: &str, writer: Origin) -> impl Fn(usize) -> Origin + use<> {
+    let calls: Vec<_> = function
+        .calls
+        .iter()
+        .filter(|it| it.origin != Origin::Rules)
+        .filter_map(|it| Some((Input::parse(&it.arguments)?, it.origin)))
+        .collect();
+    let written = if calls.is_empty() { Vec::new() } else { written_inputs(&function.program(), examples) };
+    move |index| {
+        let input = written.get(index).and_then(Option::as_ref);
+        calls.iter().find(|(call, _)| Some(call) == input).map_or(writer, |(_, origin)| *origin)
     }
 }

@@ -2,30 +2,15 @@
 //!
 //! They use only builtins and the program's names, because an import is lost when an input is copied into a sample.
 
-use python::literals::{
-    Literal,
-    strings::{quote, value as text_of},
-};
+use python::literals::{Literal, strings::quote};
 use runtime::random::Random;
 
-use crate::{Input, Parameter, Type};
+use crate::{
+    Input, Parameter, Type,
+    texts::{Fragment, TextType, bytes_of, text_in},
+};
 
-const WORDS: [&str; 17] = [
-    "apple", "river", "Stone", "cat", "level", "blue", "Python", "banana", "hello", "world", "Anna", "noon", "tree42",
-    "MIXED", "quick", "a", "x1",
-];
-
-const FUNCTIONS: [&str; 9] = [
-    "lambda *args: args[0]",
-    "lambda *args: args[-1]",
-    "lambda *args: args",
-    "lambda x: x * 2",
-    "str",
-    "int",
-    "bool",
-    "max",
-    "sum",
-];
+const FUNCTIONS: [&str; 5] = ["lambda x: x * 2", "lambda x: x % 2 == 0", "lambda x: x > 3", "str", "max"];
 
 /// Nested lists multiply: `x[39][39][39][39]` would need millions of values. After this many, lists get
 /// one element.
@@ -33,7 +18,7 @@ const MAX_VALUES: usize = 2_000;
 
 /// The type itself if its values can be in a set or be keys, and otherwise a text. One unhashable key would spoil all inputs.
 fn hashable(kind: &Type) -> &Type {
-    static TEXT: Type = Type::Str { known: Vec::new(), typical: &[], is_numeric: false };
+    static TEXT: Type = Type::Str(TextType::ANY);
     match kind {
         Type::List(..)
         | Type::Set(_)
@@ -49,14 +34,19 @@ fn hashable(kind: &Type) -> &Type {
 /// Writes one input. Some inputs use the defaults of some parameters.
 pub fn random_arguments(parameters: &[Parameter], random: &mut Random) -> Input {
     // With many options, some random value is nearly always invalid. So some inputs set only few of them.
-    let percent_of_options = *random.pick(&[20, 70, 90]);
+    let percent_of_options = *random.pick(&[0, 40, 80]);
     let mut writer = ValueWriter::new(random);
     let mut arguments = Vec::new();
-    for parameter in parameters {
-        if !parameter.is_optional || writer.random.chance(percent_of_options) {
-            arguments.push((parameter.name.clone(), writer.value(&parameter.kind)));
+    // A separator is written before the text that contains it.
+    let (pieces, others): (Vec<_>, Vec<_>) = parameters.iter().partition(|it| it.text.piece.is_some());
+    for parameter in pieces.into_iter().chain(others) {
+        if !parameter.is_optional || !parameter.needs_stand_in() && writer.random.chance(percent_of_options) {
+            let value = writer.value(&parameter.kind);
+            writer.pieces.extend(parameter.text.piece.zip(text_in(&value)).map(|(role, text)| Fragment { text, role }));
+            arguments.push((parameter.name.clone(), value));
         }
     }
+    arguments.sort_by_key(|(name, _)| parameters.iter().position(|parameter| parameter.name == *name));
     Input(arguments)
 }
 
@@ -65,15 +55,17 @@ pub(super) struct ValueWriter<'r> {
     random: &'r mut Random,
     /// The values so far, with their types.
     written: Vec<(Type, String)>,
-    /// The texts so far.
-    texts: Vec<String>,
+    /// The columns of the data frames so far.
+    columns: Vec<String>,
+    /// Arguments that the function looks for in other ones.
+    pieces: Vec<Fragment>,
     /// The length of the lists within a list. Most functions that take a matrix need rows of equal length.
     row_length: Option<usize>,
 }
 
 impl<'r> ValueWriter<'r> {
     pub fn new(random: &'r mut Random) -> Self {
-        Self { random, written: Vec::new(), texts: Vec::new(), row_length: None }
+        Self { random, written: Vec::new(), columns: Vec::new(), pieces: Vec::new(), row_length: None }
     }
 
     /// A value for one argument.
@@ -93,23 +85,12 @@ impl<'r> ValueWriter<'r> {
         // Equal values matter to functions that search, count or compare.
         let same_type: Vec<&String> =
             self.written.iter().filter(|(other, _)| other == kind).map(|(_, value)| value).collect();
-        if !same_type.is_empty() && self.random.chance(30) {
-            let value = (*self.random.pick(&same_type)).clone();
-            let is_changed = self.random.chance(30);
-            return if is_changed { self.nearly_equal(&value) } else { value };
+        if !same_type.is_empty() && self.random.chance(if depth == 0 && same_type.len() > 2 { 50 } else { 12 }) {
+            return (*self.random.pick(&same_type)).clone();
         }
         let value = self.write_new(kind, depth);
         self.written.push((kind.clone(), value.clone()));
         value
-    }
-
-    /// Changes one character if the value is a text.
-    fn nearly_equal(&mut self, value: &str) -> String {
-        let Some(text) = text_of(value).filter(|text| !text.is_empty()) else { return value.to_owned() };
-        let mut characters: Vec<char> = text.chars().collect();
-        let (from, to) = (self.random.below(characters.len()), self.random.below(characters.len()));
-        characters[to] = if from == to { 'x' } else { characters[from] };
-        quote(&characters.into_iter().collect::<String>())
     }
 
     fn write_new(&mut self, kind: &Type, depth: usize) -> String {
@@ -119,28 +100,30 @@ impl<'r> ValueWriter<'r> {
             Type::Expressions(sources) => (*self.random.pick(sources)).into(),
             Type::File(content) => {
                 let lines = 0..=self.random.below(3);
-                if let Type::Str { known, typical, is_numeric } = &**content {
-                    let text: String = lines.map(|_| self.text(known, typical, *is_numeric) + "\n").collect();
+                if let Type::Str(text) = &**content {
+                    let text: String = lines.map(|_| text.write(&self.pieces, self.random) + "\n").collect();
                     return format!("__import__('io').StringIO({})", quote(&text));
                 }
                 format!("__import__('io').BytesIO({})", self.write(content, depth + 1))
             }
             Type::OneOf(values) => self.random.pick(values).source(),
             Type::AnyOf(_) => self.write(kind, depth),
-            Type::Int { known, is_small } => self.int(known, *is_small || depth > 0).to_string(),
+            Type::Int { known, is_small, range: Some((min, max)) } if known.is_empty() || self.random.chance(80) => {
+                let width = if *is_small && *min == 0 { 8 } else { *self.random.pick(&[600, 10_000, i64::MAX / 2]) };
+                self.random.between(*min, *max.min(&(min + width))).to_string()
+            }
+            Type::Int { known, is_small, .. } => self.int(known, *is_small || depth > 0).to_string(),
             // Many floats are shares or probabilities.
             Type::Float if self.random.chance(30) => format!("0.{}", self.random.between(1, 9)),
             Type::Float => {
                 let fraction = *self.random.pick(&["0", "25", "5", "75"]);
                 format!("{}.{fraction}", self.random.below(100))
             }
-            Type::Str { known, typical, is_numeric } => {
-                let typical = if *is_numeric { &[] } else { *typical };
-                let text = self.text(known, typical, *is_numeric);
-                self.texts.push(text.clone());
-                quote(&text)
+            Type::Str(_) if depth == 0 && !self.columns.is_empty() && self.random.chance(70) => {
+                quote(self.random.pick::<String>(&self.columns))
             }
-            Type::Bytes(known) => Literal::Bytes(self.bytes(known)).source(),
+            Type::Str(text) => quote(&text.write(&self.pieces, self.random)),
+            Type::Bytes(text) => self.bytes(text).source(),
             Type::Array { numpy, is_matrix } => format!("{numpy}.array({})", self.array(*is_matrix)),
             Type::Frame { pandas, columns } => {
                 let rows = *self.row_length.get_or_insert(2 + self.random.below(3));
@@ -153,7 +136,7 @@ impl<'r> ValueWriter<'r> {
                 let written: Vec<String> =
                     columns.iter().map(|(name, kind)| format!("{}: [{}]", quote(name), cells(kind))).collect();
                 // Another argument may name a column.
-                self.texts.extend(columns.iter().map(|(name, _)| name.clone()));
+                self.columns.extend(columns.iter().map(|(name, _)| name.clone()));
                 format!("{pandas}.DataFrame({{{}}})", written.join(", "))
             }
             Type::List(element, min_length) => format!("[{}]", self.elements(element, *min_length, depth).join(", ")),
@@ -186,7 +169,7 @@ impl<'r> ValueWriter<'r> {
                 format!("{{{}}}", written.join(", "))
             }
             // The methods of an object seldom depend on their arguments.
-            Type::Function(_) if depth == 0 && self.random.chance(50) => (*self.random.pick(&FUNCTIONS)).into(),
+            Type::Function(_) if depth == 0 => (*self.random.pick(&FUNCTIONS)).into(),
             Type::Function(returned) => format!("lambda *args, **kwargs: {}", self.write(returned, depth + 1)),
             Type::Object(attributes) => {
                 let attributes: Vec<String> =
@@ -197,11 +180,17 @@ impl<'r> ValueWriter<'r> {
     }
 
     fn elements(&mut self, kind: &Type, min_length: usize, depth: usize) -> Vec<String> {
-        let length = if depth == 0 { self.random.below(7) } else { 2 + self.random.below(3) };
+        let length = if depth == 0 {
+            *self.random.pick(&[0, 1, 2, 2, 3, 3, 3, 4, 4, 4, 5, 5, 6])
+        } else {
+            2 + self.random.below(3)
+        };
         let length = self.row_length.filter(|_| depth > 0).unwrap_or(length);
         if depth == 0 && matches!(kind, Type::List(..)) {
-            self.row_length = self.random.chance(80).then(|| 1 + self.random.below(4));
+            self.row_length = Some(if self.random.chance(50) { length.clamp(1, 4) } else { 2 + self.random.below(2) });
         }
+        let is_nested = !matches!(kind, Type::Int { .. } | Type::Float | Type::Bool);
+        let length = if is_nested { length.min(4) } else { length };
         let length = if self.written.len() > MAX_VALUES { 1 } else { length.max(min_length) };
         (0..length).map(|_| self.write(kind, depth + 1)).collect()
     }
@@ -222,79 +211,30 @@ impl<'r> ValueWriter<'r> {
         }
     }
 
-    /// Words, known values, or binary data.
-    fn bytes(&mut self, known: &[Vec<u8>]) -> Vec<u8> {
-        let word = self.random.pick(&WORDS).as_bytes();
-        if self.random.chance(if known.is_empty() { 50 } else { 20 }) {
-            // Binary formats have numbers of these widths. Many are small, such as the length of what follows.
-            let mut number = vec![0; *self.random.pick(&[1, 2, 4, 8])];
-            number[0] = *self.random.pick(&[0, 1, 2, 3, 5, 127, 200, 255]);
-            if self.random.chance(40) {
-                number.reverse();
-            }
-            return [&number, *self.random.pick(&[word, word, b""])].concat();
+    /// A text, or binary data.
+    fn bytes(&mut self, text: &TextType) -> Literal {
+        if text.fragments.is_empty() && self.random.chance(40) {
+            let length = *self.random.pick(&[1, 2, 4, 4, 8]);
+            return Literal::Bytes(
+                (0..length).map(|_| *self.random.pick(&[0, 0, 0, 1, 2, 3, 5, 16, 128, 255])).collect(),
+            );
         }
-        let known = known.get(self.random.below(known.len())).map_or(word, Vec::as_slice);
-        self.random.pick(&[[known, b""], [known, word], [word, known], [word, b""]]).concat()
+        bytes_of(&text.write(&self.pieces, self.random))
     }
 
-    /// Half of the numbers are near a known one.
+    /// Some numbers are near a known one.
     fn int(&mut self, known: &[i64], is_small: bool) -> i64 {
         let max = if is_small { 25 } else { i64::MAX };
         let known: Vec<i64> = known.iter().copied().filter(|value| *value <= max).collect();
-        if !known.is_empty() && self.random.chance(50) {
-            let offset = *self.random.pick(&[0, 0, -1, 1]);
+        if !known.is_empty() && self.random.chance(20) {
+            let offset = *self.random.pick(&[0, 0, 1]);
             return self.random.pick(&known).saturating_add(offset);
         }
         match self.random.below(6) {
-            _ if is_small => self.random.between(0, 8),
-            0 => 0,
-            1 | 2 => self.random.between(0, 12),
-            3 | 4 => self.random.between(-10, 100),
-            _ => self.random.between(100, 9999),
+            _ if is_small => self.random.between(1, 9),
+            0..=2 => self.random.between(0, 12),
+            3 | 4 => self.random.between(10, 100),
+            _ => self.random.between(100, 2500),
         }
-    }
-
-    /// Most texts contain a known one.
-    fn text(&mut self, known: &[String], typical: &[&str], is_numeric: bool) -> String {
-        if self.random.chance(if known.is_empty() { 100 } else { 20 }) {
-            return if self.random.chance(7) { String::new() } else { self.word(typical, is_numeric) };
-        }
-        let known = |writer: &mut Self| writer.random.pick(known).clone();
-        let mut pieces = Vec::new();
-        match self.random.below(10) {
-            0..=4 => return known(self),
-            5 => pieces.extend([known(self), self.word(typical, is_numeric)]),
-            6 => pieces.extend([self.word(typical, is_numeric), known(self)]),
-            7 => pieces.extend([self.word(typical, is_numeric), known(self), self.word(typical, is_numeric)]),
-            // Several ones, sometimes with words between them.
-            choice => {
-                for _ in 0..=self.random.below(if choice == 8 { 8 } else { 4 }) {
-                    pieces.push(known(self));
-                    if choice > 8 {
-                        pieces.push(self.word(typical, is_numeric));
-                    }
-                }
-            }
-        }
-        pieces.concat()
-    }
-
-    /// A typical text, one or three words, sometimes with spaces around them, or a number.
-    fn word(&mut self, typical: &[&str], is_numeric: bool) -> String {
-        if is_numeric && self.random.chance(90) {
-            let max = *self.random.pick(&[9, 99_999]);
-            return self.random.between(0, max).to_string();
-        }
-        // A function may look for one text in another one.
-        if !self.texts.is_empty() && self.random.chance(20) {
-            return self.random.pick(&self.texts).clone();
-        }
-        if !typical.is_empty() && self.random.chance(70) {
-            return (*self.random.pick(typical)).to_owned();
-        }
-        let count = *self.random.pick(&[1, 1, 1, 3]);
-        let words = (0..count).map(|_| *self.random.pick(&WORDS)).collect::<Vec<_>>().join(" ");
-        if self.random.chance(10) { format!(" {words} ") } else { words }
     }
 }

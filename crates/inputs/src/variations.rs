@@ -2,242 +2,119 @@
 
 mod change;
 
-use std::{
-    cell::OnceCell,
-    collections::{BTreeMap, BTreeSet},
-};
-
 use foldhash::HashSet;
-use python::{
-    entries,
-    literals::{Literal, strings::quote},
-    with_module,
-};
+use python::{entries, literals::Literal, with_module};
 use records::Function;
-use ruff_python_ast::{
-    Expr, Stmt,
-    visitor::{self, Visitor},
-};
 use ruff_text_size::Ranged;
 use runtime::random::Random;
 
 use self::change::ValueChanger;
-use crate::{Parameter, Type, facts::ProgramFacts, parameter_types, random_arguments, values::ValueWriter};
+use crate::{Input, Parameter, domain::Domain, facts::ProgramFacts, parameter_types, values::ValueWriter};
 
-/// Texts in the function's code that are longer, in bytes, do not become parts of inputs.
-const MAX_TEXT: usize = 20;
-/// Longer inputs are not changed. Nobody could read the result, and the search would be slow.
-const MAX_INPUT_BYTES: usize = 2_000;
+/// Larger inputs are not changed. Nobody could read the result, and the search would be slow.
+const MAX_INPUT_SIZE: usize = 400;
 /// Maximum number of attempts for each input. A bool has only two values, so many attempts repeat a known input.
-const ATTEMPTS_PER_INPUT: usize = 5;
+const ATTEMPTS_PER_INPUT: usize = 3;
 
-/// The arguments of one call: names and values.
-#[derive(Clone, Debug, PartialEq)]
-pub struct Input(pub Vec<(String, Literal)>);
-
-impl Input {
-    /// The input as a line of a Python list.
-    pub fn line(&self) -> String {
-        format!("    {},\n", self.source())
-    }
-
-    fn source(&self) -> String {
-        let arguments = self.0.iter().map(|(name, value)| format!("{}: {}", quote(name), value.source()));
-        format!("{{{}}}", arguments.collect::<Vec<_>>().join(", "))
-    }
-
-    /// The arguments in the format of Python's module `marshal`. They are a dict if all of them are literals, and
-    /// otherwise a string with the source code of that dict.
-    pub fn marshalled(&self) -> Vec<u8> {
-        if !self.0.iter().any(|(_, value)| value.has_code()) {
-            return Literal::marshalled_dict(self.0.iter().map(|(name, value)| (name.as_str(), value)));
-        }
-        let mut bytes = Vec::new();
-        Literal::Str(self.source()).marshal(&mut bytes);
-        bytes
-    }
-}
-
-/// Inputs made from others by changing some arguments. The same function, inputs and random numbers always give
-/// the same result.
+/// Inputs made from others by changing some arguments. They stay in the domain of the first inputs. The same function,
+/// inputs and random numbers always give the same result.
 pub struct Variations {
-    /// The inputs to change, each with its index in `examples`.
-    originals: Vec<(usize, Input)>,
-    known_values: BTreeMap<String, KnownValues>,
-    parameters: Vec<Parameter>,
-    /// All numbers and short texts in the program, as in the dictionary of a fuzzer.
-    constants: Vec<Literal>,
-    /// Whether the program looks at the types of values.
-    checks_types: bool,
-    /// Whether it calls `hash`, whose result for classes and functions depends on their address.
-    has_hashes: bool,
-    /// Whether the function returns a value for some input.
-    has_results: bool,
+    /// The inputs to change.
+    pub(crate) parents: Vec<Input>,
+    pub(crate) parameters: Vec<Parameter>,
+    pub(crate) facts: ProgramFacts,
+    pub(crate) domain: Domain,
     known: HashSet<Vec<u8>>,
-    random: Random,
+    pub(crate) random: Random,
 }
 
-/// The values of one parameter in all known inputs.
-#[derive(Default)]
-struct KnownValues {
-    values: Vec<Literal>,
-    /// Whether they are names of choices, such as modes: strings that are used again and again.
-    are_choices: bool,
+/// The entries of the list that `examples` builds. An entry is `None` unless it is written out and needs only the names of
+/// the program. The result is empty if the entries are computed.
+pub(crate) fn written_inputs(program: &str, examples: &str) -> Vec<Option<Input>> {
+    let own_names = names_only_in(examples, program);
+    let parse = |entry: Vec<(String, String)>| {
+        let input = Input::parse(&entry)?;
+        let has_own_name =
+            |source: &str| source.split(|it: char| !it.is_alphanumeric() && it != '_').any(|it| own_names.contains(it));
+        input
+            .0
+            .iter()
+            .zip(&entry)
+            .all(|((_, value), (_, source))| !value.has_code() || !has_own_name(source))
+            .then_some(input)
+    };
+    entries(examples).unwrap_or_default().into_iter().map(|entry| parse(entry?)).collect()
 }
 
 impl Variations {
     /// `examples` is the code that builds the known inputs. Returns `None` if it writes out none of them.
     pub fn new(function: &Function, examples: &str, random: Random) -> Option<Self> {
-        let (program, own_names) = (function.program(), OnceCell::new());
-        let parse_argument = |(name, source): (String, String)| {
-            let mut words = source.split(|it: char| !it.is_alphanumeric() && it != '_');
-            let is_own_name = |word| own_names.get_or_init(|| names_only_in(examples, &program)).contains(word);
-            Some((
-                name,
-                Literal::parse_with_code(&source).filter(|value| !value.has_code() || !words.any(is_own_name))?,
-            ))
-        };
-        let parse = |entry: Vec<(String, String)>| -> Option<Input> {
-            let is_named = !entry.is_empty() && entry.iter().all(|(name, _)| function.parameters.contains(name));
-            let is_short = entry.iter().map(|(_, source)| source.len()).sum::<usize>() <= MAX_INPUT_BYTES;
-            (is_named && is_short).then(|| entry.into_iter().map(parse_argument).collect::<Option<_>>().map(Input))?
-        };
-        let entries = entries(examples)?.into_iter().enumerate();
-        let originals: Vec<(usize, Input)> =
-            entries.filter_map(|(index, entry)| Some((index, parse(entry?)?))).collect();
-        let known = originals.iter().map(|(_, input)| input.marshalled()).collect();
-        let mut known_values = BTreeMap::<String, KnownValues>::new();
-        for (name, value) in originals.iter().flat_map(|(_, input)| &input.0) {
-            known_values.entry(name.clone()).or_default().values.push(value.clone());
-        }
-        known_values.values_mut().for_each(|known| known.are_choices = are_choices(&known.values));
-        // A program with a syntax error has no constants.
-        let parameters = parameter_types(&program, &function.name).unwrap_or_default();
-        let constants = constants_of(&program);
-        let ProgramFacts { checks_types, has_hashes, .. } = ProgramFacts::of(&program);
-        (!originals.is_empty()).then_some(Self {
-            originals,
-            known_values,
-            parameters,
-            constants,
-            checks_types,
-            has_hashes,
-            has_results: true,
-            known,
-            random,
-        })
+        let inputs = written_inputs(&function.program(), examples).into_iter().flatten();
+        let inputs: Vec<_> =
+            inputs.filter(|it| it.0.iter().all(|(name, _)| function.parameters.contains(name))).collect();
+        let mut variations = Self::without_inputs(function, random);
+        variations.start_from(inputs);
+        (!variations.parents.is_empty()).then_some(variations)
     }
 
-    /// Makes up to `count` new inputs. Types, keys of records and sizes of matrices stay the same.
+    pub(crate) fn without_inputs(function: &Function, random: Random) -> Self {
+        let program = function.program();
+        let (parameters, facts) =
+            (parameter_types(&program, &function.name).unwrap_or_default(), ProgramFacts::of(&program));
+        let domain = Domain::of(&[], &parameters, &facts);
+        Self { parents: Vec::new(), parameters, facts, domain, known: HashSet::default(), random }
+    }
+
+    /// Sets the first inputs, and with them the domain.
+    pub(crate) fn start_from(&mut self, mut inputs: Vec<Input>) {
+        inputs.retain(|input| !input.0.is_empty() && input.size() <= MAX_INPUT_SIZE);
+        self.known.extend(inputs.iter().map(Input::marshalled));
+        self.domain = Domain::of(&inputs, &self.parameters, &self.facts);
+        self.parents = inputs;
+    }
+
+    /// Makes up to `count` new inputs. Those with one change come first.
     pub fn take(&mut self, count: usize) -> Vec<Input> {
-        self.make(count, Distance::Near)
-    }
-
-    /// Makes up to `count` inputs by large changes. `useful` holds the indices of the inputs to change. If it is empty,
-    /// the types were probably wrong, so other types are tried. Short inputs come first: they are easier to read.
-    pub fn take_distant(mut self, count: usize, useful: &[usize]) -> Vec<Input> {
-        self.keep(useful);
-        let mut made = self.make(count, if useful.is_empty() { Distance::OtherTypes } else { Distance::Far });
-        made.sort_by_cached_key(|input| input.marshalled().len());
-        made
-    }
-
-    /// Like [`Self::take_distant`], but for inputs whose types were only guessed. It also writes wholly new inputs. Values
-    /// of other types often look unnatural, so they come last, and only if the program checks types or `is_stuck` is set.
-    pub fn take_wide(mut self, count: usize, useful: &[usize], is_stuck: bool) -> Vec<Input> {
-        self.keep(useful);
-        let mut made: Vec<Input> =
-            (0..count / 4).map(|_| random_arguments(&self.parameters, &mut self.random)).collect();
-        made.retain(|input| self.is_new(input));
-        made.extend(self.make(count / 2, Distance::Far));
-        made.sort_by_cached_key(|input| input.marshalled().len());
-        if (is_stuck || self.checks_types) && !self.has_hashes {
-            made.extend(self.make(count - made.len(), Distance::OtherTypes));
-        }
-        made
-    }
-
-    /// Remembers an input. Returns false if it is known or too long.
-    fn is_new(&mut self, input: &Input) -> bool {
-        let bytes = input.marshalled();
-        bytes.len() <= MAX_INPUT_BYTES && self.known.insert(bytes)
-    }
-
-    fn keep(&mut self, useful: &[usize]) {
-        self.has_results = !useful.is_empty();
-        self.originals.retain(|(index, _)| useful.is_empty() || useful.contains(index));
-    }
-
-    fn make(&mut self, count: usize, distance: Distance) -> Vec<Input> {
-        let turns = (0..self.originals.len()).cycle().take(count * ATTEMPTS_PER_INPUT);
-        let new_input = |original: usize| {
-            let input = self.vary(original, distance);
-            self.is_new(&input).then_some(input)
+        let attempts = if self.parents.is_empty() { 0 } else { count * ATTEMPTS_PER_INPUT };
+        let new_input = |attempt: usize| {
+            let mut input = self.random.pick(&self.parents).clone();
+            (0..=usize::from(attempt > count)).for_each(|_| self.change(&mut input));
+            self.accepts(&input).then_some(input)
         };
-        turns.filter_map(new_input).take(count).collect()
+        (0..attempts).filter_map(new_input).take(count).collect()
     }
 
-    fn vary(&mut self, original: usize, distance: Distance) -> Input {
-        let Self { originals, known_values, parameters, constants, has_results, random, .. } = self;
-        let Input(original) = &originals[original].1;
-        let parameter = |name: &str| parameters.iter().find(|parameter| parameter.name == name);
-        let mut arguments = original.clone();
-        let (always_changed, is_distant) = (random.below(arguments.len()), distance != Distance::Near);
-        // An odd type should be in an example only if it is the reason for the result.
-        let percent_of_others =
-            if distance == Distance::OtherTypes && *has_results { 0 } else { 40.min(100 / original.len()) };
-        let mut neighbours = Vec::new();
-        original.iter().filter(|_| is_distant).for_each(|(_, value)| value.walk(&mut |it| neighbours.push(it)));
-        for (at, (name, value)) in arguments.iter_mut().enumerate() {
-            if at != always_changed && !random.chance(percent_of_others) {
-                continue;
-            }
-            let known = &known_values[name];
-            if random.chance(20) || known.are_choices && !is_distant {
-                *value = random.pick(&known.values).clone();
-                continue;
-            }
-            let mut changer = ValueChanger {
-                compared: parameter(name).map_or(&[], |parameter| &parameter.constants),
-                may_be_large: parameter(name).is_some_and(|parameter| may_be_large(&parameter.kind)),
-                neighbours: &neighbours,
-                constants,
-                distance,
-                random,
-            };
-            for _ in 0..=changer.random.below(if distance == Distance::Far { 3 } else { 1 }) {
-                *value = changer.value(value, true);
-            }
-        }
-        // A default value shows only if an input leaves the argument out, and an option only if an input sets it.
-        arguments.retain(|(name, _)| parameter(name).is_none_or(|it| !it.is_optional) || random.chance(85));
-        if is_distant
-            && let Some(option) = parameters.get(random.below(parameters.len()))
-            && original.iter().all(|(name, value)| *name != option.name || *value == Literal::None)
-        {
-            arguments.retain(|(name, _)| *name != option.name);
-            // Options such as weights must have the shape of another argument.
-            let value = match &random.pick(original).1 {
-                other @ (Literal::List(_) | Literal::Code { .. })
-                    if option.constants.contains(&Literal::None) && random.chance(30) =>
-                {
-                    other.clone()
+    /// Remembers an input. Returns false if it is known, too large or outside the domain.
+    pub(crate) fn accepts(&mut self, input: &Input) -> bool {
+        self.known.insert(input.marshalled()) && input.size() <= MAX_INPUT_SIZE && self.domain.admits(input)
+    }
+
+    fn change(&mut self, input: &mut Input) {
+        let Self { parameters, facts, domain, random, .. } = self;
+        // A default shows only if an input leaves the argument out, and an option only if an input sets it.
+        if let Some(parameter) = parameters.get(random.below(parameters.len())) {
+            let at = input.0.iter().position(|(name, value)| *name == parameter.name && *value != Literal::None);
+            let value = match (at, domain.shape(&parameter.name)) {
+                (Some(at), _) if parameter.is_optional && random.chance(20) => return drop(input.0.remove(at)),
+                (Some(_), _) => {
+                    (parameter.constants.contains(&Literal::None) && random.chance(10)).then_some(Literal::None)
                 }
-                _ => ValueWriter::new(random).value(&option.kind),
+                (None, _) if random.chance(50) => None,
+                (None, Some(shape)) => Some(random.pick(&shape.values).clone()),
+                (None, None) => (!parameter.needs_stand_in()).then(|| ValueWriter::new(random).value(&parameter.kind)),
             };
-            arguments.push((option.name.clone(), value));
-            arguments.sort_by_key(|(name, _)| parameters.iter().position(|parameter| parameter.name == *name));
+            if let Some(value) = value {
+                return input.set(&parameter.name, value, parameters);
+            }
         }
-        Input(arguments)
+        let at = random.below(input.0.len());
+        let Some((name, value)) = input.0.get(at) else { return };
+        let mut neighbours = Vec::new();
+        input.0.iter().for_each(|(_, value)| value.walk(&mut |it| neighbours.push(it)));
+        let parameter = parameters.iter().find(|parameter| parameter.name == *name);
+        input.0[at].1 =
+            ValueChanger { parameter, neighbours: &neighbours, facts, random }.value(value, domain.shape(name));
     }
-}
-
-/// How much a new input differs from the one that it is made from.
-#[derive(Clone, Copy, PartialEq, Eq)]
-enum Distance {
-    Near,
-    Far,
-    OtherTypes,
 }
 
 /// The names that `examples` binds, except by statements that `program` has as well. A sample cannot use them.
@@ -249,66 +126,10 @@ fn names_only_in(examples: &str, program: &str) -> HashSet<String> {
     names.unwrap_or_default()
 }
 
-fn may_be_large(kind: &Type) -> bool {
-    match kind {
-        Type::AnyOf(kinds) => kinds.iter().any(may_be_large),
-        kind => matches!(kind, Type::Int { is_small: false, .. }),
-    }
-}
-
-fn are_choices(values: &[Literal]) -> bool {
-    let texts = values.iter().filter_map(|value| if let Literal::Str(text) = value { Some(text) } else { None });
-    let texts: Vec<&String> = texts.collect();
-    let distinct: BTreeSet<&String> = texts.iter().copied().collect();
-    texts.len() == values.len() && texts.len() >= 3.max(2 * distinct.len())
-}
-
-/// The numbers and short texts in a program, in order, except those in docstrings and error messages.
-fn constants_of(program: &str) -> Vec<Literal> {
-    struct Constants(Vec<Literal>);
-    impl<'a> Visitor<'a> for Constants {
-        fn visit_stmt(&mut self, statement: &'a Stmt) {
-            let is_docstring = matches!(statement, Stmt::Expr(it) if it.value.is_string_literal_expr());
-            if !is_docstring && !statement.is_raise_stmt() {
-                visitor::walk_stmt(self, statement);
-            }
-        }
-
-        fn visit_expr(&mut self, expression: &'a Expr) {
-            let constant = match expression {
-                Expr::StringLiteral(it) if matches!(it.value.to_str(), "nan" | "inf" | "-inf") => {
-                    self.0.extend(Literal::parse_with_code(&format!("float('{}')", it.value)));
-                    Literal::of(expression)
-                }
-                Expr::StringLiteral(_) | Expr::BytesLiteral(_) | Expr::NumberLiteral(_) => Literal::of(expression),
-                Expr::Attribute(it)
-                    if it.attr.contains("nan") || it.attr.ends_with("na") || it.attr.ends_with("null") =>
-                {
-                    Literal::parse_with_code("float('nan')")
-                }
-                Expr::Attribute(it) if it.attr.ends_with("inf") || it.attr.ends_with("finite") => {
-                    Literal::parse_with_code("float('inf')")
-                }
-                _ => None,
-            };
-            let is_useful =
-                |it: &Literal| !matches!(it, Literal::Str(text) if text.is_empty() || text.len() > MAX_TEXT);
-            self.0.extend(constant.filter(is_useful).filter(|constant| !self.0.contains(constant)));
-            visitor::walk_expr(self, expression);
-        }
-
-        fn visit_annotation(&mut self, _: &'a Expr) {}
-    }
-    let constants = with_module(program, |module| {
-        let mut constants = Constants(Vec::new());
-        module.statements.iter().for_each(|statement| constants.visit_stmt(statement.node));
-        constants.0
-    });
-    constants.unwrap_or_default()
-}
-
 #[cfg(test)]
 mod tests {
+    use std::collections::BTreeSet;
+
     use super::*;
 
     /// The values of the only parameter, which is called `a`, in up to `count` further inputs.
@@ -320,6 +141,7 @@ mod tests {
             code: code.into(),
             context: String::new(),
             validation: false,
+            calls: Vec::new(),
             meta: Default::default(),
         };
         let variations = Variations::new(&function, examples, Random::new(1, ""));
@@ -332,14 +154,14 @@ mod tests {
     #[test]
     fn inputs_are_distinct_and_keep_their_form() {
         let values = variations(IDENTITY, "examples = [dict(a=[{'id': 1, 'day': '2021-03-04'}])]", 30);
-        assert_eq!(values.len(), 30);
+        assert!(values.len() > 20);
         for (nth, value) in values.iter().enumerate() {
             assert!(!values[..nth].contains(value), "{value:?} occurs twice");
             let Literal::List(records) = value else { panic!("{value:?}") };
             for record in records {
                 let Literal::Dict(fields) = record else { panic!("{value:?}") };
                 assert_eq!(fields.iter().map(|(key, _)| key.source()).collect::<Vec<_>>(), ["'id'", "'day'"]);
-                assert!(matches!(&fields[1].1, Literal::Str(day) if day.split('-').map(str::len).eq([4, 2, 2])));
+                assert!(matches!((&fields[0].1, &fields[1].1), (Literal::Int(_), Literal::Str(_))));
             }
         }
         assert_eq!(variations(IDENTITY, "examples = [dict(a=True)]", 10), [Literal::Bool(false)]);
@@ -350,17 +172,42 @@ mod tests {
     #[test]
     fn constants_of_the_function_become_inputs() {
         let code = "def f(a):\n    if a > 4711:\n        return 1\n    raise ValueError(815)\n";
-        let values = variations(code, "examples = [dict(a=3)]", 30);
+        let values = variations(code, "examples = [dict(a=3)]", 60);
         assert!(values.contains(&Literal::Int(4712)) && !values.contains(&Literal::Int(815)), "{values:?}");
         let values = variations("def f(a):\n    return a.split(';')\n", "examples = [dict(a='cat')]", 30);
-        assert!(values.contains(&Literal::Str("c;at".into())), "{values:?}");
+        assert!(values.iter().any(|it| it.source().starts_with("'cat;")), "{values:?}");
+    }
+
+    #[test]
+    fn the_evident_shape_of_the_first_inputs_stays() {
+        let all = |examples: &str, holds: fn(&Literal) -> bool| {
+            let values = variations("import re\ndef f(a):\n    return re.sub('[x-z]+', '', a)\n", examples, 200);
+            assert!(values.len() > 20 && values.iter().all(holds), "{values:?}");
+        };
+        use crate::domain::{elements, number};
+        all("examples = [dict(a=[1, 4, 9]), dict(a=[2, 3, 5, 8])]", |it| {
+            elements(it).is_some_and(|it| it.iter().map(number).is_sorted())
+        });
+        all("examples = [dict(a=[[1, 0], [3, 2]]), dict(a=[[7, 5, 6]])]", |it| {
+            elements(it).is_some_and(|rows| {
+                rows.iter().all(|row| elements(row).map(<[_]>::len) == elements(&rows[0]).map(<[_]>::len))
+            })
+        });
+        all(
+            "examples = [dict(a='4711'), dict(a='90210')]",
+            |it| matches!(it, Literal::Str(it) if it.chars().all(char::is_numeric)),
+        );
+        all(
+            "examples = [dict(a='lazy fox'), dict(a='cat')]",
+            |it| matches!(it, Literal::Str(it) if !it.contains("[x-z]")),
+        );
     }
 
     #[test]
     fn literals_inside_of_calls_change() {
         let values = variations(IDENTITY, "examples = [dict(a=__import__('m').Box(kind, (True), of=lambda: True))]", 9);
         let sources: BTreeSet<String> = values.iter().map(Literal::source).collect();
-        let expected = ["(False), of=lambda: True", "(True), of=lambda: False"];
+        let expected = ["(False), of=lambda: True"];
         assert_eq!(sources, expected.map(|rest| format!("__import__('m').Box(kind, {rest})")).into());
     }
 

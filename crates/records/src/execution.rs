@@ -1,6 +1,6 @@
 use serde::{Deserialize, Serialize};
 
-use crate::{Function, Generation};
+use crate::{Function, Generation, Origin};
 
 /// A function and the outcome of each of its example inputs.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -13,7 +13,7 @@ pub struct ExecutedFunction {
     pub executions: Vec<Execution>,
     /// Whether a second execution under different conditions had the same outcomes. Null if there was none.
     pub stable: Option<bool>,
-    /// Copies of the function with one small change each. Null if there are none.
+    /// Copies of the program with one small change each. Empty if they could not be measured, and null with `--mutants 0`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub mutants: Option<Vec<Mutant>>,
     /// The environment of the execution.
@@ -35,9 +35,16 @@ pub struct Execution {
     pub literal: bool,
     /// The lines of [`Function::code`] that ran, counted from 1. Null if they were not measured.
     pub lines: Option<Vec<u32>>,
-    /// Indices of the mutants that this input kills. A mutant that five earlier inputs kill may be missing.
+    /// The lines of [`Function::context`] that ran during the call, counted from 1.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub context_lines: Vec<u32>,
+    /// Indices of the mutants that this input kills. Without `origin`, a mutant that five earlier inputs kill may be
+    /// missing.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub killed: Vec<u32>,
+    /// Where the input comes from. Formats 1 and 2 do not say it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub origin: Option<Origin>,
 }
 
 /// What a mutant changes. Inputs that do not kill it leave open whether the function is this one or the mutant.

@@ -21,7 +21,7 @@ pub struct RawCode {
 }
 
 /// One top-level function and the statements of its module that it needs.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct Function {
     /// [`RawCode::id`] if the content has exactly one top-level `def`, otherwise `{id}#{line of the def}`.
     pub id: String,
@@ -40,6 +40,36 @@ pub struct Function {
     /// See [`RawCode::meta`].
     #[serde(default)]
     pub meta: Meta,
+    /// Calls of the function that people wrote, the most telling ones first.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub calls: Vec<KnownCall>,
+}
+
+/// A call in a docstring, a test or other code of the repository.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct KnownCall {
+    /// Where it is. With [`Origin::Rules`] it is only a hint: it lacks arguments, or calls a related function.
+    pub origin: Origin,
+    /// `[name, source]` of each argument, in the order of the parameters.
+    pub arguments: Vec<(String, String)>,
+}
+
+/// Where an input comes from. The most natural inputs come first.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Origin {
+    /// An example in a docstring or in the documentation.
+    Doctest,
+    /// A test of the repository.
+    Test,
+    /// Another call in the repository.
+    CallSite,
+    /// A model wrote it.
+    Model,
+    /// The builtin writer wrote it.
+    Rules,
+    /// It is a changed copy of another input.
+    Search,
 }
 
 pub(crate) fn is_false(flag: &bool) -> bool {

@@ -24,7 +24,7 @@ pub use evaluation::{
     ScriptRun, SingleRun,
 };
 pub use execution::{ExecutedFunction, Execution, Limit, Mutant, Outcome, PROCESS_ENDED, RaisedError, SandboxInfo};
-pub use function::{Function, Meta, RawCode};
+pub use function::{Function, KnownCall, Meta, Origin, RawCode};
 pub use inputs::{GeneratedInputs, Generation, Method, RepairRequest, WriteMethod};
 pub use lines::{Counts, line, read_record};
 pub use outcome::ItemOutcome;

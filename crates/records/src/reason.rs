@@ -150,9 +150,20 @@ reasons! {
     Assemble OnlyNone "only_none",
     /// The function returns every input unchanged.
     Assemble Identity "identity",
+    /// The function is a getter or a bare wrapper of another function, so it teaches nothing.
+    Assemble Trivial "trivial",
+    /// Rules could only guess the inputs, for example with stand-ins for objects. A model can write real ones.
+    Assemble GuessedInputs "guessed_inputs",
+    /// The function's mutants could not be run, usually because it takes too many steps.
+    Assemble Unmeasured "unmeasured",
+    /// No fair held-out tests are left that check each kind of result and fail an answer that only remembers the prompt.
+    Assemble WeakTests "weak_tests",
     /// The shown examples leave open what the function does: too many mutants, which are copies with one small change, have
     /// the same results (`--min-mutation-score`).
     Assemble Undetermined "undetermined",
+    /// The answer does not follow from the prompt: it has statements that no shown example runs, constants that nothing
+    /// reveals, or more logic than a prompt can show.
+    Assemble NotInferable "not_inferable",
     /// The rendered prompt is longer than 32,768 characters.
     Assemble PromptTooLong "prompt_too_long",
 }

@@ -1,7 +1,7 @@
 use serde::{Deserialize, Deserializer, Serialize, Serializer, de::Error as _};
 use serde_json::{Map, Value};
 
-use super::Meta;
+use super::{Meta, Origin};
 
 /// One row of training data. Usually the prompt shows examples of a function and the answer is the function.
 ///
@@ -26,6 +26,9 @@ pub struct Sample {
     /// A complete program: the function with its context.
     #[serde(default)]
     pub code: String,
+    /// The code that the prompt gives, such as a table. An answer can use it without repeating it.
+    #[serde(default)]
+    pub given: String,
     /// All examples that passed the filters, both shown and held out.
     #[serde(default)]
     pub examples: Vec<Example>,
@@ -136,4 +139,7 @@ pub struct Example {
     pub output: Option<String>,
     /// The raised exception as `ValueError: message`.
     pub error: Option<String>,
+    /// Where the input comes from. Null for inputs of formats 1 and 2.
+    #[serde(default)]
+    pub origin: Option<Origin>,
 }

@@ -26,16 +26,14 @@ pub mod frame_kind {
     pub const CALL: u8 = b'S';
     /// The result of the call. See [`super::result_kind`].
     pub const RESULT: u8 = b'R';
-    /// The calls are complete, and the work on mutants begins.
-    pub const MUTANTS_BEGIN: u8 = b'B';
     /// The mutant with this index is next. Mutants count from 0, as in records.
     pub const MUTANT: u8 = b'M';
-    /// The further input with this index is next.
+    /// The input with this index is next in a round of the search.
     pub const CANDIDATE: u8 = b'C';
-    /// The further input with this index becomes the next example.
-    pub const ADDED: u8 = b'A';
-    /// The indices of the mutants that the next example kills.
-    pub const KILLED: u8 = b'K';
+    /// A round of the search is over, and has used this many steps.
+    pub const STEPS: u8 = b'A';
+    /// What the function and its mutants do with one input.
+    pub const OBSERVATION: u8 = b'K';
     /// Text that an evaluation printed.
     pub const PRINTED: u8 = b'T';
     /// The job is complete.

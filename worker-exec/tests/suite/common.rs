@@ -137,6 +137,7 @@ pub fn record(id: &str, name: &str, code: String, examples: String) -> Generated
         code,
         context: String::new(),
         validation: false,
+        calls: Vec::new(),
         meta: Map::new(),
     };
     let generation = Generation {

@@ -6,6 +6,7 @@ use std::{
     time::Duration,
 };
 
+use inputs::search::{Goal, Status};
 use proptest::{collection::vec, prelude::*, sample::select, test_runner::RngSeed};
 use serde_json::{Value, json};
 use worker_exec::{
@@ -48,11 +49,17 @@ fn rust_and_python_agree() {
         "EXAMPLE_COUNT": EXAMPLE_COUNT,
         "CALL": CALL,
         "RESULT": RESULT,
-        "MUTANTS_BEGIN": MUTANTS_BEGIN,
+        "SEARCH": JobKind::Search as u8,
+        "MEASURE": Goal::Measure as u8,
+        "EXPLORE": Goal::Explore as u8,
+        "SHRINK": Goal::Shrink as u8,
+        "TRIAL_RETURNED": Status::Returned as u8,
+        "TRIAL_RAISED": Status::Raised as u8,
+        "TRIAL_FAILED": Status::Failed as u8,
         "MUTANT": MUTANT,
         "CANDIDATE": CANDIDATE,
-        "ADDED": ADDED,
-        "KILLED": KILLED,
+        "STEPS": STEPS,
+        "OBSERVATION": OBSERVATION,
         "PRINTED": PRINTED,
         "FINISHED": FINISHED,
         "RETURNED": RETURNED,
@@ -70,7 +77,7 @@ fn rust_and_python_agree() {
 
 /// Any frame. Known kinds and small numbers are frequent, so that some frames are valid.
 fn frame() -> impl Strategy<Value = (u8, Vec<u8>)> {
-    let known = select(vec![FAILURE, EXAMPLE_COUNT, CALL, RESULT, MUTANTS_BEGIN, MUTANT, CANDIDATE, ADDED, KILLED]);
+    let known = select(vec![FAILURE, EXAMPLE_COUNT, CALL, RESULT, MUTANT, CANDIDATE, STEPS, OBSERVATION]);
     let start = select(vec![vec![], vec![RETURNED, 1], vec![RAISED, 0], vec![HIT_LIMIT]]);
     let numbers = (start, vec((0..3u32).prop_map(u32::to_le_bytes), 0..5));
     let plausible = numbers.prop_map(|(start, numbers)| [start, numbers.concat()].concat());

@@ -1,24 +1,24 @@
-use records::{ExecutedFunction, Measures, Mutant, Rejection, Sample, reason::Reason};
+use python::presentation::with_imports;
+use records::{ExecutedFunction, Measures, Rejection, Sample, reason::Reason};
 use runtime::{error::Failure, profile::Profile, random::Random};
 use serde_json::{Map, Value, json};
 
 use super::{
     coverage::Coverage,
     examples::{self, ExecutedExample},
+    induction::{self, Plan},
     measures::measure,
     program::Program,
     published_columns::published_columns,
     render::{self, Rendered},
     rules::{Candidate, rules_of},
-    select,
+    select::{self, Selection},
     settings::{AssembleSettings, Task},
     wording::Wording,
 };
 use crate::output::{Format, Layout};
 
 const MAX_PROMPT_CHARS: usize = 32_768;
-/// Some mutants change a constant outside the function. The shown examples must kill at least this share of them.
-const MIN_SCORE_OF_CONSTANTS: f64 = 0.5;
 
 /// The columns of the raw code that may contain its licence.
 const LICENCE_COLUMNS: [&str; 5] = ["license", "licence", "licenses", "max_stars_repo_licenses", "detected_licenses"];
@@ -67,7 +67,8 @@ fn parse_rule(name: &str) -> Result<Reason, Failure> {
         return Ok(Reason::ContextTooLong);
     }
     let rules = rules_of(Profile::Strict).iter().map(|rule| rule.reason);
-    let all: Vec<Reason> = rules.chain([Reason::Undetermined, Reason::PromptTooLong]).collect();
+    let all: Vec<Reason> =
+        rules.chain([Reason::Undetermined, Reason::NotInferable, Reason::WeakTests, Reason::PromptTooLong]).collect();
     all.iter().copied().find(|reason| reason.as_str() == name).ok_or_else(|| {
         let names = all.iter().map(|reason| reason.as_str()).collect::<Vec<_>>().join(", ");
         Failure::Usage(format!("--skip-filters {name}: there is no such rule; the rules are {names}"))
@@ -75,14 +76,19 @@ fn parse_rule(name: &str) -> Result<Reason, Failure> {
 }
 
 /// Makes samples from an executed function, or rejects it. The result depends only on the arguments.
-pub fn assemble(executed: ExecutedFunction, assembler: &Assembler) -> Result<Vec<Sample>, Box<Rejection>> {
+pub fn assemble(mut executed: ExecutedFunction, assembler: &Assembler) -> Result<Vec<Sample>, Box<Rejection>> {
     let settings = &assembler.settings;
+    let imports =
+        if settings.profile == Profile::Strict { examples::make_readable(&mut executed) } else { String::new() };
     let (examples, dropped) = match settings.profile {
-        Profile::Strict => examples::useful_examples(&executed, settings.max_output_chars),
+        Profile::Strict => examples::useful_examples(&executed, &imports, settings.max_output_chars),
         Profile::Reference => (examples::all_examples(&executed), Default::default()),
     };
-    let program = Program::new(&executed.function, &examples, settings);
-    let coverage = Coverage::new(&program.anatomy, executed.mutants.as_ref().map_or(0, Vec::len), &examples);
+    let mut program = Program::new(&executed.function, &examples, settings);
+    if !imports.is_empty() {
+        program.source = with_imports(&program.source, &imports);
+    }
+    let coverage = Coverage::new(&program.anatomy, &examples);
     let candidate = Candidate { executed: &executed, program: &program, examples: &examples, coverage, dropped };
     let reject = |reason, detail: String| Err(Box::new(Rejection::of(&executed, reason, detail)));
     for rule in rules_of(settings.profile).iter().filter(|rule| !assembler.skipped_rules.contains(&rule.reason)) {
@@ -92,7 +98,7 @@ pub fn assemble(executed: ExecutedFunction, assembler: &Assembler) -> Result<Vec
     }
 
     let function = &executed.function;
-    let (mut samples, mut undetermined, mut longest_prompt) = (Vec::new(), None, 0);
+    let (mut samples, mut problem, mut longest_prompt) = (Vec::new(), None, 0);
     for task in &settings.task {
         for rendering in 0..settings.renderings {
             let has_one_sample = settings.task.len() == 1 && settings.renderings == 1;
@@ -101,34 +107,42 @@ pub fn assemble(executed: ExecutedFunction, assembler: &Assembler) -> Result<Vec
             } else {
                 format!("{}/{}/{rendering}", function.id, task.as_str())
             };
-            let rendered = assembler.render(&candidate, *task, rendering, &id);
-            let Some((shown, Rendered { prompt, completion })) = rendered else { continue };
-            let killed = candidate.coverage.killed(&shown);
-            if *task == Task::Induction
-                && let Some(detail) = assembler.check_determined(&candidate, &shown, &killed)
-            {
-                undetermined = Some(detail);
-                continue;
-            }
+            let (Plan { given, selection, mutants }, Rendered { prompt, completion }) =
+                match assembler.render(&candidate, *task, rendering, &id) {
+                    Ok(Some(rendered)) => rendered,
+                    Ok(None) => continue,
+                    Err(failed) => {
+                        problem = Some(failed);
+                        continue;
+                    }
+                };
             let chars = prompt.chars().count();
             if chars > MAX_PROMPT_CHARS && !assembler.skipped_rules.contains(&Reason::PromptTooLong) {
                 longest_prompt = longest_prompt.max(chars);
                 continue;
             }
+            let mut kept = [&selection.shown[..], &selection.tests].concat();
+            kept.sort_unstable();
+            let killed_by = |indices: &[usize]| {
+                mutants.iter().filter(|it| indices.iter().any(|at| examples[*at].killed.contains(it))).count() as u32
+            };
+            let (killed, killed_by_shown) = (killed_by(&kept), killed_by(&selection.shown));
+            let shown: Vec<usize> = selection.shown.iter().filter_map(|index| kept.binary_search(index).ok()).collect();
+            let examples: Vec<ExecutedExample> = kept.iter().map(|index| examples[*index].clone()).collect();
+            let coverage = Coverage::new(&program.anatomy, &examples);
+            let candidate = Candidate { examples: &examples, coverage, dropped: Default::default(), ..candidate };
             samples.push(Sample {
                 id,
                 task: task.as_str().to_owned(),
                 prompt,
                 completion,
                 function_name: program.function_name.clone(),
+                given,
                 code: program.source.clone(),
                 examples: examples.iter().map(ExecutedExample::to_record).collect(),
                 published: published_columns(settings, &candidate, &shown),
                 shown,
-                measures: Measures {
-                    killed_by_shown: killed.iter().filter(|killed| **killed).count() as u32,
-                    ..measure(&candidate)
-                },
+                measures: Measures { mutants: mutants.len() as u32, killed, killed_by_shown, ..measure(&candidate) },
                 meta: function.meta.clone(),
                 provenance: provenance(&executed, assembler.seed),
             });
@@ -136,7 +150,7 @@ pub fn assemble(executed: ExecutedFunction, assembler: &Assembler) -> Result<Vec
     }
     match longest_prompt {
         _ if !samples.is_empty() => Ok(samples),
-        _ if undetermined.is_some() => reject(Reason::Undetermined, undetermined.unwrap_or_default()),
+        _ if let Some((reason, detail)) = problem => reject(reason, detail),
         0 => {
             reject(Reason::TooFewExamples, "no example can be asked about: none returns a literal for literals".into())
         }
@@ -147,61 +161,41 @@ pub fn assemble(executed: ExecutedFunction, assembler: &Assembler) -> Result<Vec
 }
 
 impl Assembler {
-    /// Explains why the shown examples do not determine the function. `None` if they do. `killed` says which mutants they
-    /// kill.
-    fn check_determined(&self, candidate: &Candidate, shown: &[usize], killed: &[bool]) -> Option<String> {
-        if self.skipped_rules.contains(&Reason::Undetermined) {
-            return None;
-        }
-        let ExecutedFunction { mutants, function, .. } = candidate.executed;
-        let mutants = mutants.as_ref()?;
-        let context_lines = function.program().lines().count() - function.code.lines().count();
-        // A function that looks up its result in a table may be covered well although few entries of the table are.
-        let is_outside = |mutant: &Mutant| mutant.line as usize <= context_lines;
-        let explain = |min_score: f64, is_included: &dyn Fn(&Mutant) -> bool| {
-            let included = mutants.iter().zip(killed).filter(|(mutant, _)| is_included(mutant));
-            let alive: Vec<&Mutant> =
-                included.clone().filter(|(_, killed)| !**killed).map(|(mutant, _)| mutant).collect();
-            let count = included.count();
-            let is_determined = (count - alive.len()) as f64 >= min_score * count as f64;
-            let Mutant { line, code } = alive.first().filter(|_| !is_determined)?;
-            let alive = alive.len();
-            Some(format!("{alive} of {count} mutants survive the shown examples, such as line {line}: {code}"))
-        };
-        let min_score = self.settings.min_mutation_score;
-        explain(min_score, &|_| true).or_else(|| explain(min_score.min(MIN_SCORE_OF_CONSTANTS), &is_outside)).or_else(
-            || {
-                let (unreached, count) =
-                    (candidate.coverage.unreached_statements(shown), candidate.coverage.statement_count);
-                let is_undetermined = ((count - unreached) as f64) < min_score * count as f64;
-                is_undetermined.then(|| format!("no shown example runs {unreached} of {count} statements"))
-            },
-        )
-    }
-
-    /// Writes one sample. Returns the indices of the examples that it shows, and its text. Returns `None` if the task
-    /// asks about a single call and no example is left for this rendering.
-    fn render(&self, candidate: &Candidate, task: Task, rendering: u32, id: &str) -> Option<(Vec<usize>, Rendered)> {
-        let Candidate { executed, program, examples, coverage, .. } = candidate;
+    /// Plans and writes one sample. Returns `None` if the task asks about a single call and no example is left for this
+    /// rendering. An error has the reason and the detail of a rejection.
+    fn render(
+        &self,
+        candidate: &Candidate,
+        task: Task,
+        rendering: u32,
+        id: &str,
+    ) -> Result<Option<(Plan, Rendered)>, (Reason, String)> {
+        let Candidate { executed, program, examples, .. } = candidate;
         let mut random = Random::new(self.seed, id);
+        let with_all_examples = |shown: Vec<usize>| Plan {
+            given: String::new(),
+            selection: Selection { tests: (0..examples.len()).filter(|it| !shown.contains(it)).collect(), shown },
+            mutants: (0..executed.mutants.as_ref().map_or(0, Vec::len) as u32).collect(),
+        };
         let wording = match task {
             Task::Induction => {
-                let shown = match self.settings.profile {
-                    Profile::Strict => select::strict(examples, coverage, self.settings.shown, &mut random),
-                    Profile::Reference => select::reference(examples, &mut random),
+                let plan = match self.settings.profile {
+                    Profile::Strict => induction::plan(candidate, &self.settings, &self.skipped_rules, &mut random)?,
+                    Profile::Reference => with_all_examples(select::reference(examples, &mut random)),
                 };
-                let shown_examples: Vec<&ExecutedExample> = shown.iter().map(|index| &examples[*index]).collect();
+                let shown: Vec<&ExecutedExample> = plan.selection.shown.iter().map(|index| &examples[*index]).collect();
                 let rendered =
-                    render::induction(&executed.function, program, &shown_examples, &self.wording, &mut random);
-                return Some((shown, rendered));
+                    render::induction(&executed.function, program, &plan.given, &shown, &self.wording, &mut random);
+                return Ok(Some((plan, rendered)));
             }
             Task::Deduction => &self.wording.deduction,
             Task::Abduction => &self.wording.abduction,
         };
         // All renderings of a task share this order, so each asks about another example.
         let mut order = Random::new(self.seed, &format!("{}/{}", executed.function.id, task.as_str()));
-        let asked = select::askable(examples, &mut order).get(rendering as usize).copied()?;
-        Some((vec![asked], render::question(program, &examples[asked], wording, &mut random)))
+        let asked = select::askable(examples, &mut order).get(rendering as usize).copied();
+        Ok(asked
+            .map(|it| (with_all_examples(vec![it]), render::question(program, &examples[it], wording, &mut random))))
     }
 }
 

@@ -1,33 +1,30 @@
-//! Finds out which statements and branches of a function each example reaches, and which mutants it kills.
+//! Finds out which statements and branches of a function each example reaches.
 
 use fixedbitset::FixedBitSet;
 use python::{CoveragePoint, CoveragePoints};
 
 use super::examples::ExecutedExample;
 
-/// The points of a function are its statements, followed by its branches and its mutants. They are identified by
-/// their index. An example reaches a mutant if it kills it.
+/// The points of a function are its statements, followed by its branches. They are identified by their index.
 pub(super) struct Coverage {
     /// For each example, the points that it reaches.
     points_by_example: Vec<FixedBitSet>,
     pub statement_count: usize,
     pub branch_count: usize,
-    pub mutant_count: usize,
     /// Whether the lines that ran were recorded for every example.
     is_measured: bool,
 }
 
 impl Coverage {
-    pub fn new(anatomy: &CoveragePoints, mutant_count: usize, examples: &[ExecutedExample]) -> Self {
+    pub fn new(anatomy: &CoveragePoints, examples: &[ExecutedExample]) -> Self {
         let points: Vec<&CoveragePoint> = anatomy.statements.iter().chain(&anatomy.branches).collect();
-        let first_mutant = points.len();
         let reached_by_lines = |lines: &[u32]| {
             let mut has_run = vec![false; points.iter().map(|point| point.end()).max().unwrap_or(0)];
             for line in lines {
                 has_run.get_mut(*line as usize).into_iter().for_each(|has_run| *has_run = true);
             }
-            let mut reached = FixedBitSet::with_capacity(first_mutant + mutant_count);
-            reached.extend((0..first_mutant).filter(|index| points[*index].reached(&has_run)));
+            let mut reached = FixedBitSet::with_capacity(points.len());
+            reached.extend((0..points.len()).filter(|index| points[*index].reached(&has_run)));
             reached
         };
         // Most examples run the same lines as an earlier one.
@@ -38,16 +35,12 @@ impl Coverage {
             if index == known.len() {
                 known.push((lines, reached_by_lines(lines)));
             }
-            let mut reached = known[index].1.clone();
-            let killed = example.killed.iter().map(|mutant| *mutant as usize).filter(|mutant| *mutant < mutant_count);
-            reached.extend(killed.map(|mutant| first_mutant + mutant));
-            reached
+            known[index].1.clone()
         });
         Self {
             points_by_example: reached_points.collect(),
             statement_count: anatomy.statements.len(),
             branch_count: anatomy.branches.len(),
-            mutant_count,
             is_measured: !examples.is_empty() && examples.iter().all(|example| example.lines.is_some()),
         }
     }
@@ -57,43 +50,21 @@ impl Coverage {
         &self.points_by_example[example]
     }
 
-    /// For each point, how many examples reach it.
-    pub fn reached_counts(&self) -> Vec<usize> {
-        let mut counts = vec![0; self.first_mutant() + self.mutant_count];
-        self.points_by_example.iter().flat_map(FixedBitSet::ones).for_each(|point| counts[point] += 1);
-        counts
-    }
-
-    /// For each mutant, whether one of these examples kills it.
-    pub fn killed(&self, examples: &[usize]) -> Vec<bool> {
-        let reached = self.reached_by(examples.iter().map(|index| self.points(*index)));
-        (self.first_mutant()..self.first_mutant() + self.mutant_count).map(|point| reached.contains(point)).collect()
-    }
-
-    /// How many mutants the examples kill.
-    pub fn killed_count(&self) -> usize {
-        self.reached_by(self.points_by_example.iter()).count_ones(self.first_mutant()..)
-    }
-
     /// The share of the statements that at least one example reaches. `None` if lines were not recorded.
     pub fn statement_share(&self) -> Option<f64> {
         let reached = self.reached_by(self.points_by_example.iter()).count_ones(..self.statement_count);
         (self.is_measured && self.statement_count > 0).then(|| reached as f64 / self.statement_count as f64)
     }
 
-    /// How many statements none of these examples runs. It is 0 if lines were not recorded.
-    pub fn unreached_statements(&self, examples: &[usize]) -> usize {
+    /// The statements that none of these examples runs. There are none if lines were not recorded.
+    pub fn unreached_statements(&self, examples: &[usize]) -> Vec<usize> {
         let reached = self.reached_by(examples.iter().map(|index| self.points(*index)));
-        if self.is_measured { reached.count_zeroes(..self.statement_count) } else { 0 }
+        (0..self.statement_count).filter(|point| self.is_measured && !reached.contains(*point)).collect()
     }
 
     fn reached_by<'a>(&self, points: impl Iterator<Item = &'a FixedBitSet>) -> FixedBitSet {
-        let mut all = FixedBitSet::with_capacity(self.first_mutant() + self.mutant_count);
+        let mut all = FixedBitSet::with_capacity(self.statement_count + self.branch_count);
         points.for_each(|points| all.union_with(points));
         all
-    }
-
-    fn first_mutant(&self) -> usize {
-        self.statement_count + self.branch_count
     }
 }

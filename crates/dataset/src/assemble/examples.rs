@@ -8,9 +8,10 @@ use std::{
 use python::{
     AllowedImports,
     literals::{is_literal, repr},
+    presentation::{readable_imports, with_imports},
     with_module,
 };
-use records::{Example, ExecutedFunction, Execution, Function, Outcome, PROCESS_ENDED, RaisedError};
+use records::{Example, ExecutedFunction, Execution, Origin, Outcome, PROCESS_ENDED, RaisedError};
 
 use super::inputs::Inputs;
 
@@ -33,6 +34,8 @@ pub(super) struct ExecutedExample<'a> {
     pub outcome_key: Cow<'a, str>,
     /// Lines of the function that ran, if they were recorded.
     pub lines: Option<&'a [u32]>,
+    pub context_lines: &'a [u32],
+    pub origin: Option<Origin>,
     /// The mutants that have another outcome.
     pub killed: &'a [u32],
     /// Whether the arguments need no import. Here `float('nan')` is a literal, too.
@@ -47,7 +50,9 @@ pub(super) enum DropReason {
     Limit,
     ProcessEnded,
     UndefinedInput,
-    TypeError,
+    Accidental,
+    Unmeasured,
+    NoValue,
     Address,
     ModuleName,
     Inexact,
@@ -62,7 +67,9 @@ impl DropReason {
             Self::Limit => "hit a limit",
             Self::ProcessEnded => "ended its process",
             Self::UndefinedInput => "input reads a name that the answer does not define",
-            Self::TypeError => "TypeError or AttributeError",
+            Self::Accidental => "accidental exception",
+            Self::Unmeasured => "kills no mutant",
+            Self::NoValue => "the output is an object that shows no value",
             Self::Address => "holds a memory address",
             Self::ModuleName => "names the module in which the sandbox runs programs",
             Self::Inexact => "no code rebuilds the output exactly",
@@ -95,6 +102,8 @@ impl<'a> ExecutedExample<'a> {
             outcome_key,
             lines: execution.lines.as_deref(),
             killed: &execution.killed,
+            origin: execution.origin,
+            context_lines: &execution.context_lines,
             has_literal_arguments: execution.arguments.iter().all(|(_, source)| is_literal(source)),
         })
     }
@@ -106,6 +115,15 @@ impl<'a> ExecutedExample<'a> {
     /// Whether the function raised the exception itself, with `raise` or `assert`.
     pub fn raises_explicitly(&self) -> bool {
         matches!(&self.result, Err(raised) if raised.explicit)
+    }
+
+    /// The kind of behaviour: the class of the exception, `None`, `True`, `False`, or any other value.
+    pub fn kind(&self) -> &str {
+        match self.result {
+            Ok(repr @ ("None" | "True" | "False")) => repr,
+            Ok(_) => "a value",
+            Err(raised) => &raised.class,
+        }
     }
 
     /// Whether `name` occurs as a word in the arguments or the outcome.
@@ -131,8 +149,22 @@ impl<'a> ExecutedExample<'a> {
             Ok(repr) => (Some(repr.to_owned()), None),
             Err(raised) => (None, Some(raised.text())),
         };
-        Example { input: self.keyword_arguments(), output, error }
+        Example { input: self.keyword_arguments(), output, error, origin: self.origin }
     }
+}
+
+/// Writes the arguments as people would, without `__import__`. Returns the imports that they need.
+pub(super) fn make_readable(executed: &mut ExecutedFunction) -> String {
+    let arguments = executed.executions.iter_mut().flat_map(|execution| &mut execution.arguments);
+    let with_code: Vec<&mut String> =
+        arguments.map(|(_, source)| source).filter(|source| !is_literal(source)).collect();
+    if with_code.is_empty() {
+        return String::new();
+    }
+    let mut sources: Vec<String> = with_code.iter().map(|source| (*source).clone()).collect();
+    let imports = readable_imports(&executed.function.program(), &mut sources);
+    with_code.into_iter().zip(sources).for_each(|(old, new)| *old = new);
+    imports
 }
 
 /// All examples except those that hit a limit.
@@ -141,17 +173,20 @@ pub(super) fn all_examples(executed: &ExecutedFunction) -> Vec<ExecutedExample<'
 }
 
 /// The examples that show how the function behaves, and how many others were dropped for each reason.
-pub(super) fn useful_examples(
-    executed: &ExecutedFunction,
+/// The inputs may use `imports` besides the names of the program.
+pub(super) fn useful_examples<'a>(
+    executed: &'a ExecutedFunction,
+    imports: &str,
     max_output_chars: usize,
-) -> (Vec<ExecutedExample<'_>>, BTreeMap<DropReason, usize>) {
+) -> (Vec<ExecutedExample<'a>>, BTreeMap<DropReason, usize>) {
     let all: Vec<Option<ExecutedExample>> = executed.executions.iter().map(ExecutedExample::new).collect();
     let (mut examples, mut dropped) = (Vec::with_capacity(all.len()), BTreeMap::new());
     let mut inputs = Inputs::with_capacity(all.len());
     // Only arguments that are not literals can use undefined names.
     let calls = all.iter().flatten().filter(|example| !example.has_literal_arguments);
     let calls: Vec<String> = calls.map(ExecutedExample::keyword_arguments).collect();
-    let mut are_names_defined = are_names_defined(&executed.function, &calls).into_iter();
+    let mut are_names_defined =
+        are_names_defined(&with_imports(&executed.function.program(), imports), &calls).into_iter();
     let mut reprs = BTreeSet::new();
     for (example, Execution { input, .. }) in all.into_iter().zip(&executed.executions) {
         let checked = example.ok_or(DropReason::Limit).and_then(|example| {
@@ -159,6 +194,13 @@ pub(super) fn useful_examples(
                 return Err(DropReason::UndefinedInput);
             }
             check_example(&example, max_output_chars)?;
+            // The search has not measured it, so nobody knows what it needs.
+            if example.origin.is_some()
+                && example.killed.is_empty()
+                && executed.mutants.as_ref().is_some_and(|it| !it.is_empty())
+            {
+                return Err(DropReason::Unmeasured);
+            }
             // An input counts as repeated only if an earlier example with this input is used.
             // Different code can build the same value. A `repr` with `<` does not tell the value.
             let is_new = example.has_literal_arguments || input.contains('<') || reprs.insert(input);
@@ -176,14 +218,8 @@ fn check_example(example: &ExecutedExample, max_output_chars: usize) -> Result<(
     let text = match example.result {
         // The call has ended its process, for example with `os._exit`, so its caller sees no exception.
         Err(raised) if raised.class == PROCESS_ENDED => return Err(DropReason::ProcessEnded),
-        // `_UFuncNoLoopError` is numpy's TypeError.
-        Err(raised)
-            if !raised.explicit
-                && (matches!(raised.class.as_str(), "TypeError" | "AttributeError")
-                    || raised.class.contains("._UFunc")) =>
-        {
-            return Err(DropReason::TypeError);
-        }
+        // The input does not suit the function.
+        Err(raised) if !raised.explicit => return Err(DropReason::Accidental),
         Err(raised) => &raised.message,
         Ok(repr) => repr,
     };
@@ -197,6 +233,11 @@ fn check_example(example: &ExecutedExample, max_output_chars: usize) -> Result<(
     if !example.has_literal_output && text.contains("<inexact ") {
         return Err(DropReason::Inexact);
     }
+    // No answer can be compared with `<re.Match object; …>` or `<bound method …>`.
+    let objects = ["<re.Match", "<bound method", "<built-in", "<module", "<class '", "<function", "<_"];
+    if example.returns() && !example.has_literal_output && objects.iter().any(|start| text.contains(start)) {
+        return Err(DropReason::NoValue);
+    }
     if text.len() > max_output_chars && text.chars().count() > max_output_chars {
         return Err(DropReason::TooLong);
     }
@@ -205,13 +246,13 @@ fn check_example(example: &ExecutedExample, max_output_chars: usize) -> Result<(
 
 /// For each of these calls, such as `a=1, b=date(2020, 1, 1)`, whether the function's program defines all names in it. The
 /// model may have imported or defined a name only in the code that builds the inputs, which is not part of the program.
-fn are_names_defined(function: &Function, calls: &[String]) -> Vec<bool> {
+fn are_names_defined(program: &str, calls: &[String]) -> Vec<bool> {
     if calls.is_empty() {
         return Vec::new();
     }
     let caller = |(index, call)| format!("\n\ndef __caller_{index}__():\n    dict({call})\n");
     let callers: String = calls.iter().enumerate().map(caller).collect();
-    let are_defined = with_module(&(function.program() + &callers), |module| {
+    let are_defined = with_module(&(program.to_owned() + &callers), |module| {
         let allowed_imports = AllowedImports::all();
         let (bindings, definitions) = (module.bindings(&allowed_imports), module.definitions());
         let callers = definitions.iter().filter(|definition| definition.name.starts_with("__caller_"));
@@ -220,7 +261,7 @@ fn are_names_defined(function: &Function, calls: &[String]) -> Vec<bool> {
     are_defined.unwrap_or_else(|_| match calls {
         [_] => vec![false],
         // At least one argument is no Python source, for example `<object object at 0x...>`.
-        _ => calls.iter().flat_map(|call| are_names_defined(function, std::slice::from_ref(call))).collect(),
+        _ => calls.iter().flat_map(|call| are_names_defined(program, std::slice::from_ref(call))).collect(),
     })
 }
 
@@ -244,11 +285,20 @@ mod tests {
         for (repr, expected) in [
             ("<class 'program.Point'>", Err(DropReason::ModuleName)),
             ("[<inexact np.matrix([[0.33]])>]", Err(DropReason::Inexact)),
-            ("<class 'int'>", Ok(())),
+            ("<class 'int'>", Err(DropReason::NoValue)),
+            ("Decimal('1.5')", Ok(())),
         ] {
             let (input, outcome) = (String::new(), Outcome::Return(repr.into()));
-            let execution =
-                Execution { input, arguments: Vec::new(), outcome, literal: false, lines: None, killed: Vec::new() };
+            let execution = Execution {
+                input,
+                arguments: Vec::new(),
+                outcome,
+                literal: false,
+                lines: None,
+                context_lines: Vec::new(),
+                killed: Vec::new(),
+                origin: None,
+            };
             assert_eq!(check_example(&ExecutedExample::new(&execution).expect("it returned"), 100), expected);
         }
     }

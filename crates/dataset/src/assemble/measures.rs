@@ -24,9 +24,7 @@ pub(super) fn measure(candidate: &Candidate) -> Measures {
         distinct_outputs: count(outputs.len()),
         top_output_share: share(outputs.values().copied().max().unwrap_or(0), returning),
         error_share: share(examples.len() - returning, examples.len()),
-        mutants: count(coverage.mutant_count),
-        killed: count(coverage.killed_count()),
-        killed_by_shown: 0,
+        ..Measures::default()
     }
 }
 

@@ -11,7 +11,9 @@
 
 mod assembler;
 mod coverage;
+mod evidence;
 mod examples;
+mod induction;
 mod inputs;
 mod measures;
 mod program;

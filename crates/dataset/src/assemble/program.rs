@@ -1,7 +1,8 @@
 //! The program of a function: the function itself with the code of its module that it needs.
 
-use python::{AllowedImports, CoveragePoints, RemovedParts, with_module};
+use python::{AllowedImports, CoveragePoints, RemovedParts, presentation::tidy, with_module};
 use records::Function;
+use runtime::profile::Profile;
 
 use super::{
     examples::ExecutedExample,
@@ -56,6 +57,8 @@ impl Program {
         // The function has run, so its program parses. If our parser disagrees with Python, the answer is the source.
         let (answer, anatomy, undefined_names, assigned_globals) =
             parsed.unwrap_or_else(|_| (source.clone(), CoveragePoints::default(), Vec::new(), Vec::new()));
+        let answer =
+            if settings.profile == Profile::Strict && form != AnswerForm::Source { tidy(&answer) } else { answer };
         Self { answer, source, function_name, anatomy, undefined_names, assigned_globals }
     }
 }

@@ -23,6 +23,7 @@ pub(super) struct Rendered {
 pub(super) fn induction(
     function: &Function,
     program: &Program,
+    given: &str,
     shown: &[&ExecutedExample],
     wording: &Wording,
     random: &mut Random,
@@ -43,7 +44,11 @@ pub(super) fn induction(
         && shown.iter().all(|example| is_in_order(example) && is_clear(example));
     let names = [("signature", signature.text.as_str()), ("name", &program.function_name)];
     let instruction = fill_template(wording.instructions.choose(random), &names);
-    let function_header = fill_template(wording.function_headers.choose(random), &names);
+    let mut function_header = fill_template(wording.function_headers.choose(random), &names);
+    if !given.is_empty() {
+        let introduction = wording.given_headers.as_ref().map_or("Given:", |texts| texts.choose(random));
+        function_header = format!("{introduction}\n\n{}\n\n{function_header}", code_block(given));
+    }
     let header = wording.headers.choose(random);
     let has_header = random.with_probability(order.header) && !header.is_empty();
 

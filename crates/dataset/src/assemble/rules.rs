@@ -2,8 +2,12 @@
 
 use std::collections::BTreeMap;
 
-use python::literals::repr;
-use records::{ExecutedFunction, Outcome, reason::Reason};
+use inputs::parameter_types;
+use python::{
+    literals::repr,
+    presentation::{triviality, unused_parameters},
+};
+use records::{ExecutedFunction, Origin, Outcome, reason::Reason};
 use runtime::profile::Profile;
 
 use super::{
@@ -31,8 +35,8 @@ pub(super) struct Rule {
     pub check: fn(&Candidate<'_>) -> Option<String>,
 }
 
-/// The rules of the strict profile, without the one for the length of the prompt, which [`super::assemble`] checks.
-const STRICT: [Rule; 8] = [
+/// The rules of the strict profile, without those that depend on what a prompt shows.
+const STRICT: [Rule; 11] = [
     Rule { reason: Reason::NothingReturned, check: nothing_returned },
     Rule { reason: Reason::UndefinedName, check: undefined_name },
     Rule { reason: Reason::GlobalState, check: global_state },
@@ -41,6 +45,9 @@ const STRICT: [Rule; 8] = [
     Rule { reason: Reason::ConstantOutput, check: constant_output },
     Rule { reason: Reason::OnlyNone, check: only_none },
     Rule { reason: Reason::Identity, check: identity },
+    Rule { reason: Reason::Trivial, check: |it| triviality(&it.program.source, &it.program.function_name) },
+    Rule { reason: Reason::GuessedInputs, check: guessed_inputs },
+    Rule { reason: Reason::Unmeasured, check: unmeasured },
 ];
 
 /// The only rule of the published dataset.
@@ -136,4 +143,23 @@ fn identity(candidate: &Candidate<'_>) -> Option<String> {
     let parameter = (0..parameters).find(|parameter| is_returned(*parameter))?;
     let name = &candidate.returning_examples().next()?.arguments[parameter].0;
     Some(format!("`{name}` comes back unchanged in all {} examples", candidate.returning_examples().count()))
+}
+
+/// Applies if neither people nor a model have written an input, and rules cannot know what a caller passes.
+fn guessed_inputs(candidate: &Candidate<'_>) -> Option<String> {
+    let Candidate { examples, program: Program { source, function_name, .. }, .. } = candidate;
+    if examples.iter().any(|example| example.origin < Some(Origin::Rules)) {
+        return None;
+    }
+    let unused = unused_parameters(source, function_name);
+    let parameters = parameter_types(source, function_name).unwrap_or_default();
+    let unknown = parameters.iter().find(|it| !it.is_optional && (it.needs_stand_in() || unused.contains(&it.name)));
+    let is_stand_in = |source: &str| source.contains("SimpleNamespace(") || source.contains("lambda *args");
+    let stand_in = examples.iter().flat_map(|example| example.arguments).find(|(_, source)| is_stand_in(source));
+    let name = unknown.map(|parameter| &parameter.name).or(stand_in.map(|(name, _)| name))?;
+    Some(format!("rules cannot tell what callers pass as `{name}`"))
+}
+
+fn unmeasured(candidate: &Candidate<'_>) -> Option<String> {
+    candidate.executed.mutants.as_ref()?.is_empty().then(|| "no mutant could be run".to_owned())
 }

@@ -19,6 +19,7 @@ pub(super) struct Wording {
     pub instructions: Texts,
     pub headers: Texts,
     pub function_headers: Texts,
+    pub given_headers: Option<Texts>,
     pub answers: Texts,
     pub order: Order,
     pub formats: Vec<ExampleFormat>,

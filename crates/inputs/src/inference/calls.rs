@@ -7,9 +7,10 @@ use super::{
     evaluate::{Evaluator, NUMBER, SEQUENCE},
     graph::{Part, Trait, Value},
     kind::Kind,
-    names::has_word,
+    names::{Topic, has_word},
     objects::CLASS,
 };
+use crate::texts::Role;
 use python::literals::Literal;
 
 /// The methods that identify the type of a value.
@@ -133,7 +134,10 @@ impl<'a> Evaluator<'a> {
                 self.graph.facts(first).traits.insert(Trait::Numeric);
                 self.graph.new_value_of(if name == "int" { Kind::Int } else { Kind::Float })
             }
-            ("str", _) => self.graph.new_value_of(Kind::Str),
+            ("str", _) => {
+                let text = self.graph.part(first, Part::Text);
+                self.graph.vote(text, &[Kind::Str], 3)
+            }
             ("bin" | "chr" | "hex" | "oct", _) => {
                 self.graph.vote(first, &[Kind::Int], 3);
                 self.graph.new_value_of(Kind::Str)
@@ -162,6 +166,7 @@ impl<'a> Evaluator<'a> {
             }
             ("all" | "any" | "frozenset" | "iter" | "list" | "reversed" | "set" | "sorted" | "tuple", [_, ..]) => {
                 let element = self.element_of(first);
+                self.items_of(first).into_iter().for_each(|item| self.graph.unify(element, item));
                 self.graph.new_list_of(element)
             }
             ("enumerate", _) => {
@@ -196,10 +201,8 @@ impl<'a> Evaluator<'a> {
     }
 
     pub fn require_character(&mut self, value: Value) {
-        let characters = ["a", "z", "B", "5", " "].map(|character| Literal::Str(character.into()));
         self.graph.vote(value, &[Kind::Str], 3);
-        self.graph.facts(value).constants.extend(characters);
-        self.graph.facts(value).traits.insert(Trait::Choice);
+        self.graph.facts(value).topic = Topic::named("char");
     }
 
     fn new_list_of_tuples(&mut self, items: &[Value]) -> Value {
@@ -249,11 +252,16 @@ impl<'a> Evaluator<'a> {
                     _ => self.graph.new_value_of(Kind::Int),
                 }
             }
-            (Some(Kind::Str), "encode") => self.graph.new_value_of(Kind::Bytes),
+            (Some(Kind::Str), "encode") => {
+                self.graph.add_fragments(object, Role::Inside, ["café"]);
+                self.graph.new_value_of(Kind::Bytes)
+            }
+            (Some(Kind::Bytes), _) => self.graph.part(object, Part::Text),
             (Some(Kind::Str), "format") => self.graph.new_value_of(Kind::Str),
             (Some(Kind::Str), "join") => {
                 let element = self.element_of(last);
                 self.graph.vote(element, &[Kind::Str], 2);
+                self.graph.vote(last, &[Kind::List], 2);
                 self.graph.new_value_of(Kind::Str)
             }
             (Some(Kind::Str), _) => self.result_of_text_method(object, name, arguments),
@@ -288,12 +296,28 @@ impl<'a> Evaluator<'a> {
 
     /// The arguments of these methods are texts that may occur in `text`, or tuples of them.
     fn result_of_text_method(&mut self, text: Value, name: &str, arguments: &[Value]) -> Value {
-        for argument in arguments {
-            if self.graph.may_be(*argument, Kind::Tuple) {
-                self.items_of(*argument).into_iter().for_each(|item| self.graph.unify(text, item));
-            } else if !self.graph.may_be(*argument, Kind::Int) {
-                self.graph.unify(text, *argument);
-            }
+        let role = match name {
+            "startswith" | "removeprefix" => Some(Role::Prefix),
+            "endswith" | "removesuffix" => Some(Role::Suffix),
+            "strip" | "lstrip" | "rstrip" => Some(Role::Around),
+            "split" | "rsplit" | "partition" | "rpartition" => Some(Role::Separator),
+            "find" | "rfind" | "rindex" | "replace" => Some(Role::Inside),
+            _ => None,
+        };
+        let piece = arguments.first().copied().filter(|piece| self.graph.facts(*piece).constants != [Literal::None]);
+        match (role, piece, name) {
+            (Some(role), Some(piece), _) => self.graph.add_piece(text, role, piece),
+            (Some(Role::Around), ..) => self.graph.add_fragments(text, Role::Around, [" ", "  ", "\n"]),
+            (Some(Role::Separator), ..) => self.graph.add_fragments(text, Role::Separator, [" ", "  ", "\t"]),
+            (_, _, "splitlines") => self.graph.add_fragments(text, Role::Separator, ["\n", "\n\n", "\r\n"]),
+            (_, _, "expandtabs") => self.graph.add_fragments(text, Role::Separator, ["\t"]),
+            (_, _, "isdigit" | "isdecimal" | "isnumeric") => _ = self.graph.facts(text).traits.insert(Trait::Numeric),
+            (_, _, "isascii") => self.graph.add_fragments(text, Role::Inside, ["café"]),
+            (_, Some(width), "center" | "ljust" | "rjust" | "zfill") => self.require_small_int(width),
+            _ => _ = self.graph.facts(text).traits.insert(Trait::Inspected),
+        }
+        if let ("replace", [_, new, ..]) = (name, arguments) {
+            self.graph.vote(*new, &[Kind::Str], 2);
         }
         match name {
             "partition" | "rpartition" | "rsplit" | "split" | "splitlines" => {
@@ -303,7 +327,8 @@ impl<'a> Evaluator<'a> {
                 self.graph.vote(piece, &[Kind::Str], 3);
                 pieces
             }
-            "capitalize" | "casefold" | "lower" | "lstrip" | "replace" | "rstrip" | "strip" | "title" | "upper" => text,
+            "capitalize" | "casefold" | "lower" | "lstrip" | "replace" | "rstrip" | "strip" | "title" | "upper"
+            | "removeprefix" | "removesuffix" | "expandtabs" | "translate" => text,
             _ => self.graph.new_value(),
         }
     }

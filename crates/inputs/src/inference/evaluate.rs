@@ -11,6 +11,7 @@ use super::{
     graph::{Graph, Part, Trait, Value},
     kind::Kind,
 };
+use crate::texts::{Role, text_in};
 use python::{AllowedImports, imports_of, literals::Literal};
 
 pub(super) const NUMBER: &[Kind] = &[Kind::Int, Kind::Float];
@@ -50,7 +51,7 @@ impl<'a> Visitor<'a> for Evaluator<'a> {
                 self.visit_body(&each.body);
                 self.visit_body(&each.orelse);
             }
-            Stmt::Return(ast::StmtReturn { value: Some(value), .. }) => {
+            Stmt::Return(ast::StmtReturn { value: Some(value), .. }) if !value.is_literal_expr() => {
                 let (value, returned) = (self.value_of(value), self.graph.part(self.function, Part::Returned));
                 self.graph.unify(returned, value);
             }
@@ -112,6 +113,9 @@ impl<'a> Evaluator<'a> {
             self.names.insert(parameter.name(), value);
             if let Some(default) = parameter.default() {
                 let default = self.value_of(default);
+                if self.graph.may_be(default, Kind::Bool) {
+                    self.graph.vote(value, &[Kind::Bool], 20);
+                }
                 self.graph.unify(value, default);
             }
         }
@@ -160,6 +164,7 @@ impl<'a> Evaluator<'a> {
     /// The loop variable of `for … in iterated`.
     pub fn element_of(&mut self, iterated: Value) -> Value {
         self.graph.vote(iterated, SEQUENCE, 2);
+        self.graph.facts(iterated).traits.insert(Trait::Inspected);
         self.graph.part(iterated, Part::Element)
     }
 
@@ -178,6 +183,23 @@ impl<'a> Evaluator<'a> {
             Expr::Name(name) if self.names.contains_key(name.id.as_str()) => self.names[name.id.as_str()],
             Expr::Call(call) => self.result_of_call(call),
             Expr::BinOp(binary) => self.result_of_operator(&binary.left, binary.op, &binary.right),
+            // `name or ""`
+            Expr::BoolOp(operation) => {
+                let values: Vec<Value> = operation.values.iter().map(|value| self.value_of(value)).collect();
+                values.iter().for_each(|value| _ = self.graph.facts(*value).traits.insert(Trait::Condition));
+                values[0]
+            }
+            Expr::If(choice) => {
+                let [condition, first, second] =
+                    [&choice.test, &choice.body, &choice.orelse].map(|it| self.value_of(it));
+                self.graph.facts(condition).traits.insert(Trait::Condition);
+                if choice.body.is_literal_expr() { second } else { first }
+            }
+            Expr::Named(named) => {
+                let value = self.value_of(&named.value);
+                self.assign(&named.target, value);
+                value
+            }
             Expr::Compare(compare) => self.result_of_comparison(compare),
             Expr::Subscript(subscript) => {
                 let collection = self.value_of(&subscript.value);
@@ -252,6 +274,12 @@ impl<'a> Evaluator<'a> {
         let graph = &mut self.graph;
         match operator {
             Operator::Add | Operator::BitAnd | Operator::BitOr | Operator::BitXor => {
+                // A text that is only appended says nothing about the content of the other operand.
+                for (operand, value) in [(left, a), (right, b)] {
+                    if operand.is_string_literal_expr() || operand.is_bytes_literal_expr() {
+                        graph.facts(value).constants.clear();
+                    }
+                }
                 graph.unify(a, b);
                 return a;
             }
@@ -279,7 +307,25 @@ impl<'a> Evaluator<'a> {
         let mut a = self.value_of(&compare.left);
         for (operator, right) in compare.ops.iter().zip(&compare.comparators) {
             let b = self.value_of(right);
-            if matches!(operator, CmpOp::In | CmpOp::NotIn) && !self.graph.may_be(b, Kind::Str) {
+            let is_in = matches!(operator, CmpOp::In | CmpOp::NotIn);
+            let texts: Vec<String> = self.graph.constants_of(b).iter().filter_map(text_in).collect();
+            let slice = compare.left.as_subscript_expr().and_then(|it| it.slice.as_slice_expr());
+            let is_punctuation = |it: &String| !it.contains(char::is_alphanumeric);
+            let left_text = self.literal(&compare.left).as_ref().and_then(text_in);
+            if let Some(slice) = slice.filter(|_| !texts.is_empty()) {
+                let role = if slice.upper.is_none() { Role::Suffix } else { Role::Prefix };
+                self.graph.add_piece(a, role, b);
+            } else if is_in && left_text.is_none() && texts.len() == 1 && self.graph.may_be(b, Kind::Str) {
+                // `c in "aeiou"`
+                self.graph.vote(a, &[Kind::Str], 3);
+                self.graph.facts(a).constants.extend(texts[0].chars().take(24).map(|it| Literal::Str(it.into())));
+            } else if is_in
+                && (self.graph.may_be(b, Kind::Str) || left_text.as_ref().is_some_and(is_punctuation))
+                && !self.graph.may_be(b, Kind::List)
+                && !self.graph.may_be(b, Kind::Dict)
+            {
+                self.graph.add_piece(b, Role::Inside, a);
+            } else if is_in {
                 self.graph.vote(b, SEQUENCE, 1);
                 let element = self.graph.part(b, Part::Element);
                 self.graph.unify(element, a);
@@ -307,6 +353,7 @@ impl<'a> Evaluator<'a> {
                 let bound = self.value_of(bound);
                 self.require_small_int(bound);
             }
+            self.graph.facts(collection).traits.insert(Trait::Inspected);
             // A slice has the type of the whole value.
             return self.graph.vote(collection, SEQUENCE, 3);
         }

@@ -4,13 +4,15 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::{
     kind::Kind,
-    names::{last_word, typical_texts, usual_kind},
+    names::{TextName, Topic, last_word, text_name, usual_kind, usual_range},
     objects::kind_named,
 };
+use crate::texts::{Fragment, Role, text_in};
 use python::literals::Literal;
 
 /// Maximum number of constants that are kept for one value.
 const MAX_CONSTANTS: usize = 24;
+const MAX_FRAGMENTS: usize = 80;
 
 /// The weight of the name `df`. It outweighs one member that arrays have as well.
 pub(super) const FRAME_NAME_WEIGHT: u32 = 35;
@@ -34,6 +36,8 @@ pub(super) enum Part {
     Returned,
     /// The list that results from splitting a text.
     Pieces,
+    /// The value converted to a text.
+    Text,
 }
 
 /// What inputs must be like, besides their kind.
@@ -53,6 +57,12 @@ pub(super) enum Trait {
     Pattern,
     /// The function checks the type of this value, so inputs should have different types.
     Polymorphic,
+    /// The function looks inside this text.
+    Inspected,
+    /// The function looks for this text in another one.
+    Piece(Role),
+    /// Its annotation names a class that rules cannot build.
+    UnknownClass,
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -69,7 +79,11 @@ pub(super) struct Facts {
     /// Literals that the value is compared or combined with.
     pub constants: Vec<Literal>,
     /// Texts that are typical of the value's name.
-    pub typical_texts: &'static [&'static str],
+    pub topic: Option<&'static Topic>,
+    /// Texts that the function looks for inside the value.
+    pub fragments: Vec<Fragment>,
+    /// Integers that are typical of the value's name.
+    pub range: Option<(i64, i64)>,
     pub parts: BTreeMap<Part, Value>,
 }
 
@@ -143,15 +157,49 @@ impl Graph {
                 "df" | "dataframe" => self.vote(new, &[Kind::Frame], FRAME_NAME_WEIGHT),
                 word => self.vote(new, kind_named(word).as_slice(), 1),
             };
-            let (texts, is_plural) = typical_texts(name);
-            if !texts.is_empty() {
+            self.facts(new).range = usual_range(name);
+            if let Some(TextName { topic, is_plural, is_text }) = text_name(name) {
                 let text = if is_plural { self.part(new, Part::Element) } else { new };
-                self.vote(text, &[Kind::Str], 1);
-                self.facts(text).typical_texts = texts;
+                if is_text {
+                    self.vote(text, &[Kind::Str], 1);
+                }
+                self.facts(text).topic = Some(topic);
             }
         }
         self.facts(value).parts.insert(part, new);
         new
+    }
+
+    /// Notes that the function looks for these fragments in `text`.
+    pub fn add_fragments(&mut self, text: Value, role: Role, fragments: impl IntoIterator<Item = impl Into<String>>) {
+        let facts = self.facts(text);
+        facts.traits.insert(Trait::Inspected);
+        for fragment in fragments.into_iter().map(|text| Fragment { text: text.into(), role }) {
+            if facts.fragments.len() < MAX_FRAGMENTS
+                && !fragment.text.is_empty()
+                && !facts.fragments.contains(&fragment)
+            {
+                facts.fragments.push(fragment);
+            }
+        }
+    }
+
+    /// Notes that the function looks for `piece` in `text`. The piece may be a collection of texts.
+    pub fn add_piece(&mut self, text: Value, role: Role, piece: Value) {
+        let constants = self.constants_of(piece);
+        if constants.iter().any(|constant| matches!(constant, Literal::Bytes(_))) {
+            self.vote(text, &[Kind::Bytes], 3);
+        } else {
+            self.vote(text, &[Kind::Str], 3);
+            self.vote(piece, &[Kind::Str], 2);
+        }
+        self.facts(piece).traits.insert(Trait::Piece(role));
+        let texts = constants.iter().filter_map(text_in);
+        if role == Role::Around {
+            self.add_fragments(text, role, texts.collect::<String>().chars());
+        } else {
+            self.add_fragments(text, role, texts);
+        }
     }
 
     /// Merges two values that have the same type, unless one contains the other.
@@ -170,9 +218,10 @@ impl Graph {
             }
             facts.traits.extend(merged_facts.traits);
             facts.usual_kind = facts.usual_kind.or(merged_facts.usual_kind);
-            if facts.typical_texts.is_empty() {
-                facts.typical_texts = merged_facts.typical_texts;
-            }
+            facts.topic = facts.topic.or(merged_facts.topic);
+            facts.range = facts.range.or(merged_facts.range);
+            let room = MAX_FRAGMENTS.saturating_sub(facts.fragments.len());
+            facts.fragments.extend(merged_facts.fragments.into_iter().take(room));
             for constant in merged_facts.constants {
                 if facts.constants.len() < MAX_CONSTANTS && !facts.constants.contains(&constant) {
                     facts.constants.push(constant);

@@ -6,10 +6,11 @@ use super::{
     evaluate::{Evaluator, NUMBER},
     graph::{Part, Trait, Value},
     kind::Kind,
-    names::{has_word, typical_texts},
+    names::{Topic, has_word},
     objects::kind_with_member,
     patterns::{formatted_times, matching_texts},
 };
+use crate::texts::{Role, text_in};
 use python::{AllowedImports, imports_of, literals::Literal};
 
 /// The attributes and methods by which an array of numpy is recognised.
@@ -73,10 +74,23 @@ impl Evaluator<'_> {
                 self.require_character(first);
                 &[]
             }
+            ("unicodedata", "normalize") if arguments.len() > 1 => {
+                self.graph.add_fragments(arguments[1], Role::Inside, ["café", "Zürich", "señor"]);
+                return self.graph.vote(arguments[1], &[Kind::Str], 3);
+            }
+            ("urllib", "urlparse" | "urlsplit" | "urljoin") | ("json", "loads") | ("base64", "b64decode") => {
+                self.graph.facts(first).topic = Topic::named(if module == "urllib" { "url" } else { module });
+                &[Kind::Str]
+            }
+            ("itertools" | "heapq" | "bisect" | "statistics", _) | ("collections", "Counter" | "deque") => {
+                self.graph.vote(first, &[Kind::List], 2);
+                &[]
+            }
             ("os" | "ntpath" | "posixpath", _) => {
                 for argument in arguments {
                     self.graph.vote(*argument, &[Kind::Str], 12);
-                    self.graph.facts(*argument).typical_texts = typical_texts("path").0;
+                    let facts = self.graph.facts(*argument);
+                    facts.topic = facts.topic.filter(|it| Topic::named("file") == Some(it)).or(Topic::named("path"));
                 }
                 return if name.starts_with("split") { self.graph.new_value() } else { first };
             }
@@ -92,7 +106,10 @@ impl Evaluator<'_> {
             }
             ("scipy", _) => &[Kind::Float, Kind::Array],
             ("pandas", "to_datetime") => {
-                let dates = typical_texts("date").0.iter().take(3).map(|date| Literal::Str(date.to_string()));
+                let dates = Topic::named("date")
+                    .into_iter()
+                    .flat_map(|topic| &topic.texts)
+                    .map(|date| Literal::Str(date.to_string()));
                 self.graph.facts(first).constants = dates.collect();
                 self.graph.facts(first).traits.insert(Trait::Choice);
                 &[]
@@ -153,6 +170,16 @@ impl Evaluator<'_> {
         };
         let pattern = self.graph.new_value();
         self.graph.facts(pattern).traits.insert(Trait::Pattern);
+        if self
+            .graph
+            .facts(source)
+            .constants
+            .first()
+            .and_then(text_in)
+            .is_some_and(|it| it.starts_with('^') && it.ends_with('$'))
+        {
+            self.graph.facts(pattern).traits.insert(Trait::Piece(Role::Whole));
+        }
         self.graph.facts(pattern).constants = texts;
         pattern
     }
@@ -160,7 +187,10 @@ impl Evaluator<'_> {
     pub fn result_of_pattern_method(&mut self, pattern: Value, name: &str, arguments: &[Value]) -> Value {
         let kind = self.graph.facts(pattern).constants.first().map_or(Kind::Str, Kind::of);
         let text = self.graph.new_value_of(kind);
-        self.graph.facts(text).constants = self.graph.facts(pattern).constants.clone();
+        let matches: Vec<String> = self.graph.facts(pattern).constants.iter().filter_map(text_in).collect();
+        let is_anchored = self.graph.facts(pattern).traits.contains(&Trait::Piece(Role::Whole));
+        let role = if name.ends_with("match") || is_anchored { Role::Whole } else { Role::Inside };
+        self.graph.add_fragments(text, role, matches);
         if let Some(argument) = arguments.get(usize::from(name.starts_with("sub"))) {
             self.graph.unify(*argument, text);
         }

@@ -1,39 +1,67 @@
-//! What the last word of a value's name tells about the value.
+//! What a value's name tells about the value.
+
+use std::sync::LazyLock;
 
 use super::kind::Kind;
 
-/// The last words of names, and texts that such values may have. Names that are usually no texts are missing.
-const TYPICAL_TEXTS: [(&str, &[&str]); 26] = [
-    ("address host ip", &["192.168.0.17", "10.0.0.1", "localhost", "255.255.255.255"]),
-    ("binary bits", &["1011", "0", "11111111", "10"]),
-    ("char character ch letter", &["a", "Z", "7", " ", "_", "é"]),
-    ("code key id identifier label tag", &["total", "A-12", "user_id", "b7"]),
-    ("color colour", &["red", "#ff8800", "Blue", "#0a0b0c"]),
-    ("date", &["2024-02-29", "1999-12-31", "2023-07-04", "05/06/2021"]),
-    ("dir directory folder path", &["/home/anna/notes.txt", "src/main.py", "data/2024/", "README"]),
-    ("dna rna seq sequence", &["GATTACA", "ACGT", "AAACCC", "TTGCA"]),
-    ("email mail", &["anna@example.com", "bob.lee@mail.example.org", "no address", "x@y"]),
-    ("charset codec encoding", &["utf-8", "ascii", "latin-1", "utf-16"]),
-    ("errors", &["strict", "ignore", "replace"]),
-    ("delimiter sep separator", &[",", " ", "-", ": "]),
-    ("equation expr expression formula", &["1 + 2 * 3", "(a + b) * c", "2 * x = 8", "7 - 4"]),
-    ("ext extension suffix", &[".txt", "py", ".tar.gz", ""]),
-    ("file filename fname", &["notes.txt", "archive.tar.gz", "Photo 1.JPG", "README"]),
-    ("html markup xml", &["<p>Hello</p>", "<a href=\"x.html\">a link</a>", "1 &lt; 2<br>", "plain text"]),
-    ("json", &["{\"a\": 1}", "[1, 2, 3]", "\"text\"", "null"]),
-    ("line message msg sentence text txt", &["Hello, World!", "The cat sat on the mat.", "a = 1  # one", "aaa bb"]),
-    ("author name person user username", &["Anna Lee", "bob", "Maria", "J. R. Smith", "max_power"]),
-    ("password pwd secret", &["secret", "Tr0ub4dor&3", "12345678", "abc"]),
-    ("phone", &["555-0123", "+44 20 7946 0958", "(555) 0199"]),
-    ("s str string title", &["Hello World", "level", "aabbbc", "Abc 123", "a-b_c"]),
-    ("time timestamp", &["12:30", "07:05:59", "2024-02-29T23:59:01", "9:00 PM"]),
-    (
-        "link uri url",
-        &["https://example.com/a/b?page=2", "http://localhost:8080", "example.org", "ftp://example.com/x"],
-    ),
-    ("version", &["1.2.3", "2.0", "3.11.0rc1", "10"]),
-    ("word", &["apple", "Level", "banana", "tree", "sky"]),
+/// Texts that values with certain names usually have.
+#[derive(Debug, PartialEq)]
+pub struct Topic {
+    names: &'static str,
+    /// The texts.
+    pub texts: Vec<String>,
+    /// Whether changed texts would be invalid, as for the name of an encoding.
+    pub is_closed: bool,
+}
+
+static TOPICS: LazyLock<Vec<Topic>> = LazyLock::new(|| {
+    let topic = |(names, texts): (&'static str, &str)| {
+        let unescaped = |text: &str| text.replace("\\n", "\n").replace("\\r", "\r").replace("\\t", "\t");
+        let texts = texts.split(" | ").map(unescaped).collect();
+        Topic { names: names.trim_end_matches('!'), texts, is_closed: names.ends_with('!') }
+    };
+    include_str!("typical_texts.txt").lines().filter_map(|line| line.split_once(":\t")).map(topic).collect()
+});
+
+/// These names suit other types as well as texts.
+const AMBIGUOUS: &str =
+    "bin bits block c col day digits duration flag id indent number pad row time timestamp val value";
+
+/// These names say so little that the name of the function is a better guide.
+const GENERAL: &str = "data identifier input key name s str string text val value word";
+
+/// The usual range of integers with these names.
+const RANGES: [(&str, i64, i64); 17] = [
+    ("year", 1890, 2110),
+    ("month", 1, 12),
+    ("day", 1, 31),
+    ("weekday", 0, 6),
+    ("hour hours", 0, 23),
+    ("minute second", 0, 59),
+    ("age percent percentage score", 0, 100),
+    ("byte octet red green blue", 0, 255),
+    ("port", 20, 9000),
+    ("status", 100, 599),
+    ("angle deg degrees", 0, 360),
+    ("base radix", 2, 16),
+    ("depth indent level margin padding", 0, 6),
+    ("decimals digits ndigits places precision", 0, 5),
+    ("columns height len length limit maxlen maxwidth width", 1, 24),
+    ("col column count idx index lineno offset pos position", 0, 20),
+    ("duration secs seconds", 0, 100_000),
 ];
+
+impl Topic {
+    /// The topic of any text.
+    pub fn general() -> &'static Self {
+        &TOPICS[0]
+    }
+
+    /// The topic with this name.
+    pub fn named(word: &str) -> Option<&'static Self> {
+        TOPICS.iter().find(|topic| has_word(topic.names, word))
+    }
+}
 
 /// For some names: the usual kind of such a value, and the kinds that are ruled out where the code allows the usual one.
 const USUAL_KINDS: [(Kind, &[Kind], &str); 2] = [
@@ -46,7 +74,7 @@ const USUAL_KINDS: [(Kind, &[Kind], &str); 2] = [
     (
         Kind::List,
         &[Kind::Str, Kind::Bytes],
-        "arr array elements grid items list lst matrix numbers nums pairs points values",
+        "arr array elements grid items list lst matrix numbers nums pairs points values seq sequence iterable xs heap stack vector",
     ),
 ];
 
@@ -62,23 +90,59 @@ pub(super) fn has_word(words: &str, word: &str) -> bool {
     words.split(' ').any(|other| other == word)
 }
 
-pub(super) fn last_word(name: &str) -> String {
-    let last = name.rsplit('_').find(|word| !word.is_empty()).unwrap_or_default();
-    // In `fileName`, the last word begins with its capital letter.
-    let start = last.rfind(char::is_uppercase).filter(|at| last[*at..].len() > 1).unwrap_or_default();
-    last[start..].to_lowercase()
+/// The words of a name such as `file_name2` or `fileName`, in lower case.
+pub(crate) fn words(name: &str) -> Vec<String> {
+    let (mut spaced, mut previous) = (String::new(), '_');
+    for character in name.chars() {
+        if character.is_uppercase() && previous.is_lowercase() {
+            spaced.push('_');
+        }
+        spaced.extend(character.to_lowercase());
+        previous = character;
+    }
+    let numbered = |word: &str| word.trim_end_matches(['1', '2', '3']).to_owned();
+    spaced.split('_').map(numbered).filter(|word| !word.is_empty()).collect()
 }
 
-/// Texts that are typical of a value with this name, and whether the name is a plural. There are none if such a value is
-/// usually no text, or unknown.
-pub(super) fn typical_texts(name: &str) -> (&'static [&'static str], bool) {
+pub(super) fn last_word(name: &str) -> String {
+    words(name).pop().unwrap_or_default()
+}
+
+pub(super) fn usual_range(name: &str) -> Option<(i64, i64)> {
     let last = last_word(name);
-    let singular = last.strip_suffix('s').filter(|word| word.len() > 2);
-    for (word, is_plural) in [(Some(&*last), false), (singular, true)] {
-        let has_word = |(names, _): &&(&str, _)| names.split(' ').any(|name| Some(name) == word);
-        if let Some((_, texts)) = TYPICAL_TEXTS.iter().find(has_word) {
-            return (texts, is_plural);
-        }
-    }
-    (&[], false)
+    RANGES.iter().find(|(names, ..)| has_word(names, &last)).map(|(_, min, max)| (*min, *max))
+}
+
+/// What a name says about a text.
+pub(super) struct TextName {
+    pub topic: &'static Topic,
+    pub is_plural: bool,
+    /// Whether values with this name are usually texts.
+    pub is_text: bool,
+}
+
+pub(super) fn text_name(name: &str) -> Option<TextName> {
+    let last = last_word(name);
+    let singular = last.strip_suffix('s').filter(|word| word.len() > 2 && Topic::named(&last).is_none());
+    let word = singular.unwrap_or(&last);
+    // `hostname` and `version_string`
+    let ending = || ["name", "path", "text", "str", "dir", "line"].into_iter().find(|end| word.ends_with(end));
+    let topic = Topic::named(word).or_else(|| Topic::named(ending()?))?;
+    let topic = special_topic(name).filter(|_| has_word(GENERAL, word)).unwrap_or(topic);
+    Some(TextName { topic, is_plural: singular.is_some(), is_text: !has_word(AMBIGUOUS, word) })
+}
+
+/// The topic of a parameter of this function, if the parameter's own name says little.
+pub(super) fn topic_by_function(function: &str, parameter: &str) -> Option<&'static Topic> {
+    special_topic(function).filter(|_| has_word(GENERAL, parameter) || text_name(parameter).is_none())
+}
+
+/// In `hex_to_rgb`, only the words before `to` describe the input.
+fn special_topic(name: &str) -> Option<&'static Topic> {
+    let words = words(name);
+    let case_style = Topic::named("camel").filter(|topic| words.iter().any(|word| has_word(topic.names, word)));
+    let before_result = words.iter().take_while(|word| !has_word("to as", word));
+    let special =
+        before_result.filter(|word| !has_word(GENERAL, word) && !has_word("number digits prefix suffix word", word));
+    case_style.or_else(|| special.filter_map(|word| Topic::named(word)).find(|topic| !topic.is_closed))
 }

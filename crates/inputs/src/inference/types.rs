@@ -10,7 +10,8 @@ use super::{
     modules::is_column,
     objects::{CLASS, STANDARD_OBJECTS, kind_named},
 };
-use python::literals::Literal;
+use crate::texts::{Fragment, Role, TextType, text_in};
+use python::{literals::Literal, with_module};
 
 /// Maximum nesting of a type. An object could otherwise contain itself forever.
 const MAX_DEPTH: usize = 5;
@@ -31,19 +32,67 @@ impl Graph {
     /// The type that a value most likely has. `depth` is its nesting within the parameter.
     pub fn type_of(&mut self, value: Value, depth: usize) -> Type {
         if depth > MAX_DEPTH {
-            return Type::Int { known: Vec::new(), is_small: true };
+            return Type::Int { known: Vec::new(), is_small: true, range: None };
         }
         let facts = self.facts(value);
         if facts.traits.contains(&Trait::Choice) && !facts.constants.is_empty() {
             return Type::OneOf(facts.constants.clone());
         }
         let mut kinds = self.likely_kinds(value);
+        // Callers pass one type, unless the function expects several.
         if depth > 1 || !self.facts(value).traits.contains(&Trait::Polymorphic) {
-            let others = kinds.split_off(kinds.len().min(if depth == 0 { MAX_KINDS } else { 1 }));
-            kinds.extend(others.into_iter().filter(|kind| *kind == Kind::None));
+            let (votes, first) = (&self.facts(value).votes, kinds[0]);
+            let is_declared = |kind| votes.get(kind).is_some_and(|votes| *votes >= ANNOTATION_WEIGHT);
+            kinds =
+                kinds.iter().filter(|kind| [first, Kind::None].contains(kind) || is_declared(*kind)).copied().collect();
         }
         let mut types: Vec<Type> = kinds.into_iter().map(|kind| self.type_of_kind(value, kind, depth)).collect();
         if types.len() == 1 { types.remove(0) } else { Type::AnyOf(types) }
+    }
+
+    /// Types to try if the function fails for the most likely one.
+    pub fn other_types_of(&mut self, value: Value) -> Vec<Type> {
+        if self.facts(value).votes.values().any(|votes| *votes >= ANNOTATION_WEIGHT) {
+            return Vec::new();
+        }
+        let mut kinds = self.likely_kinds(value);
+        kinds.truncate(MAX_KINDS);
+        kinds.extend(
+            [Kind::Str, Kind::Bytes, Kind::List, Kind::Int, Kind::Dict]
+                .iter()
+                .filter(|it| !kinds.contains(it))
+                .collect::<Vec<_>>(),
+        );
+        kinds
+            .into_iter()
+            .skip(1)
+            .filter(|kind| *kind != Kind::None)
+            .map(|kind| self.type_of_kind(value, kind, 0))
+            .collect()
+    }
+
+    /// What is known about the content of a text, or of the texts in a collection.
+    pub fn text_type(&mut self, value: Value) -> TextType {
+        let facts = self.facts(value);
+        let piece = facts.traits.iter().find_map(|it| if let Trait::Piece(role) = it { Some(*role) } else { None });
+        let is_inspected = facts.traits.contains(&Trait::Inspected) || facts.parts.keys().any(|it| *it != Part::Text);
+        let mut text = TextType { topic: facts.topic, piece, is_inspected, ..TextType::default() };
+        let ends = [(Part::Item(0), Role::Prefix), (Part::Item(-1), Role::Suffix), (Part::Text, Role::Whole)];
+        let mut roles: Vec<_> =
+            ends.into_iter().filter_map(|(part, role)| Some((*facts.parts.get(&part)?, role))).collect();
+        roles.push((value, Role::Whole));
+        for part in self.with_parts(value, MAX_TEXT_LEVELS) {
+            let role = roles.iter().find(|(other, _)| self.is_same(*other, part)).map_or(Role::Inside, |it| it.1);
+            let facts = self.facts(part);
+            text.is_numeric |= facts.traits.contains(&Trait::Numeric);
+            let compared = facts.constants.iter().filter_map(text_in).map(|text| Fragment { text, role });
+            for fragment in compared.chain(facts.fragments.iter().cloned()) {
+                if !text.fragments.contains(&fragment) {
+                    text.fragments.push(fragment);
+                }
+            }
+        }
+        text
     }
 
     /// The kinds that a value may have. The most likely one comes first.
@@ -66,6 +115,20 @@ impl Graph {
         if elements.into_iter().any(|element| !self.facts(element).votes.keys().all(is_text)) {
             *votes.entry(Kind::List).or_default() += 2;
         }
+        // Elements that are compared with single characters belong to a text.
+        let is_character = |it: &Literal| matches!(it, Literal::Str(text) if text.chars().count() == 1);
+        for element in self.elements_of(value) {
+            let facts = self.facts(element);
+            let has_characters = !facts.constants.is_empty() && facts.constants.iter().all(is_character);
+            if (has_characters || facts.topic.is_some_and(|it| it.is_closed))
+                && let Some(count) = votes.get_mut(&Kind::Str)
+            {
+                *count += 1;
+            }
+        }
+        if self.facts(value).parts.contains_key(&Part::Text) && !self.text_type(value).fragments.is_empty() {
+            *votes.entry(Kind::Str).or_default() += 1;
+        }
         if self.facts(value).traits.contains(&Trait::Small) {
             votes.remove(&Kind::Float);
         }
@@ -75,7 +138,8 @@ impl Graph {
             let text_votes = votes.remove(&Kind::Str).unwrap_or_default();
             *votes.entry(Kind::Bytes).or_default() += text_votes;
         }
-        if votes.len() < 2 || is_polymorphic {
+        let kind_count = votes.keys().filter(|kind| **kind != Kind::None).count();
+        if kind_count < 2 {
             *votes.entry(Kind::Int).or_default() += 1;
             *votes.entry(Kind::Str).or_default() += 1;
         }
@@ -84,7 +148,8 @@ impl Graph {
         {
             votes.retain(|kind, _| !excluded.contains(kind));
         }
-        let most = votes.values().copied().max().unwrap_or_default();
+        let most =
+            votes.iter().filter(|(kind, _)| **kind != Kind::None).map(|(_, count)| *count).max().unwrap_or_default();
         votes.retain(|kind, count| {
             *kind == Kind::None || is_polymorphic && most < ANNOTATION_WEIGHT || *count * 10 > most
         });
@@ -103,13 +168,13 @@ impl Graph {
     fn type_of_kind(&mut self, value: Value, kind: Kind, depth: usize) -> Type {
         let facts = self.facts(value);
         let is_small = facts.traits.contains(&Trait::Small);
-        let (constants, typical) = (facts.constants.clone(), facts.typical_texts);
+        let (constants, range) = (facts.constants.clone(), facts.range);
         match kind {
             Kind::None => Type::None,
             Kind::Bool => Type::Bool,
             Kind::Int => {
                 let int = |constant| if let Literal::Int(value) = constant { Some(value) } else { None };
-                Type::Int { known: constants.into_iter().filter_map(int).collect(), is_small }
+                Type::Int { known: constants.into_iter().filter_map(int).collect(), is_small, range }
             }
             Kind::Float => Type::Float,
             Kind::Array => {
@@ -120,24 +185,11 @@ impl Graph {
             Kind::Standard(row) => Type::Expressions(STANDARD_OBJECTS[row].expressions),
             Kind::File => {
                 let content = self.part(value, Part::Element);
-                let kinds =
-                    if self.may_be(content, Kind::Bytes) { &[Kind::Bytes][..] } else { &[Kind::Str, Kind::Bytes] };
-                let file = |kind: &Kind| Type::File(Box::new(self.type_of_kind(content, *kind, depth + 1)));
-                Type::AnyOf(kinds.iter().map(file).collect())
+                let kind = if self.may_be(content, Kind::Bytes) { Kind::Bytes } else { Kind::Str };
+                Type::File(Box::new(self.type_of_kind(content, kind, depth + 1)))
             }
-            Kind::Str => {
-                let text = |constant| if let Literal::Str(text) = constant { Some(text) } else { None };
-                let parts = self.with_parts(value, MAX_TEXT_LEVELS);
-                Type::Str {
-                    typical,
-                    known: self.constants_of(value).into_iter().filter_map(text).collect(),
-                    is_numeric: parts.into_iter().any(|part| self.facts(part).traits.contains(&Trait::Numeric)),
-                }
-            }
-            Kind::Bytes => {
-                let bytes = |constant| if let Literal::Bytes(bytes) = constant { Some(bytes) } else { None };
-                Type::Bytes(self.constants_of(value).into_iter().filter_map(bytes).collect())
-            }
+            Kind::Str => Type::Str(self.text_type(value)),
+            Kind::Bytes => Type::Bytes(self.text_type(value)),
             Kind::List | Kind::Tuple | Kind::Set => self.type_of_collection(value, kind, depth),
             Kind::Iterator => Type::Iterator(self.type_of_part(value, Part::Element, depth)),
             Kind::Function => Type::Function(self.type_of_part(value, Part::Returned, depth)),
@@ -258,6 +310,12 @@ impl Evaluator<'_> {
     /// Adds the evidence of an annotation, or of the second argument of `isinstance`.
     pub fn add_declared_type(&mut self, value: Value, declared: &Expr, weight: u32) {
         match declared {
+            Expr::StringLiteral(quoted) => {
+                let _ = with_module(quoted.value.to_str(), |module| {
+                    let inner = module.statements.first().and_then(|it| it.node.as_expr_stmt());
+                    inner.into_iter().for_each(|it| self.add_declared_type(value, &it.value, weight));
+                });
+            }
             Expr::Name(name) => self.add_class(value, &name.id, weight),
             Expr::Attribute(attribute) => self.add_class(value, &attribute.attr, weight),
             Expr::NoneLiteral(_) => _ = self.graph.vote(value, &[Kind::None], weight),
@@ -291,7 +349,8 @@ impl Evaluator<'_> {
                     }
                     _ => {
                         self.add_class(value, name, weight);
-                        let is_tuple = name.eq_ignore_ascii_case("tuple");
+                        let is_tuple =
+                            name.eq_ignore_ascii_case("tuple") && !arguments.iter().any(Expr::is_ellipsis_literal_expr);
                         for (at, argument) in (0..).zip(arguments) {
                             let part = match at {
                                 _ if is_tuple => Part::Item(at),
@@ -313,20 +372,26 @@ impl Evaluator<'_> {
             "int" | "integral" => Kind::Int,
             "float" | "number" | "real" => Kind::Float,
             "bool" => Kind::Bool,
-            "str" => Kind::Str,
+            "str" | "anystr" | "text" => Kind::Str,
             "bytes" | "bytearray" => Kind::Bytes,
             "ndarray" | "arraylike" => Kind::Array,
             "dataframe" => Kind::Frame,
             "series" => Kind::Series,
             "binaryio" | "bytesio" | "io" | "stringio" | "textio" => Kind::File,
-            "list" | "sequence" | "iterable" => Kind::List,
+            "list" | "sequence" | "iterable" | "collection" | "mutablesequence" => Kind::List,
             "tuple" => Kind::Tuple,
             "set" | "frozenset" => Kind::Set,
-            "dict" | "mapping" => Kind::Dict,
+            "dict" | "mapping" | "mutablemapping" => Kind::Dict,
             "callable" => Kind::Function,
             "iterator" => Kind::Iterator,
             name if let Some(kind) = kind_named(name) => kind,
-            _ => return,
+            name => {
+                // Short names are type variables.
+                if name.len() > 3 && !matches!(name, "object" | "hashable") {
+                    self.graph.facts(value).traits.insert(Trait::UnknownClass);
+                }
+                return;
+            }
         };
         self.graph.vote(value, &[kind], weight);
     }

@@ -96,6 +96,7 @@ fn function(index: u64) -> Function {
         code: String::new(),
         context: String::new(),
         validation: false,
+        calls: Vec::new(),
         meta: serde_json::Map::new(),
     }
 }

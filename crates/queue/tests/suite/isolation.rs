@@ -62,6 +62,7 @@ fn message(index: u64) -> Message {
         code: String::new(),
         context: String::new(),
         validation: false,
+        calls: Vec::new(),
         meta: serde_json::Map::new(),
     };
     let address = Address { run_id: RunId("r".into()), seed: 0, shard: 0, index, reply_to: None };

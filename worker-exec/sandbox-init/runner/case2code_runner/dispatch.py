@@ -11,10 +11,10 @@ from .evaluation import evaluate
 from .frames import NO_TEXT, flush, number, send, send_limit, set_buffering
 from .guard import restore_names
 from .job import Job, example_order
-from .mutants import run_mutants
 from .program import build_examples, define, reseed, seed
-from .protocol import CALL, DEFINED, EVALUATION, EXAMPLE_COUNT, FINISHED, RESTRICTED, SCRIPT
+from .protocol import CALL, DEFINED, EVALUATION, EXAMPLE_COUNT, FINISHED, RESTRICTED, SCRIPT, SEARCH
 from .script import run_script
+from .search import run_round
 
 
 def call_on_examples(job: Job) -> None:
@@ -45,13 +45,6 @@ def call_on_examples(job: Job) -> None:
             call(job, function, example)
         else:
             send_limit(b"output")
-    if job.mutants:
-        restore = restore_names
-        try:
-            run_mutants(job, job.mutants, function, names)
-        except:  # noqa: E722 (the program may have shadowed `BaseException`)
-            pass  # the worker then treats the function as not measured
-        restore()
 
 
 def run(job: Job) -> None:
@@ -68,6 +61,13 @@ def run(job: Job) -> None:
         run_script(job)
     if job.kind == EVALUATION:
         evaluate(job)
+    elif job.kind == SEARCH and job.mutants:
+        restore = restore_names
+        try:
+            run_round(job, job.mutants)
+        except:  # noqa: E722 (the program may have shadowed `BaseException`)
+            pass  # the last frame of the round is missing, so the worker ends the search
+        restore()
     else:
         call_on_examples(job)
     send(FINISHED)

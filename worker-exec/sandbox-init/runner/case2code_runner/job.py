@@ -14,14 +14,16 @@ class Budget:
     """The limits of the search, from `inputs::search::BUDGET`."""
 
     max_steps: int
-    spare_steps: int
-    max_measure_steps: int
     max_candidate_steps: int
-    mean_search_steps: int
-    max_kills: int
-    min_results: int
-    max_added: int
-    max_added_text: int
+    step_factor: int
+    spare_steps: int
+    max_calls: int
+    max_finds: int
+    max_result_chars: int
+    wanted_values: int
+    wanted_per_kind: int
+    wanted_per_error: int
+    max_paths: int
 
     def __init__(self, fields: dict[str, int]) -> None:
         self.__dict__ = fields
@@ -29,9 +31,13 @@ class Budget:
 
 class MutantJob:
     program: str
-    mutant_count: int
-    candidates: list[bytes]
-    skipped_examples: list[int]
+    has_state: bool
+    goal: int
+    candidates: list[tuple[bytes, int, list[int]]]
+    first_candidate: int
+    wanted_kills: list[int]
+    seen: list[tuple[str, str]]
+    steps_left: int
     skipped_mutants: list[int]
     budget: Budget
 

@@ -6,7 +6,10 @@ EXIT_OUT_OF_MEMORY = 71
 CONTROL_FD = 3
 
 # The kinds of jobs.
-CALLS, EVALUATION, SCRIPT = 0, 1, 2
+CALLS, EVALUATION, SCRIPT, SEARCH = 0, 1, 2, 3
+# The goal of a round of the search, and how a call in it has ended.
+MEASURE, EXPLORE, SHRINK = 0, 1, 2
+TRIAL_RETURNED, TRIAL_RAISED, TRIAL_FAILED = 0, 1, 2
 # The place of a job in a stability check.
 ONLY_RUN, FIRST_RUN, SECOND_RUN = 0, 1, 2
 
@@ -17,11 +20,10 @@ FAILURE = b"X"
 EXAMPLE_COUNT = b"N"
 CALL = b"S"
 RESULT = b"R"
-MUTANTS_BEGIN = b"B"
 MUTANT = b"M"
 CANDIDATE = b"C"
-ADDED = b"A"
-KILLED = b"K"
+STEPS = b"A"
+OBSERVATION = b"K"
 PRINTED = b"T"
 FINISHED = b"Z"
 

@@ -19,7 +19,7 @@ from .job import Budget, Job
 from .lines import lines, program_code
 from .preload import preload
 from .program import compiled
-from .protocol import CALLS, CONTROL_FD, EXIT_OUT_OF_MEMORY, FIRST_RUN, SECOND_RUN
+from .protocol import CALLS, CONTROL_FD, EXIT_OUT_OF_MEMORY, EXPLORE, FIRST_RUN, SEARCH, SECOND_RUN
 from .restrict import CLONE_NEWPID, CLONE_PARENT, SIGCHLD, Filter, libc, restrict_program, restrict_runner, syscall
 from .settings import Settings
 
@@ -55,14 +55,19 @@ def warm_up() -> None:
     job.update(program="def f(x):\n    return [x]\n", examples="examples = [{'x': 1}, {'x': 2}, {}]")
     mutants = {
         "program": "def f(x):\n    return x if _mutant_ == 0 else [x]\n",
-        "mutant_count": 2,
-        "candidates": [dump_value({"x": 3})],
-        "skipped_examples": [],
+        "has_state": False,
+        "goal": EXPLORE,
+        "candidates": [(dump_value({"x": 3}), 0, [])],
+        "first_candidate": 0,
+        "wanted_kills": [1, 1],
+        "seen": [],
+        "steps_left": 100,
         "skipped_mutants": [],
         "budget": dict.fromkeys(Budget.__annotations__, 100),  # more than this program needs
     }
     for turn in [FIRST_RUN, SECOND_RUN] * 10:
-        run(Job(dict(job, run=turn, mutants=dict(mutants) if turn == FIRST_RUN else None)))
+        run(Job(dict(job, run=turn, mutants=None)))
+        run(Job(dict(job, kind=SEARCH, run=FIRST_RUN, mutants=dict(mutants))))
         compiled.clear()
     del modules["program"], modules["examples"]
     program_code.clear()

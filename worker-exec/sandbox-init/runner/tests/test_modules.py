@@ -7,24 +7,26 @@ import sys
 import unittest
 
 import case2code_runner
-from case2code_runner import guard, job, mutants, protocol, values
+from case2code_runner import guard, job, mutants, protocol, search, values
 
 
-def mutants_of_comparison(**limits):
+def observe(goal, wanted_kills, steps_left=1000):
     plan = {
         "program": "def f(x):\n    return x < 3 if _mutant_ == 0 else x >= 3 if _mutant_ == 1 else x > 3\n",
-        "mutant_count": 2,
-        "candidates": [marshal.dumps({"x": x}, 2) for x in (9, 3)],
+        "has_state": False,
+        "goal": goal,
+        "candidates": [(marshal.dumps({"x": x}, 2), 0, [1]) for x in (9, 3, 3.0)],
+        "first_candidate": 0,
+        "wanted_kills": wanted_kills,
+        "seen": [],
+        "steps_left": steps_left,
         "skipped_mutants": [],
-        "budget": dict.fromkeys(job.Budget.__annotations__, 100) | limits,
+        "budget": dict.fromkeys(job.Budget.__annotations__, 100) | {"wanted_per_kind": 0, "max_paths": 0},
     }
     fields = dict(function_name="f", program="", examples="examples = [dict(x=1), dict(x=5)]", is_unbuffered=False)
     work = job.Job(dict(fields, run=protocol.ONLY_RUN, mutants=plan))
-    return mutants.Mutants(work, work.mutants)
-
-
-def measure(subject):
-    return subject.measure([subject.expect(example, 100) for example in subject.examples])
+    found = search.observe(work, work.mutants, mutants.Mutants(work, work.mutants))
+    return [(index, killed) for index, _, killed in found]
 
 
 class Modules(unittest.TestCase):
@@ -47,10 +49,9 @@ class Modules(unittest.TestCase):
         self.assertEqual((cleared, shadowed), ({"a": 1}, {}))
 
     def test_search_finds_the_input_that_kills_a_survivor(self):
-        subject = mutants_of_comparison()
-        self.assertEqual(measure(subject), [[0], [0]])
-        self.assertEqual(list(subject.search([1], ["False", "True"], 2)), [(1, [1])])
+        self.assertEqual(observe(protocol.MEASURE, [0, 0]), [(0, [0]), (1, [1]), (2, [1])])
+        self.assertEqual(observe(protocol.EXPLORE, [0, 1]), [(1, [1])])
+        self.assertEqual(observe(protocol.SHRINK, [0, 0]), [(1, [1])])
 
     def test_limits_come_with_the_job(self):
-        self.assertEqual(measure(mutants_of_comparison(max_kills=1)), [[0], []])
-        self.assertIsNone(measure(mutants_of_comparison(max_measure_steps=0)))
+        self.assertEqual(observe(protocol.MEASURE, [0, 0], steps_left=2), [(0, [0])])

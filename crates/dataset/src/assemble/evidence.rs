@@ -1,0 +1,133 @@
+//! What each example reveals about a function. A test is fair if the shown examples reveal all that it does.
+
+use fixedbitset::FixedBitSet;
+use foldhash::HashMap;
+use python::{
+    literals::Literal,
+    presentation::{Given, constants},
+};
+
+use super::{examples::ExecutedExample, rules::Candidate};
+
+/// Something that an example reveals.
+#[derive(PartialEq, Eq, Hash)]
+enum Fact<'a> {
+    Kind(&'a str),
+    /// A statement or a branch.
+    Point(usize),
+    Line(u32),
+    ContextLine(u32),
+    Mutant(u32),
+    /// A text of the program that occurs in the input or the output.
+    Constant(usize),
+    /// The type of an argument or of the output, or a special case such as an empty value.
+    Form(&'a str, &'static str),
+}
+
+/// The facts of all examples, by numbers.
+pub(super) struct Evidence {
+    /// What each example reveals.
+    pub facts: Vec<FixedBitSet>,
+    /// The facts about the code, which a prompt should show. The others only decide which tests are fair.
+    pub essential: FixedBitSet,
+    /// The mutants of the code that an answer has to contain.
+    pub mutants: Vec<u32>,
+    /// The constants of that code.
+    pub constants: Vec<Literal>,
+}
+
+impl Evidence {
+    /// Code that is given needs no evidence.
+    pub fn new(candidate: &Candidate, given: &Given) -> Self {
+        let Candidate { executed, examples, coverage, .. } = candidate;
+        let is_open = |line: u32| !given.lines.iter().any(|lines| lines.contains(&line));
+        let mutants = (0..).zip(executed.mutants.iter().flatten()).filter(|(_, mutant)| is_open(mutant.line));
+        let mutants: Vec<u32> = mutants.map(|(index, _)| index).collect();
+        let mut open_constants = Vec::new();
+        for constant in constants(&executed.function.program()).into_iter().filter(|it| is_open(it.line)) {
+            open_constants.extend(Some(constant.value).filter(|it| !open_constants.contains(it)));
+        }
+        let texts: Vec<String> = open_constants
+            .iter()
+            .filter_map(as_written)
+            .filter(|it| it.len() > 1 && !given.source.contains(it))
+            .collect();
+        let mut numbers = HashMap::<Fact, usize>::default();
+        let mut all = Vec::new();
+        for (index, example) in examples.iter().enumerate() {
+            let mut facts = vec![Fact::Kind(example.kind())];
+            facts.extend(coverage.points(index).ones().map(Fact::Point));
+            facts.extend(example.lines.unwrap_or_default().iter().copied().map(Fact::Line));
+            facts.extend(example.context_lines.iter().copied().filter(|it| is_open(*it)).map(Fact::ContextLine));
+            facts.extend(example.killed.iter().copied().filter(|it| mutants.contains(it)).map(Fact::Mutant));
+            for (name, source) in values(example) {
+                facts.extend((0..texts.len()).filter(|at| source.contains(&texts[*at])).map(Fact::Constant));
+                facts.extend(forms(source).map(|form| Fact::Form(name, form)));
+            }
+            let number = |fact| {
+                let next = numbers.len();
+                *numbers.entry(fact).or_insert(next)
+            };
+            all.push(facts.into_iter().map(number).collect());
+        }
+        let essential = numbers.iter().filter(|(fact, _)| !matches!(fact, Fact::Form(..))).map(|(_, it)| *it).collect();
+        Self { facts: all, essential, mutants, constants: open_constants }
+    }
+
+    /// What these examples reveal together.
+    pub fn of(&self, examples: &[usize]) -> FixedBitSet {
+        let mut all = FixedBitSet::new();
+        examples.iter().for_each(|index| all.union_with(&self.facts[*index]));
+        all
+    }
+}
+
+/// The arguments, and the output under an empty name.
+pub(super) fn values<'a>(example: &ExecutedExample<'a>) -> impl Iterator<Item = (&'a str, &'a str)> + use<'a> {
+    let arguments = example.arguments.iter().map(|(name, source)| (name.as_str(), source.as_str()));
+    arguments.chain(example.result.ok().map(|output| ("", output)))
+}
+
+/// A text as it appears between the quotes of a `repr`.
+pub(super) fn as_written(constant: &Literal) -> Option<String> {
+    let source = matches!(constant, Literal::Str(_) | Literal::Bytes(_)).then(|| constant.source())?;
+    let text = source.split_once('\'')?.1.strip_suffix('\'')?;
+    Some(text.replace("\\'", "'").replace("\\\"", "\"").replace("\\U000000", "\\x"))
+}
+
+/// The type of a value, and the special cases that it is. Functions that agree otherwise often differ in these.
+fn forms(source: &str) -> impl Iterator<Item = &'static str> {
+    let is_text = source.ends_with(['\'', '"']);
+    let inner = source.trim_start_matches('b').get(1..).and_then(|it| it.strip_suffix(['\'', '"'])).unwrap_or_default();
+    let is_mark = |it: char| !it.is_alphanumeric();
+    let kind = match source.chars().next() {
+        Some('b') if is_text => "bytes",
+        _ if is_text => "str",
+        Some('[') => "list",
+        Some('(') => "tuple",
+        Some('{') => "dict or set",
+        _ if source == "None" => "None",
+        _ if source == "True" || source == "False" => "bool",
+        Some('-' | '0'..='9') if source.contains(['.', 'e']) => "float",
+        Some('-' | '0'..='9') => "int",
+        _ => "object",
+    };
+    let special = [
+        ("empty", matches!(source, "''" | "b''" | "[]" | "()" | "{}" | "set()" | "0" | "0.0")),
+        ("empty element", !is_text && source.len() > 2 && ["''", "[]", "None"].iter().any(|it| source.contains(it))),
+        ("negative", source.starts_with('-')),
+        ("exponent", kind == "float" && source.contains('e')),
+        ("not ASCII", !source.is_ascii()),
+        ("line break", source.contains("\\n")),
+        ("other escape", source.replace("\\n", "").contains('\\')),
+        ("space at an end", inner.starts_with(' ') || inner.ends_with(' ')),
+        ("line break at the end", inner.ends_with("\\n")),
+        ("mark at the start", inner.starts_with(is_mark)),
+        ("mark at the end", inner.ends_with(is_mark)),
+        ("repeated mark", inner.chars().zip(inner.chars().skip(1)).any(|(a, b)| a == b && is_mark(a))),
+        ("capital", inner.contains(char::is_uppercase)),
+        ("digit", inner.contains(char::is_numeric)),
+        ("space", inner.contains(' ')),
+    ];
+    special.into_iter().filter(|(_, applies)| *applies).map(|(form, _)| form).chain([kind])
+}

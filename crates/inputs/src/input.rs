@@ -1,0 +1,60 @@
+//! The arguments of one call.
+
+use python::literals::{Literal, strings::quote};
+
+use crate::Parameter;
+
+/// The arguments of one call: names and values.
+#[derive(Clone, Debug, PartialEq)]
+pub struct Input(pub Vec<(String, Literal)>);
+
+impl Input {
+    /// Reads the name and the source of each argument.
+    pub fn parse(arguments: &[(String, String)]) -> Option<Self> {
+        let argument = |(name, source): &(String, String)| Some((name.clone(), Literal::parse_with_code(source)?));
+        arguments.iter().map(argument).collect::<Option<_>>().map(Self)
+    }
+
+    /// Sets an argument. The arguments keep the order of the parameters.
+    pub(crate) fn set(&mut self, name: &str, value: Literal, parameters: &[Parameter]) {
+        self.0.retain(|(other, _)| other != name);
+        self.0.push((name.to_owned(), value));
+        self.0.sort_by_key(|(name, _)| parameters.iter().position(|parameter| parameter.name == *name));
+    }
+
+    /// About as many as the characters that a reader sees.
+    pub(crate) fn size(&self) -> usize {
+        let mut size = 0;
+        let mut add = |value: &Literal| {
+            size += 2 + match value {
+                Literal::Str(text) => text.len(),
+                Literal::Bytes(bytes) => bytes.len(),
+                Literal::Int(_) | Literal::Float(_) => value.source().len(),
+                _ => 1,
+            }
+        };
+        self.0.iter().for_each(|(_, value)| value.walk(&mut add));
+        size
+    }
+
+    /// The input as a line of a Python list.
+    pub fn line(&self) -> String {
+        format!("    {},\n", self.source())
+    }
+
+    fn source(&self) -> String {
+        let arguments = self.0.iter().map(|(name, value)| format!("{}: {}", quote(name), value.source()));
+        format!("{{{}}}", arguments.collect::<Vec<_>>().join(", "))
+    }
+
+    /// The arguments in the format of Python's module `marshal`. They are a dict if all of them are literals, and
+    /// otherwise a string with the source code of that dict.
+    pub fn marshalled(&self) -> Vec<u8> {
+        if !self.0.iter().any(|(_, value)| value.has_code()) {
+            return Literal::marshalled_dict(self.0.iter().map(|(name, value)| (name.as_str(), value)));
+        }
+        let mut bytes = Vec::new();
+        Literal::Str(self.source()).marshal(&mut bytes);
+        bytes
+    }
+}

@@ -1,0 +1,111 @@
+//! Writes the first inputs of a function without a model. Calls that people wrote come first, and set the domain.
+
+use records::{Function, Origin};
+use runtime::random::Random;
+
+use crate::{
+    Input, Parameter, Type,
+    domain::{Domain, sort},
+    facts::ProgramFacts,
+    inference::names::words,
+    parameter_types, random_arguments,
+};
+
+const INPUTS: usize = 20;
+/// Maximum number of attempts to write distinct inputs. A single bool allows only two.
+const MAX_ATTEMPTS: usize = 80;
+/// With this many known calls, changed copies of them are better than guesses.
+const ENOUGH_CALLS: usize = 5;
+
+/// Names of parameters whose first one is not larger than the second.
+const BOUNDS: [(&str, &str); 8] = [
+    ("lo", "hi"),
+    ("low", "high"),
+    ("lower", "upper"),
+    ("min", "max"),
+    ("minimum", "maximum"),
+    ("start", "end"),
+    ("start", "stop"),
+    ("left", "right"),
+];
+
+/// The known calls of a function, followed by inputs that rules write.
+///
+/// # Errors
+/// The text says why there are none.
+pub fn first_inputs(function: &Function, random: &mut Random) -> Result<Vec<Input>, String> {
+    let program = function.program();
+    let parameters =
+        parameter_types(&program, &function.name).map_err(|error| format!("the source cannot be analysed: {error}"))?;
+    if parameters.is_empty() {
+        return Err("the function has no parameter that can be passed by name".into());
+    }
+    let calls = |are_hints: bool| -> Vec<Input> {
+        let calls = function.calls.iter().filter(|call| (call.origin == Origin::Rules) == are_hints);
+        calls.filter_map(|call| Input::parse(&call.arguments)).collect()
+    };
+    let (mut inputs, hints) = (calls(false), calls(true));
+    if inputs.len() >= ENOUGH_CALLS {
+        return Ok(inputs);
+    }
+    let domain = Domain::of(&inputs, &parameters, &ProgramFacts::of(&program));
+    for attempt in 0..MAX_ATTEMPTS {
+        let mut input = guess(function, &parameters, random);
+        // Hints may be wrong, so some inputs do without them.
+        if let Some(hint) = hints.get(attempt % (hints.len() + 2)) {
+            hint.0.iter().for_each(|(name, value)| input.set(name, value.clone(), &parameters));
+        }
+        if domain.admits(&input) && !inputs.contains(&input) {
+            inputs.push(input);
+        }
+        if inputs.len() == INPUTS {
+            break;
+        }
+    }
+    Ok(inputs)
+}
+
+/// Random arguments with the order that the names ask for.
+pub(crate) fn guess(function: &Function, parameters: &[Parameter], random: &mut Random) -> Input {
+    let Input(mut arguments) = random_arguments(parameters, random);
+    let name = words(&function.name).concat();
+    let needs_order =
+        ["bisect", "binarysearch", "bsearch", "insort", "mergesorted", "searchsorted", "lowerbound", "upperbound"];
+    for (parameter, value) in &mut arguments {
+        if needs_order.iter().any(|it| name.contains(it)) || parameter.starts_with("sorted") || parameter == "heap" {
+            sort(value);
+        }
+    }
+    let mut input = Input(arguments);
+    if let Some((low, high)) = reversed_bounds(&input) {
+        (input.0[low].1, input.0[high].1) = (input.0[high].1.clone(), input.0[low].1.clone());
+    }
+    input
+}
+
+/// The positions of a lower and an upper bound that are in the wrong order.
+pub(crate) fn reversed_bounds(Input(arguments): &Input) -> Option<(usize, usize)> {
+    let find = |word: &str| arguments.iter().position(|(name, _)| name.split('_').any(|it| it == word));
+    let number = |at: usize| crate::domain::number(&arguments[at].1);
+    BOUNDS.iter().filter(|_| arguments.len() > 1).find_map(|(low, high)| {
+        let (low, high) = (find(low)?, find(high)?);
+        (number(low)? > number(high)?).then_some((low, high))
+    })
+}
+
+/// Whether rules need not guess: all parameters are evidently plain numbers or truth values, with names that give them
+/// no unit or meaning.
+pub fn has_evident_domain(function: &Function) -> bool {
+    let is_plain = |parameter: &Parameter| {
+        let has_plain_name = words(&parameter.name).iter().all(|it| it.len() == 1 || it == "num" || it == "number");
+        match parameter.kind {
+            Type::Bool => true,
+            Type::Int { .. } | Type::Float => {
+                has_plain_name && !parameter.text.is_numeric && !parameter.text.is_inspected
+            }
+            _ => false,
+        }
+    };
+    let parameters = parameter_types(&function.program(), &function.name).unwrap_or_default();
+    !parameters.is_empty() && parameters.iter().all(|it| it.has_evidence && !it.has_unknown_class && is_plain(it))
+}

@@ -1,0 +1,98 @@
+"""Carries out one round of the search for inputs. `crates/inputs/src/search.rs` plans the rounds."""
+
+from __future__ import annotations
+
+from marshal import loads as load_value
+
+from .frames import field, flush, number, send
+from .job import Job, MutantJob
+from .mutants import TOO_SLOW, Mutants, Trial
+from .program import build_examples
+from .protocol import CANDIDATE, EXPLORE, MEASURE, OBSERVATION, STEPS, TRIAL_FAILED, TRIAL_RAISED, TRIAL_RETURNED
+
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from collections.abc import Iterator
+
+    from .mutants import Builder
+
+CALLS_PER_FRAME = 400  # Each frame restarts the clock of the time limit.
+
+
+def builder(candidate: bytes) -> Builder:
+    if candidate[:1] == b"{":  # a marshalled dict; all others are its source
+        return lambda names: load_value(candidate)
+    code = compile(load_value(candidate), "<examples>", "eval", 0, True)
+    return lambda names: eval(code, names)
+
+
+def example_builder(job: Job, index: int) -> Builder:
+    return lambda names: build_examples(job, dict(names))[index]
+
+
+class Wanted:
+    """What the examples so far do not show often enough."""
+
+    def __init__(self, plan: MutantJob) -> None:
+        self.budget = plan.budget
+        self.kills = {mutant: count for mutant, count in enumerate(plan.wanted_kills) if count}
+        self.results: dict[str, int] = {}
+        self.paths: dict[str, int] = {}
+        for result, path in plan.seen:
+            self.add(result, path, [])
+
+    def add(self, result: str, path: str, killed: list[int]) -> None:
+        self.results[result] = self.results.get(result, 0) + 1
+        self.paths[path] = self.paths.get(path, 0) + 1
+        self.kills = {it: count - (it in killed) for it, count in self.kills.items() if count > (it in killed)}
+
+    def is_shown_by(self, trial: Trial) -> bool:
+        budget, count = self.budget, self.results.get(trial.result, 0)
+        if trial.result in ("None", "True", "False"):
+            is_rare = count < budget.wanted_per_kind
+        elif trial.result[:1] == "!" or count and len(self.results) < budget.wanted_per_kind:
+            is_rare = count < budget.wanted_per_error
+        else:
+            is_rare = not count and len(self.results) < budget.wanted_values
+        is_rare = is_rare or self.paths.get(trial.path, 0) < 2 and len(self.paths) < budget.max_paths
+        return is_rare or any(map(trial.kills, sorted(trial.reached.intersection(self.kills))))
+
+
+def observe(job: Job, plan: MutantJob, mutants: Mutants) -> Iterator[tuple[int, Trial, list[int] | None]]:
+    """Yields the inputs to report: the index of each, its trial, and the mutants that it kills unless it has failed."""
+    budget, wanted, finished_groups, finds, next_frame = plan.budget, Wanted(plan), set(), 0, 0
+    count = len(plan.candidates or build_examples(job, dict(mutants.shared)))
+    for index in range(plan.first_candidate, count):
+        if mutants.steps > plan.steps_left or mutants.calls > budget.max_calls or finds == budget.max_finds:
+            return
+        source, group, required = plan.candidates[index] if plan.candidates else (b"", 0, [])
+        if group in finished_groups:
+            continue
+        if job.is_unbuffered or mutants.calls >= next_frame:
+            send(CANDIDATE, number(index))
+            flush()
+            next_frame = mutants.calls + CALLS_PER_FRAME
+        build = builder(source) if source else example_builder(job, index)
+        trial = Trial(mutants, build, budget.max_steps if plan.goal == MEASURE else budget.max_candidate_steps)
+        if plan.goal == MEASURE:
+            if trial.result != TOO_SLOW:
+                yield index, trial, trial.killed() if trial.is_valid else None
+        elif not trial.is_valid or len(trial.result) > budget.max_result_chars:
+            continue
+        elif plan.goal == EXPLORE:
+            if wanted.is_shown_by(trial) and (killed := trial.killed()) is not None:
+                wanted.add(trial.result, trial.path, killed)
+                finds += 1
+                yield index, trial, killed
+        elif trial.reached.issuperset(required) and all(map(trial.kills, required)):
+            finished_groups.add(group)
+            yield index, trial, trial.killed()
+
+
+def run_round(job: Job, plan: MutantJob) -> None:
+    mutants = Mutants(job, plan)
+    for index, trial, killed in observe(job, plan, mutants):
+        status = TRIAL_FAILED if killed is None else TRIAL_RAISED if trial.result[:1] == "!" else TRIAL_RETURNED
+        result = field(trial.result[: plan.budget.max_result_chars])
+        send(OBSERVATION, number(index), number(status), result, field(trial.path), *map(number, killed or ()))
+    send(STEPS, number(min(mutants.steps, plan.steps_left)))
