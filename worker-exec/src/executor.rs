@@ -231,7 +231,9 @@ impl Stage for Executor {
                     true => Some(self.pool.run_function(id, &second_job(&job, &first)).await?),
                     false => None,
                 };
-                Verdict::Pass(self.executed_function(&input, first, second, findings, origin_of))
+                let executed = self.executed_function(&input, first, second, findings, origin_of);
+                self.metrics().count_outcomes(&executed);
+                Verdict::Pass(executed)
             }
         };
         Ok(with_repair_request(&input, verdict))

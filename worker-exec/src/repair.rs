@@ -15,7 +15,7 @@ const ERRORS_OF_THE_FUNCTION: [&str; 3] = ["NameError", "ModuleNotFoundError", "
 const MIN_USEFUL_INPUTS: usize = 3;
 /// The inputs show too little if they leave more than this share of the mutants alive. By default, `assemble` then rejects
 /// the function.
-const MAX_ALIVE_PERCENT: usize = 20;
+const MAX_ALIVE_PERCENT: usize = 30;
 /// Number of surviving mutants that the description shows.
 const MAX_MUTANTS_SHOWN: usize = 3;
 

@@ -24,9 +24,10 @@ struct Property {
     is_checked: fn(&ProgramFacts) -> bool,
 }
 
-static PROPERTIES: [Property; 11] = [
+static PROPERTIES: [Property; 12] = [
     Property { holds: |it| Some(number(it)? >= 0.0), min_support: 1, is_checked: |it| it.checks_signs },
     Property { holds: |it| Some(number(it)? <= 1.0), min_support: 4, is_checked: |it| it.checks_signs },
+    Property { holds: is_interval, min_support: 6, is_checked: |_| false },
     Property { holds: is_sorted, min_support: 2, is_checked: |_| false },
     Property { holds: |it| row_lengths(it).map(|(_, min, max)| min == max), min_support: 1, is_checked: |_| false },
     Property {
@@ -241,6 +242,11 @@ fn is_sorted(value: &Literal) -> Option<bool> {
     if orders.contains(&Ordering::Greater) { Some(false) } else { (items.len() > 2).then_some(true) }
 }
 
+fn is_interval(value: &Literal) -> Option<bool> {
+    let [start, end] = elements(value)? else { return None };
+    Some(number(start)? <= number(end)?)
+}
+
 /// The number of rows of a matrix, and the lengths of the shortest and the longest one.
 fn row_lengths(value: &Literal) -> Option<(usize, usize, usize)> {
     let lengths: Vec<usize> = elements(value)?.iter().map(|row| Some(elements(row)?.len())).collect::<Option<_>>()?;
@@ -262,7 +268,7 @@ fn consists_of(value: &Literal, is_allowed: fn(char) -> bool) -> Option<bool> {
 }
 
 /// Dates, versions and account numbers are.
-fn is_mostly_digits(value: &Literal) -> Option<bool> {
+pub fn is_mostly_digits(value: &Literal) -> Option<bool> {
     let count = |is_counted: fn(char) -> bool| Some(text(value)?.matches(is_counted).count());
     Some(count(char::is_numeric)? >= count(char::is_alphabetic)?.max(1))
 }

@@ -33,10 +33,12 @@ impl ProgramFacts {
         let mut facts = Self::default();
         // A program with a syntax error has no facts.
         let _ = with_module(program, |module| module.statements.iter().for_each(|it| facts.visit_stmt(it.node)));
-        let is_format = |text: &str| text.len() > 1 && text.contains(['%', '{']);
+        let is_format_or_table =
+            |text: &str| text.len() > 1 && text.contains(['%', '{']) || text.matches(char::is_numeric).count() > 4;
         for constant in constants(program) {
             facts.numbers.extend(number(&constant.value).filter(|it| !facts.numbers.contains(it)));
-            let text = text_in(&constant.value).filter(|it| (1..=MAX_TEXT_BYTES).contains(&it.len()) && !is_format(it));
+            let text = text_in(&constant.value)
+                .filter(|it| (1..=MAX_TEXT_BYTES).contains(&it.len()) && !is_format_or_table(it));
             facts.texts.extend(text.filter(|it| !facts.texts.contains(it)));
         }
         facts

@@ -135,14 +135,26 @@ pub fn imports_for_inputs(function: &Function, packages: &[String]) -> String {
 impl Parameter {
     /// Whether rules can only pass something that stands in for a real argument.
     pub fn needs_stand_in(&self) -> bool {
-        self.has_unknown_class || self.kind.is_stand_in()
+        // Any value suits a parameter with such a name.
+        let is_general = names::words(&self.name)
+            .iter()
+            .all(|it| it.len() == 1 || names::has_word("val value item element default target", it));
+        let is_unknown =
+            !self.has_evidence && !is_general && matches!(self.kind.first(), Type::Int { range: None, .. });
+        self.has_unknown_class || is_unknown || self.kind.is_stand_in()
     }
 }
 
 impl Type {
+    /// The most likely type.
+    pub(crate) fn first(&self) -> &Self {
+        if let Self::AnyOf(kinds) = self { &kinds[0] } else { self }
+    }
+
     fn is_stand_in(&self) -> bool {
         match self {
             Self::Object(_) | Self::Function(_) => true,
+            Self::Expressions(sources) => *sources == objects::STANDARD_OBJECTS[0].expressions,
             Self::AnyOf(kinds) => kinds[0].is_stand_in(),
             Self::List(element, _) | Self::Iterator(element) => element.is_stand_in(),
             _ => false,
@@ -206,7 +218,7 @@ pub fn parameter_types(program: &str, name: &str) -> Result<Vec<Parameter>, Synt
                 },
                 other_kinds: evaluator.graph.other_types_of(value),
                 text: evaluator.graph.text_type(value),
-                has_evidence: most_votes.is_some(),
+                has_evidence: most_votes.is_some() || names::usual_kind(&name).is_some(),
                 has_unknown_class,
                 constants: evaluator.graph.constants_of(value),
                 name,

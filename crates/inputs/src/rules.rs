@@ -5,7 +5,7 @@ use runtime::random::Random;
 
 use crate::{
     Input, Parameter, Type,
-    domain::{Domain, sort},
+    domain::{Domain, is_mostly_digits, sort},
     facts::ProgramFacts,
     inference::names::words,
     parameter_types, random_arguments,
@@ -40,21 +40,13 @@ pub fn first_inputs(function: &Function, random: &mut Random) -> Result<Vec<Inpu
     if parameters.is_empty() {
         return Err("the function has no parameter that can be passed by name".into());
     }
-    let calls = |are_hints: bool| -> Vec<Input> {
-        let calls = function.calls.iter().filter(|call| (call.origin == Origin::Rules) == are_hints);
-        calls.filter_map(|call| Input::parse(&call.arguments)).collect()
-    };
-    let (mut inputs, hints) = (calls(false), calls(true));
+    let (mut inputs, hints) = (known_inputs(function, false), known_inputs(function, true));
     if inputs.len() >= ENOUGH_CALLS {
         return Ok(inputs);
     }
     let domain = Domain::of(&inputs, &parameters, &ProgramFacts::of(&program));
-    for attempt in 0..MAX_ATTEMPTS {
-        let mut input = guess(function, &parameters, random);
-        // Hints may be wrong, so some inputs do without them.
-        if let Some(hint) = hints.get(attempt % (hints.len() + 2)) {
-            hint.0.iter().for_each(|(name, value)| input.set(name, value.clone(), &parameters));
-        }
+    for _ in 0..MAX_ATTEMPTS {
+        let input = guess(function, &parameters, &hints, random);
         if domain.admits(&input) && !inputs.contains(&input) {
             inputs.push(input);
         }
@@ -65,8 +57,14 @@ pub fn first_inputs(function: &Function, random: &mut Random) -> Result<Vec<Inpu
     Ok(inputs)
 }
 
-/// Random arguments with the order that the names ask for.
-pub(crate) fn guess(function: &Function, parameters: &[Parameter], random: &mut Random) -> Input {
+/// The complete calls that people wrote, or the hints.
+pub(crate) fn known_inputs(function: &Function, are_hints: bool) -> Vec<Input> {
+    let calls = function.calls.iter().filter(|call| (call.origin == Origin::Rules) == are_hints);
+    calls.filter_map(|call| Input::parse(&call.arguments)).collect()
+}
+
+/// Random arguments with the order that the names ask for. Values from `hints` take the place of most of them.
+pub(crate) fn guess(function: &Function, parameters: &[Parameter], hints: &[Input], random: &mut Random) -> Input {
     let Input(mut arguments) = random_arguments(parameters, random);
     let name = words(&function.name).concat();
     let needs_order =
@@ -77,6 +75,12 @@ pub(crate) fn guess(function: &Function, parameters: &[Parameter], random: &mut 
         }
     }
     let mut input = Input(arguments);
+    for (name, value) in hints.get(random.below(hints.len())).into_iter().flat_map(|hint| &hint.0) {
+        // Rules cannot guess the form of a code, such as an account number.
+        if is_mostly_digits(value) == Some(true) || random.chance((40 + 10 * hints.len()).min(90)) {
+            input.set(name, value.clone(), parameters);
+        }
+    }
     if let Some((low, high)) = reversed_bounds(&input) {
         (input.0[low].1, input.0[high].1) = (input.0[high].1.clone(), input.0[low].1.clone());
     }

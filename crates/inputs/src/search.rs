@@ -8,10 +8,15 @@ use std::{collections::BTreeMap, time::Duration};
 use records::{Function, Origin};
 use runtime::random::Random;
 
-use crate::{Input, Variations, rules::guess, shrink::simpler_inputs, variations::written_inputs};
+use crate::{
+    Input, Variations,
+    rules::{guess, known_inputs},
+    shrink::simpler_inputs,
+    variations::written_inputs,
+};
 
-/// Each mutant should be killed by one example to show, and by two to test an answer with.
-const WANTED_KILLS: u32 = 3;
+/// Each mutant should be killed by two examples to show, and by two to test an answer with.
+const WANTED_KILLS: u32 = 4;
 /// Number of inputs in a round.
 const CANDIDATES: usize = 160;
 /// Calls with data frames are far slower than others.
@@ -207,17 +212,17 @@ impl<'a> Search<'a> {
         let variations = &mut self.variations;
         let count = if variations.facts.imports_pandas { CANDIDATES_WITH_PANDAS } else { CANDIDATES };
         let is_stuck = variations.parents.is_empty();
-        let mut inputs = Vec::new();
+        let (mut inputs, hints) = (Vec::new(), if is_stuck { Vec::new() } else { known_inputs(self.function, true) });
         for _ in 0..if self.are_guessed { count / 4 } else { 0 } {
             let mut parameters = std::borrow::Cow::from(&variations.parameters);
             // No input works, so the types were probably wrong.
-            if is_stuck {
+            if is_stuck && inputs.len() > count / 16 {
                 for parameter in parameters.to_mut() {
                     let other = parameter.other_kinds.get(variations.random.below(parameter.other_kinds.len() + 2));
                     parameter.kind = other.unwrap_or(&parameter.kind).clone();
                 }
             }
-            let input = guess(self.function, &parameters, &mut variations.random);
+            let input = guess(self.function, &parameters, &hints, &mut variations.random);
             inputs.extend(variations.accepts(&input).then_some(input));
         }
         self.guesses = inputs.len();

@@ -18,6 +18,8 @@ pub enum Role {
     Suffix,
     /// At one end or at both.
     Around,
+    /// After this many characters.
+    At(usize),
     Separator,
     Inside,
 }
@@ -94,7 +96,8 @@ impl TextType {
 
     /// A new text. `pieces` are other arguments that the function looks for in it.
     pub(crate) fn write(&self, pieces: &[Fragment], random: &mut Random) -> String {
-        let (wholes, parts): (Vec<_>, Vec<_>) = self.fragments.iter().partition(|it| it.role == Role::Whole);
+        let (wholes, parts): (Vec<_>, Vec<_>) =
+            self.fragments.iter().filter(|it| !it.text.is_empty()).partition(|it| it.role == Role::Whole);
         if !wholes.is_empty()
             && random.chance(
                 if self.is_inspected { 15 } else { 30 } * wholes.len().min(if self.is_inspected { 4 } else { 3 }),
@@ -156,6 +159,10 @@ impl TextType {
             .find(|pair| part.len() == 1 && pair.contains(part));
         match fragment.role {
             Role::Whole => part.to_owned(),
+            Role::At(start) => {
+                let before: String = text.chars().chain(std::iter::repeat('0')).take(start).collect();
+                before.chars().chain(part.chars()).chain(text.chars().skip(start + part.len())).collect()
+            }
             Role::Prefix | Role::Suffix | Role::Around if let Some(pair) = closing.filter(|_| random.chance(75)) => {
                 [&pair[..1], text, &pair[1..]].concat()
             }
@@ -188,7 +195,7 @@ impl TextType {
         if !self.fragments.is_empty() && random.chance(40) {
             let Fragment { text: part, role } = random.pick(&self.fragments).clone();
             // In another place, it shows that the place matters.
-            let role = if random.chance(20) { *random.pick(&[Role::Prefix, Role::Suffix, Role::Inside]) } else { role };
+            let role = if random.chance(15) { *random.pick(&[Role::Prefix, Role::Suffix, Role::Inside]) } else { role };
             return self.with_fragment(text, &Fragment { text: part, role }, random);
         }
         if !constants.is_empty() && random.chance(15) {

@@ -114,7 +114,7 @@ impl<'r> ValueWriter<'r> {
             }
             Type::Int { known, is_small, .. } => self.int(known, *is_small || depth > 0).to_string(),
             // Many floats are shares or probabilities.
-            Type::Float if self.random.chance(30) => format!("0.{}", self.random.between(1, 9)),
+            Type::Float if self.random.chance(45) => format!("0.{}", self.random.between(1, 9)),
             Type::Float => {
                 let fraction = *self.random.pick(&["0", "25", "5", "75"]);
                 format!("{}.{fraction}", self.random.below(100))
@@ -230,11 +230,11 @@ impl<'r> ValueWriter<'r> {
             let offset = *self.random.pick(&[0, 0, 1]);
             return self.random.pick(&known).saturating_add(offset);
         }
-        match self.random.below(6) {
+        match self.random.below(12) {
             _ if is_small => self.random.between(1, 9),
-            0..=2 => self.random.between(0, 12),
-            3 | 4 => self.random.between(10, 100),
-            _ => self.random.between(100, 2500),
+            0..=5 => self.random.between(0, 12),
+            6..=10 => self.random.between(10, 100),
+            _ => self.random.between(100, 999),
         }
     }
 }

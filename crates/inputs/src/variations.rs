@@ -113,7 +113,8 @@ impl Variations {
         input.0.iter().for_each(|(_, value)| value.walk(&mut |it| neighbours.push(it)));
         let parameter = parameters.iter().find(|parameter| parameter.name == *name);
         input.0[at].1 =
-            ValueChanger { parameter, neighbours: &neighbours, facts, random }.value(value, domain.shape(name));
+            ValueChanger { parameter, kind: parameter.map(|it| &it.kind), neighbours: &neighbours, facts, random }
+                .value(value, domain.shape(name));
     }
 }
 

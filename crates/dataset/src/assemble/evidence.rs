@@ -125,6 +125,7 @@ fn forms(source: &str) -> impl Iterator<Item = &'static str> {
         ("mark at the start", inner.starts_with(is_mark)),
         ("mark at the end", inner.ends_with(is_mark)),
         ("repeated mark", inner.chars().zip(inner.chars().skip(1)).any(|(a, b)| a == b && is_mark(a))),
+        ("quote", inner.contains(['\'', '"'])),
         ("capital", inner.contains(char::is_uppercase)),
         ("digit", inner.contains(char::is_numeric)),
         ("space", inner.contains(' ')),

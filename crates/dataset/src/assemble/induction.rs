@@ -25,6 +25,8 @@ const MIN_FAILED_TESTS: usize = 2;
 /// Helpers stay a part of the task only if they are this short, and if the shown examples kill this share of their mutants.
 const MAX_HELPER_LINES: usize = 6;
 const MIN_HELPER_SCORE: f64 = 0.95;
+/// Guessed inputs need a higher mutation score. Their survivors are more often cases that real callers have.
+const FACTOR_FOR_GUESSES: f64 = 1.2;
 /// Nobody infers a longer function from a dozen examples.
 const MAX_STATEMENTS: usize = 24;
 /// So many constants may be neither usual nor visible in the prompt. An answer can compute a few from the examples.
@@ -61,8 +63,13 @@ pub(super) fn plan(
             if nth + 1 < choices.len() && !draft.shows_helpers() {
                 break;
             }
-            let checks: [(Reason, &dyn Fn() -> Option<String>); 3] = [
+            let checks: [(Reason, &dyn Fn() -> Option<String>); 4] = [
                 (Reason::Undetermined, &|| draft.undetermined(settings.min_mutation_score)),
+                (Reason::GuessedInputs, &|| {
+                    draft
+                        .undetermined((settings.min_mutation_score * FACTOR_FOR_GUESSES).min(1.0))
+                        .filter(|_| candidate.has_guessed_inputs() && !skipped.contains(&Reason::Undetermined))
+                }),
                 (Reason::NotInferable, &|| draft.not_inferable()),
                 (Reason::WeakTests, &|| draft.weak_tests()),
             ];
@@ -137,8 +144,21 @@ impl Draft<'_> {
         };
         let unreached: Vec<_> = coverage.unreached_statements(shown).into_iter().filter_map(first_line).collect();
         // One guard against arguments outside the domain does no harm.
-        if unreached.len() > 1 || unreached.first().is_some_and(|it| !it.starts_with("raise") && **it != "pass") {
+        if unreached.len() > 1
+            || unreached
+                .first()
+                .is_some_and(|it| !["raise", "_raise", "pass", "print("].iter().any(|start| it.starts_with(start)))
+        {
             return Some(format!("no shown example runs `{}`", unreached[0]));
+        }
+        let rare = |it: &&usize| {
+            examples[**it].returns()
+                && shown.iter().filter(|other| examples[**other].kind() == examples[**it].kind()).count() == 1
+        };
+        if let Some(index) = shown.iter().find(rare).filter(|_| {
+            shown.len() > 4 && shown.iter().map(|it| &examples[*it].outcome_key).collect::<BTreeSet<_>>().len() == 2
+        }) {
+            return Some(format!("only one shown example returns {:.50}", examples[*index].outcome_key));
         }
         // An answer that misses what they reveal would earn the full reward.
         let all: Vec<usize> = (0..examples.len()).collect();
@@ -157,7 +177,9 @@ impl Draft<'_> {
             visible.chain([self.given.source.as_str(), signature]).collect::<Vec<_>>().join(" ").to_lowercase();
         let hidden: Vec<String> =
             self.evidence.constants.iter().filter(|it| is_hidden(it, &visible)).map(Literal::source).collect();
-        (hidden.len() > MAX_HIDDEN_CONSTANTS)
+        // A number can be computed from the examples, but a word cannot.
+        let has_word = hidden.iter().any(|it| it.matches(char::is_alphabetic).count() > 3);
+        (has_word || hidden.len() > MAX_HIDDEN_CONSTANTS)
             .then(|| format!("nothing reveals the constants {:.100}", hidden.join(", ")))
     }
 
@@ -214,9 +236,23 @@ fn is_hidden(constant: &Literal, visible: &str) -> bool {
         // Formats and names of encodings do not appear as they are.
         _ => as_written(constant).is_some_and(|text| {
             let text = text.to_lowercase();
-            let is_codec = ["utf", "ascii", "latin", "ignore", "replace", "strict", "big", "little"]
-                .iter()
-                .any(|it| text.starts_with(it));
+            let is_codec = [
+                "utf",
+                "ascii",
+                "latin",
+                "ignore",
+                "replace",
+                "strict",
+                "big",
+                "nfc",
+                "nfk",
+                "surrogate",
+                "iso-",
+                "__",
+                "little",
+            ]
+            .iter()
+            .any(|it| text.starts_with(it));
             !text.contains(['%', '{']) && !is_codec && !visible.contains(text.trim())
         }),
     }

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use inputs::parameter_types;
 use python::{
     literals::repr,
-    presentation::{triviality, unused_parameters},
+    presentation::{interpreter_detail, triviality, unused_parameters},
 };
 use records::{ExecutedFunction, Origin, Outcome, reason::Reason};
 use runtime::profile::Profile;
@@ -61,6 +61,11 @@ pub(super) fn rules_of(profile: Profile) -> &'static [Rule] {
 }
 
 impl Candidate<'_> {
+    /// Whether neither people nor a model have written an input.
+    pub fn has_guessed_inputs(&self) -> bool {
+        self.examples.iter().all(|example| example.origin >= Some(Origin::Rules))
+    }
+
     fn returning_examples(&self) -> impl Iterator<Item = &ExecutedExample<'_>> {
         self.examples.iter().filter(|example| example.returns())
     }
@@ -103,7 +108,9 @@ fn global_state(candidate: &Candidate<'_>) -> Option<String> {
 
 fn unstable(candidate: &Candidate<'_>) -> Option<String> {
     let is_unstable = candidate.executed.stable == Some(false);
-    is_unstable.then(|| "a second execution under other conditions gave other outcomes".to_owned())
+    is_unstable
+        .then(|| "a second execution under other conditions gave other outcomes".to_owned())
+        .or_else(|| Some(format!("`{}` depends on the interpreter", interpreter_detail(&candidate.program.source)?)))
 }
 
 /// An exception counts as an example only if the function raises it itself.
@@ -145,10 +152,10 @@ fn identity(candidate: &Candidate<'_>) -> Option<String> {
     Some(format!("`{name}` comes back unchanged in all {} examples", candidate.returning_examples().count()))
 }
 
-/// Applies if neither people nor a model have written an input, and rules cannot know what a caller passes.
+/// Applies if rules cannot know what a caller passes.
 fn guessed_inputs(candidate: &Candidate<'_>) -> Option<String> {
     let Candidate { examples, program: Program { source, function_name, .. }, .. } = candidate;
-    if examples.iter().any(|example| example.origin < Some(Origin::Rules)) {
+    if !candidate.has_guessed_inputs() {
         return None;
     }
     let unused = unused_parameters(source, function_name);

@@ -68,6 +68,10 @@ pub(super) fn strict(
             } else if new > 0 {
                 return Some((true, new as f64 / costs[index]));
             }
+            // One example does not show when a rare result occurs.
+            if example.returns() && of_kind(&shown, index) < 2 && kind_left > TESTS_PER_KIND {
+                return Some((true, 0.1 / costs[index]));
+            }
             let is_long = bytes + example.size_bytes > MAX_SHOWN_BYTES && shown.len() >= range.min;
             if shown.len() >= count || is_long || kind_left <= TESTS_PER_KIND && shown.len() >= 3 {
                 return None;
@@ -78,10 +82,14 @@ pub(super) fn strict(
             let alike = shown.iter().filter(|it| is_alike(&examples[**it])).count();
             // A second example confirms a rule, but the last one is needed to test it.
             let confirms = essential().filter(|it| times_shown[*it] == 1).count() as f64;
-            let is_last_test = essential().any(|it| times_left[it] == 1);
+            let needed_as_test = match essential().map(|it| times_left[it]).min() {
+                Some(1) => 9,
+                Some(2) => 3,
+                _ => 0,
+            };
             let new_forms = facts.ones().filter(|it| times_shown[*it] == 0 && times_left[*it] > 1).count() as f64;
             let is_unchanged = example.arguments.iter().any(|(_, source)| *source == example.outcome_key);
-            let penalty = (1 + alike * alike + usize::from(is_unchanged) + 9 * usize::from(is_last_test)) as f64;
+            let penalty = (1 + alike * alike + usize::from(is_unchanged) + needed_as_test) as f64;
             Some((false, (1.0 + confirms + new_forms).sqrt() / penalty / costs[index]))
         };
         let merits = others.iter().enumerate().filter_map(|(place, index)| Some((merit(*index)?, place)));
@@ -101,6 +109,9 @@ pub(super) fn strict(
     for index in others {
         let facts = || evidence.facts[index].intersection(&evidence.essential);
         let max_of_kind = if examples[index].returns() { MAX_HELD_OUT / 2 } else { MAX_TESTS_PER_ERROR };
+        // The finds of the search are corner cases, in which reasonable answers differ most.
+        let max_of_kind =
+            if examples[index].origin == Some(Origin::Search) { max_of_kind.min(MIN_HELD_OUT) } else { max_of_kind };
         let least_tested = facts().map(|fact| times_tested[fact]).min().unwrap_or(0);
         if least_tested == 0
             || tests.len() < MAX_HELD_OUT && (least_tested == 1 || of_kind(&tests, index) < max_of_kind)

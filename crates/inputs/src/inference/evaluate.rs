@@ -195,6 +195,11 @@ impl<'a> Evaluator<'a> {
                 self.graph.facts(condition).traits.insert(Trait::Condition);
                 if choice.body.is_literal_expr() { second } else { first }
             }
+            Expr::UnaryOp(ast::ExprUnaryOp { op: ast::UnaryOp::Not, operand, .. }) => {
+                let condition = self.value_of(operand);
+                self.graph.facts(condition).traits.insert(Trait::Condition);
+                self.graph.new_value_of(Kind::Bool)
+            }
             Expr::Named(named) => {
                 let value = self.value_of(&named.value);
                 self.assign(&named.target, value);
@@ -295,8 +300,15 @@ impl<'a> Evaluator<'a> {
             }
             Operator::MatMult => _ = [self.vote_array(a, true), self.vote_array(b, false)],
             Operator::Mod => _ = graph.vote(a, &[Kind::Int], 1),
+            Operator::RShift => _ = graph.vote(a, &[Kind::Int], 1),
             Operator::Pow | Operator::LShift => self.require_small_int(b),
             _ => {}
+        }
+        // `1.0 - share`
+        for (constant, other) in [(left, b), (right, a)] {
+            if matches!(self.literal(constant), Some(Literal::Float(..=1.0))) {
+                self.graph.vote(other, &[Kind::Float], 1);
+            }
         }
         self.graph.vote(a, NUMBER, 2);
         self.graph.vote(b, NUMBER, 2);
@@ -313,7 +325,11 @@ impl<'a> Evaluator<'a> {
             let is_punctuation = |it: &String| !it.contains(char::is_alphanumeric);
             let left_text = self.literal(&compare.left).as_ref().and_then(text_in);
             if let Some(slice) = slice.filter(|_| !texts.is_empty()) {
-                let role = if slice.upper.is_none() { Role::Suffix } else { Role::Prefix };
+                let role = match slice.lower.as_deref().and_then(|it| self.literal(it)) {
+                    Some(Literal::Int(start @ 1..=40)) => Role::At(start as usize),
+                    _ if slice.upper.is_none() => Role::Suffix,
+                    _ => Role::Prefix,
+                };
                 self.graph.add_piece(a, role, b);
             } else if is_in && left_text.is_none() && texts.len() == 1 && self.graph.may_be(b, Kind::Str) {
                 // `c in "aeiou"`

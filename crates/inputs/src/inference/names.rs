@@ -31,13 +31,14 @@ const AMBIGUOUS: &str =
 const GENERAL: &str = "data identifier input key name s str string text val value word";
 
 /// The usual range of integers with these names.
-const RANGES: [(&str, i64, i64); 17] = [
+const RANGES: [(&str, i64, i64); 18] = [
     ("year", 1890, 2110),
     ("month", 1, 12),
     ("day", 1, 31),
+    ("week", 1, 52),
     ("weekday", 0, 6),
-    ("hour hours", 0, 23),
-    ("minute second", 0, 59),
+    ("hh hour hours", 0, 23),
+    ("minute mm second ss", 0, 59),
     ("age percent percentage score", 0, 100),
     ("byte octet red green blue", 0, 255),
     ("port", 20, 9000),
@@ -109,7 +110,7 @@ pub(super) fn last_word(name: &str) -> String {
 }
 
 pub(super) fn usual_range(name: &str) -> Option<(i64, i64)> {
-    let last = last_word(name);
+    let last = if name == "day_of_week" { "weekday".into() } else { last_word(name.split("_of_").next()?) };
     RANGES.iter().find(|(names, ..)| has_word(names, &last)).map(|(_, min, max)| (*min, *max))
 }
 
@@ -128,13 +129,21 @@ pub(super) fn text_name(name: &str) -> Option<TextName> {
     // `hostname` and `version_string`
     let ending = || ["name", "path", "text", "str", "dir", "line"].into_iter().find(|end| word.ends_with(end));
     let topic = Topic::named(word).or_else(|| Topic::named(ending()?))?;
-    let topic = special_topic(name).filter(|_| has_word(GENERAL, word)).unwrap_or(topic);
+    let topic = special_topic(name)
+        .filter(|_| {
+            has_word(GENERAL, word)
+                && (word != "name" || has_word("file dir host module package user", &words(name)[0]))
+        })
+        .unwrap_or(topic);
     Some(TextName { topic, is_plural: singular.is_some(), is_text: !has_word(AMBIGUOUS, word) })
 }
 
 /// The topic of a parameter of this function, if the parameter's own name says little.
 pub(super) fn topic_by_function(function: &str, parameter: &str) -> Option<&'static Topic> {
-    special_topic(function).filter(|_| has_word(GENERAL, parameter) || text_name(parameter).is_none())
+    // In `make_url`, the name describes the result.
+    let names_result = words(function).first().is_some_and(|it| has_word("build create generate get make", it));
+    special_topic(function)
+        .filter(|_| !names_result && (has_word(GENERAL, parameter) || text_name(parameter).is_none()))
 }
 
 /// In `hex_to_rgb`, only the words before `to` describe the input.

@@ -19,6 +19,8 @@ const MAX_LENGTH: f64 = 80.0;
 pub struct ValueChanger<'a> {
     /// `None` for an argument that goes to `**kwargs`.
     pub parameter: Option<&'a Parameter>,
+    /// The type of the value that is being changed, if it is known.
+    pub kind: Option<&'a Type>,
     /// All values in the input. Equal values matter to functions that search, count or compare.
     pub neighbours: &'a [&'a Literal],
     pub facts: &'a ProgramFacts,
@@ -26,6 +28,23 @@ pub struct ValueChanger<'a> {
 }
 
 impl ValueChanger<'_> {
+    /// Changes the element at this position of a collection, or the value under this key.
+    fn part(&mut self, value: &Literal, at: usize, key: Option<&Literal>, shape: Option<&Shape>) -> Literal {
+        let outer = self.kind;
+        self.kind = match outer.map(Type::first) {
+            Some(Type::List(element, _) | Type::Set(element)) => Some(element),
+            Some(Type::Tuple(items)) => items.get(at),
+            Some(Type::Dict { entries, others }) => {
+                let entry = entries.iter().find(|(name, _)| matches!(key, Some(Literal::Str(key)) if key == name));
+                Some(entry.map_or(&others.1, |(_, kind)| kind))
+            }
+            _ => None,
+        };
+        let changed = self.value(value, shape);
+        self.kind = outer;
+        changed
+    }
+
     /// `shape` has the values that the first inputs have in this place.
     pub fn value(&mut self, value: &Literal, shape: Option<&Shape>) -> Literal {
         if let Some(shape) = shape.filter(|_| *value == Literal::None || self.random.chance(12)) {
@@ -66,10 +85,14 @@ impl ValueChanger<'_> {
                 let is_uniform = items.iter().all(|it| it.has_same_type(&items[0]));
                 match self.random.below(if is_uniform { 10 } else { 5 }) {
                     _ if items.is_empty() => items.extend(part(0).map(|it| self.random.pick(&it.values).clone())),
-                    0..=2 => items[at] = self.value(&items[at], part(at)),
-                    3 | 4 => items.iter_mut().enumerate().take(6).for_each(|(at, it)| *it = self.value(it, part(at))),
+                    0..=2 => items[at] = self.part(&items[at], at, None, part(at)),
+                    3 | 4 => items
+                        .iter_mut()
+                        .enumerate()
+                        .take(6)
+                        .for_each(|(at, it)| *it = self.part(it, at, None, part(at))),
                     5 => _ = items.remove(at),
-                    6 => items.push(self.value(&items[at], part(at))),
+                    6 => items.push(self.part(&items[at], at, None, part(at))),
                     7 => items.insert(self.random.below(items.len()), items[at].clone()),
                     8 => self.random.shuffle(&mut items),
                     _ => items.truncate(at),
@@ -84,7 +107,7 @@ impl ValueChanger<'_> {
             Literal::Dict(entries) => {
                 let (mut entries, at) = (entries.clone(), self.random.below(entries.len()));
                 match self.random.below(if shape.is_some_and(|it| it.is_record) { 1 } else { 4 }) {
-                    0 | 1 => entries[at].1 = self.value(&entries[at].1, part(at)),
+                    0 | 1 => entries[at].1 = self.part(&entries[at].1, at, Some(&entries[at].0), part(at)),
                     2 => _ = entries.remove(at),
                     _ => {
                         let entry = (self.value(&entries[at].0, None), self.value(&entries[at].1, part(at)));
@@ -110,7 +133,7 @@ impl ValueChanger<'_> {
     }
 
     fn int(&mut self, value: i64) -> i64 {
-        let kind = self.parameter.map(|it| if let Type::AnyOf(kinds) = &it.kind { &kinds[0] } else { &it.kind });
+        let kind = self.kind.map(Type::first);
         let known = self.known_number().map(|it| it as i64);
         let changed = match (self.random.below(12), known) {
             (0..=3, Some(known)) => known + self.random.between(-1, 1),
@@ -150,7 +173,10 @@ impl ValueChanger<'_> {
 
     fn text(&mut self, text: &str, shape: Option<&Shape>) -> String {
         static ANY: TextType = TextType::ANY;
-        let kind = self.parameter.map_or(&ANY, |parameter| &parameter.text);
+        let kind = match self.kind.map(Type::first) {
+            Some(Type::Str(kind) | Type::Bytes(kind)) => kind,
+            _ => self.parameter.map_or(&ANY, |parameter| &parameter.text),
+        };
         let compared: Vec<_> = kind.fragments.iter().filter(|it| it.role == Role::Whole).collect();
         // Texts that are used again and again are names of choices, such as modes or the marks on a board.
         let repeated = shape.filter(|it| it.count >= 2 * it.values.len());

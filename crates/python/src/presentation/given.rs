@@ -157,7 +157,10 @@ fn inner_literals<'a>(nodes: &Nodes<'a>, patterns: &[&Expr], all_patterns: bool)
         } else if patterns.iter().any(|it| it.range() == range) {
             (text_length(expression) > if all_patterns { MAX_PATTERN } else { MAX_INNER_PATTERN }).then_some("PATTERN")
         } else if let Some(text) = text_of(expression) {
-            (searched.contains(&range) && is_unusual_alphabet(&text)).then_some("ALPHABET")
+            let is_indexed =
+                nodes.expressions.iter().filter_map(|it| it.as_subscript_expr()).any(|it| it.value.range() == range);
+            let min_length = if is_indexed { MIN_TABLE_ENTRIES } else { MIN_ALPHABET_LENGTH };
+            (searched.contains(&range) && is_unusual_alphabet(&text, min_length)).then_some("ALPHABET")
         } else {
             let is_weights = nodes
                 .statements
@@ -188,9 +191,9 @@ fn entries(expression: &Expr) -> usize {
     }
 }
 
-fn is_unusual_alphabet(text: &str) -> bool {
+fn is_unusual_alphabet(text: &str, min_length: usize) -> bool {
     let plain = ["abcdefghijklmnopqrstuvwxyz", "0123456789", "abcdef"];
-    text.chars().count() >= MIN_ALPHABET_LENGTH
+    text.chars().count() >= min_length
         && !plain.iter().fold(text.to_lowercase(), |rest, it| rest.replace(it, "")).is_empty()
 }
 

@@ -5,6 +5,7 @@
 
 mod annotations;
 mod constants;
+mod environment;
 mod given;
 mod imports;
 mod layout;
@@ -15,6 +16,7 @@ mod tests;
 mod triviality;
 
 pub use constants::{Constant, constants};
+pub use environment::interpreter_detail;
 pub use given::{Given, given};
 pub use readable::{readable_imports, with_imports};
 pub use triviality::{triviality, unused_parameters};
