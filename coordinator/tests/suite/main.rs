@@ -17,6 +17,7 @@ mod machine;
 mod metrics_doc;
 mod objects;
 mod run;
+mod samples;
 mod serve;
 mod spending;
 mod stages;

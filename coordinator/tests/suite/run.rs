@@ -54,12 +54,13 @@ fn a_run_saves_what_is_in_flight_when_its_input_disappears() {
     let folder = tempfile::tempdir().expect("a folder");
     let (input, out) = (folder.path().join("input"), folder.path().join("out"));
     std::fs::create_dir(&input).expect("a folder");
-    // More files than the collector reads ahead. Most are rejected at once.
+    // More files than the collector reads ahead. Most are rejected at once. `--collect broad` would read all
+    // of them first, for their calls.
     for k in 0..5000 {
         let code = if k < 100 { format!("def f(a):\n    return a + {k}\n") } else { format!("def f(a):\n    {k}\n") };
         std::fs::write(input.join(format!("{k:04}.py")), code).expect("a file");
     }
-    let mut run = Running::start("case2code", &run_flags(&input, &out, &["--slots", "1"]));
+    let mut run = Running::start("case2code", &run_flags(&input, &out, &["--slots", "1", "--collect", "closure"]));
     let begun = || std::fs::metadata(out.join(".state/run.jsonl")).is_ok_and(|file| file.len() > 0);
     wait_until("the run has begun", DEADLINE, begun);
     std::fs::remove_file(input.join("4999.py")).expect("it is there");

@@ -9,8 +9,9 @@ use std::{
 };
 
 use python::literals::Literal;
+use runtime::random::Random;
 
-use crate::{Input, Parameter, Type, facts::ProgramFacts, rules::reversed_bounds, texts::tokens};
+use crate::{Input, Parameter, Type, facts::ProgramFacts, rules::reversed_bounds, texts::tokens, values::ValueWriter};
 
 /// No word occurs more often in a text, unless it does in a first input.
 const MAX_REPEATS: usize = 3;
@@ -86,6 +87,8 @@ impl Domain {
                 if let Type::AnyOf(kinds) = &parameter.kind {
                     shape.types.extend(kinds.contains(&Type::None).then_some(discriminant(&Literal::None)));
                 }
+                let example = |kind| ValueWriter::new(&mut Random::of("")).value(kind);
+                shape.types.extend(parameter.named_kinds.iter().map(|kind| discriminant(&example(kind))));
                 if shape.values == [Literal::None] {
                     shapes.remove(&parameter.name);
                 }

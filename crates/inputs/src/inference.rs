@@ -100,6 +100,8 @@ pub struct Parameter {
     pub other_kinds: Vec<Type>,
     /// What is known about the texts in it, whatever its type.
     pub text: TextType,
+    /// The types that its annotation or an `isinstance` names, if the function expects several.
+    pub named_kinds: Vec<Type>,
     /// Whether an annotation or an operation shows its type.
     pub has_evidence: bool,
     /// Whether its annotation allows only a class that rules cannot build.
@@ -216,6 +218,7 @@ pub fn parameter_types(program: &str, name: &str) -> Result<Vec<Parameter>, Synt
                     true => Type::Int { known: Vec::new(), is_small: true, range: None },
                     false => evaluator.graph.type_of(value, 0),
                 },
+                named_kinds: evaluator.graph.named_types_of(value),
                 other_kinds: evaluator.graph.other_types_of(value),
                 text: evaluator.graph.text_type(value),
                 has_evidence: most_votes.is_some() || names::usual_kind(&name).is_some(),

@@ -268,7 +268,8 @@ impl<'a> Search<'a> {
         if round.goal == Goal::Measure {
             let with = |status| {
                 let indices = self.measured.iter().filter(move |(_, it)| it.status == status);
-                indices.filter_map(|(index, _)| self.written.get(*index)?.clone()).collect::<Vec<_>>()
+                let is_named = |input: &Input| input.0.iter().all(|(name, _)| self.function.parameters.contains(name));
+                indices.filter_map(|(index, _)| self.written.get(*index)?.clone()).filter(is_named).collect::<Vec<_>>()
             };
             let (returning, raising) = (with(Status::Returned), with(Status::Raised));
             self.variations.start_from(if returning.is_empty() && !self.are_guessed {

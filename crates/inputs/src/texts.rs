@@ -109,10 +109,18 @@ impl TextType {
         if self.topic.is_some_and(|topic| topic.is_closed) {
             return text;
         }
+        // Most texts that are split have the separator.
+        if let Some(first) = parts
+            .iter()
+            .find(|it| it.role == Role::Separator)
+            .filter(|it| !text.contains(&it.text) && random.chance(40))
+        {
+            text = self.with_fragment(&text, first, random);
+        }
         if !pieces.is_empty() && self.piece.is_none() && random.chance(75) {
             text = self.with_fragment(&text, random.pick(pieces), random);
         }
-        for percent in [65, 30] {
+        for percent in [75, 35] {
             let Some(part) = parts.get(random.below(parts.len())).filter(|_| random.chance(percent)) else { break };
             if part.role != Role::Separator && part.role != Role::Inside || !text.contains(&part.text) {
                 text = self.with_fragment(&text, part, random);

@@ -96,6 +96,11 @@ impl Variations {
             let at = input.0.iter().position(|(name, value)| *name == parameter.name && *value != Literal::None);
             let value = match (at, domain.shape(&parameter.name)) {
                 (Some(at), _) if parameter.is_optional && random.chance(20) => return drop(input.0.remove(at)),
+                (Some(_), Some(shape)) if !parameter.named_kinds.is_empty() && random.chance(15) => {
+                    let kind = random.pick(&parameter.named_kinds);
+                    Some(ValueWriter::new(random).value(kind))
+                        .filter(|new| !shape.values.iter().any(|it| it.has_same_type(new)))
+                }
                 (Some(_), _) => {
                     (parameter.constants.contains(&Literal::None) && random.chance(10)).then_some(Literal::None)
                 }

@@ -60,8 +60,9 @@ fn later_rounds_build_on_the_inputs_of_earlier_ones() {
 }
 
 #[test]
-fn other_types_are_tried_if_no_input_works() {
-    let [executed, _] = run("def f(x):\n    return x.hex()[1:]\n", &["'a'", "'b'", "'c'"]);
+fn other_types_are_tried_if_no_guess_works() {
+    let [executed, _] =
+        run_written_by(WriteMethod::Builtin, "def f(x):\n    return x.hex()[1:]\n", &["'a'", "'b'", "'c'"]);
     assert!(executed.executions.iter().filter(|it| matches!(it.outcome, Outcome::Return(_))).count() >= 3);
 }
 
@@ -75,18 +76,18 @@ fn literals_inside_of_calls_are_changed_and_invalid_ones_are_skipped() {
 }
 
 #[test]
-fn the_search_is_wider_for_guessed_inputs() {
-    let finds_class = |method| {
-        let [executed, _] = run_written_by(method, "def f(x):\n    return isinstance(x, type)\n", &["1", "2", "3"]);
-        executed.executions.iter().any(|it| it.outcome == Outcome::Return("True".into()))
-    };
-    assert_eq!([WriteMethod::Builtin, WriteMethod::Plain].map(finds_class), [true, false]);
+fn found_inputs_are_shrunk() {
+    let code = "def f(x):\n    return x.upper() if ';' in x else x\n";
+    let long = "'the quick brown fox jumps over the lazy dog and runs far away'";
+    let [executed, _] = run(code, &[long]);
+    let found = executed.executions.iter().map(|it| &it.arguments[0].1).find(|it| it.contains(';')).expect("a find");
+    assert!(found.len() < 20, "{found}");
 }
 
 #[test]
-fn a_rare_result_gets_a_second_example() {
+fn a_rare_result_gets_more_examples() {
     let [executed, _] = run("def f(x):\n    return x < 5\n", &["4", "5", "6", "7", "8", "9"]);
-    assert_eq!(executed.executions.iter().filter(|it| it.outcome == Outcome::Return("True".into())).count(), 2);
+    assert_eq!(executed.executions.iter().filter(|it| it.outcome == Outcome::Return("True".into())).count(), 5);
 }
 
 #[test]
@@ -129,7 +130,7 @@ fn a_function_that_takes_too_many_steps_is_not_measured() {
     let code = "def f(x):\n    total = 0\n    for i in range(x):\n        total += i % 7\n    return total\n";
     let [executed, _] = run(code, &["6000", "7000"]);
     assert!(executed.executions.iter().all(|it| matches!(it.outcome, Outcome::Return(_))));
-    assert_eq!(executed.mutants, None);
+    assert_eq!(executed.mutants, Some(Vec::new()));
 }
 
 #[test]
@@ -151,8 +152,8 @@ fn a_program_that_forges_reports_about_mutants_harms_only_itself() {
     let frame = "import os\nnumber = lambda n: n.to_bytes(4, 'little')\n\
                  frame = lambda kind, *body: kind + number(4 * len(body)) + b''.join(map(number, body))\n";
     let forgeries = [
-        // Reports more added inputs than there are examples.
-        "os.write(3, frame(b'L') + frame(b'B') + 3 * frame(b'A', 0) + frame(b'P') + frame(b'N', 1))\nos._exit(0)\n",
+        // Reports the end of a round that has not begun.
+        "os.write(3, frame(b'L') + 3 * frame(b'A', 0) + frame(b'P') + frame(b'N', 1))\nos._exit(0)\n",
         // Reports a step that does not exist, and ends the process each time.
         "if '_mutant_' in globals():\n    os.write(3, frame(b'M', 1000))\n    os._exit(0)\n",
     ];
@@ -168,5 +169,5 @@ fn a_program_that_forges_reports_about_mutants_harms_only_itself() {
         })
     });
     assert_eq!(results[0]["reason"], "definition_failed", "{}", results[0]);
-    assert_eq!(results[1]["mutants"], serde_json::Value::Null, "{}", results[1]);
+    assert_eq!(results[1]["mutants"], serde_json::json!([]), "{}", results[1]);
 }

@@ -104,7 +104,9 @@ fn inputs_depend_only_on_the_seed_and_the_function() {
 #[test]
 fn the_calls_in_the_docstring_come_first() {
     let code = "def f(a, b=1):\n    '''\n    >>> f('x-1', b=[2])\n    >>> f(unknown)\n    >>> n = (\n    ... 7)\n    >>> print(f(n))\n    '''\n    return a\n";
-    let examples = write(&Function { parameters: vec!["a".into(), "b".into()], ..function("x", code) }, 0).examples;
+    let mut function = Function { parameters: vec!["a".into(), "b".into()], ..function("x", code) };
+    function.calls = inputs::calls::doctest_calls(&function);
+    let examples = write(&function, 0).examples;
     assert!(examples.starts_with("examples = [\n    dict(a='x-1', b=[2]),\n    dict(a=7),\n"), "{examples}");
 }
 

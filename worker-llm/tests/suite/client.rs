@@ -477,6 +477,9 @@ fn the_help_of_the_worker_lists_every_setting() {
     let help = std::process::Command::new(env!("CARGO_BIN_EXE_worker-llm")).arg("--help").output().expect("it starts");
     let help = String::from_utf8_lossy(&help.stdout);
     for option in <Cli as clap::CommandFactory>::command().get_arguments().filter_map(clap::Arg::get_long) {
-        assert!(help.contains(&format!("\n      --{option} ")), "--{option} is not in {help}");
+        assert!(
+            [" ", "\n"].iter().any(|end| help.contains(&format!("\n      --{option}{end}"))),
+            "--{option} is not in {help}"
+        );
     }
 }

@@ -91,9 +91,18 @@ pub fn assemble(mut executed: ExecutedFunction, assembler: &Assembler) -> Result
     let coverage = Coverage::new(&program.anatomy, &examples);
     let candidate = Candidate { executed: &executed, program: &program, examples: &examples, coverage, dropped };
     let reject = |reason, detail: String| Err(Box::new(Rejection::of(&executed, reason, detail)));
-    for rule in rules_of(settings.profile).iter().filter(|rule| !assembler.skipped_rules.contains(&rule.reason)) {
-        if let Some(detail) = (rule.check)(&candidate) {
-            return reject(rule.reason, detail);
+    let mut skipped = assembler.skipped_rules.clone();
+    if skipped.contains(&Reason::Undetermined) || settings.min_mutation_score == 0.0 {
+        skipped.extend([Reason::NotInferable, Reason::Unmeasured]);
+    }
+    for rule in rules_of(settings.profile) {
+        match ((rule.check)(&candidate), rule.reason) {
+            (Some(detail), reason) if !skipped.contains(&reason) => return reject(reason, detail),
+            // The user wants such functions, and the later rules would reject nearly all of them.
+            (Some(_), Reason::TooFewExamples | Reason::ConstantOutput | Reason::OnlyNone | Reason::Identity) => {
+                skipped.extend([Reason::Trivial, Reason::Unmeasured, Reason::NotInferable, Reason::WeakTests]);
+            }
+            _ => {}
         }
     }
 
@@ -108,7 +117,7 @@ pub fn assemble(mut executed: ExecutedFunction, assembler: &Assembler) -> Result
                 format!("{}/{}/{rendering}", function.id, task.as_str())
             };
             let (Plan { given, selection, mutants }, Rendered { prompt, completion }) =
-                match assembler.render(&candidate, *task, rendering, &id) {
+                match assembler.render(&candidate, &skipped, *task, rendering, &id) {
                     Ok(Some(rendered)) => rendered,
                     Ok(None) => continue,
                     Err(failed) => {
@@ -166,6 +175,7 @@ impl Assembler {
     fn render(
         &self,
         candidate: &Candidate,
+        skipped: &[Reason],
         task: Task,
         rendering: u32,
         id: &str,
@@ -180,7 +190,16 @@ impl Assembler {
         let wording = match task {
             Task::Induction => {
                 let plan = match self.settings.profile {
-                    Profile::Strict => induction::plan(candidate, &self.settings, &self.skipped_rules, &mut random)?,
+                    Profile::Strict => {
+                        // The seed must not decide whether a function is accepted.
+                        let fixed = induction::plan(
+                            candidate,
+                            &self.settings,
+                            skipped,
+                            &mut Random::of(&executed.function.id),
+                        )?;
+                        induction::plan(candidate, &self.settings, skipped, &mut random).unwrap_or(fixed)
+                    }
                     Profile::Reference => with_all_examples(select::reference(examples, &mut random)),
                 };
                 let shown: Vec<&ExecutedExample> = plan.selection.shown.iter().map(|index| &examples[*index]).collect();

@@ -112,7 +112,10 @@ fn forms(source: &str) -> impl Iterator<Item = &'static str> {
         Some('-' | '0'..='9') => "int",
         _ => "object",
     };
+    let words: Vec<&str> = source.split(is_mark).filter(|word| !word.is_empty()).take(60).collect();
     let special = [
+        ("repeated element", kind != "float" && (1..words.len()).any(|at| words[..at].contains(&words[at]))),
+        ("long", words.len() > 8),
         ("empty", matches!(source, "''" | "b''" | "[]" | "()" | "{}" | "set()" | "0" | "0.0")),
         ("empty element", !is_text && source.len() > 2 && ["''", "[]", "None"].iter().any(|it| source.contains(it))),
         ("negative", source.starts_with('-')),

@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 
 use python::{
     literals::{Literal, Value},
-    presentation::{Given, given, readable_imports, with_imports},
+    presentation::{Given, given, readable_imports, scrambling_module, with_imports},
 };
 use records::{Mutant, reason::Reason};
 use runtime::random::Random;
@@ -19,7 +19,7 @@ use super::{
 };
 
 /// Number of selections that are tried for the same given code.
-const ATTEMPTS: usize = 4;
+const ATTEMPTS: usize = 6;
 /// An answer that only remembers the prompt fails at least this many tests.
 const MIN_FAILED_TESTS: usize = 2;
 /// Helpers stay a part of the task only if they are this short, and if the shown examples kill this share of their mutants.
@@ -177,6 +177,14 @@ impl Draft<'_> {
             visible.chain([self.given.source.as_str(), signature]).collect::<Vec<_>>().join(" ").to_lowercase();
         let hidden: Vec<String> =
             self.evidence.constants.iter().filter(|it| is_hidden(it, &visible)).map(Literal::source).collect();
+        let scrambler = scrambling_module(&program.answer);
+        if scrambler == Some("random") {
+            return Some("the results depend on the order in which random numbers are drawn".into());
+        }
+        let is_salt = |it: &Literal| as_written(it).is_some() && is_hidden(it, &self.given.source.to_lowercase());
+        if scrambler.is_some() && self.evidence.constants.iter().any(is_salt) {
+            return Some("a hash hides the texts that go into it".into());
+        }
         // A number can be computed from the examples, but a word cannot.
         let has_word = hidden.iter().any(|it| it.matches(char::is_alphabetic).count() > 3);
         (has_word || hidden.len() > MAX_HIDDEN_CONSTANTS)

@@ -3,6 +3,8 @@
 //! Each folder in `tests/assemble/` is a case. `executed.jsonl` is the input, and `settings.json` contains settings
 //! that differ from the defaults. The expected output is `tests/snapshots/CASE.snap`. To accept a changed output, run
 //! `INSTA_UPDATE=always cargo test --workspace --test suite every_case`.
+//!
+//! The cases have too few examples for fair tests, so they switch these rules off. `samples.rs` of the coordinator tests them.
 
 use std::{
     fs,
@@ -97,7 +99,7 @@ fn every_case_has_the_expected_output() -> Result {
 }
 
 #[test]
-fn another_seed_changes_the_wording_but_not_the_examples() -> Result {
+fn another_seed_changes_the_wording_but_not_the_functions() -> Result {
     let mut different = 0;
     for case in cases()? {
         let (one, other) = (assembled(&case, SEED)?, assembled(&case, SEED + 1)?);
@@ -105,7 +107,7 @@ fn another_seed_changes_the_wording_but_not_the_examples() -> Result {
         assert_eq!(reasons(&one.1)?, reasons(&other.1)?, "rejections depend on the seed in {}", case.display());
         for (one, other) in one.0.lines().zip(other.0.lines()) {
             let (one, other): (Sample, Sample) = (serde_json::from_str(one)?, serde_json::from_str(other)?);
-            assert_eq!(one.examples, other.examples);
+            assert_eq!((one.id, one.code), (other.id, other.code));
             different += u32::from(one.prompt != other.prompt);
         }
     }

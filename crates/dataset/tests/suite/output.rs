@@ -111,7 +111,8 @@ fn functions_for_validation_have_a_folder_of_their_own() {
     });
     let out = tempfile::tempdir().expect("a folder");
     let target = Target { out: out.path(), shard: 0, keep_stages: false };
-    let settings = AssembleSettings { format: Format::Jsonl, ..AssembleSettings::default() };
+    let skip_filters = ["trivial", "not_inferable", "weak_tests"].map(String::from).into();
+    let settings = AssembleSettings { format: Format::Jsonl, skip_filters, ..AssembleSettings::default() };
     write_parts(target, &mut records, &Assembler::new(&settings, 7).expect("valid settings")).expect("parts");
     let count = |folder: &str| {
         fs::read_to_string(out.path().join(folder).join("part-00000.jsonl")).expect("a part").lines().count()

@@ -132,6 +132,9 @@ impl<'a> Evaluator<'a> {
             ("int" | "float", _) => {
                 self.graph.vote(first, &[Kind::Int, Kind::Str], 1);
                 self.graph.facts(first).traits.insert(Trait::Numeric);
+                if name == "float" {
+                    self.graph.add_fragments(first, Role::Whole, ["3.7", "0.25", "-1.5"]);
+                }
                 self.graph.new_value_of(if name == "int" { Kind::Int } else { Kind::Float })
             }
             ("str", _) => {

@@ -187,7 +187,7 @@ impl<'a> Evaluator<'a> {
             Expr::BoolOp(operation) => {
                 let values: Vec<Value> = operation.values.iter().map(|value| self.value_of(value)).collect();
                 values.iter().for_each(|value| _ = self.graph.facts(*value).traits.insert(Trait::Condition));
-                values[0]
+                if self.graph.may_be(values[0], Kind::None) { values[values.len() - 1] } else { values[0] }
             }
             Expr::If(choice) => {
                 let [condition, first, second] =

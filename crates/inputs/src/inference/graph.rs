@@ -63,6 +63,8 @@ pub(super) enum Trait {
     Piece(Role),
     /// Its annotation names a class that rules cannot build.
     UnknownClass,
+    /// An annotation or an `isinstance` names this kind.
+    Named(Kind),
 }
 
 #[derive(Clone, Copy, Debug)]

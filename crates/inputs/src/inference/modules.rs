@@ -72,6 +72,10 @@ impl Evaluator<'_> {
             }
             ("unicodedata", "bidirectional" | "category" | "combining" | "east_asian_width" | "name") => {
                 self.require_character(first);
+                self.graph
+                    .facts(first)
+                    .constants
+                    .extend(["中", "é", "\u{301}", "\u{a0}"].map(|it| Literal::Str(it.into())));
                 &[]
             }
             ("unicodedata", "normalize") if arguments.len() > 1 => {

@@ -15,7 +15,7 @@ pub struct StandardObject {
 /// The first row of [`STANDARD_OBJECTS`].
 pub(super) const CLASS: Kind = Kind::Standard(0);
 
-pub const STANDARD_OBJECTS: [StandardObject; 8] = [
+pub const STANDARD_OBJECTS: [StandardObject; 9] = [
     StandardObject {
         names: "class cls klass type",
         members: "__bases__ __mro__ __name__ __qualname__",
@@ -34,6 +34,8 @@ pub const STANDARD_OBJECTS: [StandardObject; 8] = [
             "__import__('datetime').datetime(2024, 2, 29, 23, 59, 1)",
             "__import__('datetime').datetime(1999, 12, 31, 7, 5)",
             "__import__('datetime').datetime(2021, 1, 3, 12, tzinfo=__import__('datetime').timezone.utc)",
+            "__import__('datetime').datetime(2010, 10, 15, 16, 20)",
+            "__import__('datetime').datetime(2018, 5, 1, 0, 0)",
             "__import__('datetime').date(2023, 7, 4)",
         ],
     },
@@ -62,9 +64,18 @@ pub const STANDARD_OBJECTS: [StandardObject; 8] = [
         expressions: &["complex(1, 2)", "complex(-3, 0)", "complex(0.5, -1)"],
     },
     StandardObject {
-        names: "decimal fraction rational",
-        members: "as_tuple denominator numerator quantize",
-        expressions: &["__import__('fractions').Fraction(3, 4)", "__import__('decimal').Decimal('12.50')", "7"],
+        names: "fraction rational",
+        members: "denominator numerator",
+        expressions: &["__import__('fractions').Fraction(3, 4)", "__import__('fractions').Fraction(7, 2)"],
+    },
+    StandardObject {
+        names: "decimal",
+        members: "as_tuple quantize",
+        expressions: &[
+            "__import__('decimal').Decimal('12.50')",
+            "__import__('decimal').Decimal('0.125')",
+            "__import__('decimal').Decimal('300')",
+        ],
     },
     StandardObject {
         names: "range slice",

@@ -50,6 +50,14 @@ impl Graph {
         if types.len() == 1 { types.remove(0) } else { Type::AnyOf(types) }
     }
 
+    /// The plain types that a function with a type check names for a value.
+    pub fn named_types_of(&mut self, value: Value) -> Vec<Type> {
+        let traits = self.facts(value).traits.clone();
+        let kinds = [Kind::Int, Kind::Float, Kind::Bool, Kind::Str, Kind::Bytes, Kind::List, Kind::Tuple, Kind::Dict];
+        let is_named = |kind: &Kind| traits.contains(&Trait::Polymorphic) && traits.contains(&Trait::Named(*kind));
+        kinds.into_iter().filter(is_named).map(|kind| self.type_of_kind(value, kind, 0)).collect()
+    }
+
     /// Types to try if the function fails for the most likely one.
     pub fn other_types_of(&mut self, value: Value) -> Vec<Type> {
         if self.facts(value).votes.values().any(|votes| *votes >= ANNOTATION_WEIGHT) {
@@ -393,6 +401,7 @@ impl Evaluator<'_> {
                 return;
             }
         };
+        self.graph.facts(value).traits.insert(Trait::Named(kind));
         self.graph.vote(value, &[kind], weight);
     }
 }

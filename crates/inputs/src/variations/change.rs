@@ -203,6 +203,7 @@ impl ValueChanger<'_> {
             };
         }
         match self.random.below(20) {
+            4 if kind.is_inspected && self.random.chance(30) => String::new(),
             0 | 1 => text_in(self.random.pick::<&Literal>(self.neighbours)).unwrap_or_default(),
             2 | 3
                 if self.facts.checks_lengths

@@ -1,10 +1,10 @@
-//! Finds what makes the results of a program differ between interpreters, although they are stable in one.
+//! Finds what the results of a program depend on although no example can reveal it.
 
 use ruff_python_ast::Expr;
 use ruff_text_size::Ranged;
 
 use super::syntax::{Nodes, first_name, last_name, variable};
-use crate::with_module;
+use crate::{AllowedImports, imports_of, with_module};
 
 const OF_SYS: [&str; 8] =
     ["version", "version_info", "hexversion", "implementation", "executable", "prefix", "base_prefix", "getsizeof"];
@@ -21,6 +21,19 @@ pub fn interpreter_detail(program: &str) -> Option<String> {
             expressions.iter().any(|it| it.is_compare_expr() && it.range().contains_range(inner.range()))
         };
         expressions.iter().find(|it| is_detail(it) && !is_compared(it)).map(|it| program[it.range()].to_owned())
+    });
+    found.ok().flatten()
+}
+
+/// The module with which a program scrambles its results, if any: `random` or `hashlib`.
+pub fn scrambling_module(program: &str) -> Option<&'static str> {
+    let found = with_module(program, |module| {
+        let imports =
+            Nodes::of_module(module).statements.into_iter().flat_map(|it| imports_of(it, &AllowedImports::all()));
+        let names: Vec<String> = imports.map(|(_, import)| import.full_name()).collect();
+        ["random", "hashlib"]
+            .into_iter()
+            .find(|module| names.iter().any(|name| name.split('.').any(|it| it == *module)))
     });
     found.ok().flatten()
 }

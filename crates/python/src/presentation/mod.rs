@@ -16,7 +16,7 @@ mod tests;
 mod triviality;
 
 pub use constants::{Constant, constants};
-pub use environment::interpreter_detail;
+pub use environment::{interpreter_detail, scrambling_module};
 pub use given::{Given, given};
 pub use readable::{readable_imports, with_imports};
 pub use triviality::{triviality, unused_parameters};

@@ -5,6 +5,7 @@ import pkgutil
 import subprocess
 import sys
 import unittest
+from unittest import mock
 
 import case2code_runner
 from case2code_runner import guard, job, mutants, protocol, search, values
@@ -26,7 +27,8 @@ def observe(goal, wanted_kills, steps_left=1000):
     fields = dict(function_name="f", program="", examples="examples = [dict(x=1), dict(x=5)]", is_unbuffered=False)
     work = job.Job(dict(fields, run=protocol.ONLY_RUN, mutants=plan))
     found = search.observe(work, work.mutants, mutants.Mutants(work, work.mutants))
-    return [(index, killed) for index, _, killed in found]
+    with mock.patch.object(search, "send"), mock.patch.object(search, "flush"):
+        return [(index, killed) for index, _, killed in found]
 
 
 class Modules(unittest.TestCase):

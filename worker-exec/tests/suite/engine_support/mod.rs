@@ -112,7 +112,7 @@ impl Run {
         let file = |name: &str| folder.path().join(name);
         let input: String = (0..count).map(|number| format!("{}\n", record(number))).collect();
         let mut child = Command::new(example("execute"))
-            .args(["--sandbox", "docker", "--rejected"])
+            .args(["--sandbox", "docker", "--mutants", "0", "--rejected"])
             .arg(file("rejected"))
             .args(flags)
             .env("DOCKER_HOST", format!("unix://{}", proxy.path().display()))
