@@ -202,6 +202,12 @@ pub fn parameter_types(program: &str, name: &str) -> Result<Vec<Parameter>, Synt
                 let facts = evaluator.graph.facts(value);
                 facts.topic = facts.topic.filter(|own| own.is_closed).or(Some(topic));
             }
+            let is_named_bytes =
+                |name: &str| names::words(name).iter().take_while(|it| *it != "to").any(|it| it == "bytes");
+            if (is_named_bytes(&name) || is_named_bytes(&definition.name)) && evaluator.graph.may_be(value, Kind::List)
+            {
+                evaluator.graph.vote(value, &[Kind::Bytes], 3);
+            }
             // Without a seed, the results would differ from run to run.
             let is_seed = matches!(name.as_str(), "random_state" | "seed")
                 && parameter.default().is_some_and(Expr::is_none_literal_expr);

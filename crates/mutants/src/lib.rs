@@ -85,6 +85,11 @@ fn choose(module: &Module, mut sites: Vec<Site>, max: usize, random: &mut Random
     ranked.into_iter().take(max).map(|(_, site)| site).collect()
 }
 
+/// What a mutant makes of a text.
+pub fn changed_text(text: &str) -> String {
+    format!("XX{text}XX")
+}
+
 impl Site {
     /// The expression or statement in the mutant.
     fn mutated(&self, source: &str) -> String {

@@ -99,7 +99,7 @@ impl SiteFinder<'_, '_> {
             let step = text.chars().count().div_ceil(MAX_REMOVED_CHARACTERS);
             text.chars().step_by(step).map(|it| text.replace(it, "")).collect()
         } else {
-            vec![format!("XX{text}XX")]
+            vec![crate::changed_text(&text)]
         };
         for other in others {
             let bytes =

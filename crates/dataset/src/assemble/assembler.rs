@@ -99,8 +99,17 @@ pub fn assemble(mut executed: ExecutedFunction, assembler: &Assembler) -> Result
         match ((rule.check)(&candidate), rule.reason) {
             (Some(detail), reason) if !skipped.contains(&reason) => return reject(reason, detail),
             // The user wants such functions, and the later rules would reject nearly all of them.
-            (Some(_), Reason::TooFewExamples | Reason::ConstantOutput | Reason::OnlyNone | Reason::Identity) => {
-                skipped.extend([Reason::Trivial, Reason::Unmeasured, Reason::NotInferable, Reason::WeakTests]);
+            (
+                Some(_),
+                Reason::TooFewExamples | Reason::ConstantOutput | Reason::OnlyNone | Reason::Identity | Reason::Trivial,
+            ) => {
+                skipped.extend([Reason::Trivial, Reason::GuessedInputs, Reason::Unmeasured]);
+                skipped.extend(
+                    (rule.reason != Reason::Trivial)
+                        .then_some([Reason::NotInferable, Reason::WeakTests])
+                        .into_iter()
+                        .flatten(),
+                );
             }
             _ => {}
         }

@@ -177,6 +177,20 @@ impl Draft<'_> {
             visible.chain([self.given.source.as_str(), signature]).collect::<Vec<_>>().join(" ").to_lowercase();
         let hidden: Vec<String> =
             self.evidence.constants.iter().filter(|it| is_hidden(it, &visible)).map(Literal::source).collect();
+        // It may occur in the prompt, but then not where it matters.
+        let words = self
+            .evidence
+            .constants
+            .iter()
+            .filter_map(as_written)
+            .filter(|it| it.matches(char::is_alphabetic).count() > 3);
+        for word in words.filter(|word| !is_codec(word) && !signature.contains(word)) {
+            let changed = mutants::changed_text(&word);
+            let mut of_word = self.mutants().filter(|(mutant, _)| mutant.code.contains(&changed)).peekable();
+            if of_word.peek().is_some() && of_word.all(|(_, is_killed)| !is_killed) {
+                return Some(format!("no shown example depends on the text '{word:.50}'"));
+            }
+        }
         let scrambler = scrambling_module(&program.answer);
         if scrambler == Some("random") {
             return Some("the results depend on the order in which random numbers are drawn".into());
@@ -244,24 +258,13 @@ fn is_hidden(constant: &Literal, visible: &str) -> bool {
         // Formats and names of encodings do not appear as they are.
         _ => as_written(constant).is_some_and(|text| {
             let text = text.to_lowercase();
-            let is_codec = [
-                "utf",
-                "ascii",
-                "latin",
-                "ignore",
-                "replace",
-                "strict",
-                "big",
-                "nfc",
-                "nfk",
-                "surrogate",
-                "iso-",
-                "__",
-                "little",
-            ]
-            .iter()
-            .any(|it| text.starts_with(it));
-            !text.contains(['%', '{']) && !is_codec && !visible.contains(text.trim())
+            !text.contains(['%', '{']) && !is_codec(&text) && !visible.contains(text.trim())
         }),
     }
+}
+
+/// Whether a text is an option of the standard library, such as the name of an encoding.
+fn is_codec(text: &str) -> bool {
+    let starts = "utf ascii latin iso- ignore replace strict surrogate big little nfc nfk __";
+    starts.split(' ').any(|start| text.starts_with(start))
 }

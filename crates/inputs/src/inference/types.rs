@@ -65,6 +65,8 @@ impl Graph {
         }
         let mut kinds = self.likely_kinds(value);
         kinds.truncate(MAX_KINDS);
+        // Bytes would pass for any list of numbers.
+        let is_list = kinds[0] == Kind::List;
         kinds.extend(
             [Kind::Str, Kind::Bytes, Kind::List, Kind::Int, Kind::Dict]
                 .iter()
@@ -74,7 +76,7 @@ impl Graph {
         kinds
             .into_iter()
             .skip(1)
-            .filter(|kind| *kind != Kind::None)
+            .filter(|kind| *kind != Kind::None && !(is_list && *kind == Kind::Bytes))
             .map(|kind| self.type_of_kind(value, kind, 0))
             .collect()
     }

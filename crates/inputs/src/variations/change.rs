@@ -203,6 +203,9 @@ impl ValueChanger<'_> {
             };
         }
         match self.random.below(20) {
+            5 if self.facts.numbers.iter().any(|it| [127.0, 128.0, 255.0, 256.0, 65_535.0, 65_536.0].contains(it)) => {
+                [text, *self.random.pick(&[" café", " 中文", " 🙂"])].concat()
+            }
             4 if kind.is_inspected && self.random.chance(30) => String::new(),
             0 | 1 => text_in(self.random.pick::<&Literal>(self.neighbours)).unwrap_or_default(),
             2 | 3
