@@ -15,7 +15,7 @@ script checks that
   - every example, shown or held out, has the recorded outcome;
   - every line of the prompt that shows a call is true;
   - the answer to a question about one call is right;
-  - no output contains a memory address, no input is repeated, the outputs differ, the prompt shows 3 to 8 examples, and
+  - no output contains a memory address, no input is repeated, the outputs differ, the prompt shows 3 to 12 examples, and
     at least 2 of 5 or more examples are held out.
 
 It prints every failure and a summary. The exit code is 1 if there is a failure.
@@ -47,7 +47,7 @@ def looks(row):
     if row["task"] != "induction":
         least = most = 1
     else:
-        least, most = 3, 8
+        least, most = 3, 12
     if not least <= len(shown) <= most or len(set(shown)) != len(shown) or not all(0 <= i < len(examples) for i in shown):
         yield "shown", shown
     if len(examples) >= 5 and len(examples) - len(shown) < 2:

@@ -174,6 +174,7 @@ fn type_schema(kind: &Type) -> Option<Value> {
         Type::Iterator(_)
         | Type::Function(_)
         | Type::Object(_)
+        | Type::Instance(..)
         | Type::Expressions(_)
         | Type::File(_)
         | Type::Array { .. }

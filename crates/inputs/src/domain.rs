@@ -25,7 +25,7 @@ struct Property {
     is_checked: fn(&ProgramFacts) -> bool,
 }
 
-static PROPERTIES: [Property; 12] = [
+static PROPERTIES: [Property; 13] = [
     Property { holds: |it| Some(number(it)? >= 0.0), min_support: 1, is_checked: |it| it.checks_signs },
     Property { holds: |it| Some(number(it)? <= 1.0), min_support: 4, is_checked: |it| it.checks_signs },
     Property { holds: is_interval, min_support: 6, is_checked: |_| false },
@@ -48,6 +48,7 @@ static PROPERTIES: [Property; 12] = [
         is_checked: |it| it.validates,
     },
     Property { holds: |it| consists_of(it, |it| "ACGTUN".contains(it)), min_support: 3, is_checked: |it| it.validates },
+    Property { holds: is_code, min_support: 1, is_checked: |it| it.validates || it.changes_case },
     Property { holds: is_mostly_digits, min_support: 1, is_checked: |_| false },
     Property { holds: has_few_repeats, min_support: 0, is_checked: |_| false },
 ];
@@ -97,7 +98,8 @@ impl Domain {
         let mut same_lengths = Vec::new();
         for (a, b) in shapes.keys().flat_map(|a| shapes.keys().filter(move |b| a < *b).map(move |b| (a, b))) {
             let known: Vec<bool> = inputs.iter().filter_map(|input| have_same_length(input, a, b)).collect();
-            if known.len() >= 3 && !known.contains(&false) && !facts.checks_lengths {
+            let are_zipped = [a, b].iter().all(|name| parameters.iter().any(|it| it.name == **name && it.is_zipped));
+            if (known.len() >= 3 || are_zipped) && !known.contains(&false) && !facts.checks_lengths {
                 same_lengths.push((a.clone(), b.clone()));
             }
         }
@@ -274,6 +276,11 @@ fn consists_of(value: &Literal, is_allowed: fn(char) -> bool) -> Option<bool> {
 pub fn is_mostly_digits(value: &Literal) -> Option<bool> {
     let count = |is_counted: fn(char) -> bool| Some(text(value)?.matches(is_counted).count());
     Some(count(char::is_numeric)? >= count(char::is_alphabetic)?.max(1))
+}
+
+/// Whether a text is a code, such as a board or a serial number, and does not consist of words.
+pub fn is_code(value: &Literal) -> Option<bool> {
+    Some(!text(value).filter(|it| it.len() > 4)?.contains(char::is_lowercase))
 }
 
 fn has_few_repeats(value: &Literal) -> Option<bool> {

@@ -19,6 +19,8 @@ pub struct ProgramFacts {
     pub checks_lengths: bool,
     /// Whether it expects negative numbers.
     pub checks_signs: bool,
+    /// Whether it expects letters in another case.
+    pub changes_case: bool,
     pub imports_pandas: bool,
     /// Its numbers.
     pub numbers: Vec<f64>,
@@ -66,6 +68,7 @@ impl<'a> Visitor<'a> for ProgramFacts {
             "isdigit" | "isdecimal" | "isnumeric" | "isalpha" | "isalnum" | "match" | "fullmatch" => {
                 self.validates = true
             }
+            "upper" | "lower" | "casefold" => self.changes_case = true,
             "abs" | "fabs" | "copysign" => self.checks_signs = true,
             "isnan" | "isna" | "isnull" | "dropna" | "fillna" => {
                 self.special_floats.extend(Literal::parse_with_code("float('nan')"))
@@ -76,7 +79,7 @@ impl<'a> Visitor<'a> for ProgramFacts {
         if let Expr::Compare(compare) = expression {
             let operands = || compare.comparators.iter().chain([&*compare.left]);
             let has_length = operands().any(|it| called_name(it) == "len");
-            let is_order = compare.ops.iter().any(|it| it.as_str().starts_with(['<', '>']));
+            let is_order = compare.ops.iter().any(|it| matches!(it.as_str(), "<" | ">=" | "<="));
             self.checks_lengths |= has_length;
             self.checks_signs |=
                 is_order && !has_length && operands().filter_map(|it| number(&Literal::of(it)?)).any(|it| it <= 0.0);

@@ -1,6 +1,7 @@
 //! Infers the types of a function's parameters from its annotations and from how it uses them.
 
 mod calls;
+mod classes;
 mod evaluate;
 mod graph;
 mod kind;
@@ -81,6 +82,8 @@ pub enum Type {
     Function(Box<Type>),
     /// An object with these attributes.
     Object(Vec<(String, Type)>),
+    /// An instance of a dataclass or named tuple of the program, with its fields.
+    Instance(String, Vec<(String, Type)>),
     /// One of these expressions, such as classes or dates.
     Expressions(&'static [&'static str]),
     /// One of these values.
@@ -102,6 +105,8 @@ pub struct Parameter {
     pub text: TextType,
     /// The types that its annotation or an `isinstance` names, if the function expects several.
     pub named_kinds: Vec<Type>,
+    /// Whether the function pairs its elements with those of another value.
+    pub is_zipped: bool,
     /// Whether an annotation or an operation shows its type.
     pub has_evidence: bool,
     /// Whether its annotation allows only a class that rules cannot build.
@@ -187,6 +192,7 @@ pub fn parameter_types(program: &str, name: &str) -> Result<Vec<Parameter>, Synt
         })?;
         let mut evaluator = Evaluator::new(module.source);
         statements().for_each(|statement| evaluator.add_packages(statement));
+        statements().for_each(|statement| evaluator.add_own_type(statement));
         statements().for_each(|statement| evaluator.visit_stmt(statement));
         let function = evaluator.names[name];
         let mut parameters = Vec::new();
@@ -225,6 +231,7 @@ pub fn parameter_types(program: &str, name: &str) -> Result<Vec<Parameter>, Synt
                     false => evaluator.graph.type_of(value, 0),
                 },
                 named_kinds: evaluator.graph.named_types_of(value),
+                is_zipped: evaluator.graph.facts(value).traits.contains(&Trait::Zipped),
                 other_kinds: evaluator.graph.other_types_of(value),
                 text: evaluator.graph.text_type(value),
                 has_evidence: most_votes.is_some() || names::usual_kind(&name).is_some(),

@@ -1,5 +1,6 @@
 //! Writes the first inputs of a function without a model. Calls that people wrote come first, and set the domain.
 
+use python::literals::Literal;
 use records::{Function, Origin};
 use runtime::random::Random;
 
@@ -63,7 +64,7 @@ pub(crate) fn known_inputs(function: &Function, are_hints: bool) -> Vec<Input> {
     calls.filter_map(|call| Input::parse(&call.arguments)).collect()
 }
 
-/// Random arguments with the order that the names ask for. Values from `hints` take the place of most of them.
+/// Random arguments that fit together. Values from `hints` take the place of most of them.
 pub(crate) fn guess(function: &Function, parameters: &[Parameter], hints: &[Input], random: &mut Random) -> Input {
     let Input(mut arguments) = random_arguments(parameters, random);
     let name = words(&function.name).concat();
@@ -74,6 +75,12 @@ pub(crate) fn guess(function: &Function, parameters: &[Parameter], hints: &[Inpu
             sort(value);
         }
     }
+    // Lists that the function pairs have the same length.
+    let zipped = arguments.iter_mut().filter(|(name, _)| parameters.iter().any(|it| it.name == *name && it.is_zipped));
+    let lists: Vec<_> =
+        zipped.filter_map(|(_, it)| if let Literal::List(items) = it { Some(items) } else { None }).collect();
+    let length = lists.iter().map(|it| it.len()).min().unwrap_or(0);
+    lists.into_iter().for_each(|it| it.truncate(length));
     let mut input = Input(arguments);
     for (name, value) in hints.get(random.below(hints.len())).into_iter().flat_map(|hint| &hint.0) {
         // Rules cannot guess the form of a code, such as an account number.

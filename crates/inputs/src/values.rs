@@ -24,6 +24,7 @@ fn hashable(kind: &Type) -> &Type {
         | Type::Set(_)
         | Type::Dict { .. }
         | Type::Object(_)
+        | Type::Instance(..)
         | Type::Array { .. }
         | Type::Frame { .. } => &TEXT,
         Type::Tuple(parts) | Type::AnyOf(parts) if parts.iter().any(|part| hashable(part) != part) => &TEXT,
@@ -171,10 +172,12 @@ impl<'r> ValueWriter<'r> {
             // The methods of an object seldom depend on their arguments.
             Type::Function(_) if depth == 0 => (*self.random.pick(&FUNCTIONS)).into(),
             Type::Function(returned) => format!("lambda *args, **kwargs: {}", self.write(returned, depth + 1)),
-            Type::Object(attributes) => {
+            Type::Object(attributes) | Type::Instance(_, attributes) => {
+                let class =
+                    if let Type::Instance(class, _) = kind { class } else { "__import__('types').SimpleNamespace" };
                 let attributes: Vec<String> =
                     attributes.iter().map(|(name, kind)| format!("{name}={}", self.write(kind, depth + 1))).collect();
-                format!("__import__('types').SimpleNamespace({})", attributes.join(", "))
+                format!("{class}({})", attributes.join(", "))
             }
         }
     }

@@ -86,6 +86,7 @@ pub fn assemble(mut executed: ExecutedFunction, assembler: &Assembler) -> Result
     };
     let mut program = Program::new(&executed.function, &examples, settings);
     if !imports.is_empty() {
+        program.answer = with_imports(&program.answer, &imports);
         program.source = with_imports(&program.source, &imports);
     }
     let coverage = Coverage::new(&program.anatomy, &examples);

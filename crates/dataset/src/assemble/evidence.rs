@@ -17,6 +17,7 @@ enum Fact<'a> {
     Point(usize),
     Line(u32),
     ContextLine(u32),
+    GivenLine(u32),
     Mutant(u32),
     /// A text of the program that occurs in the input or the output.
     Constant(usize),
@@ -37,7 +38,7 @@ pub(super) struct Evidence {
 }
 
 impl Evidence {
-    /// Code that is given needs no evidence.
+    /// A prompt need not show what the given code does.
     pub fn new(candidate: &Candidate, given: &Given) -> Self {
         let Candidate { executed, examples, coverage, .. } = candidate;
         let is_open = |line: u32| !given.lines.iter().any(|lines| lines.contains(&line));
@@ -58,7 +59,13 @@ impl Evidence {
             let mut facts = vec![Fact::Kind(example.kind())];
             facts.extend(coverage.points(index).ones().map(Fact::Point));
             facts.extend(example.lines.unwrap_or_default().iter().copied().map(Fact::Line));
-            facts.extend(example.context_lines.iter().copied().filter(|it| is_open(*it)).map(Fact::ContextLine));
+            facts.extend(
+                example
+                    .context_lines
+                    .iter()
+                    .copied()
+                    .map(|it| if is_open(it) { Fact::ContextLine(it) } else { Fact::GivenLine(it) }),
+            );
             facts.extend(example.killed.iter().copied().filter(|it| mutants.contains(it)).map(Fact::Mutant));
             for (name, source) in values(example) {
                 facts.extend((0..texts.len()).filter(|at| source.contains(&texts[*at])).map(Fact::Constant));
@@ -70,7 +77,11 @@ impl Evidence {
             };
             all.push(facts.into_iter().map(number).collect());
         }
-        let essential = numbers.iter().filter(|(fact, _)| !matches!(fact, Fact::Form(..))).map(|(_, it)| *it).collect();
+        let essential = numbers
+            .iter()
+            .filter(|(fact, _)| !matches!(fact, Fact::Form(..) | Fact::GivenLine(_)))
+            .map(|(_, it)| *it)
+            .collect();
         Self { facts: all, essential, mutants, constants: open_constants }
     }
 

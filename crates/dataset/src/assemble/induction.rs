@@ -191,6 +191,9 @@ impl Draft<'_> {
                 return Some(format!("no shown example depends on the text '{word:.50}'"));
             }
         }
+        if let Some(helper) = self.needless_helper() {
+            return Some(format!("the shown examples have the same results without `{helper}`"));
+        }
         let scrambler = scrambling_module(&program.answer);
         if scrambler == Some("random") {
             return Some("the results depend on the order in which random numbers are drawn".into());
@@ -203,6 +206,22 @@ impl Draft<'_> {
         let has_word = hidden.iter().any(|it| it.matches(char::is_alphabetic).count() > 3);
         (has_word || hidden.len() > MAX_HIDDEN_CONSTANTS)
             .then(|| format!("nothing reveals the constants {:.100}", hidden.join(", ")))
+    }
+
+    /// A given helper whose calls can all be dropped unnoticed.
+    fn needless_helper(&self) -> Option<&str> {
+        let program = self.candidate.executed.function.program();
+        let lines: Vec<&str> = program.lines().map(str::trim).collect();
+        let mut helpers =
+            self.given.source.lines().filter_map(|line| Some(line.strip_prefix("def ")?.split_once('(')?.0));
+        helpers.find(|helper| {
+            let drops_call = |(mutant, _): &(&Mutant, bool)| {
+                let line = lines.get((mutant.line as usize).saturating_sub(1)).copied().unwrap_or_default();
+                line != mutant.code && line.replace(helper, "") == mutant.code.replace(helper, "")
+            };
+            let mut without = self.mutants().filter(drops_call).peekable();
+            without.peek().is_some() && without.all(|(_, is_killed)| !is_killed)
+        })
     }
 
     fn weak_tests(&self) -> Option<String> {

@@ -160,7 +160,7 @@ fn strict_samples_are_true_when_run() -> Result {
                 tasks.insert(sample.task.clone());
                 statements += assertions.len();
                 expressions += pairs.len();
-                programs.push(json!([sample.given.clone() + program, assertions, pairs]));
+                programs.push(json!([program, assertions, pairs]));
             }
         }
     }

@@ -145,6 +145,10 @@ impl<'a> Evaluator<'a> {
                 self.graph.vote(first, &[Kind::Int], 3);
                 self.graph.new_value_of(Kind::Str)
             }
+            ("divmod", _) => {
+                arguments.iter().for_each(|it| _ = self.graph.vote(*it, &[Kind::Int], 2));
+                self.graph.new_value()
+            }
             ("ord", _) => {
                 self.require_character(first);
                 self.graph.new_value_of(Kind::Int)
@@ -186,6 +190,7 @@ impl<'a> Evaluator<'a> {
                 self.graph.new_list_of(column)
             }
             ("zip", _) => {
+                arguments.iter().for_each(|it| _ = self.graph.facts(*it).traits.insert(Trait::Zipped));
                 let elements: Vec<Value> = arguments.iter().map(|argument| self.element_of(*argument)).collect();
                 self.new_list_of_tuples(&elements)
             }

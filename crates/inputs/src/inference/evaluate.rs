@@ -24,6 +24,8 @@ pub(super) struct Evaluator<'a> {
     pub names: BTreeMap<&'a str, Value>,
     /// The full name of each imported name.
     pub imports: HashMap<&'a str, String>,
+    /// The program's classes and type aliases.
+    pub own_types: HashMap<&'a str, &'a Stmt>,
     /// The function that contains the visited statement.
     function: Value,
 }
@@ -97,7 +99,7 @@ impl<'a> Evaluator<'a> {
     pub fn new(source: &'a str) -> Self {
         let mut graph = Graph::default();
         let function = graph.new_value();
-        Self { graph, source, names: BTreeMap::new(), imports: HashMap::new(), function }
+        Self { graph, source, names: BTreeMap::new(), imports: HashMap::new(), own_types: HashMap::new(), function }
     }
 
     /// The value of a number, text or constant such as `None`. `None` for other expressions.

@@ -63,6 +63,8 @@ pub(super) enum Trait {
     Piece(Role),
     /// Its annotation names a class that rules cannot build.
     UnknownClass,
+    /// The function pairs its elements with those of another value.
+    Zipped,
     /// An annotation or an `isinstance` names this kind.
     Named(Kind),
 }
@@ -84,6 +86,8 @@ pub(super) struct Facts {
     pub topic: Option<&'static Topic>,
     /// Texts that the function looks for inside the value.
     pub fragments: Vec<Fragment>,
+    /// Its class, if the program defines it, and the fields that build an instance.
+    pub class: Option<(String, Vec<(String, Value)>)>,
     /// Integers that are typical of the value's name.
     pub range: Option<(i64, i64)>,
     pub parts: BTreeMap<Part, Value>,
@@ -221,6 +225,7 @@ impl Graph {
             facts.traits.extend(merged_facts.traits);
             facts.usual_kind = facts.usual_kind.or(merged_facts.usual_kind);
             facts.topic = facts.topic.or(merged_facts.topic);
+            facts.class = facts.class.take().or(merged_facts.class);
             facts.range = facts.range.or(merged_facts.range);
             let room = MAX_FRAGMENTS.saturating_sub(facts.fragments.len());
             facts.fragments.extend(merged_facts.fragments.into_iter().take(room));

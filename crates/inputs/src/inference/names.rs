@@ -111,7 +111,7 @@ pub(super) fn last_word(name: &str) -> String {
 
 pub(super) fn usual_range(name: &str) -> Option<(i64, i64)> {
     let last = if name == "day_of_week" { "weekday".into() } else { last_word(name.split("_of_").next()?) };
-    RANGES.iter().find(|(names, ..)| has_word(names, &last)).map(|(_, min, max)| (*min, *max))
+    RANGES.iter().find(|(names, ..)| has_word(names, last.trim_start_matches("the"))).map(|(_, min, max)| (*min, *max))
 }
 
 /// What a name says about a text.

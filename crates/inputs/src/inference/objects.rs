@@ -15,7 +15,7 @@ pub struct StandardObject {
 /// The first row of [`STANDARD_OBJECTS`].
 pub(super) const CLASS: Kind = Kind::Standard(0);
 
-pub const STANDARD_OBJECTS: [StandardObject; 9] = [
+pub const STANDARD_OBJECTS: [StandardObject; 10] = [
     StandardObject {
         names: "class cls klass type",
         members: "__bases__ __mro__ __name__ __qualname__",
@@ -27,7 +27,7 @@ pub const STANDARD_OBJECTS: [StandardObject; 9] = [
         expressions: &["ValueError('bad')", "KeyError('id')", "OSError(2, 'missing')", "SystemExit(1)"],
     },
     StandardObject {
-        names: "date datetime dt",
+        names: "datetime dt",
         members: "day hour isocalendar isoformat isoweekday microsecond minute month strftime timetuple toordinal tzinfo \
                   utcoffset weekday year",
         expressions: &[
@@ -36,7 +36,18 @@ pub const STANDARD_OBJECTS: [StandardObject; 9] = [
             "__import__('datetime').datetime(2021, 1, 3, 12, tzinfo=__import__('datetime').timezone.utc)",
             "__import__('datetime').datetime(2010, 10, 15, 16, 20)",
             "__import__('datetime').datetime(2018, 5, 1, 0, 0)",
+            "__import__('datetime').datetime(2023, 7, 4, 9, 30)",
+        ],
+    },
+    StandardObject {
+        names: "date",
+        members: "",
+        expressions: &[
             "__import__('datetime').date(2023, 7, 4)",
+            "__import__('datetime').date(2024, 2, 29)",
+            "__import__('datetime').date(1999, 12, 31)",
+            "__import__('datetime').date(2021, 1, 3)",
+            "__import__('datetime').date(2010, 10, 16)",
         ],
     },
     StandardObject {

@@ -214,6 +214,10 @@ impl Graph {
                 );
                 Type::Dict { entries, others: Box::new(others) }
             }
+            Kind::Object if let Some((class, fields)) = facts.class.clone() => Type::Instance(
+                class,
+                fields.into_iter().map(|(name, field)| (name, self.type_of(field, depth + 1))).collect(),
+            ),
             Kind::Object => {
                 let attributes = self.named_parts(value, depth, |part| match part {
                     Part::Attribute(name) if !name.starts_with("__") => Some(name),
@@ -351,6 +355,7 @@ impl Evaluator<'_> {
                         }
                         arguments.iter().for_each(|argument| self.add_declared_type(value, argument, weight));
                     }
+                    "Annotated" => arguments.iter().take(1).for_each(|it| self.add_declared_type(value, it, weight)),
                     "Literal" => {
                         let literals: Vec<Literal> = arguments.iter().filter_map(|value| self.literal(value)).collect();
                         let facts = self.graph.facts(value);
@@ -378,6 +383,9 @@ impl Evaluator<'_> {
     }
 
     fn add_class(&mut self, value: Value, name: &str, weight: u32) {
+        if self.declare_own_type(value, name, weight) {
+            return;
+        }
         let kind = match name.to_lowercase().as_str() {
             "int" | "integral" => Kind::Int,
             "float" | "number" | "real" => Kind::Float,

@@ -5,9 +5,9 @@ use runtime::random::Random;
 
 use crate::{
     Parameter, Type,
-    domain::{Shape, number, sort, with_elements},
+    domain::{Shape, is_code, number, sort, with_elements},
     facts::ProgramFacts,
-    texts::{Role, TextType, bytes_of, text_in},
+    texts::{Role, TextType, bytes_of, text_in, tokens},
 };
 
 /// Larger numbers are hard to read.
@@ -202,7 +202,36 @@ impl ValueChanger<'_> {
                 _ => String::new(),
             };
         }
+        if text.contains(char::is_uppercase)
+            && shape.is_some_and(|it| it.values.iter().all(|it| is_code(it) == Some(true)))
+            && self.random.chance(80)
+        {
+            // A code keeps its length and its alphabet.
+            let mut characters: Vec<char> = text.chars().collect();
+            let (a, b) = (self.random.below(characters.len()), self.random.below(characters.len()));
+            match self.random.below(3) {
+                0 => characters.swap(a, b),
+                1 => characters[a] = characters[b],
+                _ if text.contains(char::is_numeric) => return kind.edit(text, &[], self.random),
+                _ => self.random.shuffle(&mut characters),
+            }
+            return characters.into_iter().collect();
+        }
         match self.random.below(20) {
+            6..=8
+                if kind.is_numeric
+                    && let Some(limit @ 2.0..) = self.known_number() =>
+            {
+                let (limit, mut tokens) = ((limit as i64 + self.random.between(-1, 1)).to_string(), tokens(text));
+                let at = self.random.below(tokens.len());
+                tokens
+                    .iter_mut()
+                    .skip(at)
+                    .filter(|it| it.starts_with(char::is_numeric))
+                    .take(1)
+                    .for_each(|it| *it = &limit);
+                tokens.concat()
+            }
             5 if self.facts.numbers.iter().any(|it| [127.0, 128.0, 255.0, 256.0, 65_535.0, 65_536.0].contains(it)) => {
                 [text, *self.random.pick(&[" café", " 中文", " 🙂"])].concat()
             }
