@@ -110,7 +110,11 @@ impl<'r> ValueWriter<'r> {
             Type::OneOf(values) => self.random.pick(values).source(),
             Type::AnyOf(_) => self.write(kind, depth),
             Type::Int { known, is_small, range: Some((min, max)) } if known.is_empty() || self.random.chance(80) => {
-                let width = if *is_small && *min == 0 { 8 } else { *self.random.pick(&[600, 10_000, i64::MAX / 2]) };
+                let width = if *is_small && *min == 0 {
+                    8
+                } else {
+                    *self.random.pick(&[600 + min, 10_000 + min, i64::MAX / 2])
+                };
                 self.random.between(*min, *max.min(&(min + width))).to_string()
             }
             Type::Int { known, is_small, .. } => self.int(known, *is_small || depth > 0).to_string(),

@@ -25,7 +25,8 @@ const MIN_FAILED_TESTS: usize = 2;
 /// Helpers stay a part of the task only if they are this short, and if the shown examples kill this share of their mutants.
 const MAX_HELPER_LINES: usize = 6;
 const MIN_HELPER_SCORE: f64 = 0.95;
-/// Guessed inputs need a higher mutation score. Their survivors are more often cases that real callers have.
+/// Guessed inputs need a higher mutation score. Their survivors are more often cases that real callers have. One
+/// survivor is allowed, because some mutants cannot differ.
 const FACTOR_FOR_GUESSES: f64 = 1.2;
 /// Nobody infers a longer function from a dozen examples.
 const MAX_STATEMENTS: usize = 24;
@@ -66,9 +67,11 @@ pub(super) fn plan(
             let checks: [(Reason, &dyn Fn() -> Option<String>); 4] = [
                 (Reason::Undetermined, &|| draft.undetermined(settings.min_mutation_score)),
                 (Reason::GuessedInputs, &|| {
-                    draft
-                        .undetermined((settings.min_mutation_score * FACTOR_FOR_GUESSES).min(1.0))
-                        .filter(|_| candidate.has_guessed_inputs() && !skipped.contains(&Reason::Undetermined))
+                    draft.undetermined((settings.min_mutation_score * FACTOR_FOR_GUESSES).min(1.0)).filter(|_| {
+                        candidate.has_guessed_inputs()
+                            && draft.mutants().filter(|(_, is_killed)| !is_killed).count() > 1
+                            && !skipped.contains(&Reason::Undetermined)
+                    })
                 }),
                 (Reason::NotInferable, &|| draft.not_inferable()),
                 (Reason::WeakTests, &|| draft.weak_tests()),

@@ -31,7 +31,7 @@ const AMBIGUOUS: &str =
 const GENERAL: &str = "data identifier input key name s str string text val value word";
 
 /// The usual range of integers with these names.
-const RANGES: [(&str, i64, i64); 18] = [
+const RANGES: [(&str, i64, i64); 19] = [
     ("year", 1890, 2110),
     ("month", 1, 12),
     ("day", 1, 31),
@@ -41,6 +41,7 @@ const RANGES: [(&str, i64, i64); 18] = [
     ("minute mm second ss", 0, 59),
     ("age percent percentage score", 0, 100),
     ("byte octet red green blue", 0, 255),
+    ("epoch mtime timestamp", 900_000_000, 1_900_000_000),
     ("port", 20, 9000),
     ("status", 100, 599),
     ("angle deg degrees", 0, 360),
