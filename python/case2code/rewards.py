@@ -34,6 +34,8 @@ _starting = threading.Lock()
 def held_out_tests(prompts: Any = None, completions: Any = (), **columns: Any) -> list[float]:
     """Returns 1.0 for each completion that passes the held-out tests of its sample, and 0.0 for the others.
 
+    The column ``task`` says whether a completion is a function, an output (deduction) or a call (abduction).
+
     The signature is that of reward functions for TRL's ``GRPOTrainer``. The dataset must have the columns that
     ``case2code.load`` returns. With a column ``partial`` that is true, the reward is the share of the tests that pass.
 
@@ -42,10 +44,19 @@ def held_out_tests(prompts: Any = None, completions: Any = (), **columns: Any) -
     """
     known = {name: columns[name] for name in COLUMNS if columns.get(name) is not None}
     answers = [
-        {"completion": completion, **{name: values[index] for name, values in known.items()}}
+        {"completion": _sendable(completion), **{name: values[index] for name, values in known.items()}}
         for index, completion in enumerate(completions)
     ]
     return [float(result["reward"]) for result in _post("/verify", answers)]
+
+
+def _sendable(completion: Any) -> Any:
+    """Replaces a completion for which the whole request would fail. It then gets the reward 0."""
+    try:
+        text = json.dumps(completion, default=lambda _: None)
+    except (TypeError, ValueError, RecursionError):
+        return None
+    return json.loads(text, parse_constant=lambda _: None) if len(text) <= MAX_BODY_BYTES // 2 else None
 
 
 def _post(path: str, answers: list[Any]) -> Any:

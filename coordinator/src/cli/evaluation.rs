@@ -71,10 +71,10 @@ pub(crate) struct EvalArgs {
 
 #[derive(Debug, Args, Serialize, Deserialize)]
 struct ScoreSettings {
-    /// Largest difference at which two floats count as equal in clean verdicts. It is relative to the larger number, or
-    /// absolute if both are below 1. Complex numbers must be equal
-    #[arg(long, value_name = "T", default_value_t = 0.0, value_parser = finite)]
-    float_tolerance: f64,
+    /// Largest difference at which two floats count as equal in clean verdicts. It is relative to the larger number.
+    /// A tolerance above 1e-9 is absolute if both are below 1 [default: 1e-9, or that of the evaluation to continue]
+    #[arg(long, value_name = "T", value_parser = finite)]
+    float_tolerance: Option<f64>,
     /// Number of answers that a model gives to each item
     #[arg(long, value_name = "N", default_value = "1")]
     n: NonZeroU32,
@@ -83,6 +83,8 @@ struct ScoreSettings {
 impl EvalArgs {
     pub(crate) async fn run(self, context: &Context) -> Result<(), Failure> {
         let ScoreSettings { float_tolerance, n } = self.score;
+        let saved_tolerance = evaluate::format::float_tolerance(&self.out)?;
+        let float_tolerance = float_tolerance.or(saved_tolerance).unwrap_or(evaluate::DEFAULT_TOLERANCE);
         if !(0.0..1.0).contains(&float_tolerance) {
             let message = format!("--float-tolerance {float_tolerance}: must be at least 0 and less than 1");
             return Err(Failure::Usage(message));

@@ -34,9 +34,9 @@ pub(crate) struct ServeArgs {
     /// Number of requests that may wait or be worked on. Clients have to send further ones again later
     #[arg(long, value_name = "N", default_value_t = 4096)]
     queue: usize,
-    /// Largest difference at which two floats count as equal. It is relative to the larger number, or absolute if both
-    /// are below 1
-    #[arg(long, value_name = "T", default_value_t = 0.0, value_parser = finite)]
+    /// Largest difference at which two floats count as equal. It is relative to the larger number. A tolerance above
+    /// the default is absolute if both are below 1
+    #[arg(long, value_name = "T", default_value_t = evaluate::DEFAULT_TOLERANCE, value_parser = finite)]
     float_tolerance: f64,
     /// End when stdin is closed, which also happens when the process that started the server ends
     #[arg(long)]

@@ -11,13 +11,13 @@ use serde_json::{Value, json};
 
 use crate::process::{Running, case2code, program, wait_until};
 
-struct Server {
+pub struct Server {
     process: Running,
-    address: String,
+    pub address: String,
 }
 
 impl Server {
-    fn start(arguments: &[&str]) -> Self {
+    pub fn start(arguments: &[&str]) -> Self {
         let mut command = program("case2code");
         command.args(["serve", "--address", "127.0.0.1:0", "--sandbox", "namespace"]).args(arguments);
         let mut process = Running(command.stdin(Stdio::piped()).stdout(Stdio::piped()).spawn().expect("it starts"));
@@ -29,7 +29,7 @@ impl Server {
     }
 
     /// Sends a request. Returns the status and the body of the response.
-    fn post(&self, path: &str, body: &str) -> (u16, Value) {
+    pub fn post(&self, path: &str, body: &str) -> (u16, Value) {
         let mut stream = TcpStream::connect(&self.address).expect("the server listens");
         let length = body.len();
         let head = format!("POST {path} HTTP/1.1\r\nHost: x\r\nConnection: close\r\nContent-Length: {length}\r\n\r\n");
@@ -42,7 +42,7 @@ impl Server {
         (status, serde_json::from_str(body).unwrap_or(Value::Null))
     }
 
-    fn verify(&self, body: &Value) -> Value {
+    pub fn verify(&self, body: &Value) -> Value {
         let (status, response) = self.post("/verify", &body.to_string());
         assert_eq!(status, 200, "{response}");
         response
@@ -140,53 +140,6 @@ fn forged_answers_get_no_reward() {
 }
 
 #[test]
-fn scripts_run_as_in_sandbox_fusion() {
-    let server = Server::start(&[]);
-    let cases = [
-        ("print(input())", "Success", json!(0), "hello\n", ""),
-        ("import sys\nprint(len(sys.stdin.read()), file=sys.stderr)", "Success", json!(0), "", "12\n"),
-        ("import os\nos.write(1, open(0, 'rb').read())\nos._exit(3)", "Failed", json!(3), "hello\nworld\n", ""),
-        ("import sys\nsys.exit('no')", "Failed", json!(1), "", "no\n"),
-        (
-            "import threading\nt = threading.Thread(target=print, args=(1,))\nt.start()\nt.join()",
-            "Success",
-            json!(0),
-            "1\n",
-            "",
-        ),
-        ("print('x' * 100000)", "Success", json!(0), "xxx", ""),
-        ("print(1)\nx = 1 / 0", "Failed", json!(1), "1\n", "ZeroDivisionError"),
-        (
-            "import sys\nprint(sys.stdin.mode)\nt = sys.stdout\nsys.stdout = None\nt.write('2')",
-            "Success",
-            json!(0),
-            "r\n2",
-            "",
-        ),
-        (
-            "import threading\nt = threading.Thread(target=lambda: 1 / 0)\nt.start()\nprint(2)",
-            "Success",
-            json!(0),
-            "2\n",
-            "ZeroDivisionError",
-        ),
-        ("def f(:", "Failed", json!(1), "", "SyntaxError"),
-        ("print(1, flush=True)\nwhile True: pass", "Failed", Value::Null, "1\n", ""),
-    ];
-    for (code, status, return_code, stdout, stderr) in cases {
-        let request =
-            json!({ "code": code, "stdin": "hello\nworld\n", "language": "python", "run_timeout": 1, "files": {} });
-        let (http_status, response) = server.post("/run_code", &request.to_string());
-        assert_eq!(http_status, 200);
-        let run = &response["run_result"];
-        assert_eq!((&response["status"], &run["return_code"]), (&json!(status), &return_code), "{code}: {response}");
-        assert_eq!(run["status"], if return_code.is_null() { "TimeLimitExceeded" } else { "Finished" });
-        let text = |name: &str| run[name].as_str().unwrap_or_default().to_owned();
-        assert!(text("stdout").starts_with(stdout) && text("stderr").contains(stderr), "{code}: {response}");
-    }
-}
-
-#[test]
 fn wrong_requests_are_refused_and_others_are_served() {
     let server = Server::start(&["--until-eof"]);
     let changed = |field: &str, value: Value| {
@@ -197,7 +150,6 @@ fn wrong_requests_are_refused_and_others_are_served() {
     let cases = [
         ("/verify", "no json".to_owned(), 400, "no JSON"),
         ("/verify", "[1]".to_owned(), 400, "answer 0"),
-        ("/verify", changed("completion", Value::Null), 400, "completion: expected a text or a list of messages"),
         ("/verify", changed("function_name", "".into()), 400, "function_name"),
         ("/verify", changed("examples", json!([])), 400, "0 examples"),
         (
@@ -206,7 +158,7 @@ fn wrong_requests_are_refused_and_others_are_served() {
             400,
             "10000 examples",
         ),
-        ("/verify", changed("task", "deduction".into()), 400, "only answers to `induction`"),
+        ("/verify", changed("task", "riddle".into()), 400, "must be `induction`"),
         ("/verify", changed("response", json!({ "choices": [] })), 400, "a list `output`"),
         ("/verify", changed("examples", json!([{ "input": "a b", "output": "1" }])), 400, "keyword arguments"),
         ("/verify", changed("examples", json!([{ "input": "a=1" }])), 400, "no output"),
@@ -245,27 +197,6 @@ fn a_full_server_asks_clients_to_try_again() {
     assert_eq!(status("/run_code"), 504);
     drop(unfinished);
     wait_until("it has room again", minute, || status("/verify") == 200);
-}
-
-#[test]
-fn scripts_that_hang_leave_a_sandbox_for_others() {
-    let server = Server::start(&["--slots", "2"]);
-    let body = json!({ "code": "while True: pass", "run_timeout": 60 }).to_string();
-    let hanging = [(); 3].map(|()| {
-        let mut stream = TcpStream::connect(&server.address).expect("the server listens");
-        write!(stream, "POST /run_code HTTP/1.1\r\nHost: x\r\nContent-Length: {}\r\n\r\n{body}", body.len())
-            .expect("it is read");
-        stream
-    });
-    // This script needs more than a quick run, so its second attempt comes after those of the others.
-    let script = json!({ "code": "import time\nwhile time.process_time() < 0.3: pass", "run_timeout": 60 });
-    for _ in 0..2 {
-        assert_eq!(server.post("/run_code", &script.to_string()).1["status"], "Success");
-    }
-    for stream in hanging {
-        stream.set_nonblocking(true).expect("an open connection");
-        assert!(stream.peek(&mut [0]).is_err(), "a script that hangs got its response first");
-    }
 }
 
 #[test]

@@ -5,11 +5,15 @@ use std::{collections::HashMap, path::Path};
 use python::literals::strings::quote;
 use runtime::error::Failure;
 use serde::{Deserialize, Serialize};
+use serde_json::Value;
 
 use super::{item, json_lines};
 
 /// Stands at the end of an answer that the model did not finish.
 pub const TRUNCATED_MARK: &str = "<|NONSTOP|>";
+
+/// Largest answer that is scored by value. A longer one is wrong.
+pub(super) const MAX_ANSWER_BYTES: usize = 1 << 20;
 
 /// One answer of a model to one item.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -28,14 +32,24 @@ struct Row {
     gen_answer_id: Option<String>,
     #[serde(default, deserialize_with = "item::deserialize_optional_id")]
     id: Option<String>,
-    completions: Texts,
+    completions: Value,
 }
 
-#[derive(Deserialize)]
-#[serde(untagged, expecting = "`completions` is neither a text nor a list of texts")]
-enum Texts {
-    One(String),
-    Many(Vec<String>),
+/// The text that a model wrote, given a text, a message, or a list of messages or parts. Anything else is empty.
+fn answer_text(value: &Value) -> String {
+    match value {
+        Value::String(text) => text.clone(),
+        Value::Array(items) => items.iter().map(answer_text).collect(),
+        _ if !matches!(value["role"].as_str(), None | Some("assistant" | "model")) => String::new(),
+        _ if !matches!(value["type"].as_str(), None | Some("text" | "output_text" | "message")) => String::new(),
+        Value::Object(fields) if fields.contains_key("content") => answer_text(&value["content"]) + "\n",
+        _ => value["text"].as_str().unwrap_or_default().to_owned(),
+    }
+}
+
+/// For `deserialize_with`: reads an answer of any form.
+pub(super) fn deserialize_answer<'de, D: serde::Deserializer<'de>>(from: D) -> Result<String, D::Error> {
+    Value::deserialize(from).map(|value| answer_text(&value))
 }
 
 /// Reads completions in the order of the file. Also returns the hash of the file.
@@ -49,8 +63,11 @@ pub fn read_completions(path: &Path) -> Result<(Vec<Completion>, String), Failur
             return Err(Failure::Usage(format!("--completions {}: {message}", path.display())));
         };
         let texts = match completions {
-            Texts::One(text) => vec![text],
-            Texts::Many(texts) => texts,
+            // A list of messages or parts is a single answer.
+            Value::Array(all) if all.is_empty() || !all.iter().all(Value::is_object) => {
+                all.iter().map(answer_text).collect()
+            }
+            one => vec![answer_text(&one)],
         };
         let completion = |completions| Completion { gen_answer_id: gen_answer_id.clone(), completions };
         all.extend(texts.into_iter().map(completion));

@@ -28,6 +28,11 @@ pub fn check(out: &Path) -> Result<(), Failure> {
     [GENERATION_FILE, IDENTITY_FILE, "summary.json"].iter().try_for_each(|file| read(out, file).map(drop))
 }
 
+/// The float tolerance of the evaluation in a folder, if there is one.
+pub fn float_tolerance(out: &Path) -> Result<Option<f64>, Failure> {
+    Ok(read(out, IDENTITY_FILE)?.and_then(|identity| identity["float_tolerance"].as_f64()))
+}
+
 /// Reads a JSON object with a format that this program knows. Returns `None` if the file does not exist.
 pub(super) fn read(out: &Path, file: &str) -> Result<Option<Value>, Failure> {
     let path = out.join(file);

@@ -26,7 +26,7 @@ pub fn read<T: DeserializeOwned>(flag: &str, path: &Path, row_kind: &str) -> Res
             return Ok((rows, hash.finalize().to_hex().to_string()));
         }
         hash.update(&line);
-        let line = line.trim_ascii_end();
+        let line = line.strip_prefix("\u{feff}".as_bytes()).unwrap_or(&line).trim_ascii_end();
         if !line.is_empty() {
             let row = serde_json::from_slice(line).or_else(|error| match replace_lone_surrogates(line) {
                 Some(repaired) => {
@@ -60,7 +60,7 @@ pub fn write(path: &Path, rows: impl IntoIterator<Item = impl Serialize>) -> any
 
 /// Replaces surrogate escapes without their other half, which Python's `json.dumps` writes but JSON parsers reject.
 /// Returns `None` if there are none.
-fn replace_lone_surrogates(json: &[u8]) -> Option<Vec<u8>> {
+pub(super) fn replace_lone_surrogates(json: &[u8]) -> Option<Vec<u8>> {
     let code_unit = |at: usize| {
         let digits = json.get(at..at + 6)?.strip_prefix(b"\\u")?;
         u16::from_str_radix(std::str::from_utf8(digits).ok()?, 16).ok()

@@ -18,6 +18,7 @@
 pub mod compare;
 pub mod completion;
 pub mod evaluation;
+pub mod expected;
 pub mod format;
 pub mod generate;
 mod html_report;
@@ -34,6 +35,8 @@ pub mod serve;
 mod similarity;
 pub mod summary;
 pub mod verdict;
+
+pub use python::equality::DEFAULT_TOLERANCE;
 
 /// Picks up to `max` elements that are evenly spread over the list.
 fn evenly_spaced<T>(all: Vec<T>, max: usize) -> Vec<T> {

@@ -4,12 +4,13 @@
 use std::collections::BTreeMap;
 
 use dataset::assemble::published;
-use python::literals::Value;
+use python::{equality::is_library_value, literals::Value};
 use records::{CallStyle, ExampleCall, Limit, Outcome, RepeatedRun};
 use runtime::error::Failure;
 use serde::{Deserialize, Serialize};
 
 use super::{
+    expected::{Expected, has_own_classes},
     item::{ExpectedOutput, Item},
     published::EXCEPTION_MARK,
     runner::ProgramRunner,
@@ -39,20 +40,6 @@ pub enum Exclusion {
     Unstable,
     /// The reference solution gives another output than the test set.
     NotReproduced,
-}
-
-/// The outcome that an answer must have on an input.
-#[derive(Clone, Debug)]
-pub enum Expected {
-    /// The answer returns an equal value.
-    Value {
-        /// The value.
-        value: Value,
-        /// Whether it has builtin types only. Other classes may imitate their repr.
-        is_builtin: bool,
-    },
-    /// The answer raises an exception of this class.
-    Error(String),
 }
 
 /// One input of an item.
@@ -121,7 +108,7 @@ fn inputs(item: &Item, first: &[ExampleCall], second: &[ExampleCall], tolerance:
             _ => false,
         };
         Input {
-            expected: expected_outcome(call, second_call, output, tolerance),
+            expected: expected_outcome(item, call, second_call, output, tolerance),
             shown,
             held_out: !shown && !shown_values.iter().any(equals),
         }
@@ -136,32 +123,36 @@ fn input_value(call: &ExampleCall) -> Option<Value> {
 }
 
 fn expected_outcome(
+    item: &Item,
     first: &ExampleCall,
     second: Option<&ExampleCall>,
     output: Option<&ExpectedOutput>,
     tolerance: f64,
 ) -> Result<Expected, Exclusion> {
-    let observed = observed_outcome(first).ok_or(Exclusion::Limit)?;
+    let observed = observed_outcome(item, first).ok_or(Exclusion::Limit)?;
     let published = output.and_then(published_outcome).ok_or(Exclusion::NoOutput)?;
-    if let Expected::Value { value, .. } = &observed
-        && value.has_address()
+    if let Expected::Value { repr, .. } = &observed
+        && Value::parse(repr).has_address()
     {
         return Err(Exclusion::Address);
     }
-    match second.and_then(observed_outcome) {
-        Some(again) if is_same(&observed, &again, 0.0) => {}
+    match second.and_then(|call| observed_outcome(item, call)) {
+        Some(again) if observed.is_same(&again, 0.0) => {}
         _ => return Err(Exclusion::Unstable),
     }
     // Only the observed outcome says whether the value has builtin types only.
-    if is_same(&observed, &published, tolerance) { Ok(observed) } else { Err(Exclusion::NotReproduced) }
+    if observed.is_same(&published, tolerance) { Ok(observed) } else { Err(Exclusion::NotReproduced) }
 }
 
 /// What a call of the reference solution did. `None` if it hit a limit or ended the process.
-fn observed_outcome(call: &ExampleCall) -> Option<Expected> {
+fn observed_outcome(item: &Item, call: &ExampleCall) -> Option<Expected> {
     match &call.outcome {
-        Outcome::Return(repr) => Some(Expected::Value { value: Value::parse(repr), is_builtin: call.literal }),
+        Outcome::Return(repr) => {
+            let is_own = has_own_classes(&item.code) || has_own_classes(&item.given);
+            Some(Expected::Value { repr: repr.clone(), is_builtin: call.literal || !is_own && is_library_value(repr) })
+        }
         Outcome::Error(error) if error.class == records::PROCESS_ENDED => None,
-        Outcome::Error(error) => Some(Expected::Error(without_module(&error.class).to_owned())),
+        Outcome::Error(error) => Some(Expected::error(&error.class, &error.message, &item.func_name)),
         Outcome::Limit(Limit::Time | Limit::Memory | Limit::Output) => None,
     }
 }
@@ -170,25 +161,12 @@ fn observed_outcome(call: &ExampleCall) -> Option<Expected> {
 fn published_outcome(output: &ExpectedOutput) -> Option<Expected> {
     if let Some(returned) = &output.returned {
         let repr = published::unpack(returned).ok()?;
-        return Some(Expected::Value { value: Value::parse(&repr), is_builtin: true });
+        return Some(Expected::Value { repr, is_builtin: true });
     }
     // The text may begin with what the function printed.
     let text = output.error.as_deref()?;
     let raised = published::raised(&text[text.rfind(EXCEPTION_MARK)?..]).ok()?;
-    Some(Expected::Error(without_module(&raised.class).to_owned()))
-}
-
-fn is_same(a: &Expected, b: &Expected, tolerance: f64) -> bool {
-    match (a, b) {
-        (Expected::Value { value: a, .. }, Expected::Value { value: b, .. }) => a.equals(b, tolerance),
-        (Expected::Error(a), Expected::Error(b)) => a == b,
-        _ => false,
-    }
-}
-
-/// Removes the module from the name of a program's own class. The module depends on how the program was run.
-pub(super) fn without_module(class: &str) -> &str {
-    class.strip_prefix("__main__.").or_else(|| class.strip_prefix("program.")).unwrap_or(class)
+    Some(Expected::error(&raised.class, "", ""))
 }
 
 /// How many inputs an item has, and which of them are excluded from scoring.
@@ -235,17 +213,5 @@ impl ExcludedInputs {
     /// Whether no input of the item is scoreable.
     pub fn has_all_inputs(&self) -> bool {
         self.reasons.len() == self.inputs
-    }
-}
-
-impl Expected {
-    /// Whether an answer's outcome is the expected one. `is_builtin` tells whether its value has builtin types only.
-    pub fn matches(&self, outcome: &Outcome, is_builtin: bool, tolerance: f64) -> bool {
-        match (self, outcome) {
-            (Self::Value { is_builtin: true, .. }, Outcome::Return(_)) if !is_builtin => false,
-            (Self::Value { value, .. }, Outcome::Return(repr)) => value.equals(&Value::parse(repr), tolerance),
-            (Self::Error(class), Outcome::Error(error)) => without_module(&error.class) == class,
-            _ => false,
-        }
     }
 }

@@ -4,25 +4,25 @@
 use std::collections::HashSet;
 
 use python::{
-    entries,
-    literals::{Value, is_literal, repr, strings::quote},
-    program_defining, with_module, without_reasoning,
+    answer::{Arguments, Program, final_arguments, final_value},
+    equality::is_library_value,
+    literals::is_literal,
+    with_module,
 };
-use records::{Outcome, SingleRun, text_or_messages};
+use records::{Outcome, SingleRun};
 use runtime::error::Failure;
 use serde::{Deserialize, Serialize};
 use worker_exec::protocol::MAX_EXAMPLES;
 
 use super::{
-    completion::{extract_program, with_given},
-    reference::{Expected, MIN_ANSWER_TIME_MS, without_module},
+    completion::{MAX_ANSWER_BYTES, deserialize_answer, with_given},
+    expected::{Expected, SCORED, has_own_classes},
+    reference::MIN_ANSWER_TIME_MS,
     runner::ProgramRunner,
 };
 
 /// Longest text of a value in the explanation of a failure, in characters.
 const MAX_SHOWN_CHARS: usize = 200;
-/// Largest answer. A longer one gets the reward 0.
-const MAX_ANSWER_BYTES: usize = 1 << 20;
 /// Longest CPU time that a task can allow for each call.
 const MAX_TIMEOUT_S: f64 = 60.0;
 
@@ -30,8 +30,8 @@ const MAX_TIMEOUT_S: f64 = 60.0;
 /// model's answer in place of `completion`.
 #[derive(Clone, Debug, Deserialize)]
 pub struct Task {
-    /// The model's answer: a text, or a list of messages.
-    #[serde(deserialize_with = "text_or_messages")]
+    /// The model's answer: a text, or a list of messages or parts.
+    #[serde(deserialize_with = "deserialize_answer")]
     pub completion: String,
     /// The function that the answer must define.
     pub function_name: String,
@@ -41,13 +41,13 @@ pub struct Task {
     /// example counts as a test only if the answer fails it.
     #[serde(default, deserialize_with = "null_as_default")]
     pub shown: Vec<usize>,
-    /// The sample's own code. Only its imports are used, for inputs such as `datetime.date(2024, 2, 29)`.
+    /// The sample's own code. An abduction runs it. Inputs such as `datetime.date(2024, 2, 29)` use its imports.
     #[serde(default, deserialize_with = "null_as_default")]
     pub code: String,
     /// The code that the prompt gives. It runs before the answer, and inputs can use it.
     #[serde(default, deserialize_with = "null_as_default")]
     pub given: String,
-    /// The kind of question. The tests are meant for `induction`, which is the default.
+    /// The kind of question: `induction`, which is the default, `deduction` or `abduction`.
     #[serde(default)]
     pub task: Option<String>,
     /// CPU seconds that each call may take. The default is 1.
@@ -79,9 +79,24 @@ pub struct Reward {
     pub failure: Option<String>,
 }
 
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Question {
+    Induction,
+    Deduction,
+    Abduction,
+}
+
+/// What runs in the sandbox.
+struct Trial<'a> {
+    function_name: &'a str,
+    program: String,
+    inputs: String,
+}
+
 /// A task whose tests are valid.
 pub struct CheckedTask<'a> {
     task: &'a Task,
+    question: Question,
     /// The tests, followed by the shown examples.
     examples: Vec<(&'a TestCase, Expected)>,
     test_count: usize,
@@ -101,35 +116,46 @@ impl Task {
         if self.timeout.is_some_and(|seconds| !(0.001..=MAX_TIMEOUT_S).contains(&seconds)) {
             return Err(format!("timeout must be more than 0 and at most {MAX_TIMEOUT_S} seconds"));
         }
-        if let Some(task) = self.task.as_ref().filter(|task| *task != "induction") {
-            return Err(format!("task {task:?}: only answers to `induction` can be scored"));
-        }
+        let question = match self.task.as_deref() {
+            None | Some("induction") => Question::Induction,
+            Some("deduction") => Question::Deduction,
+            Some("abduction") if self.code.is_empty() => return Err("an abduction needs the function as `code`".into()),
+            Some("abduction") => Question::Abduction,
+            Some(task) => return Err(format!("task {task:?}: must be `induction`, `deduction` or `abduction`")),
+        };
         if !(1..=MAX_EXAMPLES).contains(&self.examples.len()) {
             return Err(format!("{} examples; 1 to {MAX_EXAMPLES} are allowed", self.examples.len()));
         }
         let shown: HashSet<usize> = self.shown.iter().copied().collect();
-        let (mut numbered, shown): (Vec<_>, Vec<_>) =
+        let (mut numbered, mut shown): (Vec<_>, Vec<_>) =
             self.examples.iter().enumerate().partition(|(index, _)| !shown.contains(index));
+        if question != Question::Induction {
+            if !shown.is_empty() {
+                numbered = std::mem::take(&mut shown);
+            }
+            if numbered.len() != 1 {
+                return Err("`shown` must hold the index of the one example that the prompt asks about".into());
+            }
+        }
+        let has_own_classes = has_own_classes(&self.code) || has_own_classes(&self.given);
         let test_count = if numbered.is_empty() { shown.len() } else { numbered.len() };
         numbered.extend(shown);
         let (mut examples, mut inputs, mut needs_imports) = (Vec::new(), "examples = [\n".to_owned(), false);
         for (index, example) in numbered {
-            let arguments = entries(&format!("examples = [dict({})]", example.input)).and_then(|mut all| all.pop()?);
-            let arguments = arguments.ok_or_else(|| {
-                format!("example {index}: `input` must hold keyword arguments such as \"a=1, b='x'\"")
+            let arguments = Arguments::parse(&example.input).ok_or_else(|| {
+                format!("example {index}: `input` must hold positional or keyword arguments such as \"1, b='x'\"")
             })?;
-            needs_imports |= arguments.iter().any(|(_, source)| !is_literal(source));
-            let items: Vec<String> =
-                arguments.iter().map(|(name, source)| format!("{}: {source}", quote(name))).collect();
-            inputs.push_str(&format!("    {{{}}},\n", items.join(", ")));
-            examples.push((example, expected(example).ok_or_else(|| format!("example {index} has no output"))?));
+            needs_imports |= !is_literal(&arguments.example);
+            inputs.push_str(&format!("    {},\n", arguments.example));
+            let expected = expected(example, &self.function_name, has_own_classes);
+            examples.push((example, expected.ok_or_else(|| format!("example {index} has no output"))?));
         }
         inputs.push_str("]\n");
         if needs_imports {
             let imports = with_module(&self.code, |module| module.imports()).unwrap_or_default();
             inputs.insert_str(0, &imports);
         }
-        Ok(CheckedTask { task: self, examples, test_count, inputs })
+        Ok(CheckedTask { task: self, question, examples, test_count, inputs })
     }
 }
 
@@ -139,21 +165,15 @@ impl CheckedTask<'_> {
     /// # Errors
     /// Programs cannot be run at all. An answer that fails gets the reward 0.
     pub async fn score(&self, runner: &ProgramRunner, tolerance: f64) -> Result<Reward, Failure> {
-        let Task { completion, function_name, .. } = self.task;
-        if completion.len() > MAX_ANSWER_BYTES {
-            return Ok(self.without_result(format!("the answer is longer than {MAX_ANSWER_BYTES} bytes")));
-        }
-        let program = program_defining(function_name, completion)
-            .unwrap_or_else(|| extract_program(&without_reasoning(completion)));
-        if program.is_empty() {
-            return Ok(self.without_result("the answer holds no code".into()));
-        }
-        let program = with_given(&self.task.given, &program);
+        let Trial { function_name, program, inputs } = match self.trial() {
+            Ok(trial) => trial,
+            Err(failure) => return Ok(self.without_result(failure)),
+        };
         let cpu_limit_ms = self.task.timeout.map_or(MIN_ANSWER_TIME_MS, |seconds| (seconds * 1000.0) as u64);
-        let run = runner.run_tests(function_name, &program, &self.inputs, cpu_limit_ms).await?;
+        let run = runner.run_tests(function_name, &program, &format!("{SCORED}{inputs}"), cpu_limit_ms).await?;
         let fails = |index: &usize| {
             let expected = &self.examples[*index].1;
-            !run.call(*index).is_some_and(|call| expected.matches(&call.outcome, call.literal, tolerance))
+            !run.call(*index).is_some_and(|call| expected.matches(call, &self.task.code, tolerance))
         };
         let failed: Vec<usize> = (0..self.examples.len()).filter(fails).collect();
         let passed = self.test_count - failed.iter().filter(|index| **index < self.test_count).count();
@@ -164,6 +184,43 @@ impl CheckedTask<'_> {
             passed,
             tests,
             failure: failed.first().map(|index| self.explain(&run, *index)),
+        })
+    }
+
+    /// Reads the answer. The error says why there is nothing to run.
+    fn trial(&self) -> Result<Trial<'_>, String> {
+        let Task { completion, function_name, given, code, .. } = self.task;
+        if completion.len() > MAX_ANSWER_BYTES {
+            return Err(format!("the answer is longer than {MAX_ANSWER_BYTES} bytes"));
+        }
+        let inputs_of = |Arguments { example, imports }| {
+            imports
+                .map(|imports| format!("{imports}examples = [{example}]\n"))
+                .ok_or("the arguments must be data, not code")
+        };
+        Ok(match self.question {
+            Question::Induction => {
+                let Some(program) = Program::defining(function_name, completion, given, &self.inputs) else {
+                    let detail = if completion.trim().is_empty() {
+                        String::new()
+                    } else {
+                        format!(" that defines {function_name}")
+                    };
+                    return Err(format!("the answer holds no code{detail}"));
+                };
+                Trial { function_name, program: with_given(given, &program.source), inputs: self.inputs.clone() }
+            }
+            Question::Deduction => {
+                let inputs = inputs_of(final_value(completion).ok_or("the answer holds no literal value")?)?;
+                Trial { function_name: "identity", program: "def identity(value): return value\n".into(), inputs }
+            }
+            Question::Abduction => {
+                let arguments = final_arguments(function_name, completion).ok_or("the answer holds no call")?;
+                // The sample's own input is trusted, even if it is code.
+                let is_own = Arguments::parse(&self.examples[0].0.input).as_ref() == Some(&arguments);
+                let inputs = if is_own { self.inputs.clone() } else { inputs_of(arguments)? };
+                Trial { function_name, program: with_given(given, code), inputs }
+            }
         })
     }
 
@@ -185,21 +242,23 @@ impl CheckedTask<'_> {
             Some(Outcome::Error(error)) => format!("raised {}", shortened(&error.text())),
             Some(Outcome::Limit(limit)) => format!("hit the {limit:?} limit").to_lowercase(),
         };
+        if self.question != Question::Induction {
+            return format!("the answer {did}, {expected}");
+        }
         format!("{}({}) {did}, {expected}", self.task.function_name, shortened(&example.input))
     }
 }
 
 /// The outcome that passes a test. `None` if the example has none.
-fn expected(example: &TestCase) -> Option<Expected> {
+fn expected(example: &TestCase, function_name: &str, has_own_classes: bool) -> Option<Expected> {
     match (&example.output, &example.error) {
         (Some(output), _) => {
-            // Values such as `inf` have no literal, so the sandbox does not say whether their type is builtin.
-            let is_builtin = is_literal(output) && repr::to_source(output) == *output;
-            Some(Expected::Value { value: Value::parse(output), is_builtin })
+            let is_builtin = is_literal(output) || !has_own_classes && is_library_value(output);
+            Some(Expected::Value { repr: output.clone(), is_builtin })
         }
         (None, Some(error)) => {
-            let class = error.split(':').next().unwrap_or_default();
-            Some(Expected::Error(without_module(class).to_owned()))
+            let (class, message) = error.split_once(':').unwrap_or((error, ""));
+            Some(Expected::error(class, message, function_name))
         }
         (None, None) => None,
     }

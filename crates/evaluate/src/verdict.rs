@@ -3,16 +3,20 @@
 use std::collections::{BTreeSet, HashMap};
 
 use futures_util::future;
-use python::literals::{Value, strings::json_ascii, without_addresses};
+use python::{
+    answer::Program,
+    literals::{Value, strings::json_ascii, without_addresses},
+};
 use records::{CallStyle, Outcome, RaisedError, SingleRun};
 use runtime::error::Failure;
 use serde::{Deserialize, Serialize};
 
 use super::{
-    completion::{TRUNCATED_MARK, extract_program},
+    completion::{MAX_ANSWER_BYTES, TRUNCATED_MARK, extract_program},
+    expected::{SCORED, without_module},
     item::Item,
     published::{self, EXCEPTION_MARK, RawVerdict},
-    reference::{ExcludedInputs, Input, ReferenceOutcomes, without_module},
+    reference::{ExcludedInputs, Input, ReferenceOutcomes},
     runner::{ALL_ATTEMPTS_FAILED, ProgramRunner},
 };
 
@@ -99,38 +103,85 @@ pub async fn judge(
     tolerance: f64,
 ) -> Result<JudgedItem, Failure> {
     let reference = &ReferenceOutcomes::compute(item, runner, tolerance).await?;
-    let programs: Vec<Option<String>> = answers.iter().map(|answer| answer.map(extract_program)).collect();
-    // Answers with the same program are run only once.
-    let distinct: BTreeSet<Option<&str>> = programs.iter().map(Option::as_deref).collect();
+    let programs: Vec<Option<Programs>> =
+        answers.iter().map(|answer| answer.map(|it| Programs::of(item, it))).collect();
+    // Answers with the same programs are run only once.
+    let distinct: BTreeSet<Option<&Programs>> = programs.iter().map(Option::as_ref).collect();
     let judged = distinct.into_iter().map(async |program| {
         Ok::<_, Failure>((program, judge_program(item, program, reference, runner, tolerance).await?))
     });
     let judged: HashMap<_, _> = future::try_join_all(judged).await?.into_iter().collect();
-    let verdict = |(index, program): (usize, &Option<String>)| Verdict { index, ..judged[&program.as_deref()].clone() };
+    let verdict = |(index, program): (usize, &Option<Programs>)| Verdict { index, ..judged[&program.as_ref()].clone() };
     Ok(JudgedItem {
         excluded: ExcludedInputs::new(item, reference),
         verdicts: programs.iter().enumerate().map(verdict).collect(),
     })
 }
 
+/// What runs of an answer, for each kind of verdict.
+#[derive(PartialEq, Eq, PartialOrd, Ord, Hash)]
+struct Programs {
+    raw: String,
+    clean: Option<Program>,
+}
+
+impl Programs {
+    fn of(item: &Item, answer: &str) -> Self {
+        let read = |text: &str| Program::defining(&item.func_name, text, &item.given, &item.example_str);
+        let clean = if answer.len() > MAX_ANSWER_BYTES {
+            None
+        } else if let Some(start) = answer.trim_end().strip_suffix(TRUNCATED_MARK) {
+            // `$` is no Python, so a function that was cut off does not compile.
+            read(&format!("{start}$"))
+        } else {
+            read(answer)
+        };
+        Self { raw: extract_program(answer), clean }
+    }
+
+    fn are_same(&self) -> bool {
+        let is_code = |line: &&str| !line.trim().is_empty();
+        self.clean.as_ref().is_some_and(|it| it.statements.lines().filter(is_code).eq(self.raw.lines().filter(is_code)))
+    }
+}
+
 /// Runs a program and judges what it does.
 async fn judge_program(
     item: &Item,
-    program: Option<&str>,
+    program: Option<&Programs>,
     reference: &ReferenceOutcomes,
     runner: &ProgramRunner,
     tolerance: f64,
 ) -> Result<Verdict, Failure> {
     let Some(program) = program else { return Ok(verdict(item, reference, RawVerdict::Missing, |_| false)) };
-    if program.contains(TRUNCATED_MARK) {
+    let is_truncated = program.raw.contains(TRUNCATED_MARK);
+    let raw_run = if is_truncated {
+        SingleRun::default()
+    } else {
+        runner.run_once(item, &program.raw, CallStyle::Published, None, reference.cpu_limit_ms).await?
+    };
+    let code = format!("{}\n{}", item.given, item.code);
+    let passes = |run: &SingleRun, at: usize| {
+        let expected = reference.inputs[at].expected.as_ref().ok();
+        run.call(at).zip(expected).is_some_and(|(call, expected)| expected.matches(call, &code, tolerance))
+    };
+    // A second run of the same code would not change these results. Only it can recognise a wrong signature.
+    let is_settled = |at: usize| match raw_run.call(at).map(|call| &call.outcome) {
+        Some(Outcome::Error(error)) if error.class == "TypeError" => false,
+        Some(Outcome::Limit(_)) => true,
+        Some(_) => passes(&raw_run, at),
+        None => !raw_run.calls.is_empty(),
+    };
+    let mut scored = item.clone();
+    scored.example_str.insert_str(0, SCORED);
+    let source = program.clean.as_ref().map_or("", |clean| &clean.source);
+    let run = |examples| runner.run_once(&scored, source, reference.call_style, examples, reference.cpu_limit_ms);
+    let is_same_run = reference.call_style == CallStyle::Published && program.are_same();
+    let mut clean_run =
+        if is_same_run && reference.scoreable().all(is_settled) { raw_run.clone() } else { run(None).await? };
+    if is_truncated && (program.clean.is_none() || clean_run.calls.is_empty()) {
         return Ok(verdict(item, reference, RawVerdict::Truncated, |_| false));
     }
-    let run = |style, examples| runner.run_once(item, program, style, examples, reference.cpu_limit_ms);
-    let raw_run = run(CallStyle::Published, None).await?;
-    let mut clean_run = match reference.call_style {
-        CallStyle::Published => raw_run.clone(),
-        CallStyle::Apart => run(CallStyle::Apart, None).await?,
-    };
     // If an excluded input has ended the process, the remaining scoreable inputs run in a new one.
     if clean_run.problem.is_some()
         && let Some(last) = clean_run.calls.last()
@@ -138,17 +189,13 @@ async fn judge_program(
     {
         let remaining: Vec<usize> = reference.scoreable().filter(|at| clean_run.call(*at).is_none()).collect();
         if !remaining.is_empty() {
-            let rest = run(reference.call_style, Some(remaining)).await?;
+            let rest = run(Some(remaining)).await?;
             clean_run.calls.extend(rest.calls);
         }
     }
 
-    let raw = raw_verdict(item, &raw_run);
-    let is_right = |at: usize| {
-        let expected = reference.inputs[at].expected.as_ref().ok();
-        let call = clean_run.call(at);
-        call.zip(expected).is_some_and(|(call, expected)| expected.matches(&call.outcome, call.literal, tolerance))
-    };
+    let raw = if is_truncated { RawVerdict::Truncated } else { raw_verdict(item, &raw_run) };
+    let is_right = |at: usize| passes(&clean_run, at);
     let verdict = verdict(item, reference, raw, is_right);
     let first_wrong = match verdict.clean {
         CleanVerdict::Wrong => reference.scoreable().find(|at| !is_right(*at)),
@@ -167,7 +214,7 @@ async fn judge_program(
     Ok(Verdict {
         outcomes: (0..examples).map(outcome).collect(),
         first_difference: first_wrong.map(difference),
-        problem: raw_run.problem,
+        problem: clean_run.problem.clone().or(raw_run.problem),
         ..verdict
     })
 }

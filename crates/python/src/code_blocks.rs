@@ -1,38 +1,6 @@
 //! Finds Python code in a model's answer.
 
-use std::collections::BTreeSet;
-
-use crate::{source::normalize, with_module};
-
-const PYTHON_LANGUAGES: [&str; 6] = ["", "python", "python3", "py", "py3", "ipython"];
-
-/// Finds the program that defines `name`: the last code block that does, with the declarations of all blocks before it,
-/// such as its imports. Other blocks often show how to call it. Returns `None` if no block defines the name.
-pub fn program_defining(name: &str, answer: &str) -> Option<String> {
-    let text = without_reasoning(&normalize(answer));
-    let defines = |source: &str| with_module(source, |module| module.binds(name)).ok();
-    let (mut program, mut waiting, mut bound_names) = (None, String::new(), BTreeSet::new());
-    // The prompt may have opened the first block.
-    let opened = text.split_once("```").map(|(start, _)| start).filter(|start| defines(start) == Some(true));
-    let blocks = python_blocks(&text).into_iter().map(|block| block.source);
-    for block in opened.map(str::to_owned).into_iter().chain(blocks) {
-        // Other blocks hold output, or commands for a shell.
-        let read = with_module(&block, |module| {
-            // After the definition, `from solution import f` belongs to an example of its use.
-            let is_definition = module.binds(name) && !(program.is_some() && module.only_imports(name));
-            (is_definition, module.declarations(&mut bound_names))
-        });
-        let Ok((is_definition, declarations)) = read else { continue };
-        if is_definition {
-            waiting.push_str(block.trim_end());
-            waiting.push('\n');
-            program = Some(waiting.clone());
-        } else {
-            waiting.push_str(&declarations);
-        }
-    }
-    program
-}
+pub(crate) const PYTHON_LANGUAGES: [&str; 6] = ["", "python", "python3", "py", "py3", "ipython"];
 
 /// Removes the model's reasoning (`<think>…</think>`) from an answer.
 ///
@@ -113,37 +81,5 @@ impl OpeningFence {
     fn dedented<'a>(&self, line: &'a str) -> &'a str {
         let spaces = line.bytes().take_while(|byte| *byte == b' ').count();
         &line[spaces.min(self.indent)..]
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::program_defining;
-
-    #[test]
-    fn the_program_is_found_in_all_kinds_of_answers() {
-        let cases = [
-            ("def f(x): return x", Some("def f(x): return x\n")),
-            (
-                "Import it:\n```py\nimport math\n```\nthen\n``` python\ndef f(x): return math.pi\n```\n```\nf(1)\n```",
-                Some("import math\ndef f(x): return math.pi\n"),
-            ),
-            (
-                "```python\ndef f(x): ...\n```\nIn full:\n~~~python\ndef f(x): return x\n~~~",
-                Some("def f(x): ...\ndef f(x): return x\n"),
-            ),
-            ("def f(x): return x\n```\nThis returns x.", Some("def f(x): return x\n")),
-            ("```\n$ pip install f\n```\n```\nf = str\n", Some("f = str\n")),
-            ("<think>\n```\ndef f(x): return 1\n```</think>```\ndef f(x): return 2\n```", Some("def f(x): return 2\n")),
-            (
-                "Call it:\n```\nprint(f(1))\nx = f(2)\n```\n```\ndef f(x): return x\n```\n```\nfrom solution import f\n```",
-                Some("def f(x): return x\n"),
-            ),
-            ("I do not know.", None),
-            ("```python\ndef g(x): return x\n```", None),
-        ];
-        for (answer, program) in cases {
-            assert_eq!(program_defining("f", answer).as_deref(), program, "{answer}");
-        }
     }
 }

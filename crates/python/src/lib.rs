@@ -6,15 +6,18 @@
 //! - [`with_module`] parses a text. The methods of [`Module`] find functions and their dependencies, and rewrite the
 //!   source.
 //! - [`Module::context_from_repository`] finds what a function needs from other files of its repository.
-//! - [`examples_block`] finds the example inputs in a model's answer, and [`program_defining`] a function.
+//! - [`examples_block`] finds the example inputs in a model's answer.
+//! - [`answer`] reads the answer to a task, and [`equality`] compares its results with the expected ones.
 //! - [`literals`] reads and writes literals and the output of `repr`.
 //! - [`presentation`] tidies a program, and finds what a prompt must show of it.
 
 mod anatomy;
+pub mod answer;
 mod changes;
 mod code_blocks;
 mod dependencies;
 mod depth;
+pub mod equality;
 mod examples;
 mod hashes;
 mod imports;
@@ -33,7 +36,7 @@ mod statement;
 mod stdlib;
 
 pub use anatomy::{CoveragePoint, CoveragePoints};
-pub use code_blocks::{program_defining, without_reasoning};
+pub use code_blocks::without_reasoning;
 pub use dependencies::{Bindings, Dependencies};
 pub use examples::{Entry, ExamplesBlock, entries, examples_block, follow_up_examples_block, merged};
 pub use hashes::{Fingerprint, NGRAM_WORDS, SimilarityHashes, ngram_hashes, word_hashes};

@@ -5,6 +5,7 @@
 
 mod messages;
 mod metrics;
+mod scripts;
 
 use std::{
     sync::Arc,
@@ -20,14 +21,13 @@ use axum::{
     routing::post,
 };
 use futures_util::{StreamExt, TryStreamExt, stream};
-use records::ScriptRun;
 use runtime::{error::Failure, shutdown::CancellationToken};
 use serde_json::{Map, Value, json};
 use tokio::{net::TcpListener, sync::Semaphore, time::timeout};
 
-use self::messages::{Answers, ScriptRequest};
+use self::messages::Answers;
 pub use self::metrics::ServeMetrics;
-use crate::runner::{ALL_ATTEMPTS_FAILED, ProgramRunner};
+use crate::runner::ProgramRunner;
 
 /// Largest body of a request.
 const MAX_BODY_BYTES: usize = 32 << 20;
@@ -37,8 +37,6 @@ const MAX_BODIES_KIB: usize = 1 << 20;
 const BODY_TIMEOUT: Duration = Duration::from_secs(30);
 /// Time that a request waits before the client is told to try again. Clients usually wait for 30 s.
 const MAX_WAIT: Duration = Duration::from_secs(15);
-/// A script gets a response within twice its limit plus this time. One second later, verl would give the reward 0.
-const SCRIPT_SPARE_TIME: Duration = Duration::from_secs(9);
 /// No program runs this long. So if an answer has no reward by then, there is probably no worker.
 const MAX_ANSWER_TIME: Duration = Duration::from_secs(10 * 60);
 
@@ -105,7 +103,7 @@ impl Server {
     pub async fn run(self, listener: TcpListener, stop: CancellationToken) -> std::io::Result<()> {
         let server = Arc::new(self);
         let app = Router::new()
-            .route("/run_code", post(run_code))
+            .route("/run_code", post(scripts::run_code))
             .route("/verify", post(verify))
             // NeMo Gym calls these paths. They do nothing here.
             .route("/seed_session", post(confirm_session))
@@ -139,7 +137,9 @@ impl Server {
             let message = format!("the request is longer than {MAX_BODY_BYTES} bytes, or it was cut off");
             Refusal::Invalid(StatusCode::PAYLOAD_TOO_LARGE, message)
         })?;
-        let message = serde_json::from_slice(&body).map_err(|error| Refusal::invalid(format!("no JSON: {error}")))?;
+        let message = serde_json::from_slice(&body)
+            .or_else(|error| serde_json::from_slice(&crate::json_lines::replace_lone_surrogates(&body).ok_or(error)?))
+            .map_err(|error| Refusal::invalid(format!("no JSON: {error}")))?;
         drop(body);
         work(message).await
     }
@@ -190,28 +190,6 @@ async fn confirm_session(body: Bytes) -> Response {
 async fn aggregate_metrics(body: Body) -> Response {
     let _ = timeout(BODY_TIMEOUT, body.into_data_stream().try_for_each(async |_| Ok(()))).await;
     respond(StatusCode::OK, &json!({}))
-}
-
-/// Runs a script, as SandboxFusion does.
-async fn run_code(State(server): State<Arc<Server>>, request: Request) -> Response {
-    let started = Instant::now();
-    let result = server.handle(request, async |message| {
-        let request = ScriptRequest::read(message).map_err(Refusal::invalid)?;
-        let run = server.runner.run_script(&request.code, &request.stdin, request.cpu_limit_ms());
-        let max_time = Duration::from_millis(2 * request.cpu_limit_ms()) + SCRIPT_SPARE_TIME;
-        match timeout(max_time.saturating_sub(started.elapsed()), run).await.map_err(|_| Refusal::busy())?? {
-            // Others can be run, so the script itself breaks sandboxes.
-            Err(problem) if problem == ALL_ATTEMPTS_FAILED => Ok(messages::script_response(ScriptRun {
-                stdout: String::new(),
-                stderr: problem,
-                return_code: Some(1),
-                wall_ms: 0,
-            })),
-            run => run.map(messages::script_response).map_err(Refusal::invalid),
-        }
-    });
-    // verl repeats a request only after this status.
-    server.respond("/run_code", started, StatusCode::GATEWAY_TIMEOUT, result.await)
 }
 
 /// Scores one answer or several.

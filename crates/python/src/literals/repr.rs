@@ -9,11 +9,11 @@ use super::strings;
 const LITERAL_NAMES: [&str; 8] = ["True", "False", "None", "set", "frozenset", "float", "bytearray", "complex"];
 
 /// Deeper nesting is not read. CPython's parser stops at 200.
-const MAX_DEPTH: usize = 100;
+pub(crate) const MAX_DEPTH: usize = 100;
 
 /// The token at the start of the text: a string, a number, a name such as `datetime.date`, or any other character.
 /// `None` at the end of the text, and at a string that does not end.
-fn next_token(text: &str) -> Option<&str> {
+pub(crate) fn next_token(text: &str) -> Option<&str> {
     let bytes = text.as_bytes();
     let is_word = |byte: &u8| byte.is_ascii_alphanumeric() || matches!(byte, b'_' | b'.' | 0x80..);
     let length = match bytes.first()? {
@@ -215,7 +215,7 @@ impl Value {
 }
 
 /// Whether both tokens are floats that differ at most by the tolerance.
-fn is_near(a: &str, b: &str, tolerance: f64) -> bool {
+pub(crate) fn is_near(a: &str, b: &str, tolerance: f64) -> bool {
     let is_int = |token: &str| token.bytes().all(|byte| byte.is_ascii_digit() || byte == b'-');
     let float = |token: &str| token.parse().ok().filter(|float: &f64| float.is_finite() && !is_int(token));
     let (Some(a), Some(b)) = (float(a), float(b)) else { return false };

@@ -4,13 +4,13 @@ from __future__ import annotations
 
 import sys
 
-from .errors import MAX_TEXT, send_error
+from .errors import MAX_TEXT, mark_wrong_signature, send_error
 from .frames import NO_TEXT, field, flag, number, send, send_limit
 from .guard import restore_names
 from .job import Job
 from .lines import begin_lines, end_lines, executed_lines
 from .protocol import CALL, MAX_REPR_BYTES, ONLY_RUN, RESULT, RETURNED
-from .values import canonical_text, class_name_of, describe
+from .values import canonical_text, class_name_of, describe, is_genuine
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -21,6 +21,8 @@ if TYPE_CHECKING:
 # limit. There is no limit while this code takes a repr().
 set_digit_limit = getattr(sys, "set_int_max_str_digits", lambda _: None)
 DEFAULT_DIGIT_LIMIT = getattr(sys.int_info, "default_max_str_digits", 0)
+# Starts the examples of an answer that is scored by value. See `SCORED` in `crates/evaluate/src/expected.rs`.
+SCORED = "# case2code: scored by value\n"
 
 
 def send_input(example: dict[str, Any], index: int) -> bool:
@@ -48,18 +50,21 @@ def send_input(example: dict[str, Any], index: int) -> bool:
 def call(job: Job, function: Callable[..., object], example: dict[str, Any]) -> None:
     """Calls the function and sends the result."""
     restore = restore_names
+    is_scored = job.examples.startswith(SCORED)
+    positional = example.pop("*", ()) if is_scored else ()
     try:
         set_digit_limit(DEFAULT_DIGIT_LIMIT)
         if job.is_second_run:
             begin_lines()
         try:
-            value = function(**example)
+            value = function(*positional, **example)
         finally:
             restore()
             if job.is_second_run:
                 end_lines()
             set_digit_limit(0)
         text, literal = describe(value, True)
+        literal = literal or is_scored and is_genuine(value)
         result, canonical_result = field(text), NO_TEXT
         if len(result) > MAX_REPR_BYTES:
             value = None
@@ -69,5 +74,7 @@ def call(job: Job, function: Callable[..., object], example: dict[str, Any]) -> 
             canonical_result = result if is_canonical else field(canonical_text(value)[:MAX_REPR_BYTES])
         value = None  # runs `__del__` now, so that it counts as part of this call if it hangs
     except BaseException as error:
+        if is_scored:
+            mark_wrong_signature(error, job.function_name)
         return send_error(error)
     send(RESULT, RETURNED, flag(literal), result, canonical_result, executed_lines())

@@ -16,6 +16,7 @@ if TYPE_CHECKING:
     from typing import NoReturn
 
 MAX_TEXT = 4096  # longest class name or message of an exception, in characters
+WRONG_SIGNATURE = "wrong signature: "  # `crates/evaluate/src/expected.rs` looks for it
 RAISE_OPCODE = opcode.opmap["RAISE_VARARGS"]
 # An exception can define an attribute with this name.
 get_traceback: Callable[[BaseException], TracebackType | None] = vars(BaseException)["__traceback__"].__get__
@@ -28,6 +29,19 @@ def send_error(error: BaseException) -> None:
     except MemoryError:
         return send_limit(b"memory")
     send(RESULT, RAISED, flag(is_explicit), field(class_name), field(message), executed_lines())
+
+
+def mark_wrong_signature(error: BaseException, function_name: str) -> None:
+    """Marks a TypeError that arose because the function does not take the arguments. Its body has not run then."""
+    if type(error) is not TypeError or is_raised_explicitly(error):
+        return
+    traceback = get_traceback(error)
+    traceback = traceback and traceback.tb_next
+    if traceback and traceback.tb_frame.f_code.co_filename == "<evaluation>":
+        traceback = traceback.tb_next
+    # Behind a decorator, only the message shows which call failed.
+    if traceback is None or str(error).startswith(function_name + "() "):
+        error.args = (WRONG_SIGNATURE + str(error),)
 
 
 def describe_error(error: BaseException) -> tuple[str, str, bool]:

@@ -9,8 +9,8 @@ import _io
 import builtins
 import sys
 
-from .calls import send_input
-from .errors import fail, send_error
+from .calls import SCORED, send_input
+from .errors import fail, mark_wrong_signature, send_error
 from .frames import field, finish, flag, number, send, send_limit
 from .job import Job, example_order
 from .program import new_module
@@ -26,7 +26,7 @@ from .protocol import (
     RESULT,
     RETURNED,
 )
-from .values import is_literal
+from .values import is_genuine, is_literal
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -77,8 +77,11 @@ def stack_depth() -> int:
     return count
 
 
-def run_published_call(call: CodeType, print_result: CodeType, print_error: CodeType, names: dict[str, Any]) -> None:
+def run_published_call(
+    job: Job, call: CodeType, print_result: CodeType, print_error: CodeType, names: dict[str, Any]
+) -> None:
     """Runs the body of the published loop for one example, and sends the result of the call."""
+    is_scored = job.examples.startswith(SCORED)
     try:
         exec(call, names)
         value = names.get("r")
@@ -87,9 +90,11 @@ def run_published_call(call: CodeType, print_result: CodeType, print_error: Code
         names["e"] = error
         exec(print_error, names)
         names.pop("e", None)
+        if is_scored:
+            mark_wrong_signature(error, job.function_name)
         return send_error(error)
     try:
-        text, literal = field(repr(value)), is_literal(value)
+        text, literal = field(repr(value)), is_literal(value) or is_scored and is_genuine(value)
     except BaseException as error:
         return send_error(error)
     if len(text) > 4 * MAX_REPR_BYTES:
@@ -110,6 +115,8 @@ def evaluate(job: Job) -> None:
         sys.setrecursionlimit(sys.getrecursionlimit() + stack_depth() + EXTRA_DEPTH)
         exec(program, names)
         send(DEFINED)
+        if job.examples.startswith(SCORED):
+            names = dict(names)  # the script's variables must not replace those of the answer
         exec(compile_step(PRINT_INPUTS), names)
         exec(compile_step(PRINT_OUTPUTS_START), names)
         given = names["examples"]
@@ -130,7 +137,7 @@ def evaluate(job: Job) -> None:
             else:
                 send(CALL, number(index), field(""))
             exec(print_call, names)
-            run_published_call(call, print_result, print_error, names)
+            run_published_call(job, call, print_result, print_error, names)
         exec(compile_step(PRINT_OUTPUTS_END), names)
         stdout.flush()
         content = printed.getbuffer()

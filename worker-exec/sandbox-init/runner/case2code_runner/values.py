@@ -12,6 +12,8 @@ if TYPE_CHECKING:
 # Deepest nesting of a literal. CPython's parser accepts 200 brackets, and source around the literal needs some of them.
 MAX_NESTING = 100
 SCALARS = frozenset((int, bool, str, bytes, type(None), bytearray, range, type(...)))
+# The packages whose classes are trusted to describe their values.
+LIBRARIES = frozenset("builtins array collections datetime decimal fractions numpy pandas pathlib uuid".split())
 
 
 def is_literal(value: Any, parents: tuple[int, ...] = ()) -> bool:
@@ -29,6 +31,32 @@ def is_literal(value: Any, parents: tuple[int, ...] = ()) -> bool:
         if type(item) not in SCALARS and not is_literal(item, parents):
             return False
     return True
+
+
+def is_library_class(cls: type) -> bool:
+    module = str(cls.__module__)
+    return module.partition(".")[0] in LIBRARIES and getattr(modules.get(module), cls.__name__, None) is cls
+
+
+def is_genuine(value: Any, parents: tuple[int, ...] = ()) -> bool:
+    """Whether no part of a value has a `__repr__` or `__eq__` that the program wrote."""
+    cls: type = type(value)
+    if cls in SCALARS or cls is float or id(value) in parents:
+        return True
+    for name in ("__repr__", "__eq__"):
+        owner = next(base for base in cls.__mro__ if name in vars(base))
+        # Each named tuple gets its own `__repr__` from `collections`.
+        home = getattr(vars(owner)[name], "__globals__", {}).get("__name__")
+        if not is_library_class(owner) and not (issubclass(cls, tuple) and home == "collections"):
+            return False
+    items: Any = ()
+    if issubclass(cls, dict):
+        items = [*dict.keys(value), *dict.values(value)]
+    for container in (list, tuple, set, frozenset, getattr(modules.get("collections"), "deque", list)):
+        if issubclass(cls, container):
+            items = container.__iter__(value)
+    parents = (*parents, id(value))
+    return len(parents) <= MAX_NESTING and all(is_genuine(item, parents) for item in items)
 
 
 def canonical(value: Any) -> str:

@@ -1,0 +1,80 @@
+//! The outcome that an answer must have, for rewards and for clean verdicts.
+
+use python::{equality::are_equal, literals::Value};
+use records::{ExampleCall, Outcome};
+
+/// Starts the code of the examples if an answer is scored by value. The sandbox then passes the entry `*` as positional
+/// arguments, marks a [`WRONG_SIGNATURE`], and sets `literal` for all values without a `__repr__` or `__eq__` of the program.
+pub(super) const SCORED: &str = "# case2code: scored by value\n";
+/// Starts the message of a `TypeError` that the call raised, not the body of the function.
+const WRONG_SIGNATURE: &str = "wrong signature: ";
+
+/// The outcome that an answer must have on an input.
+#[derive(Clone, Debug)]
+pub enum Expected {
+    /// The answer returns an equal value.
+    Value {
+        /// The `repr` of the value.
+        repr: String,
+        /// Whether it has only builtin types and those of libraries. Other classes may imitate their repr.
+        is_builtin: bool,
+    },
+    /// The answer raises an exception.
+    Error {
+        /// Its class.
+        class: String,
+        /// Whether the reference solution does not take the arguments either.
+        is_wrong_call: bool,
+    },
+}
+
+impl Expected {
+    pub(super) fn error(class: &str, message: &str, function_name: &str) -> Self {
+        let is_wrong_call = message.trim_start().starts_with(&format!("{function_name}() "));
+        Self::Error { class: without_module(class).to_owned(), is_wrong_call }
+    }
+
+    /// Whether both outcomes are the same, with the same types.
+    pub(super) fn is_same(&self, other: &Self, tolerance: f64) -> bool {
+        match (self, other) {
+            (Self::Value { repr: a, .. }, Self::Value { repr: b, .. }) => {
+                Value::parse(a).equals(&Value::parse(b), tolerance)
+            }
+            (Self::Error { class: a, .. }, Self::Error { class: b, .. }) => a == b,
+            _ => false,
+        }
+    }
+
+    /// Whether a call of an answer has this outcome. `code` is the reference solution, which may declare named tuples.
+    pub fn matches(&self, call: &ExampleCall, code: &str, tolerance: f64) -> bool {
+        let is_tuple = |class: &str| {
+            let starts = [format!("class {class}("), format!("{class} = ")];
+            let mut lines = code.lines().filter(|line| starts.iter().any(|it| line.trim_start().starts_with(it)));
+            lines.any(|line| line.to_ascii_lowercase().contains("namedtuple"))
+        };
+        match (self, &call.outcome) {
+            (Self::Value { repr, is_builtin }, Outcome::Return(got)) => {
+                // An object of the program gets no allowance for its type.
+                if call.literal {
+                    are_equal([repr, got], [&is_tuple, &|_| true], tolerance)
+                } else {
+                    !is_builtin && are_equal([repr, got], [&|_| false, &|_| false], tolerance)
+                }
+            }
+            (Self::Error { class, is_wrong_call }, Outcome::Error(error)) => {
+                without_module(&error.class) == class && (*is_wrong_call || !error.message.starts_with(WRONG_SIGNATURE))
+            }
+            _ => false,
+        }
+    }
+}
+
+/// Removes the module from the name of a program's own class. The module depends on how the program was run.
+pub(super) fn without_module(class: &str) -> &str {
+    class.strip_prefix("__main__.").or_else(|| class.strip_prefix("program.")).unwrap_or(class)
+}
+
+/// Whether the reference solution may have written the `repr` of its results itself.
+pub(super) fn has_own_classes(code: &str) -> bool {
+    code.lines().any(|line| line.trim_start().starts_with("class "))
+}
