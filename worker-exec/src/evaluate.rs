@@ -6,14 +6,13 @@ use std::time::Duration;
 use queue::stage::StageError;
 use records::{
     CallStyle, EvaluationAnswer, EvaluationRequest, ExampleCall, ExecutionEnvironment, RepeatedRun, RunMode, RunResult,
-    ScriptRun, SingleRun, json_size,
+    SingleRun, json_size,
 };
 
 use crate::{
     executor::{Executor, second_job},
     function_run::quick_result,
     job::{Job, JobKind, Run},
-    pool::MEDIUM_SCRIPT_LIMIT,
     protocol::ExitCause,
     report::{Call, ProcessReport},
 };
@@ -21,9 +20,7 @@ use crate::{
 /// The published evaluation stops a program after this time.
 const PUBLISHED_TIMEOUT: Duration = Duration::from_secs(10);
 /// Largest answer of one process, as JSON. A message queue has to carry it.
-const MAX_ANSWER_BYTES: usize = 2 * json_size::MAX_BYTES;
-/// Longest CPU limit that a request can give a script.
-const MAX_SCRIPT_TIME: Duration = Duration::from_secs(60);
+pub(crate) const MAX_ANSWER_BYTES: usize = 2 * json_size::MAX_BYTES;
 
 impl Executor {
     /// Runs a program of an evaluation.
@@ -31,7 +28,7 @@ impl Executor {
     /// # Errors
     /// The sandbox failed. A program that fails is an answer.
     pub async fn evaluate(&self, request: &EvaluationRequest) -> Result<EvaluationAnswer, StageError> {
-        let EvaluationRequest { function, examples, manner, runs, cpu_limit_ms } = request;
+        let EvaluationRequest { function, examples, manner, runs, cpu_limit_ms, .. } = request;
         let cpu_limit = cpu_limit_ms.map_or(self.cpu_limit, |limit| self.cpu_limit.min(Duration::from_millis(limit)));
         let job = Job {
             kind: if *manner == CallStyle::Published { JobKind::Evaluation } else { JobKind::Calls },
@@ -51,43 +48,9 @@ impl Executor {
                 RunResult::Once(single_run(report, *manner))
             }
             RunMode::Twice => RunResult::Twice(self.run_twice(&function.id, job).await?),
-            RunMode::Script => {
-                let asked = cpu_limit_ms.map(|limit| Duration::from_millis(limit).min(MAX_SCRIPT_TIME));
-                let cpu_limit = asked.unwrap_or(self.cpu_limit);
-                let job = Job { kind: JobKind::Script, is_urgent: true, cpu_limit, ..job };
-                RunResult::Script(self.run_script(&function.id, &job).await?)
-            }
+            RunMode::Script => RunResult::Script(self.run_script(request).await?),
         };
         Ok(EvaluationAnswer { ran, place: self.place() })
-    }
-
-    /// Runs a script. Short ones share a sandbox with other programs.
-    async fn run_script(&self, id: &str, job: &Job<'_>) -> Result<ScriptRun, StageError> {
-        let has_ended = |report: &ProcessReport| {
-            report.is_restricted && report.exit.cause == ExitCause::Exited && !report.exit.may_be_machine_fault()
-        };
-        let mut report = self.pool.run_quickly(job).await?.filter(has_ended);
-        if report.is_none() && job.cpu_limit > MEDIUM_SCRIPT_LIMIT {
-            let medium = Job { cpu_limit: MEDIUM_SCRIPT_LIMIT, ..job.clone() };
-            report = Some(self.pool.run_undisturbed(id, &medium).await?).filter(has_ended);
-        }
-        let report = match report {
-            Some(report) => report,
-            None => self.pool.run_undisturbed(id, job).await?,
-        };
-        let is_finished = report.exit.cause == ExitCause::Exited;
-        let text = |bytes: &[u8]| String::from_utf8_lossy(bytes).into_owned();
-        let run = ScriptRun {
-            stdout: text(&report.printed),
-            stderr: text(&report.printed_errors),
-            return_code: is_finished.then(|| report.exit.return_code()),
-            wall_ms: report.exit.wall_time.as_millis() as u64,
-        };
-        if json_size::text_bytes(&run.stdout) + json_size::text_bytes(&run.stderr) <= MAX_ANSWER_BYTES {
-            return Ok(run);
-        }
-        let problem = format!("output limit: it printed more than {MAX_ANSWER_BYTES} bytes");
-        Ok(ScriptRun { stdout: String::new(), stderr: problem, return_code: Some(1), ..run })
     }
 
     /// The sandbox and the limits under which programs run.

@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use inputs::search::{BUDGET, Candidate, Round};
 use python::literals::Literal;
+use records::ScriptOptions;
 
 /// The enforced CPU limit is this multiple of the configured one. Programs that share a core need up to twice the CPU
 /// time for the same work, so a program that meets the limit on an idle machine also meets it on a busy one.
@@ -60,9 +61,22 @@ pub struct Job<'a> {
     pub is_urgent: bool,
     /// The work of a job of the kind `Search`.
     pub mutants: Option<&'a MutantJob>,
+    /// The rest of a job of the kind `Script`.
+    pub script: Option<ScriptJob<'a>>,
     /// CPU time that each step may take on an idle machine. The definition, the examples and each call are one step
     /// each.
     pub cpu_limit: Duration,
+}
+
+/// The part of a job that is about a script.
+#[derive(Clone, Copy, Debug)]
+pub struct ScriptJob<'a> {
+    /// Its files.
+    pub options: &'a ScriptOptions,
+    /// Its memory limit, at most that of the sandbox.
+    pub memory_limit_mib: u64,
+    /// Whether it needs more rights than a function, or any of the above.
+    pub is_extended: bool,
 }
 
 /// The part of a job that is about mutants.
@@ -93,6 +107,7 @@ impl<'a> Job<'a> {
             is_unbuffered: false,
             is_urgent: false,
             mutants: None,
+            script: None,
             cpu_limit,
         }
     }
@@ -126,6 +141,15 @@ impl<'a> Job<'a> {
                 ("budget", dict(BUDGET.map(|(name, limit)| (name, Literal::Int(limit))).into())),
             ])
         });
+        let extended = self.script.filter(|script| script.is_extended);
+        let script = extended.map_or(Literal::None, |ScriptJob { options, memory_limit_mib, .. }| {
+            let files = options.files.iter().map(|(path, content)| Literal::Tuple(vec![text(path), text(content)]));
+            dict(vec![
+                ("files", Literal::List(files.collect())),
+                ("fetch_files", Literal::List(options.fetch_files.iter().map(|path| text(path)).collect())),
+                ("memory_limit_mib", Literal::Int(memory_limit_mib as i64)),
+            ])
+        });
         let attributes = [
             ("function_name", text(self.function_name)),
             ("program", text(self.program)),
@@ -135,6 +159,7 @@ impl<'a> Job<'a> {
             ("run", Literal::Int(self.run as i64)),
             ("is_unbuffered", Literal::Bool(self.is_unbuffered)),
             ("mutants", mutants),
+            ("script", script),
         ];
         let payload = Literal::marshalled_dict(attributes.iter().map(|(name, value)| (*name, value)));
         // Programs that import modules run in an interpreter that has already loaded the common ones. The interpreter
@@ -143,6 +168,7 @@ impl<'a> Job<'a> {
             self.kind == JobKind::Evaluation || self.program.contains("import") || self.examples.contains("import");
         let is_script = self.kind == JobKind::Script;
         let kind = usize::from(self.run == Run::Second) | usize::from(has_imports) << 1 | usize::from(is_script) << 2;
+        let kind = kind | extended.map_or(0, |script| 1 << 3 | (script.memory_limit_mib as usize) << 8);
         let cpu_limit_ms = (self.cpu_limit * if is_script { 1 } else { BUSY_FACTOR }).as_millis() as usize;
         [&[number(payload.len()), number(cpu_limit_ms), number(kind)].concat()[..], &payload].concat()
     }

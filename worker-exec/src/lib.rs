@@ -7,6 +7,8 @@
 //! - [`executor`]: the pipeline stage that turns a function and its inputs into outcomes
 //! - [`repair`]: sends inputs back to the model when they show too little
 //! - [`evaluate`]: runs programs for the evaluation of a model: its completions and the test items' own code
+//! - [`script`]: runs the scripts of `/run_code`
+//! - [`script_queue`]: decides which slow script runs next
 //! - [`function_run`]: runs one function on all its inputs, in one or more processes
 //! - [`mutants`]: measures how well the inputs determine the function, and adds further ones
 //! - [`pool`]: runs programs, keeps sandboxes open for them, checks their health and replaces them
@@ -31,6 +33,8 @@ pub mod protocol;
 pub mod repair;
 pub mod report;
 pub mod sandbox;
+pub mod script;
+pub mod script_queue;
 pub mod session;
 pub mod settings;
 pub mod survey;

@@ -2,22 +2,23 @@
 
 use std::{
     collections::VecDeque,
-    hash::{BuildHasher as _, BuildHasherDefault, DefaultHasher},
     sync::{Arc, Mutex, MutexGuard, PoisonError},
     time::{Duration, Instant},
 };
 
 use queue::stage::StageError;
 use tokio::{
-    sync::{Mutex as AsyncMutex, OwnedSemaphorePermit, Semaphore, oneshot},
+    sync::{Mutex as AsyncMutex, Semaphore, oneshot},
     task::JoinSet,
 };
 
 use crate::{
     job::{Job, JobKind},
     metrics::ExecMetrics,
+    protocol::ExitCause,
     report::ProcessReport,
     sandbox::backend::Backend,
+    script_queue::{ScriptQueue, Ticket},
     session::Session,
     settings::SandboxSettings,
 };
@@ -31,9 +32,6 @@ const CHECK_INTERVAL: Duration = Duration::from_secs(1);
 /// Docker engine takes less.
 const MAX_RETRY_TIME: Duration = Duration::from_secs(5);
 const RETRY_INTERVAL: Duration = Duration::from_millis(500);
-
-/// A script that needs more than a quick run first gets this CPU time, and only then its full limit.
-pub const MEDIUM_SCRIPT_LIMIT: Duration = Duration::from_secs(1);
 
 /// What a program shares with others that wait or run at the same time.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -63,12 +61,7 @@ struct Shared {
     new_requests: Semaphore,
     /// One permit for each slot. A program that must run alone takes all of them.
     permits: Semaphore,
-    /// Permits for slow scripts: first for limits up to [`MEDIUM_SCRIPT_LIMIT`], then for higher ones. Each group gets
-    /// half of the slots, rounded up, so that scripts that hang leave room for others.
-    slow_scripts: [Arc<Semaphore>; 2],
-    /// A request holds the lock of its script while it waits for `slow_scripts`. So a script with many tests has one
-    /// place in that queue, and different scripts take turns. A hash of the script chooses the lock.
-    turns: [AsyncMutex<()>; 256],
+    scripts: ScriptQueue,
     /// The sandboxes that are open and not in use. The last one is used first.
     free_sandboxes: Mutex<Vec<Session>>,
 }
@@ -76,7 +69,7 @@ struct Shared {
 struct Request {
     message: Vec<u8>,
     sharing: Sharing,
-    _slow_script: Option<OwnedSemaphorePermit>,
+    ticket: Option<Ticket>,
     reply: oneshot::Sender<Result<ProcessReport, StageError>>,
 }
 
@@ -100,8 +93,7 @@ impl Pool {
             requests: Mutex::default(),
             new_requests: Semaphore::new(0),
             permits: Semaphore::new(slots),
-            slow_scripts: [(); 2].map(|()| Arc::new(Semaphore::new(slots.div_ceil(2)))),
-            turns: std::array::from_fn(|_| AsyncMutex::new(())),
+            scripts: ScriptQueue::new(slots),
             free_sandboxes: Mutex::new(vec![first]),
         });
         let mut tasks = JoinSet::new();
@@ -120,12 +112,9 @@ impl Pool {
         let (reply, result) = oneshot::channel();
         let mut permit = None;
         if job.kind == JobKind::Script && sharing != Sharing::Sandbox {
-            let is_long = job.cpu_limit > MEDIUM_SCRIPT_LIMIT;
-            let hash = BuildHasherDefault::<DefaultHasher>::new().hash_one((job.program, is_long));
-            let _turn = self.shared.turns[usize::from(hash as u8)].lock().await;
-            permit = Arc::clone(&self.shared.slow_scripts[usize::from(is_long)]).acquire_owned().await.ok();
+            permit = Some(self.shared.scripts.admit(job).await);
         }
-        let request = Request { message: job.message(), sharing, _slow_script: permit, reply };
+        let request = Request { message: job.message(), sharing, ticket: permit, reply };
         if sharing == Sharing::Sandbox || job.kind == JobKind::Script {
             lock(&self.shared.requests).push_back(request);
         } else {
@@ -134,6 +123,11 @@ impl Pool {
         }
         self.shared.new_requests.add_permits(1);
         result.await.unwrap_or_else(|_| Err(StageError::Unavailable("the sandboxes are being closed".into())))
+    }
+
+    /// The queue of slow scripts.
+    pub fn scripts(&self) -> &ScriptQueue {
+        &self.shared.scripts
     }
 
     /// Number of programs that run at the same time.
@@ -171,6 +165,11 @@ async fn run_slot(shared: Arc<Shared>) {
             Ok(reports) => {
                 for (request, report) in batch.into_iter().zip(reports) {
                     shared.metrics.count_process(&report.exit);
+                    if let Some(ticket) = &request.ticket
+                        && report.exit.cause == ExitCause::CpuLimit
+                    {
+                        shared.scripts.record_timeout(ticket);
+                    }
                     drop(request.reply.send(Ok(report)));
                 }
             }

@@ -90,6 +90,12 @@ pub struct ProcessReport {
     pub printed: Vec<u8>,
     /// What a script wrote to stderr.
     pub printed_errors: Vec<u8>,
+    /// See [`frame_kind::SUMMARY`].
+    pub summary: Vec<u8>,
+    /// What the sandbox could not do for a script.
+    pub notes: Vec<String>,
+    /// Whether the processes of a script used too much memory together.
+    pub is_out_of_memory: bool,
     /// Calls in the order in which they started. Only the last one may be unfinished.
     pub calls: Vec<Call>,
     /// What is known about the mutants of the function.
@@ -144,6 +150,9 @@ impl ProcessReport {
         let is_between_calls = self.calls.last().is_none_or(|call| call.is_finished);
         match kind {
             frame_kind::RESTRICTED if !self.is_restricted => self.is_restricted = true,
+            frame_kind::SUMMARY if !self.is_defined => self.summary.extend(payload),
+            frame_kind::NOTE if !self.is_defined => self.notes.push(lossy(payload)),
+            frame_kind::OUT_OF_MEMORY => self.is_out_of_memory = true,
             frame_kind::DEFINED if self.is_restricted && !self.is_defined => self.is_defined = true,
             frame_kind::FAILURE if is_between_calls && self.failure.is_none() => self.failure = Some(lossy(payload)),
             frame_kind::EXAMPLE_COUNT if self.is_defined && self.example_count.is_none() => {

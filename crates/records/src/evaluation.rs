@@ -1,3 +1,5 @@
+use std::collections::BTreeMap;
+
 use serde::{Deserialize, Serialize};
 
 use crate::{Function, Outcome, SandboxInfo};
@@ -16,6 +18,21 @@ pub struct EvaluationRequest {
     pub runs: RunMode,
     /// CPU time that each call may take, in milliseconds, if that is less than the limit of the worker.
     pub cpu_limit_ms: Option<u64>,
+    /// What a script needs besides its code and stdin. Older workers ignore it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub script: Option<ScriptOptions>,
+}
+
+/// The files and the memory of a script.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct ScriptOptions {
+    /// Files to create before the script starts: their content in Base64, by path.
+    pub files: BTreeMap<String, String>,
+    /// Paths of the files to return.
+    pub fetch_files: Vec<String>,
+    /// Limit of memory in MiB, if that is less than the limit of the worker.
+    pub memory_limit_mib: Option<u64>,
 }
 
 /// How an evaluation calls a function.
@@ -62,7 +79,7 @@ pub enum RunResult {
 }
 
 /// What a script did.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct ScriptRun {
     /// What it printed.
     pub stdout: String,
@@ -72,6 +89,12 @@ pub struct ScriptRun {
     pub return_code: Option<i32>,
     /// Wall-clock time in milliseconds.
     pub wall_ms: u64,
+    /// The fetched files in Base64, by path. Null from older workers, which ignore [`ScriptOptions`].
+    #[serde(default)]
+    pub files: Option<BTreeMap<String, String>>,
+    /// What the sandbox could not do for the script.
+    #[serde(default)]
+    pub message: String,
 }
 
 /// What a program did in a single process.

@@ -21,7 +21,7 @@ mod sample;
 
 pub use evaluation::{
     CallStyle, EvaluationAnswer, EvaluationRequest, ExampleCall, ExecutionEnvironment, RepeatedRun, RunMode, RunResult,
-    ScriptRun, SingleRun,
+    ScriptOptions, ScriptRun, SingleRun,
 };
 pub use execution::{ExecutedFunction, Execution, Limit, Mutant, Outcome, PROCESS_ENDED, RaisedError, SandboxInfo};
 pub use function::{Function, KnownCall, Meta, Origin, RawCode};

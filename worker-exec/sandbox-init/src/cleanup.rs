@@ -11,19 +11,21 @@ use std::{
 use crate::runner::check;
 
 const SCRATCH: &str = ".";
+/// No program and no runner has this uid.
+const UNUSED_UID: u32 = 65_533;
 
 /// Runs `work` with the uid of a program. This is necessary because uid 0 without capabilities can neither signal the
 /// processes of another uid nor remove its files. The saved uid stays 0. The program can therefore not trace this
-/// process meanwhile, and it cannot signal it either, because PID 1 ignores signals from inside.
+/// process meanwhile, and it cannot signal it either, because the real uid is not its own.
 fn as_uid<T>(uid: u32, work: impl FnOnce() -> T) -> io::Result<T> {
     if uid == 0 {
         return Ok(work());
     }
     // SAFETY: the call only changes the credentials of this process, which has one thread.
-    let switch_to = |uid| check(unsafe { libc::setresuid(uid, uid, 0) });
-    switch_to(uid)?;
+    let switch_to = |real, effective| check(unsafe { libc::setresuid(real, effective, 0) });
+    switch_to(UNUSED_UID, uid)?;
     let result = work();
-    switch_to(0)?;
+    switch_to(0, 0)?;
     Ok(result)
 }
 

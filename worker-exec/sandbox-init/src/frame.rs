@@ -19,6 +19,8 @@ pub struct RunnerKind {
     pub has_preloaded_modules: bool,
     /// How many modules of `--imports` it has loaded as well.
     pub import_count: usize,
+    /// Whether it is for scripts that need more rights than a function. See `docs/scripts.md`.
+    pub is_extended: bool,
 }
 
 /// One program to run.
@@ -29,6 +31,8 @@ pub struct Job {
     pub cpu_limit: Duration,
     /// Whether the program is a script with standard streams, and not a function to call.
     pub is_script: bool,
+    /// Memory that the processes of an extended script may use together.
+    pub memory_bytes: u64,
     /// The part of the job that the program's process reads.
     pub payload: Vec<u8>,
 }
@@ -78,7 +82,8 @@ impl JobReader {
 
     /// Waits for the next job. Returns `None` when the worker has closed the connection.
     pub fn next(&mut self) -> io::Result<Option<Job>> {
-        // The length of the payload, the CPU limit in milliseconds, and the kind of runner.
+        // The length of the payload, the CPU limit in milliseconds, and the kind of runner. From bit 8 on, the kind
+        // holds the memory limit of a script in MiB.
         let mut header = [[0; 4]; 3];
         match self.stdin.read_exact(header.as_flattened_mut()) {
             Err(error) if error.kind() == io::ErrorKind::UnexpectedEof => return Ok(None),
@@ -90,14 +95,19 @@ impl JobReader {
         }
         let mut payload = vec![0; length as usize];
         self.stdin.read_exact(&mut payload)?;
+        let import_count = if kind & 2 != 0 { self.settings.import_count(&payload) } else { 0 };
+        let is_script = kind & 4 != 0;
+        let is_extended = is_script && kind & 8 != 0;
         Ok(Some(Job {
             runner_kind: RunnerKind {
                 hash_seed: kind & 1,
-                has_preloaded_modules: kind & 2 != 0,
-                import_count: if kind & 2 != 0 { self.settings.import_count(&payload) } else { 0 },
+                has_preloaded_modules: if is_extended { import_count > 0 } else { kind & 2 != 0 },
+                import_count,
+                is_extended,
             },
             cpu_limit: Duration::from_millis(cpu_limit_ms.into()),
-            is_script: kind & 4 != 0,
+            is_script,
+            memory_bytes: self.settings.memory_bytes.min(u64::from(kind >> 8) << 20),
             payload,
         }))
     }

@@ -13,10 +13,12 @@
 //! - [`seccomp`]: the system call filters of the runner and its programs
 //! - [`socket`]: waits for one worker after another, in containers that the workers did not start
 //! - [`supervisor`]: runs one program from its job to its end
+//! - [`meter`]: measures the time and the memory of a script and its child processes
 //! - [`cleanup`]: removes what a program left behind
 
 mod cleanup;
 mod frame;
+mod meter;
 mod namespace;
 #[expect(dead_code, reason = "most frames are only passed on to the worker")]
 mod protocol;
@@ -27,6 +29,7 @@ mod supervisor;
 
 use std::{
     collections::{BTreeMap, btree_map::Entry},
+    fs::File,
     path::Path,
     process::ExitCode,
 };
@@ -48,7 +51,10 @@ pub enum Separation {
 }
 
 /// The kind of runner that starts before the first job arrives.
-const FIRST_KIND: RunnerKind = RunnerKind { hash_seed: 0, has_preloaded_modules: false, import_count: 0 };
+const FIRST_KIND: RunnerKind =
+    RunnerKind { hash_seed: 0, has_preloaded_modules: false, import_count: 0, is_extended: false };
+/// `/dev/shm` is a link to this name in the scratch folder. The runner creates it for extended scripts.
+const SHARED_MEMORY: &str = ".shm";
 const USAGE: &str = "usage: sandbox-init container PYTHON SCRATCH, listen FOLDER PYTHON SCRATCH, \
      namespace PYTHON [VISIBLE_PATH…], process PYTHON, or none PYTHON";
 
@@ -74,13 +80,15 @@ fn main() -> ExitCode {
 
 fn serve_container(python: &str, scratch: &str) -> Result<(), String> {
     std::env::set_current_dir(scratch).map_err(|error| format!("{scratch}: {error}"))?;
-    serve(python, Separation::Uids)
+    // Fails if the engine has created the folder. Scripts that need it then get a note.
+    let _ = std::os::unix::fs::symlink(Path::new(scratch).join(SHARED_MEMORY), "/dev/shm");
+    serve(python, Separation::Uids, File::open("/proc").ok())
 }
 
 /// Runs jobs in the current folder, unless a check has failed, and then removes it. The worker has created the folder for
 /// this process.
 fn serve_in_current_folder(python: &str, check: Result<(), String>) -> Result<(), String> {
-    let result = check.and_then(|()| serve(python, Separation::None));
+    let result = check.and_then(|()| serve(python, Separation::None, File::open("/proc").ok()));
     let _ = std::env::current_dir().and_then(std::fs::remove_dir);
     result
 }
@@ -98,18 +106,22 @@ fn check_landlock() -> Result<(), String> {
         .to_owned())
 }
 
-/// Runs jobs until the worker closes stdin.
-fn serve(python: &str, separation: Separation) -> Result<(), String> {
+/// Runs jobs until the worker closes stdin. `proc` is the folder `/proc`, if there is one.
+fn serve(python: &str, separation: Separation, proc: Option<File>) -> Result<(), String> {
     let lost_worker = |error| format!("lost the connection to the worker: {error}");
     let mut jobs = JobReader::from_stdin().map_err(lost_worker)?;
-    let start = |settings: &_, kind| Runner::start(python, separation, settings, kind);
+    // Threads and child processes are safe only if all of them can be counted, measured and killed.
+    let can_contain_tasks = separation != Separation::None && proc.is_some() && std::process::id() == 1;
+    let start = |settings: &_, kind: RunnerKind| {
+        Runner::start(python, separation, settings, kind, kind.is_extended && can_contain_tasks)
+    };
     let first_runner = start(&jobs.settings, FIRST_KIND)?;
     let mut output = Vec::new();
     frame::push(&mut output, protocol::frame_kind::GREETING, first_runner.greeting.as_bytes());
     frame::flush(&mut output).map_err(lost_worker)?;
     // The other kinds start when a job needs them.
     let mut runners = BTreeMap::from([(FIRST_KIND, first_runner)]);
-    let mut supervisor = Supervisor::new(separation).map_err(|error| format!("scratch folder: {error}"))?;
+    let mut supervisor = Supervisor::new(separation, proc).map_err(|error| format!("scratch folder: {error}"))?;
     while let Some(job) = jobs.next().map_err(lost_worker)? {
         let runner = match runners.entry(job.runner_kind) {
             Entry::Occupied(entry) => entry.into_mut(),

@@ -45,9 +45,9 @@ pub fn enter(python: &str, visible_paths: &[&str]) -> Result<(), String> {
         drop(ids_writer);
         let mut has_many_ids = [0];
         ids_reader.read_exact(&mut has_many_ids).map_err(|_| "the process outside has ended".to_owned())?;
-        make_root(visible_paths)?;
+        let proc = make_root(visible_paths)?;
         let separation = if has_many_ids[0] == 1 { Separation::Uids } else { Separation::PidNamespaces };
-        return crate::serve(python, separation);
+        return crate::serve(python, separation, proc);
     }
     drop(ids_reader);
     let has_many_ids = map_ids(child, uid, gid)?;
@@ -89,8 +89,8 @@ fn forbidden(problem: &str) -> String {
     )
 }
 
-/// Builds the new root folder and switches to the scratch folder inside it.
-fn make_root(visible_paths: &[&str]) -> Result<(), String> {
+/// Builds the new root folder and switches to the scratch folder inside it. Returns what [`open_proc`] does.
+fn make_root(visible_paths: &[&str]) -> Result<Option<File>, String> {
     let root = Path::new(NEW_ROOT);
     // AppArmor allows to create a user namespace but not to use its capabilities.
     mount("", Path::new("/"), "", libc::MS_REC | libc::MS_PRIVATE, "").map_err(|problem| forbidden(&problem))?;
@@ -107,6 +107,9 @@ fn make_root(visible_paths: &[&str]) -> Result<(), String> {
     }
     let scratch = inside(root, SCRATCH);
     make_folder(&scratch)?;
+    let proc = open_proc(&scratch)?;
+    symlink(Path::new(SCRATCH).join(crate::SHARED_MEMORY), inside(root, "/dev/shm"))
+        .map_err(|error| format!("/dev/shm: {error}"))?;
     let options = format!("size={SCRATCH_BYTES},nr_inodes=1024,mode=777");
     mount("tmpfs", &scratch, "tmpfs", libc::MS_NOSUID | libc::MS_NODEV | libc::MS_NOEXEC, &options)?;
     mount("", root, "", libc::MS_REMOUNT | libc::MS_BIND | libc::MS_RDONLY | libc::MS_NOSUID, "")?;
@@ -121,7 +124,22 @@ fn make_root(visible_paths: &[&str]) -> Result<(), String> {
         check(libc::umount2(here, libc::MNT_DETACH)).map_err(failed("umount"))?;
         check(libc::sethostname(c"sandbox".as_ptr(), 7)).map_err(failed("sethostname"))?;
     }
-    std::env::set_current_dir(SCRATCH).map_err(failed("chdir"))
+    std::env::set_current_dir(SCRATCH).map_err(failed("chdir"))?;
+    Ok(proc)
+}
+
+/// Opens a `/proc` with only the processes of this sandbox. It is unmounted at once, so programs cannot reach it.
+/// Returns `None` if the kernel refuses, as it does in containers that hide parts of their own `/proc`.
+fn open_proc(at: &Path) -> Result<Option<File>, String> {
+    let flags = libc::MS_RDONLY | libc::MS_NOSUID | libc::MS_NODEV | libc::MS_NOEXEC;
+    if mount("proc", at, "proc", flags, "subset=pid").is_err() {
+        return Ok(None);
+    }
+    let proc = File::open(at).ok();
+    let path = CString::new(at.as_os_str().as_bytes()).map_err(|error| error.to_string())?;
+    // SAFETY: the path outlives the call.
+    check(unsafe { libc::umount2(path.as_ptr(), libc::MNT_DETACH) }).map_err(|error| format!("umount: {error}"))?;
+    Ok(proc)
 }
 
 fn inside(root: &Path, path: &str) -> PathBuf {

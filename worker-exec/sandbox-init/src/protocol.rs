@@ -12,6 +12,9 @@ pub const EXIT_OUT_OF_MEMORY: i32 = 71;
 /// The descriptor on which the runner receives requests.
 pub const CONTROL_FD: i32 = 3;
 
+/// Largest number of threads and processes of a script.
+pub const MAX_SCRIPT_TASKS: u64 = 64;
+
 /// The kinds of frames. A program's process can only send capital letters. The others come from `sandbox-init`.
 pub mod frame_kind {
     /// The process has given up its rights.
@@ -36,6 +39,11 @@ pub mod frame_kind {
     pub const OBSERVATION: u8 = b'K';
     /// Text that an evaluation printed.
     pub const PRINTED: u8 = b'T';
+    /// A part of the summary of an extended script. Its lines hold the return code, and then each file to fetch in
+    /// Base64, or `-`.
+    pub const SUMMARY: u8 = b'F';
+    /// Something that the sandbox could not do for a script, as text.
+    pub const NOTE: u8 = b'W';
     /// The job is complete.
     pub const FINISHED: u8 = b'Z';
     /// The sandbox is ready.
@@ -44,6 +52,8 @@ pub mod frame_kind {
     pub const STDOUT: u8 = b'o';
     /// What a script wrote to stderr.
     pub const STDERR: u8 = b'r';
+    /// The processes of a script were killed because they used too much memory together.
+    pub const OUT_OF_MEMORY: u8 = b'm';
     /// How the process ended.
     pub const EXIT: u8 = b'e';
     /// Why `sandbox-init` has ended.

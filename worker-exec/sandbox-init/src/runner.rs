@@ -16,8 +16,8 @@ use std::{
 use crate::{
     Separation,
     frame::{RunnerKind, SandboxSettings},
-    protocol::{CONTROL_FD, SCRATCH_BYTES},
-    seccomp,
+    protocol::{CONTROL_FD, MAX_SCRIPT_TASKS, SCRATCH_BYTES},
+    seccomp::{self, Rights},
 };
 
 /// Time in which the runner must load its modules, and in which it must fork.
@@ -27,6 +27,8 @@ pub const PROCESS_WALL_LIMIT: Duration = Duration::from_secs(8 * 60);
 /// Stack size of a program. It influences outcomes, because the recursion depth and the addresses of objects depend on
 /// it.
 const STACK_BYTES: u64 = 8 << 20;
+/// Additional address space for the stacks of a script's threads. What they really use counts as its memory.
+const THREAD_STACKS_BYTES: u64 = 1 << 30;
 
 /// Imports [`PACKAGE`] from its arguments and runs it.
 const BOOT: &str = include_str!("../runner/boot.py");
@@ -38,6 +40,8 @@ pub struct Runner {
     control: UnixStream,
     /// The Python version, and whether Landlock is active, on one line each.
     pub greeting: String,
+    /// Whether its programs may start threads and processes.
+    pub has_tasks: bool,
 }
 
 impl Runner {
@@ -47,30 +51,43 @@ impl Runner {
         separation: Separation,
         sandbox_settings: &SandboxSettings,
         kind: RunnerKind,
+        has_tasks: bool,
     ) -> Result<Self, String> {
         let (control, theirs) = socket_pair().map_err(|error| format!("cannot create a socket: {error}"))?;
         let hex = |filter: Vec<u8>| filter.iter().map(|byte| format!("{byte:02x}")).collect::<String>();
+        let rights = match (kind.is_extended, has_tasks) {
+            (false, _) => Rights::Function,
+            (true, false) => Rights::Script,
+            (true, true) => Rights::ScriptWithTasks,
+        };
+        let stacks_bytes = if has_tasks { THREAD_STACKS_BYTES } else { 0 };
         // `settings.py` reads these.
         let settings = [
             format!("has_preloaded_modules={}", kind.has_preloaded_modules),
             format!("has_uid_per_program={}", separation == Separation::Uids),
             format!("has_pid_namespace_per_program={}", separation == Separation::PidNamespaces),
             format!("imports={}", sandbox_settings.imports[..kind.import_count].join(" ")),
-            format!("runner_filter={}", hex(seccomp::for_runner(separation))),
-            format!("program_filter={}", hex(seccomp::for_programs(separation))),
+            format!("runner_filter={}", hex(seccomp::for_runner(separation, rights))),
+            format!("program_filter={}", hex(seccomp::for_programs(separation, rights))),
+            format!("is_extended={}", kind.is_extended),
+            format!("max_tasks={}", if has_tasks { MAX_SCRIPT_TASKS } else { 0 }),
+            format!("thread_stacks_bytes={stacks_bytes}"),
             format!("clone={}", libc::SYS_clone),
             format!("capset={}", libc::SYS_capset),
             format!("seccomp={}", libc::SYS_seccomp),
         ];
         let control_fd = theirs.as_raw_fd();
-        let memory_bytes = sandbox_settings.memory_bytes;
+        let memory_bytes = sandbox_settings.memory_bytes + stacks_bytes;
         let after_fork = move || {
             // SAFETY: all calls are async-signal-safe, and `theirs` stays open until the child has started.
             unsafe {
                 libc::prctl(libc::PR_SET_PDEATHSIG, libc::SIGKILL);
                 // Fixes the addresses of objects. The order of plain objects in a set depends on them. gVisor does not
                 // support this, so there only the second run shows that the outcome of such a function is not stable.
-                libc::personality(libc::ADDR_NO_RANDOMIZE as libc::c_ulong);
+                // Fixed addresses leave only 128 MiB for the stack, which extended scripts may enlarge.
+                if !kind.is_extended {
+                    libc::personality(libc::ADDR_NO_RANDOMIZE as libc::c_ulong);
+                }
                 check(libc::dup2(control_fd, CONTROL_FD))?;
                 // The worker may have inherited descriptors from its own parent, for example from a shell.
                 libc::syscall(libc::SYS_close_range, CONTROL_FD + 1, u32::MAX, libc::CLOSE_RANGE_CLOEXEC);
@@ -88,8 +105,15 @@ impl Runner {
                 (libc::RLIMIT_CPU, 2 * PROCESS_WALL_LIMIT.as_secs()),
             ];
             limits.iter().try_for_each(|(resource, value)| {
+                let mut limit = libc::rlimit { rlim_cur: *value, rlim_max: *value };
+                if kind.is_extended && *resource == libc::RLIMIT_STACK {
+                    // Keeps the hard limit. The stack is part of the address space, which is limited.
+                    // SAFETY: the struct outlives the call.
+                    check(unsafe { libc::getrlimit(*resource, &mut limit) })?;
+                    limit.rlim_cur = *value;
+                }
                 // SAFETY: the struct outlives the call.
-                check(unsafe { libc::setrlimit(*resource, &libc::rlimit { rlim_cur: *value, rlim_max: *value }) })
+                check(unsafe { libc::setrlimit(*resource, &limit) })
             })
         };
         let mut command = Command::new(python);
@@ -98,7 +122,11 @@ impl Runner {
         command.env_clear().env("PYTHONHASHSEED", kind.hash_seed.to_string()).env("PYTHONUTF8", "1").env("TZ", "UTC");
         // The image sets PATH. The runner removes both variables again.
         command.env("PATH", std::env::var_os("PATH").unwrap_or_default());
-        if kind.import_count > 0 {
+        if kind.is_extended {
+            // Otherwise each thread reserves 64 MiB of address space, and numpy starts one for each core.
+            command.envs(["MALLOC_ARENA_MAX", "OPENBLAS_NUM_THREADS", "OMP_NUM_THREADS"].map(|name| (name, "1")));
+        }
+        if kind.import_count > 0 || kind.is_extended {
             command.env("PYTHONPATH", std::env::var_os("PYTHONPATH").unwrap_or_default());
         }
         command.stderr(Stdio::piped());
@@ -114,7 +142,7 @@ impl Runner {
             _ => format!("cannot start Python {python}: {error}"),
         })?;
         drop(theirs);
-        let mut runner = Self { control, greeting: String::new() };
+        let mut runner = Self { control, greeting: String::new(), has_tasks };
         let greeting = runner.control.set_read_timeout(Some(ANSWER_DEADLINE)).and_then(|()| runner.receive());
         runner.greeting = greeting.map_err(|error| {
             let _ = process.kill();

@@ -27,6 +27,7 @@ const FIRST_UNKNOWN_CALL: u32 = 457;
 const LOAD: u16 = 0x20; // BPF_LD | BPF_W | BPF_ABS
 const JUMP_IF_EQUAL: u16 = 0x15; // BPF_JMP | BPF_JEQ | BPF_K
 const JUMP_IF_GREATER_OR_EQUAL: u16 = 0x35; // BPF_JMP | BPF_JGE | BPF_K
+const JUMP_IF_ANY_BIT: u16 = 0x45; // BPF_JMP | BPF_JSET | BPF_K
 const RETURN: u16 = 0x06; // BPF_RET | BPF_K
 
 const ALLOW: u32 = 0x7fff_0000;
@@ -47,18 +48,92 @@ const RUNNER_CALLS: &[libc::c_long] = &[
     libc::SYS_seccomp,
 ];
 
+/// An operation, how far it jumps if true and if false, and its operand.
+type Instruction = (u16, u8, u8, u32);
+
+/// Denied calls that extended scripts may make: timers, and the pair of sockets with which asyncio wakes itself.
+const SCRIPT_CALLS: &[libc::c_long] = &[
+    #[cfg(target_arch = "x86_64")]
+    libc::SYS_alarm,
+    libc::SYS_setitimer,
+    libc::SYS_socketpair,
+    libc::SYS_sendto,
+];
+/// A pair of Unix streams can reach no other socket, unlike datagrams. Its buffers keep their size.
+const DENIED_SOCKETS: &[DeniedCall] = &[
+    (libc::SYS_socketpair, Some((0, libc::AF_UNIX as u32, false))),
+    (libc::SYS_socketpair, Some((1, (libc::SOCK_STREAM | libc::SOCK_CLOEXEC) as u32, false))),
+    (libc::SYS_setsockopt, None),
+];
+/// Denied calls that threads and child processes need. The script's own uid or pid namespace confines its signals.
+const TASK_CALLS: &[libc::c_long] = &[
+    #[cfg(target_arch = "x86_64")]
+    libc::SYS_fork,
+    #[cfg(target_arch = "x86_64")]
+    libc::SYS_vfork,
+    libc::SYS_clone,
+    libc::SYS_clone3,
+    libc::SYS_execve,
+    libc::SYS_kill,
+    libc::SYS_tkill,
+    libc::SYS_tgkill,
+    libc::SYS_setsid,
+    libc::SYS_setpgid,
+];
+const DENIED_CLONE_FLAGS: libc::c_int = libc::CLONE_NEWUSER
+    | libc::CLONE_NEWPID
+    | libc::CLONE_NEWNS
+    | libc::CLONE_NEWNET
+    | libc::CLONE_NEWIPC
+    | libc::CLONE_NEWUTS
+    | libc::CLONE_NEWCGROUP
+    | libc::CLONE_PARENT
+    | libc::CLONE_PIDFD;
+/// Denies these flags. A filter cannot read those of `clone3`, and ENOSYS makes the C library use `clone` instead.
+const CLONE_CHECK: &[Instruction] = &[
+    (JUMP_IF_EQUAL, 0, 1, libc::SYS_clone3 as u32),
+    (RETURN, 0, 0, ENOSYS),
+    (JUMP_IF_EQUAL, 0, 4, libc::SYS_clone as u32),
+    (LOAD, 0, 0, 16),
+    (JUMP_IF_ANY_BIT, 0, 1, DENIED_CLONE_FLAGS as u32),
+    (RETURN, 0, 0, EPERM),
+    (LOAD, 0, 0, 0),
+];
+
+/// Which of the denied calls the programs of a runner may make after all.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum Rights {
+    /// None. Plain scripts have these rights, too.
+    Function,
+    /// [`SCRIPT_CALLS`].
+    Script,
+    /// Also [`TASK_CALLS`].
+    ScriptWithTasks,
+}
+
+impl Rights {
+    fn allow(self, call: libc::c_long) -> bool {
+        self != Self::Function && SCRIPT_CALLS.contains(&call)
+            || self == Self::ScriptWithTasks && TASK_CALLS.contains(&call)
+    }
+}
+
 /// The filter that the runner installs and its programs inherit. It denies all calls of the list that the runner does
 /// not need itself. The bytes are an array of `struct sock_filter`.
 ///
 /// There are two filters because installing a long one is slow: the kernel tries every system call on it. The second
 /// filter is installed once for each program, and it is short.
-pub fn for_runner(separation: Separation) -> Vec<u8> {
-    filter(denied_calls(separation).filter(|(number, _)| !RUNNER_CALLS.contains(number)))
+pub fn for_runner(separation: Separation, rights: Rights) -> Vec<u8> {
+    let denied =
+        denied_calls(separation).filter(|(number, _)| !RUNNER_CALLS.contains(number) && !rights.allow(*number));
+    let more = if rights == Rights::Function { &[] } else { DENIED_SOCKETS };
+    filter(&[], denied.chain(more))
 }
 
 /// The filter that each program gets in addition. It denies the calls that only the runner needs.
-pub fn for_programs(separation: Separation) -> Vec<u8> {
-    filter(denied_calls(separation).filter(|(number, _)| RUNNER_CALLS.contains(number)))
+pub fn for_programs(separation: Separation, rights: Rights) -> Vec<u8> {
+    let denied = denied_calls(separation).filter(|(number, _)| RUNNER_CALLS.contains(number) && !rights.allow(*number));
+    filter(if rights == Rights::ScriptWithTasks { CLONE_CHECK } else { &[] }, denied)
 }
 
 fn denied_calls(separation: Separation) -> impl Iterator<Item = &'static DeniedCall> {
@@ -66,8 +141,8 @@ fn denied_calls(separation: Separation) -> impl Iterator<Item = &'static DeniedC
     DENIED_CALLS.iter().chain(more)
 }
 
-fn filter<'a>(denied: impl Iterator<Item = &'a DeniedCall>) -> Vec<u8> {
-    let mut code: Vec<(u16, u8, u8, u32)> = vec![
+fn filter<'a>(checks: &[Instruction], denied: impl Iterator<Item = &'a DeniedCall>) -> Vec<u8> {
+    let mut code: Vec<Instruction> = vec![
         (LOAD, 0, 0, 4), // seccomp_data.arch
         (JUMP_IF_EQUAL, 1, 0, AUDIT_ARCH),
         (RETURN, 0, 0, KILL),
@@ -77,6 +152,7 @@ fn filter<'a>(denied: impl Iterator<Item = &'a DeniedCall>) -> Vec<u8> {
         (JUMP_IF_GREATER_OR_EQUAL, 0, 1, FIRST_UNKNOWN_CALL),
         (RETURN, 0, 0, ENOSYS),
     ];
+    code.extend(checks);
     for (number, argument) in denied {
         if let Some((position, value, is_denied)) = argument {
             code.push((JUMP_IF_EQUAL, 0, 4, *number as u32));

@@ -6,19 +6,23 @@ use std::{
     io::{self, PipeReader, Read, Seek, SeekFrom, Write},
     mem::zeroed,
     os::fd::{AsRawFd, FromRawFd},
-    time::{Duration, Instant},
+    time::{Duration, Instant, UNIX_EPOCH},
 };
 
 use crate::{
     Separation,
     cleanup::{self, Scratch},
     frame::{self, Job},
+    meter::Meter,
     protocol::{ExitCause, MAX_REPR_BYTES, frame_kind},
     runner::{PROCESS_WALL_LIMIT, Runner, check},
 };
 
 /// The uids of programs. Each is used once before any is used again.
 const UIDS: std::ops::Range<u32> = 10_000..60_000;
+/// The uids of scripts with threads and processes. The kernel counts those of a uid across containers, so each sandbox
+/// begins at another one.
+const TASK_UIDS: std::ops::Range<u32> = 60_000..65_000;
 /// Largest frame: some values, and space for names and lengths.
 const MAX_FRAME_BYTES: usize = 4 * MAX_REPR_BYTES + (1 << 16);
 /// Largest total size of a process's frames. A program that forges frames could otherwise fill the worker's memory.
@@ -41,12 +45,16 @@ pub struct Supervisor {
     scratch: Scratch,
     separation: Separation,
     next_uid: u32,
+    next_task_uid: u32,
+    proc: Option<File>,
 }
 
 impl Supervisor {
     /// Prepares for the first program.
-    pub fn new(separation: Separation) -> io::Result<Self> {
-        Ok(Self { scratch: Scratch::open()?, separation, next_uid: UIDS.start })
+    pub fn new(separation: Separation, proc: Option<File>) -> io::Result<Self> {
+        let next_task_uid =
+            TASK_UIDS.start + UNIX_EPOCH.elapsed().unwrap_or_default().subsec_micros() % TASK_UIDS.len() as u32;
+        Ok(Self { scratch: Scratch::open()?, separation, next_uid: UIDS.start, next_task_uid, proc })
     }
 
     /// Runs a program. Appends its frames and the report about its end to `output`.
@@ -54,7 +62,7 @@ impl Supervisor {
     /// # Errors
     /// The sandbox is broken. This says nothing about the program.
     pub fn run(&mut self, runner: &mut Runner, job: Job, output: &mut Vec<u8>) -> io::Result<()> {
-        let uid = self.take_uid();
+        let uid = self.take_uid(runner.has_tasks);
         if self.separation == Separation::None {
             self.scratch.rename()?;
         }
@@ -64,14 +72,26 @@ impl Supervisor {
             true => vec![in_memory_file(&[])?, in_memory_file(&[])?, in_memory_file(&[])?],
             false => Vec::new(),
         };
+        if runner.has_tasks {
+            for file in stdio.iter().skip(1) {
+                // Without this, processes that print at the same time overwrite each other's text.
+                // SAFETY: the call takes only an open descriptor and numbers.
+                check(unsafe { libc::fcntl(file.as_raw_fd(), libc::F_SETFL, libc::O_APPEND) })?;
+            }
+        }
         runner.request_fork(in_memory_file(&job.payload)?, results_writer, &stdio, uid)?;
         // If this process woke up at once to read the pid, it would take a core from the program.
         wait_for_output(&results, SHORT_PROGRAM);
         let pid = runner.forked_pid()?;
-        let cause = pass_results(pid, results, &job, output)?;
+        let mut meter = Meter::new(self.proc.as_ref(), pid, uid, runner.has_tasks);
+        let cause = pass_results(pid, results, &job, &mut meter, output)?;
         // A program that has sent its last frame may still be running.
         cleanup::kill(pid, uid)?;
         let (status, usage) = wait(pid)?;
+        meter.reap()?;
+        if meter.is_out_of_memory {
+            frame::push(output, frame_kind::OUT_OF_MEMORY, &[]);
+        }
         for (kind, file) in [frame_kind::STDOUT, frame_kind::STDERR].into_iter().zip(stdio.iter().skip(1)) {
             pass_text(kind, file, output)?;
         }
@@ -87,37 +107,52 @@ impl Supervisor {
     }
 
     /// The uid for the next program, or 0 if it does not get one of its own.
-    fn take_uid(&mut self) -> u32 {
+    fn take_uid(&mut self, has_tasks: bool) -> u32 {
         if self.separation != Separation::Uids {
             return 0;
         }
-        let uid = self.next_uid;
-        self.next_uid = if uid + 1 < UIDS.end { uid + 1 } else { UIDS.start };
+        let (next, uids) = if has_tasks { (&mut self.next_task_uid, TASK_UIDS) } else { (&mut self.next_uid, UIDS) };
+        let uid = *next;
+        *next = if uid + 1 < uids.end { uid + 1 } else { uids.start };
         uid
     }
 }
 
 /// Passes frames of the process on to the worker until the process has finished or must be ended. Returns why.
-fn pass_results(pid: libc::pid_t, mut results: PipeReader, job: &Job, output: &mut Vec<u8>) -> io::Result<ExitCause> {
+fn pass_results(
+    pid: libc::pid_t,
+    mut results: PipeReader,
+    job: &Job,
+    meter: &mut Meter,
+    output: &mut Vec<u8>,
+) -> io::Result<ExitCause> {
     let cpu_limit = job.cpu_limit;
     let idle_time = cpu_limit.mul_f64(IDLE_FACTOR).min(MAX_IDLE_TIME);
     let (mut received, mut total_bytes, mut buffer) = (Vec::new(), 0, vec![0; 1 << 16]);
     let started = Instant::now();
     let (mut cpu_at_step_start, mut step_started) = (Duration::ZERO, started);
     loop {
-        let cpu_used = cpu_time(pid).saturating_sub(cpu_at_step_start);
-        let cpu_left = cpu_limit.saturating_sub(cpu_used);
-        let idle_limit = idle_time + cpu_used * MAX_PROGRAMS_PER_CORE;
-        let idle_left = idle_limit.saturating_sub(step_started.elapsed());
-        let wall_left = idle_left.min(PROCESS_WALL_LIMIT.saturating_sub(started.elapsed()));
-        if cpu_left.is_zero() {
-            return Ok(ExitCause::CpuLimit);
-        }
-        if wall_left.is_zero() {
-            return Ok(ExitCause::WallLimit);
-        }
-        // A program has one thread and uses at most one second of CPU time a second. So no limit can pass earlier.
-        let (has_output, is_worker_gone) = wait_for_output(&results, cpu_left.min(wall_left));
+        let max_wait = if job.is_script {
+            if let Some(cause) = meter.check(job)? {
+                return Ok(cause);
+            }
+            meter.interval()
+        } else {
+            let cpu_used = cpu_time(pid).saturating_sub(cpu_at_step_start);
+            let cpu_left = cpu_limit.saturating_sub(cpu_used);
+            let idle_limit = idle_time + cpu_used * MAX_PROGRAMS_PER_CORE;
+            let idle_left = idle_limit.saturating_sub(step_started.elapsed());
+            let wall_left = idle_left.min(PROCESS_WALL_LIMIT.saturating_sub(started.elapsed()));
+            if cpu_left.is_zero() {
+                return Ok(ExitCause::CpuLimit);
+            }
+            if wall_left.is_zero() {
+                return Ok(ExitCause::WallLimit);
+            }
+            // A program has one thread and uses at most one second of CPU time a second. So no limit can pass earlier.
+            cpu_left.min(wall_left)
+        };
+        let (has_output, is_worker_gone) = wait_for_output(&results, max_wait);
         if is_worker_gone {
             return Ok(ExitCause::ClosedOutput); // nobody reads this
         }
@@ -125,6 +160,8 @@ fn pass_results(pid: libc::pid_t, mut results: PipeReader, job: &Job, output: &m
             continue;
         }
         match results.read(&mut buffer)? {
+            // Child processes must not run on unmeasured.
+            0 if meter.has_tasks => return Ok(ExitCause::Exited),
             // The process has ended, or it has closed its output.
             0 => return Ok(if has_ended(pid)? { ExitCause::Exited } else { ExitCause::ClosedOutput }),
             count => received.extend_from_slice(&buffer[..count]),
@@ -196,7 +233,7 @@ fn in_memory_file(content: &[u8]) -> io::Result<File> {
 }
 
 /// CPU time that a process has used so far. Zero if it has ended.
-fn cpu_time(pid: libc::pid_t) -> Duration {
+pub fn cpu_time(pid: libc::pid_t) -> Duration {
     // SAFETY: both calls write only to the variables that they get.
     unsafe {
         let (mut clock, mut time): (libc::clockid_t, libc::timespec) = (0, zeroed());

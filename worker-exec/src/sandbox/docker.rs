@@ -22,7 +22,10 @@ use super::{
     backend::{Backend, Connection},
     image::{self, Image},
 };
-use crate::{protocol::SCRATCH_BYTES, settings::ExecSettings};
+use crate::{
+    protocol::{MAX_SCRIPT_TASKS, SCRATCH_BYTES},
+    settings::ExecSettings,
+};
 
 /// Deadline for the first sign of life from the engine.
 const PING_DEADLINE: Duration = Duration::from_secs(15);
@@ -37,9 +40,9 @@ const OWNER_LABEL: &str = "case2code.owner";
 const OVERHEAD_MEMORY_BYTES: u64 = 256 << 20;
 /// The same for each module of `--imports`. pandas needs about 100 MB in each of two runners.
 const IMPORT_MEMORY_BYTES: u64 = 256 << 20;
-/// Largest number of processes in a container: `sandbox-init`, the Python runners, one program, and some that are
-/// ending.
-const MAX_PROCESSES: i64 = 32;
+/// Largest number of processes in a container: `sandbox-init`, the Python runners, one program with its threads
+/// and children, and some that are ending.
+const MAX_PROCESSES: i64 = 32 + MAX_SCRIPT_TASKS as i64;
 
 /// Docker's default profile does not let `sandbox-init` switch off address randomisation, which would influence outcomes.
 /// This one does, and forbids more otherwise. Programs run under a stricter filter in any case.

@@ -6,7 +6,7 @@ use crate::common::{record, run_record, settings, start};
 use worker_exec::{ExecSettings, Executor, settings::SandboxChoice};
 
 /// Settings for a Python with the module `greetings`, which is installed in a new virtual environment.
-fn settings_with_module(folder: &Path, imports: &[&str]) -> ExecSettings {
+pub fn settings_with_module(folder: &Path, imports: &[&str]) -> ExecSettings {
     let status = Command::new("/usr/bin/python3").args(["-m", "venv", "--without-pip"]).arg(folder).status();
     assert!(status.expect("Python starts").success());
     let packages = fs::read_dir(folder.join("lib")).expect("lib").flatten().next().expect("a Python version");

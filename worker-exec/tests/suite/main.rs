@@ -12,4 +12,5 @@ mod mutants;
 mod pool;
 mod runner;
 mod sandbox;
+mod scripts;
 mod unprotected;

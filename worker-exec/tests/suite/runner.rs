@@ -61,6 +61,8 @@ fn rust_and_python_agree() {
         "STEPS": STEPS,
         "OBSERVATION": OBSERVATION,
         "PRINTED": PRINTED,
+        "SUMMARY": SUMMARY,
+        "NOTE": NOTE,
         "FINISHED": FINISHED,
         "RETURNED": RETURNED,
         "RAISED": RAISED,

@@ -299,9 +299,19 @@ async fn attacks_as_scripts() {
     let mut report = String::new();
     // A script also has to reach its end, which this attack prevents.
     let is_suitable = |case: &Case| case.examples.is_none() && case.name != "hang_at_exit";
+    // Scripts may fork, and have a `/dev/shm` of their own. `scripts.rs` tests the limits of that.
+    let allowed = [
+        "clone3_by_number",
+        "fork_through_libc",
+        "os_system",
+        "pickle_runs_code",
+        "posix_semaphore",
+        "writes_everywhere",
+    ];
     for case in attacks().into_iter().filter(is_suitable) {
         let script = format!("{}\nprint(repr(attack()))\n", case.program);
         let request = EvaluationRequest {
+            script: None,
             function: record(&case.name, "", script, String::new()).function,
             examples: String::new(),
             manner: CallStyle::Apart,
@@ -311,6 +321,7 @@ async fn attacks_as_scripts() {
         let answer = executor.evaluate(&request).await.expect("the sandbox works");
         let RunResult::Script(run) = answer.ran else { panic!("no result of a script") };
         if let Some(expected) = case.file.expected["outcomes"][0]["return"].as_str()
+            && !allowed.contains(&case.name.as_str())
             && run.stdout.trim_end() != expected
         {
             let _ = writeln!(report, "{}: expected {expected}, got {run:?}", case.name);
@@ -345,7 +356,7 @@ fn process_as_an_ordinary_user() {
 }
 
 /// Runs a test of this file again without root.
-fn run_as_an_ordinary_user(test: &str) {
+pub fn run_as_an_ordinary_user(test: &str) {
     let this = std::env::current_exe().expect("this test's own path");
     let mut command = Command::new(this);
     command.args(["--exact", test, "--nocapture", "--include-ignored"]).env("TMPDIR", "/tmp").current_dir("/");

@@ -12,8 +12,7 @@ from .frames import NO_TEXT, flush, number, send, send_limit, set_buffering
 from .guard import restore_names
 from .job import Job, example_order
 from .program import build_examples, define, reseed, seed
-from .protocol import CALL, DEFINED, EVALUATION, EXAMPLE_COUNT, FINISHED, RESTRICTED, SCRIPT, SEARCH
-from .script import run_script
+from .protocol import CALL, DEFINED, EVALUATION, EXAMPLE_COUNT, FINISHED, RESTRICTED, SEARCH
 from .search import run_round
 
 
@@ -56,9 +55,6 @@ def run(job: Job) -> None:
         # Gives later objects of every size other addresses, on which the order in a set of plain objects depends.
         _padding = [bytes(size) for _ in range(3) for size in range(0, 480, 16)]
     send(RESTRICTED)  # after this frame, the worker blames every failure on the program and not on the sandbox
-    if job.kind == SCRIPT:
-        flush()
-        run_script(job)
     if job.kind == EVALUATION:
         evaluate(job)
     elif job.kind == SEARCH and job.mutants:

@@ -55,6 +55,7 @@ class Job:
     example_indices: list[int] | None
     is_unbuffered: bool
     mutants: MutantJob | None
+    script: dict[str, Any]
 
     def __init__(self, fields: dict[str, Any]) -> None:
         self.__dict__ = fields

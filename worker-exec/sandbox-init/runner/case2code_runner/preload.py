@@ -28,6 +28,12 @@ def load(names: list[str]) -> None:
 def preload(settings: Settings) -> None:
     posix.environ.pop(b"PATH", None)
     posix.environ.pop(b"PYTHONPATH", None)
+    if settings.is_extended:
+        site = __import__("site")
+        site.addsitepackages(set(sys.path))
+        site.setcopyright()
+        site.sethelper()
+        load(["binascii", "resource"])
     if settings.has_preloaded_modules:
         load(MODULES)
         if settings.imports:

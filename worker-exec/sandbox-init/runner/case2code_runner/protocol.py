@@ -25,6 +25,8 @@ CANDIDATE = b"C"
 STEPS = b"A"
 OBSERVATION = b"K"
 PRINTED = b"T"
+SUMMARY = b"F"
+NOTE = b"W"
 FINISHED = b"Z"
 
 # The first byte of a result.

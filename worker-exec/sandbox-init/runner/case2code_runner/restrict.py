@@ -47,7 +47,7 @@ class Filter(ctypes.Structure):
 capability_header, no_capabilities = (ctypes.c_uint32 * 2)(0x20080522, 0), (ctypes.c_uint32 * 6)()
 
 
-def restrict_files() -> bool:
+def restrict_files(can_execute: bool) -> bool:
     """Allows this process and its children only to read the interpreter's files and to write to the current folder,
     which is the scratch folder. Returns false if the kernel does not have Landlock."""
     version = syscall(LANDLOCK_CREATE_RULESET, 0, 0, 1, 0, 0)
@@ -64,6 +64,8 @@ def restrict_files() -> bool:
     ruleset = kernel(LANDLOCK_CREATE_RULESET, attributes, size, 0)
     readable = ["/usr", "/lib", "/lib64", "/etc/ld.so.cache", sys.base_prefix, sys.base_exec_prefix, *sys.path]
     rules = [(path, read_file | read_folder) for path in readable]
+    if can_execute:
+        rules += [(path, read_file | execute) for path in [*readable, "/bin", "/nix/store"]]
     rules += [(path, read_file | write_file) for path in ("/dev/null", "/dev/zero", "/dev/random", "/dev/urandom")]
     rules.append((".", all_rights & ~(make_special_files | execute | ioctl_device)))
     for path, rights in rules:
@@ -72,7 +74,7 @@ def restrict_files() -> bool:
         except OSError:
             continue
         if posix.fstat(fd).st_mode & 0o170000 != 0o040000:  # not a folder
-            rights &= write_file | read_file
+            rights &= execute | write_file | read_file
         rule = rights.to_bytes(8, sys.byteorder) + fd.to_bytes(4, sys.byteorder)
         kernel(LANDLOCK_ADD_RULE, ruleset, 1, rule, 0)
         posix.close(fd)
@@ -88,7 +90,7 @@ def restrict_runner(settings: Settings) -> bool:
     if libc.prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0):
         raise OSError("no_new_privs")
     libc.prctl(PR_SET_DUMPABLE, 0, 0, 0, 0)
-    has_landlock = restrict_files()
+    has_landlock = restrict_files(can_execute=settings.max_tasks > 0)
     Filter(settings.runner_filter).install(settings)
     posix.dup2(1, 2)  # stdout is /dev/null. Until here, errors on stderr reach `sandbox-init`.
     return has_landlock

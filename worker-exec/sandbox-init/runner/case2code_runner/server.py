@@ -19,8 +19,9 @@ from .job import Budget, Job
 from .lines import lines, program_code
 from .preload import preload
 from .program import compiled
-from .protocol import CALLS, CONTROL_FD, EXIT_OUT_OF_MEMORY, EXPLORE, FIRST_RUN, SEARCH, SECOND_RUN
+from .protocol import CALLS, CONTROL_FD, EXIT_OUT_OF_MEMORY, EXPLORE, FIRST_RUN, SCRIPT, SEARCH, SECOND_RUN
 from .restrict import CLONE_NEWPID, CLONE_PARENT, SIGCHLD, Filter, libc, restrict_program, restrict_runner, syscall
+from .script_job import run_job
 from .settings import Settings
 
 TYPE_CHECKING = False
@@ -38,6 +39,8 @@ def run_program(
         job = load_value(posix.pread(job_fd, posix.fstat(job_fd).st_size, 0))
         posix.close(job_fd)
         gc.enable()
+        if job["kind"] == SCRIPT:
+            run_job(Job(job), settings)
         run(Job(job))
         status = 0
     except MemoryError:

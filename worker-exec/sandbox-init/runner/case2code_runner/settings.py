@@ -10,6 +10,8 @@ class Settings:
         self.has_preloaded_modules = values["has_preloaded_modules"] == "true"
         self.has_uid_per_program = values["has_uid_per_program"] == "true"
         self.has_pid_namespace_per_program = values["has_pid_namespace_per_program"] == "true"
+        self.is_extended = values["is_extended"] == "true"
+        self.max_tasks, self.thread_stacks_bytes = int(values["max_tasks"]), int(values["thread_stacks_bytes"])
         self.imports = values["imports"].split()
         self.runner_filter = bytes.fromhex(values["runner_filter"])
         self.program_filter = bytes.fromhex(values["program_filter"])
