@@ -1,5 +1,7 @@
 //! Runs the programs of an evaluation, either in sandboxes of this process or on the workers of a fleet.
 
+mod scripts;
+
 use std::time::{Duration, Instant};
 
 use queue::{
@@ -10,7 +12,7 @@ use queue::{
 };
 use records::{
     CallStyle, EvaluationAnswer, EvaluationRequest, ExecutionEnvironment, Function, Meta, RecordType, RepeatedRun,
-    RunMode, RunResult, ScriptRun, SingleRun, json_size,
+    RunMode, RunResult, SingleRun, json_size,
 };
 use runtime::{
     error::Failure,
@@ -142,21 +144,6 @@ impl ProgramRunner {
         self.run_in_one_process(EvaluationRequest { cpu_limit_ms: Some(cpu_limit_ms), ..request }).await
     }
 
-    /// Runs a script with text on its stdin. The inner error says why this one script cannot be run.
-    pub async fn run_script(
-        &self,
-        script: &str,
-        stdin: &str,
-        cpu_limit_ms: u64,
-    ) -> Result<Result<ScriptRun, String>, Failure> {
-        let request = request("script", "", script, stdin, RunMode::Script);
-        match self.run(EvaluationRequest { cpu_limit_ms: Some(cpu_limit_ms), ..request }).await? {
-            Ok(RunResult::Script(script)) => Ok(Ok(script)),
-            Ok(_) => Err(wrong_reply()),
-            Err(problem) => Ok(Err(problem)),
-        }
-    }
-
     /// Closes the sandboxes or the connections to the fleet.
     pub async fn shutdown(&self) {
         match &self.place {
@@ -200,7 +187,14 @@ fn request(id: &str, function_name: &str, code: &str, examples: &str, runs: RunM
         calls: Vec::new(),
         meta: Meta::new(),
     };
-    EvaluationRequest { function, examples: examples.to_owned(), manner: CallStyle::Apart, runs, cpu_limit_ms: None }
+    EvaluationRequest {
+        function,
+        examples: examples.to_owned(),
+        manner: CallStyle::Apart,
+        runs,
+        cpu_limit_ms: None,
+        script: None,
+    }
 }
 
 fn wrong_reply() -> Failure {
