@@ -1,11 +1,11 @@
 //! Lists the statements and branches of a function, for measuring coverage by the lines that ran.
 
-use std::{collections::BTreeSet, ops::RangeInclusive};
+use std::ops::RangeInclusive;
 
 use ruff_python_ast::{self as ast, Stmt};
 use ruff_text_size::{Ranged, TextSize};
 
-use super::{module::Module, statement::is_import};
+use super::module::Module;
 
 /// A statement or branch of a function.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -57,33 +57,6 @@ impl Module<'_> {
     /// Whether the module binds `name`, in any way.
     pub fn binds(&self, name: &str) -> bool {
         self.statements.iter().any(|statement| statement.facts().bound_names.contains(name))
-    }
-
-    /// Whether the module binds `name`, but only by importing it.
-    pub fn only_imports(&self, name: &str) -> bool {
-        let mut binding = self.statements.iter().filter(|statement| statement.facts().bound_names.contains(name));
-        self.binds(name) && binding.all(|statement| is_import(statement.node))
-    }
-
-    /// The source of the imports, functions, classes and assignments, without assignments that read a name at once which
-    /// is not in `bound_names`. Adds the names of the others to that set.
-    pub fn declarations(&self, bound_names: &mut BTreeSet<String>) -> String {
-        let mut source = String::new();
-        for (index, statement) in self.statements.iter().enumerate() {
-            let (node, facts) = (statement.node, statement.facts());
-            let is_declaration = match node {
-                Stmt::Import(_) | Stmt::ImportFrom(_) | Stmt::Try(_) | Stmt::FunctionDef(_) | Stmt::ClassDef(_) => true,
-                Stmt::Assign(_) | Stmt::AnnAssign(_) => {
-                    facts.free_names.iter().all(|(name, is_read_now)| !is_read_now || bound_names.contains(&**name))
-                }
-                _ => false,
-            };
-            if is_declaration {
-                bound_names.extend(facts.bound_names.iter().map(|name| name.to_string()));
-                source.push_str(&self.statement_source(index));
-            }
-        }
-        source
     }
 
     /// Names that the module's functions and classes declare `global` and assign.
