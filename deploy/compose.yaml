@@ -142,7 +142,7 @@ services:
     mem_limit: ${SANDBOX_MEMORY:-800m}
     memswap_limit: ${SANDBOX_MEMORY:-800m}
     cpus: 1.0
-    pids_limit: 32
+    pids_limit: 96
 
   worker-exec:
     <<: *locked
