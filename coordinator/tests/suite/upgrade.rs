@@ -176,7 +176,7 @@ fn newer_and_unknown_formats_are_refused_and_stay_as_they_are() {
 fn corpus_with_methods(folder: &Path, rows: usize, profile: &str) -> BTreeSet<String> {
     let row = |k: usize| {
         // Most are rejected at once, which keeps the test short.
-        let value = if k % 10 == 0 { format!("n * {k} + 1") } else { format!("unknown(n, {k})") };
+        let value = if k.is_multiple_of(10) { format!("n * {k} + 1") } else { format!("unknown(n, {k})") };
         let content =
             format!("def f(n):\n    return {value}\nclass C:\n    def g(self, n):\n        return 2 - {value}\n");
         format!("{}\n", json!({ "id": k.to_string(), "content": content }))

@@ -65,7 +65,10 @@ impl Simplifier<'_> {
     /// Reads the items up to the bracket `close`. `None` if quotes or brackets do not match.
     fn items(&self, rest: &mut &str, close: &str, depth: usize) -> Option<Vec<String>> {
         let (mut items, mut item) = (Vec::new(), String::new());
-        while depth <= MAX_DEPTH {
+        if depth > MAX_DEPTH {
+            return None;
+        }
+        loop {
             let token = if rest.is_empty() { "" } else { next_token(rest)? };
             *rest = &rest[token.len()..];
             match token {
@@ -87,7 +90,6 @@ impl Simplifier<'_> {
                 _ => item += token,
             }
         }
-        None
     }
 
     /// The builtin value that equals a call, if there is one.

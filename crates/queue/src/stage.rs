@@ -27,6 +27,7 @@ impl<T: Record> Input for T {
 
 /// The input of the stage that writes example inputs.
 #[derive(Clone, Debug, PartialEq)]
+#[expect(clippy::large_enum_variant, reason = "nearly all tasks are the large variant")]
 pub enum WriteTask {
     /// Write inputs for this function.
     Write(Function),
