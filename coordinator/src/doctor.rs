@@ -1,4 +1,5 @@
-//! `case2code doctor`: checks which sandboxes work on this machine, and whether the broker can be reached.
+//! `case2code doctor`: checks which sandboxes work on this machine, whether the broker can be reached, and what an
+//! LLM server accepts.
 
 use clap::Args;
 use queue::rabbitmq::BrokerSettings;
@@ -7,6 +8,7 @@ use worker_exec::{
     settings::{ExecSettings, SandboxChoice},
     survey::{self, State},
 };
+use worker_llm::{settings::WriterSettings, trial::try_server};
 
 use crate::command::print;
 
@@ -16,6 +18,8 @@ pub(crate) struct DoctorArgs {
     exec: ExecSettings,
     #[command(flatten)]
     broker: BrokerSettings,
+    #[command(flatten)]
+    writer: Box<WriterSettings>,
 }
 
 impl DoctorArgs {
@@ -44,6 +48,21 @@ impl DoctorArgs {
                 print_line("fleet", "broker", State::Missing, &format!("only a fleet needs one; {failure}"))?;
             }
         }
+        let mut llm_result = Ok(());
+        for url in &self.writer.llm_url {
+            match try_server(&self.writer, url).await {
+                Ok(findings) => {
+                    for finding in findings {
+                        let state = if finding.is_fine { State::Fine } else { State::Weak };
+                        print_line("llm", finding.subject, state, &finding.explanation)?;
+                    }
+                }
+                Err(failure) => {
+                    print_line("llm", "server", State::Missing, &failure.to_string())?;
+                    llm_result = Err(failure);
+                }
+            }
+        }
         let Some(best) = working.first() else {
             let message = "this machine has no working sandbox; see above for what is missing";
             return Err(Failure::Unavailable(message.into()));
@@ -56,8 +75,8 @@ impl DoctorArgs {
         }
         if *best == "process" {
             let explanation = "takes process, which is weaker: install Docker, or allow user namespaces (see above)";
-            return print_line("=>", "--sandbox auto", State::Weak, explanation);
+            return print_line("=>", "--sandbox auto", State::Weak, explanation).and(llm_result);
         }
-        print_line("=>", "--sandbox auto", State::Fine, &format!("takes {best}"))
+        print_line("=>", "--sandbox auto", State::Fine, &format!("takes {best}")).and(llm_result)
     }
 }

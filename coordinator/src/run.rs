@@ -123,7 +123,7 @@ impl RunArgs {
         let metrics = StageMetrics::register(registry).map_err(anyhow::Error::from)?;
         context.telemetry.ready_while(|| true);
         let stop_or_limit = if has_budget { budget.stops(stop) } else { stop.child_token() };
-        let queue = self.start_workers(writer, Arc::clone(&executor), metrics, &stop_or_limit);
+        let queue = self.start_workers(Arc::clone(&writer), Arc::clone(&executor), metrics, &stop_or_limit);
         let corpus = Corpus { inputs, settings: self.collect.clone() };
         let result = tokio::select! {
             result = process_items(&queue, &run, corpus, shards, &monitor, &stop_or_limit) => result,
@@ -136,7 +136,10 @@ impl RunArgs {
             result => result?,
         };
         let total = shards.total();
-        let usage = usage_of(&budget, &run.identity["model"], total.accepted);
+        let mut usage = usage_of(&budget, &run.identity["model"], total.accepted);
+        if let adaptations @ [_, ..] = &writer.adaptations()[..] {
+            usage["adaptations"] = json!(adaptations);
+        }
         finish::write_results(out, &run.identity, &shards.state().versions, Some(usage), &total, &shards.run_status())?;
         Ok(shards.into_folder().remove_state().map_err(anyhow::Error::from)?)
     }
@@ -221,8 +224,7 @@ async fn process_items(
 }
 
 fn budget_spent(budget: &Budget) -> Failure {
-    let why = budget.why().unwrap_or_default();
-    Failure::Limit(format!("{why}; to continue, run the same command with a higher limit"))
+    budget.failure().unwrap_or(Failure::Interrupted)
 }
 
 /// The part of the identity that is known only after the services have started, such as the Python version.

@@ -2,7 +2,7 @@
 
 use std::{
     str::FromStr,
-    sync::{Arc, Mutex, PoisonError},
+    sync::{Arc, Mutex, OnceLock, PoisonError},
     time::Duration,
 };
 
@@ -103,13 +103,14 @@ pub struct Budget {
     max_cost: Option<f64>,
     usage: Arc<Mutex<Usage>>,
     exhausted: CancellationToken,
+    halted: Arc<OnceLock<String>>,
 }
 
 impl Budget {
     /// A budget that starts with the usage of earlier processes. `max_cost` has an effect only with a price.
     pub fn new(price: Option<Price>, max_tokens_total: Option<u64>, max_cost: Option<f64>, before: Usage) -> Self {
         let (usage, exhausted) = (Arc::default(), CancellationToken::new());
-        let budget = Self { price, max_tokens_total, max_cost, usage, exhausted };
+        let budget = Self { price, max_tokens_total, max_cost, usage, exhausted, halted: Arc::default() };
         budget.spend(&before);
         if budget.why().is_some() {
             budget.exhausted.cancel(); // a limit of 0 is reached without any usage
@@ -123,6 +124,21 @@ impl Budget {
         if usage.tokens() > 0 && self.why().is_some() {
             self.exhausted.cancel();
         }
+    }
+
+    /// Stops the run as a limit does, because further requests would be useless.
+    pub(crate) fn halt(&self, reason: &str) {
+        self.halted.get_or_init(|| reason.to_owned());
+        self.exhausted.cancel();
+    }
+
+    /// The failure with which a process ends that this budget has stopped.
+    pub fn failure(&self) -> Option<Failure> {
+        let why = self.why()?;
+        Some(match self.halted.get() {
+            Some(_) => Failure::Unavailable(why),
+            None => Failure::Limit(format!("{why}; to continue, run the same command with a higher limit")),
+        })
     }
 
     /// The total usage, including that of earlier processes.
@@ -143,6 +159,9 @@ impl Budget {
 
     /// Which limit is reached and what was used, for an error message. `None` while no limit is reached.
     pub fn why(&self) -> Option<String> {
+        if let Some(reason) = self.halted.get() {
+            return Some(reason.clone());
+        }
         let (total, cost) = (self.total(), self.cost());
         let limit = match (self.max_tokens_total, self.max_cost) {
             (Some(limit), _) if total.tokens() >= limit => format!("--max-tokens-total {limit}"),

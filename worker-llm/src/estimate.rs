@@ -94,7 +94,8 @@ impl Estimate {
              completion tokens  at most {completion_tokens} (--max-tokens for every answer)\n\
              {cost}\
              The estimate does not include retries and repairs, the inputs that prompts of further rounds show, or the \
-             text that a chat template adds. It does not subtract answers in --cache or the work of earlier processes.\n{auto}"
+             text that a chat template adds, or a higher limit for a model that thinks. \
+             It does not subtract answers in --cache or the work of earlier processes.\n{auto}"
         ))
     }
 }

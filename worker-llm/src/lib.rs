@@ -19,6 +19,7 @@
 //! - [`metrics`]: Prometheus metrics of the writer and its client
 //! - [`process`]: the program `worker-llm`
 //! - [`published`]: reads rows of published data sets that already contain a model's answers
+//! - [`trial`]: tries a server with one small function
 
 pub mod budget;
 pub mod builtin;
@@ -33,6 +34,7 @@ pub mod prompt;
 pub mod published;
 pub mod settings;
 pub mod structured;
+pub mod trial;
 pub mod writer;
 
 pub use writer::Writer;

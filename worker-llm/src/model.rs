@@ -111,6 +111,12 @@ impl ModelWriter {
         &self.client.model
     }
 
+    /// See [`Client::adaptations`].
+    pub fn adaptations(&self) -> Vec<String> {
+        let schema = (self.accepts_schemas.get() == Some(&false)).then(|| "response_format is left out".to_owned());
+        self.client.adaptations().into_iter().chain(schema).collect()
+    }
+
     /// How many functions keep the servers busy at the moment.
     pub fn capacity(&self) -> usize {
         self.client.capacity()
@@ -359,6 +365,12 @@ fn add_answer(record: &mut GeneratedInputs, answer: Answer) -> Result<(), (Reaso
     };
     if record.examples.is_empty() {
         record.examples = inputs.source;
+        if let Some(sent) = &reply.sent {
+            // Records need numbers here, so a field that was left out has the API's default.
+            generation.temperature = sent["temperature"].as_f64().unwrap_or(1.0);
+            generation.top_p = sent["top_p"].as_f64().unwrap_or(1.0);
+            generation.seed = generation.seed.filter(|_| !sent["seed"].is_null());
+        }
         generation.prompt.clone_from(&answer.template.name);
         generation.prompt_sha256.clone_from(&answer.template.sha256);
         generation.completion = reply.text;

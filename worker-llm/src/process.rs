@@ -24,6 +24,7 @@ pub async fn main() -> ExitCode {
 
 async fn work(worker: WorkerProcess) -> Result<(), Failure> {
     let settings = worker.settings::<WriterSettings>()?.under(worker.settings::<ProfileArg>()?.profile);
+    let settings = WriterSettings { waits_for_quota: true, ..settings };
     let budget = settings.budget(Usage::default())?;
     // They show from the start whether the servers work.
     let metrics = Metrics::unregistered()?;

@@ -4,6 +4,7 @@ use std::{path::PathBuf, time::Duration};
 
 use clap::{Arg, ArgMatches, Args, Command, FromArgMatches, ValueEnum, value_parser};
 use records::Function;
+use reqwest::header::{HeaderMap, HeaderName, HeaderValue};
 use runtime::{error::Failure, profile::Profile, settings::finite};
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};
@@ -80,6 +81,22 @@ impl FromArgMatches for AnswersPerRequest {
     }
 }
 
+/// A value of `--llm-header`. It is checked after clap has read it, because clap would print a wrong one.
+#[derive(Clone)]
+pub struct Header(String);
+
+impl From<String> for Header {
+    fn from(text: String) -> Self {
+        Self(text)
+    }
+}
+
+impl std::fmt::Debug for Header {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str("***")
+    }
+}
+
 /// Settings of the writer.
 ///
 /// The API key is not one of them. It comes only from `OPENAI_API_KEY`, so that it never appears in a process list or
@@ -101,8 +118,17 @@ pub struct WriterSettings {
     pub ignores_calls: bool,
     /// Base URL of an OpenAI-compatible server, e.g. http://127.0.0.1:8000/v1. For several servers, repeat the flag or
     /// separate the URLs with commas
-    #[arg(long, value_name = "URL", value_delimiter = ',', env = "OPENAI_BASE_URL")]
+    #[arg(long, value_name = "URL", value_delimiter = ',', env = "OPENAI_BASE_URL", hide_env_values = true)]
     pub llm_url: Vec<String>,
+    /// Additional header for each request, as 'NAME: VALUE'. Can be repeated. Values are never logged or stored. The
+    /// variable CASE2CODE_LLM_HEADER keeps them out of the process list too
+    #[arg(long, value_name = "HEADER")]
+    #[serde(skip)]
+    pub llm_header: Vec<Header>,
+    /// Whether a used-up quota is an outage to wait out, instead of the end. Only workers of a fleet set it.
+    #[arg(skip)]
+    #[serde(skip)]
+    pub waits_for_quota: bool,
     /// Name of the model [default: the server's model, if it has only one]
     #[arg(long, value_name = "NAME")]
     pub model: Option<String>,
@@ -112,7 +138,8 @@ pub struct WriterSettings {
     /// Nucleus sampling: share of the probability mass to sample from
     #[arg(long, value_name = "P", default_value_t = 0.95, value_parser = finite)]
     pub top_p: f64,
-    /// Maximum number of tokens in one answer
+    /// Maximum number of tokens in one answer. If thinking uses them up while inputs are written, the limit rises to
+    /// at most 16 times this
     #[arg(long, value_name = "N", default_value_t = 1024)]
     pub max_tokens: u32,
     /// Maximum number of concurrent requests to each server. With `auto`, the limit adapts to what each server can
@@ -156,7 +183,7 @@ pub struct WriterSettings {
     /// Text at which the model stops its answer. Can be repeated
     #[arg(long, value_name = "TEXT")]
     pub stop: Vec<String>,
-    /// Additional fields for the body of each request, as a JSON object, e.g. '{"top_k": 20}'
+    /// Additional fields for the body of each request, as a JSON object, e.g. '{"top_k": 20}'. `null` removes a field
     #[arg(long, value_name = "JSON")]
     pub extra_body: Option<String>,
     /// Timeout for connecting to a server, in seconds
@@ -197,6 +224,7 @@ impl WriterSettings {
     pub fn check(&self) -> Result<(), Failure> {
         self.fixed_concurrency()?;
         self.extra_fields()?;
+        self.headers()?;
         let ranges = [
             ("temperature", self.temperature, 0.0..=100.0),
             ("top-p", self.top_p, 0.0..=1.0),
@@ -289,6 +317,18 @@ impl WriterSettings {
         self.writer == WriterKind::Auto && (self.frugal || inputs::has_evident_domain(function))
     }
 
+    /// The headers given with `--llm-header`.
+    pub(crate) fn headers(&self) -> Result<HeaderMap, Failure> {
+        let parse = |Header(text): &Header| {
+            let (name, value) = text.split_once(':').filter(|_| text.is_ascii())?;
+            let mut value = HeaderValue::from_str(value.trim()).ok()?;
+            value.set_sensitive(true);
+            Some((name.trim().parse::<HeaderName>().ok()?, value))
+        };
+        let headers: Option<HeaderMap> = self.llm_header.iter().map(parse).collect();
+        headers.ok_or_else(|| Failure::Usage("--llm-header: must be 'NAME: VALUE', in ASCII and on one line".into()))
+    }
+
     /// The fields given with `--extra-body`.
     ///
     /// # Errors
@@ -298,7 +338,8 @@ impl WriterSettings {
         let fields: Map<String, Value> = serde_json::from_str(text)
             .map_err(|error| Failure::Usage(format!("--extra-body: not a JSON object: {error}")))?;
         let reserved = ["model", "messages", "prompt", "n", "seed", "stream", "response_format"];
-        match reserved.into_iter().find(|name| fields.contains_key(*name)) {
+        let is_removed = |name: &str| fields[name].is_null() && !["model", "messages", "prompt"].contains(&name);
+        match reserved.into_iter().find(|name| fields.contains_key(*name) && !is_removed(name)) {
             Some(name) => {
                 Err(Failure::Usage(format!("--extra-body: `{name}` cannot be set here, the program sets it itself")))
             }

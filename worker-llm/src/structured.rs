@@ -195,6 +195,9 @@ fn to_json(literal: &Literal) -> Value {
 
 /// Converts a JSON value to the type that the parameter needs, if possible.
 fn to_literal(value: &Value, kind: &Type) -> Literal {
+    if let Some(items) = value.as_object().and_then(tuple_items) {
+        return to_literal(&items, kind);
+    }
     let convert_all = |values: &[Value], kind: &Type| values.iter().map(|value| to_literal(value, kind)).collect();
     match (value, kind) {
         (Value::Null, _) => Literal::None,
@@ -223,6 +226,16 @@ fn to_literal(value: &Value, kind: &Type) -> Literal {
             Literal::Dict(object.iter().map(entry).collect())
         }
     }
+}
+
+/// The key of an item in a tuple that is written as an object.
+pub(crate) fn tuple_key(index: usize) -> String {
+    format!("tuple_item_{index}")
+}
+
+/// The items as an array, if the object stands for a tuple.
+fn tuple_items(object: &Map<String, Value>) -> Option<Value> {
+    (0..object.len().max(1)).map(|index| object.get(&tuple_key(index)).cloned()).collect()
 }
 
 /// Converts an entry of a JSON object. Its key becomes a number if the function's dict has numbers as keys.

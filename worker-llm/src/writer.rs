@@ -60,6 +60,11 @@ impl Writer {
         &self.budget
     }
 
+    /// How the requests differ from what the settings say, in words.
+    pub fn adaptations(&self) -> Vec<String> {
+        self.model.as_ref().map(ModelWriter::adaptations).unwrap_or_default()
+    }
+
     /// The metrics of the writer. The caller has to register them.
     pub fn metrics(&self) -> &Metrics {
         &self.metrics

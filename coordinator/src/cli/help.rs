@@ -45,6 +45,8 @@ const NOT_FOR_EVAL: [&str; 7] =
 pub(super) fn shorten(command: Command) -> Command {
     let prompt = "`evaluate` adds to the item's prompt how the function will be called. `plain` is the item's prompt \
                   alone, for models that were tuned on such prompts";
+    // A trial costs money, so OPENAI_BASE_URL, which may be meant for other programs, does not start one.
+    let command = command.mut_subcommand("doctor", |doctor| doctor.mut_arg("llm_url", |url| url.env(None::<&str>)));
     command.mut_args(group).mut_args(shorten_option).mut_subcommands(shorten_command).mut_subcommand("eval", |eval| {
         eval.mut_arg("prompt", |arg| arg.default_value("evaluate").help(prompt)).mut_args(group_for_eval)
     })

@@ -63,7 +63,8 @@ pub async fn generate(
     }
     let budget = settings.budget(Usage::default())?;
     let metrics = Metrics::unregistered().map_err(anyhow::Error::from)?;
-    let client = Client::connect(settings, &metrics, &budget).await?;
+    // Scores are comparable only under the same token limit.
+    let client = Client::connect(settings, &metrics, &budget).await?.with_fixed_limit();
     let identity = json!({
         "data": data_hash,
         "model": client.model,
@@ -135,12 +136,7 @@ async fn ask(client: &Client, request: &Request, budget: &Budget) -> Result<Opti
             Ok(reply) => return Ok(Some(completion_text(&reply))),
             // Once the budget is spent, the client only says that the service is unavailable.
             Err(CallError::Service(StageError::Unavailable(reason))) => {
-                return Err(match budget.why() {
-                    Some(why) => {
-                        Failure::Limit(format!("{why}; to continue, run the same command with a higher limit"))
-                    }
-                    None => Failure::Unavailable(reason),
-                });
+                return Err(budget.failure().unwrap_or(Failure::Unavailable(reason)));
             }
             Err(CallError::Service(StageError::Failed(_))) if attempt < MAX_ATTEMPTS => {
                 attempt += 1;
@@ -156,7 +152,13 @@ async fn ask(client: &Client, request: &Request, budget: &Budget) -> Result<Opti
 /// The answer without thoughts, and with a mark if it was cut off.
 fn completion_text(answer: &Reply) -> String {
     let mut text = without_reasoning(&answer.text);
-    if !matches!(answer.finish_reason.as_str(), "stop" | "") {
+    if answer.has_only_thoughts() {
+        static WARNING: std::sync::Once = std::sync::Once::new();
+        WARNING.call_once(|| {
+            tracing::warn!("thinking used all tokens, so an answer counts as cut off: raise --max-tokens")
+        });
+    }
+    if !answer.is_complete() {
         text.push_str(TRUNCATED_MARK);
     }
     text

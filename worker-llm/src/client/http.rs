@@ -1,14 +1,21 @@
 //! Sends one request to one server and classifies its failure.
 
-use std::time::{Duration, Instant};
+use std::{
+    sync::{Mutex, PoisonError, atomic::AtomicBool},
+    time::{Duration, Instant},
+};
 
 use queue::stage::StageError;
-use reqwest::{Method, RequestBuilder, Response, header::RETRY_AFTER};
+use reqwest::{
+    Method, RequestBuilder, Response,
+    header::{AUTHORIZATION, HeaderMap},
+};
 use runtime::error::Failure;
 use serde_json::Value;
 
 use super::{
     CallError,
+    dialect::Dialect,
     protocol::{Reply, Request},
 };
 
@@ -20,6 +27,18 @@ const MAX_RESPONSE_BYTES: usize = 2 << 20;
 
 /// How much of a server's error message appears in ours.
 const MAX_SERVER_MESSAGE_CHARS: usize = 300;
+
+/// The metrics in which vLLM and SGLang report their queues, on one line for each engine.
+const QUEUE_METRICS: [&str; 3] = ["vllm:num_requests_waiting", "sglang:num_queue_reqs", "sglang_num_queue_reqs"];
+
+/// Codes and types of errors that say that an account has no money left.
+const QUOTA_CODES: [&str; 5] = [
+    "insufficient_quota",
+    "billing_hard_limit_reached",
+    "billing_not_active",
+    "budget_exceeded",
+    "exceeded_current_quota_error",
+];
 
 /// How long a request may take, from its start.
 #[derive(Clone, Copy)]
@@ -33,6 +52,16 @@ pub(super) struct Timeouts {
 pub(super) struct Endpoint {
     /// The base URL, which includes `/v1`. It is also a label of metrics.
     pub url: String,
+    /// The query with its `?`, or nothing. It may hold a key, so it is not part of `url`.
+    query: String,
+    /// Texts that are masked in the server's messages, the longest first.
+    secrets: Vec<String>,
+    dialect: Mutex<Dialect>,
+    /// Locked during the trials, so that they are made once.
+    pub is_dialect_known: tokio::sync::Mutex<bool>,
+    /// Whether the last response said so.
+    pub is_out_of_quota: AtomicBool,
+    pub has_limited_rate: AtomicBool,
     api_key: Option<String>,
     http: reqwest::Client,
     first_byte_timeout: Duration,
@@ -56,6 +85,10 @@ pub(super) struct RequestError {
     server_message: String,
     /// How long the server wants the client to wait.
     pub retry_after: Option<Duration>,
+    /// Whether the account has no money or quota left, so that waiting does not help.
+    pub is_out_of_quota: bool,
+    /// Whether no connection was made.
+    pub is_unreachable: bool,
 }
 
 impl RequestError {
@@ -65,12 +98,29 @@ impl RequestError {
 
     /// Whether the client sends too many requests.
     pub fn is_rate_limit(&self) -> bool {
-        self.status == 429
+        self.status == 429 && !self.is_out_of_quota
+    }
+
+    /// Whether the server may accept the request with other fields.
+    pub fn is_about_body(&self) -> bool {
+        matches!(self.status, 400 | 422) && !self.is_out_of_quota
+    }
+
+    pub fn may_be_about_model(&self) -> bool {
+        self.is_about_body() || self.status == 404
+    }
+
+    /// Adds what the server said about another form of the same request.
+    pub fn with_message_of(mut self, other: &Self) -> Self {
+        if self.server_message != other.server_message {
+            self.server_message = format!("{}; then {}", self.server_message, other.server_message);
+        }
+        self
     }
 
     /// Whether the server refuses the request. Otherwise it failed, did not answer in time, or sent no valid answer.
     pub fn is_refusal(&self) -> bool {
-        matches!(self.status, 400..500) && !matches!(self.status, 408 | 409 | 425 | 429)
+        matches!(self.status, 400..500) && !matches!(self.status, 408 | 409 | 425 | 429) && !self.is_out_of_quota
     }
 
     /// The error for a request that failed `times` times, while the server answered other requests.
@@ -93,6 +143,7 @@ impl std::fmt::Display for RequestError {
             write!(f, " ({})", self.server_message)?;
         }
         match self.status {
+            _ if self.is_out_of_quota => f.write_str(": add credit or change OPENAI_API_KEY, then run the same command again"),
             401..=403 => f.write_str(": check OPENAI_API_KEY"),
             _ if self.is_refusal() => f.write_str(
                 ": check --llm-url, --model, --api, OPENAI_API_KEY, --max-tokens, --temperature, --top-p and --extra-body",
@@ -105,17 +156,19 @@ impl std::fmt::Display for RequestError {
 /// Says what went wrong, without the URL, so that records do not depend on it.
 impl From<reqwest::Error> for RequestError {
     fn from(error: reqwest::Error) -> Self {
-        Self::new(match error {
+        let description = match error {
             _ if error.is_timeout() => "timed out",
             _ if error.is_connect() => "connection failed",
             _ => "connection broken off",
-        })
+        };
+        Self { is_unreachable: error.is_connect(), ..Self::new(description) }
     }
 }
 
 impl Endpoint {
     /// An endpoint with this base URL.
-    pub fn new(url: &str, api_key: Option<String>, timeouts: Timeouts) -> Result<Self, Failure> {
+    pub fn new(url: &str, api_key: Option<String>, headers: HeaderMap, timeouts: Timeouts) -> Result<Self, Failure> {
+        let (url, query) = url.split_at(url.find('?').unwrap_or(url.len()));
         let parsed = reqwest::Url::parse(url).ok().filter(|url| url.scheme().starts_with("http"));
         let Some(host) = parsed.as_ref().and_then(reqwest::Url::host_str) else {
             return Err(Failure::Usage(format!("--llm-url {url}: not a URL like http://127.0.0.1:8000/v1")));
@@ -130,18 +183,47 @@ impl Endpoint {
         if ["localhost", "127.0.0.1", "[::1]"].contains(&host) {
             http = http.no_proxy();
         }
-        let http = http.build().map_err(anyhow::Error::from)?;
-        Ok(Self { url: url.trim_end_matches('/').to_owned(), api_key, http, first_byte_timeout: timeouts.first_byte })
+        // A redirect would take the headers to another host.
+        if !headers.is_empty() {
+            http = http.redirect(reqwest::redirect::Policy::none());
+        }
+        let api_key = api_key.filter(|_| !headers.contains_key(AUTHORIZATION));
+        let secrets = secrets(api_key.as_deref(), &headers, query);
+        Ok(Self {
+            // Azure's portal shows the whole URL of a request.
+            url: url.trim_end_matches('/').trim_end_matches("/chat/completions").to_owned(),
+            query: query.to_owned(),
+            secrets,
+            dialect: Mutex::default(),
+            is_dialect_known: false.into(),
+            is_out_of_quota: false.into(),
+            has_limited_rate: false.into(),
+            api_key,
+            http: http.default_headers(headers).build().map_err(anyhow::Error::from)?,
+            first_byte_timeout: timeouts.first_byte,
+        })
+    }
+
+    pub fn dialect(&self) -> Dialect {
+        self.dialect.lock().unwrap_or_else(PoisonError::into_inner).clone()
+    }
+
+    pub fn set_dialect(&self, dialect: Dialect) {
+        *self.dialect.lock().unwrap_or_else(PoisonError::into_inner) = dialect;
     }
 
     /// The names of the server's models, or `None` if it has no list of them.
     pub async fn models(&self) -> Result<Option<Vec<String>>, RequestError> {
         let response = self.request(Method::GET, "/models").timeout(INFO_TIMEOUT).send().await?;
-        let models = match Self::read_json(response).await {
+        let models = match self.read_json(response).await {
             Err(error) if matches!(error.status, 404 | 405) => return Ok(None),
             models => models?,
         };
-        let models = models["data"].as_array().ok_or_else(|| RequestError::new("it is not OpenAI-compatible"))?;
+        let models = models
+            .get("data")
+            .unwrap_or(&models)
+            .as_array()
+            .ok_or_else(|| RequestError::new("it is not OpenAI-compatible"))?;
         Ok(Some(models.iter().filter_map(|model| model["id"].as_str()).map(str::to_owned).collect()))
     }
 
@@ -152,31 +234,28 @@ impl Endpoint {
         let response = self.request(Method::POST, request.path()).json(&request.body).send();
         let response = tokio::time::timeout(self.first_byte_timeout, response).await;
         let first_byte = sent.elapsed();
-        let body = Self::read_json(response.map_err(|_| RequestError::new("timed out"))??).await?;
-        Ok((Reply::read(&body).ok_or_else(|| invalid_answer(&body.to_string()))?, first_byte))
+        let body = self.read_json(response.map_err(|_| RequestError::new("timed out"))??).await?;
+        Ok((Reply::read(&body).ok_or_else(|| self.invalid_answer(&body.to_string()))?, first_byte))
     }
 
     /// The number of requests in the server's queue, including those of other clients. `None` if the server does not
     /// report it.
-    ///
-    /// vLLM reports it in its Prometheus metrics as `vllm:num_requests_waiting`, on one line for each engine.
     pub async fn queue_length(&self) -> Result<Option<usize>, RequestError> {
         // vLLM serves its metrics at /metrics, not at /v1/metrics.
         let root = self.url.strip_suffix("/v1").unwrap_or(&self.url);
-        let response = self.http.get(format!("{root}/metrics")).timeout(INFO_TIMEOUT).send().await?;
+        let response = self.http.get(format!("{root}/metrics{}", self.query)).timeout(INFO_TIMEOUT).send().await?;
         if response.status().is_server_error() {
             return Err(RequestError::new("it is busy or restarting"));
         }
         let metrics = read_body(response).await?;
-        let is_queue_length = |line: &&str| {
-            line.strip_prefix("vllm:num_requests_waiting").is_some_and(|rest| rest.starts_with(['{', ' ']))
-        };
+        let is_queue_length =
+            |line: &&str| line.split_once(['{', ' ']).is_some_and(|(name, _)| QUEUE_METRICS.contains(&name));
         let lengths = metrics.lines().filter(is_queue_length).filter_map(|line| line.rsplit(' ').next()?.parse().ok());
         Ok(lengths.reduce(|sum: f64, length| sum + length).map(|sum| sum as usize))
     }
 
     fn request(&self, method: Method, path: &str) -> RequestBuilder {
-        let request = self.http.request(method, format!("{}{path}", self.url));
+        let request = self.http.request(method, format!("{}{path}{}", self.url, self.query));
         match &self.api_key {
             Some(key) => request.bearer_auth(key),
             None => request,
@@ -184,14 +263,19 @@ impl Endpoint {
     }
 
     /// Reads a response, which must be JSON.
-    async fn read_json(response: Response) -> Result<Value, RequestError> {
+    async fn read_json(&self, response: Response) -> Result<Value, RequestError> {
         let status = response.status().as_u16();
         let retry_after = retry_after(&response);
         if response.status().is_success() {
             let body = read_body(response).await?;
-            return serde_json::from_str(&body).map_err(|_| invalid_answer(&body));
+            return serde_json::from_str(&body).map_err(|_| self.invalid_answer(&body));
         }
+        let body = read_body(response).await.unwrap_or_default();
+        // A quota that returns within minutes is a rate limit.
+        let is_out_of_quota =
+            (status == 402 || reports_used_up_quota(&body)) && retry_after.is_none_or(|pause| pause == MAX_RETRY_AFTER);
         let what = match status {
+            _ if is_out_of_quota => "says that the quota is used up",
             429 => "limits the rate of requests",
             400..500 => "refused the request",
             _ => "failed",
@@ -199,18 +283,53 @@ impl Endpoint {
         Err(RequestError {
             status,
             description: format!("the LLM server {what} (HTTP {status})"),
-            server_message: shortened(&read_body(response).await.unwrap_or_default()),
+            server_message: self.printable(&body),
             retry_after,
+            is_out_of_quota,
+            is_unreachable: false,
         })
+    }
+
+    fn invalid_answer(&self, body: &str) -> RequestError {
+        RequestError {
+            server_message: self.printable(body),
+            ..RequestError::new("the LLM server sent no valid answer")
+        }
+    }
+
+    /// The start of a server's message, on one line and without secrets, which some servers repeat.
+    fn printable(&self, message: &str) -> String {
+        // JSON can escape a character in several ways. This leaves one.
+        let message =
+            serde_json::from_str::<Value>(message).map_or_else(|_| message.to_owned(), |json| json.to_string());
+        let masked = self.secrets.iter().fold(message, |message, secret| message.replace(secret, "***"));
+        masked.replace(['\r', '\n'], " ").chars().take(MAX_SERVER_MESSAGE_CHARS).collect()
     }
 }
 
-fn invalid_answer(body: &str) -> RequestError {
-    RequestError { server_message: shortened(body), ..RequestError::new("the LLM server sent no valid answer") }
+/// The key and the values of the headers and the query, in the forms in which a server may repeat them.
+fn secrets(api_key: Option<&str>, headers: &HeaderMap, query: &str) -> Vec<String> {
+    let in_query = query.split('&').filter_map(|pair| Some(pair.split_once('=')?.1));
+    let in_headers = headers.values().filter_map(|value| value.to_str().ok());
+    let mut secrets = Vec::new();
+    for value in in_headers.chain(api_key).chain(in_query) {
+        let without_scheme = value.rsplit(' ').next().unwrap_or(value);
+        secrets.extend([value.to_owned(), value.escape_debug().to_string(), without_scheme.to_owned()]);
+    }
+    // A placeholder such as `x` would mask parts of every word.
+    secrets.retain(|secret| secret.len() > 3);
+    secrets.sort_by_key(|secret| std::cmp::Reverse(secret.len()));
+    secrets
 }
 
-fn shortened(message: &str) -> String {
-    message.chars().take(MAX_SERVER_MESSAGE_CHARS).collect()
+/// Goes by the error's codes, because Gemini describes a limit per minute in the same words as OpenAI an empty account.
+fn reports_used_up_quota(body: &str) -> bool {
+    let body: Value = serde_json::from_str(body).unwrap_or_default();
+    let error = &body.get(0).unwrap_or(&body)["error"];
+    let details = error["details"].as_array().into_iter().flatten();
+    let mut violations = details.filter_map(|detail| detail["violations"].as_array()).flatten();
+    QUOTA_CODES.iter().any(|code| error["code"] == *code || error["type"] == *code)
+        || violations.any(|violation| violation["quotaId"].as_str().is_some_and(|id| id.contains("PerDay")))
 }
 
 async fn read_body(mut response: Response) -> Result<String, RequestError> {
@@ -228,8 +347,31 @@ async fn read_body(mut response: Response) -> Result<String, RequestError> {
 /// Maximum pause that a server can ask for. Some ask for days when a quota is used up, but a new key may help earlier.
 const MAX_RETRY_AFTER: Duration = Duration::from_secs(300);
 
-/// The pause in the header `Retry-After`, if it is a number of seconds. LLM servers do not send dates.
+/// The pause in the header `retry-after-ms`, or else in `Retry-After`, if it is a number. LLM servers do not send dates.
 fn retry_after(response: &Response) -> Option<Duration> {
-    let seconds: f64 = response.headers().get(RETRY_AFTER)?.to_str().ok()?.trim().parse().ok()?;
-    Duration::try_from_secs_f64(seconds).ok().map(|pause| pause.min(MAX_RETRY_AFTER))
+    [("retry-after-ms", 1000.0), ("retry-after", 1.0)].into_iter().find_map(|(name, per_second)| {
+        let number: f64 = response.headers().get(name)?.to_str().ok()?.trim().parse().ok()?;
+        Duration::try_from_secs_f64(number / per_second).ok().map(|pause| pause.min(MAX_RETRY_AFTER))
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use axum::{Router, http::StatusCode, routing::get};
+
+    use super::*;
+
+    #[tokio::test]
+    async fn queue_lengths_and_pauses_are_read() {
+        let metrics = "sglang:num_queue_reqs{a=\"b\"} 3.0\nsglang:num_queue_reqs_x 9\nvllm:num_requests_waiting 4\n";
+        let pause = (StatusCode::TOO_MANY_REQUESTS, [("retry-after", "2"), ("retry-after-ms", "1500")]);
+        let app = Router::new().route("/metrics", get(metrics)).route("/v1/models", get(pause));
+        let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.expect("a free port");
+        let url = format!("http://{}/v1", listener.local_addr().expect("it is bound"));
+        tokio::spawn(async move { axum::serve(listener, app).await });
+        let timeouts = Timeouts { connect: INFO_TIMEOUT, first_byte: INFO_TIMEOUT, answer: INFO_TIMEOUT };
+        let endpoint = Endpoint::new(&url, None, HeaderMap::new(), timeouts).expect("a URL");
+        assert_eq!(endpoint.queue_length().await.expect("metrics"), Some(7));
+        assert_eq!(endpoint.models().await.expect_err("a rate limit").retry_after, Some(Duration::from_millis(1500)));
+    }
 }

@@ -3,17 +3,22 @@
 //! - `pool`: which server gets a request, and `concurrency`: how many it gets at once
 //! - [`Client::ask`]: whether the request or the server is at fault when a request fails
 //! - `http` and `protocol`: one request to one server
+//! - `dialect` and `schema`: what a server accepts, and `thinking`: how many tokens a model needs
 //! - `cache`: keeps answers on disk, and `recent` in memory
 
 mod cache;
 mod concurrency;
+mod dialect;
 mod http;
 mod pool;
 mod protocol;
 mod recent;
+mod schema;
+mod thinking;
 
 use std::{
     hash::{BuildHasher, RandomState},
+    sync::atomic::{AtomicU64, Ordering},
     time::{Duration, Instant},
 };
 
@@ -30,6 +35,7 @@ use crate::{
 pub use protocol::{Choice, Reply, Request};
 
 use cache::Cache;
+use dialect::Dialect;
 use http::{Endpoint, RequestError, Timeouts};
 use pool::{Lease, Pool};
 use recent::RecentReplies;
@@ -40,6 +46,9 @@ pub const MAX_WAIT: Duration = Duration::from_secs(ATTEMPT_DEADLINE.as_secs() / 
 
 /// How often a request can fail on a server that works, until the client gives up.
 const MAX_FAILURES: u32 = 6;
+
+/// How often a request can be refused if a simpler one can replace it: without its schema, or with a lower limit.
+const MAX_REFUSALS_WITH_FALLBACK: u32 = 2;
 
 /// An attempt that fails after this time is not repeated if the next one would end after the deadline.
 const SLOW_FAILURE: Duration = Duration::from_secs(60);
@@ -70,6 +79,14 @@ pub struct Client {
     pub model: String,
     /// A request with a harmless prompt, to find out whether a server works.
     canary: Request,
+    /// The canary with all optional fields, to find out which of them a server accepts.
+    probe: Request,
+    /// The fields that are `null` in `--extra-body`.
+    removed_fields: Vec<String>,
+    /// The multiple of `--max-tokens` that the model needs. It is 0 until the first answer.
+    limit_factor: AtomicU64,
+    has_fixed_limit: bool,
+    waits_for_quota: bool,
     pool: Pool,
     max_wait: Duration,
     cache: Option<Cache>,
@@ -92,16 +109,28 @@ impl Client {
             first_byte: timeout(settings.llm_first_byte_timeout.unwrap_or(settings.llm_timeout)),
             answer: timeout(settings.llm_timeout),
         };
-        let endpoint = |url: &String| Endpoint::new(url, key.clone(), timeouts);
+        let headers = settings.headers()?;
+        let endpoint = |url: &String| Endpoint::new(url, key.clone(), headers.clone(), timeouts);
         let endpoints = settings.llm_url.iter().map(endpoint).collect::<Result<Vec<_>, _>>()?;
         // Until the first of them answers, none works as far as we know.
         endpoints.iter().for_each(|endpoint| metrics.resting.with_label_values(&[&endpoint.url]).set(1));
         let cache = settings.cache.as_deref().map(Cache::open).transpose()?;
-        let model = choose_model(&endpoints, settings.model.clone()).await?;
+        let (model, other_models) = choose_model(&endpoints, settings.model.clone()).await?;
         let price = settings.price()?;
         endpoints.iter().for_each(|endpoint| metrics.initialize(&model, &endpoint.url, price));
+        let canary = Request::canary(settings, &model)?;
+        let mut probe = canary.clone();
+        // Some servers treat the seed 0 like none.
+        probe.body.insert("seed".into(), Value::from(1 << 30));
+        probe.set_answer_count(settings.n.0 as usize);
+        let removed_fields = settings.extra_fields()?.into_iter().filter(|(_, value)| value.is_null());
         let client = Self {
-            canary: Request::canary(settings, &model)?,
+            canary,
+            probe,
+            removed_fields: removed_fields.map(|(name, _)| name).collect(),
+            limit_factor: AtomicU64::new(0),
+            has_fixed_limit: false,
+            waits_for_quota: settings.waits_for_quota,
             pool: Pool::new(endpoints, settings.fixed_concurrency()?, metrics),
             max_wait: settings.max_wait.unwrap_or(MAX_WAIT),
             cache,
@@ -111,22 +140,52 @@ impl Client {
             model,
         };
         // The test request would be the only call of a run that finds all its answers in the cache.
-        if client.cache.is_none() && !budget.exhausted().is_cancelled() {
-            client.check_servers().await?;
+        if (client.cache.is_none() || other_models.is_some()) && !budget.exhausted().is_cancelled() {
+            client.check_servers().await.map_err(|error| match other_models {
+                Some(listed) if !listed.is_empty() && error.may_be_about_model() => {
+                    Failure::Usage(format!("{error}; the LLM server lists these names for --model: {listed}"))
+                }
+                _ => Failure::Unavailable(error.to_string()),
+            })?;
         }
         Ok(client)
     }
 
+    /// Never raises the token limit for a model that thinks.
+    pub fn with_fixed_limit(self) -> Self {
+        Self { has_fixed_limit: true, ..self }
+    }
+
+    /// How the requests differ from what the settings say, in words.
+    pub fn adaptations(&self) -> Vec<String> {
+        let mut changes: Vec<_> = self.pool.endpoints().flat_map(|endpoint| endpoint.dialect().changes()).collect();
+        if let (factor @ 2.., Some(limit)) = (self.limit_factor.load(Ordering::Relaxed), self.canary.limit()) {
+            changes.push(format!("--max-tokens is raised to {}", limit.saturating_mul(factor)));
+        }
+        changes.sort();
+        changes.dedup();
+        changes
+    }
+
+    fn is_out_of_quota(&self) -> bool {
+        self.pool.endpoints().all(|endpoint| endpoint.is_out_of_quota.load(Ordering::Relaxed))
+    }
+
     /// Sends a short test request to every server, because some list their models even with a wrong API key. A busy or
     /// failing server passes.
-    async fn check_servers(&self) -> Result<(), Failure> {
-        let mut request = self.canary.clone();
-        request.body.insert("max_tokens".into(), Value::from(1));
+    async fn check_servers(&self) -> Result<(), RequestError> {
+        let mut request = self.probe.clone();
+        request.change_limit(|_| 1);
         for endpoint in self.pool.endpoints() {
-            if let Ok(Err(error)) = tokio::time::timeout(STARTUP_TIMEOUT, self.send(endpoint, &request)).await
-                && error.is_refusal()
+            let result = match tokio::time::timeout(STARTUP_TIMEOUT, self.send(endpoint, &request)).await {
+                Ok(Err(error)) if error.is_about_body() => self.negotiate(endpoint).await,
+                Ok(result) => result.map(drop),
+                Err(_) => Ok(()),
+            };
+            if let Err(error) = result
+                && (error.is_refusal() || self.is_out_of_quota() && !self.waits_for_quota)
             {
-                return Err(Failure::Unavailable(error.to_string()));
+                return Err(error);
             }
         }
         Ok(())
@@ -181,7 +240,7 @@ impl Client {
     pub async fn ask(&self, request: &Request, deadline: Instant) -> Result<Reply, CallError> {
         let known = match &self.cache {
             Some(cache) => {
-                let reply = cache.get(request).await;
+                let reply = cache.get(request).await.filter(|reply| self.has_fixed_limit || !reply.has_only_thoughts());
                 self.metrics.cache.with_label_values(&[if reply.is_some() { "hit" } else { "miss" }]).inc();
                 reply
             }
@@ -191,7 +250,11 @@ impl Client {
             self.budget.spend(&Usage { cache_hits: 1, ..Usage::default() });
             return Ok(reply);
         }
-        let reply = self.ask_servers(request, deadline).await?;
+        let reply = if self.has_fixed_limit {
+            self.ask_servers(request, deadline).await?
+        } else {
+            self.ask_with_room(request, deadline).await?
+        };
         match &self.cache {
             Some(cache) => cache.put(request, &reply).await,
             None => self.recent.put(request, &reply),
@@ -219,8 +282,8 @@ impl Client {
             if let Some(reason) = self.budget.why() {
                 return Err(unavailable(reason));
             }
-            let sent = Instant::now();
-            let error = match self.send(lease.endpoint(), request).await {
+            let (sent, dialect) = (Instant::now(), lease.endpoint().dialect());
+            let error = match self.send_in(&dialect, lease.endpoint(), request).await {
                 Ok(reply) if !reply.is_empty(request) || self.is_server_working(&lease, sent).await => {
                     lease.record_answer(sent);
                     return Ok(reply);
@@ -229,14 +292,38 @@ impl Client {
                 Err(error) => error,
             };
             waiting_since = Instant::now();
-            if error.is_rate_limit() {
+            // The test request at the start may have been left out, or the server was not ready for it.
+            if error.is_about_body()
+                && !lease.is_resting()
+                && matches!(
+                    tokio::time::timeout_at(deadline.into(), self.negotiate(lease.endpoint())).await,
+                    Ok(Ok(()))
+                )
+                && lease.endpoint().dialect() != dialect
+            {
+                continue;
+            }
+            if error.is_out_of_quota {
+                if self.is_out_of_quota() && !self.waits_for_quota {
+                    self.budget.halt(&error.to_string());
+                    return Err(unavailable(error.to_string()));
+                }
+                lease.rest(&error);
+            } else if error.is_rate_limit() {
+                // Some providers report a used-up quota only in words.
+                if !lease.endpoint().has_limited_rate.swap(true, Ordering::Relaxed) {
+                    tracing::warn!(endpoint = lease.endpoint().url, %error, "waiting and sending fewer requests");
+                }
                 lease.record_rate_limit(error.retry_after);
             } else if self.is_server_working(&lease, sent).await {
                 failures += 1;
                 // A quick failure after a long wait for a free server says nothing about the request.
                 let is_slow = !error.is_refusal() && sent.elapsed() >= SLOW_FAILURE;
                 let is_too_slow = is_slow && Instant::now() + sent.elapsed() >= deadline;
-                if failures == MAX_FAILURES || is_too_slow {
+                let has_fallback =
+                    request.body.contains_key("response_format") || request.limit() > self.canary.limit();
+                let falls_back = has_fallback && error.is_about_body() && failures >= MAX_REFUSALS_WITH_FALLBACK;
+                if failures == MAX_FAILURES || falls_back || is_too_slow {
                     return Err(error.blamed_on_request(failures));
                 }
             }
@@ -273,7 +360,14 @@ impl Client {
                 lease.record_answer(sent);
                 return true;
             }
-            Ok(Err(error)) => error.to_string(),
+            Ok(Err(error)) => {
+                // Another model or version may be behind the address now.
+                if let (true, Ok(mut is_known)) = (error.is_about_body(), lease.endpoint().is_dialect_known.try_lock())
+                {
+                    *is_known = false;
+                }
+                error.to_string()
+            }
             Err(_) => "timed out".to_owned(),
         };
         lease.rest(&error);
@@ -282,9 +376,17 @@ impl Client {
 
     /// Sends a request once.
     async fn send(&self, endpoint: &Endpoint, request: &Request) -> Result<Reply, RequestError> {
+        self.send_in(&endpoint.dialect(), endpoint, request).await
+    }
+
+    async fn send_in(&self, dialect: &Dialect, endpoint: &Endpoint, request: &Request) -> Result<Reply, RequestError> {
+        let adapted = dialect.apply(request, &self.removed_fields);
         self.record(endpoint, &Usage { calls: 1, ..Usage::default() });
         let sent = Instant::now();
-        let (reply, first_byte) = endpoint.send(request).await?;
+        let result = endpoint.send(&adapted).await;
+        endpoint.is_out_of_quota.store(result.as_ref().is_err_and(|error| error.is_out_of_quota), Ordering::Relaxed);
+        let (mut reply, first_byte) = result?;
+        reply.sent = Some(adapted.sampling());
         self.metrics.first_byte_s.with_label_values(&[&endpoint.url]).observe(first_byte.as_secs_f64());
         self.metrics.answer_s.with_label_values(&[&endpoint.url]).observe(sent.elapsed().as_secs_f64());
         self.record(endpoint, &reply.usage(request));
@@ -303,7 +405,10 @@ fn unavailable(reason: String) -> CallError {
 }
 
 /// Returns `wanted`, or the only model that the first server has. Servers that cannot be reached are skipped.
-async fn choose_model(endpoints: &[Endpoint], wanted: Option<String>) -> Result<String, Failure> {
+///
+/// If the server's list of models fails or lacks `wanted`, the listed names are returned too. Only a request can tell
+/// then whether the model exists.
+async fn choose_model(endpoints: &[Endpoint], wanted: Option<String>) -> Result<(String, Option<String>), Failure> {
     let mut failure = Failure::Usage(
         "no LLM server: give --llm-url URL, set OPENAI_BASE_URL, or use --writer builtin, which needs no model".into(),
     );
@@ -311,17 +416,22 @@ async fn choose_model(endpoints: &[Endpoint], wanted: Option<String>) -> Result<
         let models = match endpoint.models().await {
             Ok(models) => models.unwrap_or_default(),
             Err(error) => {
+                if let (Some(wanted), false) = (&wanted, error.is_unreachable) {
+                    return Ok((wanted.clone(), Some(String::new())));
+                }
                 let url = &endpoint.url;
-                failure =
-                    Failure::Unavailable(format!("cannot use the LLM server at {url} ({error}); check --llm-url"));
+                let hint = if error.is_unreachable { "" } else { ", or name the model with --model" };
+                failure = Failure::Unavailable(format!(
+                    "cannot use the LLM server at {url} ({error}); check --llm-url{hint}"
+                ));
                 continue;
             }
         };
         let listed = models.join(", ");
         return match (wanted, &models[..]) {
-            (Some(wanted), []) => Ok(wanted),
-            (Some(wanted), _) if models.contains(&wanted) => Ok(wanted),
-            (None, [only]) => Ok(only.clone()),
+            (Some(wanted), _) if models.is_empty() || models.contains(&wanted) => Ok((wanted, None)),
+            (Some(wanted), _) => Ok((wanted, Some(listed))),
+            (None, [only]) => Ok((only.clone(), None)),
             (None, []) => Err(Failure::Usage(
                 "the LLM server lists no models: name the model with --model, and check that --llm-url ends with /v1"
                     .into(),

@@ -234,7 +234,8 @@ mod tests {
     async fn a_server_rests_for_as_long_as_it_asks() {
         let timeout = Duration::from_secs(1);
         let timeouts = crate::client::Timeouts { connect: timeout, first_byte: timeout, answer: timeout };
-        let endpoint = Endpoint::new("http://127.0.0.1:1/v1", None, timeouts).expect("a URL");
+        let endpoint =
+            Endpoint::new("http://127.0.0.1:1/v1", None, reqwest::header::HeaderMap::new(), timeouts).expect("a URL");
         let pool = Pool::new(vec![endpoint], Some(8), &Metrics::unregistered().expect("valid names"));
         let lease = pool.lease().await;
         lease.record_rate_limit(None);

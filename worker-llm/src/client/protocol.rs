@@ -1,5 +1,6 @@
 //! The parts of the OpenAI API that we use: chat completions and plain completions.
 
+use python::without_reasoning;
 use runtime::error::Failure;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};
@@ -8,6 +9,9 @@ use crate::{
     budget::{Usage, estimated_tokens},
     settings::{Api, WriterSettings},
 };
+
+/// The names of the token limit. The first one wins.
+const LIMIT_FIELDS: [&str; 2] = ["max_completion_tokens", "max_tokens"];
 
 /// One request.
 #[derive(Clone, Debug, PartialEq)]
@@ -65,6 +69,27 @@ impl Request {
         blake3::hash(key.as_bytes())
     }
 
+    /// The token limit, unless the user has removed it.
+    pub(super) fn limit(&self) -> Option<u64> {
+        LIMIT_FIELDS.iter().find_map(|name| self.body.get(*name)?.as_u64())
+    }
+
+    pub(super) fn change_limit(&mut self, change: impl Fn(u64) -> u64) {
+        for name in LIMIT_FIELDS {
+            if let Some(limit) = self.body.get(name).and_then(Value::as_u64) {
+                self.body.insert(name.into(), json!(change(limit)));
+            }
+        }
+    }
+
+    /// The fields that records name.
+    pub(super) fn sampling(&self) -> Value {
+        ["temperature", "top_p", "seed"]
+            .into_iter()
+            .filter_map(|name| Some((name, self.body.get(name)?.clone())))
+            .collect()
+    }
+
     /// Asks for this number of answers.
     pub fn set_answer_count(&mut self, count: usize) {
         if count > 1 {
@@ -100,8 +125,14 @@ pub struct Reply {
     pub prompt_tokens: u64,
     /// Prompt tokens that the server took from its own prefix cache.
     pub cached_tokens: u64,
-    /// Tokens in all answers together.
+    /// Tokens in all answers together, with those for thinking.
     pub completion_tokens: u64,
+    /// The part of them that went into thinking outside the text. It may be an estimate.
+    #[serde(skip)]
+    pub reasoning_tokens: u64,
+    /// Those of `temperature`, `top_p` and `seed` that the server got. Older cache entries lack it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub sent: Option<Value>,
     /// The answers after the first one, if the request asked for several.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub further: Vec<Choice>,
@@ -121,15 +152,20 @@ impl Choice {
         if !choice["error"].is_null() {
             return None;
         }
+        let finish_reason = match choice["finish_reason"].as_str().unwrap_or_default() {
+            "max_tokens" | "MAX_TOKENS" | "model_length" => "length",
+            reason => reason,
+        };
         let text = match (&choice["message"], &choice["text"]) {
             (Value::Object(message), _) => match message.get("content") {
                 Some(Value::String(text)) => text.clone(),
                 Some(Value::Array(parts)) => parts.iter().filter_map(|part| part["text"].as_str()).collect(),
                 _ => String::new(),
             },
+            (_, Value::Null) if finish_reason == "length" => String::new(),
             (_, text) => text.as_str()?.to_owned(),
         };
-        Some(Self { text, finish_reason: choice["finish_reason"].as_str().unwrap_or_default().to_owned() })
+        Some(Self { text, finish_reason: finish_reason.to_owned() })
     }
 }
 
@@ -144,7 +180,32 @@ impl Reply {
     /// One reply for each answer. The first one has all token counts.
     pub(crate) fn split(mut self) -> impl Iterator<Item = Self> {
         let further = std::mem::take(&mut self.further);
-        std::iter::once(self).chain(further.into_iter().filter_map(|choice| Self::of([choice])))
+        let sent = self.sent.clone();
+        let reply = move |choice| Some(Self { sent: sent.clone(), ..Self::of([choice])? });
+        std::iter::once(self).chain(further.into_iter().filter_map(reply))
+    }
+
+    /// Whether the model itself ended the first answer. Servers have several names for that.
+    pub fn is_complete(&self) -> bool {
+        let names = ["", "stop", "eos", "eos_token", "end_turn", "stop_sequence", "complete"];
+        names.iter().any(|name| self.finish_reason.eq_ignore_ascii_case(name))
+    }
+
+    /// Whether the token limit was reached before the model began any answer.
+    pub fn has_only_thoughts(&self) -> bool {
+        // Some small models write blanks without end. More tokens would not help them.
+        let has_thought = self.text.is_empty() || self.text.contains("think>") || self.reasoning_tokens > 0;
+        self.finish_reason == "length"
+            && has_thought
+            && self.texts().all(|text| without_reasoning(text).trim().is_empty())
+    }
+
+    /// Whether the answer is cut short, and thinking took most of the limit.
+    pub(super) fn is_cut_by_thinking(&self, request: &Request) -> bool {
+        let in_text = estimated_tokens(&self.text) - estimated_tokens(&without_reasoning(&self.text));
+        let thinking = in_text.max(self.reasoning_tokens / self.texts().count() as u64);
+        self.has_only_thoughts()
+            || self.finish_reason == "length" && request.limit().is_some_and(|limit| thinking > limit / 2)
     }
 
     /// The texts of all answers.
@@ -165,10 +226,21 @@ impl Reply {
             // A wrong count from a server must not make our sums overflow.
             count.min(u32::MAX.into())
         };
+        let (prompt_tokens, reported) = (tokens("/usage/prompt_tokens"), tokens("/usage/completion_tokens"));
+        let reasoning =
+            tokens("/usage/completion_tokens_details/reasoning_tokens").max(tokens("/usage/reasoning_tokens"));
+        // OpenAI counts thinking in `completion_tokens`, xAI and Gemini only in the total.
+        let at_least = if reasoning > reported { reported + reasoning } else { reported };
+        let completion_tokens = at_least.max(tokens("/usage/total_tokens").saturating_sub(prompt_tokens));
+        let hidden = if reported > 0 { completion_tokens - reported } else { 0 };
+        let thoughts = choices.iter().filter_map(|choice| {
+            choice["message"]["reasoning_content"].as_str().or(choice["message"]["reasoning"].as_str())
+        });
         Some(Self {
-            prompt_tokens: tokens("/usage/prompt_tokens"),
+            prompt_tokens,
+            reasoning_tokens: reasoning.max(hidden).max(thoughts.map(estimated_tokens).sum()),
             cached_tokens: tokens("/usage/prompt_tokens_details/cached_tokens"),
-            completion_tokens: tokens("/usage/completion_tokens"),
+            completion_tokens,
             ..Self::of(choices.into_iter().filter_map(Choice::read))?
         })
     }
@@ -188,7 +260,7 @@ impl Reply {
         };
         if usage.tokens() == 0 {
             usage.prompt_tokens = estimated_tokens(&json!(request.body).to_string());
-            usage.completion_tokens = self.texts().map(estimated_tokens).sum();
+            usage.completion_tokens = self.reasoning_tokens + self.texts().map(estimated_tokens).sum::<u64>();
         }
         usage
     }

@@ -19,11 +19,11 @@ struct Cli {
     writer: WriterSettings,
 }
 
-fn settings(flags: &[&str]) -> WriterSettings {
+pub(crate) fn settings(flags: &[&str]) -> WriterSettings {
     Cli::try_parse_from([&["test"], flags].concat()).expect("the flags are valid").writer.without_auto()
 }
 
-fn function(id: &str) -> Function {
+pub(crate) fn function(id: &str) -> Function {
     Function {
         id: id.into(),
         name: "f".into(),
@@ -36,11 +36,11 @@ fn function(id: &str) -> Function {
     }
 }
 
-fn task(id: &str) -> WriteTask {
+pub(crate) fn task(id: &str) -> WriteTask {
     WriteTask::Write(function(id))
 }
 
-async fn start_writer(url: &str, flags: &[&str]) -> Result<Arc<Writer>, Failure> {
+pub(crate) async fn start_writer(url: &str, flags: &[&str]) -> Result<Arc<Writer>, Failure> {
     let settings = settings(&[&["--llm-url", url], flags].concat());
     Writer::start(&settings, settings.budget(Usage::default())?).await
 }
@@ -65,7 +65,7 @@ fn request_count(script: &Script) -> usize {
 }
 
 /// The record of a function that was not rejected.
-fn record_of(result: Result<Verdict<GeneratedInputs>, StageError>) -> GeneratedInputs {
+pub(crate) fn record_of(result: Result<Verdict<GeneratedInputs>, StageError>) -> GeneratedInputs {
     match result {
         Ok(Verdict::Pass(record)) => record,
         other => panic!("no record: {other:?}"),
@@ -360,7 +360,7 @@ async fn concurrency_is_limited() {
 async fn errors_at_the_start_name_the_setting_to_change() {
     let closed = "http://127.0.0.1:1/v1";
     const TWO: &str = r#"{"data": [{"id": "small"}, {"id": "large"}]}"#;
-    let table: [(&str, &[&str], u8, &str); 9] = [
+    let table: [(&str, &[&str], u8, &str); 8] = [
         ("", &[], 3, "--llm-url"),
         ("401", &[], 3, "OPENAI_API_KEY"),
         ("403", &[], 3, "OPENAI_API_KEY"),
@@ -368,7 +368,6 @@ async fn errors_at_the_start_name_the_setting_to_change() {
         ("<html>", &[], 3, "--llm-url"),
         ("404", &[], 2, "--model"),
         (TWO, &[], 2, "small, large"),
-        (TWO, &["--model", "medium"], 2, "small, large"),
         (ONE_MODEL, &["--prompt", "nope"], 2, "write-inputs, write-inputs-json, write-inputs-zero-shot"),
     ];
     for (models, flags, code, words) in table {
@@ -381,7 +380,10 @@ async fn errors_at_the_start_name_the_setting_to_change() {
     let (url, _) = serve_with_startup_status(ONE_MODEL, 401, &[]).await;
     let failure = start_writer(&url, &[]).await.expect_err("the key is wrong");
     assert!(failure.exit_code() == 3 && failure.to_string().contains("OPENAI_API_KEY"), "{failure}");
-    let (url, _) = serve_with_startup_status(ONE_MODEL, 400, &[]).await;
+    let (url, _) = serve_with_startup_status(TWO, 404, &[]).await;
+    let failure = start_writer(&url, &["--model", "medium"]).await.expect_err("there is no such model");
+    assert!(failure.exit_code() == 2 && failure.to_string().contains("small, large"), "{failure}");
+    let (url, _) = serve_with_startup_status(ONE_MODEL, 400, &[Reply::Status(400, ""); 3]).await;
     let failure = start_writer(&url, &[]).await.expect_err("the server refuses all requests");
     assert!(failure.exit_code() == 3 && failure.to_string().contains("--top-p"), "{failure}");
     // One working server of two is enough.

@@ -12,4 +12,5 @@ mod cache;
 mod client;
 mod completions;
 mod known_calls;
+mod providers;
 mod published;

@@ -1,0 +1,74 @@
+//! Tries a server with one small function, for `case2code doctor`.
+
+use queue::stage::{StageError, Verdict};
+use records::{Function, WriteMethod};
+use runtime::error::Failure;
+
+use crate::{
+    budget::Usage,
+    metrics::Metrics,
+    model::ModelWriter,
+    settings::{Structured, WriterKind, WriterSettings},
+};
+
+/// How long the trial waits for a server that fails or limits the rate.
+const MAX_WAIT: std::time::Duration = std::time::Duration::from_secs(60);
+
+/// One result of a trial.
+#[derive(Debug)]
+pub struct Finding {
+    /// What was tried.
+    pub subject: &'static str,
+    /// Whether it works without restrictions.
+    pub is_fine: bool,
+    /// What was found.
+    pub explanation: String,
+}
+
+/// Asks the server at `url` for the inputs of a function, in JSON if it can.
+///
+/// # Errors
+/// A run with this server would fail or wait.
+pub async fn try_server(settings: &WriterSettings, url: &str) -> Result<Vec<Finding>, Failure> {
+    let settings = WriterSettings {
+        writer: WriterKind::Openai,
+        llm_url: vec![url.to_owned()],
+        structured: Structured::Json,
+        rounds: 1,
+        repair: 0,
+        cache: None,
+        max_wait: Some(MAX_WAIT),
+        ..settings.clone()
+    };
+    settings.check()?;
+    let budget = settings.budget(Usage::default())?;
+    let writer = ModelWriter::start(&settings, &Metrics::unregistered()?, &budget).await?;
+    let function = Function {
+        id: "doctor".into(),
+        name: "double".into(),
+        parameters: vec!["x".into()],
+        code: "def double(x: int):\n    return 2 * x\n".into(),
+        context: String::new(),
+        validation: false,
+        calls: Vec::new(),
+        meta: serde_json::Map::new(),
+    };
+    let (is_fine, inputs) = match writer.write(function, 1).await {
+        Ok(Verdict::Pass(inputs)) => match inputs.generation.method.write {
+            WriteMethod::Structured => (true, "written under a JSON schema".to_owned()),
+            WriteMethod::Salvaged => (false, "cut short: raise --max-tokens".to_owned()),
+            _ => (false, "written as Python code: the server refuses or ignores JSON schemas".to_owned()),
+        },
+        Ok(Verdict::Reject(rejection)) => (false, format!("none for a small function: {}", rejection.detail)),
+        Ok(_) => (false, "none for a small function".to_owned()),
+        Err(StageError::Unavailable(reason) | StageError::Failed(reason)) => return Err(Failure::Unavailable(reason)),
+    };
+    let (changes, usage) = (writer.adaptations().join(", "), budget.total());
+    let finding = |subject, is_fine, explanation| Finding { subject, is_fine, explanation };
+    Ok(vec![
+        finding("model", true, writer.model().to_owned()),
+        finding("fields", changes.is_empty(), if changes.is_empty() { "all are accepted".into() } else { changes }),
+        finding("inputs", is_fine, inputs),
+        finding("usage", true, format!("this trial took {} requests and {} tokens", usage.calls, usage.tokens())),
+    ])
+}
