@@ -108,7 +108,9 @@ impl Iterator for Collector {
             if self.excluded.contains(id) {
                 continue;
             }
-            let outcome = limited(candidate.and_then(|parsed| self.without_duplicates(*parsed)));
+            let candidate = super::secrets::screened(candidate, &self.settings);
+            let outcome = candidate.and_then(|parsed| self.without_duplicates(*parsed));
+            let outcome = limited(outcome.map_err(|rejection| super::secrets::masked(rejection, &self.settings)));
             let index = self.next_index;
             self.next_index += 1;
             self.accepted += u64::from(outcome.is_ok());

@@ -35,6 +35,7 @@ mod python_file;
 mod reader;
 mod repository;
 mod row;
+mod secrets;
 mod settings;
 mod size_limit;
 mod splits;

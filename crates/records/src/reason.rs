@@ -107,6 +107,8 @@ reasons! {
     Collect ContextTooLong "context_too_long",
     /// The function has fewer lines of code than `--min-lines`.
     Collect TooShort "too_short",
+    /// The function or its context contains what looks like a password, a key, a token or a person's e-mail address.
+    Collect Secret "secret",
     /// The function has 13 consecutive words in common with a benchmark of `--decontaminate`, or is a renamed copy of a
     /// solution.
     Collect Contaminated "contaminated",

@@ -1,0 +1,142 @@
+//! Keeps passwords, keys and e-mail addresses out of functions and rejections. `docs/secrets.md` lists what is found.
+//!
+//! The search reads plain text, so that it also covers comments and sources that do not parse.
+
+mod named;
+mod shapes;
+#[cfg(test)]
+mod tests;
+
+use std::ops::Range;
+
+use records::{KnownCall, Rejection, reason::Reason};
+use serde_json::Value;
+
+use super::{CollectProfile, CollectSettings, candidates::Candidate};
+
+const MASK: &str = "<masked>";
+
+/// This many values of a text are also masked where they are repeated. Each takes a pass over the text.
+const MAX_REPEATED_VALUES: usize = 32;
+
+/// The bytes of a secret in a text, and its kind, such as "a password".
+type Finding = (Range<usize>, &'static str);
+
+fn is_active(settings: &CollectSettings) -> bool {
+    settings.collect != CollectProfile::Reference
+        && !settings.without_screens.iter().any(|off| off == "all" || off == Reason::Secret.as_str())
+}
+
+/// Rejects a function that contains a secret, and drops the known calls that contain one.
+pub(super) fn screened(candidate: Candidate, settings: &CollectSettings) -> Candidate {
+    let mut parsed = candidate?;
+    if is_active(settings) {
+        for (part, text) in [("code", &parsed.function.code), ("context", &parsed.function.context)] {
+            if let Some((_, kind)) = find(text).first() {
+                return Err(parsed.reject(Reason::Secret, &format!("its {part} contains {kind}")));
+            }
+        }
+        let is_clean =
+            |call: &KnownCall| call.arguments.iter().all(|(name, source)| find(&format!("{name}={source}")).is_empty());
+        parsed.function.calls.retain(is_clean);
+    }
+    Ok(parsed)
+}
+
+/// Masks the secrets in the record and the detail of a rejection.
+pub(super) fn masked(mut rejection: Box<Rejection>, settings: &CollectSettings) -> Box<Rejection> {
+    if is_active(settings) {
+        let mut values = Vec::new();
+        mask_value(&mut rejection.record, &mut values);
+        mask_text(&mut rejection.detail, &mut values);
+    }
+    rejection
+}
+
+fn mask_value(value: &mut Value, values: &mut Vec<String>) {
+    match value {
+        Value::String(text) => mask_text(text, values),
+        Value::Array(entries) => entries.iter_mut().for_each(|entry| mask_value(entry, values)),
+        Value::Object(table) => {
+            for (name, entry) in table {
+                match entry.as_str() {
+                    Some(text) if named::is_secret(name, text) => *entry = MASK.into(),
+                    _ => mask_value(entry, values),
+                }
+            }
+        }
+        _ => {}
+    }
+}
+
+/// `values` holds the secrets that were found so far.
+fn mask_text(text: &mut String, values: &mut Vec<String>) {
+    let (mut result, mut end) = (String::new(), 0);
+    for (range, _) in find(text) {
+        if range.len() >= 6 && values.len() < MAX_REPEATED_VALUES {
+            values.push(text[range.clone()].to_owned());
+        }
+        if range.start >= end {
+            result.extend([&text[end..range.start], MASK]);
+        }
+        end = end.max(range.end);
+    }
+    text.replace_range(..end, &result);
+    for value in values {
+        *text = text.replace(value.as_str(), MASK);
+    }
+}
+
+/// The secrets of a text, in order. They can overlap.
+fn find(text: &str) -> Vec<Finding> {
+    let mut findings = scan(text);
+    // Code in a string or in a broken line of JSON has escapes. These replacements keep all positions.
+    if text.contains('\\') {
+        findings.extend(scan(&text.replace("\\\"", " \"").replace("\\n", " \n").replace("\\t", "  ")));
+    }
+    findings.sort_by_key(|(range, _)| range.start);
+    findings
+}
+
+fn scan(text: &str) -> Vec<Finding> {
+    let (mut findings, mut at) = (Vec::new(), 0);
+    while let Some(&byte) = text.as_bytes().get(at) {
+        let (end, finding) = match byte {
+            b'@' => (at + 1, shapes::address(text, at)),
+            b':' => (at + 1, shapes::url_password(text, at)),
+            _ if byte.is_ascii_alphanumeric() => {
+                let end = at + leading(&text[at..], "_-").len();
+                (end, shapes::key(text, at..end).or_else(|| named::value_after(text, at..end)))
+            }
+            _ => (at + 1, None),
+        };
+        at = end;
+        findings.extend(finding);
+    }
+    findings
+}
+
+/// The start of `text` that consists of ASCII letters, digits and the ASCII characters in `others`.
+fn leading<'a>(text: &'a str, others: &str) -> &'a str {
+    &text[..text.bytes().take_while(|it| it.is_ascii_alphanumeric() || others.as_bytes().contains(it)).count()]
+}
+
+fn has_letter_and_digit(text: &str) -> bool {
+    text.bytes().any(|it| it.is_ascii_digit()) && text.bytes().any(|it| it.is_ascii_alphabetic())
+}
+
+/// Whether a value is a template, the name of a field, or a request to fill something in.
+fn is_placeholder(value: &str) -> bool {
+    const PARTS: &str = "your example placeholder changeme change_me change-me dummy redacted xxxx *** ... %(";
+    const WORDS: &str = "pass password passwd passphrase pwd secret token key none null true false test fake todo str \
+                         string text required optional hidden default unknown empty missing invalid weak strong";
+    let value = value.to_ascii_lowercase();
+    let is_words = value.bytes().all(|it| it.is_ascii_alphabetic() || b"_-.: ".contains(&it));
+    let is_variable = |name: &str| name.bytes().all(|it| it.is_ascii_alphabetic() || it == b'_');
+    !value.contains(char::is_alphanumeric)
+        || value.contains('{') && value.contains('}')
+        || value.starts_with(['<', '[']) && value.ends_with(['>', ']'])
+        || value.strip_prefix(['$', '%']).is_some_and(is_variable)
+        || PARTS.split(' ').any(|part| value.contains(part))
+        || is_words && value.split(['_', '-', '.', ':', ' ']).any(|word| WORDS.split(' ').any(|known| known == word))
+}

@@ -1,0 +1,72 @@
+use super::*;
+use crate::Collector;
+
+const VALUE: &str = concat!("q7Zk2", "Lm9Xw", "4Rt8B", "n3Vc6", "Hd5Js");
+
+#[test]
+fn secrets_are_masked_in_code_and_in_broken_json() {
+    for template in [
+        "DB_PASSWORD = \"§\"",
+        "def f(é, password: str = '§'): ...",
+        "if pwd == b'§': ...",
+        "{\"apiKey\": \"§\"}",
+        "config['token'] = (\n    '§')",
+        "os.getenv(\"API_KEY\", \"§\")",
+        "smtp.login('me', '§')",
+        "# password: §",
+        "'Server=a;Pwd=§;'",
+        "'postgres://admin:§@db/x'",
+        "'Bearer §'",
+        "x\nghp_§",
+        concat!("-----BEGIN RSA PRIVATE", " KEY-----\n§\n-----END"),
+        "Write to §@gmail.com.",
+        "password = '§'; print('§')",
+    ] {
+        let code = template.replace('§', VALUE);
+        for mut text in [Value::from(code.as_str()).to_string(), code] {
+            // A source can be cut off anywhere.
+            text.char_indices().for_each(|(end, _)| mask_text(&mut text[..end].to_owned(), &mut Vec::new()));
+            mask_text(&mut text, &mut Vec::new());
+            assert!(text.contains(MASK) && !text.contains(VALUE), "{text}");
+        }
+    }
+}
+
+#[test]
+fn harmless_code_has_no_secrets() {
+    for text in [
+        "'a@example.com', 'b@mail.example.org', 'git@github.com:a/b', a@self.weight",
+        "password = ''; PASSWORD = 'password'; api_key = 'YOUR_API_KEY_1'; passwd = '<fill-in>'",
+        "password = input('Password: ').strip()",
+        "connect(password=password1)",
+        "token = 'NUMBER'; key = 'layer1_weights_2'; eos_token = '</s>'",
+        "f'https://{user}:{password}@host', 'ftp://user:pass@host'",
+        "['password', 'username']",
+    ] {
+        assert_eq!(find(text), [], "{text}");
+    }
+}
+
+#[test]
+fn no_item_contains_a_secret_unless_the_screen_is_off() {
+    let folder = tempfile::tempdir().expect("a folder");
+    let sources = [
+        "PASSWORD = '§'\ndef f(a):\n    return a + PASSWORD\n",
+        "def g(password):\n    return len(password)\ng('§')\n",
+        "def (:\npassword = '§'\n",
+    ];
+    let paths = [0, 1, 2].map(|n| {
+        let path = folder.path().join(format!("m{n}.py"));
+        std::fs::write(&path, sources[n].replace('§', VALUE)).expect("a file");
+        path
+    });
+    let collect = |settings| -> Vec<_> {
+        let outcomes = Collector::new(&paths, &settings).expect("inputs").map(|item| item.expect("an item").outcome);
+        outcomes.map(|it| (format!("{it:?}").contains(VALUE), it.err().map(|rejection| rejection.reason))).collect()
+    };
+    let (on, broken) = (CollectSettings::default(), Some(Reason::SyntaxError));
+    assert_eq!(collect(on.clone()), [(false, Some(Reason::Secret)), (false, None), (false, broken)]);
+    let off = CollectSettings { without_screens: vec!["secret".into()], ..on.clone() };
+    assert_eq!(collect(off), [(true, None), (true, None), (true, broken)]);
+    assert_eq!(collect(CollectSettings { collect: CollectProfile::Reference, ..on })[2], (true, broken));
+}
