@@ -9,6 +9,7 @@ use serde_json::Value;
 use super::{
     Layout,
     columns::{Column, REJECTIONS},
+    features,
     rows::{REJECTED, Row, TRAINING, VALIDATION},
 };
 
@@ -96,8 +97,14 @@ pub fn render(run: Option<&Value>, folders: &[&str]) -> anyhow::Result<String> {
     // The cache of `datasets` confuses folders with the same name and header. This hash makes the headers differ.
     let hash =
         blake3::hash(run.map(|run| format!("{}{}", run["identity"], run["counts"])).unwrap_or_default().as_bytes());
-    let described = format!("  description: run {}\n  data_files:", &hash.to_hex()[..16]);
-    let [samples, rejected] = [samples, rejected].map(|config| config.replace("  data_files:", &described));
+    let described = |config: &str, columns: &[Column], needs_features: bool| {
+        let features = if needs_features { features::declaration(columns) } else { String::new() };
+        config
+            .replace("  data_files:", &format!("  description: run {}\n{features}  data_files:", &hash.to_hex()[..16]))
+    };
+    let format = run.and_then(|run| run["identity"]["format"].as_str());
+    let samples = described(samples, &Sample::columns(layout), format == Some("jsonl"));
+    let rejected = described(rejected, &REJECTIONS, matches!(format, Some("jsonl" | "reference")));
     let mut card = format!(
         "{HEADER}{samples}{splits}{rejected}---
 

@@ -14,6 +14,7 @@ use serde::{Deserialize, Serialize};
 pub mod card;
 pub mod columns;
 pub mod distributions;
+mod features;
 pub mod parts;
 pub mod read;
 pub mod report;

@@ -257,3 +257,12 @@ fn the_report_opens_with_samples_orders_reasons_and_omits_zero_costs() {
     assert!(order.map(|text| html.find(text).expect(text)).is_sorted(), "{html}");
     assert!(!html.contains("tokens"), "{html}");
 }
+
+#[test]
+fn the_card_declares_the_types_of_json_lines() {
+    for (format, samples, rejected) in [("jsonl", true, true), ("reference", false, true), ("parquet", false, false)] {
+        let card = card::render(Some(&json!({"identity": {"format": format}})), &["data"]).expect("a card");
+        assert_eq!(card.contains(r#"{"name":"error","dtype":"string"}"#), samples, "{card}");
+        assert_eq!(card.contains(r#"{"name":"record","dtype":"json"}"#), rejected, "{card}");
+    }
+}

@@ -1,0 +1,32 @@
+//! Declares the types of JSON Lines for `datasets`. Otherwise it guesses them from the first part, and fails if a later
+//! part has other fields, or a value where the first had only null.
+
+use arrow_schema::DataType;
+use serde_json::{Value, json};
+
+use super::columns::{Column, ColumnType};
+
+/// The line `features` of a configuration in the dataset card. JSON is valid YAML.
+pub(super) fn declaration(columns: &[Column]) -> String {
+    let feature = |Column { name, column_type, .. }: &Column| match column_type {
+        ColumnType::Json => json!({"name": name, "dtype": "json"}),
+        _ => field(name, &column_type.arrow_type().0),
+    };
+    format!("  features: {}\n", columns.iter().map(feature).collect::<Value>())
+}
+
+fn field(name: &str, data_type: &DataType) -> Value {
+    match data_type {
+        DataType::List(element) => json!({"name": name, "list": value_type(element.data_type())}),
+        _ => json!({"name": name, "dtype": value_type(data_type)}),
+    }
+}
+
+fn value_type(data_type: &DataType) -> Value {
+    match data_type {
+        DataType::Struct(fields) => fields.iter().map(|it| field(it.name(), it.data_type())).collect(),
+        DataType::Int32 => "int64".into(), // as `datasets` reads the integers of JSON
+        DataType::Float64 => "float64".into(),
+        _ => "string".into(),
+    }
+}
