@@ -9,8 +9,11 @@ pub enum DecodeError {
     #[error("not UTF-8 at byte {0}, and no coding line names another encoding")]
     NotUtf8(usize),
     /// The coding line names an unsupported encoding.
-    #[error("encoding `{0}` is not supported, only UTF-8, ASCII, Latin-1 and cp1252 are")]
+    #[error("encoding `{0}` is not supported; save the file as UTF-8")]
     UnsupportedEncoding(String),
+    /// The bytes do not fit the coding line.
+    #[error("not valid in the encoding `{0}`, which the coding line names")]
+    InvalidBytes(String),
 }
 
 /// Decodes the bytes of a source file, including its coding line (PEP 263), and applies [`normalize`].
@@ -18,19 +21,29 @@ pub enum DecodeError {
 /// # Errors
 /// The bytes are not valid in the declared encoding, or in UTF-8 if none is declared.
 pub fn decode(bytes: &[u8]) -> Result<Cow<'_, str>, DecodeError> {
-    // The coding line is in line 1 or 2.
-    let coding = bytes.split(|byte| *byte == b'\n').take(2).find_map(encoding_in_comment);
-    let name = coding.unwrap_or_else(|| "utf-8".to_owned()).to_ascii_lowercase().replace('_', "-");
-    match name.as_str() {
-        "latin-1" | "latin1" | "iso-8859-1" | "iso8859-1" | "iso-latin-1" | "l1" | "cp1252" | "windows-1252" => {
-            let text: String = bytes.iter().map(|byte| cp1252(*byte)).collect();
-            Ok(Cow::Owned(normalize(&text).into_owned()))
-        }
-        name if name.starts_with("utf-8") || ["utf8", "ascii", "us-ascii"].contains(&name) => {
-            std::str::from_utf8(bytes).map(normalize).map_err(|error| DecodeError::NotUtf8(error.valid_up_to()))
-        }
-        _ => Err(DecodeError::UnsupportedEncoding(name)),
+    if bytes.starts_with(b"\xff\xfe") || bytes.starts_with(b"\xfe\xff") {
+        return Err(DecodeError::UnsupportedEncoding("UTF-16".to_owned()));
     }
+    let declared = declared_encoding(bytes).unwrap_or_else(|| "utf-8".to_owned());
+    let name = declared.to_ascii_lowercase().replace(['-', '.'], "_");
+    if name.starts_with("utf_8")
+        || ["utf8", "utf", "u8", "cp65001", "ascii", "us_ascii", "646"].contains(&name.as_str())
+    {
+        return std::str::from_utf8(bytes).map(normalize).map_err(|error| DecodeError::NotUtf8(error.valid_up_to()));
+    }
+    let text: Option<String> = if let Some(page) = code_page(&name) {
+        bytes.iter().map(|byte| page[usize::from(*byte)]).collect()
+    } else {
+        return Err(DecodeError::UnsupportedEncoding(declared));
+    };
+    Ok(Cow::Owned(normalize(&text.ok_or(DecodeError::InvalidBytes(declared))?).into_owned()))
+}
+
+/// The coding line is line 1, or line 2 if line 1 has no code. After a byte order mark, the file is UTF-8.
+fn declared_encoding(bytes: &[u8]) -> Option<String> {
+    let lines = bytes.split(|byte| *byte == b'\n');
+    let lines = lines.flat_map(|line| line.strip_suffix(b"\r").unwrap_or(line).split(|byte| *byte == b'\r'));
+    lines.take(2).take_while(|line| matches!(line.trim_ascii(), [] | [b'#', ..])).find_map(encoding_in_comment)
 }
 
 /// Removes a byte order mark and converts all newlines to `\n`, even in string literals, as CPython does.
@@ -39,18 +52,45 @@ pub fn normalize(text: &str) -> Cow<'_, str> {
     if text.contains('\r') { Cow::Owned(text.replace("\r\n", "\n").replace('\r', "\n")) } else { Cow::Borrowed(text) }
 }
 
-/// Code page 1252: Latin-1 with printable characters in place of control codes.
-fn cp1252(byte: u8) -> char {
-    const FROM_80: &str = "€\u{81}‚ƒ„…†‡ˆ‰Š‹Œ\u{8d}Ž\u{8f}\u{90}‘’“”•–—˜™š›œ\u{9d}žŸ";
-    let printable = if matches!(byte, 0x80..=0x9f) { FROM_80.chars().nth(usize::from(byte - 0x80)) } else { None };
-    printable.unwrap_or(char::from(byte))
+/// The character of each byte in a single-byte encoding. The tables of web browsers differ from Python's.
+fn code_page(name: &str) -> Option<Vec<Option<char>>> {
+    // Emacs appends the kind of line ends: `latin-1-unix`.
+    let is_latin_1 = ["latin_1_", "iso_8859_1_", "iso_latin_1_"].iter().any(|it| format!("{name}_").starts_with(it));
+    let name = if is_latin_1 { "latin_1" } else { name };
+    let lines = include_str!("code_pages.txt").lines().filter(|line| !line.starts_with('#'));
+    let (_, codes) =
+        lines.filter_map(|line| line.split_once(':')).find(|(names, _)| names.split(' ').any(|it| it == name))?;
+    let upper_half = codes.split(' ').map(|code| char::from_u32(u32::from_str_radix(code, 16).ok()?));
+    Some(('\0'..='\x7f').map(Some).chain(upper_half).collect())
 }
 
 /// The encoding after `coding:` or `coding=` in a comment.
 pub(super) fn encoding_in_comment(line: &[u8]) -> Option<String> {
     let line = String::from_utf8_lossy(line.trim_ascii());
-    let (_, after) = line.strip_prefix('#')?.split_once("coding")?;
-    let after = after.strip_prefix([':', '='])?.trim_start();
+    let after =
+        line.strip_prefix('#')?.split("coding").skip(1).find_map(|it| it.strip_prefix([':', '=']))?.trim_start();
     let name = after.split(|c: char| !(c.is_ascii_alphanumeric() || "-_.".contains(c))).next()?;
     (!name.is_empty()).then(|| name.to_owned())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::decode;
+
+    #[test]
+    fn encodings_are_read_as_python_reads_them() {
+        let cases: &[(&[u8], Option<char>)] = &[
+            (b"# coding: Latin-1-unix\n\x80", Some('\u{80}')),
+            (b"#!python\r\n# coding=windows-1252\r\n\x80", Some('€')),
+            (b"\r# the coding is coding: iso-8859-15\r\xa4", Some('€')),
+            (b"# coding: cp437\n\x80", Some('Ç')),
+            (b"# coding: KOI8-R\n\xd1", Some('я')),
+            (b"a = 1\n# coding: latin-1\n\xc3\xa9", Some('é')),
+            (b"# coding: cp1252\n\x81", None),
+            (b"\xff\xfea\0", None),
+        ];
+        for (bytes, last) in cases {
+            assert_eq!(decode(bytes).ok().and_then(|text| text.chars().last()), *last, "{}", bytes.escape_ascii());
+        }
+    }
 }
