@@ -15,6 +15,7 @@ pub fn estimate(inputs: &[PathBuf], collect: &CollectSettings, writer: &WriterSe
     let mut estimate = Estimate::new(writer)?;
     let (mut functions, mut rejected) = (0u64, BTreeMap::<_, u64>::new());
     let (mut text, mut shown) = (String::new(), 0);
+    let mut unread = records::UnreadFiles::default();
     for item in Collector::new(inputs, collect)? {
         match item?.outcome {
             Ok(function) => {
@@ -25,7 +26,10 @@ pub fn estimate(inputs: &[PathBuf], collect: &CollectSettings, writer: &WriterSe
                 }
                 functions += 1;
             }
-            Err(rejection) => *rejected.entry(rejection.reason).or_default() += 1,
+            Err(rejection) => {
+                unread.add(&rejection);
+                *rejected.entry(rejection.reason).or_default() += 1;
+            }
         }
     }
     let items = functions + rejected.values().sum::<u64>();
@@ -33,5 +37,6 @@ pub fn estimate(inputs: &[PathBuf], collect: &CollectSettings, writer: &WriterSe
     for (reason, count) in &rejected {
         text += &format!("  {count:>7}  {reason}\n");
     }
+    text.extend(unread.lines().map(|line| line + "\n"));
     Ok(text + &estimate.describe()?)
 }

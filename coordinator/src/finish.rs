@@ -73,6 +73,7 @@ pub fn write_results(
     for (reason, count) in reasons {
         runtime::print_note!("  {count:>7}  {reason}");
     }
+    total.unread.lines().for_each(|line| runtime::print_note!("{line}"));
     let usage = &run["usage"];
     if usage.is_object() && usage["model"] != "builtin" {
         let [calls, cached, prompt, completion] =

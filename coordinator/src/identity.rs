@@ -2,7 +2,7 @@
 
 use std::{num::NonZeroU64, path::PathBuf};
 
-use collect::{CollectSettings, Input, InputIdentity};
+use collect::{CollectSettings, InputIdentity, Listing};
 use dataset::assemble::AssembleSettings;
 use records::message::RunId;
 use runtime::{
@@ -30,16 +30,16 @@ pub async fn list_inputs(
     collect: &CollectSettings,
     shared: &SharedSettings,
     stop: &CancellationToken,
-) -> Result<(Vec<Input>, Map<String, Value>), Failure> {
+) -> Result<(Listing, Map<String, Value>), Failure> {
     let (arguments, collect) = (arguments.to_owned(), collect.clone());
     let mut identity =
         to_map(json!({ "schema": FORMAT, "version": VERSION, "seed": shared.seed, "shard_size": shared.shard_size }));
     // Listing millions of files takes a while, so it runs on its own thread.
     let listed = tokio::task::spawn_blocking(move || {
-        let inputs = Input::discover(&arguments, &collect)?;
-        identity.insert("inputs".into(), json!(InputIdentity::of(&arguments, &inputs)?));
+        let listing = Listing::of(&arguments, &collect)?;
+        identity.insert("inputs".into(), json!(InputIdentity::of(&arguments, &listing.inputs)?));
         identity.extend(to_map(collect.identity()?));
-        Ok((inputs, identity))
+        Ok((listing, identity))
     });
     unless_stopped(stop, async { listed.await.map_err(anyhow::Error::from)? }).await
 }

@@ -3,7 +3,7 @@
 use std::{path::PathBuf, sync::Arc};
 
 use clap::Args;
-use collect::CollectSettings;
+use collect::{CollectSettings, Listing};
 use dataset::assemble::{AssembleSettings, Assembler};
 use queue::{
     Queue, QueueName,
@@ -80,7 +80,7 @@ impl RunArgs {
     async fn run_all(&self, context: &Context) -> Result<(), Failure> {
         let (out, stop) = (&self.out, &context.stop);
         Assembler::new(&self.assemble, self.shared.seed)?; // reports invalid settings before anything is paid for
-        let (inputs, mut identity) =
+        let (Listing { inputs, skipped }, mut identity) =
             identity::list_inputs(&self.inputs.paths, &self.collect, &self.shared, stop).await?;
         for stage in [self.writer.identity(), self.exec.identity(), json!({ "prompts_dir": self.writer.prompts_dir })] {
             identity.extend(to_map(stage));
@@ -140,6 +140,7 @@ impl RunArgs {
         if let adaptations @ [_, ..] = &writer.adaptations()[..] {
             usage["adaptations"] = json!(adaptations);
         }
+        skipped.print();
         finish::write_results(out, &run.identity, &shards.state().versions, Some(usage), &total, &shards.run_status())?;
         Ok(shards.into_folder().remove_state().map_err(anyhow::Error::from)?)
     }

@@ -4,7 +4,7 @@ use clap::{Arg, Command};
 
 /// Options that `-h` shows, with a text that fits on a line.
 const COMMON: [(&str, &str); 17] = [
-    ("raw", "Python files, JSON Lines or Parquet, or folders of them; also from S3 and Google Cloud"),
+    ("raw", "Python files, notebooks or tables, or folders of them; also from S3 and Google Cloud"),
     ("config", "Settings file (TOML)"),
     ("out", "Output folder; the same command continues a stopped run"),
     ("dry_run", "Estimate requests, tokens and cost; send nothing"),

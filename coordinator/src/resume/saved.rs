@@ -53,10 +53,11 @@ pub fn versions_after(run: &Value) -> Vec<String> {
 /// Settings that a format does not have, with the values that say what its program did.
 pub fn implied_settings(identity: &Value) -> Map<String, Value> {
     match format_of(identity) {
-        1 => to_map(json!({ "mutants": 0, "min_mutation_score": 0.0, "legacy_columns": true, "frugal": false })),
+        1 => to_map(json!({ "mutants": 0, "min_mutation_score": 0.0, "legacy_columns": true, "frugal": false,
+ "files": "legacy" })),
         2 => to_map(json!({
             "answers": 1, "added_inputs": 0, "keep_raw": false, "for_eval": false, "legacy_columns": false,
-            "frugal": identity["writer"] == "auto",
+            "frugal": identity["writer"] == "auto", "files": "legacy",
         })),
         _ => Map::new(),
     }

@@ -10,7 +10,7 @@ use std::{
 };
 
 use clap::Args;
-use collect::CollectSettings;
+use collect::{CollectSettings, Listing};
 use queue::{
     QueueError, QueueName,
     rabbitmq::{BrokerSettings, RabbitQueue, Role, claim},
@@ -96,7 +96,9 @@ impl SubmitArgs {
         let collect = CollectSettings { seed: shared.seed, ..self.collect };
         let (name, stop) = (broker.run_name()?, &context.stop);
         let state = state_folder(settings.state.as_deref(), name);
-        let (inputs, identity) = identity::list_inputs(&self.inputs.paths, &collect, &shared, stop).await?;
+        let (Listing { inputs, skipped }, identity) =
+            identity::list_inputs(&self.inputs.paths, &collect, &shared, stop).await?;
+        skipped.print();
         let location = format!("--state {}", state.display());
         let _lock = lock_folder(&state, &location)?;
         let saved = saved_state::read_json::<Cursor>(&state.join("cursor.json"))?;

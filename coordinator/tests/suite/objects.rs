@@ -263,16 +263,16 @@ fn unreadable_input_gives_a_clear_error() {
         ("s3://gone/rows.jsonl", 3, "no such object or bucket"),
         ("s3://gone/", 3, "no such object or bucket"),
         ("s3://plain/other.jsonl", 3, "no such object or bucket"),
-        ("s3://plain/none/", 3, "no object below"),
+        ("s3://plain/none/", 3, "it has no Python file"),
         ("s3://plain/*.parquet", 3, "no object matches"),
-        ("s3://plain/rows", 2, "not a kind of object"),
+        ("s3://plain/rows", 3, "no such object"),
         ("s3://plain//rows.jsonl", 2, "begins with /"),
         ("s3:///rows.jsonl", 2, "no bucket"),
         ("s3://a b/rows.jsonl", 2, "cannot be the name"),
         ("ftp://plain/rows.jsonl", 2, "ftp:// is not supported"),
         ("file://rows.jsonl", 2, "begins with file:///"),
         ("file:///nowhere/rows.jsonl", 3, "no such object"),
-        ("file:///nowhere/", 3, "no object below"),
+        ("file:///nowhere/", 3, "it has no Python file"),
     ] {
         let (output, _) = collect(input, &url, &folder.path().join("rejected.jsonl"));
         let stderr = String::from_utf8_lossy(&output.stderr);

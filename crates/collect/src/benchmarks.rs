@@ -1,10 +1,8 @@
-use std::{collections::HashSet, io::BufRead as _, path::PathBuf};
+use std::{collections::HashSet, path::PathBuf};
 
 use python::{Fingerprint, NGRAM_WORDS, SimilarityHashes, ngram_hashes, word_hashes};
 use runtime::error::Failure;
 use serde_json::Value;
-
-use super::input::{decompressed, open_file};
 
 /// Prompts and solutions of benchmarks (`--decontaminate`).
 #[derive(Debug, Default)]
@@ -26,17 +24,22 @@ impl Benchmarks {
         for file in files {
             let name = file.display();
             let unavailable = |error: std::io::Error| Failure::Unavailable(format!("--decontaminate {name}: {error}"));
-            let reader = open_file(file).and_then(|opened| decompressed(opened, &file.to_string_lossy()));
-            for (index, line) in reader.map_err(unavailable)?.split(b'\n').enumerate() {
-                let line = line.map_err(unavailable)?;
-                let row = serde_json::from_slice::<Value>(&line).unwrap_or_default();
-                if !line.trim_ascii().is_empty() && !benchmarks.add_row(&row) {
-                    return Err(Failure::Usage(format!(
-                        "--decontaminate {name}: line {} does not have the columns of HumanEval (prompt, \
-                         canonical_solution), MBPP (text or prompt, code) or a Case2Code test (code)",
-                        index + 1
+            let usage = |message: String| Failure::Usage(format!("--decontaminate {name}: {message}"));
+            let options = tables::Options::new(&["prompt", "canonical_solution", "code", "text", "task_id"]);
+            let mut is_empty = true;
+            for row in tables::open_path(file, &options).map_err(unavailable)? {
+                let tables::Row { number, columns } = row.map_err(unavailable)?;
+                let columns = columns.map_err(|error| usage(format!("row {number}: {error}")))?;
+                if !benchmarks.add_row(&Value::Object(columns)) {
+                    return Err(usage(format!(
+                        "row {number} does not have the columns of HumanEval (prompt, canonical_solution), MBPP (text \
+                         or prompt, code) or a Case2Code test (code)"
                     )));
                 }
+                is_empty = false;
+            }
+            if is_empty {
+                return Err(usage("it has no rows".into()));
             }
         }
         Ok(benchmarks)

@@ -104,10 +104,7 @@ impl Iterator for Collector {
                 Ok(candidate) => candidate,
                 Err(failure) => return Some(Err(failure)),
             };
-            let id = candidate.as_ref().map_or_else(|rejection| &rejection.id, |parsed| &parsed.function.id);
-            if self.excluded.contains(id) {
-                continue;
-            }
+            let Some(candidate) = self.excluded.without_known(candidate) else { continue };
             let candidate = super::secrets::screened(candidate, &self.settings);
             let outcome = candidate.and_then(|parsed| self.without_duplicates(*parsed));
             let outcome = limited(outcome.map_err(|rejection| super::secrets::masked(rejection, &self.settings)));

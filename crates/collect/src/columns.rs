@@ -1,15 +1,31 @@
-//! Finds the columns of a row, also under the names that they have in well-known corpora: The Stack, StarCoder data, and
-//! the GitHub code of CodeParrot.
+//! Finds the columns of a row, also under the names that they have in well-known corpora: The Stack, StarCoder data,
+//! CodeParrot, CodeSearchNet, The Pile, and what datatrove writes.
 
 use records::Meta;
+use serde_json::Value;
+use tables::Columns;
 
 use super::CollectSettings;
 
 /// The default name of a column, and its other names. They count if there is no column with the default name.
-const OTHER_NAMES: [(&str, &[&str]); 3] = [
-    ("content", &["code"]),
+const OTHER_NAMES: [(&str, &[&str]); 5] = [
+    ("content", &["code", "func_code_string", "whole_func_string", "text"]),
     ("id", &["hexsha", "blob_id"]),
-    ("license", &["licenses", "max_stars_repo_licenses", "detected_licenses"]),
+    (
+        "license",
+        &[
+            "licenses",
+            "max_stars_repo_licenses",
+            "detected_licenses",
+            "metadata.license",
+            "metadata.licenses",
+            "metadata.max_stars_repo_licenses",
+            "metadata.detected_licenses",
+            "meta.license",
+        ],
+    ),
+    ("repo_name", &["max_stars_repo_name", "metadata.repo_name", "metadata.max_stars_repo_name", "meta.repo_name"]),
+    ("path", &["max_stars_repo_path", "metadata.path", "metadata.max_stars_repo_path", "meta.path"]),
 ];
 
 /// Columns with the name of a repository, and with the path of a file in it.
@@ -29,14 +45,34 @@ pub(super) fn name_of(column: &str, has: impl Fn(&str) -> bool) -> &str {
     if has(column) { column } else { other().unwrap_or(column) }
 }
 
+/// The value of a column, which may have another name in the row.
+pub(super) fn value_of<'a>(columns: &'a Columns, name: &str) -> Option<&'a Value> {
+    let value = |name: &str| columns.get(name).filter(|value| !value.is_null());
+    value(name_of(name, |name| value(name).is_some()))
+}
+
+/// The licence, repository and path, if the row has them only inside another column.
+pub(super) fn nested_origin(columns: &Columns) -> impl Iterator<Item = (&'static str, &Value)> {
+    let is_nested = |name: &&str| name_of(name, |name| columns.contains_key(name)).contains('.');
+    let names = [LICENSE[0], REPOSITORY[0], PATH[0]].into_iter().filter(is_nested);
+    names.filter_map(|name| Some((name, value_of(columns, name)?)))
+}
+
 impl CollectSettings {
-    /// The columns that may be needed. A row need not have them all.
-    pub(super) fn columns(&self) -> Vec<&str> {
+    /// How tables are read. A row need not have all of the columns.
+    pub(super) fn table_options(&self) -> tables::Options {
         let mut columns = vec![self.content_column.as_str(), &self.id_column, &self.license_column, "import_code"];
+        columns.extend(self.kept_columns());
         let others: Vec<&str> = columns.iter().flat_map(|column| other_names(column)).copied().collect();
         columns.extend(others);
-        columns.extend(self.kept_columns());
-        columns
+        columns.sort_unstable();
+        columns.dedup();
+        tables::Options {
+            list_columns: &["import_code", "license", "licenses", "max_stars_repo_licenses", "detected_licenses"],
+            max_row_bytes: self.max_line_bytes,
+            repairs_text: false,
+            ..tables::Options::new(&columns)
+        }
     }
 
     /// The columns to copy to `meta`. Those that say where code comes from are always copied.

@@ -9,7 +9,7 @@ use std::{
 use runtime::error::Failure;
 use serde_json::{Value, json};
 
-use crate::{CollectSettings, Input, input::InputKind};
+use crate::{CollectSettings, Listing, input::InputKind};
 
 /// The identity that format 1 has for the arguments of a command. All local files are read.
 pub fn of_arguments(arguments: &[PathBuf], settings: &CollectSettings) -> Result<Value, Failure> {
@@ -29,7 +29,7 @@ pub fn of_files(files: &[PathBuf]) -> Result<Value, Failure> {
 
 fn of_argument(argument: &Path, settings: &CollectSettings) -> Result<Value, Failure> {
     let (mut hasher, mut size) = (blake3::Hasher::new(), 0);
-    for input in Input::discover(&[argument.to_owned()], settings)? {
+    for input in Listing::unchecked(&[argument.to_owned()], settings)?.inputs {
         let is_inside = input.path != argument;
         if is_inside {
             hasher.update(input.name.as_bytes()).update(&[0]);

@@ -1,7 +1,7 @@
 use std::{io::Write, path::PathBuf};
 
 use anyhow::Context as _;
-use records::{Counts, FlagCounts, line};
+use records::{Counts, FlagCounts, UnreadFiles, line, reason::Reason};
 use runtime::error::Failure;
 
 use super::{CollectSettings, Collector};
@@ -17,6 +17,7 @@ pub fn run_filter(
     mut rejected: Option<&mut dyn Write>,
 ) -> Result<Counts, Failure> {
     let (mut counts, mut flags) = (Counts::default(), FlagCounts::default());
+    let (mut unread, mut unreadable) = (UnreadFiles::default(), 0);
     for item in Collector::new(arguments, settings)? {
         match item?.outcome {
             Ok(function) => {
@@ -27,6 +28,8 @@ pub fn run_filter(
                 if let Some(rejected) = &mut rejected {
                     line(&rejection).and_then(|line| rejected.write_all(&line)).context("writing rejections")?;
                 }
+                unread.add(&rejection);
+                unreadable += u64::from(rejection.reason == Reason::Unreadable);
                 flags.add(&rejection);
                 counts.rejected += 1;
             }
@@ -38,6 +41,11 @@ pub fn run_filter(
     }
     for (flag, count) in flags.largest() {
         tracing::info!("{count} rejected functions lack nothing but what {flag} allows");
+    }
+    unread.lines().for_each(|line| runtime::print_note!("{line}"));
+    // Files are checked at the start, but stdin cannot be.
+    if counts.passed == 0 && unreadable > 0 && unreadable == counts.rejected && settings.sample.is_none() {
+        return Err(Failure::Unavailable("no row of the input can be read; see --content-column".into()));
     }
     Ok(counts)
 }

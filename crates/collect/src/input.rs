@@ -1,7 +1,7 @@
 use std::{
     fmt::Display,
     fs::{self, File, Metadata},
-    io::{self, BufRead, BufReader, Read},
+    io::{self, Read},
     os::unix::fs::MetadataExt,
     path::{Path, PathBuf},
     thread,
@@ -11,9 +11,10 @@ use std::{
 use nix::errno::Errno;
 use runtime::error::Failure;
 
-use super::object_file::{Object, ObjectFile};
-
-const BUFFER_BYTES: usize = 1 << 20;
+use super::{
+    CollectSettings,
+    object_file::{Object, ObjectFile},
+};
 
 /// Time between attempts to open a file while there is no free file descriptor.
 const RETRY_INTERVAL: Duration = Duration::from_millis(100);
@@ -32,15 +33,16 @@ pub struct Input {
     pub(super) version: Option<FileVersion>,
 }
 
-/// The format of an input file.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+/// What the name of a file promises. The content decides how a table is read.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum InputKind {
-    /// JSON Lines, perhaps compressed.
-    JsonLines,
-    Parquet,
-    /// Arrow's streaming format, which `save_to_disk` of the library `datasets` writes.
-    Arrow,
     Python,
+    Notebook,
+    /// A table of a corpus: JSON Lines, Parquet, Arrow, or compressed JSON or CSV.
+    Rows,
+    /// JSON or CSV, which may hold anything.
+    Data,
+    Other,
 }
 
 /// Size and modification time, which show whether a file has changed.
@@ -58,23 +60,59 @@ impl FileVersion {
 }
 
 impl InputKind {
-    /// The format of a file, by its name. None if it is not supported.
-    pub fn of_name(name: &str) -> Option<Self> {
-        let uncompressed = name.strip_suffix(".gz").or(name.strip_suffix(".zst"));
-        match uncompressed.unwrap_or(name).rsplit_once('.')?.1 {
-            "jsonl" | "ndjson" => Some(Self::JsonLines),
-            "parquet" if uncompressed.is_none() => Some(Self::Parquet),
-            "arrow" if uncompressed.is_none() => Some(Self::Arrow),
-            "py" if uncompressed.is_none() => Some(Self::Python),
-            _ => None,
+    pub fn of_name(name: &str) -> Self {
+        let name = name.to_ascii_lowercase();
+        let packed =
+            [".gz", ".gzip", ".zst", ".zstd", ".bz2", ".xz"].iter().find_map(|ending| name.strip_suffix(ending));
+        match (packed.unwrap_or(&name).rsplit_once('.').unwrap_or_default().1, packed) {
+            ("py" | "pyw", None) => Self::Python,
+            ("ipynb", None) => Self::Notebook,
+            ("jsonl" | "ndjson" | "parquet" | "arrow" | "feather", _) | ("json" | "csv" | "tsv", Some(_)) => Self::Rows,
+            ("json" | "csv" | "tsv", None) => Self::Data,
+            _ => Self::Other,
         }
+    }
+
+    /// Whether the file is one module, and no table.
+    pub fn is_source(self) -> bool {
+        matches!(self, Self::Python | Self::Notebook)
     }
 }
 
 impl Input {
-    /// JSON Lines on stdin.
+    /// A table on stdin.
     pub(super) fn stdin() -> Self {
-        Self { path: PathBuf::from("-"), name: "-".into(), kind: InputKind::JsonLines, object: None, version: None }
+        Self { path: PathBuf::from("-"), name: "-".into(), kind: InputKind::Rows, object: None, version: None }
+    }
+
+    /// A local file. It has no `metadata` if it is a broken link.
+    pub(super) fn local(path: PathBuf, name: String, metadata: Option<&Metadata>) -> Self {
+        Self { path, kind: InputKind::of_name(&name), name, object: None, version: metadata.map(FileVersion::of) }
+    }
+
+    pub(super) fn file_name(&self) -> &str {
+        self.name.rsplit('/').next().unwrap_or_default()
+    }
+
+    /// Whether version 0.1.0 read a file of this name.
+    pub(super) fn has_legacy_name(&self) -> bool {
+        let unpacked = self.name.strip_suffix(".gz").or(self.name.strip_suffix(".zst")).unwrap_or(&self.name);
+        [".jsonl", ".ndjson"].iter().any(|ending| unpacked.ends_with(ending))
+            || [".py", ".parquet", ".arrow"].iter().any(|ending| self.name.ends_with(ending))
+    }
+
+    pub(super) fn is_lfs_pointer(&self) -> bool {
+        let mut start = Vec::new();
+        self.open().and_then(|file| file.take(100).read_to_end(&mut start)).is_ok() && tables::is_lfs_pointer(&start)
+    }
+
+    pub(super) fn open_table(&self, settings: &CollectSettings) -> io::Result<tables::Table> {
+        let options = settings.table_options();
+        match &self.object {
+            Some(object) => tables::open(ObjectFile::new(object), &options),
+            None if self.is_stdin() => tables::open_stream(Box::new(io::stdin()), &options),
+            None => tables::open(open_file(&self.path)?, &options),
+        }
     }
 
     pub(super) fn is_stdin(&self) -> bool {
@@ -127,7 +165,7 @@ impl Input {
 }
 
 /// Opens a local file. Waits if there is no free file descriptor.
-pub(super) fn open_file(path: &Path) -> io::Result<File> {
+fn open_file(path: &Path) -> io::Result<File> {
     let mut is_waiting = false;
     loop {
         match File::open(path) {
@@ -138,34 +176,6 @@ pub(super) fn open_file(path: &Path) -> io::Result<File> {
                 thread::sleep(RETRY_INTERVAL);
             }
             opened => return opened,
-        }
-    }
-}
-
-/// Decompresses a file if its name ends in `.gz` or `.zst`.
-///
-/// # Errors
-/// There is not enough memory.
-pub(super) fn decompressed(file: impl Read + Send + 'static, name: &str) -> io::Result<Box<dyn BufRead + Send>> {
-    let file = BufReader::with_capacity(BUFFER_BYTES, file);
-    Ok(if name.ends_with(".gz") {
-        // The file may consist of several concatenated gzip files.
-        Box::new(BufReader::with_capacity(BUFFER_BYTES, flate2::bufread::MultiGzDecoder::new(file)))
-    } else if name.ends_with(".zst") {
-        Box::new(BufReader::with_capacity(BUFFER_BYTES, zstd::Decoder::with_buffer(file)?))
-    } else {
-        Box::new(file)
-    })
-}
-
-/// Removes JSON Lines and Parquet files if the folder also has Python files.
-pub(super) fn prefer_python_files(inputs: &mut Vec<Input>, folder: &dyn Display) {
-    if inputs.iter().any(|input| input.kind == InputKind::Python) {
-        let count = inputs.len();
-        inputs.retain(|input| input.kind == InputKind::Python);
-        let skipped = count - inputs.len();
-        if skipped > 0 {
-            tracing::warn!(%folder, skipped, "skipping the JSON Lines and Parquet files of a folder with Python files");
         }
     }
 }

@@ -2,9 +2,10 @@
 //!
 //! A [`Collector`] combines these steps:
 //!
-//! 1. `discover` lists the input files ([`Input`]). They are local or in an object store (`objects`, `object_file`).
-//! 2. `reader` reads raw code from them: Python files (`python_file`), and rows of JSON Lines, Parquet and Arrow
-//!    (`table_rows`), whose `columns` `row` interprets.
+//! 1. `discover` lists the input files ([`Input`]). They are in a `folder` or in an object store (`objects`,
+//!    `object_file`). `probe` checks that they can be read.
+//! 2. `reader` reads raw code from them: Python files and notebooks (`source_file`), and the rows of tables, whose
+//!    `columns` `row` interprets.
 //! 3. `parser` distributes the raw code over all cores. `candidates` finds its functions and rejects those that do not
 //!    meet the settings, for example because they are part of one of the `benchmarks`. With `--collect broad`, functions
 //!    can take code from other files of their `repository`, and calls from their `projects`.
@@ -23,28 +24,34 @@ mod discover;
 mod excluded_ids;
 mod explain;
 mod filter;
+mod folder;
 mod identity;
 mod input;
 mod location;
 mod near_duplicates;
+mod notebook;
 mod object_file;
 mod objects;
 mod parser;
+mod probe;
 mod projects;
-mod python_file;
 mod reader;
 mod repository;
 mod row;
 mod secrets;
 mod settings;
 mod size_limit;
+mod skipped;
+mod source_file;
 mod splits;
-mod table_rows;
+mod unique_ids;
 
 pub use collector::{Collector, Item};
+pub use discover::Listing;
 pub use explain::explain;
 pub use filter::run_filter;
 pub use identity::InputIdentity;
 pub use input::Input;
 pub use objects::ObjectUrl;
-pub use settings::{CollectProfile, CollectSettings};
+pub use settings::{CollectProfile, CollectSettings, Files};
+pub use skipped::Skipped;

@@ -1,6 +1,6 @@
 //! Finds objects by URL: `s3://bucket/key`, `gs://bucket/key` or `file:///path`.
 
-use std::{path::PathBuf, sync::Arc, time::Duration};
+use std::{collections::BTreeSet, path::PathBuf, sync::Arc, time::Duration};
 
 use futures_util::TryStreamExt as _;
 use object_store::{
@@ -14,8 +14,12 @@ use runtime::error::Failure;
 use url::Url;
 
 use super::{
-    input::{Input, InputKind, prefer_python_files},
+    CollectSettings, folder,
+    input::{Input, InputKind},
     object_file::{Object, message_of, wait},
+    probe,
+    settings::Files,
+    skipped::{Skip, Skipped},
 };
 
 /// How long a failed request is retried.
@@ -31,9 +35,9 @@ pub(super) fn is_url(argument: &str) -> bool {
 /// in `/`. They are sorted by path component.
 ///
 /// # Errors
-/// [`Failure::Usage`] if the URL or the kind of object is not supported. [`Failure::Unavailable`] if nothing is found
+/// [`Failure::Usage`] if the URL is not supported. [`Failure::Unavailable`] if nothing is found
 /// or the store still fails after [`RETRY_TIMEOUT`].
-pub(super) fn discover(url: &str) -> Result<Vec<Input>, Failure> {
+pub(super) fn discover(url: &str, settings: &CollectSettings, skipped: &mut Skipped) -> Result<Vec<Input>, Failure> {
     let usage = |message: String| Failure::Usage(format!("input {url}: {message}"));
     let unavailable = |message: String| Failure::Unavailable(format!("input {url}: {message}"));
     let ObjectUrl { store, base, key } = ObjectUrl::parse(url).map_err(usage)?;
@@ -46,21 +50,15 @@ pub(super) fn discover(url: &str) -> Result<Vec<Input>, Failure> {
     // As with local files, an object of exactly this name comes first.
     let has_wildcard = key.contains(['*', '?', '[']);
     let is_pattern =
-        has_wildcard && (InputKind::of_name(&key).is_none() || wait(store.head(&parse_key(&key)?)).is_err());
+        has_wildcard && (InputKind::of_name(&key) == InputKind::Other || wait(store.head(&parse_key(&key)?)).is_err());
     let is_prefix = key.is_empty() || key.ends_with('/');
     // The folder up to the first wildcard is listed, and the result is filtered.
     let folder = key.find(['*', '?', '[']).map_or(&*key, |at| &key[..at]);
     let folder = folder.rfind('/').map_or("", |at| &folder[..=at]);
     let found = if is_pattern || is_prefix {
         wait(store.list(Some(&parse_key(folder)?)).try_collect::<Vec<_>>())
-    } else if InputKind::of_name(&key).is_some() {
-        wait(store.head(&parse_key(&key)?)).map(|meta| vec![meta])
     } else {
-        return Err(usage(
-            "not a kind of object that can be read: give .jsonl (or .jsonl.gz, .jsonl.zst), .parquet or .py, or a \
-             prefix that ends in /"
-                .into(),
-        ));
+        wait(store.head(&parse_key(&key)?)).map(|meta| vec![meta])
     };
     let pattern = is_pattern.then(|| glob::Pattern::new(&key)).transpose().map_err(|error| usage(error.to_string()))?;
     let options = glob::MatchOptions { require_literal_separator: true, ..glob::MatchOptions::new() };
@@ -75,7 +73,7 @@ pub(super) fn discover(url: &str) -> Result<Vec<Input>, Failure> {
         Some(Input {
             path: PathBuf::from(&url),
             name: name.to_owned(),
-            kind: InputKind::of_name(name)?,
+            kind: InputKind::of_name(name),
             object: Some(Object { store: Arc::clone(&store), url, meta, failure: Arc::default() }),
             version: None,
         })
@@ -83,15 +81,43 @@ pub(super) fn discover(url: &str) -> Result<Vec<Input>, Failure> {
     let found = found.map_err(|error| unavailable(message_of(&error)))?;
     let mut inputs: Vec<Input> = found.into_iter().filter_map(input_of).collect();
     if is_prefix {
-        prefer_python_files(&mut inputs, &url);
+        inputs = folder::choose(without_skipped(inputs, url, settings.files, skipped), settings, skipped)?;
+    } else if is_pattern {
+        // A pattern such as `corpus/*` also matches a README.
+        let is_unknown = |input: &mut Input| match settings.files {
+            Files::Legacy => !input.has_legacy_name(),
+            _ => matches!(input.kind, InputKind::Data | InputKind::Other) && !probe::has_code(input, settings),
+        };
+        for input in inputs.extract_if(.., is_unknown) {
+            input.check()?;
+            skipped.add(Skip::NoCode, input.display_path());
+        }
     }
     if inputs.is_empty() {
-        let message =
-            if is_pattern { "no object matches" } else { "no object below is a Python, JSON Lines or Parquet file" };
-        return Err(unavailable(message.into()));
+        return Err(if is_pattern {
+            unavailable("no object matches".into())
+        } else {
+            folder::nothing_in(url, skipped)
+        });
     }
     inputs.sort_by(|one, other| one.path.cmp(&other.path));
     Ok(inputs)
+}
+
+/// Removes the objects below the prefix `url` that are hidden or part of an environment.
+fn without_skipped(mut inputs: Vec<Input>, url: &str, files: Files, skipped: &mut Skipped) -> Vec<Input> {
+    let mut left_out = BTreeSet::new();
+    inputs.retain(|input| {
+        let mut ends = input.name.match_indices('/').map(|(at, _)| at).chain([input.name.len()]);
+        let skip = ends.find_map(|end| {
+            let path = &input.name[..end];
+            let skip = folder::skip_by_name(path.rsplit('/').next()?, end < input.name.len(), files)?;
+            Some((skip, format!("{url}{path}")))
+        });
+        skip.map(|skip| left_out.insert(skip)).is_none()
+    });
+    left_out.into_iter().for_each(|(skip, path)| skipped.add(skip, path));
+    inputs
 }
 
 /// The parts of an object's URL.

@@ -1,7 +1,6 @@
 use std::{
     collections::{HashMap, HashSet},
-    io::{self, BufRead, ErrorKind, Read},
-    iter,
+    io, iter,
     sync::Arc,
 };
 
@@ -12,12 +11,12 @@ use serde_json::json;
 use super::{
     CollectProfile, CollectSettings, Input,
     columns::origin,
-    input::{InputKind, decompressed},
     location::SourceLocation,
-    python_file::read_python_file,
     repository::{Repository, RepositoryPath, path_of},
     row::{self, Code},
-    table_rows,
+    settings::Files,
+    source_file,
+    unique_ids::UniqueIds,
 };
 
 /// Rows of one repository are kept until they have this size in total. Each counts as at least [`MIN_ROW_BYTES`].
@@ -59,8 +58,7 @@ pub(super) type Codes = Box<dyn Iterator<Item = Result<LocatedCode, Failure>> + 
 /// Reads the rows and Python files of all inputs. Only one of them is in memory, or with `--collect broad`, some rows of the
 /// same repository. Their size is limited.
 ///
-/// Nothing comes after an error: [`Failure::Unavailable`] if a file cannot be read or has changed, [`Failure::Usage`] if
-/// a Parquet file has no source code.
+/// Nothing comes after an error: [`Failure::Unavailable`] if a file cannot be read or has changed.
 pub(super) fn read_all(
     inputs: Vec<Input>,
     settings: &CollectSettings,
@@ -82,6 +80,7 @@ pub(super) fn read_with(
     let settings = Arc::new(settings.clone());
     let sampling = Arc::clone(&settings);
     let mut has_failed = false;
+    let mut ids = (settings.files != Files::Legacy).then(UniqueIds::default);
     inputs
         .into_iter()
         .flat_map(move |input| {
@@ -89,99 +88,58 @@ pub(super) fn read_with(
             codes.unwrap_or_else(|failure| Box::new(iter::once(Err(failure))))
         })
         .filter(move |code| code.as_ref().map_or(true, |code| code.is_sampled(&sampling)))
+        .map(move |mut code| {
+            if let (Some(ids), Ok(code)) = (&mut ids, &mut code) {
+                ids.apply(code);
+            }
+            code
+        })
         .take_while(move |code| !std::mem::replace(&mut has_failed, code.is_err()))
 }
 
 fn read(input: Input, settings: &Arc<CollectSettings>, repository: Option<&Arc<Repository>>) -> Result<Codes, Failure> {
     input.check()?;
-    let row_settings = Arc::clone(settings);
-    let rows = match input.kind {
-        InputKind::Python => {
-            let repository = repository.map(|it| RepositoryPath { repository: Arc::clone(it), path: path_of(&input) });
-            let location = SourceLocation { file: input.name.clone(), row: None };
-            let code = read_python_file(&input, settings)?;
-            return Ok(Box::new(iter::once(Ok(LocatedCode { location, code, repository }))));
-        }
-        InputKind::JsonLines => {
-            let reader = input.open().and_then(|file| decompressed(file, &input.name));
-            let mut reader = reader.map_err(|error| input.unavailable(&error))?;
-            read_rows(input, move |location| next_json_row(&mut reader, location, &row_settings))
-        }
-        InputKind::Parquet | InputKind::Arrow => {
-            let mut rows = table_rows::open(&input, settings)?;
-            read_rows(input, move |location| {
-                let Some(columns) = rows.next() else { return Ok(None) };
-                location.row = location.row.map(|row| row + 1);
-                Ok(Some(row::parse_columns(columns?, location, &row_settings)))
-            })
-        }
-    };
+    if input.kind.is_source() {
+        let repository = repository.map(|it| RepositoryPath { repository: Arc::clone(it), path: path_of(&input) });
+        let location = SourceLocation { file: input.name.clone(), row: None };
+        let located = move |code| Ok(LocatedCode { location: location.clone(), code, repository: repository.clone() });
+        return Ok(Box::new(source_file::read(&input, settings)?.into_iter().map(located)));
+    }
+    let rows = read_rows(input, Arc::clone(settings));
     Ok(if repository.is_some() { group_rows(rows, settings) } else { rows })
 }
 
-/// Reads a file of rows. `next_row` reads one of them and moves the location forward.
-fn read_rows(
-    input: Input,
-    mut next_row: impl FnMut(&mut SourceLocation) -> io::Result<Option<Code>> + Send + 'static,
-) -> Codes {
+/// Reads a table. If it is damaged, one rejection stands for the rest.
+fn read_rows(input: Input, settings: Arc<CollectSettings>) -> Codes {
+    let mut rows: Box<dyn Iterator<Item = io::Result<tables::Row>> + Send> = match input.open_table(&settings) {
+        Ok(table) => Box::new(table),
+        Err(error) => Box::new(iter::once(Err(error))),
+    };
     let mut location = SourceLocation { file: input.name.clone(), row: Some(0) };
-    let mut is_damaged = false;
     Box::new(iter::from_fn(move || {
-        if is_damaged {
-            return None;
-        }
-        let error = match next_row(&mut location) {
-            Ok(Some(code)) => return Some(Ok(LocatedCode { location: location.clone(), code, repository: None })),
-            Ok(None) => return input.check().err().map(Err),
-            Err(error) => error,
+        let code = match rows.next() {
+            None => return input.check().err().map(Err),
+            Some(Ok(row)) => {
+                location.row = Some(row.number);
+                row::parse(row.columns, &location, &settings)
+            }
+            Some(Err(error)) => {
+                if let Err(failure) = input.check() {
+                    return Some(Err(failure));
+                }
+                let message = match error.kind() {
+                    io::ErrorKind::Unsupported => error.to_string(),
+                    _ if tables::is_damage(&error) => {
+                        format!("the file is damaged, so the rest of it is skipped: {error}")
+                    }
+                    _ => return Some(Err(input.unavailable(&error))),
+                };
+                location.row = location.row.map(|row| row + 1);
+                Err(location.reject(Reason::Unreadable, message, &json!(null)))
+            }
         };
-        if let Err(failure) = input.check() {
-            return Some(Err(failure));
-        }
-        if !is_damage(&error) {
-            return Some(Err(input.unavailable(&error)));
-        }
-        is_damaged = true;
-        let message = format!("the file is damaged, so the rest of it is skipped: {error}");
-        let code = Err(location.reject(Reason::Unreadable, message, &json!(null)));
         Some(Ok(LocatedCode { location: location.clone(), code, repository: None }))
     }))
-}
-
-/// Whether an error means that the file is damaged. Otherwise, reading it failed.
-fn is_damage(error: &io::Error) -> bool {
-    // The zstd decoder reports damage as `Other`.
-    matches!(
-        error.kind(),
-        ErrorKind::InvalidData | ErrorKind::InvalidInput | ErrorKind::UnexpectedEof | ErrorKind::Other
-    )
-}
-
-/// Reads the next line that is not blank.
-fn next_json_row(
-    reader: &mut impl BufRead,
-    location: &mut SourceLocation,
-    settings: &CollectSettings,
-) -> io::Result<Option<Code>> {
-    loop {
-        location.row = location.row.map(|row| row + 1);
-        let mut line = Vec::new();
-        let max_bytes = settings.max_line_bytes;
-        let bytes = reader.by_ref().take(max_bytes.saturating_add(1)).read_until(b'\n', &mut line)? as u64;
-        if bytes == 0 {
-            return Ok(None);
-        }
-        if bytes > max_bytes && !line.ends_with(b"\n") {
-            // The line break does not count.
-            let rest = reader.skip_until(b'\n')?.saturating_sub(1);
-            return Ok(Some(Err(location.reject_too_large(bytes + rest as u64, &line, settings))));
-        }
-        let line = line.strip_suffix(b"\n").unwrap_or(&line);
-        let line = line.strip_prefix(b"\xef\xbb\xbf").filter(|_| location.row == Some(1)).unwrap_or(line);
-        if !line.trim_ascii().is_empty() {
-            return Ok(Some(row::parse_line(line, location, settings)));
-        }
-    }
 }
 
 /// Gives rows access to each other if they follow each other and are from the same repository.

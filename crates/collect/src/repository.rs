@@ -10,7 +10,7 @@ use inputs::calls::CallIndex;
 use python::{AllowedImports, Definition, Module, RepositoryFile};
 use runtime::error::Failure;
 
-use super::{CollectSettings, Input, input::InputKind, projects::Projects, python_file::read_python_file};
+use super::{CollectSettings, Input, input::InputKind, projects::Projects, source_file::read_python_file};
 
 /// Parsed files stay in memory until their sources have this size in total. Then all of them are dropped.
 const MAX_PARSED_BYTES: usize = 64 << 20;

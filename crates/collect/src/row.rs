@@ -1,9 +1,10 @@
 use records::{Meta, RawCode, Rejection, reason::Reason};
-use serde_json::{Map, Value, json};
+use serde_json::{Value, json};
+use tables::{Columns, RowError, type_name};
 
 use super::{
     CollectSettings,
-    columns::name_of,
+    columns::{nested_origin, value_of},
     location::SourceLocation,
     size_limit::{MAX_DEPTH, depth},
 };
@@ -21,40 +22,23 @@ pub(super) fn parse_python_file(bytes: &[u8], location: &SourceLocation, setting
         let record = json!({"id": id, "content": String::from_utf8_lossy(bytes)});
         location.reject(Reason::Unreadable, error, &record)
     })?;
-    let raw = RawCode { id, content: content.into_owned(), import_code: Vec::new(), meta: Meta::new() };
+    of_module(content.into_owned(), location, settings)
+}
+
+/// The raw code of a whole file. Rejects it if a licence is required.
+pub(super) fn of_module(content: String, location: &SourceLocation, settings: &CollectSettings) -> Code {
+    let raw = RawCode { id: location.id(), content, import_code: Vec::new(), meta: Meta::new() };
     with_license(raw, None, location, settings)
 }
 
-/// Converts a line of JSON to raw code, or rejects it.
-pub(super) fn parse_line(line: &[u8], location: &SourceLocation, settings: &CollectSettings) -> Code {
-    let text = std::str::from_utf8(line).map_err(|error| {
-        let message = format!("not UTF-8 at byte {}", error.valid_up_to());
-        location.reject(Reason::Unreadable, message, &String::from_utf8_lossy(line))
+/// Converts a row to raw code. Rejects it if a column has the wrong type or the licence is not accepted.
+pub(super) fn parse(row: Result<Columns, RowError>, location: &SourceLocation, settings: &CollectSettings) -> Code {
+    let columns = row.map_err(|error| match error {
+        RowError::TooLarge { bytes, start } => location.reject_too_large(bytes, &start, settings),
+        RowError::Invalid { message, content } => location.reject(Reason::Unreadable, message, &content),
     })?;
-    let row: Value = serde_json::from_str(text).map_err(|error| {
-        // The parser's message ends with a line number, which is always 1 here.
-        let message = error.to_string();
-        let message = message.split(" at line ").next().unwrap_or_default();
-        let message = format!("not JSON: {message} at column {}", error.column());
-        location.reject(Reason::Unreadable, message, &text)
-    })?;
-    match row {
-        Value::Object(columns) => parse_columns(columns, location, settings),
-        row => {
-            let message = format!("the row is {}, not an object", type_name(&row));
-            Err(location.reject(Reason::Unreadable, message, &row))
-        }
-    }
-}
-
-/// Converts the columns of a row to raw code. Rejects it if a column has the wrong type or the licence is not accepted.
-pub(super) fn parse_columns(
-    columns: Map<String, Value>,
-    location: &SourceLocation,
-    settings: &CollectSettings,
-) -> Code {
     match raw_code(&columns, location, settings) {
-        Ok(raw) => with_license(raw, column(&columns, &settings.license_column), location, settings),
+        Ok(raw) => with_license(raw, value_of(&columns, &settings.license_column), location, settings),
         Err(message) => Err(location.reject(Reason::Unreadable, message, &columns)),
     }
 }
@@ -79,18 +63,8 @@ fn with_license(raw: RawCode, license: Option<&Value>, location: &SourceLocation
     Err(Box::new(Rejection::new(&raw.id, Reason::License, detail, &raw)))
 }
 
-/// The value of a column, which may have another name in the row.
-fn column<'a>(columns: &'a Map<String, Value>, name: &str) -> Option<&'a Value> {
-    let value = |name: &str| columns.get(name).filter(|value| !value.is_null());
-    value(name_of(name, |name| value(name).is_some()))
-}
-
-fn raw_code(
-    columns: &Map<String, Value>,
-    location: &SourceLocation,
-    settings: &CollectSettings,
-) -> Result<RawCode, String> {
-    let column = |name: &str| column(columns, name);
+fn raw_code(columns: &Columns, location: &SourceLocation, settings: &CollectSettings) -> Result<RawCode, String> {
+    let column = |name: &str| value_of(columns, name);
     let wrong_type =
         |name: &str, value: &Value, expected: &str| format!("column `{name}` is {}, not {expected}", type_name(value));
     let content = match column(&settings.content_column) {
@@ -124,12 +98,16 @@ fn raw_code(
     }
     let kept = settings.kept_columns().filter_map(|name| Some((name.to_owned(), columns.get(name)?.clone())));
     let mut meta = kept.collect::<Meta>();
+    for (name, value) in nested_origin(columns).filter(|(_, value)| depth(value) <= MAX_DEPTH) {
+        meta.insert(name.into(), value.clone());
+    }
     // Each sample names the licence for which its row was selected.
     if !settings.licenses.is_empty()
         && let Some(license) = column(&settings.license_column).filter(|value| depth(value) <= MAX_DEPTH)
     {
         meta.entry("license").or_insert_with(|| license.clone());
     }
+    let content = python::standalone(&content, &settings.allowed_imports()).unwrap_or(content);
     Ok(RawCode { id, content, import_code, meta })
 }
 
@@ -137,15 +115,4 @@ fn raw_code(
 fn without_star_coder_header(content: &str) -> &str {
     let has_header = ["<reponame>", "<filename>", "<gh_stars>"].iter().any(|tag| content.starts_with(tag));
     if has_header { content.split_once('\n').map_or("", |(_, code)| code) } else { content }
-}
-
-fn type_name(value: &Value) -> &'static str {
-    match value {
-        Value::Null => "null",
-        Value::Bool(_) => "a boolean",
-        Value::Number(_) => "a number",
-        Value::String(_) => "a string",
-        Value::Array(_) => "a list",
-        Value::Object(_) => "an object",
-    }
 }

@@ -14,7 +14,7 @@ use serde_json::Value;
 
 use super::{CollectProfile, CollectSettings, candidates::Candidate};
 
-const MASK: &str = "<masked>";
+pub(super) const MASK: &str = "<masked>";
 
 /// This many values of a text are also masked where they are repeated. Each takes a pass over the text.
 const MAX_REPEATED_VALUES: usize = 32;

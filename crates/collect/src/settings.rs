@@ -27,8 +27,20 @@ pub enum CollectProfile {
     Reference,
 }
 
+/// Which files of a folder are read.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, clap::ValueEnum)]
+#[serde(rename_all = "kebab-case")]
+pub enum Files {
+    /// Not virtual environments, hidden files, or what `.gitignore` and `.ignore` name
+    Project,
+    /// Those as well
+    All,
+    /// As in version 0.1.0: all files with the extensions that it knew. Rows keep an id that an earlier row has
+    Legacy,
+}
+
 /// The checks that can be switched off, by the reasons that they give for a rejection.
-const SCREENS: [&str; 8] = [
+const SCREENS: [&str; 9] = [
     "all",
     "generator",
     "unwritable_parameter",
@@ -37,6 +49,7 @@ const SCREENS: [&str; 8] = [
     "changed_global",
     "context_too_long",
     "duplicate",
+    "secret",
 ];
 
 /// How raw code is read, and which of its functions are accepted.
@@ -49,7 +62,10 @@ pub struct CollectSettings {
     /// Also accept functions that import these modules, such as `numpy,pandas`. The sandbox's Python must have them
     #[arg(long, value_delimiter = ',', value_name = "MODULE,…", value_parser = module_name)]
     pub imports: Vec<String>,
-    /// Column that contains the Python source code
+    /// Which files of a folder to read
+    #[arg(long, value_enum, default_value_t = Files::Project)]
+    pub files: Files,
+    /// Column that contains the Python source code. `a.b` is the field `b` of the column `a`
     #[arg(long, default_value = "content", value_name = "NAME")]
     pub content_column: String,
     /// Column that contains the id of a row. The default id consists of file name and line
@@ -82,7 +98,7 @@ pub struct CollectSettings {
     /// Reformat the code: four spaces for each level, no comments. Docstrings are kept
     #[arg(long)]
     pub normalize: bool,
-    /// Reject functions that occur in these benchmarks: JSON Lines with the columns of HumanEval, MBPP or a Case2Code
+    /// Reject functions that occur in these benchmarks: tables with the columns of HumanEval, MBPP or a Case2Code
     /// test set
     #[arg(long, value_delimiter = ',', value_name = "FILE,…")]
     pub decontaminate: Vec<PathBuf>,
@@ -97,7 +113,7 @@ pub struct CollectSettings {
     /// Stop after this many collected functions
     #[arg(long, value_name = "N")]
     pub max_functions: Option<u64>,
-    /// Maximum size of a JSON line and of a Python file. Larger ones are rejected
+    /// Maximum size of a row, of a Python file and of the code in a notebook. Larger ones are rejected
     #[arg(long, default_value_t = 8 << 20, value_name = "BYTES")]
     pub max_line_bytes: u64,
     /// Number of threads that parse. It does not change the output [default: number of cores]

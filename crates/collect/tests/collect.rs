@@ -160,10 +160,10 @@ fn wrong_inputs_are_clear_errors() -> TestResult {
     let cases = [
         (folder.path().join("missing.jsonl"), 3),
         (empty, 3),
-        (file("rows.csv")?, 2),
-        (file("rows")?, 2),
-        (file("rows.parquet.gz")?, 2),
-        (file("rows.gz")?, 2),
+        (file("rows.csv")?, 3),
+        (file("rows")?, 3),
+        (file("rows.jsonl")?, 3),
+        (file("rows.gz")?, 3),
         (folder.path().join("part-*.jsonl"), 3),
     ];
     let settings = CollectSettings::default();
@@ -228,17 +228,19 @@ fn parquet_is_read_like_rows() -> TestResult {
     }
     let whole = fs::read(&path)?;
     let damaged = folder.path().join("damaged.parquet");
-    for bytes in [0, 6, whole.len() / 2] {
+    for bytes in [6, whole.len() / 2] {
         fs::write(&damaged, &whole[..bytes])?;
-        let items = collect(&damaged, "source")?;
-        let [Item { outcome: Err(rejection), .. }] = &items[..] else { return Err("not one rejection".into()) };
-        assert!(rejection.reason == Reason::Unreadable && rejection.detail.contains("Parquet"), "{rejection:?}");
+        let failure = collect(&damaged, "source").err().ok_or("nothing is readable")?;
+        assert_eq!(failure.exit_code(), 3, "{failure}");
+        let items: Vec<_> = Collector::new(&[damaged.clone(), path.clone()], &settings("source"))?.collect();
+        let [Ok(Item { outcome: Err(rejection), .. }), rest @ ..] = &items[..] else { return Err("read".into()) };
+        assert_eq!((rejection.reason, rest.len()), (Reason::Unreadable, 200));
     }
     // The end of the file, with its metadata, is intact. The data before it is damaged.
     let mut bytes = whole;
     bytes[200..600].fill(0x55);
     fs::write(&damaged, &bytes)?;
-    let items = collect(&damaged, "source")?;
+    let items: Vec<_> = Collector::new(&[path, damaged], &settings("source"))?.collect::<Result<_, _>>()?;
     let last = items.last().and_then(|item| item.outcome.as_ref().err()).ok_or("no rejection")?;
     assert!(last.reason == Reason::Unreadable && last.detail.contains("damaged"), "{}", last.detail);
     Ok(())
@@ -268,7 +270,7 @@ fn saved_datasets_are_read() -> TestResult {
 #[test]
 fn a_file_without_the_column_is_reported_at_the_start() -> TestResult {
     let folder = tempfile::tempdir()?;
-    for (name, column) in [("part-0.parquet", "content"), ("part-1.parquet", "text")] {
+    for (name, column) in [("part-0.parquet", "content"), ("part-1.parquet", "body")] {
         let code: ArrayRef = Arc::new(StringArray::from(vec!["def f(a):\n    return a\n"]));
         write_parquet(&folder.path().join(name), vec![(column, code)])?;
     }
@@ -401,7 +403,7 @@ fn a_file_that_changes_during_a_run_is_an_error() -> TestResult {
     for name in ["rows.jsonl", "source.py"] {
         let path = folder.path().join(name);
         for change in changes {
-            fs::write(&path, "{}\n")?;
+            fs::write(&path, "{\"content\": \"\"}\n")?;
             let inputs = Input::discover(std::slice::from_ref(&path), &settings)?;
             change(&path)?;
             let found: Result<Vec<Item>, Failure> = Collector::from_inputs(inputs, &settings)?.collect();
@@ -423,7 +425,7 @@ fn a_file_that_changes_during_a_run_is_an_error() -> TestResult {
 
     // The same applies to a file that changes while it is being read.
     let path = folder.path().join("rows.jsonl");
-    fs::write(&path, "{}\n".repeat(1_000_000))?;
+    fs::write(&path, "{\"content\": \"\"}\n".repeat(1_000_000))?;
     let mut items = Collector::new(std::slice::from_ref(&path), &settings)?;
     assert!(items.next().is_some_and(|item| item.is_ok()));
     fs::OpenOptions::new().append(true).open(&path)?.write_all(b"{}\n")?;

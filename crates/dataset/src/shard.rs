@@ -5,7 +5,7 @@ use std::{collections::BTreeMap, path::Path};
 
 use anyhow::Context;
 use records::{
-    ExecutedFunction, Generation, ItemOutcome, Rejection, Sample, WriteMethod,
+    ExecutedFunction, Generation, ItemOutcome, Rejection, Sample, UnreadFiles, WriteMethod,
     reason::{Reason, StageName},
 };
 use runtime::parallel;
@@ -47,6 +47,9 @@ pub struct ShardSummary {
     /// different settings.
     #[serde(default)]
     pub made_by: BTreeMap<String, u64>,
+    /// Input files that could not be read in full.
+    #[serde(default, skip_serializing_if = "UnreadFiles::is_empty")]
+    pub unread: UnreadFiles,
 }
 
 impl ShardSummary {
@@ -67,6 +70,7 @@ impl ShardSummary {
         add_counts(&mut self.rejected, &other.rejected);
         add_counts(&mut self.rejected_by_stage, &other.rejected_by_stage);
         add_counts(&mut self.made_by, &other.made_by);
+        self.unread.merge(&other.unread);
     }
 }
 
@@ -155,6 +159,7 @@ fn assemble_item(outcome: ItemOutcome, assembler: &Assembler) -> (ShardSummary, 
     match &result {
         Ok(samples) => (summary.accepted, summary.samples) = (1, samples.len() as u64),
         Err(rejection) => {
+            summary.unread.add(rejection);
             summary.rejected.insert(rejection.reason, 1);
             summary.rejected_by_stage.insert(rejection.stage, 1);
         }

@@ -7,7 +7,18 @@ use runtime::error::Failure;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-use super::{item, json_lines};
+use super::{
+    item,
+    table::{self, RowKind},
+};
+
+const ROWS: RowKind = RowKind {
+    flag: "--completions",
+    name: "completion (`gen_answer_id`, `completions`)",
+    columns: &["gen_answer_id", "id", "completions"],
+    list_columns: &["completions"],
+    nullable: &["completions"],
+};
 
 /// Stands at the end of an answer that the model did not finish.
 pub const TRUNCATED_MARK: &str = "<|NONSTOP|>";
@@ -54,12 +65,11 @@ pub(super) fn deserialize_answer<'de, D: serde::Deserializer<'de>>(from: D) -> R
 
 /// Reads completions in the order of the file. Also returns the hash of the file.
 pub fn read_completions(path: &Path) -> Result<(Vec<Completion>, String), Failure> {
-    let row_kind = "completion (`gen_answer_id`, `completions`)";
-    let (rows, hash): (Vec<Row>, _) = json_lines::read("--completions", path, row_kind)?;
+    let (rows, hash): (Vec<Row>, _) = table::read(path, &ROWS)?;
     let mut all = Vec::with_capacity(rows.len());
     for (row, Row { gen_answer_id, id, completions }) in (1..).zip(rows) {
         let Some(gen_answer_id) = gen_answer_id.or(id) else {
-            let message = format!("row {row}: not a {row_kind}: missing field `gen_answer_id`");
+            let message = format!("row {row}: not a {}: missing field `gen_answer_id`", ROWS.name);
             return Err(Failure::Usage(format!("--completions {}: {message}", path.display())));
         };
         let texts = match completions {

@@ -5,7 +5,28 @@ use std::{collections::HashSet, path::Path};
 use runtime::error::Failure;
 use serde::{Deserialize, Deserializer};
 
-use super::{json_lines, reward::null_as_default};
+use super::{
+    reward::null_as_default,
+    table::{self, RowKind},
+};
+
+const ITEMS: RowKind = RowKind {
+    flag: "--data",
+    name: "test item",
+    columns: &[
+        "id",
+        "gen_answer_id",
+        "prompt",
+        "func_name",
+        "example_str",
+        "example_outputs",
+        "code",
+        "given",
+        "choosed_example_idx",
+    ],
+    list_columns: &["example_outputs", "choosed_example_idx"],
+    nullable: &[],
+};
 
 /// One row of a test set. Columns that are not listed here are ignored.
 #[derive(Clone, Debug, Deserialize)]
@@ -60,7 +81,7 @@ impl ExpectedOutput {
 
 /// Reads a test set, and checks that ids are unique. Also returns the hash of the file.
 pub fn read_items(path: &Path) -> Result<(Vec<Item>, String), Failure> {
-    let (mut items, hash): (Vec<Item>, _) = json_lines::read("--data", path, "test item")?;
+    let (mut items, hash): (Vec<Item>, _) = table::read(path, &ITEMS)?;
     let usage_error = |message: String| Failure::Usage(format!("--data {}: {message}", path.display()));
     if items.is_empty() {
         return Err(usage_error("holds no test item".into()));

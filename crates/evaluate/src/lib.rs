@@ -34,6 +34,7 @@ pub mod score;
 pub mod serve;
 mod similarity;
 pub mod summary;
+mod table;
 pub mod verdict;
 
 pub use python::equality::DEFAULT_TOLERANCE;

@@ -216,7 +216,7 @@ fn errors_name_the_invalid_row() -> Result {
     let cases = [
         ("", "holds no test item"),
         ("{\"id\": 1}\n", ":1: not a test item: missing field `func_name`"),
-        ("\n[]\n", ":2: not a test item"),
+        ("\n[1]\n", ":2: not a test item"),
     ];
     for (text, expected) in cases {
         let path = scratch.path().join("test.jsonl");

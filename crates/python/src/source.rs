@@ -2,6 +2,8 @@
 
 use std::borrow::Cow;
 
+use encoding_rs::Encoding;
+
 /// The bytes are not Python source code.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum DecodeError {
@@ -33,6 +35,8 @@ pub fn decode(bytes: &[u8]) -> Result<Cow<'_, str>, DecodeError> {
     }
     let text: Option<String> = if let Some(page) = code_page(&name) {
         bytes.iter().map(|byte| page[usize::from(*byte)]).collect()
+    } else if let Some(encoding) = multi_byte_encoding(&name) {
+        encoding.decode_without_bom_handling_and_without_replacement(bytes).map(Cow::into_owned)
     } else {
         return Err(DecodeError::UnsupportedEncoding(declared));
     };
@@ -64,6 +68,23 @@ fn code_page(name: &str) -> Option<Vec<Option<char>>> {
     Some(('\0'..='\x7f').map(Some).chain(upper_half).collect())
 }
 
+/// The encodings of Chinese, Japanese and Korean. A few punctuation marks become other characters than in Python.
+fn multi_byte_encoding(name: &str) -> Option<&'static Encoding> {
+    Some(match name.replace('_', "").as_str() {
+        "gbk" | "cp936" | "ms936" | "936" | "gb2312" | "gb231280" | "euccn" | "chinese" | "gb18030" => {
+            encoding_rs::GB18030
+        }
+        "big5" | "big5tw" | "cp950" | "ms950" | "950" | "big5hkscs" | "hkscs" => encoding_rs::BIG5,
+        "shiftjis" | "sjis" | "cp932" | "ms932" | "932" | "mskanji" | "windows31j" => encoding_rs::SHIFT_JIS,
+        "eucjp" | "ujis" => encoding_rs::EUC_JP,
+        "iso2022jp" => encoding_rs::ISO_2022_JP,
+        "euckr" | "cp949" | "ms949" | "949" | "uhc" | "korean" | "ksc5601" | "ksc56011987" | "ksx1001" => {
+            encoding_rs::EUC_KR
+        }
+        _ => return None,
+    })
+}
+
 /// The encoding after `coding:` or `coding=` in a comment.
 pub(super) fn encoding_in_comment(line: &[u8]) -> Option<String> {
     let line = String::from_utf8_lossy(line.trim_ascii());
@@ -85,6 +106,9 @@ mod tests {
             (b"\r# the coding is coding: iso-8859-15\r\xa4", Some('€')),
             (b"# coding: cp437\n\x80", Some('Ç')),
             (b"# coding: KOI8-R\n\xd1", Some('я')),
+            (b"# coding: GBK\n\xd6\xd0", Some('中')),
+            (b"# coding: shift_jis\n\x95\x5c", Some('表')),
+            (b"# coding: euc-kr\n\xc7\xd1", Some('한')),
             (b"a = 1\n# coding: latin-1\n\xc3\xa9", Some('é')),
             (b"# coding: cp1252\n\x81", None),
             (b"\xff\xfea\0", None),

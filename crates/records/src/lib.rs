@@ -18,6 +18,7 @@ pub mod reason;
 mod record;
 mod rejection;
 mod sample;
+mod unread;
 
 pub use evaluation::{
     CallStyle, EvaluationAnswer, EvaluationRequest, ExampleCall, ExecutionEnvironment, RepeatedRun, RunMode, RunResult,
@@ -31,3 +32,4 @@ pub use outcome::ItemOutcome;
 pub use record::{MessageBody, Record, RecordType};
 pub use rejection::{FlagCounts, Rejection};
 pub use sample::{Example, Measures, Sample, text_or_messages};
+pub use unread::UnreadFiles;

@@ -138,7 +138,7 @@ impl Server {
             Refusal::Invalid(StatusCode::PAYLOAD_TOO_LARGE, message)
         })?;
         let message = serde_json::from_slice(&body)
-            .or_else(|error| serde_json::from_slice(&crate::json_lines::replace_lone_surrogates(&body).ok_or(error)?))
+            .or_else(|error| serde_json::from_slice(&tables::replace_lone_surrogates(&body).ok_or(error)?))
             .map_err(|error| Refusal::invalid(format!("no JSON: {error}")))?;
         drop(body);
         work(message).await

@@ -273,7 +273,8 @@ impl Graph {
     fn type_of_collection(&mut self, value: Value, kind: Kind, depth: usize) -> Type {
         let count = self.item_count(value);
         let is_iterated = self.facts(value).parts.contains_key(&Part::Element);
-        if !is_iterated && (1..=MAX_RECORD_ITEMS).contains(&count) {
+        // Who reads only the first item usually gets more than one.
+        if !is_iterated && (2..=MAX_RECORD_ITEMS).contains(&count) {
             return Type::Tuple((0..).take(count).map(|at| *self.type_of_part(value, Part::Item(at), depth)).collect());
         }
         let common = self.part(value, Part::Element);

@@ -63,6 +63,23 @@ impl Literal {
         Self::Code { pieces, values: inner.into_iter().map(read).collect() }
     }
 
+    /// The value as JSON. Returns `None` if JSON has no such value.
+    pub fn to_json(&self) -> Option<serde_json::Value> {
+        Some(match self {
+            Self::None => serde_json::Value::Null,
+            Self::Bool(value) => (*value).into(),
+            Self::Int(value) => (*value).into(),
+            Self::Float(value) => (*value).into(),
+            Self::Str(value) => value.as_str().into(),
+            Self::List(items) | Self::Tuple(items) => items.iter().map(Self::to_json).collect::<Option<_>>()?,
+            Self::Dict(items) => {
+                let entry = |(key, value): &(Self, Self)| Some((key.to_json()?.as_str()?.to_owned(), value.to_json()?));
+                serde_json::Value::Object(items.iter().map(entry).collect::<Option<_>>()?)
+            }
+            _ => return None,
+        })
+    }
+
     /// Passes this value and all values inside it to `visit`.
     pub fn walk<'a>(&'a self, visit: &mut impl FnMut(&'a Self)) {
         visit(self);

@@ -1,0 +1,146 @@
+//! Chooses the files of a folder, as ripgrep and ruff do.
+
+use std::{
+    collections::HashSet,
+    fs,
+    path::{Path, PathBuf},
+};
+
+use ignore::WalkBuilder;
+use runtime::{error::Failure, output_folder::is_written_by_us, parallel};
+
+use super::{
+    CollectSettings, Input,
+    discover::name,
+    input::InputKind,
+    probe,
+    settings::Files,
+    skipped::{Skip, Skipped},
+};
+
+/// Folders with other people's code, or with copies of the project's.
+const ENVIRONMENTS: [&str; 6] = ["site-packages", "dist-packages", "__pypackages__", "node_modules", "_build", "dist"];
+/// A folder with one of these entries is a virtual environment.
+const ENVIRONMENT_MARKS: [&str; 2] = ["pyvenv.cfg", "conda-meta"];
+/// Nobody expects these to be read, so they are not reported.
+const UNMENTIONED: [&str; 4] = [".git", ".gitattributes", ".gitignore", "__pycache__"];
+
+/// Lists the inputs in a local folder. Their names are relative to it.
+pub(super) fn inputs(root: &Path, settings: &CollectSettings, skipped: &mut Skipped) -> Result<Vec<Input>, Failure> {
+    let mut noted = Skipped::default();
+    // People often ignore a whole corpus, with `data/*` or `*.parquet`. If they name its folder, it is meant.
+    for uses_ignore_files in [true, false] {
+        noted = skipped.clone();
+        let files = walk(root, settings.files, uses_ignore_files, &mut noted)?;
+        let inputs = choose(files, settings, &mut noted)?;
+        if !inputs.is_empty() {
+            *skipped = noted;
+            return Ok(inputs);
+        }
+    }
+    Err(nothing_in(&root.display().to_string(), &noted))
+}
+
+pub(super) fn nothing_in(folder: &str, skipped: &Skipped) -> Failure {
+    let notes: String = skipped.lines().map(|line| format!("\n  {line}")).collect();
+    Failure::Unavailable(format!("input {folder}: it has no Python file, notebook or table with source code{notes}"))
+}
+
+/// Why an entry with this name is not read, unless it is an argument.
+pub(super) fn skip_by_name(name: &str, is_folder: bool, files: Files) -> Option<Skip> {
+    match files {
+        Files::Project if is_folder && ENVIRONMENTS.contains(&name) => Some(Skip::Environment),
+        Files::Project if name.starts_with('.') || name == "__MACOSX" => Some(Skip::Ignored),
+        _ => None,
+    }
+}
+
+fn skip_of(path: &Path, is_folder: bool, files: Files) -> Option<Skip> {
+    if is_folder && is_written_by_us(path) {
+        Some(Skip::Output)
+    } else if is_folder && files == Files::Project && ENVIRONMENT_MARKS.iter().any(|mark| path.join(mark).exists()) {
+        Some(Skip::Environment)
+    } else {
+        skip_by_name(&path.file_name()?.to_string_lossy(), is_folder, files)
+    }
+}
+
+/// All files below `root` that are not skipped. Links to folders are not followed, as they may be circular.
+fn walk(root: &Path, files: Files, uses_ignore_files: bool, skipped: &mut Skipped) -> Result<Vec<Input>, Failure> {
+    let unavailable =
+        |error: &dyn std::fmt::Display| Failure::Unavailable(format!("input {}: {error}", root.display()));
+    let ignores = uses_ignore_files && files == Files::Project;
+    let is_in_git = fs::canonicalize(root).is_ok_and(|root| root.ancestors().any(|it| it.join(".git").exists()));
+    // The user's global rules stay off, so that every machine reads the same files.
+    let mut walk = WalkBuilder::new(root);
+    walk.standard_filters(false).ignore(ignores).git_ignore(ignores).git_exclude(ignores);
+    walk.parents(ignores && is_in_git).require_git(is_in_git).sort_by_file_name(Ord::cmp);
+    walk.filter_entry(move |entry| {
+        skip_of(entry.path(), entry.file_type().is_some_and(|it| it.is_dir()), files).is_none()
+    });
+    let (mut inputs, mut folders, mut visited) = (Vec::new(), Vec::new(), HashSet::new());
+    for entry in walk.build() {
+        let entry = match entry {
+            Ok(entry) => entry,
+            // A bad pattern in an ignore file costs only itself.
+            Err(error) if error.io_error().is_none() => continue,
+            Err(error) => return Err(unavailable(&error)),
+        };
+        let (path, metadata) = (entry.path().to_owned(), fs::metadata(entry.path()).ok());
+        visited.insert(path.clone());
+        if entry.depth() == 0 || entry.file_type().is_some_and(|it| it.is_dir()) {
+            folders.push(path);
+        } else if metadata.as_ref().is_none_or(fs::Metadata::is_file) {
+            let name = name(path.strip_prefix(root).unwrap_or(&path));
+            inputs.push(Input::local(path, name, metadata.as_ref()));
+        } else {
+            skipped.add(Skip::Link, name(&path));
+        }
+    }
+    // The walk does not say what it leaves out.
+    for folder in folders {
+        let entries = fs::read_dir(folder).map_err(|error| unavailable(&error))?.flatten();
+        let mut left_out: Vec<PathBuf> = entries.map(|it| it.path()).filter(|it| !visited.contains(it)).collect();
+        left_out.sort();
+        for path in left_out.iter().filter(|path| !UNMENTIONED.iter().any(|name| path.ends_with(name))) {
+            skipped.add(skip_of(path, path.is_dir(), files).unwrap_or(Skip::Ignored), name(path));
+        }
+    }
+    Ok(inputs)
+}
+
+/// Takes the notebooks among the files of a folder, and its Python files or else its tables.
+pub(super) fn choose(
+    mut found: Vec<Input>,
+    settings: &CollectSettings,
+    skipped: &mut Skipped,
+) -> Result<Vec<Input>, Failure> {
+    found.sort_by(|one, other| one.path.cmp(&other.path));
+    let is_unknown = |input: &Input| settings.files == Files::Legacy && !input.has_legacy_name();
+    let has_python = found.iter().any(|input| input.kind == InputKind::Python && !is_unknown(input));
+    let skip_of = |input: &Input| match input.kind {
+        _ if is_unknown(input) => Some(Skip::NoCode),
+        InputKind::Python | InputKind::Notebook => None,
+        InputKind::Rows | InputKind::Data if has_python => Some(Skip::BesidePython),
+        // The library `datasets` puts results of its own beside the data.
+        InputKind::Rows if input.file_name().starts_with("cache-") && input.name.ends_with(".arrow") => {
+            Some(Skip::NoCode)
+        }
+        InputKind::Rows => None,
+        InputKind::Data | InputKind::Other => (has_python || !probe::has_code(input, settings)).then_some(Skip::NoCode),
+    };
+    let (mut inputs, mut found) = (Vec::new(), found.into_iter());
+    let take = |(skip, input): (Option<Skip>, Input)| {
+        match skip {
+            Some(skip) => {
+                // A store that fails must not look like a file without code.
+                input.object.as_ref().map_or(Ok(()), |_| input.check())?;
+                skipped.add(skip, input.display_path());
+            }
+            None => inputs.push(input),
+        }
+        Ok::<(), Failure>(())
+    };
+    parallel::for_each_in_order(|| found.next(), |input| (skip_of(&input), input), take)?;
+    Ok(inputs)
+}

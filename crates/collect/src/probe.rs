@@ -1,0 +1,119 @@
+//! Looks into the input files, so that a wrong column or an unreadable input is reported before the run starts.
+
+use runtime::{error::Failure, parallel};
+use tables::{RowError, type_name};
+
+use super::{
+    CollectSettings, Input,
+    columns::{name_of, value_of},
+    input::InputKind,
+    skipped::{Skip, Skipped},
+    source_file,
+};
+
+/// A table has no source code if this many rows have none.
+const PROBED_ROWS: usize = 10_000;
+
+enum Problem {
+    /// What is wrong with the column. With `is_certain`, the header shows it.
+    Column {
+        message: String,
+        is_certain: bool,
+    },
+    Unreadable(String),
+    Empty,
+}
+
+/// Whether a file whose name does not tell is a table with source code, or a pointer to one.
+pub(super) fn has_code(input: &Input, settings: &CollectSettings) -> bool {
+    match input.open_table(settings) {
+        // Any text can be read as CSV.
+        Ok(table) if input.kind == InputKind::Other && table.header.is_some() && !table.is_typed => false,
+        Ok(table) => check_table(table, settings).is_ok(),
+        Err(_) => input.kind == InputKind::Data && input.is_lfs_pointer(),
+    }
+}
+
+/// # Errors
+/// A table lacks the column with the source code, or no file has anything readable.
+pub(super) fn check(inputs: &[Input], settings: &CollectSettings, skipped: &mut Skipped) -> Result<(), Failure> {
+    let (mut is_readable, mut first_failure) = (inputs.iter().any(Input::is_stdin), None);
+    let mut tables = inputs.iter().filter(|input| !input.kind.is_source() && !input.is_stdin());
+    let probe = |input| (input, probe_table(input, settings));
+    parallel::for_each_in_order(
+        || tables.next(),
+        probe,
+        |(input, probed): (&Input, _)| {
+            let usage = |message| Failure::Usage(format!("input {}: {message}", input.path.display()));
+            match probed? {
+                Ok(()) => is_readable = true,
+                Err(Problem::Column { message, is_certain }) if is_certain || input.kind != InputKind::Rows => {
+                    return Err(usage(message));
+                }
+                Err(Problem::Unreadable(message)) if input.kind == InputKind::Other => return Err(usage(message)),
+                Err(Problem::Empty) => {
+                    skipped.add(Skip::Empty, input.display_path());
+                    first_failure.get_or_insert(input.unavailable(&"it has no rows"));
+                }
+                // Beside readable files, these become rejections.
+                Err(Problem::Column { message, .. }) => _ = first_failure.get_or_insert(usage(message)),
+                Err(Problem::Unreadable(message)) => _ = first_failure.get_or_insert(input.unavailable(&message)),
+            }
+            Ok(())
+        },
+    )?;
+    for input in inputs.iter().filter(|input| input.kind.is_source()) {
+        if is_readable {
+            break;
+        }
+        match source_file::unreadable(input, settings)? {
+            Some(detail) => _ = first_failure.get_or_insert(Failure::Unavailable(format!("input {detail}"))),
+            None => is_readable = true,
+        }
+    }
+    first_failure.filter(|_| !is_readable).map_or(Ok(()), Err)
+}
+
+fn probe_table(input: &Input, settings: &CollectSettings) -> Result<Result<(), Problem>, Failure> {
+    let probed = match input.open_table(settings) {
+        Ok(table) => check_table(table, settings),
+        Err(error) if tables::is_damage(&error) => Err(Problem::Unreadable(error.to_string())),
+        Err(error) => return Err(input.check().err().unwrap_or_else(|| input.unavailable(&error))),
+    };
+    input.check().map(|()| probed)
+}
+
+fn check_table(table: tables::Table, settings: &CollectSettings) -> Result<(), Problem> {
+    let (content, is_typed) = (settings.content_column.as_str(), table.is_typed);
+    let missing = |names: Vec<String>| Problem::Column {
+        message: format!(
+            "no column `{content}`, only {:.300}; leave this file out, or set --content-column",
+            names.join(", ")
+        ),
+        is_certain: is_typed,
+    };
+    if let Some(header) = &table.header
+        && !table.lists(name_of(content, |name| table.lists(name)))
+    {
+        return Err(missing(header.clone()));
+    }
+    let (mut problem, has_header) = (None, table.header.is_some());
+    for row in table.take(PROBED_ROWS) {
+        let found = match row.map(|row| row.columns) {
+            Ok(Ok(columns)) => match value_of(&columns, content) {
+                Some(value) if value.is_string() => return Ok(()),
+                Some(value) => {
+                    let message = format!("column `{content}` contains {}, not text", type_name(value));
+                    Problem::Column { message, is_certain: is_typed }
+                }
+                None if has_header => Problem::Unreadable(format!("column `{content}` is empty")),
+                None => missing(columns.into_iter().map(|(name, _)| name).collect()),
+            },
+            Ok(Err(RowError::TooLarge { .. })) => return Ok(()),
+            Ok(Err(error)) => Problem::Unreadable(format!("no row can be read: {error}")),
+            Err(error) => Problem::Unreadable(format!("the file is damaged: {error}")),
+        };
+        problem.get_or_insert(found);
+    }
+    Err(problem.unwrap_or(Problem::Empty))
+}

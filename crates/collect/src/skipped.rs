@@ -1,0 +1,57 @@
+//! Remembers what the input folders contain but a run does not read, for its summary.
+
+use std::collections::BTreeMap;
+
+/// A summary names this many files for each reason.
+const NAMED_FILES: usize = 10;
+
+/// Why a file or folder is not read.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Skip {
+    Environment,
+    Ignored,
+    Output,
+    BesidePython,
+    Link,
+    NoCode,
+    Empty,
+}
+
+impl Skip {
+    fn description(self) -> &'static str {
+        match self {
+            Self::Environment => "virtual environments, installed packages and builds (name them, or use --files all)",
+            Self::Ignored => "hidden or ignored (name them, or use --files all)",
+            Self::Output => "written by case2code",
+            Self::BesidePython => "data files beside Python files (name them to read them)",
+            Self::Empty => "tables without rows",
+            Self::Link => "links to folders, pipes and devices",
+            Self::NoCode => "neither Python, nor notebooks, nor tables with source code (see --content-column)",
+        }
+    }
+}
+
+/// Files and folders that are not read: how many for each reason, and the first names.
+#[derive(Clone, Debug, Default)]
+pub struct Skipped(BTreeMap<Skip, (usize, Vec<String>)>);
+
+impl Skipped {
+    pub(super) fn add(&mut self, reason: Skip, path: String) {
+        let (count, paths) = self.0.entry(reason).or_default();
+        *count += 1;
+        paths.extend((paths.len() < NAMED_FILES).then_some(path));
+    }
+
+    /// One line for each reason.
+    pub fn lines(&self) -> impl Iterator<Item = String> {
+        self.0.iter().map(|(reason, (count, paths))| {
+            let more = if *count > paths.len() { format!(" and {} more", count - paths.len()) } else { String::new() };
+            format!("skipped, {}: {}{more}", reason.description(), paths.join(", "))
+        })
+    }
+
+    /// Prints the lines to the terminal.
+    pub fn print(&self) {
+        self.lines().for_each(|line| runtime::print_note!("{line}"));
+    }
+}

@@ -1,0 +1,68 @@
+//! Reads test sets and completions. Every row must be valid, because skipping one would change what is evaluated.
+
+use std::{
+    fmt::Display,
+    fs::File,
+    io::{self, Read, Seek},
+    path::Path,
+};
+
+use runtime::error::Failure;
+use serde::de::DeserializeOwned;
+use serde_json::Value;
+use tables::{Options, Row};
+
+/// What the rows of a table are.
+pub(crate) struct RowKind {
+    /// The flag that names the file, and the name of a row. Both are for errors.
+    pub flag: &'static str,
+    pub name: &'static str,
+    pub columns: &'static [&'static str],
+    pub list_columns: &'static [&'static str],
+    /// An empty cell in these columns is `null`, not a missing field.
+    pub nullable: &'static [&'static str],
+}
+
+/// Reads all rows of a file, or of stdin for `-`. Also returns the BLAKE3 hash of the bytes.
+pub(crate) fn read<T: DeserializeOwned>(path: &Path, kind: &RowKind) -> Result<(Vec<T>, String), Failure> {
+    let (rows, hash) = rows(path, kind)?;
+    Ok((rows.collect::<Result<_, _>>()?, hash))
+}
+
+/// Like [`read`], but only one row is in memory at a time.
+pub(crate) fn rows<T: DeserializeOwned>(
+    path: &Path,
+    kind: &RowKind,
+) -> Result<(impl Iterator<Item = Result<T, Failure>>, String), Failure> {
+    let usage_error =
+        move |at: &str, error: &dyn Display| Failure::Usage(format!("{} {}{at}: {error}", kind.flag, path.display()));
+    let options = Options { list_columns: kind.list_columns, ..Options::new(kind.columns) };
+    let opened = hashed(path).and_then(|(file, hash)| Ok((tables::open(file, &options)?, hash)));
+    let (table, hash) = opened.map_err(|error| usage_error("", &error))?;
+    let nullable: Vec<&str> = kind.nullable.iter().copied().filter(|name| table.lists(name)).collect();
+    let rows = table.map(move |row| {
+        let Row { number, columns } = row.map_err(|error| usage_error("", &error))?;
+        let invalid =
+            |error: &dyn Display| usage_error(&format!(":{number}"), &format!("not a {}: {error}", kind.name));
+        let mut columns = columns.map_err(|error| invalid(&error))?;
+        nullable.iter().for_each(|name| _ = columns.entry(*name).or_insert(Value::Null));
+        serde_path_to_error::deserialize(Value::Object(columns)).map_err(|error| invalid(&error))
+    });
+    Ok((rows, hash))
+}
+
+/// Opens a file and hashes it. What comes from a pipe is copied first.
+fn hashed(path: &Path) -> io::Result<(File, String)> {
+    let copy = |from: &mut dyn Read| {
+        let mut file = tempfile::tempfile()?;
+        io::copy(from, &mut file).and_then(|_| file.rewind()).map(|()| file)
+    };
+    let mut file = match path {
+        _ if path == Path::new("-") => copy(&mut io::stdin())?,
+        _ if path.is_file() => File::open(path)?,
+        _ => copy(&mut File::open(path)?)?,
+    };
+    let hash = blake3::Hasher::new().update_reader(&file)?.finalize().to_hex().to_string();
+    file.rewind()?;
+    Ok((file, hash))
+}

@@ -1,0 +1,59 @@
+//! Turns the code cells of a notebook into plain Python.
+
+use crate::{SyntaxError, normalize, with_module};
+
+/// After these cell magics, the cell is still Python.
+const PYTHON_CELL_MAGICS: [&str; 6] = ["time", "timeit", "capture", "prun", "file", "writefile"];
+
+/// The source of a cell without IPython's commands. Empty if the cell is in another language.
+///
+/// # Errors
+/// The cell is not valid Python.
+pub fn cell_source(cell: &str) -> Result<String, SyntaxError> {
+    let cell = normalize(cell);
+    if let Some(magic) = cell.trim_start().strip_prefix("%%").and_then(|rest| rest.split_whitespace().next())
+        && !PYTHON_CELL_MAGICS.contains(&magic)
+    {
+        return Ok(String::new());
+    }
+    let mut lines: Vec<String> = cell.lines().map(str::to_owned).collect();
+    // A line that looks like a command may be part of a text or an expression. So only syntax errors are replaced.
+    loop {
+        let source = lines.join("\n") + "\n";
+        let Err(error) = with_module(&source, |_| ()) else { return Ok(source) };
+        let line = error.line.and_then(|line| lines.get_mut((line as usize).checked_sub(1)?));
+        match line.and_then(|line| Some((without_command(line)?, line))) {
+            Some((plain, line)) => *line = plain,
+            None => return Err(error),
+        }
+    }
+}
+
+/// Returns `None` if the line has no command.
+fn without_command(line: &str) -> Option<String> {
+    let code = line.trim();
+    let indent = &line[..line.len() - line.trim_start().len()];
+    let is_assigned = code.split_once('=').is_some_and(|(_, value)| value.trim_start().starts_with(['%', '!']));
+    let is_bare = code.split_once(' ').is_some_and(|(name, _)| ["pip", "conda", "cd", "ls"].contains(&name));
+    (code.starts_with(['%', '!', '?']) || code.ends_with('?') || is_assigned || is_bare)
+        .then(|| format!("{indent}pass"))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::cell_source;
+
+    #[test]
+    fn commands_are_removed() {
+        let cases = [
+            ("%matplotlib inline\n!pip install x\nimport re", Some("pass\npass\nimport re\n")),
+            ("if a:\n    files = !ls\nlen?", Some("if a:\n    pass\npass\n")),
+            ("%%time\na = (7\n  % 2)", Some("pass\na = (7\n  % 2)\n")),
+            ("%%bash\necho a b", Some("")),
+            ("def f(:", None),
+        ];
+        for (cell, expected) in cases {
+            assert_eq!(cell_source(cell).ok().as_deref(), expected, "{cell}");
+        }
+    }
+}

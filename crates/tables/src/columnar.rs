@@ -1,0 +1,168 @@
+//! Reads Parquet and Arrow.
+
+use std::{
+    fmt::Display,
+    io::{self, Read},
+    iter,
+    panic::{AssertUnwindSafe, catch_unwind},
+    sync::Arc,
+};
+
+use arrow_array::{Array, ArrayRef, RecordBatch, cast::AsArray};
+use arrow_cast::cast;
+use arrow_ipc::reader::StreamReader;
+use arrow_json::writer::{EncoderOptions, make_encoder};
+use arrow_schema::{ArrowError, DataType, Field, FieldRef, Schema};
+use parquet::{
+    arrow::{
+        ProjectionMask,
+        arrow_reader::{ArrowReaderMetadata, ArrowReaderOptions, ParquetRecordBatchReaderBuilder},
+    },
+    file::reader::ChunkReader,
+};
+
+use crate::{Columns, Options, Row, RowError, Table, columns::is_wanted};
+
+/// Rows that are decoded at a time: as many as fill [`BATCH_BYTES`] on average, and at most [`MAX_BATCH_ROWS`].
+const BATCH_BYTES: i64 = 8 << 20;
+const MAX_BATCH_ROWS: i64 = 64;
+
+pub(crate) fn parquet(file: impl ChunkReader + 'static, options: &Options) -> io::Result<Table> {
+    let (schema, batches) = guarded(|| {
+        let metadata = ArrowReaderMetadata::load(&file, ArrowReaderOptions::new())?;
+        // Views point into the decoded page. A long text that many rows repeat is then in memory only once.
+        let fields = metadata.schema().fields().iter().map(|field| with_types(field, &as_view));
+        let views = ArrowReaderOptions::new().with_schema(Arc::new(Schema::new(fields.collect::<Vec<_>>())));
+        let metadata = ArrowReaderMetadata::try_new(Arc::clone(metadata.metadata()), views).unwrap_or(metadata);
+        let groups = metadata.metadata().row_groups().iter();
+        let row_bytes = groups.map(|group| group.total_byte_size() / group.num_rows().max(1)).max().unwrap_or(0);
+        let batch_rows = (BATCH_BYTES / row_bytes.max(1)).clamp(1, MAX_BATCH_ROWS) as usize;
+        let schema = Arc::clone(metadata.schema());
+        let mask = ProjectionMask::roots(metadata.parquet_schema(), needed(&schema, options));
+        let builder = ParquetRecordBatchReaderBuilder::new_with_metadata(file, metadata);
+        Ok((schema, builder.with_projection(mask).with_batch_size(batch_rows).build()?))
+    })?;
+    Ok(table(&schema, batches, options))
+}
+
+pub(crate) fn arrow(stream: impl Read + Send + 'static, options: &Options) -> io::Result<Table> {
+    let batches = guarded(|| StreamReader::try_new(stream, None))?;
+    let schema = batches.schema();
+    let needed = needed(&schema, options);
+    Ok(table(&schema, batches.map(move |batch| batch?.project(&needed)), options))
+}
+
+/// The libraries panic at some kinds of damage.
+fn guarded<T>(read: impl FnOnce() -> Result<T, ArrowError>) -> io::Result<T> {
+    let damaged = |error: &dyn Display| {
+        io::Error::new(io::ErrorKind::InvalidData, format!("not readable as Parquet or Arrow: {error}"))
+    };
+    catch_unwind(AssertUnwindSafe(read)).map_err(|_| damaged(&"its metadata is damaged"))?.map_err(|it| damaged(&it))
+}
+
+fn needed(schema: &Schema, options: &Options) -> Vec<usize> {
+    (0..schema.fields().len()).filter(|at| is_wanted(schema.field(*at).name(), &options.columns)).collect()
+}
+
+fn table(
+    schema: &Schema,
+    mut batches: impl Iterator<Item = Result<RecordBatch, ArrowError>> + Send + 'static,
+    options: &Options,
+) -> Table {
+    let header = schema.fields().iter().map(|field| field.name().clone()).collect();
+    let (mut batch, mut rest, mut number, max_bytes) = (Vec::new(), 0..0, 0, options.max_row_bytes);
+    let mut next_row = move || loop {
+        if let Some(at) = rest.next() {
+            number += 1;
+            return Ok(Some(Row { number, columns: columns_of(&batch, at, max_bytes)? }));
+        }
+        let Some(next) = batches.next().transpose()? else { return Ok(None) };
+        (batch, rest) = (for_json(&next)?, 0..next.num_rows());
+    };
+    let rows = iter::from_fn(move || guarded(&mut next_row).transpose());
+    Table { is_typed: true, ..Table::new(Some(header), Box::new(rows), options) }
+}
+
+/// Applies `change` to the type of a field, and to all types inside it.
+fn with_types(field: &Field, change: &impl Fn(DataType) -> DataType) -> FieldRef {
+    let inside = |field: &FieldRef| with_types(field, change);
+    let kind = match field.data_type() {
+        DataType::Struct(fields) => DataType::Struct(fields.iter().map(inside).collect()),
+        DataType::List(item) => DataType::List(inside(item)),
+        DataType::LargeList(item) => DataType::LargeList(inside(item)),
+        DataType::FixedSizeList(item, length) => DataType::FixedSizeList(inside(item), *length),
+        DataType::Map(entries, is_sorted) => DataType::Map(inside(entries), *is_sorted),
+        other => other.clone(),
+    };
+    Arc::new(field.clone().with_data_type(change(kind)))
+}
+
+fn as_view(kind: DataType) -> DataType {
+    if matches!(kind, DataType::Utf8 | DataType::LargeUtf8) { DataType::Utf8View } else { kind }
+}
+
+/// The writer of JSON supports time zones only as offsets, and only texts as keys.
+fn as_json(kind: DataType) -> DataType {
+    match kind {
+        DataType::Timestamp(unit, Some(_)) => DataType::Timestamp(unit, Some("+00:00".into())),
+        DataType::Map(entries, is_sorted) => {
+            let mut entries = entries.as_ref().clone();
+            if let DataType::Struct(fields) = entries.data_type()
+                && let [key, value] = &fields[..]
+            {
+                let key = Arc::new(key.as_ref().clone().with_data_type(DataType::Utf8));
+                entries.set_data_type(DataType::Struct([key, Arc::clone(value)].into_iter().collect()));
+            }
+            DataType::Map(Arc::new(entries), is_sorted)
+        }
+        other => other,
+    }
+}
+
+fn for_json(batch: &RecordBatch) -> Result<Vec<(FieldRef, ArrayRef)>, ArrowError> {
+    let fields = batch.schema_ref().fields().iter().map(|field| with_types(field, &as_json));
+    let columns = fields.zip(batch.columns());
+    columns.map(|(field, column)| cast(column, field.data_type()).map(|column| (field, column))).collect()
+}
+
+fn text_at(column: &dyn Array, at: usize) -> Option<&str> {
+    let plain = || column.as_string_opt::<i32>().map(|texts| texts.value(at));
+    let large = || column.as_string_opt::<i64>().map(|texts| texts.value(at));
+    column.as_string_view_opt().map(|texts| texts.value(at)).or_else(plain).or_else(large)
+}
+
+fn columns_of(
+    batch: &[(FieldRef, ArrayRef)],
+    at: usize,
+    max_bytes: u64,
+) -> Result<Result<Columns, RowError>, ArrowError> {
+    let cells = || batch.iter().filter(|(_, column)| column.is_valid(at) && !column.data_type().is_null());
+    let texts = || cells().filter_map(|(_, column)| text_at(column, at));
+    let mut bytes = texts().map(|text| text.len() as u64).sum();
+    if bytes > max_bytes {
+        let longest = texts().max_by_key(|text| text.len()).unwrap_or_default();
+        return Ok(Err(RowError::too_large(bytes, longest.as_bytes())));
+    }
+    let (mut columns, options) = (Columns::new(), EncoderOptions::default());
+    for (field, column) in cells() {
+        let value = match text_at(column, at) {
+            Some(text) => text.into(),
+            None => {
+                let mut json = Vec::new();
+                make_encoder(field, column, &options)?.encode(at, &mut json);
+                bytes += json.len() as u64;
+                if bytes > max_bytes {
+                    return Ok(Err(RowError::too_large(bytes, &json)));
+                }
+                match serde_json::from_slice(&json) {
+                    Ok(value) => value,
+                    Err(error) => {
+                        return Ok(Err(RowError::invalid(format!("column `{}`: {error}", field.name()), &json)));
+                    }
+                }
+            }
+        };
+        columns.insert(field.name().clone(), value);
+    }
+    Ok(Ok(columns))
+}

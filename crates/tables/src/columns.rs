@@ -1,0 +1,48 @@
+//! Matches the columns of a file with those that the caller wants.
+
+use serde_json::Value;
+
+use crate::Columns;
+
+fn is_same(column: &str, wanted: &str) -> bool {
+    column.trim().eq_ignore_ascii_case(wanted)
+}
+
+/// Whether `column` is the wanted one, or may have it as a field.
+pub(crate) fn holds(column: &str, wanted: &str) -> bool {
+    is_same(column, wanted) || wanted.split_once('.').is_some_and(|(outer, _)| is_same(column, outer))
+}
+
+pub(crate) fn is_wanted(column: &str, wanted: &[String]) -> bool {
+    wanted.iter().any(|name| holds(column, name))
+}
+
+/// Adds the wanted columns that the row spells differently, or has inside another column.
+pub(crate) fn add_wanted(columns: &mut Columns, wanted: &[String]) {
+    for name in wanted {
+        if !columns.contains_key(name)
+            && let Some(value) = find(columns, name)
+        {
+            columns.insert(name.clone(), value);
+        }
+    }
+}
+
+fn find(columns: &Columns, name: &str) -> Option<Value> {
+    let get = |name: &str| columns.iter().find(|(column, _)| is_same(column, name)).map(|(_, value)| value);
+    get(name).cloned().or_else(|| {
+        let (outer, inner) = name.split_once('.')?;
+        match get(outer)? {
+            Value::Object(fields) => find(fields, inner),
+            // CSV, and some Parquet files, have an object as text.
+            Value::String(text) => find(nested_value(text)?.as_object()?, inner),
+            _ => None,
+        }
+    })
+}
+
+/// Reads a list or an object that was saved as text: as JSON, or as Python prints it.
+pub(crate) fn nested_value(text: &str) -> Option<Value> {
+    let text = Some(text.trim()).filter(|text| text.starts_with(['[', '{']))?;
+    serde_json::from_str(text).ok().or_else(|| python::literals::Literal::parse(text)?.to_json())
+}

@@ -1,0 +1,45 @@
+//! Finds the rows in a JSON object that holds a whole table.
+
+use serde_json::Value;
+
+use crate::{Columns, columns::is_wanted};
+
+/// Returns `None` if the object is a single row.
+pub(super) fn rows(mut object: Columns, wanted: &[String]) -> Option<Vec<Value>> {
+    let has_wanted = |row: &Columns| row.keys().any(|name| is_wanted(name, wanted));
+    // pandas, `orient="split"`
+    if let (Some(Value::Array(names)), Some(Value::Array(rows))) = (object.get("columns"), object.get("data")) {
+        let names = names.iter().map(|name| name.as_str().map_or_else(|| name.to_string(), str::to_owned));
+        let row = |values: &Value| Some(Value::Object(names.clone().zip(values.as_array()?.clone()).collect()));
+        return rows.iter().map(row).collect();
+    }
+    // `{"data": [row, …]}`, which is also `orient="table"`
+    let is_rows = |value: &Value| value[0].as_object().is_some_and(has_wanted);
+    if !object.iter().any(|(name, value)| value.is_string() && is_wanted(name, wanted))
+        && let Some(rows) = object.values_mut().find(|value| is_rows(value))
+    {
+        return rows.as_array_mut().map(std::mem::take);
+    }
+    // A list for each column, as from `to_dict`
+    let length = object.values().next()?.as_array().map(Vec::len);
+    if length.is_some() && object.values().all(|values| values.as_array().map(Vec::len) == length) {
+        let row = |at: usize| object.iter_mut().map(|(name, values)| (name.clone(), values[at].take())).collect();
+        return Some((0..length?).map(row).map(Value::Object).collect());
+    }
+    if !object.values().all(Value::is_object) {
+        return None;
+    }
+    // `orient="index"`
+    if object.values().filter_map(Value::as_object).any(has_wanted) {
+        return Some(object.into_values().collect());
+    }
+    // `orient="columns"`, the default of pandas
+    let mut rows = Columns::new();
+    for (name, values) in object {
+        let Value::Object(values) = values else { continue };
+        for (index, value) in values {
+            rows.entry(index).or_insert(Value::Null)[&name] = value;
+        }
+    }
+    Some(rows.into_values().collect())
+}

@@ -1,0 +1,132 @@
+//! The same rows, however a file saves them.
+
+use std::{
+    io::{self, Cursor, Write},
+    sync::Arc,
+};
+
+use arrow_array::{ArrayRef, RecordBatch, StringArray};
+use proptest::{prelude::*, test_runner::RngSeed};
+use serde_json::{Value, json};
+use tables::{Options, Row, RowError};
+
+type TestResult<T = ()> = Result<T, Box<dyn std::error::Error>>;
+
+const CODE: &str = "def f(a):\n    return \"é], {\\\" + a\n";
+
+fn read(bytes: &[u8], max_row_bytes: u64) -> io::Result<Vec<io::Result<Row>>> {
+    let options = Options { max_row_bytes, list_columns: &["tags"], ..Options::new(&["id", "code", "tags", "meta.a"]) };
+    Ok(tables::open_stream(Box::new(Cursor::new(bytes.to_vec())), &options)?.collect())
+}
+
+/// The column `name` of each row, or a word for what went wrong.
+fn column(bytes: &[u8], name: &str, max_row_bytes: u64) -> TestResult<Vec<Value>> {
+    let value = |row: io::Result<Row>| match row.map(|row| row.columns) {
+        Ok(Ok(columns)) => columns.get(name).cloned().unwrap_or_default(),
+        Ok(Err(RowError::TooLarge { .. })) => json!("too large"),
+        Ok(Err(RowError::Invalid { .. })) => json!("invalid"),
+        Err(_) => json!("damaged"),
+    };
+    Ok(read(bytes, max_row_bytes)?.into_iter().map(value).collect())
+}
+
+/// A table with the ids `a` and `b` and these texts as `code`, in every format.
+fn formats(one: &str, two: &str) -> TestResult<Vec<(&'static str, Vec<u8>)>> {
+    let (a, b) = (json!({"id": "a", "code": one}), json!({"id": "b", "code": two}));
+    let lines = format!("{a}\n{b}\n");
+    let csv = |header: &str, separator: &str, end: &str| {
+        let [one, two] = [one, two].map(|text| text.replace('"', "\"\""));
+        format!("{header}{end}a{separator}\"{one}\"{end}{separator}{end}{end}b{separator}\"{two}\"")
+    };
+    let texts = [
+        ("lines", lines.clone()),
+        ("Windows", format!("\u{feff}{a}\r\n\r\n{b}")),
+        ("carriage returns", format!("{a}\r{b}\r")),
+        ("upper case", lines.replace("\"code\"", "\"CODE\"")),
+        ("NaN", lines.replace("\"id\"", "\"x\":[NaN,-Infinity],\"id\"")),
+        ("list", json!([a, b]).to_string()),
+        ("indented list", format!("{:#}", json!([a, b]))),
+        ("indented rows", format!("{a:#}\n{b:#}\n")),
+        ("columns", json!({"id": {"0": "a", "1": "b"}, "code": {"0": one, "1": two}}).to_string()),
+        ("index", format!("{:#}", json!({"0": a, "1": b}))),
+        ("split", json!({"columns": ["id", "code"], "index": [0, 1], "data": [["a", one], ["b", two]]}).to_string()),
+        ("table", json!({"schema": {"fields": []}, "data": [a, b]}).to_string()),
+        ("lists", json!({"id": ["a", "b"], "code": [one, two]}).to_string()),
+        ("CSV", csv("id,code", ",", "\n")),
+        ("spreadsheet", csv("\u{feff}My functions;\r\n\r\nID; Code", ";", "\r\n")),
+        ("tabs", csv("id\tcode", "\t", "\n")),
+    ];
+    let mut files: Vec<_> = texts.into_iter().map(|(name, text)| (name, text.into_bytes())).collect();
+    files.push(("UTF-16", format!("\u{feff}{lines}").encode_utf16().flat_map(u16::to_le_bytes).collect()));
+    let texts = |texts: [&str; 2]| Arc::new(StringArray::from(texts.to_vec())) as ArrayRef;
+    let batch = RecordBatch::try_from_iter([("id", texts(["a", "b"])), ("Code", texts([one, two]))])?;
+    let mut parquet = parquet::arrow::ArrowWriter::try_new(Vec::new(), batch.schema(), None)?;
+    let mut stream = arrow_ipc::writer::StreamWriter::try_new(Vec::new(), &batch.schema())?;
+    let mut file = arrow_ipc::writer::FileWriter::try_new(Vec::new(), &batch.schema())?;
+    parquet.write(&batch)?;
+    stream.write(&batch)?;
+    file.write(&batch)?;
+    files.extend([("Parquet", parquet.into_inner()?), ("stream", stream.into_inner()?), ("Arrow", file.into_inner()?)]);
+    Ok(files)
+}
+
+#[test]
+fn every_format_and_compression_gives_the_same_rows() -> TestResult {
+    for (name, bytes) in formats(CODE, "x")? {
+        let mut gzip = flate2::write::GzEncoder::new(Vec::new(), flate2::Compression::fast());
+        let mut bzip2 = bzip2::write::BzEncoder::new(Vec::new(), bzip2::Compression::fast());
+        gzip.write_all(&bytes)?;
+        bzip2.write_all(&bytes)?;
+        for bytes in [gzip.finish()?, bzip2.finish()?, zstd::encode_all(&bytes[..], 1)?, bytes] {
+            assert_eq!(column(&bytes, "code", 1000)?, [CODE, "x"], "{name}");
+            assert_eq!(column(&bytes, "id", 1000)?, ["a", "b"], "{name}");
+        }
+    }
+    Ok(())
+}
+
+#[test]
+fn a_large_row_costs_only_itself_in_every_format() -> TestResult {
+    for (name, bytes) in formats(&"x".repeat(9000), CODE)? {
+        assert_eq!(column(&bytes, "code", 1000)?, ["too large", CODE], "{name}");
+    }
+    Ok(())
+}
+
+#[test]
+fn bad_rows_and_cut_files_are_reported() -> TestResult {
+    let cases: [(&[u8], &[&str]); 6] = [
+        (b"oops\n{\"code\": \"x\"}\n[1]\n", &["invalid", "x", "invalid"]),
+        (b"[{\"code\": \"x\"}, 3, {oops}, {\"code\": \"y\"}]", &["x", "invalid", "invalid", "y"]),
+        (b"[{\"code\": \"x\"}, {\"code\": \"y", &["x", "damaged"]),
+        (b"[{\"code\": \"x\"}", &["x", "damaged"]),
+        (b"code,id\nx,1,2\n\xe9,1\ny\n", &["invalid", "invalid", "y"]),
+        (b"code\nx\n\"def f(", &["x", "damaged"]),
+    ];
+    for (bytes, expected) in cases {
+        assert_eq!(column(bytes, "code", 1000)?, expected, "{}", bytes.escape_ascii());
+    }
+    let pointer = read(b"version https://git-lfs.github.com/spec/v1\noid sha256:00\nsize 1\n", 1000);
+    assert!(pointer.is_err_and(|error| tables::is_damage(&error) && error.to_string().contains("git lfs pull")));
+    Ok(())
+}
+
+#[test]
+fn nested_values_are_found() -> TestResult {
+    let csv = b"tags,meta\n\"['x', None]\",{'a': 1}\n\"[\"\"y\"\"]\",\"{\"\"a\"\": 2}\"\n";
+    assert_eq!(column(csv, "tags", 1000)?, [json!(["x", null]), json!(["y"])]);
+    assert_eq!(column(csv, "meta.a", 1000)?, [1, 2]);
+    assert_eq!(column(br#"{"id": "a", "meta": {"a": 3}}"#, "meta.a", 1000)?, [3]);
+    Ok(())
+}
+
+proptest! {
+    #![proptest_config(ProptestConfig { rng_seed: RngSeed::Fixed(0), failure_persistence: None, ..Default::default() })]
+
+    #[test]
+    fn any_text_comes_back(text in "[a-c\"',;\\\\{}\\[\\] \r\n\té]{1,30}") {
+        for (name, bytes) in formats(&text, "x").expect("the files are written") {
+            prop_assert_eq!(column(&bytes, "code", 1000).expect("it opens"), [&text, "x"], "{}", name);
+        }
+    }
+}
