@@ -15,8 +15,8 @@ pub struct Context {
 /// The raw code that a command reads.
 #[derive(Debug, Args)]
 pub struct InputArgs {
-    /// Files (.jsonl, .jsonl.gz, .jsonl.zst, .parquet, .arrow, .py), patterns like 'part-*.parquet', folders, or, for
-    /// `collect`, `-` for JSON Lines on stdin. Object storage is read from s3://, gs:// or file:// URLs. A URL that
+    /// Python files, notebooks, tables (JSON, CSV, Parquet, Arrow), patterns like 'part-*.parquet', folders, or, for
+    /// `collect`, `-` for a table on stdin. Object storage is read from s3://, gs:// or file:// URLs. A URL that
     /// ends in / names a folder. Credentials come from the AWS_… or GOOGLE_… environment variables
     #[arg(id = "raw", value_name = "INPUT", required = true)]
     pub paths: Vec<PathBuf>,

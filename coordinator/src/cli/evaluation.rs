@@ -32,14 +32,14 @@ use crate::{
 
 #[derive(Debug, Args)]
 pub(crate) struct EvalArgs {
-    /// Test set in the published form (JSON Lines: id, prompt, func_name, example_str, example_outputs, code)
+    /// Test set in the published form (a table: id, prompt, func_name, example_str, example_outputs, code)
     #[arg(long, value_name = "TEST")]
     data: PathBuf,
     /// Output folder for verdicts.jsonl, summary.json and report.html. To continue a stopped evaluation, run the same
     /// command again
     #[arg(long, value_name = "DIR")]
     out: PathBuf,
-    /// Answers to score (JSON Lines: gen_answer_id, completions). Without this flag a model is asked for them
+    /// Answers to score (a table: gen_answer_id, completions). Without this flag a model is asked for them
     #[arg(long, value_name = "FILE")]
     completions: Option<PathBuf>,
     /// Continue the evaluation in the output folder. This also happens without the flag

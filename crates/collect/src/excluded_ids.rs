@@ -16,7 +16,7 @@ use serde_json::Value;
 
 use super::{candidates::Candidate, secrets::MASK, unique_ids::hash};
 
-/// For the hash of each id, the [`digests`] of its code. Without any, the id alone decides.
+/// For the hash of each id, the digests of its code. Without any, the id alone decides.
 pub(super) struct ExcludedIds(HashMap<u64, Vec<u64>>);
 
 impl ExcludedIds {
@@ -49,7 +49,10 @@ impl ExcludedIds {
             |keys: anyhow::Result<Vec<_>>| {
                 for (id, digests) in keys? {
                     rows += 1;
-                    self.0.entry(id).or_default().extend(digests);
+                    if id.contains('@') && !digests.is_empty() {
+                        self.0.entry(hash(&base_of(&id))).or_default().extend(&digests);
+                    }
+                    self.0.entry(hash(&id)).or_default().extend(digests);
                 }
                 anyhow::Ok(())
             },
@@ -63,51 +66,73 @@ impl ExcludedIds {
         if self.0.is_empty() {
             return Some(candidate);
         }
-        let (id, code) = match &mut candidate {
-            Ok(parsed) => (&mut parsed.function.id, parsed.function.code.as_str()),
-            Err(rejection) => (&mut rejection.id, code_of(&rejection.record)),
+        let (id, code, program) = match &mut candidate {
+            Ok(parsed) => {
+                let program = parsed.function.program();
+                (&mut parsed.function.id, parsed.function.code.as_str(), program)
+            }
+            Err(rejection) => (&mut rejection.id, code_of(&rejection.record), String::new()),
         };
-        let other_id = format!("{id}@{:08x}", hash(code) >> 32);
-        if self.0.contains_key(&hash(&other_id)) {
+        let [same_id, same_base] = [id.as_str(), &base_of(id)].map(|id| self.0.get(&hash(id)));
+        if same_id.or(same_base).is_none() {
+            return Some(candidate);
+        }
+        let own = [function_digests(code), program_digest(&program).into_iter().collect()].concat();
+        let is_unknown = same_id.is_some_and(|known| known.is_empty() || own.is_empty());
+        if is_unknown || same_id.into_iter().chain(same_base).flatten().any(|digest| own.contains(digest)) {
             return None;
         }
-        if let Some(known) = self.0.get(&hash(id)) {
-            let own = digests(code);
-            if known.is_empty() || own.is_empty() || own.iter().any(|digest| known.contains(digest)) {
-                return None;
-            }
-            *id = other_id;
+        if same_id.is_some() {
+            *id = format!("{id}@{:08x}", hash(&[code, &program].concat()) >> 32);
         }
         Some(candidate)
     }
 }
 
-fn key_of(row: tables::Columns) -> anyhow::Result<(u64, Vec<u64>)> {
+/// The id without what was added to make it unique.
+fn base_of(id: &str) -> String {
+    let Some((base, added)) = id.split_once('@') else { return id.to_owned() };
+    let line = added.rfind('#').map_or("", |at| added[at..].split('@').next().unwrap_or_default());
+    [base, line].concat()
+}
+
+/// The id of a row's function, and the digests of its code.
+fn key_of(row: tables::Columns) -> anyhow::Result<(String, Vec<u64>)> {
     let row = Value::Object(row);
     let id = Sample::function_id_of(row["id"].as_str().context("no column `id`")?);
     // Parquet has the record of a rejection as text.
     let parsed = row["record"].as_str().and_then(|text| serde_json::from_str::<Value>(text).ok());
-    let code = row["code"].as_str().unwrap_or_else(|| code_of(parsed.as_ref().unwrap_or(&row["record"])));
-    Ok((hash(id), digests(code)))
+    let record = parsed.as_ref().unwrap_or(&row["record"]);
+    let joined = || Some([record["context"].as_str()?, "\n", record["code"].as_str()?].concat());
+    let digests = match row["code"].as_str().map(str::to_owned).or_else(joined) {
+        Some(program) => program_digest(&program).into_iter().collect(),
+        None => function_digests(code_of(record)),
+    };
+    Ok((id.to_owned(), digests))
 }
 
 fn code_of(record: &Value) -> &str {
     record["code"].as_str().or(record["content"].as_str()).unwrap_or_default()
 }
 
-/// Hashes of the functions in some code, without their names, because `--names mask` changes these. For other code, the
-/// hash of its text. Empty if the code is not known exactly.
-fn digests(code: &str) -> Vec<u64> {
+/// A hash of a function with its context. It leaves out imports and the name, which `assemble` may change.
+fn program_digest(program: &str) -> Option<u64> {
+    let name = python::with_module(program, |module| module.definitions().pop()).ok()??.name;
+    let plain = python::reformatted(program).unwrap_or_else(|| program.to_owned());
+    let is_import = |line: &str| line.starts_with("import ") || line.starts_with("from ");
+    let lines = plain.lines().filter(|line| !is_import(line));
+    let words = lines.flat_map(|line| line.split_inclusive(|it: char| !it.is_alphanumeric() && it != '_'));
+    Some(hash(&words.filter(|word| word.strip_suffix('(') != Some(&name)).collect::<String>()))
+}
+
+/// Hashes of some raw code, and of each function in it. Empty if the code is not known exactly.
+fn function_digests(code: &str) -> Vec<u64> {
     if code.is_empty() || code.contains(MASK) {
         return Vec::new();
     }
-    let digest = |function: python::Definition| {
-        let plain = python::reformatted(&function.code).unwrap_or(function.code);
-        let words = plain.split_inclusive(|it: char| !it.is_alphanumeric() && it != '_');
-        hash(&words.filter(|word| word.strip_suffix('(') != Some(&function.name)).collect::<String>())
-    };
     let functions = python::with_module(&python::normalize(code), |module| module.definitions()).unwrap_or_default();
-    functions.into_iter().map(digest).chain([hash(code)]).collect()
+    // They must differ from the digest of a program without context.
+    functions.iter().filter_map(|function| Some(!program_digest(&function.code)?)).chain([hash(code)]).collect()
 }
 
 /// The files with the samples and rejections of a run.

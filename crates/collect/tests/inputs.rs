@@ -153,5 +153,10 @@ fn exclude_keeps_other_code_with_the_same_id() -> TestResult {
     assert!(new.starts_with("train.jsonl:2@"), "{new}");
     let second = folder(&[("data/part-00000.jsonl", &sample(new, 3))])?;
     assert_eq!(ids(corpus.path(), &excluding(second.path()))?, ["train.jsonl:1"]);
+    let with_constant = |number| format!("K = {number}\ndef f(a):\n    return a + K\n");
+    let third = folder(&[("data/part-00000.jsonl", &json!({"id": "a.py:1", "code": with_constant(1)}).to_string())])?;
+    for (number, count) in [(1, 0), (2, 1)] {
+        assert_eq!(ids(folder(&[("a.py", &with_constant(number))])?.path(), &excluding(third.path()))?.len(), count);
+    }
     Ok(())
 }

@@ -48,7 +48,7 @@ impl Expected {
     /// Whether a call of an answer has this outcome. `code` is the reference solution, which may declare named tuples.
     pub fn matches(&self, call: &ExampleCall, code: &str, tolerance: f64) -> bool {
         let is_tuple = |class: &str| {
-            let starts = [format!("class {class}("), format!("{class} = ")];
+            let starts = [format!("class {class}("), format!("{class} = "), format!("{class}=")];
             let mut lines = code.lines().filter(|line| starts.iter().any(|it| line.trim_start().starts_with(it)));
             lines.any(|line| line.to_ascii_lowercase().contains("namedtuple"))
         };

@@ -59,6 +59,7 @@ fn hashed(path: &Path) -> io::Result<(File, String)> {
     };
     let mut file = match path {
         _ if path == Path::new("-") => copy(&mut io::stdin())?,
+        _ if path.is_dir() => return Err(io::Error::other("it is a folder; name the table in it")),
         _ if path.is_file() => File::open(path)?,
         _ => copy(&mut File::open(path)?)?,
     };

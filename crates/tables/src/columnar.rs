@@ -2,15 +2,15 @@
 
 use std::{
     fmt::Display,
-    io::{self, Read},
+    io::{self, Read, Seek},
     iter,
     panic::{AssertUnwindSafe, catch_unwind},
     sync::Arc,
 };
 
-use arrow_array::{Array, ArrayRef, RecordBatch, cast::AsArray};
+use arrow_array::{Array, ArrayRef, RecordBatch, RecordBatchReader, cast::AsArray};
 use arrow_cast::cast;
-use arrow_ipc::reader::StreamReader;
+use arrow_ipc::reader::{FileReader, StreamReader};
 use arrow_json::writer::{EncoderOptions, make_encoder};
 use arrow_schema::{ArrowError, DataType, Field, FieldRef, Schema};
 use parquet::{
@@ -45,8 +45,15 @@ pub(crate) fn parquet(file: impl ChunkReader + 'static, options: &Options) -> io
     Ok(table(&schema, batches, options))
 }
 
-pub(crate) fn arrow(stream: impl Read + Send + 'static, options: &Options) -> io::Result<Table> {
-    let batches = guarded(|| StreamReader::try_new(stream, None))?;
+pub(crate) fn arrow_stream(stream: impl Read + Send + 'static, options: &Options) -> io::Result<Table> {
+    arrow(guarded(|| StreamReader::try_new(stream, None))?, options)
+}
+
+pub(crate) fn arrow_file(file: impl Read + Seek + Send + 'static, options: &Options) -> io::Result<Table> {
+    arrow(guarded(|| FileReader::try_new_buffered(file, None))?, options)
+}
+
+fn arrow(batches: impl RecordBatchReader + Send + 'static, options: &Options) -> io::Result<Table> {
     let schema = batches.schema();
     let needed = needed(&schema, options);
     Ok(table(&schema, batches.map(move |batch| batch?.project(&needed)), options))
@@ -131,6 +138,18 @@ fn text_at(column: &dyn Array, at: usize) -> Option<&str> {
     column.as_string_view_opt().map(|texts| texts.value(at)).or_else(plain).or_else(large)
 }
 
+/// The size of the texts in a cell, without copying them.
+fn text_bytes(column: &dyn Array, at: usize) -> u64 {
+    let of_all = |items: &dyn Array| (0..items.len()).map(|at| text_bytes(items, at)).sum();
+    match column.data_type() {
+        DataType::List(_) => of_all(&column.as_list::<i32>().value(at)),
+        DataType::LargeList(_) => of_all(&column.as_list::<i64>().value(at)),
+        DataType::Map(..) => of_all(&column.as_map().value(at)),
+        DataType::Struct(_) => column.as_struct().columns().iter().map(|field| text_bytes(field, at)).sum(),
+        _ => text_at(column, at).map_or(0, |text| text.len() as u64),
+    }
+}
+
 fn columns_of(
     batch: &[(FieldRef, ArrayRef)],
     at: usize,
@@ -138,7 +157,7 @@ fn columns_of(
 ) -> Result<Result<Columns, RowError>, ArrowError> {
     let cells = || batch.iter().filter(|(_, column)| column.is_valid(at) && !column.data_type().is_null());
     let texts = || cells().filter_map(|(_, column)| text_at(column, at));
-    let mut bytes = texts().map(|text| text.len() as u64).sum();
+    let mut bytes = cells().map(|(_, column)| text_bytes(column, at)).sum();
     if bytes > max_bytes {
         let longest = texts().max_by_key(|text| text.len()).unwrap_or_default();
         return Ok(Err(RowError::too_large(bytes, longest.as_bytes())));
@@ -150,7 +169,7 @@ fn columns_of(
             None => {
                 let mut json = Vec::new();
                 make_encoder(field, column, &options)?.encode(at, &mut json);
-                bytes += json.len() as u64;
+                bytes += (json.len() as u64).saturating_sub(text_bytes(column, at));
                 if bytes > max_bytes {
                     return Ok(Err(RowError::too_large(bytes, &json)));
                 }

@@ -44,5 +44,26 @@ fn find(columns: &Columns, name: &str) -> Option<Value> {
 /// Reads a list or an object that was saved as text: as JSON, or as Python prints it.
 pub(crate) fn nested_value(text: &str) -> Option<Value> {
     let text = Some(text.trim()).filter(|text| text.starts_with(['[', '{']))?;
-    serde_json::from_str(text).ok().or_else(|| python::literals::Literal::parse(text)?.to_json())
+    serde_json::from_str(text).ok().or_else(|| python::literals::Literal::parse(&with_commas(text))?.to_json())
+}
+
+/// numpy prints an array without commas. Python would join its texts into one.
+fn with_commas(text: &str) -> String {
+    let (mut result, mut quote, mut is_escaped, mut is_after_item) = (String::new(), None, false, false);
+    for char in text.chars() {
+        match quote {
+            Some(_) if is_escaped => is_escaped = false,
+            Some(_) if char == '\\' => is_escaped = true,
+            Some(open) => quote = Some(open).filter(|open| *open != char),
+            None if char.is_whitespace() => {}
+            None => {
+                if is_after_item && result.ends_with(char::is_whitespace) && !",:]})".contains(char) {
+                    result.push(',');
+                }
+                (quote, is_after_item) = (Some(char).filter(|it| "'\"".contains(*it)), !",:[{(".contains(char));
+            }
+        }
+        result.push(char);
+    }
+    result
 }

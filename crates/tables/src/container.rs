@@ -2,7 +2,7 @@
 
 use std::{
     fs::File,
-    io::{self, BufReader, Cursor, ErrorKind, Read},
+    io::{self, BufReader, Cursor, ErrorKind, Read, Seek},
     path::Path,
 };
 
@@ -39,6 +39,9 @@ pub fn open_path(path: &Path, options: &Options) -> io::Result<Table> {
     if path == Path::new("-") {
         return open_stream(Box::new(io::stdin()), options);
     }
+    if path.is_dir() {
+        return Err(unsupported("it is a folder; name the table in it"));
+    }
     let file = File::open(path)?;
     if file.metadata()?.is_file() { open(file, options) } else { open_stream(Box::new(file), options) }
 }
@@ -47,12 +50,15 @@ pub fn open_path(path: &Path, options: &Options) -> io::Result<Table> {
 ///
 /// # Errors
 /// As for [`open_stream`].
-pub fn open(mut file: impl Read + ChunkReader + 'static, options: &Options) -> io::Result<Table> {
-    let head = Head::read(&mut file, PARQUET.len() as u64);
-    if head.bytes == PARQUET { columnar::parquet(file, options) } else { open_stream(head.before(file), options) }
+pub fn open(mut file: impl Read + Seek + ChunkReader + 'static, options: &Options) -> io::Result<Table> {
+    match Head::read(&mut file, ARROW_FILE.len() as u64) {
+        head if head.bytes.starts_with(PARQUET) => columnar::parquet(file, options),
+        head if head.bytes == ARROW_FILE => columnar::arrow_file(file, options),
+        head => open_stream(head.before(file), options),
+    }
 }
 
-/// Opens a stream. Parquet is first copied to a temporary file.
+/// Opens a stream. Parquet and Feather are first copied to a temporary file.
 ///
 /// # Errors
 /// Reading fails, or the content is no table ([`crate::is_damage`]).
@@ -73,18 +79,13 @@ pub fn open_stream(mut stream: Stream, options: &Options) -> io::Result<Table> {
                 return Err(unsupported("it is a zip archive or a spreadsheet; unpack it, or save it as CSV"));
             }
             _ if is_lfs_pointer(&start) => return Err(unsupported(LFS_POINTER)),
-            _ if start.starts_with(PARQUET) => {
+            _ if start.starts_with(PARQUET) || start.starts_with(ARROW_FILE) => {
                 let mut copy = tempfile::tempfile()?;
                 io::copy(&mut whole, &mut copy)?;
-                return columnar::parquet(copy, options);
+                copy.rewind()?;
+                return open(copy, options);
             }
-            _ if start.starts_with(ARROW_STREAM) => return columnar::arrow(whole, options),
-            _ if start.starts_with(ARROW_FILE) => {
-                // The name of the format and some padding come before an ordinary stream.
-                let padding = start[ARROW_FILE.len()..].iter().take_while(|byte| **byte == 0).count();
-                whole.read_exact(&mut vec![0; ARROW_FILE.len() + padding])?;
-                return columnar::arrow(whole, options);
-            }
+            _ if start.starts_with(ARROW_STREAM) => return columnar::arrow_stream(whole, options),
             // The decoder is slower, so it reads only files that may start with a byte order mark.
             [0xef | 0xfe | 0xff, ..] => {
                 let decoder = DecodeReaderBytesBuilder::new().utf8_passthru(true).strip_bom(true).build(whole);
@@ -101,7 +102,7 @@ fn open_text(mut stream: Stream, options: &Options) -> io::Result<Table> {
     let start = head.bytes.clone();
     let text = BufReader::with_capacity(BUFFER_BYTES, head.before(stream));
     let is_json = matches!(start.trim_ascii_start(), [] | [b'{' | b'[', ..]);
-    if !is_json && start.iter().take(1024).any(|byte| *byte == 0) {
+    if !is_json && start.iter().take(1024).take_while(|byte| **byte != b'\n').any(|byte| *byte == 0) {
         return Err(unsupported("it is not JSON, CSV, Parquet or Arrow"));
     }
     match csv::Dialect::of(&start, options).filter(|_| !is_json) {

@@ -115,6 +115,7 @@ fn bad_rows_and_cut_files_are_reported() -> TestResult {
 fn nested_values_are_found() -> TestResult {
     let csv = b"tags,meta\n\"['x', None]\",{'a': 1}\n\"[\"\"y\"\"]\",\"{\"\"a\"\": 2}\"\n";
     assert_eq!(column(csv, "tags", 1000)?, [json!(["x", null]), json!(["y"])]);
+    assert_eq!(column(b"tags\n\"['a b'\n 'c']\"\n[1 2]", "tags", 1000)?, [json!(["a b", "c"]), json!([1, 2])]);
     assert_eq!(column(csv, "meta.a", 1000)?, [1, 2]);
     assert_eq!(column(br#"{"id": "a", "meta": {"a": 3}}"#, "meta.a", 1000)?, [3]);
     Ok(())

@@ -61,7 +61,9 @@ pub(super) fn value_after(text: &str, word: Range<usize>) -> Option<Finding> {
     let (before, name, rest) = (&text[..word.start], &text[word.clone()], &text[word.end..]);
     let (role, value) = match login_password(name, rest) {
         Some(value) => (Role::Password, value),
-        None => (Role::of(name)?, assigned(before, rest)?),
+        None => {
+            (Role::of(name)?, compared(before).or_else(|| unpacked(before, rest)).or_else(|| assigned(before, rest))?)
+        }
     };
     let start = value.as_ptr().addr() - text.as_ptr().addr();
     let kind = if role == Role::Password { "a password" } else { "a key or a password" };
@@ -77,6 +79,18 @@ fn login_password<'a>(name: &str, rest: &'a str) -> Option<&'a str> {
     literal(arguments[leading(arguments, "_-.@'\" \n").len()..].strip_prefix(',')?)
 }
 
+/// The text in `"…" == name`.
+fn compared(before: &str) -> Option<&str> {
+    let left = before.trim_end().strip_suffix('=')?.strip_suffix(['=', '!'])?.trim_end();
+    left.strip_suffix(QUOTES)?.rsplit(QUOTES).next()
+}
+
+/// The second text in `user, name = "…", "…"`.
+fn unpacked<'a>(before: &str, after: &'a str) -> Option<&'a str> {
+    let values = after.strip_prefix(" = ").filter(|_| before.ends_with(", "))?;
+    literal(values[leading(values, "_-.@'\"").len()..].strip_prefix(',')?)
+}
+
 /// The value that belongs to the name between `before` and `after`.
 fn assigned<'a>(before: &str, after: &'a str) -> Option<&'a str> {
     let rest = after.trim_start_matches(['"', '\'', ']', ')', ' ', '\t']);
@@ -85,8 +99,9 @@ fn assigned<'a>(before: &str, after: &'a str) -> Option<&'a str> {
         let is_lookup = ["env(", "get(", "setdefault("].iter().any(|name| call.ends_with(name));
         return literal(default.trim_start().trim_start_matches("default=")).filter(|_| is_lookup);
     }
-    let value = ["==", "!=", ":=", "=", ":", "or "].iter().find_map(|operator| rest.strip_prefix(operator))?;
-    if let Some(content) = literal(value) {
+    let value = ["==", "!=", ":=", "=", ":", "or ", "in "].iter().find_map(|operator| rest.strip_prefix(operator))?;
+    let fallback = || value.trim_start()[leading(value.trim_start(), "_.").len()..].strip_prefix(" or ");
+    if let Some(content) = literal(value).or_else(|| literal(fallback()?)) {
         // In `input("Password: ").strip()`, the quote ends a string.
         return Some(content).filter(|it| !it.starts_with([')', ',', '+', '.', ']', ':', ';', '}']));
     }
