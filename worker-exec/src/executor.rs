@@ -13,6 +13,7 @@ use records::{
 use runtime::error::Failure;
 
 use crate::{
+    cpu_meter::CpuMeter,
     function_run::Calls,
     job::{Job, Run},
     metrics::ExecMetrics,
@@ -204,12 +205,15 @@ impl Stage for Executor {
             let detail = format!("the program and its examples are longer than {MAX_PROGRAM_BYTES} bytes");
             return Ok(Rejection::of(&input, Reason::DefinitionFailed, detail).into());
         }
+        let meter = CpuMeter::default();
         let job = Job {
+            meter: Some(&meter),
             run: if self.has_stability_check { Run::First } else { Run::Only },
             ..Job::new(&input.function.name, &program, &input.examples, self.cpu_limit)
         };
         let id = &input.function.id;
         let findings = search(&self.pool, &input, &job, self.max_mutants).await?;
+        meter.log(id, "search");
         let by_rules = input.generation.method.write == WriteMethod::Builtin;
         let origin_of = origins(&input.function, &input.examples, if by_rules { Origin::Rules } else { Origin::Model });
         // A guess that has taken too long in the search is not worth the full time limit.
@@ -222,7 +226,9 @@ impl Stage for Executor {
         }
         let examples = format!("{}\n{}", input.examples, findings.added_examples);
         let job = Job { examples: &examples, example_indices, ..job };
-        let verdict = match self.pool.run_function(id, &job).await? {
+        let first = self.pool.run_function(id, &job).await?;
+        meter.log(id, "calls");
+        let verdict = match first {
             Err((reason, detail)) => Rejection::of(&input, reason, detail).into(),
             Ok(mut first) => {
                 first.extend(slow.into_iter().map(|index| Call::unfinished(index, Outcome::Limit(Limit::Time))));
@@ -231,6 +237,7 @@ impl Stage for Executor {
                     true => Some(self.pool.run_function(id, &second_job(&job, &first)).await?),
                     false => None,
                 };
+                meter.log(id, "stability");
                 let executed = self.executed_function(&input, first, second, findings, origin_of);
                 self.metrics().count_outcomes(&executed);
                 Verdict::Pass(executed)

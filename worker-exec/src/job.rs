@@ -6,6 +6,8 @@ use inputs::search::{BUDGET, Candidate, Round};
 use python::literals::Literal;
 use records::ScriptOptions;
 
+use crate::cpu_meter::CpuMeter;
+
 /// The enforced CPU limit is this multiple of the configured one. Programs that share a core need up to twice the CPU
 /// time for the same work, so a program that meets the limit on an idle machine also meets it on a busy one.
 /// Scripts get exactly their limit, because their clients do not wait much longer.
@@ -66,6 +68,8 @@ pub struct Job<'a> {
     /// CPU time that each step may take on an idle machine. The definition, the examples and each call are one step
     /// each.
     pub cpu_limit: Duration,
+    /// Counts the CPU time that the job takes.
+    pub meter: Option<&'a CpuMeter>,
 }
 
 /// The part of a job that is about a script.
@@ -109,6 +113,7 @@ impl<'a> Job<'a> {
             mutants: None,
             script: None,
             cpu_limit,
+            meter: None,
         }
     }
 

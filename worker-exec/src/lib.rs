@@ -20,9 +20,10 @@
 //! - [`metrics`]: Prometheus metrics of all this
 //! - [`process`]: the program `worker-exec`
 
+pub mod cpu_meter;
 pub mod evaluate;
 pub mod executor;
-pub mod function_run;
+mod function_run;
 pub mod job;
 pub mod metrics;
 pub mod mutants;

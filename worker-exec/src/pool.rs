@@ -122,7 +122,9 @@ impl Pool {
             lock(&self.shared.requests).push_front(request);
         }
         self.shared.new_requests.add_permits(1);
-        result.await.unwrap_or_else(|_| Err(StageError::Unavailable("the sandboxes are being closed".into())))
+        let report = result.await.map_err(|_| StageError::Unavailable("the sandboxes are being closed".into()))??;
+        job.meter.inspect(|meter| meter.add(&report.exit));
+        Ok(report)
     }
 
     /// The queue of slow scripts.

@@ -1,0 +1,26 @@
+//! Adds up the CPU time of the processes that run one function. `bench/whole` reads the result from the log.
+
+use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
+
+use crate::report::ProcessExit;
+
+/// The processes since the last [`Self::log`].
+#[derive(Debug, Default)]
+pub struct CpuMeter {
+    micros: AtomicU64,
+    processes: AtomicU64,
+}
+
+impl CpuMeter {
+    /// Counts a process that has ended.
+    pub fn add(&self, exit: &ProcessExit) {
+        self.micros.fetch_add(exit.cpu_time.as_micros() as u64, Relaxed);
+        self.processes.fetch_add(1, Relaxed);
+    }
+
+    /// Ends a phase. `CASE2CODE_LOG=cpu=debug` shows its line.
+    pub fn log(&self, id: &str, phase: &str) {
+        let (micros, processes) = (self.micros.swap(0, Relaxed), self.processes.swap(0, Relaxed));
+        tracing::debug!(target: "cpu", id, phase, micros, processes, "CPU time in sandboxes");
+    }
+}
