@@ -6,7 +6,7 @@ use inputs::search::{BUDGET, Candidate, Round};
 use python::literals::Literal;
 use records::ScriptOptions;
 
-use crate::cpu_meter::CpuMeter;
+use crate::{cpu_meter::CpuMeter, protocol::IS_DIALOG};
 
 /// The enforced CPU limit is this multiple of the configured one. Programs that share a core need up to twice the CPU
 /// time for the same work, so a program that meets the limit on an idle machine also meets it on a busy one.
@@ -61,6 +61,8 @@ pub struct Job<'a> {
     /// Whether somebody waits for the answer. Then a program that sleeps for too long is not repeated while all others
     /// wait.
     pub is_urgent: bool,
+    /// Whether the process of a search waits for further rounds.
+    pub is_dialog: bool,
     /// The work of a job of the kind `Search`.
     pub mutants: Option<&'a MutantJob>,
     /// The rest of a job of the kind `Script`.
@@ -110,6 +112,7 @@ impl<'a> Job<'a> {
             run: Run::Only,
             is_unbuffered: false,
             is_urgent: false,
+            is_dialog: false,
             mutants: None,
             script: None,
             cpu_limit,
@@ -120,32 +123,7 @@ impl<'a> Job<'a> {
     /// The job as bytes. `sandbox-init` reads the first three numbers (`sandbox-init/src/frame.rs`). The rest is a dict
     /// in the format of Python's module `marshal`. Numbers are little-endian.
     pub fn message(&self) -> Vec<u8> {
-        let number = |number: usize| (number as u32).to_le_bytes();
-        let text = |text: &str| Literal::Str(text.to_owned());
-        let list =
-            |numbers: &[usize]| Literal::List(numbers.iter().map(|number| Literal::Int(*number as i64)).collect());
-        let dict = |fields: Vec<(&str, Literal)>| {
-            Literal::Dict(fields.into_iter().map(|(name, value)| (text(name), value)).collect())
-        };
-        let numbers = |numbers: &[u32]| Literal::List(numbers.iter().map(|it| Literal::Int((*it).into())).collect());
-        let candidate = |Candidate { input, group, required }: &Candidate| {
-            Literal::Tuple(vec![Literal::Bytes(input.marshalled()), Literal::Int(*group as i64), numbers(required)])
-        };
-        let pair = |(result, path): &(String, String)| Literal::Tuple(vec![text(result), text(path)]);
-        let mutants = self.mutants.map_or(Literal::None, |mutants| {
-            dict(vec![
-                ("program", text(&mutants.program)),
-                ("has_state", Literal::Bool(mutants.has_state)),
-                ("goal", Literal::Int(mutants.round.goal as i64)),
-                ("candidates", Literal::List(mutants.round.candidates.iter().map(candidate).collect())),
-                ("first_candidate", Literal::Int(mutants.first_candidate as i64)),
-                ("wanted_kills", numbers(&mutants.round.wanted_kills)),
-                ("seen", Literal::List(mutants.round.seen.iter().map(pair).collect())),
-                ("steps_left", Literal::Int(mutants.round.steps_left as i64)),
-                ("skipped_mutants", list(&mutants.skipped_mutants)),
-                ("budget", dict(BUDGET.map(|(name, limit)| (name, Literal::Int(limit))).into())),
-            ])
-        });
+        let mutants = self.mutants.map_or(Literal::None, |it| dict(it.fields(&it.program)));
         let extended = self.script.filter(|script| script.is_extended);
         let script = extended.map_or(Literal::None, |ScriptJob { options, memory_limit_mib, .. }| {
             let files = options.files.iter().map(|(path, content)| Literal::Tuple(vec![text(path), text(content)]));
@@ -175,6 +153,52 @@ impl<'a> Job<'a> {
         let kind = usize::from(self.run == Run::Second) | usize::from(has_imports) << 1 | usize::from(is_script) << 2;
         let kind = kind | extended.map_or(0, |script| 1 << 3 | (script.memory_limit_mib as usize) << 8);
         let cpu_limit_ms = (self.cpu_limit * if is_script { 1 } else { BUSY_FACTOR }).as_millis() as usize;
-        [&[number(payload.len()), number(cpu_limit_ms), number(kind)].concat()[..], &payload].concat()
+        with_header(&payload, cpu_limit_ms, kind | if self.is_dialog { IS_DIALOG as usize } else { 0 })
     }
+}
+
+impl MutantJob {
+    /// The round as a further message of a dialog. The process has the program already.
+    pub fn message(&self) -> Vec<u8> {
+        with_header(&Literal::marshalled_dict(self.fields("").iter().map(|(name, value)| (*name, value))), 0, 0)
+    }
+
+    fn fields(&self, program: &str) -> Vec<(&'static str, Literal)> {
+        let numbers = |numbers: &[u32]| Literal::List(numbers.iter().map(|it| Literal::Int((*it).into())).collect());
+        let candidate = |Candidate { input, group, required }: &Candidate| {
+            Literal::Tuple(vec![Literal::Bytes(input.marshalled()), Literal::Int(*group as i64), numbers(required)])
+        };
+        let pair = |(result, path): &(String, String)| Literal::Tuple(vec![text(result), text(path)]);
+        vec![
+            ("program", text(program)),
+            ("has_state", Literal::Bool(self.has_state)),
+            ("goal", Literal::Int(self.round.goal as i64)),
+            ("candidates", Literal::List(self.round.candidates.iter().map(candidate).collect())),
+            ("first_candidate", Literal::Int(self.first_candidate as i64)),
+            ("wanted_kills", numbers(&self.round.wanted_kills)),
+            ("seen", Literal::List(self.round.seen.iter().map(pair).collect())),
+            ("steps_left", Literal::Int(self.round.steps_left as i64)),
+            ("skipped_mutants", list(&self.skipped_mutants)),
+            ("budget", dict(BUDGET.map(|(name, limit)| (name, Literal::Int(limit))).into())),
+        ]
+    }
+}
+
+/// The message that ends a dialog.
+pub(crate) const END_OF_DIALOG: [u8; 12] = [0; 12];
+
+fn with_header(payload: &[u8], cpu_limit_ms: usize, kind: usize) -> Vec<u8> {
+    [[payload.len(), cpu_limit_ms, kind].map(|number| (number as u32).to_le_bytes()).as_flattened(), payload].concat()
+}
+
+fn text(text: &str) -> Literal {
+    Literal::Str(text.to_owned())
+}
+
+fn list(numbers: &[usize]) -> Literal {
+    Literal::List(numbers.iter().map(|number| Literal::Int(*number as i64)).collect())
+}
+
+fn dict(fields: Vec<(&str, Literal)>) -> Literal {
+    Literal::Dict(fields.into_iter().map(|(name, value)| (text(name), value)).collect())
 }

@@ -10,8 +10,8 @@ use runtime::random::Random;
 
 use crate::{
     job::{Job, JobKind, MutantJob},
-    pool::Pool,
-    protocol::{ExitCause, MAX_EXAMPLES},
+    pool::{Dialog, Pool},
+    protocol::{ExitCause, MAX_EXAMPLES, MAX_TURN_BYTES},
     report::MutantReport,
 };
 
@@ -55,6 +55,7 @@ pub async fn search(
         plan: MutantJob { program, has_state, ..MutantJob::default() },
         cpu_limit: TRIAL_LIMIT.min(job.cpu_limit),
         cpu_time: Duration::ZERO,
+        dialog: None,
         is_careful: false,
         has_begun: false,
         processes_left: MAX_PROCESSES,
@@ -66,6 +67,7 @@ pub async fn search(
         let (observations, steps) = rounds.run().await?;
         search.end_round(&rounds.plan.round, observations, steps.into());
     }
+    rounds.end_dialog().await;
     if !rounds.has_begun {
         return Ok(Findings::default());
     }
@@ -96,7 +98,9 @@ struct Rounds<'a> {
     plan: MutantJob,
     cpu_limit: Duration,
     cpu_time: Duration,
-    /// Whether a quick run has failed. Careful runs give the same results, and say which call has ended a process.
+    /// The process that has run the rounds so far.
+    dialog: Option<Dialog<'a>>,
+    /// Whether a dialog has failed. Careful runs give the same results, and say which call has ended a process.
     is_careful: bool,
     /// Whether any input has been tried.
     has_begun: bool,
@@ -104,20 +108,45 @@ struct Rounds<'a> {
 }
 
 impl Rounds<'_> {
+    async fn end_dialog(&mut self) {
+        if let Some(dialog) = self.dialog.take() {
+            dialog.end().await;
+        }
+    }
+
+    fn search_job(&self) -> Job<'_> {
+        Job { kind: JobKind::Search, mutants: Some(&self.plan), cpu_limit: self.cpu_limit, ..self.job.clone() }
+    }
+
+    /// Runs the planned round in the process of the earlier ones. Returns `None` if it does not finish there.
+    async fn run_in_dialog(&mut self) -> Result<Option<MutantReport>, StageError> {
+        let further = self.dialog.as_ref().map(|_| self.plan.message()).filter(|it| it.len() <= MAX_TURN_BYTES);
+        let message = match further {
+            Some(message) => message,
+            None => {
+                self.end_dialog().await;
+                self.dialog = Some(self.pool.dialog(self.job.meter).await?);
+                Job { is_dialog: true, ..self.search_job() }.message()
+            }
+        };
+        let Some(dialog) = &mut self.dialog else { return Ok(None) };
+        let report = dialog.say(&message).await.filter(|report| !report.is_forged);
+        Ok(report.map(|report| report.mutants).filter(|report| report.steps.is_some()))
+    }
+
     /// Runs the planned round. Returns what it reports, and the steps that it has used.
     async fn run(&mut self) -> Result<(Vec<Observation>, u32), StageError> {
+        if !self.is_careful {
+            if let Some(MutantReport { candidate, observations, steps: Some(steps), .. }) = self.run_in_dialog().await? {
+                self.has_begun |= candidate.is_some();
+                return Ok((observations, steps));
+            }
+            self.end_dialog().await;
+            self.is_careful = true;
+        }
         let mut all = Vec::new();
         while self.processes_left > 0 {
-            let job =
-                Job { kind: JobKind::Search, mutants: Some(&self.plan), cpu_limit: self.cpu_limit, ..self.job.clone() };
-            let quick = if self.is_careful { None } else { self.pool.run_quickly(&job).await? };
-            let report = match quick.filter(|report| report.exit.cause == ExitCause::Finished) {
-                Some(report) => report,
-                None => {
-                    self.is_careful = true;
-                    self.pool.run_undisturbed(self.id, &job).await?
-                }
-            };
+            let report = self.pool.run_undisturbed(self.id, &self.search_job()).await?;
             let MutantReport { candidate, mutant, observations, steps } = report.mutants;
             all.extend(observations);
             self.has_begun |= candidate.is_some();

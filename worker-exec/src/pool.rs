@@ -1,5 +1,7 @@
 //! Runs programs in a pool of sandboxes. Opens a sandbox when none is free, and when one is used up or broken.
 
+mod dialog;
+
 use std::{
     collections::VecDeque,
     sync::{Arc, Mutex, MutexGuard, PoisonError},
@@ -12,6 +14,7 @@ use tokio::{
     task::JoinSet,
 };
 
+pub use self::dialog::Dialog;
 use crate::{
     job::{Job, JobKind},
     metrics::ExecMetrics,
@@ -144,6 +147,7 @@ impl Pool {
 
     /// Ends all sandboxes and waits until their processes and containers are gone.
     pub async fn close(&self) {
+        self.shared.permits.close();
         self.tasks.lock().await.shutdown().await;
         lock(&self.shared.requests).clear();
         lock(&self.shared.free_sandboxes).clear();
@@ -210,20 +214,24 @@ impl Shared {
             Ok(reports) => reports.iter().map(|report| &report.exit.anomaly).find(|text| !text.is_empty()).cloned(),
             Err(error) => Some(format!("{error:#}")),
         };
+        self.put_back(sandbox, anomaly.as_deref());
+        // The programs that ran after it may have wrong results.
+        if let Some(reason) = anomaly.filter(|_| batch.len() > 1) {
+            return Err(StageError::Failed(reason));
+        }
+        results.map_err(|error| StageError::Failed(format!("{error:#}")))
+    }
+
+    /// Makes a sandbox free again, or closes it.
+    fn put_back(&self, sandbox: Session, anomaly: Option<&str>) {
         match anomaly {
-            Some(reason) => {
-                self.retire(sandbox, "anomaly", &reason);
-                // The programs that ran after it may have wrong results.
-                if batch.len() > 1 {
-                    return Err(StageError::Failed(reason));
-                }
-            }
+            Some(reason) => self.retire(sandbox, "anomaly", reason),
             None if sandbox.programs_run >= self.max_programs() => {
                 self.retire(sandbox, "used_up", "it has run enough programs")
             }
+            None if self.permits.is_closed() => {}
             None => lock(&self.free_sandboxes).push(sandbox),
         }
-        results.map_err(|error| StageError::Failed(format!("{error:#}")))
     }
 
     /// Returns a free sandbox, or a new one if there is none. A free sandbox gets a health check first, if its last one was

@@ -139,6 +139,40 @@ impl Session {
         self.programs_run += job_count;
         Ok(reports)
     }
+
+    /// Sends a message of a dialog, and reads until its process waits for the next one or has ended.
+    ///
+    /// # Errors
+    /// The sandbox is broken and must not be used again.
+    pub async fn take_turn(&mut self, message: &[u8]) -> anyhow::Result<Turn> {
+        let Connection { writer, reader, .. } = &mut self.connection;
+        let turn = async {
+            // If this fails, reading fails as well, and its error says more.
+            let _ = writer.write_all(message).await;
+            let _ = writer.flush().await;
+            let mut report = ProcessReport::default();
+            loop {
+                match receive(reader).await? {
+                    (frame_kind::WAITING, _) => return Ok(Turn::Waits(Box::new(report))),
+                    (frame_kind::EXIT, payload) => {
+                        self.programs_run += 1;
+                        let exit = ProcessExit::read(&payload);
+                        return exit.map(Turn::Ended).context("sandbox-init sent an invalid message");
+                    }
+                    (kind, payload) => report.add_frame(kind, &payload),
+                }
+            }
+        };
+        timeout(ANSWER_DEADLINE, turn).await.context("sandbox-init does not enforce its time limits")?
+    }
+}
+
+/// What the process of a dialog has done with a message.
+pub enum Turn {
+    /// It has reported this, and waits.
+    Waits(Box<ProcessReport>),
+    /// It has ended.
+    Ended(ProcessExit),
 }
 
 /// Reads one message from `sandbox-init`: its kind and its payload.

@@ -67,7 +67,7 @@ pub enum Goal {
     Shrink,
 }
 
-/// The work of one process.
+/// The inputs that a sandbox tries together.
 #[derive(Clone, Debug, Default)]
 pub struct Round {
     /// What to report.

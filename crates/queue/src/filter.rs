@@ -15,6 +15,7 @@ use tokio::{
     io::{AsyncBufRead, AsyncBufReadExt, AsyncWrite, AsyncWriteExt, BufReader},
     sync::Semaphore,
 };
+use tokio_util::task::AbortOnDropHandle;
 
 use crate::{
     RETRY_PAUSE,
@@ -74,12 +75,12 @@ pub async fn run<S: Stage<Output: Record>>(
     output: impl AsyncWrite + Send + Unpin,
     mut rejected: Option<&mut (dyn Write + Send)>,
 ) -> Result<Counts, Failure> {
-    let slots = &Semaphore::new(concurrency.max(1));
+    let slots = &Arc::new(Semaphore::new(concurrency.max(1)));
     // Cancelled by the caller, or by the first record for which a service stays unavailable.
-    let (stop_reading, log_throttle) = (stop.child_token(), LogThrottle::default());
+    let (stop_reading, log_throttle) = (stop.child_token(), Arc::new(LogThrottle::default()));
     // A line is read only when its record can start. So after `stop` there are none that were read but not started.
     let lines = stream::try_unfold((input, 0), |(mut input, number)| async move {
-        let slot = slots.acquire().await.map_err(anyhow::Error::from)?;
+        let slot = Arc::clone(slots).acquire_owned().await.map_err(anyhow::Error::from)?;
         let mut line = Vec::new();
         let read = input.read_until(b'\n', &mut line).await?;
         Ok::<_, Failure>((read > 0).then_some(((number + 1, line, slot), (input, number + 1))))
@@ -87,7 +88,7 @@ pub async fn run<S: Stage<Output: Record>>(
     let verdicts = lines
         .take_until(stop_reading.cancelled())
         .map(async |line| {
-            let (number, line, _slot) = line?;
+            let (number, line, slot) = line?;
             if line.trim_ascii().is_empty() {
                 return Ok(None);
             }
@@ -95,12 +96,19 @@ pub async fn run<S: Stage<Output: Record>>(
                 Ok(record) => record,
                 Err(rejection) => return Ok(Some(Err(rejection))),
             };
-            let verdict = process_with_retries(&*stage, record, seed, &stop_reading, &log_throttle).await?;
+            // In a task of its own, a record uses any core and goes on while the output is written.
+            let (stage, stop, log_throttle) = (Arc::clone(&stage), stop_reading.clone(), Arc::clone(&log_throttle));
+            let process = async move {
+                let verdict = process_with_retries(&*stage, record, seed, &stop, &log_throttle).await;
+                drop(slot);
+                verdict
+            };
+            let verdict = AbortOnDropHandle::new(tokio::spawn(process)).await??;
             Ok(Some(verdict.without_repair())) // a filter cannot send inputs back to the writer
         })
         .buffered(concurrency.max(1).saturating_mul(STARTED_AHEAD));
     let mut verdicts = pin!(verdicts);
-    let (mut output, mut counts) = (tokio::io::BufWriter::new(output), Counts::default());
+    let (mut output, mut counts) = (tokio::io::BufWriter::with_capacity(1 << 16, output), Counts::default());
     let mut result = Ok(());
     while let Some(verdict) = verdicts.next().await {
         match verdict {

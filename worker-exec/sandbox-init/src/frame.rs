@@ -7,6 +7,8 @@ use std::{
     time::Duration,
 };
 
+use crate::protocol::IS_DIALOG;
+
 /// Largest job: a program and its examples.
 const MAX_JOB_BYTES: usize = 128 << 20;
 
@@ -31,6 +33,8 @@ pub struct Job {
     pub cpu_limit: Duration,
     /// Whether the program is a script with standard streams, and not a function to call.
     pub is_script: bool,
+    /// Whether the process can ask for further messages.
+    pub is_dialog: bool,
     /// Memory that the processes of an extended script may use together.
     pub memory_bytes: u64,
     /// The part of the job that the program's process reads.
@@ -107,6 +111,7 @@ impl JobReader {
             },
             cpu_limit: Duration::from_millis(cpu_limit_ms.into()),
             is_script,
+            is_dialog: !is_script && kind & IS_DIALOG != 0,
             memory_bytes: self.settings.memory_bytes.min(u64::from(kind >> 8) << 20),
             payload,
         }))

@@ -13,10 +13,12 @@
 //! - [`seccomp`]: the system call filters of the runner and its programs
 //! - [`socket`]: waits for one worker after another, in containers that the workers did not start
 //! - [`supervisor`]: runs one program from its job to its end
+//! - [`dialog`]: passes further messages to a process that waits for them
 //! - [`meter`]: measures the time and the memory of a script and its child processes
 //! - [`cleanup`]: removes what a program left behind
 
 mod cleanup;
+mod dialog;
 mod frame;
 mod meter;
 mod namespace;
@@ -127,7 +129,8 @@ fn serve(python: &str, separation: Separation, proc: Option<File>) -> Result<(),
             Entry::Occupied(entry) => entry.into_mut(),
             Entry::Vacant(entry) => entry.insert(start(&jobs.settings, job.runner_kind)?),
         };
-        supervisor.run(runner, job, &mut output).map_err(|error| format!("cannot run a program: {error}"))?;
+        let ran = supervisor.run(runner, job, &mut jobs, &mut output);
+        ran.map_err(|error| format!("cannot run a program: {error}"))?;
         if !jobs.has_buffered_data() {
             frame::flush(&mut output).map_err(lost_worker)?;
         }

@@ -12,6 +12,11 @@ pub const EXIT_OUT_OF_MEMORY: i32 = 71;
 /// The descriptor on which the runner receives requests.
 pub const CONTROL_FD: i32 = 3;
 
+/// Longest further message of a dialog. It fits into a pipe.
+pub const MAX_TURN_BYTES: usize = 60 << 10;
+/// In the header of a job: the process can ask for further messages. An empty one ends it.
+pub const IS_DIALOG: u32 = 1 << 4;
+
 /// Largest number of threads and processes of a script.
 pub const MAX_SCRIPT_TASKS: u64 = 64;
 
@@ -44,6 +49,8 @@ pub mod frame_kind {
     pub const SUMMARY: u8 = b'F';
     /// Something that the sandbox could not do for a script, as text.
     pub const NOTE: u8 = b'W';
+    /// The process of a dialog waits for its next message.
+    pub const WAITING: u8 = b'Q';
     /// The job is complete.
     pub const FINISHED: u8 = b'Z';
     /// The sandbox is ready.

@@ -154,11 +154,11 @@ impl Runner {
     }
 
     /// Asks the runner to fork a process for a program. The process reads its job from `job`, writes its results to
-    /// `results` and switches to `uid`, unless that is 0. `stdio` becomes its stdin, stdout and stderr; without it, they
-    /// are `/dev/null`. The process becomes a child of this process.
-    pub fn request_fork(&self, job: File, results: PipeWriter, stdio: &[File], uid: u32) -> io::Result<()> {
+    /// `results` and switches to `uid`, unless that is 0. `further` holds nothing, the messages of a dialog, or its
+    /// stdin, stdout and stderr, which are `/dev/null` otherwise. The process becomes a child of this process.
+    pub fn request_fork(&self, job: File, results: PipeWriter, further: &[File], uid: u32) -> io::Result<()> {
         let fds: Vec<RawFd> =
-            [job.as_raw_fd(), results.as_raw_fd()].into_iter().chain(stdio.iter().map(File::as_raw_fd)).collect();
+            [job.as_raw_fd(), results.as_raw_fd()].into_iter().chain(further.iter().map(File::as_raw_fd)).collect();
         send_with_fds(self.control.as_raw_fd(), &uid.to_le_bytes(), &fds)
     }
 

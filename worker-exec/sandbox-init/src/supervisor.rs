@@ -5,14 +5,15 @@ use std::{
     fs::File,
     io::{self, PipeReader, Read, Seek, SeekFrom, Write},
     mem::zeroed,
-    os::fd::{AsRawFd, FromRawFd},
+    os::fd::{AsRawFd, FromRawFd, OwnedFd},
     time::{Duration, Instant, UNIX_EPOCH},
 };
 
 use crate::{
     Separation,
     cleanup::{self, Scratch},
-    frame::{self, Job},
+    dialog::Dialog,
+    frame::{self, Job, JobReader},
     meter::Meter,
     protocol::{ExitCause, MAX_REPR_BYTES, frame_kind},
     runner::{PROCESS_WALL_LIMIT, Runner, check},
@@ -57,11 +58,11 @@ impl Supervisor {
         Ok(Self { scratch: Scratch::open()?, separation, next_uid: UIDS.start, next_task_uid, proc })
     }
 
-    /// Runs a program. Appends its frames and the report about its end to `output`.
+    /// Runs a program. Appends its frames and the report about its end to `output`. A dialog reads on in `jobs`.
     ///
     /// # Errors
     /// The sandbox is broken. This says nothing about the program.
-    pub fn run(&mut self, runner: &mut Runner, job: Job, output: &mut Vec<u8>) -> io::Result<()> {
+    pub fn run(&mut self, runner: &mut Runner, job: Job, jobs: &mut JobReader, output: &mut Vec<u8>) -> io::Result<()> {
         let uid = self.take_uid(runner.has_tasks);
         if self.separation == Separation::None {
             self.scratch.rename()?;
@@ -79,12 +80,15 @@ impl Supervisor {
                 check(unsafe { libc::fcntl(file.as_raw_fd(), libc::F_SETFL, libc::O_APPEND) })?;
             }
         }
-        runner.request_fork(in_memory_file(&job.payload)?, results_writer, &stdio, uid)?;
+        let (dialog, from_worker) = job.is_dialog.then(|| Dialog::new(jobs)).transpose()?.unzip();
+        let from_worker = from_worker.map(|pipe| File::from(OwnedFd::from(pipe)));
+        let further = if job.is_dialog { from_worker.as_slice() } else { &stdio };
+        runner.request_fork(in_memory_file(&job.payload)?, results_writer, further, uid)?;
         // If this process woke up at once to read the pid, it would take a core from the program.
         wait_for_output(&results, SHORT_PROGRAM);
         let pid = runner.forked_pid()?;
         let mut meter = Meter::new(self.proc.as_ref(), pid, uid, runner.has_tasks);
-        let cause = pass_results(pid, results, &job, &mut meter, output)?;
+        let cause = pass_results(pid, results, &job, dialog, &mut meter, output)?;
         // A program that has sent its last frame may still be running.
         cleanup::kill(pid, uid)?;
         let (status, usage) = wait(pid)?;
@@ -123,6 +127,7 @@ fn pass_results(
     pid: libc::pid_t,
     mut results: PipeReader,
     job: &Job,
+    mut dialog: Option<Dialog<'_>>,
     meter: &mut Meter,
     output: &mut Vec<u8>,
 ) -> io::Result<ExitCause> {
@@ -178,6 +183,11 @@ fn pass_results(
                 return Ok(ExitCause::Finished);
             }
             frame::push(output, *kind, payload);
+            if let Some(dialog) = dialog.as_mut().filter(|_| *kind == frame_kind::WAITING)
+                && !dialog.take_turn(output)?
+            {
+                return Ok(ExitCause::Finished);
+            }
             received.drain(..5 + length);
             // Each frame costs this process and the worker some system calls, however short it is.
             total_bytes += 1024 + length;

@@ -63,6 +63,7 @@ fn rust_and_python_agree() {
         "PRINTED": PRINTED,
         "SUMMARY": SUMMARY,
         "NOTE": NOTE,
+        "WAITING": WAITING,
         "FINISHED": FINISHED,
         "RETURNED": RETURNED,
         "RAISED": RAISED,

@@ -238,13 +238,14 @@ impl Client {
     /// # Errors
     /// See [`CallError`].
     pub async fn ask(&self, request: &Request, deadline: Instant) -> Result<Reply, CallError> {
+        let hash = request.hash();
         let known = match &self.cache {
             Some(cache) => {
                 let reply = cache.get(request).await.filter(|reply| self.has_fixed_limit || !reply.has_only_thoughts());
                 self.metrics.cache.with_label_values(&[if reply.is_some() { "hit" } else { "miss" }]).inc();
                 reply
             }
-            None => self.recent.get(request),
+            None => self.recent.get(&hash),
         };
         if let Some(reply) = known {
             self.budget.spend(&Usage { cache_hits: 1, ..Usage::default() });
@@ -257,7 +258,7 @@ impl Client {
         };
         match &self.cache {
             Some(cache) => cache.put(request, &reply).await,
-            None => self.recent.put(request, &reply),
+            None => self.recent.put(hash, &reply),
         }
         Ok(reply)
     }

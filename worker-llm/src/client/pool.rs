@@ -5,6 +5,7 @@ use std::{
     time::{Duration, Instant},
 };
 
+use prometheus::IntGauge;
 use tokio::{sync::Notify, task::JoinSet};
 
 use super::{concurrency::ConcurrencyLimit, http::Endpoint};
@@ -32,7 +33,8 @@ pub(super) struct Pool {
 struct Server {
     endpoint: Endpoint,
     state: Mutex<State>,
-    metrics: Metrics,
+    /// Requests in flight, their limit, and whether the server rests.
+    gauges: [IntGauge; 3],
 }
 
 #[derive(Debug)]
@@ -65,10 +67,10 @@ impl Server {
         // A panic cannot leave the state half changed, so a poisoned lock is still usable.
         let mut state = self.state.lock().unwrap_or_else(PoisonError::into_inner);
         let result = change(&mut state);
-        let url = [&*self.endpoint.url];
-        self.metrics.in_flight.with_label_values(&url).set(state.in_flight as i64);
-        self.metrics.limit.with_label_values(&url).set(state.limit.current as i64);
-        self.metrics.resting.with_label_values(&url).set(state.rests_until.is_some().into());
+        let [in_flight, limit, resting] = &self.gauges;
+        in_flight.set(state.in_flight as i64);
+        limit.set(state.limit.current as i64);
+        resting.set(state.rests_until.is_some().into());
         result
     }
 
@@ -93,7 +95,7 @@ impl Server {
 impl Pool {
     /// A pool with the same fixed limit for each server, or with limits that adapt.
     pub fn new(endpoints: Vec<Endpoint>, fixed_limit: Option<usize>, metrics: &Metrics) -> Self {
-        let server = |endpoint| {
+        let server = |endpoint: Endpoint| {
             let state = State {
                 limit: ConcurrencyLimit::new(fixed_limit),
                 in_flight: 0,
@@ -101,7 +103,9 @@ impl Pool {
                 rests_until: None,
                 problem: String::new(),
             };
-            let server = Server { endpoint, state: Mutex::new(state), metrics: metrics.clone() };
+            let gauges = [&metrics.in_flight, &metrics.limit, &metrics.resting];
+            let gauges = gauges.map(|gauge| gauge.with_label_values(&[&endpoint.url]));
+            let server = Server { endpoint, state: Mutex::new(state), gauges };
             server.with_state(|_| ()); // shows the state in the metrics before the first request
             Arc::new(server)
         };

@@ -8,7 +8,7 @@ use std::{
     sync::{Mutex, MutexGuard, PoisonError},
 };
 
-use super::protocol::{Reply, Request};
+use super::protocol::Reply;
 
 /// Maximum size of all texts together.
 const MAX_BYTES: usize = 64 << 20;
@@ -26,12 +26,12 @@ struct State {
 }
 
 impl RecentReplies {
-    pub fn get(&self, request: &Request) -> Option<Reply> {
-        self.lock().replies.get(&request.hash()).cloned()
+    pub fn get(&self, hash: &blake3::Hash) -> Option<Reply> {
+        self.lock().replies.get(hash).cloned()
     }
 
-    pub fn put(&self, request: &Request, reply: &Reply) {
-        let (hash, mut state) = (request.hash(), self.lock());
+    pub fn put(&self, hash: blake3::Hash, reply: &Reply) {
+        let mut state = self.lock();
         if state.replies.insert(hash, reply.clone()).is_some() {
             return;
         }

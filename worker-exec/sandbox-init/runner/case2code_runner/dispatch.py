@@ -13,7 +13,7 @@ from .guard import restore_names
 from .job import Job, example_order
 from .program import build_examples, define, reseed, seed
 from .protocol import CALL, DEFINED, EVALUATION, EXAMPLE_COUNT, FINISHED, RESTRICTED, SEARCH
-from .search import run_round
+from .search import run_rounds
 
 
 def call_on_examples(job: Job) -> None:
@@ -46,7 +46,7 @@ def call_on_examples(job: Job) -> None:
             send_limit(b"output")
 
 
-def run(job: Job) -> None:
+def run(job: Job, dialog_fd: int | None = None) -> None:
     """Runs a program and sends its results."""
     set_buffering(not job.is_unbuffered)
     seed(job)
@@ -60,7 +60,7 @@ def run(job: Job) -> None:
     elif job.kind == SEARCH and job.mutants:
         restore = restore_names
         try:
-            run_round(job, job.mutants)
+            run_rounds(job, job.mutants, dialog_fd)
         except:  # noqa: E722 (the program may have shadowed `BaseException`)
             pass  # the last frame of the round is missing, so the worker ends the search
         restore()

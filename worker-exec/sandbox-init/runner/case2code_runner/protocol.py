@@ -27,6 +27,7 @@ OBSERVATION = b"K"
 PRINTED = b"T"
 SUMMARY = b"F"
 NOTE = b"W"
+WAITING = b"Q"
 FINISHED = b"Z"
 
 # The first byte of a result.

@@ -1,14 +1,25 @@
-"""Carries out one round of the search for inputs. `crates/inputs/src/search.rs` plans the rounds."""
+"""Carries out the rounds of the search for inputs. `crates/inputs/src/search.rs` plans them."""
 
 from __future__ import annotations
 
 from marshal import loads as load_value
+from posix import read
 
 from .frames import field, flush, number, send
 from .job import Job, MutantJob
 from .mutants import TOO_SLOW, Mutants, Trial
-from .program import build_examples
-from .protocol import CANDIDATE, EXPLORE, MEASURE, OBSERVATION, STEPS, TRIAL_FAILED, TRIAL_RAISED, TRIAL_RETURNED
+from .program import build_examples, seed
+from .protocol import (
+    CANDIDATE,
+    EXPLORE,
+    MEASURE,
+    OBSERVATION,
+    STEPS,
+    TRIAL_FAILED,
+    TRIAL_RAISED,
+    TRIAL_RETURNED,
+    WAITING,
+)
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -96,3 +107,21 @@ def run_round(job: Job, plan: MutantJob) -> None:
         result = field(trial.result[: plan.budget.max_result_chars])
         send(OBSERVATION, number(index), number(status), result, field(trial.path), *map(number, killed or ()))
     send(STEPS, number(min(mutants.steps, plan.steps_left)))
+
+
+def receive(fd: int) -> bytes:
+    length, message = int.from_bytes(read(fd, 4), "little"), b""
+    while len(message) < length and (part := read(fd, length - len(message))):
+        message += part
+    return message
+
+
+def run_rounds(job: Job, plan: MutantJob, dialog_fd: int | None) -> None:
+    """In a dialog, runs further rounds until the worker ends the process. They reuse only the compiled program, so a
+    round has the same results as in a process of its own."""
+    run_round(job, plan)
+    while dialog_fd is not None:
+        send(WAITING)
+        flush()
+        seed(job)
+        run_round(job, MutantJob(load_value(receive(dialog_fd))))

@@ -34,6 +34,7 @@ def run_program(
 ) -> NoReturn:
     """Runs one program, in a process that has just been forked. Never returns."""
     status = 70
+    dialog_fd = stdio.pop() if len(stdio) == 1 else None
     try:
         restrict_program(settings, program_filter, results_fd, stdio, uid)
         job = load_value(posix.pread(job_fd, posix.fstat(job_fd).st_size, 0))
@@ -41,7 +42,7 @@ def run_program(
         gc.enable()
         if job["kind"] == SCRIPT:
             run_job(Job(job), settings)
-        run(Job(job))
+        run(Job(job), dialog_fd)
         status = 0
     except MemoryError:
         status = EXIT_OUT_OF_MEMORY
