@@ -35,6 +35,8 @@ const CHECK_INTERVAL: Duration = Duration::from_secs(1);
 /// Docker engine takes less.
 const MAX_RETRY_TIME: Duration = Duration::from_secs(5);
 const RETRY_INTERVAL: Duration = Duration::from_millis(500);
+/// So long a sandbox that did not open counts as a problem, unless another one opens.
+const OUTAGE_MEMORY: Duration = Duration::from_secs(60);
 
 /// What a program shares with others that wait or run at the same time.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -67,6 +69,8 @@ struct Shared {
     scripts: ScriptQueue,
     /// The sandboxes that are open and not in use. The last one is used first.
     free_sandboxes: Mutex<Vec<Session>>,
+    /// Why the last sandbox did not open, and when.
+    outage: Mutex<Option<(String, Instant)>>,
 }
 
 struct Request {
@@ -98,6 +102,7 @@ impl Pool {
             permits: Semaphore::new(slots),
             scripts: ScriptQueue::new(slots),
             free_sandboxes: Mutex::new(vec![first]),
+            outage: Mutex::default(),
         });
         let mut tasks = JoinSet::new();
         for _ in 0..slots {
@@ -128,6 +133,11 @@ impl Pool {
         let report = result.await.map_err(|_| StageError::Unavailable("the sandboxes are being closed".into()))??;
         job.meter.inspect(|meter| meter.add(&report.exit));
         Ok(report)
+    }
+
+    /// Says why if a sandbox is missing and cannot be opened.
+    pub fn outage(&self) -> Option<String> {
+        lock(&self.shared.outage).clone().filter(|(_, since)| since.elapsed() < OUTAGE_MEMORY).map(|(why, _)| why)
     }
 
     /// The queue of slow scripts.
@@ -266,13 +276,16 @@ impl Shared {
             match Session::open(self.backend.as_ref(), &self.sandbox_settings).await {
                 Ok(session) => {
                     self.metrics.open.inc();
+                    *lock(&self.outage) = None;
                     return Ok(session);
                 }
                 Err(error) => {
                     timer.stop_and_discard();
                     self.metrics.failed_to_open.inc();
                     if started.elapsed() > MAX_RETRY_TIME {
-                        return Err(StageError::Unavailable(format!("cannot open a sandbox: {error:#}")));
+                        let reason = format!("cannot open a sandbox: {error:#}");
+                        *lock(&self.outage) = Some((reason.clone(), Instant::now()));
+                        return Err(StageError::Unavailable(reason));
                     }
                 }
             }

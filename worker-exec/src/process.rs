@@ -34,7 +34,8 @@ async fn work(worker: WorkerProcess) -> Result<(), Failure> {
     let executor = Arc::new(worker.start(|| Executor::start(&settings)).await?);
     let (stage, collectors) = (Arc::new(FleetExecutor(Arc::clone(&executor))), executor.metrics().collectors());
     let stop = worker.stop.clone();
-    let worked = worker.consume(stage, collectors, Route::EXECUTE, executor.concurrency(), stop, || None).await;
+    let problem = || executor.pool.outage();
+    let worked = worker.consume(stage, collectors, Route::EXECUTE, executor.concurrency(), stop, problem).await;
     executor.shutdown().await;
     worked
 }

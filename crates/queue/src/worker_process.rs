@@ -121,7 +121,7 @@ impl WorkerProcess {
     }
 
     /// Connects to the broker, and runs the stage on the messages of a route until `stop` is cancelled. Then waits until
-    /// the process is stopped. `limit` says whether a limit is reached, and `case2code status` shows it. `collectors` are
+    /// the process is stopped. `limit` says what holds the worker up, and `case2code status` shows it. `collectors` are
     /// the metrics of the stage that are not registered yet.
     pub async fn consume<S: Stage>(
         &self,

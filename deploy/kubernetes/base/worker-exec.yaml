@@ -4,10 +4,12 @@ apiVersion: apps/v1
 kind: Deployment
 metadata: {name: worker-exec, labels: {app: worker-exec}}
 spec:
+  strategy: {rollingUpdate: {maxSurge: 0, maxUnavailable: 100%}} # old pods go first, because the nodes may be full
   selector: {matchLabels: {app: worker-exec}}
   template:
     metadata: {labels: {app: worker-exec}}
     spec:
+      hostname: sandbox # programs see this name
       containers:
         - name: case2code
           image: case2code/worker-exec:0.2.0
@@ -15,6 +17,8 @@ spec:
           env:
             - {name: CASE2CODE_SANDBOX, value: "socket:/run/sandboxes"}
             - {name: CASE2CODE_SLOTS, value: "2"} # the number of sandbox containers
+            - name: POD_NAME
+              valueFrom: {fieldRef: {fieldPath: metadata.name}}
             - name: AMQP_URL
               valueFrom: {secretKeyRef: {name: broker, key: EXEC_AMQP_URL}}
           resources:
@@ -48,6 +52,6 @@ spec:
             - {name: nothing, mountPath: /dev/shm, readOnly: true}
       volumes:
         - {name: sandboxes, emptyDir: {medium: Memory, sizeLimit: 1Mi}}
-        - {name: scratch-1, emptyDir: {medium: Memory, sizeLimit: 16Mi}}
+        - {name: scratch-1, emptyDir: {medium: Memory, sizeLimit: 16Mi}} # the sandbox itself limits the number of files
         - {name: scratch-2, emptyDir: {medium: Memory, sizeLimit: 16Mi}}
         - {name: nothing, emptyDir: {medium: Memory, sizeLimit: 4Ki}}

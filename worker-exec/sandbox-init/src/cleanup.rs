@@ -1,14 +1,19 @@
 //! Removes what a program left behind, processes and files, before the next one starts.
 
 use std::{
+    collections::BTreeSet,
     fs::{self, File, FileTimes, Permissions},
     io,
-    os::unix::fs::PermissionsExt,
+    mem::zeroed,
+    os::{
+        fd::AsRawFd,
+        unix::fs::{MetadataExt, PermissionsExt},
+    },
     path::{Path, PathBuf},
     time::SystemTime,
 };
 
-use crate::runner::check;
+use crate::{Separation, protocol::SCRATCH_INODES, runner::check};
 
 const SCRATCH: &str = ".";
 /// No program and no runner has this uid.
@@ -51,13 +56,23 @@ pub struct Scratch {
     permissions: Permissions,
     /// How many times the folder has got another name.
     renamed: u64,
+    /// Whether the folder is a file system in memory that does not limit its files. Kubernetes has no such option.
+    pub needs_watching: bool,
 }
 
 impl Scratch {
     /// Remembers the current state of the folder.
-    pub fn open() -> io::Result<Self> {
+    pub fn open(separation: Separation) -> io::Result<Self> {
         let folder = File::open(SCRATCH)?;
-        Ok(Self { permissions: folder.metadata()?.permissions(), folder, renamed: 0 })
+        let usage = usage_of(&folder)?;
+        let needs_watching =
+            separation == Separation::Uids && usage.f_type == libc::TMPFS_MAGIC && usage.f_files > SCRATCH_INODES;
+        Ok(Self { permissions: folder.metadata()?.permissions(), folder, renamed: 0, needs_watching })
+    }
+
+    /// Whether a program has made more files than other sandboxes would allow.
+    pub fn is_overfull(&self) -> io::Result<bool> {
+        Ok(self.needs_watching && usage_of(&self.folder).map(|it| it.f_files - it.f_ffree > SCRATCH_INODES)?)
     }
 
     /// Gives the folder another name. Programs can see it if there are no namespaces, and a function whose results depend
@@ -92,6 +107,22 @@ impl Scratch {
         as_uid(uid, || empty(Path::new(SCRATCH)))?;
         if is_empty()? { Ok(()) } else { Err(io::Error::other("a program left files that cannot be removed")) }
     }
+}
+
+fn usage_of(folder: &File) -> io::Result<libc::statfs> {
+    // SAFETY: the call writes only to `usage`.
+    unsafe {
+        let mut usage = zeroed();
+        check(libc::fstatfs(folder.as_raw_fd(), &mut usage))?;
+        Ok(usage)
+    }
+}
+
+/// Removes the files of programs that ran when the container was killed. In a pod, the scratch folder outlives it.
+pub fn remove_leftovers() -> io::Result<()> {
+    let entries = fs::read_dir(SCRATCH)?.flatten();
+    let owners: BTreeSet<u32> = entries.filter_map(|entry| Some(entry.metadata().ok()?.uid())).collect();
+    owners.into_iter().try_for_each(|uid| as_uid(uid, || empty(Path::new(SCRATCH))))
 }
 
 /// Removes everything in `folder` that can be removed. It moves nested folders to the top before it empties them. So

@@ -82,6 +82,7 @@ fn main() -> ExitCode {
 
 fn serve_container(python: &str, scratch: &str) -> Result<(), String> {
     std::env::set_current_dir(scratch).map_err(|error| format!("{scratch}: {error}"))?;
+    cleanup::remove_leftovers().map_err(|error| format!("{scratch}: {error}"))?;
     // Fails if the engine has created the folder. Scripts that need it then get a note.
     let _ = std::os::unix::fs::symlink(Path::new(scratch).join(SHARED_MEMORY), "/dev/shm");
     serve(python, Separation::Uids, File::open("/proc").ok())

@@ -7,6 +7,8 @@ pub const MAX_REPR_BYTES: usize = 64 << 10;
 pub const MAX_EXAMPLES: usize = 1000;
 /// Size of the scratch folder, the only folder that a program may write to.
 pub const SCRATCH_BYTES: u64 = 16 << 20;
+/// Largest number of files and folders in the scratch folder of a container.
+pub const SCRATCH_INODES: u64 = 1024;
 /// Exit status of a process that ran out of memory outside of the program's own code.
 pub const EXIT_OUT_OF_MEMORY: i32 = 71;
 /// The descriptor on which the runner receives requests.
@@ -88,7 +90,7 @@ pub enum ExitCause {
     CpuLimit,
     /// Killed because a step waited too long without using the CPU, or because all steps together took too long.
     WallLimit,
-    /// Killed because it sent too many, too large or invalid frames.
+    /// Killed because it sent too many, too large or invalid frames, or made too many files.
     OutputLimit,
     /// Killed because it closed its output and kept running.
     ClosedOutput,

@@ -14,7 +14,7 @@ use std::{
     time::{Duration, Instant},
 };
 
-use crate::runner::check;
+use crate::{cleanup::remove_leftovers, runner::check};
 
 static HAS_WORKER: AtomicBool = AtomicBool::new(false);
 static MUST_END: AtomicBool = AtomicBool::new(false);
@@ -82,6 +82,7 @@ fn end_other_processes() -> io::Result<()> {
         }
         std::thread::sleep(Duration::from_millis(1));
     }
+    remove_leftovers()?;
     let is_empty = fs::read_dir(".")?.next().is_none();
     if is_empty { Ok(()) } else { Err(io::Error::other("the scratch folder is not empty")) }
 }

@@ -15,7 +15,7 @@ use crate::{
     dialog::Dialog,
     frame::{self, Job, JobReader},
     meter::Meter,
-    protocol::{ExitCause, MAX_REPR_BYTES, frame_kind},
+    protocol::{ExitCause, MAX_REPR_BYTES, SCRATCH_INODES, frame_kind},
     runner::{PROCESS_WALL_LIMIT, Runner, check},
 };
 
@@ -33,6 +33,8 @@ const FLUSH_BYTES: usize = 1 << 18;
 
 /// After the start of a program, this process sleeps for this time or until the first results arrive.
 const SHORT_PROGRAM: Duration = Duration::from_millis(5);
+/// How often the files in a scratch folder without a limit are counted. A program makes a few thousand in this time.
+const WATCH_INTERVAL: Duration = Duration::from_millis(10);
 /// A program may wait without using the CPU for this multiple of its CPU limit.
 const IDLE_FACTOR: f64 = 2.5;
 /// A program may not wait for longer than this, whatever its CPU limit is.
@@ -55,7 +57,7 @@ impl Supervisor {
     pub fn new(separation: Separation, proc: Option<File>) -> io::Result<Self> {
         let next_task_uid =
             TASK_UIDS.start + UNIX_EPOCH.elapsed().unwrap_or_default().subsec_micros() % TASK_UIDS.len() as u32;
-        Ok(Self { scratch: Scratch::open()?, separation, next_uid: UIDS.start, next_task_uid, proc })
+        Ok(Self { scratch: Scratch::open(separation)?, separation, next_uid: UIDS.start, next_task_uid, proc })
     }
 
     /// Runs a program. Appends its frames and the report about its end to `output`. A dialog reads on in `jobs`.
@@ -88,7 +90,7 @@ impl Supervisor {
         wait_for_output(&results, SHORT_PROGRAM);
         let pid = runner.forked_pid()?;
         let mut meter = Meter::new(self.proc.as_ref(), pid, uid, runner.has_tasks);
-        let cause = pass_results(pid, results, &job, dialog, &mut meter, output)?;
+        let cause = pass_results(pid, results, &job, dialog, &self.scratch, &mut meter, output)?;
         // A program that has sent its last frame may still be running.
         cleanup::kill(pid, uid)?;
         let (status, usage) = wait(pid)?;
@@ -128,6 +130,7 @@ fn pass_results(
     mut results: PipeReader,
     job: &Job,
     mut dialog: Option<Dialog<'_>>,
+    scratch: &Scratch,
     meter: &mut Meter,
     output: &mut Vec<u8>,
 ) -> io::Result<ExitCause> {
@@ -157,7 +160,15 @@ fn pass_results(
             // A program has one thread and uses at most one second of CPU time a second. So no limit can pass earlier.
             cpu_left.min(wall_left)
         };
+        let max_wait = if scratch.needs_watching { max_wait.min(WATCH_INTERVAL) } else { max_wait };
         let (has_output, is_worker_gone) = wait_for_output(&results, max_wait);
+        if scratch.is_overfull()? {
+            if job.is_script {
+                let note = format!("the script made more than {SCRATCH_INODES} files and folders");
+                frame::push(output, frame_kind::NOTE, note.as_bytes());
+            }
+            return Ok(ExitCause::OutputLimit);
+        }
         if is_worker_gone {
             return Ok(ExitCause::ClosedOutput); // nobody reads this
         }

@@ -23,7 +23,7 @@ use super::{
     image::{self, Image},
 };
 use crate::{
-    protocol::{MAX_SCRIPT_TASKS, SCRATCH_BYTES},
+    protocol::{MAX_SCRIPT_TASKS, SCRATCH_BYTES, SCRATCH_INODES},
     settings::ExecSettings,
 };
 
@@ -105,7 +105,7 @@ impl Docker {
         let memory = (self.memory_bytes + self.overhead_bytes + SCRATCH_BYTES) as i64;
         let limit =
             |name: &str, value| ResourcesUlimits { name: Some(name.to_owned()), soft: Some(value), hard: Some(value) };
-        let scratch = format!("rw,nosuid,nodev,noexec,size={SCRATCH_BYTES},nr_inodes=1024,mode=1777");
+        let scratch = format!("rw,nosuid,nodev,noexec,size={SCRATCH_BYTES},nr_inodes={SCRATCH_INODES},mode=1777");
         let host_config = HostConfig {
             network_mode: Some("none".into()),
             readonly_rootfs: Some(true),

@@ -12,6 +12,7 @@ use std::{
     },
     path::{Path, PathBuf},
     process::Command,
+    time::{Duration, Instant},
 };
 
 use anyhow::{Context, bail};
@@ -24,15 +25,19 @@ use super::{
     local::in_memory_file,
 };
 
+/// The sandboxes start together with the worker. For this time, it waits for them without a warning.
+const START_TIME: Duration = Duration::from_secs(20);
+
 /// The socket backend.
 pub struct Sockets {
     folder: PathBuf,
+    created: Instant,
 }
 
 impl Sockets {
     /// Uses the sockets in `folder`.
     pub fn new(folder: PathBuf) -> Self {
-        Self { folder }
+        Self { folder, created: Instant::now() }
     }
 
     async fn connect(&self) -> anyhow::Result<Connection> {
@@ -55,7 +60,16 @@ impl Backend for Sockets {
     }
 
     fn open(&self) -> BoxFuture<'_, anyhow::Result<Connection>> {
-        Box::pin(self.connect())
+        Box::pin(async {
+            loop {
+                match self.connect().await {
+                    Err(_) if self.folder.is_dir() && self.created.elapsed() < START_TIME => {
+                        tokio::time::sleep(Duration::from_millis(100)).await;
+                    }
+                    result => return result,
+                }
+            }
+        })
     }
 }
 

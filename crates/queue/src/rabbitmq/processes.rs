@@ -35,7 +35,9 @@ pub struct ProcessStatus {
 impl RabbitQueue {
     /// Publishes the status of this process again and again.
     pub async fn keep_reporting(&self, program: &str, problem: impl Fn() -> Option<String>) -> Infallible {
-        let host = std::fs::read_to_string("/proc/sys/kernel/hostname").unwrap_or_default().trim().to_owned();
+        // All pods of worker-exec have the same host name, because programs can read it.
+        let host = std::env::var("POD_NAME").or_else(|_| std::fs::read_to_string("/proc/sys/kernel/hostname"));
+        let host = host.unwrap_or_default().trim().to_owned();
         loop {
             let status = ProcessStatus {
                 program: program.to_owned(),
