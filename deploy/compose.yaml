@@ -24,7 +24,7 @@ x-environment: &environment
 
 services:
   rabbitmq:
-    image: rabbitmq:4-management
+    image: rabbitmq:4.2.5-management
     restart: unless-stopped
     # The image starts as root, changes the owner of the volume and then switches to the user rabbitmq.
     cap_drop: [ALL]
@@ -182,7 +182,7 @@ services:
       rabbitmq: {condition: service_healthy}
 
   prometheus:
-    image: prom/prometheus:v3
+    image: prom/prometheus:v3.5.0
     profiles: [monitoring, grafana]
     restart: unless-stopped
     user: "65534:65534"

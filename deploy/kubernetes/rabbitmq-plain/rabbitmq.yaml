@@ -24,7 +24,7 @@ spec:
         seccompProfile: {type: RuntimeDefault}
       containers:
         - name: rabbitmq
-          image: rabbitmq:4-management
+          image: rabbitmq:4.2.5-management
           env: [{name: RABBITMQ_ENABLED_PLUGINS_FILE, value: /config/enabled_plugins}]
           ports:
             - {name: amqp, containerPort: 5672}

@@ -142,9 +142,10 @@ impl RabbitQueue {
     async fn connect_with(
         settings: &BrokerSettings,
         role: &str,
-        topology: Topology,
+        mut topology: Topology,
         locked_role: Option<Role>,
     ) -> Result<Self, Failure> {
+        topology.may_be_unseen = role == "worker-exec";
         // The connection with which a role does its work also holds its lock.
         let connection = |purpose: &str, working_role: Role| {
             let lock = (locked_role == Some(working_role)).then(|| topology.lock(role));

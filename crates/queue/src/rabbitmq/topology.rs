@@ -46,12 +46,14 @@ pub struct Topology {
     /// Whether to fail if the run does not exist, instead of declaring its queues. Commands that only look at a run set
     /// this, so that they never create one.
     pub must_exist: bool,
+    /// Whether to go on if the broker does not say whether the run exists. Only worker-exec has so few rights.
+    pub may_be_unseen: bool,
 }
 
 impl Topology {
     /// The topology of the run with this name.
     pub fn new(run: &str) -> Self {
-        Self { run: run.to_owned(), must_exist: false }
+        Self { run: run.to_owned(), must_exist: false, may_be_unseen: false }
     }
 
     /// The exchange to which all processes except worker-exec publish. Each queue is bound to it with its own name as
@@ -86,7 +88,12 @@ impl Topology {
     pub async fn declare(&self, connection: &Connection) -> lapin::Result<()> {
         match self.declare_all(connection, self.must_exist).await {
             // worker-exec may not declare queues (deploy/rabbitmq/definitions.template.json). It waits until they exist.
-            Err(error) if reply_code(&error) == Some(403) => self.declare_all(connection, true).await,
+            Err(error) if reply_code(&error) == Some(403) => {}
+            result => return result,
+        }
+        match self.declare_all(connection, true).await {
+            // From RabbitMQ 4.2.6 on it may not look at them either. Consuming and publishing then fail until they exist.
+            Err(error) if reply_code(&error) == Some(403) && self.may_be_unseen => Ok(()),
             result => result,
         }
     }
