@@ -90,7 +90,10 @@ impl Runner {
                 }
                 check(libc::dup2(control_fd, CONTROL_FD))?;
                 // The worker may have inherited descriptors from its own parent, for example from a shell.
-                libc::syscall(libc::SYS_close_range, CONTROL_FD + 1, u32::MAX, libc::CLOSE_RANGE_CLOEXEC);
+                if libc::syscall(libc::SYS_close_range, CONTROL_FD + 1, u32::MAX, libc::CLOSE_RANGE_CLOEXEC) != 0 {
+                    // gVisor and kernels before 5.11 lack the call.
+                    (CONTROL_FD + 1..1024).for_each(|fd| _ = libc::fcntl(fd, libc::F_SETFD, libc::FD_CLOEXEC));
+                }
             }
             let limits = [
                 (libc::RLIMIT_CORE, 0),
@@ -113,7 +116,9 @@ impl Runner {
                     limit.rlim_cur = *value;
                 }
                 // SAFETY: the struct outlives the call.
-                check(unsafe { libc::setrlimit(*resource, &limit) })
+                let result = check(unsafe { libc::setrlimit(*resource, &limit) });
+                // gVisor refuses these two. The filter denies message queues and queued signals in any case.
+                if [libc::RLIMIT_MSGQUEUE, libc::RLIMIT_SIGPENDING].contains(resource) { Ok(()) } else { result }
             })
         };
         let mut command = Command::new(python);

@@ -40,7 +40,10 @@ class Filter(ctypes.Structure):
         super().__init__(len(code) // 8, code)
 
     def install(self, settings: Settings) -> None:
-        kernel(settings.seccomp, SECCOMP_SET_MODE_FILTER, SECCOMP_FILTER_FLAG_SPEC_ALLOW, ctypes.byref(self))
+        try:
+            kernel(settings.seccomp, SECCOMP_SET_MODE_FILTER, SECCOMP_FILTER_FLAG_SPEC_ALLOW, ctypes.byref(self))
+        except OSError:  # gVisor does not know the flag
+            kernel(settings.seccomp, SECCOMP_SET_MODE_FILTER, 0, ctypes.byref(self))
 
 
 # Created before the first fork, so that programs start faster.

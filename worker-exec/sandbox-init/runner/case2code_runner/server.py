@@ -13,6 +13,7 @@ from sys import modules
 
 from .calls import DEFAULT_DIGIT_LIMIT, set_digit_limit
 from .dispatch import run
+from .fork import fork_orphan, fork_sibling, has_clone_parent
 from .frames import RESULTS_FD
 from .guard import hide_package
 from .job import Budget, Job
@@ -20,7 +21,7 @@ from .lines import lines, program_code
 from .preload import preload
 from .program import compiled
 from .protocol import CALLS, CONTROL_FD, EXIT_OUT_OF_MEMORY, EXPLORE, FIRST_RUN, SCRIPT, SEARCH, SECOND_RUN
-from .restrict import CLONE_NEWPID, CLONE_PARENT, SIGCHLD, Filter, libc, restrict_program, restrict_runner, syscall
+from .restrict import Filter, libc, restrict_program, restrict_runner
 from .script_job import run_job
 from .settings import Settings
 
@@ -86,6 +87,7 @@ def main() -> NoReturn:
     settings = Settings(sys.argv[1:])
     sys.argv[:] = [""]
     program_filter = Filter(settings.program_filter)  # created before the first fork, so that programs start faster
+    fork = fork_orphan if settings.has_uid_per_program and not has_clone_parent(settings) else fork_sibling
     preload(settings)
     hide_package()
     warm_up()
@@ -99,7 +101,6 @@ def main() -> NoReturn:
     gc.disable()
     gc.freeze()
     control.send(("%s\nlandlock=%d" % (version, has_landlock)).encode())
-    flags = SIGCHLD | CLONE_PARENT | (CLONE_NEWPID if settings.has_pid_namespace_per_program else 0)
     while True:
         request, ancillary, _, _ = control.recvmsg(4, _socket.CMSG_SPACE(20))
         if not request:
@@ -107,7 +108,7 @@ def main() -> NoReturn:
         data = ancillary[0][2]
         fds = [int.from_bytes(data[at : at + 4], sys.byteorder) for at in range(0, len(data), 4)]
         job_fd, results_fd, *stdio = fds
-        pid = syscall(settings.clone, flags, 0, 0, 0, 0)
+        pid = fork(settings)
         if pid == 0:
             run_program(settings, program_filter, job_fd, results_fd, stdio, int.from_bytes(request, "little"))
         for fd in fds:
