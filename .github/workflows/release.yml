@@ -19,6 +19,7 @@ jobs:
         with:
           target: ${{ matrix.target }}
           manylinux: "2_28"
+          before-script-linux: dnf install -y --enablerepo=powertools glibc-static # sandbox-init is linked statically
           args: --release --locked --out dist
       - run: gh release upload "$GITHUB_REF_NAME" dist/*.whl
         env:

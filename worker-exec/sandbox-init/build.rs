@@ -42,5 +42,7 @@ fn rust_entry(entry: &str) -> String {
         }
         None => "None".to_owned(),
     };
-    format!("(libc::SYS_{name}, {condition}),\n")
+    // The crate `libc` lacks this number for aarch64. New calls have the same one on all architectures.
+    let number = if name == "fchmodat2" { "452".to_owned() } else { format!("libc::SYS_{name}") };
+    format!("({number}, {condition}),\n")
 }

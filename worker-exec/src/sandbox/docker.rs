@@ -62,22 +62,24 @@ pub struct Docker {
 }
 
 impl Docker {
-    /// Connects to the engine that `DOCKER_HOST` names, or to the one on this machine. Builds the sandbox image if it
+    /// Connects to the engine that `DOCKER_HOST` or the Docker context names, or to the one on this machine. Builds the sandbox image if it
     /// is missing.
     ///
     /// # Errors
     /// [`Failure::Unavailable`] if no engine answers or if it cannot build the image.
     pub async fn connect(settings: &ExecSettings) -> Result<Self, Failure> {
         let engine = async {
-            let engine = Engine::connect_with_defaults()?.with_timeout(REQUEST_DEADLINE);
+            let host = super::docker_context::host()?;
+            let engine = host.map_or_else(Engine::connect_with_defaults, |host| Engine::connect_with_host(&host))?;
+            let engine = engine.with_timeout(REQUEST_DEADLINE);
             timeout(PING_DEADLINE, engine.ping()).await.map_err(|_| Error::RequestTimeoutError)??;
             Ok(engine)
         };
-        let engine = engine.await.map_err(|error: Error| {
+        let engine = engine.await.map_err(|error: anyhow::Error| {
             Failure::Unavailable(format!(
                 "--sandbox docker: no Docker engine answers ({}); start one, add this user to the group `docker`, set \
                  DOCKER_HOST, or use --sandbox namespace",
-                anyhow::Error::from(error).root_cause()
+                error.root_cause()
             ))
         })?;
         let base = &settings.sandbox_image;

@@ -6,6 +6,7 @@
 
 pub mod backend;
 mod docker;
+mod docker_context;
 mod image;
 mod local;
 mod socket;
@@ -37,7 +38,7 @@ pub async fn choose_backend(settings: &ExecSettings) -> Result<Arc<dyn Backend>,
         SandboxChoice::Process => Ok(Arc::new(local(Isolation::Process).await?)),
         SandboxChoice::Socket(folder) => Ok(Arc::new(Sockets::new(folder.clone()))),
         SandboxChoice::None => Ok(Arc::new(local(Isolation::None).await?)),
-        SandboxChoice::Auto => match Docker::connect(settings).await {
+        SandboxChoice::Auto => match working_docker(settings).await {
             Ok(docker) => Ok(Arc::new(docker)),
             // `--runtime` asks for a certain isolation, so a weaker backend must not replace it.
             Err(no_docker) if settings.runtime.is_some() => Err(no_docker),
@@ -54,5 +55,17 @@ pub async fn choose_backend(settings: &ExecSettings) -> Result<Arc<dyn Backend>,
                 Ok(Arc::new(local(Isolation::Process).await?))
             }
         },
+    }
+}
+
+/// An engine may answer and yet be unable to start our containers, for example without the rights to set limits.
+async fn working_docker(settings: &ExecSettings) -> Result<Docker, Failure> {
+    let docker = Docker::connect(settings).await?;
+    match Session::open(&docker, &settings.sandbox_settings()).await {
+        Ok(_) => Ok(docker),
+        Err(error) => {
+            docker.close().await;
+            Err(Failure::Unavailable(format!("--sandbox docker: {error:#}")))
+        }
     }
 }
