@@ -1,4 +1,4 @@
-use std::{collections::HashSet, path::PathBuf};
+use std::path::PathBuf;
 
 use python::Fingerprint;
 use records::{Function, Rejection, reason::Reason};
@@ -7,12 +7,14 @@ use runtime::error::Failure;
 use super::{
     CollectSettings, Input,
     benchmarks::Benchmarks,
-    candidates::{Candidate, ParsedFunction, Similarity},
+    candidates::{ParsedFunction, Similarity},
     excluded_ids::ExcludedIds,
+    index::{Checkpoint, Index, Kind},
     near_duplicates::MinHashIndex,
-    parser, reader,
+    parser::{self, Parsed},
+    reader,
     size_limit::limited,
-    splits::Splits,
+    splits,
 };
 
 /// An accepted function, or the rejection of a function, row or file.
@@ -27,11 +29,10 @@ pub struct Item {
 /// Iterates over the items of the input files. The same inputs and settings always give the same items.
 pub struct Collector {
     settings: CollectSettings,
-    candidates: Box<dyn Iterator<Item = Result<Candidate, Failure>> + Send>,
+    candidates: Box<dyn Iterator<Item = Result<Parsed, Failure>> + Send>,
     excluded: ExcludedIds,
-    fingerprints: HashSet<Fingerprint>,
+    index: Index,
     near_duplicates: MinHashIndex,
-    splits: Splits,
     next_index: u64,
     accepted: u64,
 }
@@ -50,45 +51,95 @@ impl Collector {
     /// # Errors
     /// A setting names a file that cannot be read.
     pub fn from_inputs(inputs: Vec<Input>, settings: &CollectSettings) -> Result<Self, Failure> {
+        Self::resume(inputs, settings, Index::default(), 0)
+    }
+
+    /// Starts at the last checkpoint of `index` that is not after the item with the number `item`.
+    ///
+    /// # Errors
+    /// The same as for [`Self::from_inputs`].
+    pub fn resume(inputs: Vec<Input>, settings: &CollectSettings, index: Index, item: u64) -> Result<Self, Failure> {
         let benchmarks = Benchmarks::read(&settings.decontaminate)?;
         let excluded = ExcludedIds::read(&settings.exclude)?;
+        let Checkpoint { position, items, accepted } = index.checkpoint_before(item);
+        let codes = reader::read_all(inputs, settings, index.clone(), position);
         Ok(Self {
-            candidates: parser::parse_all(reader::read_all(inputs, settings), benchmarks, settings),
+            candidates: parser::parse_all(codes, benchmarks, settings),
             settings: settings.clone(),
             excluded,
-            fingerprints: HashSet::new(),
-            near_duplicates: MinHashIndex::default(),
-            splits: Splits::default(),
-            next_index: 0,
-            accepted: 0,
+            near_duplicates: MinHashIndex::new(index.clone()),
+            index,
+            next_index: items,
+            accepted,
         })
     }
 
-    /// Rejects a function that duplicates an accepted one, and chooses the split of the others.
-    fn without_duplicates(&mut self, mut parsed: ParsedFunction) -> Result<Function, Box<Rejection>> {
-        if self.settings.is_enabled(Reason::Duplicate) && !self.fingerprints.insert(parsed.fingerprint) {
-            return Err(parsed.reject(Reason::Duplicate, "an earlier function has the same code and context"));
-        }
-        let Some(Similarity { signature, shape }) = &parsed.similarity else { return Ok(parsed.function) };
-        if let Some(threshold) = self.settings.near_duplicates {
-            let similar = self.near_duplicates.similar(signature, threshold);
-            if let Some(similarity) = similar.into_iter().map(|(_, similarity)| similarity).max_by(f64::total_cmp) {
-                let message = format!("similarity of about {similarity:.2} to an earlier function");
-                return Err(parsed.reject(Reason::NearDuplicate, &message));
-            }
-            self.near_duplicates.add(signature);
-        }
-        if let Some(share) = self.settings.validation {
-            match self.splits.choose(signature, *shape, share) {
-                Some(is_for_validation) => parsed.function.validation = is_for_validation,
-                None => {
-                    let message = "both splits of --validation have functions that are similar to this one";
-                    return Err(parsed.reject(Reason::NearDuplicate, message));
-                }
-            }
-        }
-        Ok(parsed.function)
+    /// The number of the next item.
+    pub fn next_index(&self) -> u64 {
+        self.next_index
     }
+
+    /// Rejects a function that duplicates an accepted one, and chooses the split of the others.
+    fn without_duplicates(&mut self, mut parsed: ParsedFunction) -> anyhow::Result<Result<Function, Box<Rejection>>> {
+        let (index, item) = (&self.index, self.next_index);
+        if self.settings.is_enabled(Reason::Duplicate)
+            && index.claim(Kind::Fingerprint, short(parsed.fingerprint), item)?.is_some()
+        {
+            return Ok(Err(parsed.reject(Reason::Duplicate, "an earlier function has the same code and context")));
+        }
+        let Some(Similarity { signature, shape }) = &parsed.similarity else { return Ok(Ok(parsed.function)) };
+        let bands = self.near_duplicates.bands(signature)?;
+        let neighbours = self.near_duplicates.neighbours(signature, &bands, item)?;
+        let closest = neighbours.iter().map(|it| it.similarity).max_by(f64::total_cmp);
+        if let Some((similarity, _)) = closest.zip(self.settings.near_duplicates).filter(|(it, limit)| it >= limit) {
+            let message = format!("similarity of about {similarity:.2} to an earlier function");
+            return Ok(Err(parsed.reject(Reason::NearDuplicate, &message)));
+        }
+        let mut split = None;
+        if let Some(share) = self.settings.validation {
+            let shapes = index.list(Kind::Shape, short(*shape))?;
+            let first = shapes.before(item).next();
+            let same_shape = first.map(|first| self.near_duplicates.split_of(first)).transpose()?.flatten();
+            split = splits::choose(&neighbours, same_shape, *shape, share);
+            if split.is_some() && first.is_none() {
+                index.append(shapes, item);
+            }
+        }
+        self.near_duplicates.add(signature, bands, item, split);
+        if self.settings.validation.is_some() && split.is_none() {
+            let message = "both splits of --validation have functions that are similar to this one";
+            return Ok(Err(parsed.reject(Reason::NearDuplicate, message)));
+        }
+        parsed.function.validation = split == Some(true);
+        Ok(Ok(parsed.function))
+    }
+
+    fn next_item(&mut self) -> Result<Option<Item>, Failure> {
+        while let Some(parsed) = self.candidates.next().transpose()? {
+            let candidate = match parsed {
+                Parsed::Candidate(candidate) => candidate,
+                Parsed::Reached(position) => {
+                    self.index.offer(Checkpoint { position, items: self.next_index, accepted: self.accepted })?;
+                    continue;
+                }
+            };
+            let Some(candidate) = self.excluded.without_known(candidate) else { continue };
+            let outcome = match super::secrets::screened(candidate, &self.settings) {
+                Ok(parsed) => self.without_duplicates(*parsed)?,
+                Err(rejection) => Err(rejection),
+            };
+            let outcome = limited(outcome.map_err(|rejection| super::secrets::masked(rejection, &self.settings)));
+            let index = self.next_index;
+            self.next_index += 1;
+            self.accepted += u64::from(outcome.is_ok());
+            return Ok(Some(Item { index, outcome }));
+        }
+        Ok(None)
+    }
+}
+
+fn short(fingerprint: Fingerprint) -> u64 {
+    u128::from_le_bytes(fingerprint.0) as u64
 }
 
 impl Iterator for Collector {
@@ -99,19 +150,6 @@ impl Iterator for Collector {
         if self.settings.max_functions.is_some_and(|max| self.accepted >= max) {
             return None;
         }
-        loop {
-            let candidate = match self.candidates.next()? {
-                Ok(candidate) => candidate,
-                Err(failure) => return Some(Err(failure)),
-            };
-            let Some(candidate) = self.excluded.without_known(candidate) else { continue };
-            let candidate = super::secrets::screened(candidate, &self.settings);
-            let outcome = candidate.and_then(|parsed| self.without_duplicates(*parsed));
-            let outcome = limited(outcome.map_err(|rejection| super::secrets::masked(rejection, &self.settings)));
-            let index = self.next_index;
-            self.next_index += 1;
-            self.accepted += u64::from(outcome.is_ok());
-            return Some(Ok(Item { index, outcome }));
-        }
+        self.next_item().inspect_err(|_| self.candidates = Box::new(std::iter::empty())).transpose()
     }
 }

@@ -18,8 +18,8 @@ pub fn explain(arguments: &[PathBuf], settings: &CollectSettings, out: &mut dyn 
     let files = reader::repository_of(&inputs, settings);
     for input in inputs {
         let path = input.display_path();
-        for code in reader::read_with(files.clone(), vec![input], settings) {
-            let reader::LocatedCode { location, code, repository } = code?;
+        for code in reader::read_with(files.clone(), vec![input], settings, Default::default(), Default::default()) {
+            let (reader::LocatedCode { location, code, repository }, _) = code?;
             let Ok(code) = code.inspect_err(|rejection| tracing::warn!("{}", rejection.detail)) else { continue };
             let path = if location.row.is_some() { &code.id } else { &path };
             let source = python::normalize(&code.content);

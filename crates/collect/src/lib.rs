@@ -10,7 +10,7 @@
 //!    meet the settings, for example because they are part of one of the `benchmarks`. With `--collect broad`, functions
 //!    can take code from other files of their `repository`, and calls from their `projects`.
 //! 4. [`Collector`] numbers the results in input order. It rejects duplicates (`near_duplicates`), skips functions of
-//!    earlier runs (`excluded_ids`), and chooses those for validation (`splits`).
+//!    earlier runs (`excluded_ids`), and chooses those for validation (`splits`). It remembers them in an [`Index`].
 //!
 //! [`run_filter`] and [`explain`] are the command `case2code collect`. [`InputIdentity`] tells whether the input of an
 //! interrupted run is still the same.
@@ -26,6 +26,7 @@ mod explain;
 mod filter;
 mod folder;
 mod identity;
+mod index;
 mod input;
 mod location;
 mod near_duplicates;
@@ -51,6 +52,7 @@ pub use discover::Listing;
 pub use explain::explain;
 pub use filter::run_filter;
 pub use identity::InputIdentity;
+pub use index::Index;
 pub use input::Input;
 pub use objects::ObjectUrl;
 pub use settings::{CollectProfile, CollectSettings, Files};

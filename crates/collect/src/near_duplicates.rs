@@ -3,7 +3,7 @@
 //! MinHash estimates the Jaccard similarity of their 5-grams of words. Locality-sensitive hashing selects which earlier
 //! functions are compared.
 
-use std::collections::HashMap;
+use super::index::{Index, Kind, List};
 
 /// Number of hash functions. The estimate has a standard deviation of at most 0.045.
 const HASHES: usize = 128;
@@ -40,47 +40,83 @@ fn mixed(value: u64) -> u64 {
 /// Functions with the same band are similar. Of very many, some are enough to find others.
 const MAX_BAND_ENTRIES: usize = 500;
 
+/// Number of functions whose records stay in memory. The same ones are compared again and again.
+const CACHED: usize = 1 << 16;
+
+/// What the index keeps of a function.
+#[derive(Clone, Copy)]
+struct Entry {
+    /// Half of each hash is enough to compare it.
+    hashes: [u16; HASHES],
+    is_for_validation: Option<bool>,
+}
+
 /// The signatures of functions.
-#[derive(Default)]
 pub(super) struct MinHashIndex {
-    signatures: Vec<Signature>,
-    /// Indices of the signatures with this band: its number and its hash.
-    bands: HashMap<(u8, u64), Vec<u32>>,
+    index: Index,
+    /// The place of an item is its number modulo the length.
+    cache: Vec<Option<(u64, Box<Entry>)>>,
+}
+
+/// An earlier function that shares a band with the current one.
+pub(super) struct Neighbour {
+    pub similarity: f64,
+    /// Its split, if it has one.
+    pub is_for_validation: Option<bool>,
 }
 
 impl MinHashIndex {
-    /// The indices of earlier functions whose similarity is at least `threshold`, and the similarities.
-    pub fn similar(&self, signature: &Signature, threshold: f64) -> Vec<(usize, f64)> {
-        let mut candidates: Vec<u32> =
-            band_keys(signature).filter_map(|key| self.bands.get(&key)).flatten().copied().collect();
-        candidates.sort_unstable();
-        candidates.dedup();
-        let similarity = |index: u32| {
-            let index = index as usize;
-            (index, equal_hashes(&self.signatures[index], signature) as f64 / HASHES as f64)
+    pub fn new(index: Index) -> Self {
+        Self { index, cache: Vec::new() }
+    }
+
+    /// The functions in each band of a signature.
+    pub fn bands(&self, signature: &Signature) -> anyhow::Result<Vec<List>> {
+        let hash = |(rows, band): (&[u32], u64)| rows.iter().fold(mixed(band), |key, row| mixed(key ^ u64::from(*row)));
+        signature.chunks_exact(BAND_ROWS).zip(1..).map(|band| self.index.list(Kind::Band, hash(band))).collect()
+    }
+
+    /// The functions in these bands that come before `item`.
+    pub fn neighbours(&mut self, signature: &Signature, bands: &[List], item: u64) -> anyhow::Result<Vec<Neighbour>> {
+        let mut items: Vec<u64> = bands.iter().flat_map(|band| band.before(item)).collect();
+        items.sort_unstable();
+        items.dedup();
+        let own = signature.map(|hash| hash as u16);
+        let neighbour = |item| {
+            let Entry { hashes, is_for_validation } = self.entry(item)?;
+            let equal = hashes.iter().zip(&own).filter(|(one, other)| one == other).count();
+            Ok(Neighbour { similarity: equal as f64 / HASHES as f64, is_for_validation: *is_for_validation })
         };
-        candidates.into_iter().map(similarity).filter(|(_, similarity)| *similarity >= threshold).collect()
+        items.into_iter().map(neighbour).collect()
     }
 
-    /// Adds a function. Returns whether there was room for it.
-    pub fn add(&mut self, signature: &Signature) -> bool {
-        let Ok(index) = u32::try_from(self.signatures.len()) else { return false };
-        for key in band_keys(signature) {
-            let entries = self.bands.entry(key).or_default();
-            if entries.len() < MAX_BAND_ENTRIES {
-                entries.push(index);
-            }
+    /// The split of an item that was added.
+    pub fn split_of(&mut self, item: u64) -> anyhow::Result<Option<bool>> {
+        Ok(self.entry(item)?.is_for_validation)
+    }
+
+    /// Adds a function to its bands.
+    pub fn add(&self, signature: &Signature, bands: Vec<List>, item: u64, is_for_validation: Option<bool>) {
+        let hashes = signature.iter().flat_map(|hash| (*hash as u16).to_le_bytes());
+        self.index.set_record(item, hashes.chain(is_for_validation.map(u8::from)).collect());
+        for band in bands.into_iter().filter(|band| band.before(item).count() < MAX_BAND_ENTRIES) {
+            self.index.append(band, item);
         }
-        self.signatures.push(signature.clone());
-        true
     }
-}
 
-fn band_keys(signature: &Signature) -> impl Iterator<Item = (u8, u64)> {
-    let bands = signature.chunks_exact(BAND_ROWS).zip(0u8..);
-    bands.map(|(rows, band)| (band, rows.iter().fold(0, |key, row| mixed(key ^ u64::from(*row)))))
-}
-
-fn equal_hashes(one: &Signature, other: &Signature) -> usize {
-    one.iter().zip(other.iter()).filter(|(one, other)| one == other).count()
+    fn entry(&mut self, item: u64) -> anyhow::Result<&Entry> {
+        self.cache.resize(CACHED, None);
+        let place = &mut self.cache[item as usize % CACHED];
+        let entry = match place.take().filter(|(cached, _)| *cached == item) {
+            Some((_, entry)) => entry,
+            None => {
+                let record = self.index.record(item)?;
+                let (pairs, split) = record.as_chunks::<2>();
+                anyhow::ensure!(pairs.len() == HASHES, "the index has a damaged record");
+                let hashes = std::array::from_fn(|at| u16::from_le_bytes(pairs[at]));
+                Box::new(Entry { hashes, is_for_validation: split.first().map(|split| *split == 1) })
+            }
+        };
+        Ok(&place.insert((item, entry)).1)
+    }
 }

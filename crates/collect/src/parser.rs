@@ -8,7 +8,7 @@ use super::{
     CollectSettings,
     benchmarks::Benchmarks,
     candidates::{Candidate, candidates_of},
-    reader::LocatedCode,
+    reader::{LocatedCode, Position},
 };
 
 /// Rows or files that a thread parses at a time …
@@ -20,12 +20,19 @@ const BATCH_BYTES: usize = 1 << 18;
 /// Parsed batches that wait for the collector.
 const BATCHES_AHEAD: usize = 8;
 
+/// What the parser has found next.
+pub(super) enum Parsed {
+    Candidate(Candidate),
+    /// All candidates before this position have come.
+    Reached(Position),
+}
+
 /// Finds the functions in everything that `codes` returns. An error ends both iterators.
 pub(super) fn parse_all(
-    mut codes: impl Iterator<Item = Result<LocatedCode, Failure>> + Send + 'static,
+    mut codes: impl Iterator<Item = Result<(LocatedCode, Position), Failure>> + Send + 'static,
     benchmarks: Benchmarks,
     settings: &CollectSettings,
-) -> Box<dyn Iterator<Item = Result<Candidate, Failure>> + Send> {
+) -> Box<dyn Iterator<Item = Result<Parsed, Failure>> + Send> {
     let settings = settings.clone();
     let (sender, parsed) = sync_channel(BATCHES_AHEAD);
     let work = move || {
@@ -33,19 +40,21 @@ pub(super) fn parse_all(
             let (mut batch, mut bytes) = (Vec::new(), 0);
             while batch.len() < BATCH_LEN && bytes < BATCH_BYTES {
                 let Some(code) = codes.next() else { break };
-                bytes += code.as_ref().map_or(0, LocatedCode::size_bytes);
+                bytes += code.as_ref().map_or(0, |(code, _)| code.size_bytes());
                 batch.push(code);
             }
             Some(batch).filter(|batch| !batch.is_empty())
         };
-        let parse = |batch: Vec<Result<LocatedCode, Failure>>| {
+        let parse = |batch: Vec<Result<(LocatedCode, Position), Failure>>| {
             let mut candidates = Vec::new();
+            let end = batch.last().and_then(|code| Some(code.as_ref().ok()?.1));
             for code in batch {
-                match code.and_then(|code| candidates_of(code, &benchmarks, &settings)) {
-                    Ok(found) => candidates.extend(found.into_iter().map(Ok)),
+                match code.and_then(|(code, _)| candidates_of(code, &benchmarks, &settings)) {
+                    Ok(found) => candidates.extend(found.into_iter().map(Parsed::Candidate).map(Ok)),
                     Err(failure) => candidates.push(Err(failure)),
                 }
             }
+            candidates.extend(end.map(Parsed::Reached).map(Ok));
             candidates
         };
         let threads = settings.parse_threads.map(usize::from);

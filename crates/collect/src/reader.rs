@@ -6,22 +6,35 @@ use std::{
 
 use records::{json_size, reason::Reason};
 use runtime::error::Failure;
+use serde::{Deserialize, Serialize};
 use serde_json::json;
 
 use super::{
     CollectProfile, CollectSettings, Input,
     columns::origin,
+    index::Index,
     location::SourceLocation,
     repository::{Repository, RepositoryPath, path_of},
     row::{self, Code},
     settings::Files,
     source_file,
-    unique_ids::UniqueIds,
+    unique_ids::make_unique,
 };
 
 /// Rows of one repository are kept until they have this size in total. Each counts as at least [`MIN_ROW_BYTES`].
 const MAX_ROWS_BYTES: usize = 64 << 20;
 const MIN_ROW_BYTES: usize = 1 << 10;
+
+/// A place in the input.
+#[derive(Clone, Copy, Debug, Default, Serialize, Deserialize)]
+pub(super) struct Position {
+    /// The number of the file.
+    file: usize,
+    /// How many of its rows come before.
+    rows: usize,
+    /// How many rows and Python files come before in all, without those that `--sample` leaves out.
+    total: u64,
+}
 
 /// A row or Python file.
 #[derive(Clone, Debug)]
@@ -56,14 +69,16 @@ impl LocatedCode {
 pub(super) type Codes = Box<dyn Iterator<Item = Result<LocatedCode, Failure>> + Send>;
 
 /// Reads the rows and Python files of all inputs. Only one of them is in memory, or with `--collect broad`, some rows of the
-/// same repository. Their size is limited.
+/// same repository. Their size is limited. Starts at `from`, and returns each with the position after it.
 ///
 /// Nothing comes after an error: [`Failure::Unavailable`] if a file cannot be read or has changed.
 pub(super) fn read_all(
     inputs: Vec<Input>,
     settings: &CollectSettings,
-) -> impl Iterator<Item = Result<LocatedCode, Failure>> + Send + use<> {
-    read_with(repository_of(&inputs, settings), inputs, settings)
+    index: Index,
+    from: Position,
+) -> impl Iterator<Item = Result<(LocatedCode, Position), Failure>> + Send + use<> {
+    read_with(repository_of(&inputs, settings), inputs, settings, index, from)
 }
 
 /// The Python files among the inputs, if functions may use code from other files.
@@ -76,25 +91,33 @@ pub(super) fn read_with(
     repository: Option<Arc<Repository>>,
     inputs: Vec<Input>,
     settings: &CollectSettings,
-) -> impl Iterator<Item = Result<LocatedCode, Failure>> + Send + use<> {
+    index: Index,
+    from: Position,
+) -> impl Iterator<Item = Result<(LocatedCode, Position), Failure>> + Send + use<> {
     let settings = Arc::new(settings.clone());
-    let sampling = Arc::clone(&settings);
+    let (sampling, has_unique_ids) = (Arc::clone(&settings), settings.files != Files::Legacy);
     let mut has_failed = false;
-    let mut ids = (settings.files != Files::Legacy).then(UniqueIds::default);
     inputs
         .into_iter()
-        .flat_map(move |input| {
+        .enumerate()
+        .skip(from.file)
+        .flat_map(move |(file, input)| {
             let codes = read(input, &settings, repository.as_ref());
-            codes.unwrap_or_else(|failure| Box::new(iter::once(Err(failure))))
+            let codes = codes.unwrap_or_else(|failure| Box::new(iter::once(Err(failure))));
+            let done = if file == from.file { from.rows } else { 0 };
+            let codes = codes.zip(1..).skip_while(move |(code, rows)| code.is_ok() && *rows <= done);
+            codes.map(move |(code, rows)| Ok((code?, file, rows)))
         })
-        .filter(move |code| code.as_ref().map_or(true, |code| code.is_sampled(&sampling)))
-        .map(move |mut code| {
-            if let (Some(ids), Ok(code)) = (&mut ids, &mut code) {
-                ids.apply(code);
+        .filter(move |code: &Result<(LocatedCode, usize, usize), Failure>| code.as_ref().map_or(true, |(code, ..)| code.is_sampled(&sampling)))
+        .zip(from.total..)
+        .map(move |(code, number)| {
+            let (mut code, file, rows) = code?;
+            if has_unique_ids {
+                make_unique(&mut code, number, &index)?;
             }
-            code
+            Ok((code, Position { file, rows, total: number + 1 }))
         })
-        .take_while(move |code| !std::mem::replace(&mut has_failed, code.is_err()))
+        .take_while(move |code: &Result<_, Failure>| !std::mem::replace(&mut has_failed, code.is_err()))
 }
 
 fn read(input: Input, settings: &Arc<CollectSettings>, repository: Option<&Arc<Repository>>) -> Result<Codes, Failure> {

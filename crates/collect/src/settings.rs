@@ -103,11 +103,11 @@ pub struct CollectSettings {
     #[arg(long, value_delimiter = ',', value_name = "FILE,…")]
     pub decontaminate: Vec<PathBuf>,
     /// Reject functions whose similarity to an earlier one is at least this, from 0 to 1. Start with 0.85. Needs about
-    /// 1 KB of memory for each function
+    /// 1 KB of disk space for each function
     #[arg(long, value_name = "SIMILARITY", value_parser = runtime::settings::share)]
     pub near_duplicates: Option<f64>,
     /// Put this share of the functions into a split of their own, `validation`. Similar functions are in the same split, and
-    /// a function that is similar to functions of both is rejected. Needs about 1 KB of memory for each function
+    /// a function that is similar to functions of both is rejected. Needs about 1 KB of disk space for each function
     #[arg(long, value_name = "SHARE", value_parser = runtime::settings::share)]
     pub validation: Option<f64>,
     /// Stop after this many collected functions

@@ -1,41 +1,21 @@
 //! Chooses the functions of the validation split.
 
-use std::collections::HashMap;
-
 use python::Fingerprint;
 
-use super::near_duplicates::{MinHashIndex, Signature};
+use super::near_duplicates::Neighbour;
 
 /// Functions with at least this similarity are in the same split.
 const MIN_SIMILARITY: f64 = 0.7;
 
-/// The splits of all functions so far.
-#[derive(Default)]
-pub(super) struct Splits {
-    similar: MinHashIndex,
-    /// For each function in `similar`, whether it is in the validation split.
-    are_for_validation: Vec<bool>,
-    /// The same for functions that differ only in names, numbers and texts.
-    shapes: HashMap<Fingerprint, bool>,
-}
-
-impl Splits {
-    /// Returns whether a function belongs to the validation split, which gets about this share of all functions. Similar
-    /// functions are in the same split. Returns `None` if both splits have similar ones.
-    pub fn choose(&mut self, signature: &Signature, shape: Fingerprint, share: f64) -> Option<bool> {
-        let similar = self.similar.similar(signature, MIN_SIMILARITY);
-        let similar = similar.iter().map(|(index, _)| self.are_for_validation[*index]);
-        let mut known = similar.chain(self.shapes.get(&shape).copied());
-        let is_for_validation = match known.next() {
-            Some(first) if known.any(|other| other != first) => return None,
-            Some(first) => first,
-            None => position(shape) < share,
-        };
-        self.shapes.insert(shape, is_for_validation);
-        if self.similar.add(signature) {
-            self.are_for_validation.push(is_for_validation);
-        }
-        Some(is_for_validation)
+/// Returns whether a function belongs to the validation split, which gets about this share of all functions. Similar
+/// functions are in the same split, and so are those of the same shape, which differ only in names, numbers and texts.
+/// Returns `None` if both splits have such functions.
+pub(super) fn choose(neighbours: &[Neighbour], same_shape: Option<bool>, shape: Fingerprint, share: f64) -> Option<bool> {
+    let similar = neighbours.iter().filter(|it| it.similarity >= MIN_SIMILARITY);
+    let mut known = similar.filter_map(|it| it.is_for_validation).chain(same_shape);
+    match known.next() {
+        Some(first) => known.all(|other| other == first).then_some(first),
+        None => Some(position(shape) < share),
     }
 }
 

@@ -1,0 +1,213 @@
+//! What the collector remembers of earlier rows and functions. New entries are in memory until the next checkpoint.
+//!
+//! Each entry has the number of the row or item that made it, and only later ones see it. So the index may be ahead of
+//! a collector, which finds the same items from whichever checkpoint it starts.
+
+mod disk;
+
+use std::{
+    collections::HashMap,
+    fs,
+    path::{Path, PathBuf},
+    sync::{Arc, Mutex, MutexGuard, PoisonError},
+};
+
+use anyhow::Context;
+use runtime::saved_state::{self, Journal};
+use serde::{Deserialize, Serialize};
+use tempfile::TempDir;
+
+use self::disk::Disk;
+use crate::reader::Position;
+
+/// A checkpoint comes after about this many items. Their entries take up to 150 MB.
+const CHECKPOINT_ITEMS: u64 = 40_000;
+const NUMBER_BYTES: usize = 5;
+
+/// What a hash stands for.
+#[derive(Clone, Copy)]
+pub(crate) enum Kind {
+    Id,
+    Fingerprint,
+    Shape,
+    Band,
+}
+
+/// A place between two rows or files, from which a collector can go on.
+#[derive(Clone, Copy, Debug, Default, Serialize, Deserialize)]
+pub(crate) struct Checkpoint {
+    pub position: Position,
+    /// The number of the next item.
+    pub items: u64,
+    pub accepted: u64,
+}
+
+/// The index of one corpus with one set of settings. Clones share it.
+#[derive(Clone)]
+pub struct Index(Arc<Mutex<State>>);
+
+#[derive(Default)]
+struct State {
+    lists: HashMap<[u8; 9], Vec<u8>>,
+    records: HashMap<u64, Vec<u8>>,
+    /// `None` before the first checkpoint.
+    disk: Option<Disk>,
+    folder: Option<PathBuf>,
+    /// Dropped after `disk`.
+    temporary: Option<TempDir>,
+    checkpoints: Vec<Checkpoint>,
+    interval: u64,
+    is_removed: bool,
+}
+
+impl Default for Index {
+    /// An index that ends with the process. A large one uses a folder in `TMPDIR`.
+    fn default() -> Self {
+        Self(Arc::new(Mutex::new(State { interval: CHECKPOINT_ITEMS, ..State::default() })))
+    }
+}
+
+impl Index {
+    /// Opens the index in a folder. `owner` identifies the corpus, the settings and the program. The index of another
+    /// owner is deleted, because it can be made again.
+    ///
+    /// # Errors
+    /// The folder cannot be read.
+    pub fn open(folder: &Path, owner: &str) -> anyhow::Result<Self> {
+        let (own, index) = (folder.join(&blake3::hash(owner.as_bytes()).to_hex()[..16]), Self::default());
+        let mut state = index.lock();
+        if own.join("checkpoints.jsonl").exists() {
+            state.checkpoints = Journal::open_records(&own.join("checkpoints.jsonl"))?.1;
+            let opened = Disk::open(&own.join("maps"));
+            state.disk = Some(opened.with_context(|| format!("opening {}, which you can delete", folder.display()))?);
+        } else if folder.exists() {
+            fs::remove_dir_all(folder).with_context(|| format!("deleting {}", folder.display()))?;
+        }
+        state.folder = Some(own);
+        drop(state);
+        Ok(index)
+    }
+
+    /// Sets the number of items between checkpoints.
+    pub fn with_interval(self, items: u64) -> Self {
+        self.lock().interval = items;
+        self
+    }
+
+    /// Deletes the index. No collector may use it afterwards.
+    ///
+    /// # Errors
+    /// Its folder cannot be deleted.
+    pub fn remove(&self) -> std::io::Result<()> {
+        let mut state = self.lock();
+        let folder = state.folder.take().filter(|folder| folder.exists() && state.temporary.is_none());
+        *state = State { is_removed: true, ..State::default() };
+        folder.as_deref().and_then(Path::parent).map_or(Ok(()), fs::remove_dir_all)
+    }
+
+    fn lock(&self) -> MutexGuard<'_, State> {
+        // No code panics while it holds the lock.
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// The list of a hash.
+    pub(crate) fn list(&self, kind: Kind, hash: u64) -> anyhow::Result<List> {
+        let mut key = [kind as u8; 9];
+        key[1..].copy_from_slice(&hash.to_be_bytes());
+        let state = self.lock();
+        let bytes = match (state.lists.get(&key), &state.disk) {
+            (Some(bytes), _) => bytes.clone(),
+            (None, Some(disk)) => disk.lists.get(key)?.map_or_else(Vec::new, |bytes| bytes.to_vec()),
+            (None, None) => Vec::new(),
+        };
+        Ok(List { key, bytes })
+    }
+
+    /// Adds a number to a list, unless it has this or a later one.
+    pub(crate) fn append(&self, mut list: List, number: u64) {
+        if list.numbers().next_back().is_none_or(|last| last < number) {
+            list.bytes.extend_from_slice(&number.to_le_bytes()[..NUMBER_BYTES]);
+            self.lock().lists.insert(list.key, list.bytes);
+        }
+    }
+
+    /// The number that had this hash before `number`. If there is none, `number` has it from now on.
+    pub(crate) fn claim(&self, kind: Kind, hash: u64, number: u64) -> anyhow::Result<Option<u64>> {
+        let list = self.list(kind, hash)?;
+        let earlier = list.before(number).next();
+        if earlier.is_none() {
+            self.append(list, number);
+        }
+        Ok(earlier)
+    }
+
+    pub(crate) fn record(&self, item: u64) -> anyhow::Result<Vec<u8>> {
+        let state = self.lock();
+        let record = match (state.records.get(&item), &state.disk) {
+            (Some(record), _) => Some(record.clone()),
+            (None, Some(disk)) => disk.records.get(item.to_be_bytes())?.map(|record| record.to_vec()),
+            (None, None) => None,
+        };
+        record.with_context(|| format!("the index lacks item {item}"))
+    }
+
+    pub(crate) fn set_record(&self, item: u64, record: Vec<u8>) {
+        let mut state = self.lock();
+        if state.checkpoints.last().is_none_or(|last| last.items <= item) {
+            state.records.insert(item, record);
+        }
+    }
+
+    /// The last checkpoint that is not after this item.
+    pub(crate) fn checkpoint_before(&self, item: u64) -> Checkpoint {
+        self.lock().checkpoints.iter().rfind(|it| it.items <= item).copied().unwrap_or_default()
+    }
+
+    /// Moves the new entries to disk and notes the checkpoint, if the last one is long enough ago.
+    pub(crate) fn offer(&self, checkpoint: Checkpoint) -> anyhow::Result<()> {
+        let state = &mut *self.lock();
+        if state.is_removed || checkpoint.items < state.checkpoints.last().map_or(0, |it| it.items) + state.interval {
+            return Ok(());
+        }
+        let folder = match &state.folder {
+            Some(folder) => folder.clone(),
+            None => {
+                let temporary = state.temporary.insert(TempDir::with_prefix("case2code-index-")?);
+                state.folder.insert(temporary.path().to_owned()).clone()
+            }
+        };
+        state.save(&folder, checkpoint).with_context(|| format!("writing the index to {}", folder.display()))
+    }
+}
+
+impl State {
+    fn save(&mut self, folder: &Path, checkpoint: Checkpoint) -> anyhow::Result<()> {
+        let disk = match &mut self.disk {
+            Some(disk) => disk,
+            none => none.insert(Disk::open(&folder.join("maps"))?),
+        };
+        // Lists name records, so those come first.
+        disk::add(&disk.records, self.records.drain().map(|(item, record)| (item.to_be_bytes(), record)))?;
+        disk::add(&disk.lists, self.lists.drain())?;
+        self.checkpoints.push(checkpoint);
+        let lines = self.checkpoints.iter().map(|it| serde_json::to_string(it).map(|line| line + "\n"));
+        saved_state::replace(&folder.join("checkpoints.jsonl"), lines.collect::<Result<String, _>>()?.as_bytes())
+    }
+}
+
+/// The numbers that have a hash, in ascending order.
+pub(crate) struct List {
+    key: [u8; 9],
+    bytes: Vec<u8>,
+}
+
+impl List {
+    fn numbers(&self) -> impl DoubleEndedIterator<Item = u64> {
+        let number = |bytes: &[u8]| bytes.iter().rev().fold(0, |number, byte| number << 8 | u64::from(*byte));
+        self.bytes.chunks_exact(NUMBER_BYTES).map(number)
+    }
+
+    pub fn before(&self, number: u64) -> impl Iterator<Item = u64> {
+        self.numbers().take_while(move |it| *it < number)
+    }
+}
