@@ -199,7 +199,7 @@ async fn measure_broker(
     messages: usize,
     window: usize,
 ) -> anyhow::Result<()> {
-    let topology = Topology::new(broker.run_name()?);
+    let topology = Topology::new(&broker.part_name()?);
     let connection = connect(broker).await?;
     let channel = connection.create_channel().await?;
     topology.declare(&connection).await?;

@@ -21,8 +21,10 @@ pub fn write_initial_card(out: &Path) -> anyhow::Result<()> {
 }
 
 /// Writes the report, the dataset card and `run.json`, and prints a summary. `usage` is the field of `run.json`.
+/// `destination` is the value of `--out`.
 pub fn write_results(
     out: &Path,
+    destination: &Path,
     identity: &Value,
     versions: &[String],
     usage: Option<Value>,
@@ -57,9 +59,8 @@ pub fn write_results(
             "outcomes_out_of_order": status.out_of_order,
         },
     });
-    let report = out.join("report.html");
     let folders: Vec<&str> = Sample::FOLDERS.iter().copied().filter(|folder| out.join(folder).exists()).collect();
-    saved_state::replace(&report, report::render(&run, out)?.as_bytes())?;
+    saved_state::replace(&out.join("report.html"), report::render(&run, out)?.as_bytes())?;
     saved_state::replace(&out.join("README.md"), card::render(Some(&run), &folders)?.as_bytes())?;
     saved_state::replace(&out.join("run.json"), format!("{run:#}\n").as_bytes())?;
 
@@ -86,9 +87,10 @@ pub fn write_results(
             runtime::print_note!("{} functions have their inputs from the builtin writer alone", total.without_model);
         }
     }
+    let report = destination.join("report.html");
     match samples {
         0 => runtime::print_note!("no samples; the report says why: {}", report.display()),
-        _ => runtime::print_note!("samples: {}   report: {}", out.join("data").display(), report.display()),
+        _ => runtime::print_note!("samples: {}   report: {}", destination.join("data").display(), report.display()),
     }
     Ok(())
 }

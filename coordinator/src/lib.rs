@@ -8,6 +8,8 @@
 //! - `identity`: the settings that a run must keep when it is resumed
 //! - `resume`: continues a stopped run, also after an upgrade
 //! - `run_status`, [`metrics`]: how far a run is, for the terminal, for `status` and for Prometheus
+//! - `part`: the share of a run that one `submit` and one sink have
+//! - `destination`: moves the output to object storage, where the parts of a run meet
 //! - `finish`: the files and messages at the end of a run
 //! - `reassemble`: makes samples again from the saved records of a run
 //! - `show`, `doctor`: explain a run, and what works on this machine
@@ -15,12 +17,14 @@
 
 pub mod cli;
 mod command;
+mod destination;
 mod doctor;
 mod dry_run;
 mod feed;
 mod finish;
 mod identity;
 pub mod metrics;
+mod part;
 mod reassemble;
 mod resume;
 mod run;
@@ -29,4 +33,3 @@ mod show;
 mod sink;
 mod status;
 mod submit;
-mod upload;

@@ -50,6 +50,7 @@ pub fn reassemble(from: &Path, out: &Path, settings: &AssembleSettings, seed: Op
         let usage = Some(run["usage"].clone()).filter(|usage| !usage.is_null());
         finish::write_results(
             out,
+            out,
             &Value::Object(identity),
             &saved::versions_after(&run),
             usage,

@@ -22,8 +22,10 @@ use worker_llm::{Writer, budget::Budget, settings::WriterSettings};
 
 use crate::{
     command::{Context, InputArgs, print},
+    destination::Destination,
     dry_run, feed, finish,
     identity::{self, SharedSettings, to_map},
+    part::Part,
     resume::{items::Corpus, saved::Sources},
     sink::{
         BATCH_SIZE, drain,
@@ -33,13 +35,19 @@ use crate::{
     },
 };
 
+/// Stands for the name of the run in its work folder.
+pub(crate) const WORK_NAME: &str = "run";
+
 #[derive(Debug, Args)]
 pub(crate) struct RunArgs {
     #[command(flatten)]
     inputs: InputArgs,
-    /// Output folder. To resume a stopped run, run the same command again
-    #[arg(long, value_name = "DIR")]
+    /// Output folder, or an s3:// or gs:// URL. To resume a stopped run, run the same command again
+    #[arg(long, value_name = "DIR|URL")]
     out: PathBuf,
+    /// With a URL as --out, each shard is written to DIR/run and uploaded from there [default: ./.case2code-sink/URL]
+    #[arg(long, value_name = "DIR")]
+    work_dir: Option<PathBuf>,
     /// Only extract the functions, then print three prompts and the expected number of calls, tokens and cost. No model
     /// is called and nothing is written
     #[arg(long)]
@@ -73,12 +81,14 @@ impl RunArgs {
             let text = tokio::task::spawn_blocking(estimate).await.map_err(anyhow::Error::from)??;
             return print(&text);
         }
-        self.run_all(context).await
+        let destination = Destination::open(&self.out, self.work_dir.as_deref(), WORK_NAME, Part::WHOLE).await?;
+        self.run_all(&destination, context).await?;
+        destination.finish().await
     }
 
     /// Runs all stages until everything is written, or until the process is stopped.
-    async fn run_all(&self, context: &Context) -> Result<(), Failure> {
-        let (out, stop) = (&self.out, &context.stop);
+    async fn run_all(&self, destination: &Destination, context: &Context) -> Result<(), Failure> {
+        let (out, stop) = (&destination.folder, &context.stop);
         Assembler::new(&self.assemble, self.shared.seed)?; // reports invalid settings before anything is paid for
         let (Listing { inputs, skipped }, mut identity) =
             identity::list_inputs(&self.inputs.paths, &self.collect, &self.shared, stop).await?;
@@ -124,10 +134,12 @@ impl RunArgs {
         context.telemetry.ready_while(|| true);
         let stop_or_limit = if has_budget { budget.stops(stop) } else { stop.child_token() };
         let queue = self.start_workers(Arc::clone(&writer), Arc::clone(&executor), metrics, &stop_or_limit);
-        let corpus = Corpus { inputs, settings: self.collect.clone() };
+        let corpus = Corpus::open(inputs, self.collect.clone(), &run.identity, &out.join(".state"))?;
+        let index = corpus.index.clone();
         let result = tokio::select! {
             result = process_items(&queue, &run, corpus, shards, &monitor, &stop_or_limit) => result,
             never = monitor.watch(out, Some(&budget)) => match never {},
+            never = destination.keep_uploading() => match never {},
         };
         executor.shutdown().await;
         save_usage(out, &budget);
@@ -141,7 +153,9 @@ impl RunArgs {
             usage["adaptations"] = json!(adaptations);
         }
         skipped.print();
-        finish::write_results(out, &run.identity, &shards.state().versions, Some(usage), &total, &shards.run_status())?;
+        let (versions, status) = (&shards.state().versions, shards.run_status());
+        finish::write_results(out, &self.out, &run.identity, versions, Some(usage), &total, &status)?;
+        index.remove()?;
         Ok(shards.into_folder().remove_state().map_err(anyhow::Error::from)?)
     }
 

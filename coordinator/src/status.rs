@@ -8,13 +8,14 @@ use std::{
 };
 
 use clap::Args;
+use futures_util::future::try_join_all;
 use queue::{
     QueueError, QueueName,
     rabbitmq::{BrokerSettings, Depth, RabbitQueue, processes::ProcessStatus},
 };
 use runtime::error::Failure;
 use serde::Serialize;
-use serde_json::json;
+use serde_json::{Value, json};
 
 use crate::{
     command::{Context, print},
@@ -41,12 +42,13 @@ impl StatusArgs {
     /// Shows the queues of a run, how far its sink is, and what keeps the run from going on.
     pub(crate) async fn run(self, context: &Context) -> Result<(), Failure> {
         let stop = &context.stop;
-        let queue = RabbitQueue::connect_to_existing(&self.broker, "status").await?;
+        let queues = connect(&self.broker, "status").await?;
+        let read = || try_join_all(queues.iter().map(FleetStatus::read));
         if !self.watch {
-            return print(&self.text(&FleetStatus::read(&queue).await.map_err(anyhow::Error::from)?));
+            return print(&self.text(&read().await.map_err(anyhow::Error::from)?));
         }
         let clear_screen = if std::io::stdout().is_terminal() { "\x1b[H\x1b[2J" } else { "" };
-        while let Some(status) = stop.run_until_cancelled(FleetStatus::read(&queue)).await {
+        while let Some(status) = stop.run_until_cancelled(read()).await {
             match status {
                 Ok(status) => print(&format!("{clear_screen}{}", self.text(&status)))?,
                 Err(error) => tracing::warn!(%error, "cannot read the status; trying again"),
@@ -56,10 +58,17 @@ impl StatusArgs {
         Ok(())
     }
 
-    fn text(&self, status: &FleetStatus) -> String {
-        if !self.json {
-            return status.to_string();
-        }
+    fn text(&self, parts: &[FleetStatus]) -> String {
+        let json = match (parts, self.json) {
+            ([only], false) => return only.to_string(),
+            (_, false) => return (0..).zip(parts).map(|(k, part): (u32, _)| format!("PART {k}\n{part}\n")).collect(),
+            ([only], true) => self.json_of(only),
+            (_, true) => parts.iter().map(|part| self.json_of(part)).collect(),
+        };
+        if self.watch { format!("{json}\n") } else { format!("{json:#}\n") }
+    }
+
+    fn json_of(&self, status: &FleetStatus) -> Value {
         let mut json = json!(status);
         json["run"] = json!(self.broker.run);
         json["seconds_left"] = json!(status.sink.as_ref().and_then(RunStatus::seconds_left));
@@ -67,8 +76,13 @@ impl StatusArgs {
             json["sink"]["rate_per_s"] = json!(sink.rate_per_s());
             json["sink"]["told_unix_s"] = json!(status.told_unix_s);
         }
-        if self.watch { format!("{json}\n") } else { format!("{json:#}\n") }
+        json
     }
+}
+
+/// The queues of each part of the run.
+async fn connect(broker: &BrokerSettings, role: &str) -> Result<Vec<RabbitQueue>, Failure> {
+    try_join_all(broker.each_part().iter().map(|part| RabbitQueue::connect_to_existing(part, role))).await
 }
 
 /// The status of a whole fleet.
@@ -207,8 +221,10 @@ pub(crate) struct DeadArgs {
 impl DeadArgs {
     /// Prints the dead letters of a run as JSON Lines. They stay in the queue.
     pub(crate) async fn run(self) -> Result<(), Failure> {
-        let queue = RabbitQueue::connect_to_existing(&self.broker, "dead").await?;
-        let letters = queue.dead(self.limit).await.map_err(anyhow::Error::from)?;
+        let mut letters = Vec::new();
+        for queue in connect(&self.broker, "dead").await? {
+            letters.extend(queue.dead(self.limit - letters.len()).await.map_err(anyhow::Error::from)?);
+        }
         if self.json {
             let is_control_code = |c: char| c.is_control() && c != '\n';
             return print(&format!("{:#}\n", json!(letters)).replace(is_control_code, "\u{fffd}"));
@@ -240,17 +256,19 @@ impl PurgeArgs {
     /// Deletes the queues of a run and all messages in them.
     pub(crate) async fn run(self) -> Result<(), Failure> {
         let broker = self.broker;
-        let queue = RabbitQueue::connect_to_existing(&broker, "purge").await?;
+        let queues = connect(&broker, "purge").await?;
         let (run, mut messages, mut users) = (broker.run_name()?, 0, 0);
-        for name in QueueName::ALL {
-            let depth = queue.depth(name).await.map_err(anyhow::Error::from)?;
-            if name.holds_work() {
-                messages += depth.ready;
+        for queue in &queues {
+            for name in QueueName::ALL {
+                let depth = queue.depth(name).await.map_err(anyhow::Error::from)?;
+                if name.holds_work() {
+                    messages += depth.ready;
+                }
+                users += depth.consumers;
             }
-            users += depth.consumers;
-        }
-        for role in ["submit", "sink"] {
-            users += u32::from(queue.is_locked(role).await.map_err(anyhow::Error::from)?);
+            for role in ["submit", "sink"] {
+                users += u32::from(queue.is_locked(role).await.map_err(anyhow::Error::from)?);
+            }
         }
         if users > 0 && !self.force {
             let message = format!("processes still work on run {run}; stop them first, or use --force");
@@ -260,7 +278,7 @@ impl PurgeArgs {
             let message = format!("run {run} has {messages} messages in its queues; use --yes to delete them");
             return Err(Failure::Usage(message));
         }
-        queue.delete().await.map_err(anyhow::Error::from)?;
+        try_join_all(queues.iter().map(RabbitQueue::delete)).await.map_err(anyhow::Error::from)?;
         print(&format!("deleted run {run} with {messages} messages\n"))
     }
 }

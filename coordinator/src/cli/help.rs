@@ -34,7 +34,7 @@ const FEW_OPTIONS: usize = 10;
 /// belong to no such struct, and would end up in a group that has nothing to do with them.
 const GROUPS: [(&str, &[&str]); 2] = [
     ("General", &["config", "metrics_addr", "seed"]),
-    ("Input and output", &["completions", "data", "dry_run", "no_stages", "out", "rejected", "shard_size"]),
+    ("Input and output", &["completions", "data", "dry_run", "no_stages", "out", "rejected", "shard_size", "work_dir"]),
 ];
 
 /// Settings of the writer that `eval` does not use.

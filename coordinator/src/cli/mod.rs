@@ -77,8 +77,9 @@ pub fn main() -> Result<(), Failure> {
         (Command::Sink(args), Some(shown)) => args.assemble.shown = shown,
         _ => {}
     }
-    // The name of the run is a label of all metrics in a fleet.
-    let run = matches.try_get_one::<String>("run").ok().flatten();
+    // The name of the run or its part is a label of all metrics in a fleet.
+    let part = resume::settings::part_of(name, matches).map(|(name, _)| name);
+    let run = part.as_ref().or(matches.try_get_one::<String>("run").ok().flatten());
     let runtime = tokio::runtime::Builder::new_multi_thread().enable_all().build().map_err(anyhow::Error::from)?;
     let result = runtime.block_on(async {
         let telemetry = Telemetry::of(name, run.map(String::as_str))?;

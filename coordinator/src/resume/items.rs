@@ -4,12 +4,15 @@
 //! the sink *seals* its shards: it writes them with the outcomes that they have. The remaining items then get new
 //! numbers, from a shard that has never been used.
 
-use collect::{CollectSettings, Collector, Input, Item};
+use std::path::Path;
+
+use collect::{CollectSettings, Collector, Index, Input, Item};
 use records::{Rejection, message::ItemKey, reason::Reason};
-use runtime::error::Failure;
+use runtime::{error::Failure, format::VERSION};
+use serde_json::Value;
 
 use super::keys::{self, Progress};
-use crate::sink::shards::Shards;
+use crate::{part::Part, sink::shards::Shards};
 
 /// Items in the order of their numbers. Nothing comes after an error.
 pub type Items = Box<dyn Iterator<Item = Result<Item, Failure>> + Send>;
@@ -24,13 +27,44 @@ pub struct Remaining {
 /// The input of a run. It can be collected several times.
 #[derive(Clone)]
 pub struct Corpus {
-    pub inputs: Vec<Input>,
-    pub settings: CollectSettings,
+    inputs: Vec<Input>,
+    settings: CollectSettings,
+    part: Part,
+    shard_size: u64,
+    pub index: Index,
+}
+
+/// Identifies this program. Another one may find other items, so it must not use the checkpoints of this one.
+pub fn collector_id() -> String {
+    let bytes = std::env::current_exe().and_then(std::fs::metadata).map_or(0, |program| program.len());
+    format!("{VERSION} {bytes}")
 }
 
 impl Corpus {
-    fn collect(&self) -> Result<Collector, Failure> {
-        Collector::from_inputs(self.inputs.clone(), &self.settings)
+    /// The index is in the folder `state`.
+    pub fn open(inputs: Vec<Input>, settings: CollectSettings, identity: &Value, state: &Path) -> anyhow::Result<Self> {
+        let index = Index::open(&state.join("index"), &format!("{} {identity}", collector_id()))?;
+        let shard_size = identity["shard_size"].as_u64().unwrap_or(1);
+        Ok(Self { inputs, settings, part: Part::in_identity(identity), shard_size, index })
+    }
+
+    /// The items of the part, from the last checkpoint that is not after `item`. Also returns the number of the first.
+    pub fn items_near(&self, item: u64) -> Result<(u64, Items), Failure> {
+        let Self { part, shard_size, .. } = *self;
+        let item = part.item_in_run(item, shard_size);
+        let collector = Collector::resume(self.inputs.clone(), &self.settings, self.index.clone(), item)?;
+        let first = part.items_before(collector.next_index(), shard_size);
+        let own = collector.filter(move |item| item.as_ref().map_or(true, |item| part.has(item.index / shard_size)));
+        Ok((first, Box::new(own.zip(first..).map(|(item, index)| Ok(Item { index, ..item? })))))
+    }
+
+    /// Whether [`Self::items_near`] saves any reading.
+    pub fn has_checkpoint(&self, item: u64) -> bool {
+        self.index.has_checkpoint_before(self.part.item_in_run(item, self.shard_size))
+    }
+
+    fn collect(&self) -> Result<Items, Failure> {
+        Ok(self.items_near(0)?.1)
     }
 
     /// The items that are not in sealed shards, numbered from `first_index`. With sealed items, this reads the whole
@@ -66,12 +100,18 @@ impl Corpus {
     /// Returns `None` if the numbers in `shards` do not fit the items.
     fn remaining_with_same_numbers(&self, shards: &Shards) -> Result<Option<Remaining>, Failure> {
         let (state, end) = (shards.state(), shards.end_index());
-        let mut items = self.items(&shards.inventory(0, usize::MAX)?.items, state.first_index())?;
+        let (start, mut items) = match state.first_shard {
+            0 => {
+                let written = (0..).take_while(|shard| state.written.contains(shard)).count() as u64;
+                self.items_near(end.min(written.saturating_mul(state.shard_size())))?
+            }
+            _ => (state.first_index(), self.items(&shards.inventory(0, usize::MAX)?.items, state.first_index())?),
+        };
         // These were in flight, so they are few.
         let mut unfinished = Vec::new();
-        for shard in state.first_shard..end.div_ceil(state.shard_size()) {
+        for shard in start / state.shard_size()..end.div_ceil(state.shard_size()) {
             let (finished, first) = (shards.keys(shard)?, shard * state.shard_size());
-            for index in first..end.min(first.saturating_add(state.shard_size())) {
+            for index in first.max(start)..end.min(first.saturating_add(state.shard_size())) {
                 let Some(item) = items.next().transpose()? else { return Ok(None) };
                 match finished.get(&index) {
                     Some(key) if *key == keys::of_item(&item) => {}

@@ -6,13 +6,14 @@ use std::{
     path::{Path, PathBuf},
 };
 
-use clap::ArgMatches;
+use clap::{ArgMatches, FromArgMatches};
 use dataset::assemble::ShownRange;
+use queue::rabbitmq::BrokerSettings;
 use runtime::{error::Failure, format::ensure_readable, saved_state::read_json};
 use serde_json::{Map, Value};
 
 use super::saved::{format_of, implied_settings};
-use crate::{identity::to_map, sink::fleet::local_folder, submit::state_folder};
+use crate::{destination::local_folder, identity::to_map, part::Part, run, submit::state_folder};
 
 /// The settings of the run that `command` continues, by the names of their flags. Empty for a new run.
 ///
@@ -20,11 +21,11 @@ use crate::{identity::to_map, sink::fleet::local_folder, submit::state_folder};
 /// The run has a newer format. Nothing in its folder has been touched yet.
 pub fn of_run(command: &str, given: &ArgMatches) -> Result<Map<String, Value>, Failure> {
     let path = |name: &str| given.try_get_one::<PathBuf>(name).ok().flatten().map(PathBuf::as_path);
-    let run = given.try_get_one::<String>("run").ok().flatten();
-    let folder = match (command, path("out"), run) {
-        ("run" | "show" | "report", Some(out), _) => out.to_owned(),
-        ("sink", Some(out), Some(run)) => local_folder(out, path("work_dir"), run),
-        ("submit", _, Some(run)) => state_folder(path("state"), run),
+    let folder = match (command, path("out"), part_of(command, given)) {
+        ("show" | "report", Some(out), _) => out.to_owned(),
+        ("run", Some(out), _) => local_folder(out, path("work_dir"), run::WORK_NAME, Part::WHOLE),
+        ("sink", Some(out), Some((name, part))) => local_folder(out, path("work_dir"), &name, part),
+        ("submit", _, Some((name, _))) => state_folder(path("state"), &name),
         _ => return Ok(Map::new()),
     };
     // The command itself reports files that cannot be read.
@@ -54,6 +55,12 @@ pub fn of_run(command: &str, given: &ArgMatches) -> Result<Map<String, Value>, F
     Ok(settings)
 }
 
+/// The part of a `submit` or a sink, and its name.
+pub fn part_of(command: &str, given: &ArgMatches) -> Option<(String, Part)> {
+    let broker = matches!(command, "submit" | "sink").then(|| BrokerSettings::from_arg_matches(given).ok())??;
+    Some((broker.part_name().ok()?, Part::of(&broker).ok()?))
+}
+
 /// `--shown 6` meant `3..6` in format 1. Returns the range of the run if the user gave only its maximum.
 pub fn shown_of_run(command: &str, given: &ArgMatches) -> Option<ShownRange> {
     let maximum: usize = given.try_get_raw("shown").ok()??.next()?.to_str()?.parse().ok()?;
@@ -77,6 +84,8 @@ fn as_setting((key, value): (String, Value)) -> Option<(String, Value)> {
         "exclude" | "decontaminate" => return Some((key, value.get("arguments")?.clone())),
         // These describe what a flag named, and are no values of it.
         "inputs" | "python" | "wording" | "version" => return None,
+        // They say where the run is.
+        "part" | "parts" => return None,
         "model" if value == "builtin" => return None,
         // Only the user may choose less isolation, or the folder of a socket.
         "sandbox" if value != "docker" && value != "namespace" => return None,

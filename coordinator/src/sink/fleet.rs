@@ -4,7 +4,7 @@
 
 use std::{
     convert::Infallible,
-    path::{Path, PathBuf},
+    path::PathBuf,
     time::Duration,
 };
 
@@ -30,9 +30,10 @@ use super::{
 };
 use crate::{
     command::{Context, StayArgs},
+    destination::Destination,
     finish,
     identity::{self, to_map},
-    upload,
+    part::Part,
 };
 
 /// How often the status is published for `case2code status`.
@@ -40,10 +41,10 @@ const PUBLISH_INTERVAL: Duration = Duration::from_secs(2);
 
 #[derive(Debug, Args)]
 pub(crate) struct SinkArgs {
-    /// Output folder, or an s3:// or gs:// URL. With a URL, the output is uploaded when the run is complete
+    /// Output folder, or an s3:// or gs:// URL. With a URL, each shard is uploaded as soon as it is complete
     #[arg(long, value_name = "DIR|URL")]
     out: PathBuf,
-    /// If --out is a URL, the output is first written to DIR/RUN [default: ./.case2code-sink/URL]
+    /// With a URL as --out, or with --parts, the output is first written to DIR/RUN [default: ./.case2code-sink/URL]
     #[arg(long, value_name = "DIR")]
     work_dir: Option<PathBuf>,
     #[command(flatten)]
@@ -56,38 +57,19 @@ pub(crate) struct SinkArgs {
     stages: StageSettings,
 }
 
-/// The folder that the sink writes to. `out` is the value of `--out`, which may be a URL.
-pub(crate) fn local_folder(out: &Path, work_dir: Option<&Path>, run: &str) -> PathBuf {
-    match (out.to_str().filter(|out| out.contains("://")), work_dir) {
-        (None, _) => out.to_owned(),
-        (Some(_), Some(work_dir)) => work_dir.join(run),
-        (Some(url), None) => Path::new(".case2code-sink").join(url.replace("://", "/")).join(run),
-    }
-}
-
 impl SinkArgs {
     pub(crate) async fn run(self, context: &Context) -> Result<(), Failure> {
-        let run = self.broker.run_name()?;
-        match self.out.to_str().filter(|out| out.contains("://")) {
-            None => self.receive(&self.out, context).await?,
-            Some(url) => {
-                let target = upload::target(url)?;
-                let folder = local_folder(&self.out, self.work_dir.as_deref(), run);
-                if !folder.join("run.json").exists() {
-                    upload::check_empty(&target).await?;
-                }
-                self.receive(&folder, context).await?;
-                upload::upload(&folder, &target).await?;
-                tracing::info!(url, "copied the output");
-            }
-        }
+        let (name, part) = (self.broker.part_name()?, Part::of(&self.broker)?);
+        let destination = Destination::open(&self.out, self.work_dir.as_deref(), &name, part).await?;
+        self.receive(&destination, context).await?;
+        destination.finish().await?;
         self.stay.wait(context).await;
         Ok(())
     }
 
     /// Receives the outcomes of a run until all its samples are written.
-    async fn receive(&self, out: &Path, context: &Context) -> Result<(), Failure> {
-        let Self { broker, assemble, .. } = self;
+    async fn receive(&self, destination: &Destination, context: &Context) -> Result<(), Failure> {
+        let (Self { broker, assemble, .. }, out) = (self, &destination.folder);
         Assembler::new(assemble, 0)?; // reports invalid settings before any message is taken
         let folder = OutputFolder::open(out)?;
         let own_identity = identity::of_samples(assemble);
@@ -116,6 +98,7 @@ impl SinkArgs {
         let result = tokio::select! {
             result = drain(shards, &queue, &mut consumer, &monitor, &context.stop) => result,
             never = monitor.watch(out, None) => match never {},
+            never = destination.keep_uploading() => match never {},
             never = publish_periodically(&queue, &monitor) => match never {},
             never = queue.keep_reporting("sink", || None) => match never {},
         };
@@ -128,6 +111,9 @@ impl SinkArgs {
             }
         };
 
+        if shards.run().is_some_and(|run| Part::in_identity(&run.identity) != destination.part) {
+            return Err(Failure::Usage("--parts: `submit` was started with another number".into()));
+        }
         // If the process ends before it has written run.json, the next one does all of this again.
         publish_status(&queue, &monitor).await;
         let run = shards.run();
@@ -139,6 +125,7 @@ impl SinkArgs {
         // Each worker counts only its own usage.
         finish::write_results(
             out,
+            &self.out,
             &Value::Object(identity),
             &shards.state().versions,
             None,

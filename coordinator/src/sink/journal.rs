@@ -25,6 +25,9 @@ struct Line<'a> {
     record: &'a RawValue,
 }
 
+/// Outcomes as JSON.
+pub type Records = Box<dyn Iterator<Item = anyhow::Result<String>> + Send>;
+
 /// The outcomes of a shard that have arrived. It has one outcome of each item.
 pub struct ShardJournal {
     path: PathBuf,
@@ -74,13 +77,14 @@ impl ShardJournal {
     }
 
     /// The outcomes in the order of the items. They are read one by one, as a shard may be larger than the memory.
-    pub fn records(&self) -> io::Result<impl Iterator<Item = anyhow::Result<String>>> {
+    pub fn records(&self) -> io::Result<Records> {
         let file = File::open(&self.path)?;
-        Ok(self.lines.values().map(move |(start, length)| {
-            let mut line = vec![0; *length];
-            file.read_exact_at(&mut line, *start)?;
+        let lines: Vec<(u64, usize)> = self.lines.values().copied().collect();
+        Ok(Box::new(lines.into_iter().map(move |(start, length)| {
+            let mut line = vec![0; length];
+            file.read_exact_at(&mut line, start)?;
             Ok(serde_json::from_slice::<Line<'_>>(&line)?.record.get().to_owned())
-        }))
+        })))
     }
 
     /// Deletes the journal of a shard whose samples are written.

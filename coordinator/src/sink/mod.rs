@@ -3,6 +3,7 @@
 //!
 //! - [`drain`]: the loop that takes messages from the queue. It acknowledges them only after they are on disk
 //! - [`shards`]: tracks which outcomes each shard has, and writes its samples when it is complete
+//! - [`assembly`]: writes the files of a shard, in the background
 //! - [`state`]: which shards are closed, sealed and written
 //! - [`shard_keys`]: which items the written shards contain
 //! - [`journal`]: saves the outcomes of one shard as they arrive
@@ -10,6 +11,7 @@
 //! - [`monitor`]: shows how far the run is
 //! - [`fleet`]: `case2code sink`, the sink as a process of its own
 
+mod assembly;
 pub mod fleet;
 pub mod journal;
 pub mod monitor;
@@ -25,8 +27,10 @@ use futures_util::future::join_all;
 use queue::{Consumer, Delivery, Queue, QueueName, Receipt};
 use records::{RecordType, message::Message};
 use runtime::shutdown::CancellationToken;
+use tokio::task::JoinSet;
 
 use self::{
+    assembly::Assembled,
     monitor::RunMonitor,
     shards::{Change, Shards},
     state::StateEvent,
@@ -41,6 +45,9 @@ const INVENTORY_PAGE: usize = 50_000;
 /// How long a batch that is not full waits for further messages.
 const BATCH_TIMEOUT: Duration = Duration::from_millis(20);
 
+/// With this many complete shards that are not written, the sink takes no messages.
+const MAX_COMPLETE_SHARDS: usize = 4;
+
 /// The delay before writing to a full disk is tried again, and before messages of a run that is not open yet.
 const RETRY_DELAY: Duration = Duration::from_secs(1);
 
@@ -54,11 +61,10 @@ pub async fn drain(
     give_up: &CancellationToken,
 ) -> anyhow::Result<Shards> {
     // The first batch is empty: an earlier process may have left a shard that is complete but not written.
-    let mut batch = Vec::new();
+    let (mut batch, mut changes, mut assembly) = (Vec::new(), Vec::new(), JoinSet::new());
     loop {
-        let (mut changes, mut receipts, mut early) = (Vec::new(), Vec::new(), Vec::new());
-        let mut requests = Vec::new();
-        for Delivery { message, receipt, .. } in batch {
+        let (mut receipts, mut early, mut requests) = (Vec::new(), Vec::new(), Vec::new());
+        for Delivery { message, receipt, .. } in std::mem::take(&mut batch) {
             if shards.run().is_none() && message.record_type != RecordType::RunOpen {
                 early.push(receipt);
                 continue;
@@ -68,7 +74,10 @@ pub async fn drain(
                     match &change {
                         // No other message can be read before the run is open.
                         Change::State(StateEvent::Open(run)) => shards.open_run(run)?,
-                        Change::Seal(request) => requests.push((message.address, request.from_index)),
+                        Change::Seal(request) => {
+                            changes.extend(assembled(&mut assembly).await?);
+                            requests.push((message.address, request.from_index));
+                        }
                         _ => {}
                     }
                     changes.push(change);
@@ -82,7 +91,12 @@ pub async fn drain(
                 }
             }
         }
-        shards = write(shards, changes, monitor, give_up).await?;
+        shards = write(shards, std::mem::take(&mut changes), monitor, give_up).await?;
+        if assembly.is_empty()
+            && let Some(next) = shards.next_assembly().transpose()
+        {
+            assembly.spawn_blocking(|| next?.run());
+        }
         for (address, from_index) in requests.into_iter().filter(|(address, _)| address.reply_to.is_some()) {
             let inventory = tokio::task::block_in_place(|| shards.inventory(from_index, INVENTORY_PAGE))?;
             if let Err(error) = queue.publish(QueueName::Outcomes, &Message::new(address, &inventory)).await {
@@ -107,21 +121,36 @@ pub async fn drain(
             // Requeued messages go to the end of the queue, so the message that opens the run gets its turn.
             join_all(early.into_iter().map(Receipt::requeue)).await;
         }
-        match next_batch(consumer).await {
-            Some(next) => batch = next,
-            None => return Ok(shards),
+        tokio::select! {
+            biased;
+            change = assembled(&mut assembly), if !assembly.is_empty() => changes.extend(change?),
+            delivery = consumer.next(), if shards.complete().count() < MAX_COMPLETE_SHARDS => match delivery {
+                Some(first) => batch = fill_batch(first, consumer).await,
+                None => break,
+            },
         }
     }
+    changes.extend(assembled(&mut assembly).await?.into_iter().chain([Change::WriteComplete]));
+    write(shards, changes, monitor, give_up).await
 }
 
-async fn next_batch(consumer: &mut impl Consumer) -> Option<Vec<Delivery>> {
-    let mut batch = vec![consumer.next().await?];
+/// Waits for the shard that is being written, if there is one.
+async fn assembled(assembly: &mut JoinSet<anyhow::Result<Assembled>>) -> anyhow::Result<Option<Change>> {
+    Ok(assembly.join_next().await.transpose()?.map(|result| match result {
+        Ok(assembled) => Change::Assembled(Box::new(assembled)),
+        // `write` tries again, and knows what to do if the error stays.
+        Err(_) => Change::WriteComplete,
+    }))
+}
+
+async fn fill_batch(first: Delivery, consumer: &mut impl Consumer) -> Vec<Delivery> {
+    let mut batch = vec![first];
     while batch.len() < BATCH_SIZE
         && let Ok(Some(delivery)) = tokio::time::timeout(BATCH_TIMEOUT, consumer.next()).await
     {
         batch.push(delivery);
     }
-    Some(batch)
+    batch
 }
 
 /// Writes changes to disk. Tries again as long as the disk cannot be written to.

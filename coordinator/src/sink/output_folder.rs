@@ -26,7 +26,7 @@ impl OutputFolder {
     /// Opens or creates a folder and locks it. Refuses a folder with files that case2code did not write.
     pub fn open(path: &Path) -> Result<Self, Failure> {
         if path.to_string_lossy().contains("://") {
-            let message = "only `case2code sink` can write to object storage; choose a folder";
+            let message = "only `run` and `sink` can write to object storage; choose a folder";
             return Err(Failure::Usage(format!("--out {}: {message}", path.display())));
         }
         let state = path.join(".state");

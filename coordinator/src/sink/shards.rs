@@ -9,7 +9,7 @@ use anyhow::Context;
 use dataset::{
     assemble::{AssembleSettings, Assembler},
     output::upgrade_parts,
-    shard::{ShardSummary, Target, write_parts},
+    shard::ShardSummary,
 };
 use records::{
     ExecutedFunction, MessageBody, RecordType, Rejection,
@@ -23,12 +23,14 @@ use runtime::{
 use serde_json::Value;
 
 use super::{
+    assembly::{Assembled, Assembly},
     journal::ShardJournal,
     output_folder::OutputFolder,
     shard_keys,
     state::{RunState, StateEvent},
 };
 use crate::{
+    part::Part,
     resume::{keys, saved},
     run_status::{RunStatus, unix_time},
 };
@@ -62,6 +64,10 @@ pub enum Change {
     State(StateEvent),
     /// Seals the shards. The sender waits for a reply.
     Seal(InventoryRequest),
+    /// The files of a shard are written.
+    Assembled(Box<Assembled>),
+    /// Writes all complete shards, and waits for that.
+    WriteComplete,
     /// The outcome of an item, as JSON without line breaks.
     Outcome {
         shard: u64,
@@ -114,6 +120,8 @@ impl Shards {
         let before = self.run().context("the run was never opened")?.clone();
         if saved::format_of(&before.identity) < FORMAT {
             upgrade_parts(self.folder.path(), &Assembler::new(&self.settings, before.seed)?)?;
+            // Older formats have the keys only in the parts, which an upload deletes.
+            self.state.written.iter().try_for_each(|shard| shard_keys::load(&self.folder, *shard).map(drop))?;
         }
         let mut run = RunOpen { identity, ..before.clone() };
         run.identity["schema"] = FORMAT.into();
@@ -271,13 +279,15 @@ impl Shards {
         change.map_err(|error| error.to_string())
     }
 
-    /// Saves changes, and writes the samples of every shard that is complete. It is safe to repeat this after an error.
+    /// Saves changes. It is safe to repeat this after an error.
     pub fn save(&mut self, changes: &[Change]) -> anyhow::Result<()> {
         let mut outcomes: BTreeMap<u64, Vec<(u64, &[u8])>> = BTreeMap::new();
         for change in changes {
             match change {
                 Change::State(event) => self.save_event(event.clone())?,
                 Change::Seal(request) => self.seal(request.first_shard)?,
+                Change::Assembled(assembled) => self.finish_shard(assembled)?,
+                Change::WriteComplete => self.write_complete_shards()?,
                 Change::Outcome { shard, index, record } => {
                     self.out_of_order += u64::from(*index < self.highest_index);
                     self.highest_index = self.highest_index.max(*index);
@@ -297,16 +307,36 @@ impl Shards {
             };
             self.duplicates += (total - new) as u64;
         }
-        self.write_complete_shards()
+        Ok(())
     }
 
-    fn write_complete_shards(&mut self) -> anyhow::Result<()> {
+    /// The shards that have all their outcomes, but are not written.
+    pub fn complete(&self) -> impl Iterator<Item = u64> {
         let is_complete = |(shard, journal): &(&u64, &ShardJournal)| {
             let outcomes = journal.items().len() as u64;
             **shard < self.state.first_shard && outcomes > 0 || self.state.closed.get(*shard) == Some(&outcomes)
         };
-        let complete: Vec<u64> = self.open.iter().filter(is_complete).map(|(shard, _)| *shard).collect();
-        complete.into_iter().try_for_each(|shard| self.write_samples(shard))
+        self.open.iter().filter(is_complete).map(|(shard, _)| *shard)
+    }
+
+    /// The work of writing the first complete shard. Its result is a [`Change::Assembled`].
+    pub fn next_assembly(&self) -> anyhow::Result<Option<Assembly>> {
+        let Some((shard, run)) = self.complete().min().zip(self.run()) else { return Ok(None) };
+        Ok(Some(Assembly {
+            out: self.folder.path().to_owned(),
+            shard,
+            file_number: Part::in_identity(&run.identity).shard_in_run(shard),
+            keep_stages: !self.stages.no_stages,
+            records: self.open[&shard].records()?,
+            assembler: Assembler::new(&self.settings, run.seed)?,
+        }))
+    }
+
+    fn write_complete_shards(&mut self) -> anyhow::Result<()> {
+        while let Some(assembly) = self.next_assembly()? {
+            self.finish_shard(&assembly.run()?)?;
+        }
+        Ok(())
     }
 
     /// Saves a change of the run's state, unless it is known already.
@@ -318,14 +348,10 @@ impl Shards {
         Ok(())
     }
 
-    fn write_samples(&mut self, shard: u64) -> anyhow::Result<()> {
-        let seed = self.run().map(|run| run.seed).context("the run was never opened")?;
-        let assembler = Assembler::new(&self.settings, seed)?;
-        let target = Target { out: self.folder.path(), shard, keep_stages: !self.stages.no_stages };
-        let Some(journal) = self.open.get(&shard) else { return Ok(()) };
-        let summary = write_parts(target, journal.records()?, &assembler)?;
-        shard_keys::save(&self.folder, shard, &self.keys(shard)?.into_values().collect::<Vec<_>>())?;
-        self.save_event(StateEvent::Done(summary))?;
+    fn finish_shard(&mut self, Assembled { summary, keys }: &Assembled) -> anyhow::Result<()> {
+        let shard = summary.shard;
+        shard_keys::save(&self.folder, shard, keys)?;
+        self.save_event(StateEvent::Done(summary.clone()))?;
         failpoint::pass("shard.done");
         self.open.remove(&shard).map_or(Ok(()), ShardJournal::remove)?;
         Ok(())

@@ -11,7 +11,7 @@ use serde_json::Value;
 use crate::{
     feed::CHUNK_SIZE,
     resume::{
-        items::{Corpus, Items},
+        items::{Corpus, Items, collector_id},
         keys::extend_digest,
     },
 };
@@ -39,6 +39,9 @@ pub struct Numbered {
     pub digest: u64,
     /// Whether the collector has ended after them.
     pub is_all: bool,
+    /// The program that is known to find these items.
+    #[serde(default)]
+    pub collector: String,
 }
 
 impl Numbered {
@@ -53,6 +56,9 @@ impl Numbered {
 
     /// The items from the number `next` on. Returns `None` if the collector no longer finds the numbered ones.
     pub fn items_from(&self, next: u64, corpus: &Corpus, sealed: &[ItemKey]) -> Result<Option<Items>, Failure> {
+        if self.start == 0 && self.collector == collector_id() && corpus.has_checkpoint(next) {
+            return Ok(Some(without_confirmed(corpus.items_near(next)?.1, next)));
+        }
         let mut items = corpus.items(sealed, self.start)?;
         let fits_in_memory = self.end.saturating_sub(next) <= CHUNK_SIZE as u64;
         let (mut digest, mut unconfirmed) = (0, Vec::new());
@@ -69,10 +75,13 @@ impl Numbered {
         Ok(Some(if fits_in_memory {
             Box::new(unconfirmed.into_iter().chain(items))
         } else {
-            let is_confirmed = move |item: &Result<Item, _>| item.as_ref().is_ok_and(|item| item.index < next);
-            Box::new(corpus.items(sealed, self.start)?.skip_while(is_confirmed))
+            without_confirmed(corpus.items(sealed, self.start)?, next)
         }))
     }
+}
+
+fn without_confirmed(items: Items, next: u64) -> Items {
+    Box::new(items.skip_while(move |item| item.as_ref().is_ok_and(|item| item.index < next)))
 }
 
 impl Cursor {

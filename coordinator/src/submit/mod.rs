@@ -37,8 +37,9 @@ use crate::{
     feed,
     identity::{self, SharedSettings},
     metrics::CoordinatorMetrics,
+    part::Part,
     resume::{
-        items::Corpus,
+        items::{Corpus, collector_id},
         saved::{Sources, ensure_continues},
     },
     run_status::unix_time,
@@ -65,7 +66,7 @@ pub(crate) struct SubmitArgs {
 
 #[derive(Clone, Debug, Args, Serialize, Deserialize)]
 struct SubmitSettings {
-    /// Folder that remembers how far the submission is [default: ./.case2code-submit/RUN]
+    /// Folder that remembers how far the submission is, and which functions it has seen [default: ./.case2code-submit/RUN]
     #[arg(long, value_name = "DIR")]
     state: Option<PathBuf>,
     /// Pause while this many messages wait in the queues
@@ -94,16 +95,20 @@ impl SubmitArgs {
     async fn submit(self, context: &Context) -> Result<(), Failure> {
         let Self { broker, shared, submit: settings, .. } = self;
         let collect = CollectSettings { seed: shared.seed, ..self.collect };
-        let (name, stop) = (broker.run_name()?, &context.stop);
+        let (name, part, stop) = (&broker.part_name()?, Part::of(&broker)?, &context.stop);
         let state = state_folder(settings.state.as_deref(), name);
-        let (Listing { inputs, skipped }, identity) =
+        let (Listing { inputs, skipped }, mut identity) =
             identity::list_inputs(&self.inputs.paths, &collect, &shared, stop).await?;
         skipped.print();
+        part.add_to(&mut identity);
         let location = format!("--state {}", state.display());
         let _lock = lock_folder(&state, &location)?;
         let saved = saved_state::read_json::<Cursor>(&state.join("cursor.json"))?;
         if let Some(saved) = &saved {
             let sources = Sources { arguments: &self.inputs.paths, settings: &collect };
+            if Part::in_identity(&saved.identity) != part {
+                return Err(Failure::Usage(format!("{location} belongs to another --part or other --parts")));
+            }
             ensure_continues(&saved.identity, &identity, Some(sources), &location)?;
         }
         let identity = Value::Object(identity);
@@ -160,13 +165,14 @@ impl SubmitArgs {
         }
         feed::publish_to_sink(&queue, &run, &run, stop).await?;
 
-        let corpus = Corpus { inputs, settings: collect };
+        let corpus = Corpus::open(inputs, collect, &run.identity, &state)?;
         let items = remaining::items(&queue, &run, &corpus, &mut cursor, &state, settings.again);
         let Some(items) = unless_stopped(stop, items).await? else {
             runtime::print_note!("the sink has finished the run");
             queue.close().await;
             return Ok(());
         };
+        cursor.numbered.get_or_insert_default().collector = collector_id();
         cursor.save(&state)?;
         let mut chunks = feed::collect_chunks(items);
         while let Some(chunk) = unless_stopped(stop, async { chunks.recv().await.transpose() }).await? {
@@ -191,6 +197,7 @@ impl SubmitArgs {
         feed::close_run(&queue, &run, cursor.next, stop).await?;
         cursor.complete = true;
         cursor.save(&state)?;
+        corpus.index.remove()?;
         runtime::print_note!("{} items submitted", cursor.submitted());
         queue.close().await;
         Ok(())

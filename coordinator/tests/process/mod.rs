@@ -99,10 +99,10 @@ pub fn handles_sigterm(pid: u32) -> bool {
     signals & 1 << (libc::SIGTERM - 1) != 0
 }
 
-/// The bytes of all files in `data` and `rejected` of an output folder, by name.
+/// The bytes of all files in `data`, `validation` and `rejected` of an output folder, by name.
 pub fn parts(out: &Path) -> BTreeMap<String, Vec<u8>> {
     let mut parts = BTreeMap::new();
-    for folder in ["data", "rejected"] {
+    for folder in ["data", "validation", "rejected"] {
         for entry in std::fs::read_dir(out.join(folder)).into_iter().flatten() {
             let path = entry.expect("a folder that can be listed").path();
             let name = path.strip_prefix(out).expect("below it").display().to_string();

@@ -159,10 +159,9 @@ fn a_fleet_writes_the_same_bytes_as_one_process() {
     let mut sink = Running::start("case2code", &sink_flags);
     assert_eq!(sink.wait(DEADLINE), Some(0));
 
-    let same = parts(alone.as_ref()) == parts(fleet.as_ref());
-    assert!(same, "{} and {}", counts(alone.as_ref()), counts(fleet.as_ref()));
-    assert_eq!(parts(fleet.as_ref()).len(), 12);
-    assert!(parts(&folder.path().join("uploaded/test")) == parts(fleet.as_ref()), "the upload differs");
+    let uploaded = folder.path().join("uploaded/test");
+    assert!(parts(alone.as_ref()) == parts(&uploaded), "{} and {}", counts(alone.as_ref()), counts(&uploaded));
+    assert_eq!((parts(&uploaded).len(), parts(fleet.as_ref()).len()), (12, 0));
     let other_run = case2code(&["sink", "--out", &upload, "--work-dir", &text("fleet"), "--run", "other"]);
     assert_eq!(other_run.status.code(), Some(2), "another run may not use the same place");
     succeed(&submit_flags); // does nothing, because everything is submitted already

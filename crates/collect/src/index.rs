@@ -94,6 +94,11 @@ impl Index {
         self
     }
 
+    /// Whether there is a checkpoint that is not after this item.
+    pub fn has_checkpoint_before(&self, item: u64) -> bool {
+        self.checkpoint_before(item).items > 0
+    }
+
     /// Deletes the index. No collector may use it afterwards.
     ///
     /// # Errors

@@ -9,6 +9,7 @@ use std::{
 };
 
 use clap::{ArgMatches, Args, Command, FromArgMatches};
+use futures_util::future::{join_all, select_all};
 use runtime::{
     error::Failure,
     settings::{self, retry_while_unavailable},
@@ -19,7 +20,7 @@ use tokio::sync::OnceCell;
 
 use crate::{
     consume::{Route, StageMetrics, consume},
-    rabbitmq::{BrokerSettings, RabbitQueue},
+    rabbitmq::{AllParts, BrokerSettings, RabbitQueue},
     stage::Stage,
 };
 
@@ -43,7 +44,7 @@ pub struct WorkerProcess {
     matches: ArgMatches,
     args: WorkerArgs,
     telemetry: Telemetry,
-    queue: OnceCell<RabbitQueue>,
+    queue: OnceCell<AllParts>,
     /// Cancelled by the first signal to stop.
     pub stop: CancellationToken,
 }
@@ -68,6 +69,7 @@ impl WorkerProcess {
         let command = WorkerArgs::augment_args(command).version(env!("CARGO_PKG_VERSION")).max_term_width(100);
         let matches = settings::read(command)?;
         let args = parse::<WorkerArgs>(&matches)?;
+        args.broker.part_name()?;
         let telemetry = Telemetry::of(&name, Some(args.broker.run_name()?))?;
         let stop = runtime::shutdown::on_signals().map_err(anyhow::Error::from)?;
         telemetry.serve(args.metrics_addr)?;
@@ -112,12 +114,13 @@ impl WorkerProcess {
     }
 
     /// The queues of the run. Connects to the broker at the first call.
-    async fn queue(&self) -> Result<&RabbitQueue, Failure> {
-        self.queue.get_or_try_init(|| RabbitQueue::connect(&self.args.broker, &self.name)).await
+    async fn queue(&self) -> Result<&AllParts, Failure> {
+        self.queue.get_or_try_init(|| AllParts::connect(&self.args.broker, &self.name)).await
     }
 
     async fn keep_reporting(&self, problem: impl Fn() -> Option<String>) -> Result<Infallible, Failure> {
-        Ok(self.queue().await?.keep_reporting(&self.name, problem).await)
+        let parts = self.queue().await?.parts().iter();
+        Ok(select_all(parts.map(|part| Box::pin(part.keep_reporting(&self.name, &problem)))).await.0)
     }
 
     /// Connects to the broker, and runs the stage on the messages of a route until `stop` is cancelled. Then waits until
@@ -134,10 +137,10 @@ impl WorkerProcess {
     ) -> Result<(), Failure> {
         let queue = unless_stopped(&self.stop, self.queue()).await?;
         self.register(collectors)?;
-        self.register(queue.metrics().collectors())?;
+        self.register(queue.collectors())?;
         let metrics = StageMetrics::register(&self.telemetry.registry)?;
         let connection = queue.clone();
-        self.telemetry.ready_while(move || connection.is_connected());
+        self.telemetry.ready_while(move || connection.parts().iter().all(RabbitQueue::is_connected));
         tracing::info!(run = self.args.broker.run_name()?, concurrency, "working");
         let work = async {
             consume(Arc::clone(&stage), queue.clone(), route, concurrency, metrics, stop).await;
@@ -149,7 +152,7 @@ impl WorkerProcess {
             () = work => {}
             Ok(never) = self.keep_reporting(|| limit().or_else(|| stage.outage())) => match never {},
         }
-        queue.close().await;
+        join_all(queue.parts().iter().map(RabbitQueue::close)).await;
         Ok(())
     }
 }

@@ -99,13 +99,18 @@ fn chart(name: &str, bins: &[Bin]) -> Value {
     json!({"title": name.replace('_', " "), "bars": bins.iter().map(bar).collect::<Vec<_>>()})
 }
 
+/// The parts that a report reads. They are spread evenly.
+pub fn parts_to_read<T>(parts: Vec<T>) -> Vec<T> {
+    let step = parts.len().div_ceil(MAX_PARTS).max(1);
+    parts.into_iter().step_by(step).collect()
+}
+
 /// Returns at most [`MAX_ROWS`] random rows. The choice is always the same. Calls `visit` for every row of the parts that
 /// are read.
 fn random_rows<R: Row + 'static>(out: &Path, mut visit: impl FnMut(&R)) -> anyhow::Result<Vec<R>> {
-    let parts = parts::<R>(out)?;
     let (mut random, mut chosen, mut count) = (Random::new(0, "report"), Vec::new(), 0);
-    for part in parts.iter().step_by(parts.len().div_ceil(MAX_PARTS).max(1)) {
-        for row in read::rows::<R>(part) {
+    for part in parts_to_read(parts::<R>(out)?) {
+        for row in read::rows::<R>(&part) {
             let row = row?;
             visit(&row);
             count += 1;

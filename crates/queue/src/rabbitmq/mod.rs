@@ -21,8 +21,10 @@ pub mod consumer;
 mod error;
 pub mod inspect;
 pub mod metrics;
+mod parts;
 pub mod processes;
 mod publisher;
+mod settings;
 pub mod topology;
 pub mod wire;
 
@@ -34,11 +36,10 @@ use std::{
 use lapin::{BasicProperties, Channel};
 use records::message::Message;
 use runtime::{error::Failure, log_throttle::LogThrottle};
-use serde::{Deserialize, Serialize};
 use tokio::sync::Mutex;
 use tokio_util::sync::CancellationToken;
 
-pub use self::inspect::Depth;
+pub use self::{inspect::Depth, parts::AllParts, settings::BrokerSettings};
 use self::{
     connection::{BrokerConnection, with_timeout, without_passwords},
     consumer::RabbitConsumer,
@@ -51,39 +52,6 @@ use super::{Queue, QueueError, QueueName, RETRY_PAUSE};
 /// How long to wait for a lock that another connection holds. The broker needs a moment to notice that a process was
 /// killed.
 const LOCK_TIMEOUT: Duration = Duration::from_secs(8);
-
-/// How to connect to the broker.
-#[derive(Clone, Debug, clap::Args, Serialize, Deserialize)]
-#[command(next_help_heading = "Broker")]
-pub struct BrokerSettings {
-    /// URL of the broker with user, password and virtual host: amqp://user:password@host:5672/%2f, or amqps:// for TLS.
-    /// Separate the nodes of a cluster by commas
-    #[arg(long, env = "AMQP_URL", hide_env_values = true, default_value = "amqp://127.0.0.1:5672/%2f")]
-    pub amqp_url: String,
-    /// Name of the run. Its queues are called {run}.functions, {run}.inputs, …
-    #[arg(long, value_name = "NAME")]
-    pub run: Option<String>,
-    /// Seconds to wait at the start for a broker that cannot be reached
-    #[arg(long, default_value_t = 10)]
-    pub startup_wait: u64,
-}
-
-impl BrokerSettings {
-    /// Returns the name of the run, if it is valid as the first part of a queue's name.
-    pub fn run_name(&self) -> Result<&str, Failure> {
-        let name = self.run.as_deref().unwrap_or_default();
-        let is_allowed = |byte: u8| byte.is_ascii_alphanumeric() || b"-_.".contains(&byte);
-        // Names that begin with `amq.` are reserved for the broker.
-        let has_valid_start =
-            name.starts_with(|first: char| first.is_ascii_alphanumeric()) && !name.starts_with("amq.");
-        if !has_valid_start || name.len() > 100 || !name.bytes().all(is_allowed) {
-            let message = "--run NAME is required. A name has at most 100 letters, digits, `-`, `_` and `.`. It begins \
-                           with a letter or digit, but not with `amq.`";
-            return Err(Failure::Usage(message.into()));
-        }
-        Ok(name)
-    }
-}
 
 /// The queues of one run on a broker. Clones share the connections.
 #[derive(Clone)]
@@ -124,19 +92,19 @@ impl Role {
 impl RabbitQueue {
     /// Connects to the broker and declares the run's queues. Waits up to `startup_wait` seconds for the broker.
     pub async fn connect(settings: &BrokerSettings, role: &str) -> Result<Self, Failure> {
-        Self::connect_with(settings, role, Topology::new(settings.run_name()?), None).await
+        Self::connect_with(settings, role, Topology::new(&settings.part_name()?), None, BrokerMetrics::unregistered()?).await
     }
 
     /// Like [`Self::connect`], but fails with [`Failure::Usage`] if another process has the same role.
     pub async fn connect_with_lock(settings: &BrokerSettings, role: Role) -> Result<Self, Failure> {
-        Self::connect_with(settings, role.as_str(), Topology::new(settings.run_name()?), Some(role)).await
+        Self::connect_with(settings, role.as_str(), Topology::new(&settings.part_name()?), Some(role), BrokerMetrics::unregistered()?).await
     }
 
     /// Like [`Self::connect`], but fails if the run does not exist, instead of creating it.
     pub async fn connect_to_existing(settings: &BrokerSettings, role: &str) -> Result<Self, Failure> {
-        let mut topology = Topology::new(settings.run_name()?);
+        let mut topology = Topology::new(&settings.part_name()?);
         topology.must_exist = true;
-        Self::connect_with(settings, role, topology, None).await
+        Self::connect_with(settings, role, topology, None, BrokerMetrics::unregistered()?).await
     }
 
     async fn connect_with(
@@ -144,6 +112,7 @@ impl RabbitQueue {
         role: &str,
         mut topology: Topology,
         locked_role: Option<Role>,
+        metrics: BrokerMetrics,
     ) -> Result<Self, Failure> {
         topology.may_be_unseen = role == "worker-exec";
         // The connection with which a role does its work also holds its lock.
@@ -170,8 +139,7 @@ impl RabbitQueue {
             tokio::time::sleep(RETRY_PAUSE).await;
         }
         let publisher = Publisher::new(publish, topology.exchange_of(role));
-        let (retired, metrics, log_throttle) =
-            (Mutex::default(), BrokerMetrics::unregistered()?, LogThrottle::default());
+        let (retired, log_throttle) = (Mutex::default(), LogThrottle::default());
         Ok(Self { inner: Arc::new(Inner { topology, publisher, consume, retired, metrics, log_throttle }) })
     }
 

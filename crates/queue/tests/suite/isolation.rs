@@ -72,7 +72,7 @@ fn message(index: u64) -> Message {
 #[tokio::test(flavor = "multi_thread")]
 async fn no_record_is_rejected_because_others_are_processed_alone() {
     let broker = Broker::shared();
-    let settings = BrokerSettings { amqp_url: broker.url(), run: Some("isolation".into()), startup_wait: 300 };
+    let settings = BrokerSettings::new(broker.url(), "isolation", 300);
     let connect = || async { RabbitQueue::connect(&settings, "test").await.expect("a broker that runs") };
     let queue = connect().await;
     for index in 0..RECORDS {

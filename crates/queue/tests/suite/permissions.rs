@@ -26,7 +26,7 @@ async fn worker_exec_has_only_the_permissions_it_needs() {
     let imported = broker.control(&["import_definitions", path]).expect("rabbitmqctl starts");
     assert!(imported.status.success(), "{}", String::from_utf8_lossy(&imported.stderr));
     let url = format!("amqp://worker-exec:WORKER_EXEC_HASH@127.0.0.1:{}/%2f", broker.port());
-    let limited = BrokerSettings { amqp_url: url.clone(), run: Some("limited".into()), startup_wait: 300 };
+    let limited = BrokerSettings::new(url.clone(), "limited", 300);
     // The worker starts first. It waits until another process has declared the queues.
     let connect = async move { RabbitQueue::connect(&limited, "worker-exec").await };
     let mut first = tokio::spawn(connect);

@@ -26,7 +26,7 @@ use crate::broker::Broker;
 pub const DEADLINE: Duration = Duration::from_secs(900);
 
 fn settings(broker: &Broker, run: &str) -> BrokerSettings {
-    BrokerSettings { amqp_url: broker.url(), run: Some(run.into()), startup_wait: 300 }
+    BrokerSettings::new(broker.url(), run, 300)
 }
 
 pub fn message(index: u64) -> Message {
@@ -123,7 +123,7 @@ async fn a_worker_holds_only_what_its_stage_can_use(broker: &Broker) {
 async fn refusals_and_outages_have_different_messages(broker: &Broker) {
     let connect = async |host: &str, startup_wait| {
         let amqp_url = format!("amqp://{host}/%2f");
-        let settings = BrokerSettings { amqp_url, run: Some("r".into()), startup_wait };
+        let settings = BrokerSettings::new(amqp_url, "r", startup_wait);
         let failure = RabbitQueue::connect(&settings, "test").await.err().expect("an outage or a refusal");
         (failure.exit_code(), failure.to_string())
     };
@@ -324,7 +324,7 @@ async fn wait_until_connected_is(queue: &RabbitQueue, wanted: bool) {
 
 #[tokio::test]
 async fn errors_of_connecting_name_the_setting() {
-    let settings = BrokerSettings { amqp_url: "amqp://127.0.0.1:1/%2f".into(), run: Some("x".into()), startup_wait: 1 };
+    let settings = BrokerSettings::new("amqp://127.0.0.1:1/%2f".into(), "x", 1);
     let failure = RabbitQueue::connect(&settings, "test").await.err().expect("nobody listens there");
     assert_eq!(failure.exit_code(), 3);
     assert!(failure.to_string().contains("AMQP_URL"), "{failure}");
@@ -347,7 +347,7 @@ async fn connecting_with_tls() {
     let authority = tempfile::tempdir().expect("a folder");
     let broker = Broker::start_with(|_| tls(authority.path(), port));
     let url = format!("amqps://guest:guest@localhost:{port}/%2f");
-    let settings = BrokerSettings { amqp_url: url, run: Some("tls".into()), startup_wait: 300 };
+    let settings = BrokerSettings::new(url, "tls", 300);
     let impatient = BrokerSettings { startup_wait: 1, ..settings.clone() };
     let begun = std::time::Instant::now();
     loop {

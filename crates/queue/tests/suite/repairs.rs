@@ -150,7 +150,7 @@ async fn every_item_gets_one_outcome_within_one_process() {
 #[tokio::test(flavor = "multi_thread")]
 async fn every_item_gets_one_outcome_over_a_broker() {
     let broker = Broker::shared();
-    let settings = BrokerSettings { amqp_url: broker.url(), run: Some("repairs".into()), startup_wait: 300 };
+    let settings = BrokerSettings::new(broker.url(), "repairs", 300);
     assert_every_item_gets_one_outcome(RabbitQueue::connect(&settings, "test").await.expect("a broker that runs"))
         .await;
 }

@@ -1,0 +1,185 @@
+//! Where the output of a run goes. With a URL or with parts, it is written to a work folder. Each finished file is
+//! uploaded from there and then deleted, so whatever is left in the folder is what has to be uploaded.
+
+mod merge;
+mod remote;
+
+use std::{
+    convert::Infallible,
+    fs,
+    path::{Path, PathBuf},
+    time::Duration,
+};
+
+use anyhow::{Context as _, ensure};
+use dataset::output::{card, report, rows::Row};
+use futures_util::{StreamExt as _, TryStreamExt as _, stream};
+use records::{Rejection, Sample};
+use runtime::{error::Failure, log_throttle::LogThrottle, saved_state};
+
+use self::remote::Remote;
+use crate::{finish, part::Part};
+
+const UPLOAD_INTERVAL: Duration = Duration::from_secs(1);
+const UPLOADS_AT_ONCE: usize = 8;
+/// The file in the work folder that says where its files have gone.
+const MARK: &str = ".uploaded-to.json";
+/// The folder that has the `run.json` of each part.
+const PARTS: &str = "parts";
+
+pub struct Destination {
+    /// The folder to write to.
+    pub folder: PathBuf,
+    pub part: Part,
+    remote: Option<Remote>,
+}
+
+/// The folder that a process writes to. `out` may be a URL, and `name` is that of the run or its part.
+pub fn local_folder(out: &Path, work_dir: Option<&Path>, name: &str, part: Part) -> PathBuf {
+    let text = out.to_string_lossy();
+    match work_dir {
+        _ if !text.contains("://") && part == Part::WHOLE => out.to_owned(),
+        Some(work_dir) => work_dir.join(name),
+        None => {
+            let below = text.replace("://", "/").replace("..", "up");
+            Path::new(".case2code-sink").join(below.trim_start_matches('/')).join(name)
+        }
+    }
+}
+
+impl Destination {
+    /// Fails if the place cannot be reached or has other files. The user then learns that before the run, not after it.
+    pub async fn open(out: &Path, work_dir: Option<&Path>, name: &str, part: Part) -> Result<Self, Failure> {
+        let folder = local_folder(out, work_dir, name, part);
+        if folder == out {
+            return Ok(Self { folder, remote: None, part });
+        }
+        let remote = Remote::new(out)?;
+        let refuse = |problem: &str| Err(Failure::Usage(format!("--out {}: {problem}", out.display())));
+        match saved_state::read_json::<String>(&folder.join(MARK))? {
+            Some(url) if url != remote.url() => {
+                return refuse(&format!("the run in {} goes to {url}; choose another --work-dir", folder.display()));
+            }
+            None if !folder.join("run.json").exists() => {
+                let mut foreign = remote.names().try_filter(|name| std::future::ready(!is_of_other_part(name, part)));
+                if foreign.try_next().await.map_err(|error| unavailable(&remote, error.into()))?.is_some() {
+                    return refuse("there are files already; choose another place");
+                }
+            }
+            _ => {}
+        }
+        Ok(Self { folder, remote: Some(remote), part })
+    }
+
+    /// Uploads the files of shards as they appear. While the store fails, they stay on disk.
+    pub async fn keep_uploading(&self) -> Infallible {
+        let Some(remote) = &self.remote else { return std::future::pending().await };
+        let log_throttle = LogThrottle::default();
+        loop {
+            tokio::time::sleep(UPLOAD_INTERVAL).await;
+            if let Err(error) = self.move_files(remote, |name| shard_of(name).is_some()).await
+                && log_throttle.allows("upload")
+            {
+                tracing::warn!(error = format!("{error:#}"), "cannot upload; trying again until it works");
+            }
+        }
+    }
+
+    /// Uploads the rest of a finished run. `run.json` comes last, from the part that finishes last.
+    pub async fn finish(&self) -> Result<(), Failure> {
+        let Some(remote) = &self.remote else { return Ok(()) };
+        self.finish_at(remote).await.map_err(|error| unavailable(remote, error))
+    }
+
+    async fn finish_at(&self, remote: &Remote) -> anyhow::Result<()> {
+        let mut run = finish::read_run_json(&self.folder)?;
+        if let Some(uploaded) = remote.read_json("run.json").await? {
+            let is_own = match self.part {
+                Part::WHOLE => uploaded == run,
+                Part { number, .. } => remote.read_json(&format!("{PARTS}/{number}.json")).await?.as_ref() == Some(&run),
+            };
+            ensure!(is_own, "it holds the output of another run; choose another place");
+            return Ok(());
+        }
+        self.move_files(remote, |name| name.contains('/')).await?;
+        if self.part != Part::WHOLE {
+            remote.put(&format!("{PARTS}/{}.json", self.part.number), format!("{run:#}\n")).await?;
+            for number in 0..self.part.count {
+                match remote.read_json(&format!("{PARTS}/{number}.json")).await? {
+                    Some(first) if number == 0 => run = first,
+                    Some(other) => merge::add(&mut run, &other)?,
+                    None => {
+                        runtime::print_note!("part {number} is not finished; the last part writes run.json");
+                        return Ok(());
+                    }
+                }
+            }
+        }
+        let mut names: Vec<String> = remote.names().try_collect().await?;
+        names.sort_by_key(|name| shard_of(name));
+        let in_folders = |folders: &[&str]| -> Vec<&String> {
+            let in_folder = |folder: &&str| {
+                let start = format!("{folder}/part-");
+                names.iter().filter(move |name| name.starts_with(&start))
+            };
+            folders.iter().flat_map(in_folder).collect()
+        };
+        let copies = tempfile::Builder::new().prefix(".report").tempdir_in(&self.folder)?;
+        let wanted = [Sample::FOLDERS, Rejection::FOLDERS].map(|folders| report::parts_to_read(in_folders(folders)));
+        let downloads = stream::iter(wanted.concat()).map(|name| remote.download(copies.path(), name));
+        downloads.buffer_unordered(UPLOADS_AT_ONCE).try_collect::<()>().await?;
+        let folders: Vec<&str> = Sample::FOLDERS.iter().copied().filter(|it| !in_folders(&[it]).is_empty()).collect();
+        for (name, text) in
+            [("report.html", report::render(&run, copies.path())?), ("README.md", card::render(Some(&run), &folders)?)]
+        {
+            saved_state::replace(&self.folder.join(name), text.as_bytes())?;
+            remote.put(name, text).await?;
+        }
+        remote.put("run.json", format!("{run:#}\n")).await
+    }
+
+    async fn move_files(&self, remote: &Remote, is_wanted: impl Fn(&str) -> bool) -> anyhow::Result<()> {
+        let mut names = files(&self.folder, "")?;
+        names.retain(|name| is_wanted(name));
+        if !names.is_empty() && !self.folder.join(MARK).exists() {
+            saved_state::replace(&self.folder.join(MARK), &serde_json::to_vec(&remote.url())?)?;
+        }
+        let moves = stream::iter(names).map(async |name| {
+            remote.upload(&self.folder, &name).await?;
+            Ok(fs::remove_file(self.folder.join(name))?)
+        });
+        moves.buffer_unordered(UPLOADS_AT_ONCE).try_collect().await
+    }
+}
+
+fn unavailable(remote: &Remote, error: anyhow::Error) -> Failure {
+    Failure::Unavailable(format!("--out {}: {error:#}", remote.url()))
+}
+
+/// The shard that a file belongs to.
+fn shard_of(name: &str) -> Option<u64> {
+    name.rsplit_once("/part-")?.1.split_once('.')?.0.parse().ok()
+}
+
+fn is_of_other_part(name: &str, part: Part) -> bool {
+    let number = name.strip_prefix(PARTS).and_then(|name| name.strip_prefix('/')?.split_once('.')?.0.parse().ok());
+    number.or(shard_of(name)).map_or(part != Part::WHOLE && name.starts_with("stages/"), |number| !part.has(number))
+}
+
+/// The names of all files below `folder`, without hidden ones. Puts `prefix` in front of each.
+fn files(folder: &Path, prefix: &str) -> anyhow::Result<Vec<String>> {
+    let mut names = Vec::new();
+    for entry in fs::read_dir(folder)? {
+        let entry = entry?;
+        let name = entry.file_name().into_string().ok().context("a file name is not UTF-8")?;
+        if name.starts_with('.') {
+            continue;
+        }
+        let path = format!("{prefix}{name}");
+        match entry.file_type()?.is_dir() {
+            true => names.extend(files(&entry.path(), &format!("{path}/"))?),
+            false => names.push(path),
+        }
+    }
+    Ok(names)
+}

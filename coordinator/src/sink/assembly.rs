@@ -1,0 +1,44 @@
+//! Writes the files of a complete shard. This needs nothing of the sink, which goes on meanwhile.
+
+use std::path::PathBuf;
+
+use dataset::{
+    assemble::Assembler,
+    shard::{ShardSummary, Target, write_parts},
+};
+use records::message::ItemKey;
+
+use super::journal::Records;
+use crate::resume::keys;
+
+/// A shard that is ready to be written.
+pub struct Assembly {
+    pub out: PathBuf,
+    pub shard: u64,
+    /// The number in the names of its files. It differs from `shard` in a run with parts.
+    pub file_number: u64,
+    pub keep_stages: bool,
+    pub records: Records,
+    pub assembler: Assembler,
+}
+
+/// A shard whose files are written.
+pub struct Assembled {
+    pub summary: ShardSummary,
+    pub keys: Vec<ItemKey>,
+}
+
+impl Assembly {
+    /// It is safe to repeat this after an error.
+    pub fn run(self) -> anyhow::Result<Assembled> {
+        let target = Target { out: &self.out, shard: self.file_number, keep_stages: self.keep_stages };
+        let mut keys = Vec::new();
+        let records = self.records.map(|record| {
+            let record = record?;
+            keys.push(keys::of_outcome(&record)?);
+            Ok(record)
+        });
+        let summary = ShardSummary { shard: self.shard, ..write_parts(target, records, &self.assembler)? };
+        Ok(Assembled { summary, keys })
+    }
+}

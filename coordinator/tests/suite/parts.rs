@@ -1,0 +1,40 @@
+//! A run in parts gives the same dataset as a run in one.
+
+use std::{fs, time::Duration};
+
+use crate::{
+    broker::Broker,
+    process::{Running, case2code, corpus, counts, parts, succeed},
+};
+
+const DEADLINE: Duration = Duration::from_secs(900);
+
+#[test]
+fn three_parts_write_the_same_bytes_as_one() {
+    let (broker, folder) = (Broker::shared(), tempfile::tempdir().expect("a folder"));
+    let text = |name: &str| folder.path().join(name).display().to_string();
+    let rows = fs::read_to_string(corpus(folder.path(), 56)).expect("a corpus");
+    // The duplicates are in other parts than their originals.
+    fs::write(text("corpus.jsonl"), rows.repeat(2)).expect("a corpus");
+    let (input, alone, out, work, url) = (text("corpus.jsonl"), text("alone"), text("out"), text("work"), broker.url());
+    let collect = [&input, "--shard-size", "10", "--validation", "0.4", "--near-duplicates", "0.9"];
+    succeed(&[&["run", "--out", &alone, "--writer", "builtin", "--sandbox", "namespace"][..], &collect].concat());
+
+    let run = ["--run", "split", "--parts", "3", "--amqp-url", &url];
+    assert_eq!(case2code(&[&["sink", "--out", &out][..], &run].concat()).status.code(), Some(2), "no --part");
+    let _writer = Running::start("worker-llm", &[&["--writer", "builtin"][..], &run].concat());
+    let _executor = Running::start("worker-exec", &[&["--sandbox", "namespace"][..], &run].concat());
+    for part in ["2", "0", "1"] {
+        assert!(!folder.path().join("out/run.json").exists(), "the run is complete without part {part}");
+        succeed(&[&["submit", "--part", part, "--state", &text(part)][..], &collect, &run].concat());
+        let sink = [&["sink", "--part", part, "--out", &out, "--work-dir", &work][..], &run].concat();
+        assert_eq!(Running::start("case2code", &sink).wait(DEADLINE), Some(0));
+    }
+    assert!(parts(alone.as_ref()) == parts(out.as_ref()), "{}", counts(out.as_ref()));
+    assert_eq!(counts(alone.as_ref()), counts(out.as_ref()));
+    assert!(counts(out.as_ref())["rejected_by_reason"]["duplicate"].as_u64() >= Some(40));
+    assert!(fs::read_to_string(text("out/README.md")).expect("a card").contains("validation/*"));
+    let status = succeed(&[&["status", "--json"][..], &run].concat());
+    let status: Vec<serde_json::Value> = serde_json::from_slice(&status.stdout).expect("JSON");
+    assert_eq!(status.iter().map(|part| &part["sink"]["outcomes"]).collect::<Vec<_>>(), [40, 40, 32]);
+}

@@ -1,0 +1,35 @@
+//! `--out URL`. `deploy/tests/s3` does the same with a real S3 server.
+
+use std::fs;
+
+use crate::process::{case2code, corpus, counts, parts, program, succeed};
+
+#[test]
+fn a_killed_run_goes_on_uploading_and_frees_its_disk() {
+    let folder = tempfile::tempdir().expect("a folder");
+    let path = |name: &str| folder.path().join(name);
+    let text = |name: &str| path(name).display().to_string();
+    let input = corpus(folder.path(), 42).display().to_string();
+    let run = ["run", &input, "--writer", "builtin", "--sandbox", "namespace", "--shard-size", "7"];
+    succeed(&[&run[..], &["--out", &text("local")]].concat());
+    let (url, work) = (format!("file://{}", text("store")), text("work"));
+    let upload = [&run[..], &["--out", &url, "--work-dir", &work]].concat();
+    let killed = program("case2code").args(&upload).env("CASE2CODE_FAILPOINT", "shard.done=4").output();
+    assert_eq!(killed.expect("it starts").status.code(), None);
+    assert!(!path("store/run.json").exists());
+    for _ in 0..2 {
+        succeed(&upload);
+        assert!(parts(&path("store")) == parts(&path("local")) && parts(&path("work/run")).is_empty());
+        assert_eq!(counts(&path("store")), counts(&path("local")));
+    }
+    assert!(fs::read_to_string(path("store/report.html")).expect("a report").contains("class=\"sample\""));
+    succeed(&["assemble", &text("store"), "--out", &text("again")]);
+    assert!(parts(&path("again")) == parts(&path("local")), "stages/ is incomplete");
+
+    // The work folder no longer has the files, and the place is taken.
+    let elsewhere = format!("file://{}", text("elsewhere"));
+    for (url, work) in [(&elsewhere, &work), (&url, &text("new"))] {
+        let refused = case2code(&[&run[..], &["--out", url, "--work-dir", work]].concat());
+        assert_eq!(refused.status.code(), Some(2), "{}", String::from_utf8_lossy(&refused.stderr));
+    }
+}

@@ -1,0 +1,64 @@
+//! Which broker to use, and which run on it.
+
+use runtime::error::Failure;
+use serde::{Deserialize, Serialize};
+
+/// How to connect to the broker.
+#[derive(Clone, Debug, clap::Args, Serialize, Deserialize)]
+#[command(next_help_heading = "Broker")]
+pub struct BrokerSettings {
+    /// URL of the broker with user, password and virtual host: amqp://user:password@host:5672/%2f, or amqps:// for TLS.
+    /// Separate the nodes of a cluster by commas
+    #[arg(long, env = "AMQP_URL", hide_env_values = true, default_value = "amqp://127.0.0.1:5672/%2f")]
+    pub amqp_url: String,
+    /// Name of the run. Its queues are called {run}.functions, {run}.inputs, …
+    #[arg(long, value_name = "NAME")]
+    pub run: Option<String>,
+    /// Number of parts of the run. Each has its own submit, queues and sink, and together they write one dataset
+    #[arg(long, value_name = "N", default_value_t = 1, value_parser = clap::value_parser!(u32).range(1..=256))]
+    pub parts: u32,
+    /// The part that this process works on, from 0. With --parts, submit and sink need it [default: all]
+    #[arg(long, value_name = "K")]
+    pub part: Option<u32>,
+    /// Seconds to wait at the start for a broker that cannot be reached
+    #[arg(long, default_value_t = 10)]
+    pub startup_wait: u64,
+}
+
+impl BrokerSettings {
+    /// The settings for a run of one part.
+    pub fn new(amqp_url: String, run: &str, startup_wait: u64) -> Self {
+        Self { amqp_url, run: Some(run.to_owned()), parts: 1, part: None, startup_wait }
+    }
+
+    /// The settings of each part that this process works on.
+    pub fn each_part(&self) -> Vec<Self> {
+        let parts = self.part.map_or(0..=self.parts - 1, |part| part..=part);
+        parts.map(|part| Self { part: Some(part), ..self.clone() }).collect()
+    }
+
+    /// What the names of the queues begin with. Without `--part`, these are the queues of the first part.
+    pub fn part_name(&self) -> Result<String, Failure> {
+        let (run, part) = (self.run_name()?, self.part.unwrap_or(0));
+        match self.parts {
+            parts if part >= parts => Err(Failure::Usage(format!("--part {part}: must be below --parts {parts}"))),
+            1 => Ok(run.to_owned()),
+            _ => Ok(format!("{run}.part-{part}")),
+        }
+    }
+
+    /// Returns the name of the run, if it is valid as the first part of a queue's name.
+    pub fn run_name(&self) -> Result<&str, Failure> {
+        let name = self.run.as_deref().unwrap_or_default();
+        let is_allowed = |byte: u8| byte.is_ascii_alphanumeric() || b"-_.".contains(&byte);
+        // Names that begin with `amq.` are reserved for the broker.
+        let has_valid_start =
+            name.starts_with(|first: char| first.is_ascii_alphanumeric()) && !name.starts_with("amq.");
+        if !has_valid_start || name.len() > 100 || !name.bytes().all(is_allowed) {
+            let message = "--run NAME is required. A name has at most 100 letters, digits, `-`, `_` and `.`. It begins \
+                           with a letter or digit, but not with `amq.`";
+            return Err(Failure::Usage(message.into()));
+        }
+        Ok(name)
+    }
+}
