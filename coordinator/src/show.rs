@@ -25,10 +25,12 @@ pub(crate) struct ReportArgs {
 impl ReportArgs {
     pub(crate) fn run(&self) -> Result<(), Failure> {
         let run = finish::read_run_json(&self.out)?;
-        if self.json {
-            return print(&format!("{:#}\n", report::numbers(&run, &self.out)?));
-        }
-        let page = report::render(&run, &self.out)?;
+        let page = match (self.json, solve::pages::is_solved(&run)) {
+            (true, true) => return print(&format!("{run:#}\n")),
+            (true, false) => return print(&format!("{:#}\n", report::numbers(&run, &self.out)?)),
+            (false, true) => solve::pages::report(&run, &self.out)?,
+            (false, false) => report::render(&run, &self.out)?,
+        };
         Ok(std::fs::write(self.out.join("report.html"), page).map_err(anyhow::Error::from)?)
     }
 }
@@ -135,8 +137,11 @@ fn describe_sample(sample: &Sample) -> String {
         origins = format!("--- origins\n{origins}\n");
     }
     let (examples, shown) = (examples.len(), shown.len());
+    let rate = sample.difficulty.as_ref().and_then(|it| Some((it.pass_rate?, it.attempts, &it.model)));
+    let rate = rate.map(|(rate, attempts, model)| format!(", pass rate {rate:.2} in {attempts} attempts of {model}"));
+    let rate = rate.unwrap_or_default();
     format!(
-        "{id}: {examples} examples, {shown} shown\n\n{origins}--- prompt\n{}\n--- completion\n{}\n",
+        "{id}: {examples} examples, {shown} shown{rate}\n\n{origins}--- prompt\n{}\n--- completion\n{}\n",
         prompt.trim_end(),
         completion.trim_end()
     )

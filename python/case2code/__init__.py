@@ -13,7 +13,7 @@ from typing import TYPE_CHECKING, NoReturn, Sequence, Union
 if TYPE_CHECKING:
     from datasets import Dataset
 
-__all__ = ["load", "program", "run"]
+__all__ = ["load", "program", "run", "solve"]
 
 Option = Union[str, int, float, bool, "os.PathLike[str]", None]
 
@@ -41,7 +41,29 @@ def run(
 
     Raises ``subprocess.CalledProcessError`` if the run fails. The program has printed the reason then.
     """
-    command = [program(), "run", *map(os.fspath, inputs), "--out", os.fspath(out)]
+    return _start(["run", *map(os.fspath, inputs)], out, options)
+
+
+def solve(
+    dataset: Union[str, "os.PathLike[str]"],
+    *,
+    out: Union[str, "os.PathLike[str]"],
+    **options: Union[Option, Sequence[Option]],
+) -> Path:
+    """Lets a model answer the samples of a run, as ``case2code solve`` does, and returns the output folder.
+
+    Options and errors are as in ``run``: ``solve("OUT", out="SOLVED", llm_url=url, attempts=8, pass_rate=(0.1, 0.9))``.
+    """
+    rates = options.get("pass_rate")
+    if isinstance(rates, (list, tuple)):
+        options["pass_rate"] = "..".join(map(str, rates))
+    return _start(["solve", os.fspath(dataset)], out, options)
+
+
+def _start(
+    arguments: list[str], out: Union[str, "os.PathLike[str]"], options: dict[str, Union[Option, Sequence[Option]]]
+) -> Path:
+    command = [program(), *arguments, "--out", os.fspath(out)]
     for name, value in options.items():
         flag = "--" + name.replace("_", "-")
         for each in value if isinstance(value, (list, tuple)) else [value]:
@@ -55,13 +77,16 @@ def run(
     return Path(out)
 
 
-def load(out: Union[str, "os.PathLike[str]"], split: str = "train") -> Dataset:
+def load(out: Union[str, "os.PathLike[str]"], split: str = "train", table: str = "samples") -> Dataset:
     """Loads the samples of an output folder. This needs the package ``datasets``.
 
-    ``split`` can be ``"validation"`` if the run had the option ``validation``.
+    ``split`` can be ``"validation"`` if the run had the option ``validation``. In the output of ``solve``, ``table``
+    can be ``"sft"``, ``"dpo"`` or ``"answers"``.
     """
     from datasets import load_dataset
 
+    if table != "samples":
+        return load_dataset(os.path.abspath(out), table, split=split)
     if not Path(out, "data").is_dir():
         raise FileNotFoundError(f"{os.fspath(out)} is no output folder with samples")
     # Without `data_files`, the cache of `datasets` returns the samples of any earlier folder with the same name.

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use queue::stage::StageError;
 use records::{
-    CallStyle, EvaluationAnswer, EvaluationRequest, ExampleCall, ExecutionEnvironment, RepeatedRun, RunMode, RunResult,
+    CallStyle, EvaluationAnswer, EvaluationRequest, ExampleCall, ExecutionEnvironment, GeneratedInputs, RepeatedRun, RunMode, RunResult,
     SingleRun, json_size,
 };
 
@@ -49,6 +49,11 @@ impl Executor {
             }
             RunMode::Twice => RunResult::Twice(self.run_twice(&function.id, job).await?),
             RunMode::Script => RunResult::Script(self.run_script(request).await?),
+            RunMode::Measured => {
+                let (function, examples) = (function.clone(), examples.clone());
+                let inputs = GeneratedInputs { function, examples, generation: Default::default(), repairs_left: 0 };
+                RunResult::Measured(self.execute(&inputs, false).await?.without_repair().ok().map(Box::new))
+            }
         };
         Ok(EvaluationAnswer { ran, place: self.place() })
     }

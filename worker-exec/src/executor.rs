@@ -120,6 +120,53 @@ impl Executor {
         self.pool.close().await;
     }
 
+    /// Runs a function on its inputs, and with `adds_inputs` also on those that the search finds.
+    pub(crate) async fn execute(&self, input: &GeneratedInputs, adds_inputs: bool) -> Result<Verdict<ExecutedFunction>, StageError> {
+        let program = input.function.program();
+        if program.len() + input.examples.len() > MAX_PROGRAM_BYTES {
+            let detail = format!("the program and its examples are longer than {MAX_PROGRAM_BYTES} bytes");
+            return Ok(Rejection::of(input, Reason::DefinitionFailed, detail).into());
+        }
+        let meter = CpuMeter::default();
+        let job = Job {
+            meter: Some(&meter),
+            run: if self.has_stability_check { Run::First } else { Run::Only },
+            ..Job::new(&input.function.name, &program, &input.examples, self.cpu_limit)
+        };
+        let id = &input.function.id;
+        let findings = search(&self.pool, input, &job, self.max_mutants, adds_inputs).await?;
+        meter.log(id, "search");
+        let by_rules = input.generation.method.write == WriteMethod::Builtin;
+        let origin_of = origins(&input.function, &input.examples, if by_rules { Origin::Rules } else { Origin::Model });
+        // A guess that has taken too long in the search is not worth the full time limit.
+        let (mut slow, mut example_indices) = (Vec::new(), None);
+        if let Some(measured) = findings.written.as_ref().filter(|_| by_rules)
+            && let Some(count) = entries(&input.examples).map(|entries| entries.len())
+        {
+            slow.extend((0..count).filter(|index| !measured.contains_key(index) && origin_of(*index) == Origin::Rules));
+            example_indices = Some((0..count + findings.added.len()).filter(|index| !slow.contains(index)).collect());
+        }
+        let examples = format!("{}\n{}", input.examples, findings.added_examples);
+        let job = Job { examples: &examples, example_indices, ..job };
+        let first = self.pool.run_function(id, &job).await?;
+        meter.log(id, "calls");
+        Ok(match first {
+            Err((reason, detail)) => Rejection::of(input, reason, detail).into(),
+            Ok(mut first) => {
+                first.extend(slow.into_iter().map(|index| Call::unfinished(index, Outcome::Limit(Limit::Time))));
+                first.sort_by_key(|call| call.index);
+                let second = match self.has_stability_check {
+                    true => Some(self.pool.run_function(id, &second_job(&job, &first)).await?),
+                    false => None,
+                };
+                meter.log(id, "stability");
+                let executed = self.executed_function(input, first, second, findings, origin_of);
+                self.metrics().count_outcomes(&executed);
+                Verdict::Pass(executed)
+            }
+        })
+    }
+
     fn executed_function(
         &self,
         input: &GeneratedInputs,
@@ -200,49 +247,7 @@ impl Stage for Executor {
     const NAME: StageName = StageName::Execute;
 
     async fn process(&self, input: GeneratedInputs, _seed: u64) -> Result<Verdict<ExecutedFunction>, StageError> {
-        let program = input.function.program();
-        if program.len() + input.examples.len() > MAX_PROGRAM_BYTES {
-            let detail = format!("the program and its examples are longer than {MAX_PROGRAM_BYTES} bytes");
-            return Ok(Rejection::of(&input, Reason::DefinitionFailed, detail).into());
-        }
-        let meter = CpuMeter::default();
-        let job = Job {
-            meter: Some(&meter),
-            run: if self.has_stability_check { Run::First } else { Run::Only },
-            ..Job::new(&input.function.name, &program, &input.examples, self.cpu_limit)
-        };
-        let id = &input.function.id;
-        let findings = search(&self.pool, &input, &job, self.max_mutants).await?;
-        meter.log(id, "search");
-        let by_rules = input.generation.method.write == WriteMethod::Builtin;
-        let origin_of = origins(&input.function, &input.examples, if by_rules { Origin::Rules } else { Origin::Model });
-        // A guess that has taken too long in the search is not worth the full time limit.
-        let (mut slow, mut example_indices) = (Vec::new(), None);
-        if let Some(measured) = findings.written.as_ref().filter(|_| by_rules)
-            && let Some(count) = entries(&input.examples).map(|entries| entries.len())
-        {
-            slow.extend((0..count).filter(|index| !measured.contains_key(index) && origin_of(*index) == Origin::Rules));
-            example_indices = Some((0..count + findings.added.len()).filter(|index| !slow.contains(index)).collect());
-        }
-        let examples = format!("{}\n{}", input.examples, findings.added_examples);
-        let job = Job { examples: &examples, example_indices, ..job };
-        let first = self.pool.run_function(id, &job).await?;
-        meter.log(id, "calls");
-        let verdict = match first {
-            Err((reason, detail)) => Rejection::of(&input, reason, detail).into(),
-            Ok(mut first) => {
-                first.extend(slow.into_iter().map(|index| Call::unfinished(index, Outcome::Limit(Limit::Time))));
-                first.sort_by_key(|call| call.index);
-                let second = match self.has_stability_check {
-                    true => Some(self.pool.run_function(id, &second_job(&job, &first)).await?),
-                    false => None,
-                };
-                meter.log(id, "stability");
-                let executed = self.executed_function(&input, first, second, findings, origin_of);
-                self.metrics().count_outcomes(&executed);
-                Verdict::Pass(executed)
-            }
-        };
+        let verdict = self.execute(&input, true).await?;
         Ok(with_repair_request(&input, verdict))
     }
 }

@@ -32,7 +32,7 @@ pub struct Findings {
     pub added_examples: String,
 }
 
-/// Measures the inputs with at most `max_mutants` mutants, and searches for further ones.
+/// Measures the inputs with at most `max_mutants` mutants, and with `adds_inputs` searches for further ones.
 ///
 /// # Errors
 /// The sandboxes failed. This says nothing about the function.
@@ -41,6 +41,7 @@ pub async fn search(
     inputs: &GeneratedInputs,
     job: &Job<'_>,
     max_mutants: usize,
+    adds_inputs: bool,
 ) -> Result<Findings, StageError> {
     let function = &inputs.function;
     let mutants = (max_mutants > 0 && job.program.len() <= MAX_PROGRAM_BYTES)
@@ -66,6 +67,9 @@ pub async fn search(
         (rounds.plan.round, rounds.plan.first_candidate) = (round, 0);
         let (observations, steps) = rounds.run().await?;
         search.end_round(&rounds.plan.round, observations, steps.into());
+        if !adds_inputs {
+            break;
+        }
     }
     rounds.end_dialog().await;
     if !rounds.has_begun {

@@ -24,8 +24,8 @@ const COMMON: [(&str, &str); 17] = [
 ];
 
 /// Options that `-h` also shows, with their whole text, except for `run`.
-const COMMON_ELSEWHERE: [&str; 9] =
-    ["address", "amqp_url", "completions", "explain", "imports", "k", "rejected", "run", "slots"];
+const COMMON_ELSEWHERE: [&str; 11] =
+    ["address", "amqp_url", "attempts", "completions", "explain", "imports", "k", "pass_rate", "rejected", "run", "slots"];
 
 /// For a command with at most this many options, `-h` shows all.
 const FEW_OPTIONS: usize = 10;
@@ -37,9 +37,11 @@ const GROUPS: [(&str, &[&str]); 2] = [
     ("Input and output", &["completions", "data", "dry_run", "no_stages", "out", "rejected", "shard_size", "work_dir"]),
 ];
 
-/// Settings of the writer that `eval` does not use.
+/// Settings of the writer that `eval` and `solve` do not use.
 const NOT_FOR_EVAL: [&str; 7] =
     ["writer", "structured", "structured_prompt", "rounds", "repair", "repair_prompt", "inputs"];
+
+const WITHOUT_EFFECT: &str = "Accepted, but without effect here";
 
 /// Groups the options of all commands, shortens `-h`, and adapts the settings of the writer for `eval`.
 pub(super) fn shorten(command: Command) -> Command {
@@ -47,9 +49,23 @@ pub(super) fn shorten(command: Command) -> Command {
                   alone, for models that were tuned on such prompts";
     // A trial costs money, so OPENAI_BASE_URL, which may be meant for other programs, does not start one.
     let command = command.mut_subcommand("doctor", |doctor| doctor.mut_arg("llm_url", |url| url.env(None::<&str>)));
-    command.mut_args(group).mut_args(shorten_option).mut_subcommands(shorten_command).mut_subcommand("eval", |eval| {
+    let command = command.mut_args(group).mut_args(shorten_option).mut_subcommands(shorten_command);
+    command.mut_subcommand("solve", adapt_solve).mut_subcommand("eval", |eval| {
         eval.mut_arg("prompt", |arg| arg.default_value("evaluate").help(prompt)).mut_args(group_for_eval)
     })
+}
+
+/// Attempts must differ from each other, and need room for reasoning.
+fn adapt_solve(solve: Command) -> Command {
+    let prompt = "`plain` is the sample's prompt alone. A template in --prompts-dir can add to it";
+    let without_effect = |option: Arg| option.help_heading(WITHOUT_EFFECT).hide_short_help(true);
+    solve
+        .mut_arg("prompt", |arg| arg.default_value("plain").help(prompt))
+        .mut_arg("temperature", |arg| arg.default_value("0.8"))
+        .mut_arg("max_tokens", |arg| arg.default_value("4096").help("Maximum number of tokens in one answer"))
+        .mut_args(group_for_eval)
+        .mut_arg("n", without_effect)
+        .mut_arg("frugal", without_effect)
 }
 
 fn shorten_command(command: Command) -> Command {
@@ -76,7 +92,7 @@ fn group(option: Arg) -> Arg {
 
 fn group_for_eval(option: Arg) -> Arg {
     if NOT_FOR_EVAL.contains(&option.get_id().as_str()) {
-        option.help_heading("Accepted, but without effect on an evaluation").hide_short_help(true)
+        option.help_heading(WITHOUT_EFFECT).hide_short_help(true)
     } else if option.get_help_heading() == Some("Writing inputs") {
         option.help_heading("Asking a model")
     } else {

@@ -4,6 +4,7 @@ mod evaluation;
 mod filters;
 mod help;
 mod serve;
+mod solve;
 
 use std::{io::ErrorKind, path::PathBuf};
 
@@ -30,6 +31,8 @@ struct Cli {
 enum Command {
     /// Turn raw code into training samples, with all stages in one process
     Run(Box<run::RunArgs>),
+    /// Let a model answer the samples of a run: pass rates, better tests, and data for SFT and DPO
+    Solve(Box<solve::SolveArgs>),
     /// Extract functions from raw code (JSON Lines)
     Collect(filters::CollectArgs),
     /// Write example inputs for functions (JSON Lines)
@@ -89,6 +92,7 @@ pub fn main() -> Result<(), Failure> {
         | Command::Submit(_)
         | Command::Sink(_)
         | Command::Eval(_)
+        | Command::Solve(_)
         | Command::Serve(_) = &cli.command
         {
             telemetry.serve(cli.metrics_addr)?;
@@ -97,6 +101,7 @@ pub fn main() -> Result<(), Failure> {
         let context = Context { telemetry, stop };
         match cli.command {
             Command::Run(args) => args.run(&context).await,
+            Command::Solve(args) => args.run(&context).await,
             Command::Collect(args) => args.run(&context).await,
             Command::WriteInputs(args) => args.run(&context).await,
             Command::Execute(args) => args.run(&context).await,

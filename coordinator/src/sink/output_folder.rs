@@ -16,6 +16,9 @@ use serde_json::{Map, Value};
 
 use crate::resume::saved::{self, Sources};
 
+/// The file with the settings of an unfinished `solve`.
+pub const SOLVE_STATE: &str = ".state/solve.json";
+
 /// An open output folder. No other process can use it at the same time.
 pub struct OutputFolder {
     path: PathBuf,
@@ -32,7 +35,7 @@ impl OutputFolder {
         let state = path.join(".state");
         // If the folder cannot be read, creating the state folder in it will fail with a better message.
         let is_empty = fs::read_dir(path).map_or(true, |mut entries| entries.next().is_none());
-        if holds_evaluation(path) || !is_empty && !state.exists() && !holds_finished_run(path) {
+        if holds_evaluation(path) || path.join(SOLVE_STATE).exists() || !is_empty && !state.exists() && !holds_finished_run(path) {
             let message = "the folder has files that are not from a run; choose another folder";
             return Err(Failure::Usage(format!("--out {}: {message}", path.display())));
         }

@@ -47,7 +47,7 @@ struct Row {
 }
 
 /// The text that a model wrote, given a text, a message, or a list of messages or parts. Anything else is empty.
-fn answer_text(value: &Value) -> String {
+pub fn answer_text(value: &Value) -> String {
     match value {
         Value::String(text) => text.clone(),
         Value::Array(items) => items.iter().map(answer_text).collect(),
@@ -55,6 +55,14 @@ fn answer_text(value: &Value) -> String {
         _ if !matches!(value["type"].as_str(), None | Some("text" | "output_text" | "message")) => String::new(),
         Value::Object(fields) if fields.contains_key("content") => answer_text(&value["content"]) + "\n",
         _ => value["text"].as_str().unwrap_or_default().to_owned(),
+    }
+}
+
+/// The answers in a cell of a table. A list of messages or parts is a single one.
+pub fn each_answer(cell: Value) -> Vec<Value> {
+    match cell {
+        Value::Array(all) if all.is_empty() || !all.iter().all(Value::is_object) => all,
+        one => vec![one],
     }
 }
 
@@ -72,15 +80,9 @@ pub fn read_completions(path: &Path) -> Result<(Vec<Completion>, String), Failur
             let message = format!("row {row}: not a {}: missing field `gen_answer_id`", ROWS.name);
             return Err(Failure::Usage(format!("--completions {}: {message}", path.display())));
         };
-        let texts = match completions {
-            // A list of messages or parts is a single answer.
-            Value::Array(all) if all.is_empty() || !all.iter().all(Value::is_object) => {
-                all.iter().map(answer_text).collect()
-            }
-            one => vec![answer_text(&one)],
-        };
+        let texts = each_answer(completions).into_iter().map(|answer| answer_text(&answer));
         let completion = |completions| Completion { gen_answer_id: gen_answer_id.clone(), completions };
-        all.extend(texts.into_iter().map(completion));
+        all.extend(texts.map(completion));
     }
     Ok((all, hash))
 }

@@ -96,7 +96,7 @@ pub async fn generate(
     let requests = missing.into_iter().map(async |(item, index)| {
         let prompt = template.render(&item.prompt, &item.func_name)?;
         let seed = request_seed(seed, &format!("{}/{index}", item.id));
-        let completions = ask(&client, &client.request(&prompt, seed), &budget).await?;
+        let completions = ask(&client, &client.request(&prompt, seed), &budget).await?.as_ref().map(completion_text);
         Ok::<_, Failure>(SavedAnswer { gen_answer_id: item.id.clone(), index, completions })
     });
     // After a failure no further request is sent. The answers to those already sent are paid for, so they are saved.
@@ -129,11 +129,11 @@ pub async fn generate(
 }
 
 /// Asks for one answer. Returns `None` if the server refuses this request or always fails on it.
-async fn ask(client: &Client, request: &Request, budget: &Budget) -> Result<Option<String>, Failure> {
+pub async fn ask(client: &Client, request: &Request, budget: &Budget) -> Result<Option<Reply>, Failure> {
     let mut attempt = 1;
     loop {
         let reason = match client.ask(request, client.deadline()).await {
-            Ok(reply) => return Ok(Some(completion_text(&reply))),
+            Ok(reply) => return Ok(Some(reply)),
             // Once the budget is spent, the client only says that the service is unavailable.
             Err(CallError::Service(StageError::Unavailable(reason))) => {
                 return Err(budget.failure().unwrap_or(Failure::Unavailable(reason)));

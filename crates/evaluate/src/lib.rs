@@ -25,7 +25,7 @@ mod html_report;
 pub mod item;
 mod json_lines;
 pub mod make_test;
-mod prompt;
+pub mod prompt;
 pub mod published;
 pub mod reference;
 pub mod reward;
@@ -34,7 +34,7 @@ pub mod score;
 pub mod serve;
 mod similarity;
 pub mod summary;
-mod table;
+pub mod table;
 pub mod verdict;
 
 pub use python::equality::DEFAULT_TOLERANCE;

@@ -9,7 +9,7 @@ use python::{
     literals::is_literal,
     with_module,
 };
-use records::{Outcome, SingleRun};
+use records::{Example, Outcome, Sample, SingleRun};
 use runtime::error::Failure;
 use serde::{Deserialize, Serialize};
 use worker_exec::protocol::MAX_EXAMPLES;
@@ -18,7 +18,7 @@ use super::{
     completion::{MAX_ANSWER_BYTES, deserialize_answer, with_given},
     expected::{Expected, SCORED, has_own_classes},
     reference::MIN_ANSWER_TIME_MS,
-    runner::ProgramRunner,
+    runner::{ALL_ATTEMPTS_FAILED, ProgramRunner},
 };
 
 /// Longest text of a value in the explanation of a failure, in characters.
@@ -79,6 +79,25 @@ pub struct Reward {
     pub failure: Option<String>,
 }
 
+/// A reward, and the examples that decide it.
+#[derive(Clone, Debug)]
+pub struct Judgement {
+    /// The reward.
+    pub reward: Reward,
+    /// The indices of the examples on which the answer has another result.
+    pub wrong: Vec<usize>,
+    /// Those on which it hit a limit or was not called, in the order of the calls.
+    pub unfinished: Vec<usize>,
+    /// Whether the sandboxes failed, so that nothing is known about the answer.
+    pub is_void: bool,
+}
+
+impl From<&Example> for TestCase {
+    fn from(Example { input, output, error, .. }: &Example) -> Self {
+        Self { input: input.clone(), output: output.clone(), error: error.clone() }
+    }
+}
+
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Question {
     Induction,
@@ -99,12 +118,29 @@ pub struct CheckedTask<'a> {
     question: Question,
     /// The tests, followed by the shown examples.
     examples: Vec<(&'a TestCase, Expected)>,
+    /// Their indices in the task.
+    indices: Vec<usize>,
     test_count: usize,
     /// Python code that builds the list `examples` from their inputs.
     inputs: String,
 }
 
 impl Task {
+    /// An answer to a sample.
+    pub fn of(sample: &Sample, completion: &str) -> Self {
+        Self {
+            completion: completion.to_owned(),
+            function_name: sample.function_name.clone(),
+            examples: sample.examples.iter().map(TestCase::from).collect(),
+            shown: sample.shown.clone(),
+            code: sample.code.clone(),
+            given: sample.given.clone(),
+            task: Some(sample.task.clone()),
+            timeout: None,
+            partial: false,
+        }
+    }
+
     /// Checks the tests.
     ///
     /// # Errors
@@ -140,6 +176,7 @@ impl Task {
         let has_own_classes = has_own_classes(&self.code) || has_own_classes(&self.given);
         let test_count = if numbered.is_empty() { shown.len() } else { numbered.len() };
         numbered.extend(shown);
+        let indices = numbered.iter().map(|(index, _)| *index).collect();
         let (mut examples, mut inputs, mut needs_imports) = (Vec::new(), "examples = [\n".to_owned(), false);
         for (index, example) in numbered {
             let arguments = Arguments::parse(&example.input).ok_or_else(|| {
@@ -155,7 +192,7 @@ impl Task {
             let imports = with_module(&self.code, |module| module.imports()).unwrap_or_default();
             inputs.insert_str(0, &imports);
         }
-        Ok(CheckedTask { task: self, question, examples, test_count, inputs })
+        Ok(CheckedTask { task: self, question, examples, indices, test_count, inputs })
     }
 }
 
@@ -165,9 +202,25 @@ impl CheckedTask<'_> {
     /// # Errors
     /// Programs cannot be run at all. An answer that fails gets the reward 0.
     pub async fn score(&self, runner: &ProgramRunner, tolerance: f64) -> Result<Reward, Failure> {
+        Ok(self.judge(runner, tolerance).await?.reward)
+    }
+
+    /// What would run. It is the same for answers that differ only in their prose.
+    pub fn essence(&self) -> String {
+        self.trial().map_or_else(|failure| failure, |Trial { program, inputs, .. }| program + &inputs)
+    }
+
+    /// Like [`Self::score`], with the result of each example.
+    ///
+    /// # Errors
+    /// Programs cannot be run at all.
+    pub async fn judge(&self, runner: &ProgramRunner, tolerance: f64) -> Result<Judgement, Failure> {
         let Trial { function_name, program, inputs } = match self.trial() {
             Ok(trial) => trial,
-            Err(failure) => return Ok(self.without_result(failure)),
+            Err(failure) => {
+                let (reward, unfinished) = (self.without_result(failure), self.indices.clone());
+                return Ok(Judgement { reward, wrong: Vec::new(), unfinished, is_void: false });
+            }
         };
         let cpu_limit_ms = self.task.timeout.map_or(MIN_ANSWER_TIME_MS, |seconds| (seconds * 1000.0) as u64);
         let run = runner.run_tests(function_name, &program, &format!("{SCORED}{inputs}"), cpu_limit_ms).await?;
@@ -179,12 +232,16 @@ impl CheckedTask<'_> {
         let passed = self.test_count - failed.iter().filter(|index| **index < self.test_count).count();
         let tests = passed + failed.len();
         let share = passed as f64 / tests as f64;
-        Ok(Reward {
+        let reward = Reward {
             reward: if self.task.partial { share } else { share.floor() },
             passed,
             tests,
             failure: failed.first().map(|index| self.explain(&run, *index)),
-        })
+        };
+        let has_result = |at: &usize| run.call(*at).is_some_and(|call| !matches!(call.outcome, Outcome::Limit(_)));
+        let (wrong, unfinished): (Vec<usize>, Vec<usize>) = failed.into_iter().partition(has_result);
+        let [wrong, unfinished] = [wrong, unfinished].map(|all| all.iter().map(|at| self.indices[*at]).collect());
+        Ok(Judgement { reward, wrong, unfinished, is_void: run.problem.as_deref() == Some(ALL_ATTEMPTS_FAILED) })
     }
 
     /// Reads the answer. The error says why there is nothing to run.

@@ -11,7 +11,7 @@ use queue::{
     stage::StageError,
 };
 use records::{
-    CallStyle, EvaluationAnswer, EvaluationRequest, ExecutionEnvironment, Function, Meta, RecordType, RepeatedRun,
+    CallStyle, EvaluationAnswer, EvaluationRequest, ExecutedFunction, ExecutionEnvironment, Function, Meta, RecordType, RepeatedRun,
     RunMode, RunResult, SingleRun, json_size,
 };
 use runtime::{
@@ -142,6 +142,16 @@ impl ProgramRunner {
     ) -> Result<SingleRun, Failure> {
         let request = request("answer", function_name, code, inputs, RunMode::Once(None));
         self.run_in_one_process(EvaluationRequest { cpu_limit_ms: Some(cpu_limit_ms), ..request }).await
+    }
+
+    /// Executes a function as a run does, on the examples that the code `inputs` builds. `None` if it cannot be called.
+    pub async fn measure(&self, function: &Function, inputs: &str) -> Result<Option<ExecutedFunction>, Failure> {
+        let request = request("", "", "", inputs, RunMode::Measured);
+        match self.run(EvaluationRequest { function: function.clone(), ..request }).await? {
+            Ok(RunResult::Measured(executed)) => Ok(executed.map(|executed| *executed)),
+            Ok(_) => Err(wrong_reply()),
+            Err(_) => Ok(None),
+        }
     }
 
     /// Closes the sandboxes or the connections to the fleet.

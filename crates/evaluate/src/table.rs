@@ -13,11 +13,14 @@ use serde_json::Value;
 use tables::{Options, Row};
 
 /// What the rows of a table are.
-pub(crate) struct RowKind {
-    /// The flag that names the file, and the name of a row. Both are for errors.
+pub struct RowKind {
+    /// The flag that names the file, for errors.
     pub flag: &'static str,
+    /// The name of a row, for errors.
     pub name: &'static str,
+    /// The columns to read.
     pub columns: &'static [&'static str],
+    /// Those of them that may hold lists.
     pub list_columns: &'static [&'static str],
     /// An empty cell in these columns is `null`, not a missing field.
     pub nullable: &'static [&'static str],
@@ -29,8 +32,8 @@ pub(crate) fn read<T: DeserializeOwned>(path: &Path, kind: &RowKind) -> Result<(
     Ok((rows.collect::<Result<_, _>>()?, hash))
 }
 
-/// Like [`read`], but only one row is in memory at a time.
-pub(crate) fn rows<T: DeserializeOwned>(
+/// Reads one row at a time. Also returns the hash of the bytes.
+pub fn rows<T: DeserializeOwned>(
     path: &Path,
     kind: &RowKind,
 ) -> Result<(impl Iterator<Item = Result<T, Failure>>, String), Failure> {

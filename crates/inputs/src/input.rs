@@ -23,7 +23,7 @@ impl Input {
     }
 
     /// About as many as the characters that a reader sees.
-    pub(crate) fn size(&self) -> usize {
+    pub fn size(&self) -> usize {
         let mut size = 0;
         let mut add = |value: &Literal| {
             size += 2 + match value {
@@ -40,6 +40,11 @@ impl Input {
     /// The input as a line of a Python list.
     pub fn line(&self) -> String {
         format!("    {},\n", self.source())
+    }
+
+    /// The input as it stands in a call: `a=1, b='x'`.
+    pub fn keyword_arguments(&self) -> String {
+        self.0.iter().map(|(name, value)| format!("{name}={}", value.source())).collect::<Vec<_>>().join(", ")
     }
 
     fn source(&self) -> String {

@@ -84,6 +84,18 @@ impl Variations {
         (0..attempts).filter_map(new_input).take(count).collect()
     }
 
+    /// Lets later inputs be changed copies of these, too.
+    pub fn build_on(&mut self, inputs: impl IntoIterator<Item = Input>) {
+        self.parents.extend(inputs);
+    }
+
+    /// Inputs in the domain that are one step simpler, the simplest first.
+    pub fn simpler(&self, input: &Input) -> Vec<Input> {
+        let mut inputs = crate::shrink::simpler_inputs(input, &self.parameters);
+        inputs.retain(|input| self.domain.admits(input));
+        inputs
+    }
+
     /// Remembers an input. Returns false if it is known, too large or outside the domain.
     pub(crate) fn accepts(&mut self, input: &Input) -> bool {
         self.known.insert(input.marshalled()) && input.size() <= MAX_INPUT_SIZE && self.domain.admits(input)

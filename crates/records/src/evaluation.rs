@@ -2,13 +2,13 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
-use crate::{Function, Outcome, SandboxInfo};
+use crate::{ExecutedFunction, Function, Outcome, SandboxInfo};
 
 /// Asks a worker to run a program for an evaluation: a model's answer, or the code of the test item itself. The
 /// expected outputs are not sent.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct EvaluationRequest {
-    /// The program. Its id is that of the test item. Parameters, context and meta are empty.
+    /// The program. Its id is that of the test item. Only [`RunMode::Measured`] needs its context.
     pub function: Function,
     /// Python code that builds the list `examples`. For a script, the text on its stdin.
     pub examples: String,
@@ -55,6 +55,8 @@ pub enum RunMode {
     Twice,
     /// Once as a script. No function is called.
     Script,
+    /// As a run executes a function, with its lines and mutants, but without a search for further inputs.
+    Measured,
 }
 
 /// The answer to an [`EvaluationRequest`].
@@ -76,6 +78,8 @@ pub enum RunResult {
     Twice(RepeatedRun),
     /// The result of [`RunMode::Script`].
     Script(ScriptRun),
+    /// The result of [`RunMode::Measured`]. Null if the function was never called.
+    Measured(Option<Box<ExecutedFunction>>),
 }
 
 /// What a script did.

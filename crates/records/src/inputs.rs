@@ -36,7 +36,7 @@ pub struct RepairRequest {
 }
 
 /// How example inputs were written: the request with its main settings, and the number of tokens.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct Generation {
     /// The server's name for the model, or `builtin` for the writer that needs no model.
     pub model: String,
@@ -85,6 +85,12 @@ pub struct Method {
     pub write: WriteMethod,
     /// Whether mutated copies of them were added.
     pub mutated: bool,
+}
+
+impl Default for Method {
+    fn default() -> Self {
+        WriteMethod::Plain.into()
+    }
 }
 
 impl From<WriteMethod> for Method {

@@ -31,5 +31,5 @@ pub use lines::{Counts, line, read_record};
 pub use outcome::ItemOutcome;
 pub use record::{MessageBody, Record, RecordType};
 pub use rejection::{FlagCounts, Rejection};
-pub use sample::{Example, Measures, Sample, text_or_messages};
+pub use sample::{Difficulty, Example, Measures, Sample, text_or_messages};
 pub use unread::UnreadFiles;

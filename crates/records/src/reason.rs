@@ -168,6 +168,10 @@ reasons! {
     Assemble NotInferable "not_inferable",
     /// The rendered prompt is longer than 32,768 characters.
     Assemble PromptTooLong "prompt_too_long",
+    /// `solve` cannot score answers to the sample.
+    Assemble Unscorable "unscorable",
+    /// The sample has no pass rate in the range of `solve --pass-rate`.
+    Assemble PassRate "pass_rate",
 }
 
 impl std::fmt::Display for Reason {

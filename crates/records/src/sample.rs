@@ -44,9 +44,24 @@ pub struct Sample {
     /// How the sample was made: model, prompt, seeds, Python version, image. Nothing here depends on time or machine.
     #[serde(default)]
     pub provenance: Map<String, Value>,
+    /// How often a model solves it. Only `solve` writes these fields.
+    #[serde(flatten)]
+    pub difficulty: Option<Difficulty>,
     /// The columns of `--keep-raw` and `--for-eval`. Only `--format reference` writes them, and they are not read back.
     #[serde(skip)]
     pub published: Map<String, Value>,
+}
+
+/// How often a model has answered the prompt of a sample correctly.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct Difficulty {
+    /// Number of scored answers to exactly this prompt.
+    pub attempts: u32,
+    /// The share of them that passes the tests. Null without attempts.
+    #[serde(default)]
+    pub pass_rate: Option<f64>,
+    /// The name of the model.
+    pub model: String,
 }
 
 impl Sample {

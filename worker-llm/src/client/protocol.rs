@@ -57,7 +57,7 @@ impl Request {
     }
 
     /// Identifies the API and the whole body. Files of the cache have this name.
-    pub(super) fn hash(&self) -> blake3::Hash {
+    pub fn hash(&self) -> blake3::Hash {
         // Format 3 of the cache has the same names as format 2.
         self.hash_in_format(2)
     }
@@ -90,6 +90,16 @@ impl Request {
             .collect()
     }
 
+    /// Continues the conversation: the model has given `answer`, and the user replies with `reply`.
+    pub fn add_turn(&mut self, answer: &str, reply: &str) {
+        if let Some(Value::Array(messages)) = self.body.get_mut("messages") {
+            messages.push(json!({ "role": "assistant", "content": answer }));
+            messages.push(json!({ "role": "user", "content": reply }));
+        } else if let Some(Value::String(prompt)) = self.body.get_mut("prompt") {
+            prompt.extend([answer, "\n\n", reply, "\n"]);
+        }
+    }
+
     /// Asks for this number of answers.
     pub fn set_answer_count(&mut self, count: usize) {
         if count > 1 {
@@ -119,6 +129,9 @@ const SERVER_FAILURES: [&str; 3] = ["error", "insufficient_system_resource", "ab
 pub struct Reply {
     /// The text as the model wrote it, without the fields `reasoning` and `reasoning_content` of some servers.
     pub text: String,
+    /// These fields of the first answer.
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub reasoning: String,
     /// `stop`, `length`, …, or empty if the server gives no reason.
     pub finish_reason: String,
     /// Tokens in the prompt.
@@ -167,6 +180,14 @@ impl Choice {
         };
         Some(Self { text, finish_reason: finish_reason.to_owned() })
     }
+}
+
+/// The thoughts that a message has besides its text.
+fn reasoning_of(message: &Value) -> String {
+    let field = ["reasoning_content", "reasoning"].iter().find_map(|name| message[name].as_str().filter(|it| !it.is_empty()));
+    let parts = message["content"].as_array().into_iter().flatten().map(|part| &part["thinking"]);
+    let texts = parts.flat_map(|it| it.as_array().into_iter().flatten().map(|part| &part["text"]).chain([it]));
+    field.into_iter().chain(texts.filter_map(Value::as_str)).collect()
 }
 
 impl Reply {
@@ -233,12 +254,11 @@ impl Reply {
         let at_least = if reasoning > reported { reported + reasoning } else { reported };
         let completion_tokens = at_least.max(tokens("/usage/total_tokens").saturating_sub(prompt_tokens));
         let hidden = if reported > 0 { completion_tokens - reported } else { 0 };
-        let thoughts = choices.iter().filter_map(|choice| {
-            choice["message"]["reasoning_content"].as_str().or(choice["message"]["reasoning"].as_str())
-        });
+        let thoughts: Vec<String> = choices.iter().map(|choice| reasoning_of(&choice["message"])).collect();
         Some(Self {
+            reasoning: thoughts.first().cloned().unwrap_or_default(),
             prompt_tokens,
-            reasoning_tokens: reasoning.max(hidden).max(thoughts.map(estimated_tokens).sum()),
+            reasoning_tokens: reasoning.max(hidden).max(thoughts.iter().map(|it| estimated_tokens(it)).sum()),
             cached_tokens: tokens("/usage/prompt_tokens_details/cached_tokens"),
             completion_tokens,
             ..Self::of(choices.into_iter().filter_map(Choice::read))?

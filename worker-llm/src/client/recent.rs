@@ -36,10 +36,10 @@ impl RecentReplies {
             return;
         }
         state.order.push_back(hash);
-        state.bytes += reply.texts().map(str::len).sum::<usize>();
+        state.bytes += bytes_of(reply);
         while state.bytes > MAX_BYTES {
             let Some(oldest) = state.order.pop_front() else { return };
-            state.bytes -= state.replies.remove(&oldest).map_or(0, |reply| reply.texts().map(str::len).sum::<usize>());
+            state.bytes -= state.replies.remove(&oldest).map_or(0, |reply| bytes_of(&reply));
         }
     }
 
@@ -47,4 +47,8 @@ impl RecentReplies {
         // No code panics while it holds the lock.
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
+}
+
+fn bytes_of(reply: &Reply) -> usize {
+    reply.reasoning.len() + reply.texts().map(str::len).sum::<usize>()
 }

@@ -18,7 +18,7 @@ use super::{
 };
 use crate::output::{Format, Layout};
 
-const MAX_PROMPT_CHARS: usize = 32_768;
+pub(super) const MAX_PROMPT_CHARS: usize = 32_768;
 
 /// The columns of the raw code that may contain its licence.
 const LICENCE_COLUMNS: [&str; 5] = ["license", "licence", "licenses", "max_stars_repo_licenses", "detected_licenses"];
@@ -26,10 +26,10 @@ const LICENCE_COLUMNS: [&str; 5] = ["license", "licence", "licenses", "max_stars
 /// The checked settings of [`assemble`]. They are the same for all functions of a run.
 #[derive(Clone, Debug)]
 pub struct Assembler {
-    settings: AssembleSettings,
+    pub(super) settings: AssembleSettings,
     skipped_rules: Vec<Reason>,
-    wording: Wording,
-    seed: u64,
+    pub(super) wording: Wording,
+    pub(super) seed: u64,
 }
 
 impl Assembler {
@@ -57,7 +57,7 @@ impl Assembler {
 
     /// What the samples look like in files.
     pub fn layout(&self) -> Layout {
-        Layout { format: self.settings.format, chat: self.settings.chat, legacy_columns: self.settings.legacy_columns }
+        Layout { format: self.settings.format, chat: self.settings.chat, legacy_columns: self.settings.legacy_columns, has_difficulty: false }
     }
 }
 
@@ -162,6 +162,7 @@ pub fn assemble(mut executed: ExecutedFunction, assembler: &Assembler) -> Result
                 published: published_columns(settings, &candidate, &shown),
                 shown,
                 measures: Measures { mutants: mutants.len() as u32, killed, killed_by_shown, ..measure(&candidate) },
+                difficulty: None,
                 meta: function.meta.clone(),
                 provenance: provenance(&executed, assembler.seed),
             });

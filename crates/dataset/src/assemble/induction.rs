@@ -87,7 +87,7 @@ pub(super) fn plan(
 }
 
 /// The source is that of the answer. The lines are those of the program that ran.
-fn given_code(candidate: &Candidate, with_helpers: bool) -> Given {
+pub(super) fn given_code(candidate: &Candidate, with_helpers: bool) -> Given {
     let Candidate { executed, program, examples, .. } = candidate;
     let with_code = examples.iter().filter(|it| !it.has_literal_arguments || !it.has_literal_output);
     let texts: Vec<&str> = with_code.clone().flat_map(values).map(|(_, source)| source).collect();
@@ -100,11 +100,11 @@ fn given_code(candidate: &Candidate, with_helpers: bool) -> Given {
 }
 
 /// A plan that is being checked. Each check returns the detail of a rejection if it fails.
-struct Draft<'a> {
-    candidate: &'a Candidate<'a>,
-    given: &'a Given,
-    evidence: &'a Evidence,
-    selection: &'a Selection,
+pub(super) struct Draft<'a> {
+    pub candidate: &'a Candidate<'a>,
+    pub given: &'a Given,
+    pub evidence: &'a Evidence,
+    pub selection: &'a Selection,
 }
 
 impl Draft<'_> {
@@ -227,7 +227,7 @@ impl Draft<'_> {
         })
     }
 
-    fn weak_tests(&self) -> Option<String> {
+    pub fn weak_tests(&self) -> Option<String> {
         let (examples, Selection { shown, tests }) = (self.candidate.examples, self.selection);
         if shown.len().min(tests.len()) < MIN_EXAMPLES {
             return Some(format!(

@@ -8,8 +8,11 @@
 //! 4. `coverage` finds out which statements and branches each example reaches, and `select` uses this to choose the
 //!    examples that the prompt shows.
 //! 5. `render` writes prompt and answer. The phrases come from `wording`, which reads `prompts/samples.toml`.
+//!
+//! [`with_counterexample`] improves a finished sample by the same rules.
 
 mod assembler;
+mod counterexample;
 mod coverage;
 mod evidence;
 mod examples;
@@ -27,4 +30,5 @@ mod signature;
 mod wording;
 
 pub use assembler::{Assembler, assemble};
+pub use counterexample::with_counterexample;
 pub use settings::{AnswerForm, AssembleSettings, Names, ShownRange, Task};

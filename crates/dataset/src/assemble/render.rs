@@ -29,19 +29,11 @@ pub(super) fn induction(
     random: &mut Random,
 ) -> Rendered {
     let signature = Signature::new(&program.answer, &program.function_name, function);
-    let is_in_order = |example: &&ExecutedExample| {
-        let arguments = example.arguments.iter().map(|(name, _)| name);
-        arguments.eq(function.parameters.iter().take(example.arguments.len()))
-    };
     // Every sample makes the same number of random choices in the same order, even if it does not use them all.
     let order = &wording.order;
     let prefers_positional = random.with_probability(order.positional);
     let format = choose_format(&wording.formats, shown, random);
-    // Without the call around them, several values would not show which parameter each belongs to.
-    let is_clear = |example: &&ExecutedExample| format.returns.contains("{call}") || example.arguments.len() < 2;
-    let positional = prefers_positional
-        && signature.allows_positional
-        && shown.iter().all(|example| is_in_order(example) && is_clear(example));
+    let positional = prefers_positional && allows_positional(function, &signature, shown, format);
     let names = [("signature", signature.text.as_str()), ("name", &program.function_name)];
     let instruction = fill_template(wording.instructions.choose(random), &names);
     let mut function_header = fill_template(wording.function_headers.choose(random), &names);
@@ -72,6 +64,34 @@ pub(super) fn induction(
     let (fence, code) = (code_block(&program.answer), program.answer.trim_end());
     let completion = fill_template(wording.answers.choose(random), &[("fence", &fence), ("code", code)]);
     Rendered { prompt, completion }
+}
+
+fn allows_positional(function: &Function, signature: &Signature, shown: &[&ExecutedExample], format: &ExampleFormat) -> bool {
+    let is_in_order = |example: &&ExecutedExample| {
+        let arguments = example.arguments.iter().map(|(name, _)| name);
+        arguments.eq(function.parameters.iter().take(example.arguments.len()))
+    };
+    // Without the call around them, several values would not show which parameter each belongs to.
+    let is_clear = |example: &&ExecutedExample| format.returns.contains("{call}") || example.arguments.len() < 2;
+    signature.allows_positional && shown.iter().all(|example| is_in_order(example) && is_clear(example))
+}
+
+/// Adds the last of `shown` to a prompt that has the others. Returns `None` if its format does not suit that example.
+pub(super) fn with_last_example(
+    prompt: &str,
+    function: &Function,
+    program: &Program,
+    shown: &[&ExecutedExample],
+    wording: &Wording,
+) -> Option<String> {
+    let signature = Signature::new(&program.answer, &program.function_name, function);
+    let writer = |positional| ExampleWriter { function_name: &program.function_name, positional, quoting: wording.quoting };
+    let ways = wording.formats.iter().flat_map(|format| [(format, false), (format, true)]);
+    let texts = ways.map(|(format, positional)| (writer(positional).examples(&shown[..shown.len() - 1], format), format, positional));
+    let (old, format, positional) =
+        texts.filter(|(text, ..)| prompt.contains(text)).min_by_key(|(text, ..)| std::cmp::Reverse(text.len()))?;
+    (suits(format, shown) && (!positional || allows_positional(function, &signature, shown, format)))
+        .then(|| prompt.replacen(&old, &writer(positional).examples(shown, format), 1))
 }
 
 /// Shows the program and asks about one call: for its output, or for an input.
@@ -165,25 +185,23 @@ fn one_line(error: &str) -> String {
     error.lines().map(str::trim).filter(|line| !line.is_empty()).collect::<Vec<_>>().join(" ")
 }
 
+fn suits(format: &ExampleFormat, shown: &[&ExecutedExample]) -> bool {
+    let is_literal = |it: &&ExecutedExample| it.has_literal_arguments && (it.has_literal_output || !it.returns());
+    let has_backtick =
+        |it: &&ExecutedExample| it.arguments.iter().any(|(_, source)| source.contains('`')) || it.outcome_key.contains('`');
+    !(format.asserts && !shown.iter().all(is_literal)
+        || format.returns.contains('`') && shown.iter().any(has_backtick)
+        // An interactive Python session prints nothing for None.
+        || format.returns.starts_with(">>>") && shown.iter().any(|example| example.outcome_key == "None"))
+}
+
 /// Chooses a format that suits the values of all examples.
 fn choose_format<'a>(
     formats: &'a [ExampleFormat],
     shown: &[&ExecutedExample],
     random: &mut Random,
 ) -> &'a ExampleFormat {
-    let are_literals =
-        shown.iter().all(|example| example.has_literal_arguments && (example.has_literal_output || !example.returns()));
-    let has_backtick = shown.iter().any(|example| {
-        example.arguments.iter().any(|(_, source)| source.contains('`')) || example.outcome_key.contains('`')
-    });
-    let has_none = shown.iter().any(|example| example.outcome_key == "None");
-    let is_unsuitable = |format: &ExampleFormat| {
-        (format.asserts && !are_literals)
-            || (has_backtick && format.returns.contains('`'))
-            // An interactive Python session prints nothing for None.
-            || (has_none && format.returns.starts_with(">>>"))
-    };
-    let weight = |format: &ExampleFormat| if is_unsuitable(format) { 0 } else { format.weight };
+    let weight = |format: &ExampleFormat| if suits(format, shown) { format.weight } else { 0 };
     let chosen = random.choose_weighted(formats, weight);
     let fallback = || formats.iter().find(|format| !format.asserts && format.weight > 0);
     chosen.or_else(fallback).expect("`Wording::load` has checked that there is a format without `asserts`")

@@ -137,7 +137,8 @@ rejected = load_dataset(\"PATH\", \"rejected\", split=\"train\")
     Ok(card)
 }
 
-fn add_columns(card: &mut String, config: &str, folder: &str, columns: &[Column]) -> std::fmt::Result {
+/// Adds a section that describes the columns of a configuration.
+pub fn add_columns(card: &mut String, config: &str, folder: &str, columns: &[Column]) -> std::fmt::Result {
     write!(card, "\n## Columns of `{config}` (`{folder}/`)\n\n| column | type | description |\n| --- | --- | --- |\n")?;
     for Column { name, column_type, description } in columns {
         writeln!(card, "| `{name}` | {} | {description} |", column_type.arrow_type().1)?;

@@ -25,6 +25,8 @@ pub enum ColumnType {
     Message(&'static str),
     /// A list of two messages: the prompt and the completion.
     Conversation,
+    /// A list of any messages.
+    Messages,
     /// A list of `{input, output, error, origin}`. Either `output` or `error` is null.
     Examples,
     /// A list of 32-bit integers.
@@ -41,7 +43,8 @@ pub enum ColumnType {
     Json,
 }
 
-const fn column(name: &'static str, column_type: ColumnType, description: &'static str) -> Column {
+/// A column, in one line.
+pub const fn column(name: &'static str, column_type: ColumnType, description: &'static str) -> Column {
     Column { name, column_type, description }
 }
 
@@ -55,6 +58,13 @@ pub const CHAT_SAMPLES: [Column; 21] = samples(ColumnType::Message("user"), Colu
 pub const LEGACY: [Column; 2] = [
     column("output", ColumnType::Text, "the same text as `completion`"),
     column("messages", ColumnType::Conversation, "question and answer as a conversation; remove this column for TRL"),
+];
+
+/// The further columns of `data/` that `solve` writes.
+pub const DIFFICULTY: [Column; 3] = [
+    column("attempts", ColumnType::Count, "number of scored answers to exactly this prompt"),
+    column("pass_rate", ColumnType::OptionalShare, "share of them that passes the tests; null without attempts"),
+    column("model", ColumnType::Text, "name of the model that answered"),
 ];
 
 const fn samples(prompt: ColumnType, completion: ColumnType) -> [Column; 21] {
@@ -136,7 +146,7 @@ impl ColumnType {
         let structs = |fields: Vec<Field>| list(DataType::Struct(fields.into()));
         match self {
             Self::Text => (DataType::Utf8, "string"),
-            Self::Message(_) | Self::Conversation => {
+            Self::Message(_) | Self::Conversation | Self::Messages => {
                 (structs(vec![text("role", false), text("content", false)]), "list of {role, content}")
             }
             Self::Examples => (

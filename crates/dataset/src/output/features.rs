@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 use super::columns::{Column, ColumnType};
 
 /// The line `features` of a configuration in the dataset card. JSON is valid YAML.
-pub(super) fn declaration(columns: &[Column]) -> String {
+pub fn declaration(columns: &[Column]) -> String {
     let feature = |Column { name, column_type, .. }: &Column| match column_type {
         ColumnType::Json => json!({"name": name, "dtype": "json"}),
         _ => field(name, &column_type.arrow_type().0),

@@ -14,7 +14,7 @@ use serde::{Deserialize, Serialize};
 pub mod card;
 pub mod columns;
 pub mod distributions;
-mod features;
+pub mod features;
 pub mod parts;
 pub mod read;
 pub mod report;
@@ -58,6 +58,8 @@ pub struct Layout {
     pub chat: bool,
     /// Whether samples also have the columns `output` and `messages`.
     pub legacy_columns: bool,
+    /// Whether samples also have the columns of `solve`.
+    pub has_difficulty: bool,
 }
 
 impl From<Format> for Layout {

@@ -10,7 +10,7 @@ use serde_json::{Map, Value, json};
 
 use super::{
     Format, Layout,
-    columns::{CHAT_SAMPLES, Column, ColumnType, LEGACY, REJECTIONS, SAMPLES, schema},
+    columns::{CHAT_SAMPLES, Column, ColumnType, DIFFICULTY, LEGACY, REJECTIONS, SAMPLES, schema},
 };
 
 /// The folder of the samples.
@@ -42,12 +42,16 @@ impl Row for Sample {
 
     fn columns(layout: Layout) -> Vec<Column> {
         let columns = if layout.chat { CHAT_SAMPLES } else { SAMPLES };
-        columns.into_iter().chain(LEGACY.into_iter().filter(|_| layout.legacy_columns)).collect()
+        let legacy = LEGACY.into_iter().filter(|_| layout.legacy_columns);
+        columns.into_iter().chain(legacy).chain(DIFFICULTY.into_iter().filter(|_| layout.has_difficulty)).collect()
     }
 
     fn in_reference_format(&self) -> Value {
         let mut row = json!({ "id": self.id, "prompt": self.prompt, "output": self.completion });
         self.published.iter().for_each(|(name, value)| row[name] = value.clone());
+        if let Value::Object(difficulty) = json!(self.difficulty) {
+            difficulty.into_iter().for_each(|(name, value)| row[name] = value);
+        }
         row
     }
 }

@@ -1,0 +1,285 @@
+//! `case2code solve`: lets a model answer the samples of a run.
+
+use std::{
+    convert::Infallible,
+    fs,
+    ops::RangeInclusive,
+    path::{Path, PathBuf},
+    time::Duration,
+};
+
+use clap::{Args, value_parser};
+use collect::InputIdentity;
+use dataset::output::{Format, Layout};
+use evaluate::runner::ProgramRunner;
+use queue::rabbitmq::BrokerSettings;
+use runtime::{
+    error::Failure,
+    format::{FORMAT, VERSION, ensure_readable},
+    saved_state::{self, ensure_same_identity, lock_folder, read_json},
+    settings::share,
+    shutdown::unless_stopped,
+    telemetry::register,
+};
+use serde_json::{Value, json};
+use solve::{
+    counts::Counts,
+    estimate,
+    file::AnswerFile,
+    input::{self, Part},
+    model::Model,
+    output::Output,
+    pages,
+    solver::{DEFAULT_ATTEMPTS, Solver, Source},
+};
+use worker_exec::settings::{ExecSettings, ImportsArg};
+use worker_llm::{
+    budget::Budget,
+    metrics::Metrics,
+    settings::{WriterKind, WriterSettings},
+};
+
+use super::filters::SeedArg;
+use crate::{
+    command::{Context, print},
+    finish,
+    identity::to_map,
+    sink::{monitor::save_usage, output_folder::SOLVE_STATE},
+};
+
+/// Number of samples that are worked on at once, unless the model needs more.
+const MIN_CONCURRENCY: usize = 64;
+const NAMED_IDS: usize = 5;
+
+#[derive(Debug, Args)]
+pub(crate) struct SolveArgs {
+    /// Output folder of a finished run
+    #[arg(value_name = "DATASET")]
+    dataset: PathBuf,
+    /// Output folder. To continue after a stop, run the same command again
+    #[arg(long, value_name = "DIR")]
+    out: PathBuf,
+    /// Answers to score: a table with the columns id and completion, and perhaps reasoning. Without this flag a model is
+    /// asked for them
+    #[arg(long, value_name = "FILE")]
+    completions: Option<PathBuf>,
+    /// Number of answers to each prompt [default: 8; with --completions, all]
+    #[arg(long, value_name = "N", value_parser = value_parser!(u32).range(1..=1024))]
+    attempts: Option<u32>,
+    /// Keep only samples whose pass rate is in this range, ends included, such as 0.1..0.9
+    #[arg(long, value_name = "MIN..MAX", value_parser = share_range)]
+    pass_rate: Option<RangeInclusive<f64>>,
+    /// Show each wrong answer what goes wrong, and give it up to N further turns
+    #[arg(long, value_name = "N", default_value_t = 0, value_parser = value_parser!(u32).range(0..=16))]
+    revise: u32,
+    /// How many times a sample is attempted again after its prompt has changed
+    #[arg(long, value_name = "N", default_value_t = 2, value_parser = value_parser!(u32).range(0..=16))]
+    reattempts: u32,
+    /// Only score answers by the tests. Do not compare them with the true function, and change no sample
+    #[arg(long)]
+    no_improve: bool,
+    /// Format of the output
+    #[arg(long, value_enum, default_value_t = Format::Parquet)]
+    format: Format,
+    /// Write the samples as lists of messages. This is the default if DATASET has them so
+    #[arg(long)]
+    chat: bool,
+    /// Only print a prompt and the expected number of calls, tokens and cost. No model is called and nothing is written
+    #[arg(long)]
+    dry_run: bool,
+    /// With --run: largest number of programs that are sent to the workers at once
+    #[arg(long, value_name = "N", default_value_t = 1000, value_parser = value_parser!(u32).range(1..=100_000))]
+    programs_in_flight: u32,
+    #[command(flatten)]
+    seed: SeedArg,
+    #[command(flatten)]
+    model: WriterSettings,
+    #[command(flatten)]
+    broker: BrokerSettings,
+    #[command(flatten)]
+    exec: ExecSettings,
+    #[command(flatten)]
+    imports: ImportsArg,
+}
+
+fn share_range(text: &str) -> Result<RangeInclusive<f64>, String> {
+    let ends = text.split_once("..").map(|(min, max)| (min.trim(), max.trim_start_matches('=').trim()));
+    let end = |text: &str, open| if text.is_empty() { Some(open) } else { share(text).ok() };
+    let range = ends.and_then(|(min, max)| Some(end(min, 0.0)?..=end(max, 1.0)?)).filter(|range| !range.is_empty());
+    range.ok_or_else(|| "give two numbers from 0 to 1, the smaller first, such as 0.1..0.9".to_owned())
+}
+
+impl SolveArgs {
+    pub(crate) async fn run(mut self, context: &Context) -> Result<(), Failure> {
+        // A settings file may choose the builtin writer for `run`.
+        self.model.writer = WriterKind::Openai;
+        self.model.check()?;
+        let run = finish::read_run_json(&self.dataset)?;
+        let parts = input::parts(&self.dataset)?;
+        self.chat |= run["identity"]["chat"] == true && self.format != Format::Reference;
+        self.imports.imports.extend(serde_json::from_value::<Vec<String>>(run["identity"]["imports"].clone()).unwrap_or_default());
+        let problem = match &self.completions {
+            _ if self.chat && self.format == Format::Reference => "--chat: `--format reference` has no messages",
+            Some(_) if self.revise > 0 => "--revise needs a model, not --completions",
+            None if self.dry_run => {
+                return print(&estimate::describe(&parts, self.attempts.unwrap_or(DEFAULT_ATTEMPTS), &self.model)?);
+            }
+            None if self.model.llm_url.is_empty() => "give the server of a model with --llm-url URL, or --completions FILE",
+            Some(file) if self.dry_run => {
+                let unknown = AnswerFile::read(file, &parts)?.unknown_ids().count();
+                return print(&format!("no model would be called; {unknown} answers have no sample\n"));
+            }
+            _ => return self.solve_all(&run, &parts, context).await,
+        };
+        Err(Failure::Usage(problem.into()))
+    }
+
+    async fn solve_all(&self, run: &Value, parts: &[Part], context: &Context) -> Result<(), Failure> {
+        let (out, location) = (&self.out, format!("--out {}", self.out.display()));
+        let (saved, is_finished) = saved_identity(out, &location)?;
+        let file = self.completions.as_ref().map(|file| AnswerFile::read(file, parts)).transpose()?;
+        let mut identity = self.identity(parts, file.as_ref())?;
+        let check = |identity: &Value| saved.iter().try_for_each(|saved| ensure_same_identity(saved, identity, &location));
+        check(&identity)?;
+        let budget = self.model.budget(read_json(&out.join(".state/usage.json"))?.unwrap_or_default())?;
+        let source = match file {
+            Some(file) => Source::File(file),
+            None => {
+                let metrics = Metrics::unregistered()?;
+                register(&context.telemetry.registry, metrics.collectors())?;
+                let model = Model::connect(&self.model, &metrics, budget.clone(), self.seed.seed.unwrap_or(0));
+                let model = unless_stopped(&context.stop, model).await?;
+                to_map(model.identity.clone()).into_iter().for_each(|(name, value)| identity[name] = value);
+                Source::Model(Box::new(model))
+            }
+        };
+        check(&identity)?;
+        let _lock = lock_folder(&out.join(".state"), &location)?;
+        if is_finished {
+            runtime::print_note!("{} is complete already; nothing to do", out.display());
+            return Ok(fs::remove_dir_all(out.join(".state"))?);
+        }
+        let assembler = input::assembler(&run["identity"])?;
+        let runner = match &self.broker.run {
+            Some(_) => unless_stopped(&context.stop, ProgramRunner::connect(&self.broker, &context.telemetry)).await?,
+            None => {
+                let exec = self.exec.clone().with_imports(&self.imports.imports);
+                ProgramRunner::start_local(&exec, &context.telemetry).await?
+            }
+        };
+        let runner = runner.with_max_in_flight(self.programs_in_flight as usize);
+        let solver = Solver {
+            runner: &runner,
+            source: &source,
+            assembler,
+            model_name: identity["model"].as_str().unwrap_or_default().to_owned(),
+            attempts: self.attempts,
+            improves: !self.no_improve,
+            reattempts: self.reattempts,
+            revisions: self.revise,
+        };
+        let layout = Layout { format: self.format, chat: self.chat, legacy_columns: false, has_difficulty: true };
+        let output = Output { folder: out, layout, pass_rate: self.pass_rate.clone() };
+        let attempts = self.attempts.unwrap_or(DEFAULT_ATTEMPTS) as usize;
+        let concurrency = (2 * self.model.concurrency() / attempts).max(runner.concurrency(attempts)).max(MIN_CONCURRENCY);
+        identity["python"] = json!(runner.environment().sandbox.python);
+        let work = async {
+            check(&identity)?;
+            saved_state::replace(&out.join(SOLVE_STATE), identity.to_string().as_bytes())?;
+            context.telemetry.ready_while(|| true);
+            output.write_all(&solver, parts, run["counts"]["samples"].as_u64().unwrap_or(0), concurrency).await
+        };
+        let counts = tokio::select! {
+            counts = unless_stopped(&context.stop, work) => counts,
+            never = keep_saving_usage(out, &budget) => match never {},
+        };
+        runner.shutdown().await;
+        save_usage(out, &budget);
+        write_results(out, &identity, counts?, &source, &budget)?;
+        Ok(fs::remove_dir_all(out.join(".state"))?)
+    }
+
+    /// The settings that change the output, without those of the model.
+    fn identity(&self, parts: &[Part], file: Option<&AnswerFile>) -> Result<Value, Failure> {
+        let files: Vec<PathBuf> = parts.iter().map(|part| part.path.canonicalize()).collect::<Result<_, _>>()?;
+        let mut identity = json!({
+            "schema": FORMAT,
+            "command": "solve",
+            "inputs": InputIdentity { arguments: Vec::new(), ..InputIdentity::of_files(&files)? },
+            "completions": file.map(|file| &file.hash),
+            "attempts": self.attempts.or(file.is_none().then_some(DEFAULT_ATTEMPTS)),
+            "pass_rate": self.pass_rate.as_ref().map(|range| format!("{}..{}", range.start(), range.end())),
+            "revise": self.revise,
+            "reattempts": self.reattempts,
+            "no_improve": self.no_improve,
+            "format": self.format,
+            "chat": self.chat,
+            "imports": self.imports.imports,
+        });
+        if file.is_some() {
+            identity["model"] = json!(self.model.model.as_deref().unwrap_or("unknown"));
+        }
+        Ok(identity)
+    }
+}
+
+/// The identity of the work in `out`, and whether that is finished. Refuses a folder with other files.
+fn saved_identity(out: &Path, location: &str) -> Result<(Option<Value>, bool), Failure> {
+    let refuse = |problem: &str| Err(Failure::Usage(format!("{location}: {problem}")));
+    if out.to_string_lossy().contains("://") {
+        return refuse("`solve` writes to a folder");
+    }
+    let finished = read_json::<Value>(&out.join("run.json")).ok().flatten().filter(pages::is_solved);
+    let is_finished = finished.is_some();
+    let saved = finished.map(|mut run| run["identity"].take()).or(read_json(&out.join(SOLVE_STATE)).ok().flatten());
+    let mut entries = fs::read_dir(out).into_iter().flatten().flatten();
+    match &saved {
+        Some(identity) => ensure_readable(identity["schema"].as_u64().unwrap_or(0), location)?,
+        None if entries.any(|entry| entry.file_name() != ".state") || finish::is_unfinished(out) => {
+            return refuse("the folder has files that are not from `solve`; choose another folder");
+        }
+        None => {}
+    }
+    Ok((saved, is_finished))
+}
+
+/// Limits apply to all processes together.
+async fn keep_saving_usage(out: &Path, budget: &Budget) -> Infallible {
+    loop {
+        tokio::time::sleep(Duration::from_secs(1)).await;
+        save_usage(out, budget);
+    }
+}
+
+fn write_results(out: &Path, identity: &Value, mut counts: Counts, source: &Source, budget: &Budget) -> anyhow::Result<()> {
+    let (mut usage, mut notes) = (Value::Null, String::new());
+    match source {
+        Source::Model(_) => {
+            let (total, cost) = (budget.total(), budget.cost());
+            usage = json!(total);
+            usage["cost"] = json!(cost);
+            let cost = cost.map(|cost| format!(", cost {cost:.4}")).unwrap_or_default();
+            notes = format!(
+                "{} calls, {} answers from the cache, {} prompt and {} completion tokens{cost}\n",
+                total.calls, total.cache_hits, total.prompt_tokens, total.completion_tokens
+            );
+        }
+        Source::File(file) => {
+            let mut ids: Vec<String> = file.unknown_ids().collect::<Result<_, _>>()?;
+            counts.unknown_ids = ids.len() as u64;
+            ids.dedup();
+            if !ids.is_empty() {
+                let (path, named) = (out.join("unknown_ids.txt"), ids[..ids.len().min(NAMED_IDS)].join(", "));
+                saved_state::replace(&path, (ids.join("\n") + "\n").as_bytes())?;
+                notes = format!("{} answers have the id of no sample: {named} (all are in {})\n", counts.unknown_ids, path.display());
+            }
+        }
+    }
+    let run = json!({ "complete": true, "version": VERSION, "identity": identity, "counts": counts, "usage": usage });
+    let report = out.join("report.html");
+    saved_state::replace(&report, pages::report(&run, out)?.as_bytes())?;
+    saved_state::replace(&out.join("README.md"), pages::card(&run, out)?.as_bytes())?;
+    saved_state::replace(&out.join("run.json"), format!("{run:#}\n").as_bytes())?;
+    runtime::print_note!("{counts}\n{notes}report: {}", report.display());
+    Ok(())
+}

@@ -1,0 +1,33 @@
+//! One answer of a model.
+
+use python::without_reasoning;
+use serde::{Deserialize, Serialize};
+
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct Answer {
+    /// The text, which may contain thoughts between tags.
+    pub text: String,
+    /// The thoughts that the server returned apart from the text.
+    pub reasoning: String,
+    /// Whether the token limit ended it.
+    pub is_cut_off: bool,
+}
+
+impl Answer {
+    /// Thoughts and text, as reasoning models write them.
+    pub fn with_reasoning(&self) -> String {
+        let (reasoning, text) = (self.reasoning.trim(), self.text.trim());
+        match reasoning {
+            // The chat template has opened the thoughts.
+            "" if text.contains("</think>") && !text.contains("<think>") => format!("<think>\n{text}"),
+            "" => text.to_owned(),
+            _ if text.contains(reasoning) && text.contains("</think>") => text.to_owned(),
+            _ => format!("<think>\n{reasoning}\n</think>\n\n{text}"),
+        }
+    }
+
+    /// The answer as an earlier turn of a conversation.
+    pub fn without_reasoning(&self) -> String {
+        without_reasoning(&self.text).trim().to_owned()
+    }
+}

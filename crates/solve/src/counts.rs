@@ -1,0 +1,130 @@
+//! The field `counts` of `run.json`.
+
+use std::{collections::BTreeMap, fmt};
+
+use records::Sample;
+use serde::{Deserialize, Serialize};
+
+use crate::{
+    answer::Answer,
+    judge::{Finding, Verdict},
+};
+
+/// The names of the bins of [`Counts::pass_rates`].
+pub const BINS: [&str; 7] = ["0", "up to 0.25", "up to 0.5", "up to 0.75", "below 1", "1", "none"];
+
+/// What has become of some samples.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Counts {
+    /// Samples that were read.
+    pub items: u64,
+    /// Those that are kept.
+    pub samples: u64,
+    /// The others.
+    pub rejected: u64,
+    /// Scored answers of all rounds, without revisions.
+    pub answers: u64,
+    /// Those that passed the tests of their time.
+    pub passed: u64,
+    /// Those that passed, but differ from the true function.
+    pub exposed: u64,
+    /// Those that fit the shown examples, but fail a few tests.
+    pub ambiguous: u64,
+    /// Those that the token limit ended.
+    pub cut_off: u64,
+    /// Attempts without a score, because a server or a sandbox failed.
+    pub unanswered: u64,
+    /// Answers of `--completions` that have no sample.
+    pub unknown_ids: u64,
+    /// Samples whose prompt has gained an example.
+    pub prompts_changed: u64,
+    /// The examples that prompts have gained.
+    pub examples_shown: u64,
+    /// The examples that samples have gained, shown or held out.
+    pub examples_added: u64,
+    /// Answers in further turns.
+    pub revisions: u64,
+    /// Those that are right.
+    pub revisions_right: u64,
+    /// Rows of `sft/`.
+    pub sft_rows: u64,
+    /// Rows of `dpo/`.
+    pub dpo_rows: u64,
+    /// For each task, the number of samples in each of the [`BINS`].
+    pub pass_rates: BTreeMap<String, [u64; BINS.len()]>,
+}
+
+impl Counts {
+    pub(crate) fn add(&mut self, other: &Self) {
+        self.items += other.items;
+        self.samples += other.samples;
+        self.rejected += other.rejected;
+        self.answers += other.answers;
+        self.passed += other.passed;
+        self.exposed += other.exposed;
+        self.ambiguous += other.ambiguous;
+        self.cut_off += other.cut_off;
+        self.unanswered += other.unanswered;
+        self.unknown_ids += other.unknown_ids;
+        self.prompts_changed += other.prompts_changed;
+        self.examples_shown += other.examples_shown;
+        self.examples_added += other.examples_added;
+        self.revisions += other.revisions;
+        self.revisions_right += other.revisions_right;
+        self.sft_rows += other.sft_rows;
+        self.dpo_rows += other.dpo_rows;
+        for (task, bins) in &other.pass_rates {
+            self.pass_rates.entry(task.clone()).or_default().iter_mut().zip(bins).for_each(|(own, count)| *own += count);
+        }
+    }
+
+    pub(crate) fn add_answer(&mut self, turn: u32, answer: &Answer, finding: &Finding) {
+        let has = |verdict| u64::from(finding.verdict == verdict);
+        if turn > 0 {
+            self.revisions += 1;
+            self.revisions_right += has(Verdict::Right);
+        } else {
+            self.answers += 1;
+            self.passed += u64::from(finding.passes());
+            self.exposed += has(Verdict::Exposed);
+            self.ambiguous += has(Verdict::Ambiguous);
+            self.cut_off += u64::from(answer.is_cut_off);
+        }
+    }
+
+    pub(crate) fn add_changes(&mut self, original: &Sample, solved: &Sample) {
+        self.prompts_changed += u64::from(solved.prompt != original.prompt);
+        self.examples_shown += (solved.shown.len() - original.shown.len()) as u64;
+        self.examples_added += (solved.examples.len() - original.examples.len()) as u64;
+        let bin = match solved.difficulty.as_ref().and_then(|it| it.pass_rate) {
+            None => 6,
+            Some(1.0) => 5,
+            Some(rate) => (rate * 4.0).ceil() as usize,
+        };
+        self.pass_rates.entry(solved.task.clone()).or_default()[bin] += 1;
+    }
+}
+
+impl fmt::Display for Counts {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let Self { items, samples, rejected, answers, passed, exposed, prompts_changed, sft_rows, dpo_rows, .. } = self;
+        writeln!(f, "{items} samples = {samples} kept + {rejected} rejected")?;
+        writeln!(f, "{passed} of {answers} answers passed the tests; {exposed} of those differ from the true function")?;
+        writeln!(f, "{prompts_changed} prompts gained {} examples", self.examples_shown)?;
+        writeln!(f, "{:<12}{}", "pass rate", BINS.map(|bin| format!("{bin:>11}")).concat())?;
+        for (task, bins) in &self.pass_rates {
+            writeln!(f, "{task:<12}{}", bins.map(|count| format!("{count:>11}")).concat())?;
+        }
+        if self.revisions > 0 {
+            writeln!(f, "{} of {} revised answers are right", self.revisions_right, self.revisions)?;
+        }
+        if self.cut_off > 0 {
+            writeln!(f, "{} answers were cut off at the token limit (--max-tokens)", self.cut_off)?;
+        }
+        if self.unanswered > 0 {
+            writeln!(f, "{} attempts have no answer or could not be run; they do not count", self.unanswered)?;
+        }
+        write!(f, "{sft_rows} rows for SFT, {dpo_rows} pairs for DPO")
+    }
+}

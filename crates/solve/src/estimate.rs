@@ -1,0 +1,37 @@
+//! `--dry-run`: what the answers would cost.
+
+use std::fmt::Write as _;
+
+use evaluate::prompt::QuestionTemplate;
+use runtime::error::Failure;
+use worker_llm::{budget::estimated_tokens, settings::WriterSettings};
+
+use crate::input::Part;
+
+/// Describes the first prompt, and the calls, tokens and cost of answering every prompt `attempts` times.
+///
+/// # Errors
+/// A setting is wrong, or the samples cannot be read.
+pub fn describe(parts: &[Part], attempts: u32, settings: &WriterSettings) -> Result<String, Failure> {
+    let template = QuestionTemplate::load(&settings.prompt, settings.prompts_dir.as_deref())?;
+    let (mut text, mut samples, mut prompt_tokens, mut answer_tokens) = (String::new(), 0, 0, 0);
+    for sample in parts.iter().flat_map(Part::samples) {
+        let sample = sample?;
+        let prompt = template.render(&sample.prompt, &sample.function_name)?;
+        if samples == 0 {
+            text = format!("=== prompt for {}\n{}\n\n", sample.id, prompt.trim_end());
+        }
+        samples += 1;
+        prompt_tokens += u64::from(attempts) * estimated_tokens(&prompt);
+        answer_tokens += u64::from(attempts) * estimated_tokens(&sample.completion);
+    }
+    let calls = samples * u64::from(attempts);
+    let max_tokens = (calls * u64::from(settings.max_tokens)).max(answer_tokens);
+    text += &format!("{samples} samples, {calls} calls, about {prompt_tokens} prompt tokens\n");
+    text += &format!("completion tokens: {answer_tokens} without any reasoning, {max_tokens} at most\n");
+    if let Some(price) = settings.price()? {
+        let [least, most] = [answer_tokens, max_tokens].map(|tokens| price.of(prompt_tokens, tokens));
+        writeln!(text, "cost: {least:.4} to {most:.4}").map_err(anyhow::Error::from)?;
+    }
+    Ok(text + "changed prompts (--reattempts) and further turns (--revise) come on top\n")
+}

@@ -1,0 +1,172 @@
+//! Solves all samples and writes the results, one part of the input after another. A stopped process goes on with the
+//! first part that is not written, and finds the answers to it in `.state/`.
+
+use std::{
+    cell::Cell,
+    fs,
+    ops::RangeInclusive,
+    path::{Path, PathBuf},
+    rc::Rc,
+};
+
+use dataset::output::{Format, Layout, PartWriter, rows::Row};
+use futures_util::{StreamExt as _, stream};
+use records::{Rejection, Sample, reason::Reason};
+use runtime::{error::Failure, failpoint, progress::Progress, saved_state::Journal};
+
+use crate::{
+    counts::Counts,
+    input::Part,
+    model::AnswerLog,
+    solver::{Solved, Solver},
+    tables::{Demonstration, Preference, ScoredAnswer},
+};
+
+/// The output folder.
+pub struct Output<'a> {
+    /// It has a subfolder `.state`.
+    pub folder: &'a Path,
+    /// What the samples look like.
+    pub layout: Layout,
+    /// Samples with another pass rate are rejected.
+    pub pass_rate: Option<RangeInclusive<f64>>,
+}
+
+/// A piece of work, in the order of the input.
+enum Step<'a, T> {
+    Sample(&'a Part, T),
+    End(&'a Part),
+}
+
+impl Output<'_> {
+    /// Works on up to `concurrency` samples at a time. `total` is their number, for the progress line.
+    ///
+    /// # Errors
+    /// After a failure, the samples that were begun are still finished, so that their answers are saved.
+    pub async fn write_all(&self, solver: &Solver<'_>, parts: &[Part], total: u64, concurrency: usize) -> Result<Counts, Failure> {
+        let (mut journal, done) = Journal::open_records::<Counts>(&self.folder.join(".state/parts.jsonl"))?;
+        let mut counts = Counts::default();
+        done.iter().for_each(|part| counts.add(part));
+        let has_failed = Cell::new(false);
+        let steps = parts.iter().skip(done.len()).flat_map(|part| self.steps_of(part)).take_while(|_| !has_failed.get());
+        let solve = async |step: anyhow::Result<_>| -> Result<_, Failure> {
+            Ok(match step? {
+                Step::Sample(part, (sample, log)) => Step::Sample(part, solver.solve(sample, Rc::as_ref(&log)).await?),
+                Step::End(part) => Step::End(part),
+            })
+        };
+        let results = stream::iter(steps).map(solve).buffered(concurrency);
+        let mut results = std::pin::pin!(results);
+        let (mut progress, mut writers, mut failure) = (Progress::start("samples"), None, None);
+        while let Some(result) = results.next().await {
+            match result {
+                _ if has_failed.get() => {}
+                Err(first) => {
+                    has_failed.set(true);
+                    failure = Some(first);
+                }
+                Ok(Step::Sample(part, solved)) => {
+                    let writers = match &mut writers {
+                        Some(writers) => writers,
+                        none => none.insert(Writers::new(self, part)?),
+                    };
+                    let rejection = self.rejection(&solved);
+                    writers.add(solved, rejection)?;
+                    let answers = counts.answers + writers.counts.answers;
+                    progress.update(counts.items + writers.counts.items, total, format!("{answers} answers"));
+                }
+                Ok(Step::End(part)) => {
+                    let of_part = writers.take().map(Writers::finish).transpose()?.unwrap_or_default();
+                    journal.append_record(&of_part)?;
+                    counts.add(&of_part);
+                    failpoint::pass("solve.part_done");
+                    fs::remove_file(self.log_path(part))?;
+                }
+            }
+        }
+        failure.map_or(Ok(counts), Err)
+    }
+
+    fn log_path(&self, part: &Part) -> PathBuf {
+        self.folder.join(format!(".state/answers-{:05}.jsonl", part.position))
+    }
+
+    fn steps_of<'a>(&self, part: &'a Part) -> Steps<'a> {
+        let log = match AnswerLog::open(&self.log_path(part)) {
+            Ok(log) => Rc::new(log),
+            Err(error) => return Box::new([Err(error)].into_iter()),
+        };
+        let samples = part.samples().map(move |sample| Ok(Step::Sample(part, (sample?, Rc::clone(&log)))));
+        Box::new(samples.chain([Ok(Step::End(part))]))
+    }
+
+    fn rejection(&self, Solved { sample, problem, counts, .. }: &Solved) -> Option<Rejection> {
+        let (reason, detail) = match (problem, &self.pass_rate, sample.difficulty.as_ref().and_then(|it| it.pass_rate)) {
+            (Some(problem), ..) => (Reason::Unscorable, problem.clone()),
+            (_, Some(range), Some(rate)) if !range.contains(&rate) => (Reason::PassRate, format!("the pass rate is {rate:.3}")),
+            (_, Some(_), None) if counts.prompts_changed > 0 => {
+                (Reason::PassRate, "it has no pass rate, because its prompt has changed".into())
+            }
+            (_, Some(_), None) => (Reason::PassRate, "it has no pass rate, because it has no answer".into()),
+            _ => return None,
+        };
+        Some(Rejection::new(&sample.id, reason, detail, sample))
+    }
+}
+
+type Steps<'a> = Box<dyn Iterator<Item = anyhow::Result<Step<'a, (Sample, Rc<AnswerLog>)>>> + 'a>;
+
+/// The files of one part.
+struct Writers {
+    samples: PartWriter<Sample>,
+    rejections: PartWriter<Rejection>,
+    answers: PartWriter<ScoredAnswer>,
+    demonstrations: PartWriter<Demonstration>,
+    preferences: PartWriter<Preference>,
+    counts: Counts,
+}
+
+impl Writers {
+    fn new(output: &Output<'_>, part: &Part) -> std::io::Result<Self> {
+        /// A table without splits numbers the parts of both splits through.
+        fn writer<R: Row>(folder: &Path, part: &Part, layout: Layout) -> std::io::Result<PartWriter<R>> {
+            match R::FOLDERS {
+                [only] => PartWriter::new(&folder.join(only), part.position, layout),
+                splits => PartWriter::new(&folder.join(splits[usize::from(part.is_for_validation)]), part.number, layout),
+            }
+        }
+        let Output { folder, layout, .. } = *output;
+        let plain = if layout.format == Format::Parquet { Format::Parquet } else { Format::Jsonl }.into();
+        Ok(Self {
+            samples: writer(folder, part, layout)?,
+            rejections: writer(folder, part, plain)?,
+            answers: writer(folder, part, plain)?,
+            demonstrations: writer(folder, part, plain)?,
+            preferences: writer(folder, part, plain)?,
+            counts: Counts::default(),
+        })
+    }
+
+    fn add(&mut self, solved: Solved, rejection: Option<Rejection>) -> anyhow::Result<()> {
+        let Solved { sample, answers, demonstrations, preferences, counts, .. } = solved;
+        let (sft_rows, dpo_rows) = (demonstrations.len() as u64, preferences.len() as u64);
+        let rejected = u64::from(rejection.is_some());
+        self.counts.add(&Counts { items: 1, samples: 1 - rejected, rejected, sft_rows, dpo_rows, ..counts });
+        answers.into_iter().try_for_each(|row| self.answers.add(row))?;
+        demonstrations.into_iter().try_for_each(|row| self.demonstrations.add(row))?;
+        preferences.into_iter().try_for_each(|row| self.preferences.add(row))?;
+        match rejection {
+            Some(rejection) => self.rejections.add(rejection),
+            None => self.samples.add(sample),
+        }
+    }
+
+    fn finish(self) -> anyhow::Result<Counts> {
+        self.samples.finish()?;
+        self.rejections.finish()?;
+        self.answers.finish()?;
+        self.demonstrations.finish()?;
+        self.preferences.finish()?;
+        Ok(self.counts)
+    }
+}

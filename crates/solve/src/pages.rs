@@ -1,0 +1,120 @@
+//! Writes `report.html` and the dataset card of a solved dataset.
+
+use std::{fmt::Write as _, path::Path};
+
+use dataset::output::{Layout, card::add_columns, features, read, report::parts_to_read, rows::Row};
+use minijinja::{AutoEscape, Environment, value::Serde};
+use records::{Rejection, Sample};
+use runtime::output_folder::numbered_files;
+use serde_json::{Value, json};
+
+use crate::{
+    counts::BINS,
+    judge::Verdict,
+    tables::{Demonstration, Preference, ScoredAnswer},
+};
+
+/// The sections of answers to read.
+const SECTIONS: [&str; 4] = ["Ambiguous prompts", "Sometimes solved", "Never solved", "Always solved"];
+const SAMPLES_PER_SECTION: usize = 8;
+const ANSWERS_PER_SAMPLE: usize = 4;
+
+const CARD: &str = r#"
+# Case2Code samples with a model's answers
+
+`samples` has the tasks with their pass rates, for reinforcement learning. `sft` has the answers that were verified by
+running them, and `dpo` pairs of a right and a wrong answer. A configuration without rows is left out.
+
+```python
+from datasets import load_dataset
+from trl import DPOTrainer, SFTTrainer
+
+SFTTrainer(model="Qwen/Qwen2.5-Coder-0.5B-Instruct", train_dataset=load_dataset("PATH", "sft", split="train")).train()
+DPOTrainer(model="Qwen/Qwen2.5-Coder-0.5B-Instruct", train_dataset=load_dataset("PATH", "dpo", split="train")).train()
+```
+
+`PATH` is this folder. `run.json` contains the settings and counts, and `report.html` explains them.
+"#;
+
+/// Whether this `run.json` was written by `solve`.
+pub fn is_solved(run: &Value) -> bool {
+    run["identity"]["command"] == "solve"
+}
+
+/// Returns the dataset card. `run` is the content of `run.json`.
+///
+/// # Errors
+/// The folder cannot be read.
+pub fn card(run: &Value, out: &Path) -> anyhow::Result<String> {
+    let layout = Layout { chat: run["identity"]["chat"] == true, has_difficulty: true, ..Layout::default() };
+    let tables = [
+        ("samples", Sample::FOLDERS, Sample::columns(layout)),
+        ("sft", Demonstration::FOLDERS, Demonstration::columns(layout)),
+        ("dpo", Preference::FOLDERS, Preference::columns(layout)),
+        ("answers", ScoredAnswer::FOLDERS, ScoredAnswer::columns(layout)),
+        ("rejected", Rejection::FOLDERS, Rejection::columns(layout)),
+    ];
+    // The cache of `datasets` confuses folders with the same name and header. This hash makes the headers differ.
+    let hash = blake3::hash(format!("{}{}", run["identity"], run["counts"]).as_bytes()).to_hex();
+    let (mut header, mut text) = ("---\npretty_name: Solved Case2Code samples\nconfigs:\n".to_owned(), CARD.to_owned());
+    for (name, folders, columns) in tables {
+        let mut files = String::new();
+        for (folder, split) in folders.iter().zip(["train", "validation"]) {
+            if !numbered_files(&out.join(folder), &["parquet", "jsonl"])?.is_empty() {
+                writeln!(files, "  - split: {split}\n    path: {folder}/*")?;
+            }
+        }
+        let format = &run["identity"]["format"];
+        let needs_features = format == "jsonl" || format == "reference" && name != "samples";
+        let features = if needs_features { features::declaration(&columns) } else { String::new() };
+        let default = if name == "samples" { "  default: true\n" } else { "" };
+        if !files.is_empty() {
+            write!(header, "- config_name: {name}\n{default}  description: run {}\n{features}  data_files:\n{files}", &hash[..16])?;
+        }
+        add_columns(&mut text, name, folders[0], &columns)?;
+    }
+    Ok(header + "---\n" + &text)
+}
+
+/// Returns the page.
+///
+/// # Errors
+/// The answers cannot be read.
+pub fn report(run: &Value, out: &Path) -> anyhow::Result<String> {
+    let mut sections: [Vec<Vec<ScoredAnswer>>; SECTIONS.len()] = Default::default();
+    let mut add = |mut answers: Vec<ScoredAnswer>| {
+        let has = |wanted: &[Verdict]| answers.iter().any(|it| it.turn == 0 && wanted.contains(&it.verdict));
+        let section = match (has(&[Verdict::Exposed, Verdict::Ambiguous]), has(&[Verdict::Right]), has(&[Verdict::Wrong])) {
+            (true, ..) => 0,
+            (_, true, true) => 1,
+            (_, false, _) => 2,
+            (_, true, false) => 3,
+        };
+        if !answers.is_empty() && sections[section].len() < SAMPLES_PER_SECTION {
+            // The first answer with each verdict, and then others.
+            let mut seen = Vec::new();
+            answers.sort_by_cached_key(|it| {
+                seen.push(it.verdict);
+                seen.iter().filter(|verdict| **verdict == it.verdict).count()
+            });
+            answers.truncate(ANSWERS_PER_SAMPLE);
+            sections[section].push(answers);
+        }
+    };
+    let mut answers: Vec<ScoredAnswer> = Vec::new();
+    for answer in parts_to_read(read::parts::<ScoredAnswer>(out)?).iter().flat_map(|part| read::rows(part)) {
+        let answer: ScoredAnswer = answer?;
+        if answers.last().is_some_and(|last| last.id != answer.id) {
+            add(std::mem::take(&mut answers));
+        }
+        answers.push(answer);
+    }
+    add(answers);
+    let mut environment = Environment::new();
+    environment.set_auto_escape_callback(|_| AutoEscape::Html);
+    environment.add_template("report.html", include_str!("report.html.jinja"))?;
+    let sections: Vec<_> = SECTIONS.iter().zip(sections).collect();
+    let identity = serde_json::to_string_pretty(&run["identity"])?;
+    let values = json!({ "run": run, "counts": run["counts"], "bins": BINS, "sections": sections, "identity": identity });
+    Ok(environment.get_template("report.html")?.render(Serde(values))?)
+}

@@ -1,0 +1,52 @@
+//! Shows a model why its answer is wrong, and lets it try again.
+
+use records::Sample;
+use runtime::error::Failure;
+
+use crate::{
+    answer::Answer,
+    judge::{Finding, Judge, Verdict},
+    model::{AnswerLog, Model},
+    tables::Message,
+};
+
+const FEEDBACK: &str = include_str!("../../../prompts/revise.txt");
+
+/// A further answer, and the turns between the question and it.
+pub struct Revision {
+    pub turns: Vec<Message>,
+    pub answer: Answer,
+    pub finding: Finding,
+}
+
+/// The conversation about one attempt.
+pub struct Conversation<'a> {
+    pub model: &'a Model,
+    pub log: &'a AnswerLog,
+    pub judge: &'a Judge<'a>,
+    pub sample: &'a Sample,
+    pub attempt: usize,
+}
+
+impl Conversation<'_> {
+    /// Asks until an answer is right, at most `max_turns` times. Returns all further answers.
+    pub async fn revise(&self, answer: &Answer, finding: &Finding, max_turns: u32) -> Result<Vec<Revision>, Failure> {
+        let mut request = self.model.request(self.sample, &format!("revise/{}", self.attempt))?;
+        let (mut turns, mut revisions) = (Vec::new(), Vec::<Revision>::new());
+        for _ in 0..max_turns {
+            let (answer, finding) = revisions.last().map_or((answer, finding), |it| (&it.answer, &it.finding));
+            if finding.verdict == Verdict::Right || answer.is_cut_off {
+                break;
+            }
+            // The failure of a deduction would give the answer away.
+            let failure = if self.sample.task == "deduction" { "the call has another result" } else { &finding.failure };
+            let (said, feedback) = (answer.without_reasoning(), FEEDBACK.trim().replace("{failure}", failure));
+            request.add_turn(&said, &feedback);
+            turns.extend([Message::assistant(said), Message::user(feedback)]);
+            let Some(answer) = self.model.ask(&request, self.log).await? else { break };
+            let Some(finding) = self.judge.judge(self.sample, &answer).await? else { break };
+            revisions.push(Revision { turns: turns.clone(), answer, finding });
+        }
+        Ok(revisions)
+    }
+}

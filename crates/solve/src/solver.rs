@@ -1,0 +1,235 @@
+//! The work on one sample: get answers, judge them, improve the sample, and ask again if its prompt has changed.
+
+use dataset::assemble::{Assembler, with_counterexample};
+use evaluate::{reward::Task, runner::ProgramRunner};
+use futures_util::future::join_all;
+use records::{Difficulty, Sample};
+use runtime::error::Failure;
+
+use crate::{
+    answer::Answer,
+    compare::Oracle,
+    counts::Counts,
+    file::AnswerFile,
+    judge::{Finding, Judge, Verdict},
+    model::{AnswerLog, Model},
+    revise::{Conversation, Revision},
+    tables::{Demonstration, Message, Preference, ScoredAnswer},
+};
+
+/// Number of answers to a sample, unless the user says otherwise.
+pub const DEFAULT_ATTEMPTS: u32 = 8;
+/// A prompt gains at most this many examples.
+const MAX_ADDED_EXAMPLES: usize = 6;
+
+/// Where the answers come from.
+pub enum Source {
+    /// A model is asked.
+    Model(Box<Model>),
+    /// The user has brought them.
+    File(AnswerFile),
+}
+
+/// Works on samples.
+pub struct Solver<'a> {
+    /// Runs the answers and the true functions.
+    pub runner: &'a ProgramRunner,
+    /// Gives the answers.
+    pub source: &'a Source,
+    /// Words changed prompts.
+    pub assembler: Assembler,
+    /// The name of the model.
+    pub model_name: String,
+    /// Number of answers to a prompt. `None` takes all of a file.
+    pub attempts: Option<u32>,
+    /// Whether answers are compared with the true function, so that samples can change.
+    pub improves: bool,
+    /// How many changed prompts of a sample a model answers.
+    pub reattempts: u32,
+    /// How many further turns a wrong answer gets.
+    pub revisions: u32,
+}
+
+/// All that has come of a sample.
+pub(crate) struct Solved {
+    /// With its difficulty.
+    pub sample: Sample,
+    /// Why no answer to it can be scored.
+    pub problem: Option<String>,
+    pub answers: Vec<ScoredAnswer>,
+    pub demonstrations: Vec<Demonstration>,
+    pub preferences: Vec<Preference>,
+    pub counts: Counts,
+}
+
+/// A first answer to the prompt of some round.
+struct Attempt {
+    round: u32,
+    number: usize,
+    answer: Answer,
+    /// By the current version of the sample.
+    finding: Finding,
+}
+
+impl Solver<'_> {
+    pub(crate) async fn solve(&self, original: Sample, log: &AnswerLog) -> Result<Solved, Failure> {
+        let mut solved = Solved {
+            sample: original.clone(),
+            problem: Task::of(&original, "").check().err(),
+            answers: Vec::new(),
+            demonstrations: Vec::new(),
+            preferences: Vec::new(),
+            counts: Counts::default(),
+        };
+        if solved.problem.is_some() {
+            return Ok(solved);
+        }
+        let oracle = (self.improves && original.task == "induction").then(|| Oracle::new(self.runner, &original));
+        let judge = Judge { runner: self.runner, oracle };
+        let last_round = if matches!(self.source, Source::Model(_)) { self.reattempts } else { 0 };
+        // The round whose answers belong to the current prompt.
+        let (mut attempts, mut current_round) = (Vec::new(), None);
+        for round in 0..=last_round {
+            let new = self.attempt(&mut solved, &judge, round, log).await?;
+            let room = (original.shown.len() + MAX_ADDED_EXAMPLES).saturating_sub(solved.sample.shown.len());
+            let improved = self.improve(&solved.sample, &judge, &new, room).await?;
+            attempts.extend(new);
+            let Some(improved) = improved else {
+                current_round = Some(round);
+                break;
+            };
+            solved.sample = improved;
+            let answers: Vec<&Answer> = attempts.iter().map(|it| &it.answer).collect();
+            let findings = judge.judge_all(&solved.sample, &answers).await?;
+            attempts = attempts.into_iter().zip(findings).filter_map(|(it, finding)| Some(Attempt { finding: finding?, ..it })).collect();
+        }
+        let current: Vec<&Attempt> = attempts.iter().filter(|it| Some(it.round) == current_round).collect();
+        let passed = current.iter().filter(|it| it.finding.passes()).count();
+        let pass_rate = (!current.is_empty()).then(|| passed as f64 / current.len() as f64);
+        solved.sample.difficulty = Some(Difficulty { attempts: current.len() as u32, pass_rate, model: self.model_name.clone() });
+        solved.counts.add_changes(&original, &solved.sample);
+        self.add_training_rows(&mut solved, &attempts)?;
+        self.revise(&mut solved, &judge, &current, log).await?;
+        Ok(solved)
+    }
+
+    /// Gets and judges the answers of a round.
+    async fn attempt(&self, solved: &mut Solved, judge: &Judge<'_>, round: u32, log: &AnswerLog) -> Result<Vec<Attempt>, Failure> {
+        let sample = &solved.sample;
+        let mut answers = match self.source {
+            Source::File(file) => file.answers(&sample.id)?,
+            Source::Model(model) => {
+                let ask = async |number| model.ask(&model.request(sample, &format!("{round}/{number}"))?, log).await;
+                // After a failure, the answers that are on their way still have to be saved.
+                let numbers = 0..self.attempts.unwrap_or(DEFAULT_ATTEMPTS);
+                join_all(numbers.map(ask)).await.into_iter().collect::<Result<_, Failure>>()?
+            }
+        };
+        answers.truncate(self.attempts.map_or(usize::MAX, |count| count as usize));
+        let mut findings = judge.judge_all(sample, &answers.iter().flatten().collect::<Vec<_>>()).await?.into_iter();
+        let mut attempts = Vec::new();
+        for (number, answer) in answers.into_iter().enumerate() {
+            match answer.and_then(|answer| Some(Attempt { round, number, answer, finding: findings.next()?? })) {
+                Some(attempt) => {
+                    solved.note(&attempt, 0, &attempt.answer, &attempt.finding);
+                    attempts.push(attempt);
+                }
+                None => solved.counts.unanswered += 1,
+            }
+        }
+        Ok(attempts)
+    }
+
+    /// Adds up to `room` examples that contradict wrong answers. Returns `None` if the sample stays as it is.
+    async fn improve(&self, sample: &Sample, judge: &Judge<'_>, attempts: &[Attempt], mut room: usize) -> Result<Option<Sample>, Failure> {
+        let Some(oracle) = &judge.oracle else { return Ok(None) };
+        let mut improved: Option<Sample> = None;
+        for Attempt { answer, finding, .. } in attempts.iter().filter(|it| it.finding.shows_ambiguity()) {
+            let finding = match &improved {
+                _ if room == 0 => break,
+                Some(improved) => judge.judge(improved, answer).await?.filter(Finding::shows_ambiguity),
+                None => Some(finding.clone()),
+            };
+            let Some(Finding { failed_tests, differences, .. }) = finding else { continue };
+            let current = improved.as_ref().unwrap_or(sample);
+            if let Some(executed) = oracle.measure(current, &answer.text, differences).await?
+                && let Some(better) = with_counterexample(current, &executed, &failed_tests, &self.assembler)
+            {
+                (improved, room) = (Some(better), room - 1);
+            }
+        }
+        Ok(improved)
+    }
+
+    fn question(&self, sample: &Sample) -> Result<Message, Failure> {
+        let question = match self.source {
+            Source::Model(model) => model.question(sample)?,
+            Source::File(_) => sample.prompt.clone(),
+        };
+        Ok(Message::user(question.trim_end().to_owned()))
+    }
+
+    /// Answers to earlier prompts count too, because the last prompt shows all their examples.
+    fn add_training_rows(&self, solved: &mut Solved, attempts: &[Attempt]) -> Result<(), Failure> {
+        let texts = |verdict| {
+            let mut texts = Vec::new();
+            for attempt in attempts.iter().filter(|it| it.finding.verdict == verdict && !it.answer.is_cut_off) {
+                let text = vec![Message::assistant(attempt.answer.with_reasoning())];
+                texts.extend(Some(text).filter(|it| !texts.contains(it) && !attempt.answer.text.trim().is_empty()));
+            }
+            texts
+        };
+        let (right, prompt) = (texts(Verdict::Right), vec![self.question(&solved.sample)?]);
+        let Sample { id, task, .. } = &solved.sample;
+        for (chosen, rejected) in right.iter().cloned().zip(texts(Verdict::Wrong)) {
+            let (id, task, prompt, model) = (id.clone(), task.clone(), prompt.clone(), self.model_name.clone());
+            solved.preferences.push(Preference { id, task, prompt, chosen, rejected, model });
+        }
+        for completion in right {
+            self.demonstrate(solved, prompt.clone(), completion);
+        }
+        Ok(())
+    }
+
+    fn demonstrate(&self, solved: &mut Solved, prompt: Vec<Message>, completion: Vec<Message>) {
+        let (id, task, model) = (solved.sample.id.clone(), solved.sample.task.clone(), self.model_name.clone());
+        if !solved.demonstrations.iter().any(|it| it.prompt == prompt && it.completion == completion) {
+            solved.demonstrations.push(Demonstration { id, task, prompt, completion, model });
+        }
+    }
+
+    async fn revise(&self, solved: &mut Solved, judge: &Judge<'_>, attempts: &[&Attempt], log: &AnswerLog) -> Result<(), Failure> {
+        let Source::Model(model) = self.source else { return Ok(()) };
+        let sample = &solved.sample;
+        let revise = async |it: &&Attempt| {
+            let conversation = Conversation { model, log, judge, sample, attempt: it.number };
+            conversation.revise(&it.answer, &it.finding, self.revisions).await
+        };
+        for (attempt, revisions) in attempts.iter().zip(join_all(attempts.iter().map(revise)).await) {
+            for (Revision { turns, answer, finding }, turn) in revisions?.into_iter().zip(1..) {
+                solved.note(attempt, turn, &answer, &finding);
+                if finding.verdict == Verdict::Right && !answer.is_cut_off {
+                    let prompt = [vec![self.question(&solved.sample)?], turns].concat();
+                    self.demonstrate(solved, prompt, vec![Message::assistant(answer.with_reasoning())]);
+                }
+            }
+        }
+        Ok(())
+    }
+}
+
+impl Solved {
+    fn note(&mut self, attempt: &Attempt, turn: u32, answer: &Answer, finding: &Finding) {
+        self.counts.add_answer(turn, answer, finding);
+        self.answers.push(ScoredAnswer {
+            id: self.sample.id.clone(),
+            round: attempt.round,
+            attempt: attempt.number as u32,
+            turn,
+            prompt: self.sample.prompt.clone(),
+            answer: answer.with_reasoning(),
+            verdict: finding.verdict,
+            failure: finding.failure.clone(),
+        });
+    }
+}
