@@ -27,12 +27,15 @@ test: cargo ## the tests, in a few minutes; installs what is missing, such as Ra
 	./deploy/tests/services
 	cargo test --locked --workspace
 
-test-all: cargo ## also the long tests, the Python package, and a fleet with compose, here and in a virtual machine
+test-all: cargo ## also the long tests, the Python package, S3, gVisor, and fleets with Compose and Kubernetes
 	./deploy/tests/services
 	cargo test --locked --workspace --no-fail-fast -- --include-ignored
 	./deploy/tests/files
 	./deploy/tests/python
+	./deploy/tests/s3
+	./deploy/tests/gvisor
 	./deploy/tests/fleet
+	./deploy/tests/cluster
 	./deploy/tests/stock-host
 
 lint: cargo target/lint/installed ## formatting, clippy, ruff, mypy and the documentation's links

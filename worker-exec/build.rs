@@ -40,7 +40,10 @@ fn main() {
     }
     cargo.env("RUSTFLAGS", "-C target-feature=+crt-static");
     let status = cargo.status().unwrap_or_else(|error| panic!("cannot start cargo: {error}"));
-    assert!(status.success(), "sandbox-init did not build; see its errors above. It needs a static C library (glibc-static)");
+    assert!(
+        status.success(),
+        "sandbox-init did not build; see its errors above. It needs a static C library (glibc-static)"
+    );
     let binary = target.join(triple).join("release/sandbox-init");
     println!("cargo::rustc-env=SANDBOX_INIT={}", binary.display());
 }

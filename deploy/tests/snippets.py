@@ -15,6 +15,8 @@ from tokenizers import Tokenizer, decoders, models, pre_tokenizers, trainers
 from transformers import LlamaConfig, LlamaForCausalLM, PreTrainedTokenizerFast
 
 MODEL = "Qwen/Qwen2.5-Coder-0.5B"
+CHAT_TEMPLATE = ("{% for m in messages %}{{ m.role }}<pad>{{ m.content }}<end>{% endfor %}"
+                 "{% if add_generation_prompt %}assistant<pad>{% endif %}")
 SHORT_GRPO = "use_cpu=True, max_steps=1, num_generations=2, per_device_train_batch_size=2, max_completion_length=16, "
 
 
@@ -25,7 +27,8 @@ def make_tiny_model(folder, texts):
     alphabet = pre_tokenizers.ByteLevel.alphabet()
     tokenizer.train_from_iterator(
         texts, trainers.BpeTrainer(vocab_size=1000, special_tokens=["<end>", "<pad>"], initial_alphabet=alphabet))
-    PreTrainedTokenizerFast(tokenizer_object=tokenizer, eos_token="<end>", pad_token="<pad>").save_pretrained(folder)
+    PreTrainedTokenizerFast(tokenizer_object=tokenizer, eos_token="<end>", pad_token="<pad>",
+                            chat_template=CHAT_TEMPLATE).save_pretrained(folder)
     LlamaForCausalLM(LlamaConfig(vocab_size=1000, hidden_size=32, intermediate_size=64, num_hidden_layers=1,
                                  num_attention_heads=2)).save_pretrained(folder)
 
@@ -36,7 +39,8 @@ def main():
             if MODEL in snippet:
                 make_tiny_model("tiny", case2code.load("OUT")["completion"])
             print(f"--- {path}\n{snippet}", flush=True)
-            snippet = snippet.replace(MODEL, "tiny").replace("SFTConfig(", "SFTConfig(use_cpu=True, ")
+            snippet = re.sub(MODEL + "(-Instruct)?", "tiny", snippet).replace("SFTConfig(", "SFTConfig(use_cpu=True, ")
+            snippet = snippet.replace("DPOConfig(", "DPOConfig(use_cpu=True, max_steps=1, ")
             snippet = snippet.replace("GRPOConfig(", "GRPOConfig(" + SHORT_GRPO)
             exec(snippet.replace('"PATH"', '"OUT"'), {"__name__": "__main__"})
     check_training_rows()

@@ -5,8 +5,8 @@ use std::time::Duration;
 
 use queue::stage::StageError;
 use records::{
-    CallStyle, EvaluationAnswer, EvaluationRequest, ExampleCall, ExecutionEnvironment, GeneratedInputs, RepeatedRun, RunMode, RunResult,
-    SingleRun, json_size,
+    CallStyle, EvaluationAnswer, EvaluationRequest, ExampleCall, ExecutionEnvironment, GeneratedInputs, RepeatedRun,
+    RunMode, RunResult, SingleRun, json_size,
 };
 
 use crate::{

@@ -121,7 +121,11 @@ impl Executor {
     }
 
     /// Runs a function on its inputs, and with `adds_inputs` also on those that the search finds.
-    pub(crate) async fn execute(&self, input: &GeneratedInputs, adds_inputs: bool) -> Result<Verdict<ExecutedFunction>, StageError> {
+    pub(crate) async fn execute(
+        &self,
+        input: &GeneratedInputs,
+        adds_inputs: bool,
+    ) -> Result<Verdict<ExecutedFunction>, StageError> {
         let program = input.function.program();
         if program.len() + input.examples.len() > MAX_PROGRAM_BYTES {
             let detail = format!("the program and its examples are longer than {MAX_PROGRAM_BYTES} bytes");

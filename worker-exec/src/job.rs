@@ -177,6 +177,7 @@ impl MutantJob {
             ("first_candidate", Literal::Int(self.first_candidate as i64)),
             ("wanted_kills", numbers(&self.round.wanted_kills)),
             ("seen", Literal::List(self.round.seen.iter().map(pair).collect())),
+            ("max_steps", Literal::Int(self.round.max_steps as i64)),
             ("steps_left", Literal::Int(self.round.steps_left as i64)),
             ("skipped_mutants", list(&self.skipped_mutants)),
             ("budget", dict(BUDGET.map(|(name, limit)| (name, Literal::Int(limit))).into())),

@@ -141,7 +141,8 @@ impl Rounds<'_> {
     /// Runs the planned round. Returns what it reports, and the steps that it has used.
     async fn run(&mut self) -> Result<(Vec<Observation>, u32), StageError> {
         if !self.is_careful {
-            if let Some(MutantReport { candidate, observations, steps: Some(steps), .. }) = self.run_in_dialog().await? {
+            if let Some(MutantReport { candidate, observations, steps: Some(steps), .. }) = self.run_in_dialog().await?
+            {
                 self.has_begun |= candidate.is_some();
                 return Ok((observations, steps));
             }

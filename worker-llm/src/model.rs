@@ -159,7 +159,8 @@ impl ModelWriter {
             };
             match self.ask(&question).await {
                 Ok(answers) => {
-                    let failures = answers.into_iter().filter_map(|answer| add_answer(&mut record, answer).err());
+                    let failures =
+                        answers.into_iter().filter_map(|answer| Some(*add_answer(&mut record, answer).err()?));
                     let closest = failures.reduce(|closest, next| if closest.0 < next.0 { next } else { closest });
                     first_failure = first_failure.or(closest);
                 }
@@ -355,13 +356,13 @@ impl ModelWriter {
 
 /// Adds the inputs of an answer to a record, except those that it has already. An answer without inputs adds only its
 /// tokens, and is returned with the reason.
-fn add_answer(record: &mut GeneratedInputs, answer: Answer) -> Result<(), (Reason, Reply)> {
+fn add_answer(record: &mut GeneratedInputs, answer: Answer) -> Result<(), Box<(Reason, Reply)>> {
     let (generation, reply) = (&mut record.generation, answer.reply);
     generation.prompt_tokens += reply.prompt_tokens;
     generation.completion_tokens += reply.completion_tokens;
     let inputs = match answer.inputs {
         Ok(inputs) => inputs,
-        Err(reason) => return Err((reason, reply)),
+        Err(reason) => return Err(Box::new((reason, reply))),
     };
     if record.examples.is_empty() {
         record.examples = inputs.source;

@@ -24,8 +24,19 @@ const COMMON: [(&str, &str); 17] = [
 ];
 
 /// Options that `-h` also shows, with their whole text, except for `run`.
-const COMMON_ELSEWHERE: [&str; 11] =
-    ["address", "amqp_url", "attempts", "completions", "explain", "imports", "k", "pass_rate", "rejected", "run", "slots"];
+const COMMON_ELSEWHERE: [&str; 11] = [
+    "address",
+    "amqp_url",
+    "attempts",
+    "completions",
+    "explain",
+    "imports",
+    "k",
+    "pass_rate",
+    "rejected",
+    "run",
+    "slots",
+];
 
 /// For a command with at most this many options, `-h` shows all.
 const FEW_OPTIONS: usize = 10;

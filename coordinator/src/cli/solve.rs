@@ -117,14 +117,18 @@ impl SolveArgs {
         let run = finish::read_run_json(&self.dataset)?;
         let parts = input::parts(&self.dataset)?;
         self.chat |= run["identity"]["chat"] == true && self.format != Format::Reference;
-        self.imports.imports.extend(serde_json::from_value::<Vec<String>>(run["identity"]["imports"].clone()).unwrap_or_default());
+        self.imports
+            .imports
+            .extend(serde_json::from_value::<Vec<String>>(run["identity"]["imports"].clone()).unwrap_or_default());
         let problem = match &self.completions {
             _ if self.chat && self.format == Format::Reference => "--chat: `--format reference` has no messages",
             Some(_) if self.revise > 0 => "--revise needs a model, not --completions",
             None if self.dry_run => {
                 return print(&estimate::describe(&parts, self.attempts.unwrap_or(DEFAULT_ATTEMPTS), &self.model)?);
             }
-            None if self.model.llm_url.is_empty() => "give the server of a model with --llm-url URL, or --completions FILE",
+            None if self.model.llm_url.is_empty() => {
+                "give the server of a model with --llm-url URL, or --completions FILE"
+            }
             Some(file) if self.dry_run => {
                 let unknown = AnswerFile::read(file, &parts)?.unknown_ids().count();
                 return print(&format!("no model would be called; {unknown} answers have no sample\n"));
@@ -139,7 +143,8 @@ impl SolveArgs {
         let (saved, is_finished) = saved_identity(out, &location)?;
         let file = self.completions.as_ref().map(|file| AnswerFile::read(file, parts)).transpose()?;
         let mut identity = self.identity(parts, file.as_ref())?;
-        let check = |identity: &Value| saved.iter().try_for_each(|saved| ensure_same_identity(saved, identity, &location));
+        let check =
+            |identity: &Value| saved.iter().try_for_each(|saved| ensure_same_identity(saved, identity, &location));
         check(&identity)?;
         let budget = self.model.budget(read_json(&out.join(".state/usage.json"))?.unwrap_or_default())?;
         let source = match file {
@@ -181,7 +186,8 @@ impl SolveArgs {
         let layout = Layout { format: self.format, chat: self.chat, legacy_columns: false, has_difficulty: true };
         let output = Output { folder: out, layout, pass_rate: self.pass_rate.clone() };
         let attempts = self.attempts.unwrap_or(DEFAULT_ATTEMPTS) as usize;
-        let concurrency = (2 * self.model.concurrency() / attempts).max(runner.concurrency(attempts)).max(MIN_CONCURRENCY);
+        let concurrency =
+            (2 * self.model.concurrency() / attempts).max(runner.concurrency(attempts)).max(MIN_CONCURRENCY);
         identity["python"] = json!(runner.environment().sandbox.python);
         let work = async {
             check(&identity)?;
@@ -251,7 +257,13 @@ async fn keep_saving_usage(out: &Path, budget: &Budget) -> Infallible {
     }
 }
 
-fn write_results(out: &Path, identity: &Value, mut counts: Counts, source: &Source, budget: &Budget) -> anyhow::Result<()> {
+fn write_results(
+    out: &Path,
+    identity: &Value,
+    mut counts: Counts,
+    source: &Source,
+    budget: &Budget,
+) -> anyhow::Result<()> {
     let (mut usage, mut notes) = (Value::Null, String::new());
     match source {
         Source::Model(_) => {
@@ -271,7 +283,11 @@ fn write_results(out: &Path, identity: &Value, mut counts: Counts, source: &Sour
             if !ids.is_empty() {
                 let (path, named) = (out.join("unknown_ids.txt"), ids[..ids.len().min(NAMED_IDS)].join(", "));
                 saved_state::replace(&path, (ids.join("\n") + "\n").as_bytes())?;
-                notes = format!("{} answers have the id of no sample: {named} (all are in {})\n", counts.unknown_ids, path.display());
+                notes = format!(
+                    "{} answers have the id of no sample: {named} (all are in {})\n",
+                    counts.unknown_ids,
+                    path.display()
+                );
             }
         }
     }

@@ -96,7 +96,9 @@ impl Destination {
         if let Some(uploaded) = remote.read_json("run.json").await? {
             let is_own = match self.part {
                 Part::WHOLE => uploaded == run,
-                Part { number, .. } => remote.read_json(&format!("{PARTS}/{number}.json")).await?.as_ref() == Some(&run),
+                Part { number, .. } => {
+                    remote.read_json(&format!("{PARTS}/{number}.json")).await?.as_ref() == Some(&run)
+                }
             };
             ensure!(is_own, "it holds the output of another run; choose another place");
             return Ok(());

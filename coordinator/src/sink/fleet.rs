@@ -2,11 +2,7 @@
 //!
 //! The seed and the shard size come with the run, which `submit` opens. The settings of `assemble` are the sink's own.
 
-use std::{
-    convert::Infallible,
-    path::PathBuf,
-    time::Duration,
-};
+use std::{convert::Infallible, path::PathBuf, time::Duration};
 
 use clap::Args;
 use dataset::assemble::{AssembleSettings, Assembler};

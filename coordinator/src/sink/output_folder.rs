@@ -35,7 +35,10 @@ impl OutputFolder {
         let state = path.join(".state");
         // If the folder cannot be read, creating the state folder in it will fail with a better message.
         let is_empty = fs::read_dir(path).map_or(true, |mut entries| entries.next().is_none());
-        if holds_evaluation(path) || path.join(SOLVE_STATE).exists() || !is_empty && !state.exists() && !holds_finished_run(path) {
+        if holds_evaluation(path)
+            || path.join(SOLVE_STATE).exists()
+            || !is_empty && !state.exists() && !holds_finished_run(path)
+        {
             let message = "the folder has files that are not from a run; choose another folder";
             return Err(Failure::Usage(format!("--out {}: {message}", path.display())));
         }

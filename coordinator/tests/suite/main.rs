@@ -22,6 +22,7 @@ mod run;
 mod samples;
 mod scripts;
 mod serve;
+mod solve;
 mod spending;
 mod stages;
 mod upgrade;

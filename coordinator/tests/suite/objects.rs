@@ -39,7 +39,7 @@ fn serve(store: Arc<Store>) -> String {
     serve_app(Router::new().fallback(answer).with_state(store))
 }
 
-fn serve_app(app: Router) -> String {
+pub fn serve_app(app: Router) -> String {
     let listener = std::net::TcpListener::bind("127.0.0.1:0").expect("a free port");
     listener.set_nonblocking(true).expect("a socket of ours");
     let url = format!("http://{}", listener.local_addr().expect("it is bound"));

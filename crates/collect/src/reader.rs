@@ -108,7 +108,9 @@ pub(super) fn read_with(
             let codes = codes.zip(1..).skip_while(move |(code, rows)| code.is_ok() && *rows <= done);
             codes.map(move |(code, rows)| Ok((code?, file, rows)))
         })
-        .filter(move |code: &Result<(LocatedCode, usize, usize), Failure>| code.as_ref().map_or(true, |(code, ..)| code.is_sampled(&sampling)))
+        .filter(move |code: &Result<(LocatedCode, usize, usize), Failure>| {
+            code.as_ref().map_or(true, |(code, ..)| code.is_sampled(&sampling))
+        })
         .zip(from.total..)
         .map(move |(code, number)| {
             let (mut code, file, rows) = code?;

@@ -10,7 +10,12 @@ const MIN_SIMILARITY: f64 = 0.7;
 /// Returns whether a function belongs to the validation split, which gets about this share of all functions. Similar
 /// functions are in the same split, and so are those of the same shape, which differ only in names, numbers and texts.
 /// Returns `None` if both splits have such functions.
-pub(super) fn choose(neighbours: &[Neighbour], same_shape: Option<bool>, shape: Fingerprint, share: f64) -> Option<bool> {
+pub(super) fn choose(
+    neighbours: &[Neighbour],
+    same_shape: Option<bool>,
+    shape: Fingerprint,
+    share: f64,
+) -> Option<bool> {
     let similar = neighbours.iter().filter(|it| it.similarity >= MIN_SIMILARITY);
     let mut known = similar.filter_map(|it| it.is_for_validation).chain(same_shape);
     match known.next() {

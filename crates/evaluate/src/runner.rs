@@ -11,8 +11,8 @@ use queue::{
     stage::StageError,
 };
 use records::{
-    CallStyle, EvaluationAnswer, EvaluationRequest, ExecutedFunction, ExecutionEnvironment, Function, Meta, RecordType, RepeatedRun,
-    RunMode, RunResult, SingleRun, json_size,
+    CallStyle, EvaluationAnswer, EvaluationRequest, ExecutedFunction, ExecutionEnvironment, Function, Meta, RecordType,
+    RepeatedRun, RunMode, RunResult, SingleRun, json_size,
 };
 use runtime::{
     error::Failure,

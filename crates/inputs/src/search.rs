@@ -31,8 +31,14 @@ const MAX_SHRINK_ROUNDS: usize = 4;
 const SHRINK_CANDIDATES: usize = 16;
 /// Smaller inputs are simple enough.
 const MIN_SIZE_TO_SHRINK: usize = 16;
-/// The budget of a function. A step is a call, a turn of a loop or a recursive call.
-const MAX_STEPS: u64 = 600_000;
+/// The budgets of a function, for measuring its written inputs and for finding further ones. A step is a call or a turn
+/// of a loop.
+const MEASURE_STEPS: u64 = 300_000;
+const SEARCH_STEPS: u64 = 60_000;
+/// The steps of one call with an input that somebody wrote, that rules guessed, and that the search made.
+const WRITTEN_STEPS: u64 = 5_000;
+const GUESSED_STEPS: u64 = 600;
+const CANDIDATE_STEPS: u64 = 200;
 /// CPU time for one call of a mutant. It only ends calls that take long without taking steps.
 pub const TRIAL_LIMIT: Duration = Duration::from_millis(100);
 /// A longer program is not measured. No sample contains one.
@@ -41,12 +47,13 @@ pub const MAX_PROGRAM_BYTES: usize = 200_000;
 pub const MAX_PROCESSES: usize = 6;
 
 /// The limits of a round, by their names in the runner.
-pub const BUDGET: [(&str, i64); 11] = [
-    ("max_steps", 5_000),         // of one call with a written input
-    ("max_candidate_steps", 600), // of one call with a further input
-    ("step_factor", 3),           // A mutant may take this many times the steps of the function,
-    ("spare_steps", 20),          // and this many more.
-    ("max_calls", 8_000),
+pub const BUDGET: [(&str, i64); 12] = [
+    ("max_steps", 5_000),      // of the program's definition
+    ("definition_steps", 40),  // A definition costs so many steps besides its own,
+    ("call_steps", 4),         // and a call so many.
+    ("step_factor", 3),        // A mutant may take this many times the steps of the function,
+    ("spare_steps", 20),       // and this many more.
+    ("max_idle_steps", 2_500), // without a kill, on one way through the function
     ("max_finds", 24),
     ("max_result_chars", 300), // of a further input
     ("wanted_values", 14),     // different returned values
@@ -78,6 +85,8 @@ pub struct Round {
     pub wanted_kills: Vec<u32>,
     /// The result and the path of each example so far.
     pub seen: Vec<(String, String)>,
+    /// The steps that the function may take for one input.
+    pub max_steps: u64,
     /// What is left of the function's budget.
     pub steps_left: u64,
 }
@@ -165,7 +174,7 @@ impl<'a> Search<'a> {
             measured: BTreeMap::new(),
             finds: Vec::new(),
             wanted_kills: vec![WANTED_KILLS; mutant_count],
-            steps_left: MAX_STEPS,
+            steps_left: SEARCH_STEPS,
             rounds: Vec::new(),
             idle_rounds: 0,
             guesses: 0,
@@ -190,7 +199,12 @@ impl<'a> Search<'a> {
         let observations = self.measured.values().chain(self.finds.iter().map(|find| &find.observation));
         let valid = observations.filter(|it| matches!(it.status, Status::Returned | Status::Raised));
         let seen = valid.map(|it| (it.result.clone(), it.path.clone())).collect();
-        Some(Round { goal, candidates, wanted_kills: self.wanted_kills.clone(), seen, steps_left: self.steps_left })
+        let (max_steps, steps_left) = match goal {
+            Goal::Measure if self.are_guessed => (GUESSED_STEPS, MEASURE_STEPS),
+            Goal::Measure => (WRITTEN_STEPS, MEASURE_STEPS),
+            _ => (CANDIDATE_STEPS, self.steps_left),
+        };
+        Some(Round { goal, candidates, wanted_kills: self.wanted_kills.clone(), seen, max_steps, steps_left })
     }
 
     fn count(&self, goal: Goal) -> usize {
@@ -247,7 +261,7 @@ impl<'a> Search<'a> {
 
     /// Takes the results of a round, which has used this many steps.
     pub fn end_round(&mut self, round: &Round, observations: Vec<Observation>, steps: u64) {
-        self.steps_left = self.steps_left.saturating_sub(steps);
+        self.steps_left = self.steps_left.saturating_sub(if round.goal == Goal::Measure { 0 } else { steps });
         self.idle_rounds += usize::from(round.goal == Goal::Explore);
         for mut observation in observations {
             observation.killed.retain(|mutant| (*mutant as usize) < self.wanted_kills.len());

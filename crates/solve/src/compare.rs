@@ -114,7 +114,8 @@ impl<'a> Oracle<'a> {
             let run = self.runner.run_tests(function_name, code, &list, CALL_LIMIT_MS).await?;
             if run.examples.is_none() && inputs.len() > 1 {
                 // One of them cannot be built, such as the 30th of February.
-                let list = inputs.iter().map(|it| format!("    lambda: {}", it.line().trim_start())).collect::<String>();
+                let list =
+                    inputs.iter().map(|it| format!("    lambda: {}", it.line().trim_start())).collect::<String>();
                 let list = format!("{BUILD_EACH}examples = [_built(it) for it in [\n{list}]]\n");
                 let run = self.runner.run_tests(function_name, code, &list, CALL_LIMIT_MS).await?;
                 probes.extend(run.calls.iter().zip(inputs).filter_map(|(call, input)| probe(input, &call.outcome)));
@@ -142,7 +143,12 @@ impl<'a> Oracle<'a> {
 
     fn task(&self, answer: &str, probes: &[Probe]) -> Task {
         let examples = probes.iter().map(|it| (&it.example).into()).collect();
-        Task { examples, shown: Vec::new(), timeout: Some(CALL_LIMIT_MS as f64 / 1000.0), ..Task::of(self.sample, answer) }
+        Task {
+            examples,
+            shown: Vec::new(),
+            timeout: Some(CALL_LIMIT_MS as f64 / 1000.0),
+            ..Task::of(self.sample, answer)
+        }
     }
 }
 
@@ -156,11 +162,16 @@ const BUILD_EACH: &str = "def _built(build):
 
 fn probe(input: &Input, outcome: &Outcome) -> Option<Probe> {
     let (output, error) = match outcome {
-        Outcome::Return(repr) if repr.len() <= MAX_OUTPUT_BYTES && !repr.contains(" at 0x") => (Some(repr.clone()), None),
+        Outcome::Return(repr) if repr.len() <= MAX_OUTPUT_BYTES && !repr.contains(" at 0x") => {
+            (Some(repr.clone()), None)
+        }
         Outcome::Error(error) if error.explicit && error.class != PROCESS_ENDED => (None, Some(error.text())),
         _ => return None,
     };
-    Some(Probe { input: input.clone(), example: Example { input: input.keyword_arguments(), output, error, origin: None } })
+    Some(Probe {
+        input: input.clone(),
+        example: Example { input: input.keyword_arguments(), output, error, origin: None },
+    })
 }
 
 /// Code that builds the list `examples`.

@@ -75,7 +75,12 @@ impl Counts {
         self.sft_rows += other.sft_rows;
         self.dpo_rows += other.dpo_rows;
         for (task, bins) in &other.pass_rates {
-            self.pass_rates.entry(task.clone()).or_default().iter_mut().zip(bins).for_each(|(own, count)| *own += count);
+            self.pass_rates
+                .entry(task.clone())
+                .or_default()
+                .iter_mut()
+                .zip(bins)
+                .for_each(|(own, count)| *own += count);
         }
     }
 
@@ -110,7 +115,10 @@ impl fmt::Display for Counts {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Self { items, samples, rejected, answers, passed, exposed, prompts_changed, sft_rows, dpo_rows, .. } = self;
         writeln!(f, "{items} samples = {samples} kept + {rejected} rejected")?;
-        writeln!(f, "{passed} of {answers} answers passed the tests; {exposed} of those differ from the true function")?;
+        writeln!(
+            f,
+            "{passed} of {answers} answers passed the tests; {exposed} of those differ from the true function"
+        )?;
         writeln!(f, "{prompts_changed} prompts gained {} examples", self.examples_shown)?;
         writeln!(f, "{:<12}{}", "pass rate", BINS.map(|bin| format!("{bin:>11}")).concat())?;
         for (task, bins) in &self.pass_rates {

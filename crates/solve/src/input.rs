@@ -65,7 +65,8 @@ pub fn assembler(identity: &Value) -> Result<Assembler, Failure> {
         settings.profile = serde_json::from_value(profile.clone()).context("run.json: profile")?;
     }
     settings.answer = serde_json::from_value(identity["answer"].clone()).ok();
-    settings.max_output_chars = identity["max_output_chars"].as_u64().map_or(settings.max_output_chars, |it| it as usize);
+    settings.max_output_chars =
+        identity["max_output_chars"].as_u64().map_or(settings.max_output_chars, |it| it as usize);
     settings.wording = identity["wording_file"].as_str().map(PathBuf::from);
     if let Some(missing) = settings.wording.take_if(|file| !file.exists()) {
         tracing::warn!(file = %missing.display(), "the run's wording is missing; changed prompts get the built-in one");

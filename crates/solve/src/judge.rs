@@ -88,7 +88,8 @@ impl Judge<'_> {
         let essence = |answer: &&Answer| Task::of(sample, &answer.text).check().map(|task| task.essence());
         let essences: Vec<_> = answers.iter().map(essence).collect();
         let first_like = |at: usize| essences.iter().position(|other| *other == essences[at]).unwrap_or(at);
-        let judge = async |at: usize| if first_like(at) == at { self.judge(sample, answers[at]).await } else { Ok(None) };
+        let judge =
+            async |at: usize| if first_like(at) == at { self.judge(sample, answers[at]).await } else { Ok(None) };
         let findings = try_join_all((0..answers.len()).map(judge)).await?;
         Ok((0..answers.len()).map(|at| findings[first_like(at)].clone()).collect())
     }

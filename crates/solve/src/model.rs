@@ -48,7 +48,12 @@ impl Model {
     ///
     /// # Errors
     /// A setting is wrong, or no server can be used.
-    pub async fn connect(settings: &WriterSettings, metrics: &Metrics, budget: Budget, seed: u64) -> Result<Self, Failure> {
+    pub async fn connect(
+        settings: &WriterSettings,
+        metrics: &Metrics,
+        budget: Budget,
+        seed: u64,
+    ) -> Result<Self, Failure> {
         let template = QuestionTemplate::load(&settings.prompt, settings.prompts_dir.as_deref())?;
         // Pass rates are comparable only under the same token limit.
         let client = Client::connect(settings, metrics, &budget).await?.with_fixed_limit();

@@ -43,12 +43,19 @@ impl Output<'_> {
     ///
     /// # Errors
     /// After a failure, the samples that were begun are still finished, so that their answers are saved.
-    pub async fn write_all(&self, solver: &Solver<'_>, parts: &[Part], total: u64, concurrency: usize) -> Result<Counts, Failure> {
+    pub async fn write_all(
+        &self,
+        solver: &Solver<'_>,
+        parts: &[Part],
+        total: u64,
+        concurrency: usize,
+    ) -> Result<Counts, Failure> {
         let (mut journal, done) = Journal::open_records::<Counts>(&self.folder.join(".state/parts.jsonl"))?;
         let mut counts = Counts::default();
         done.iter().for_each(|part| counts.add(part));
         let has_failed = Cell::new(false);
-        let steps = parts.iter().skip(done.len()).flat_map(|part| self.steps_of(part)).take_while(|_| !has_failed.get());
+        let steps =
+            parts.iter().skip(done.len()).flat_map(|part| self.steps_of(part)).take_while(|_| !has_failed.get());
         let solve = async |step: anyhow::Result<_>| -> Result<_, Failure> {
             Ok(match step? {
                 Step::Sample(part, (sample, log)) => Step::Sample(part, solver.solve(sample, Rc::as_ref(&log)).await?),
@@ -101,9 +108,12 @@ impl Output<'_> {
     }
 
     fn rejection(&self, Solved { sample, problem, counts, .. }: &Solved) -> Option<Rejection> {
-        let (reason, detail) = match (problem, &self.pass_rate, sample.difficulty.as_ref().and_then(|it| it.pass_rate)) {
+        let (reason, detail) = match (problem, &self.pass_rate, sample.difficulty.as_ref().and_then(|it| it.pass_rate))
+        {
             (Some(problem), ..) => (Reason::Unscorable, problem.clone()),
-            (_, Some(range), Some(rate)) if !range.contains(&rate) => (Reason::PassRate, format!("the pass rate is {rate:.3}")),
+            (_, Some(range), Some(rate)) if !range.contains(&rate) => {
+                (Reason::PassRate, format!("the pass rate is {rate:.3}"))
+            }
             (_, Some(_), None) if counts.prompts_changed > 0 => {
                 (Reason::PassRate, "it has no pass rate, because its prompt has changed".into())
             }
@@ -132,7 +142,9 @@ impl Writers {
         fn writer<R: Row>(folder: &Path, part: &Part, layout: Layout) -> std::io::Result<PartWriter<R>> {
             match R::FOLDERS {
                 [only] => PartWriter::new(&folder.join(only), part.position, layout),
-                splits => PartWriter::new(&folder.join(splits[usize::from(part.is_for_validation)]), part.number, layout),
+                splits => {
+                    PartWriter::new(&folder.join(splits[usize::from(part.is_for_validation)]), part.number, layout)
+                }
             }
         }
         let Output { folder, layout, .. } = *output;

@@ -69,7 +69,11 @@ pub fn card(run: &Value, out: &Path) -> anyhow::Result<String> {
         let features = if needs_features { features::declaration(&columns) } else { String::new() };
         let default = if name == "samples" { "  default: true\n" } else { "" };
         if !files.is_empty() {
-            write!(header, "- config_name: {name}\n{default}  description: run {}\n{features}  data_files:\n{files}", &hash[..16])?;
+            write!(
+                header,
+                "- config_name: {name}\n{default}  description: run {}\n{features}  data_files:\n{files}",
+                &hash[..16]
+            )?;
         }
         add_columns(&mut text, name, folders[0], &columns)?;
     }
@@ -84,12 +88,13 @@ pub fn report(run: &Value, out: &Path) -> anyhow::Result<String> {
     let mut sections: [Vec<Vec<ScoredAnswer>>; SECTIONS.len()] = Default::default();
     let mut add = |mut answers: Vec<ScoredAnswer>| {
         let has = |wanted: &[Verdict]| answers.iter().any(|it| it.turn == 0 && wanted.contains(&it.verdict));
-        let section = match (has(&[Verdict::Exposed, Verdict::Ambiguous]), has(&[Verdict::Right]), has(&[Verdict::Wrong])) {
-            (true, ..) => 0,
-            (_, true, true) => 1,
-            (_, false, _) => 2,
-            (_, true, false) => 3,
-        };
+        let section =
+            match (has(&[Verdict::Exposed, Verdict::Ambiguous]), has(&[Verdict::Right]), has(&[Verdict::Wrong])) {
+                (true, ..) => 0,
+                (_, true, true) => 1,
+                (_, false, _) => 2,
+                (_, true, false) => 3,
+            };
         if !answers.is_empty() && sections[section].len() < SAMPLES_PER_SECTION {
             // The first answer with each verdict, and then others.
             let mut seen = Vec::new();
@@ -115,6 +120,7 @@ pub fn report(run: &Value, out: &Path) -> anyhow::Result<String> {
     environment.add_template("report.html", include_str!("report.html.jinja"))?;
     let sections: Vec<_> = SECTIONS.iter().zip(sections).collect();
     let identity = serde_json::to_string_pretty(&run["identity"])?;
-    let values = json!({ "run": run, "counts": run["counts"], "bins": BINS, "sections": sections, "identity": identity });
+    let values =
+        json!({ "run": run, "counts": run["counts"], "bins": BINS, "sections": sections, "identity": identity });
     Ok(environment.get_template("report.html")?.render(Serde(values))?)
 }

@@ -39,7 +39,8 @@ impl Conversation<'_> {
                 break;
             }
             // The failure of a deduction would give the answer away.
-            let failure = if self.sample.task == "deduction" { "the call has another result" } else { &finding.failure };
+            let failure =
+                if self.sample.task == "deduction" { "the call has another result" } else { &finding.failure };
             let (said, feedback) = (answer.without_reasoning(), FEEDBACK.trim().replace("{failure}", failure));
             request.add_turn(&said, &feedback);
             turns.extend([Message::assistant(said), Message::user(feedback)]);

@@ -101,12 +101,17 @@ impl Solver<'_> {
             solved.sample = improved;
             let answers: Vec<&Answer> = attempts.iter().map(|it| &it.answer).collect();
             let findings = judge.judge_all(&solved.sample, &answers).await?;
-            attempts = attempts.into_iter().zip(findings).filter_map(|(it, finding)| Some(Attempt { finding: finding?, ..it })).collect();
+            attempts = attempts
+                .into_iter()
+                .zip(findings)
+                .filter_map(|(it, finding)| Some(Attempt { finding: finding?, ..it }))
+                .collect();
         }
         let current: Vec<&Attempt> = attempts.iter().filter(|it| Some(it.round) == current_round).collect();
         let passed = current.iter().filter(|it| it.finding.passes()).count();
         let pass_rate = (!current.is_empty()).then(|| passed as f64 / current.len() as f64);
-        solved.sample.difficulty = Some(Difficulty { attempts: current.len() as u32, pass_rate, model: self.model_name.clone() });
+        solved.sample.difficulty =
+            Some(Difficulty { attempts: current.len() as u32, pass_rate, model: self.model_name.clone() });
         solved.counts.add_changes(&original, &solved.sample);
         self.add_training_rows(&mut solved, &attempts)?;
         self.revise(&mut solved, &judge, &current, log).await?;
@@ -114,7 +119,13 @@ impl Solver<'_> {
     }
 
     /// Gets and judges the answers of a round.
-    async fn attempt(&self, solved: &mut Solved, judge: &Judge<'_>, round: u32, log: &AnswerLog) -> Result<Vec<Attempt>, Failure> {
+    async fn attempt(
+        &self,
+        solved: &mut Solved,
+        judge: &Judge<'_>,
+        round: u32,
+        log: &AnswerLog,
+    ) -> Result<Vec<Attempt>, Failure> {
         let sample = &solved.sample;
         let mut answers = match self.source {
             Source::File(file) => file.answers(&sample.id)?,
@@ -141,7 +152,13 @@ impl Solver<'_> {
     }
 
     /// Adds up to `room` examples that contradict wrong answers. Returns `None` if the sample stays as it is.
-    async fn improve(&self, sample: &Sample, judge: &Judge<'_>, attempts: &[Attempt], mut room: usize) -> Result<Option<Sample>, Failure> {
+    async fn improve(
+        &self,
+        sample: &Sample,
+        judge: &Judge<'_>,
+        attempts: &[Attempt],
+        mut room: usize,
+    ) -> Result<Option<Sample>, Failure> {
         let Some(oracle) = &judge.oracle else { return Ok(None) };
         let mut improved: Option<Sample> = None;
         for Attempt { answer, finding, .. } in attempts.iter().filter(|it| it.finding.shows_ambiguity()) {
@@ -198,7 +215,13 @@ impl Solver<'_> {
         }
     }
 
-    async fn revise(&self, solved: &mut Solved, judge: &Judge<'_>, attempts: &[&Attempt], log: &AnswerLog) -> Result<(), Failure> {
+    async fn revise(
+        &self,
+        solved: &mut Solved,
+        judge: &Judge<'_>,
+        attempts: &[&Attempt],
+        log: &AnswerLog,
+    ) -> Result<(), Failure> {
         let Source::Model(model) = self.source else { return Ok(()) };
         let sample = &solved.sample;
         let revise = async |it: &&Attempt| {

@@ -45,7 +45,13 @@ impl Row for Demonstration {
     fn columns(_: Layout) -> Vec<Column> {
         let prompt = "the question; with --revise also the wrong answers before this one, and the replies to them";
         let completion = "a right answer, with the model's reasoning between `<think>` and `</think>` if it gave any";
-        vec![ID, TASK, column("prompt", ColumnType::Messages, prompt), column("completion", ColumnType::Messages, completion), MODEL]
+        vec![
+            ID,
+            TASK,
+            column("prompt", ColumnType::Messages, prompt),
+            column("completion", ColumnType::Messages, completion),
+            MODEL,
+        ]
     }
 }
 
@@ -65,7 +71,11 @@ impl Row for Preference {
 
     fn columns(_: Layout) -> Vec<Column> {
         let texts = [("prompt", "the question"), ("chosen", "a right answer"), ("rejected", "a wrong answer")];
-        [ID, TASK].into_iter().chain(texts.map(|(name, text)| column(name, ColumnType::Messages, text))).chain([MODEL]).collect()
+        [ID, TASK]
+            .into_iter()
+            .chain(texts.map(|(name, text)| column(name, ColumnType::Messages, text)))
+            .chain([MODEL])
+            .collect()
     }
 }
 

@@ -5,6 +5,7 @@ kind: Deployment
 metadata: {name: serve, labels: {app: serve}}
 spec:
   replicas: 0
+  strategy: {rollingUpdate: {maxSurge: 0, maxUnavailable: 25%}} # old pods go first, because the nodes may be full
   selector: {matchLabels: {app: serve}}
   template:
     metadata: {labels: {app: serve}}

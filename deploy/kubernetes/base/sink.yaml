@@ -15,11 +15,13 @@ spec:
       containers:
         - name: case2code
           image: case2code/coordinator:0.2.0
-          args: [sink, --out, $(OUTPUT)/$(CASE2CODE_RUN), --work-dir, /data, --stay]
+          args: [sink, --out, $(OUTPUT)/$(CASE2CODE_RUN), --work-dir, /data, --stay, --part, $(PART)]
           envFrom:
             - configMapRef: {name: case2code}
             - secretRef: {name: store, optional: true} # AWS_ACCESS_KEY_ID …, if the account has no role
           env:
+            - name: PART # the number of the pod; see ../parts
+              valueFrom: {fieldRef: {fieldPath: "metadata.labels['apps.kubernetes.io/pod-index']"}}
             - name: AMQP_URL
               valueFrom: {secretKeyRef: {name: broker, key: AMQP_URL}}
           resources:

@@ -4,7 +4,7 @@ apiVersion: apps/v1
 kind: Deployment
 metadata: {name: worker-exec, labels: {app: worker-exec}}
 spec:
-  strategy: {rollingUpdate: {maxSurge: 0, maxUnavailable: 100%}} # old pods go first, because the nodes may be full
+  strategy: {rollingUpdate: {maxSurge: 0, maxUnavailable: 25%}} # old pods go first, because the nodes may be full
   selector: {matchLabels: {app: worker-exec}}
   template:
     metadata: {labels: {app: worker-exec}}

@@ -5,6 +5,7 @@ kind: Deployment
 metadata: {name: worker-llm, labels: {app: worker-llm}}
 spec:
   replicas: 1
+  strategy: {rollingUpdate: {maxSurge: 0, maxUnavailable: 25%}} # old pods go first, because the nodes may be full
   selector: {matchLabels: {app: worker-llm}}
   template:
     metadata: {labels: {app: worker-llm}}

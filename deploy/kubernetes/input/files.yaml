@@ -1,8 +1,17 @@
 # The claim `input`, and a pod that copies raw code there. Run this before the fleet starts:
-#   kubectl create namespace case2code
 #   kubectl apply -f deploy/kubernetes/input/files.yaml
-#   kubectl -n case2code cp corpus files:/input/
+#   kubectl -n case2code wait --for=condition=Ready pod/files --timeout=10m
+#   kubectl -n case2code cp examples files:/input/
 #   kubectl -n case2code delete pod files
+apiVersion: v1
+kind: Namespace
+metadata: {name: case2code, labels: {pod-security.kubernetes.io/enforce: baseline}}
+---
+# The default account of a new namespace does not exist at once.
+apiVersion: v1
+kind: ServiceAccount
+metadata: {name: files, namespace: case2code}
+---
 apiVersion: v1
 kind: PersistentVolumeClaim
 metadata: {name: input, namespace: case2code}
@@ -15,6 +24,7 @@ kind: Pod
 metadata: {name: files, namespace: case2code}
 spec:
   terminationGracePeriodSeconds: 0
+  serviceAccountName: files
   automountServiceAccountToken: false
   securityContext:
     runAsNonRoot: true

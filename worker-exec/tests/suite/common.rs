@@ -37,6 +37,10 @@ pub struct CaseFile {
     pub expected: Value,
     /// What differs with `--sandbox process`, which is weaker than the others.
     pub process: Option<Difference>,
+    /// What differs in a pod of Kubernetes.
+    pub pod: Option<Difference>,
+    /// What differs on gVisor.
+    pub gvisor: Option<Difference>,
     /// Capabilities that the attack needs to succeed, in addition to those that root has in a container.
     #[serde(default)]
     pub capabilities: Vec<String>,
@@ -94,7 +98,16 @@ pub fn behaviours() -> Vec<Case> {
     let case = |folder: PathBuf| {
         let expected = serde_json::from_str(&read(&folder, "expected.json")).expect("expected.json is JSON");
         let (tries, unprotected, repeated_texts) = (String::new(), Map::new(), Map::new());
-        let file = CaseFile { tries, unprotected, expected, process: None, capabilities: Vec::new(), repeated_texts };
+        let file = CaseFile {
+            tries,
+            unprotected,
+            expected,
+            process: None,
+            pod: None,
+            gvisor: None,
+            capabilities: Vec::new(),
+            repeated_texts,
+        };
         let examples = Some(read(&folder, "examples.py"));
         Case { name: name_of(&folder), program: read(&folder, "program.py"), examples, file }
     };
@@ -103,13 +116,15 @@ pub fn behaviours() -> Vec<Case> {
 
 /// Settings for one program at a time, with short limits.
 pub fn settings(sandbox: SandboxChoice) -> ExecSettings {
+    // `deploy/tests/gvisor` sets this.
+    let runtime = std::env::var("TEST_RUNTIME").ok().filter(|_| sandbox == SandboxChoice::Docker);
     ExecSettings {
         sandbox_programs: 20_000,
         sandbox,
         // An ordinary user must be able to run it too.
         python: Some("/usr/bin/python3".into()),
         sandbox_image: IMAGE.into(),
-        runtime: None,
+        runtime,
         slots: Some(1),
         // Long enough to reach the memory limit first, even if the machine is slow.
         timeout: 0.5,

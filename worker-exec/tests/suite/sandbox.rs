@@ -25,6 +25,9 @@ use worker_exec::{ExecSettings, settings::SandboxChoice};
 /// The uid of an account without rights, which every Linux system has.
 const NOBODY: u32 = 65534;
 
+/// `deploy/tests/cluster` sets this variable to the folder with the sockets of a pod.
+const POD_SOCKETS: &str = "TEST_POD_SOCKETS";
+
 /// Whether `actual` contains everything in `expected`.
 fn contains(expected: &Value, actual: &Value) -> bool {
     match (expected, actual) {
@@ -110,10 +113,12 @@ async fn run_in_one_sandbox(settings: &ExecSettings, cases: Vec<Case>) -> String
         let examples = examples + &imports;
         let actual = run_record(&executor, record(&case.name, "attack", case.program, examples)).await;
         let id = case.name;
-        let expected = match case.file.process {
-            Some(different) if settings.sandbox == SandboxChoice::Process => different.expected,
-            _ => case.file.expected,
+        let difference = match &settings.sandbox {
+            SandboxChoice::Process => case.file.process,
+            SandboxChoice::Socket(_) if std::env::var_os(POD_SOCKETS).is_some() => case.file.pod,
+            _ => case.file.gvisor.filter(|_| settings.runtime.is_some()),
         };
+        let expected = difference.map_or(case.file.expected, |it| it.expected);
         for difference in differences(&expected, &actual) {
             let _ = writeln!(report, "{id}: {difference}");
         }
@@ -265,6 +270,9 @@ fn docker(arguments: &[&str]) -> String {
 #[test]
 #[ignore = "long: make test-all runs it"]
 fn containers_of_somebody_else() {
+    if let Some(folder) = std::env::var_os(POD_SOCKETS) {
+        return run_cases(SandboxChoice::Socket(folder.into()), |_| true);
+    }
     let settings = settings(SandboxChoice::Docker);
     let runtime = tokio::runtime::Runtime::new().expect("a runtime");
     runtime.block_on(async { start(&settings).await.shutdown().await }); // builds the image

@@ -184,7 +184,8 @@ impl Choice {
 
 /// The thoughts that a message has besides its text.
 fn reasoning_of(message: &Value) -> String {
-    let field = ["reasoning_content", "reasoning"].iter().find_map(|name| message[name].as_str().filter(|it| !it.is_empty()));
+    let field =
+        ["reasoning_content", "reasoning"].iter().find_map(|name| message[name].as_str().filter(|it| !it.is_empty()));
     let parts = message["content"].as_array().into_iter().flatten().map(|part| &part["thinking"]);
     let texts = parts.flat_map(|it| it.as_array().into_iter().flatten().map(|part| &part["text"]).chain([it]));
     field.into_iter().chain(texts.filter_map(Value::as_str)).collect()

@@ -57,7 +57,12 @@ impl Assembler {
 
     /// What the samples look like in files.
     pub fn layout(&self) -> Layout {
-        Layout { format: self.settings.format, chat: self.settings.chat, legacy_columns: self.settings.legacy_columns, has_difficulty: false }
+        Layout {
+            format: self.settings.format,
+            chat: self.settings.chat,
+            legacy_columns: self.settings.legacy_columns,
+            has_difficulty: false,
+        }
     }
 }
 

@@ -29,7 +29,8 @@ pub fn with_counterexample(
     let (examples, own) = (examples_of(sample, executed, assembler)?, sample.examples.len());
     let program = Program::new(&executed.function, &examples, &assembler.settings);
     let coverage = Coverage::new(&program.anatomy, &examples);
-    let candidate = Candidate { executed, program: &program, examples: &examples, coverage, dropped: Default::default() };
+    let candidate =
+        Candidate { executed, program: &program, examples: &examples, coverage, dropped: Default::default() };
     let with_helpers = given_code(&candidate, true);
     let given = if with_helpers.source == sample.given { with_helpers } else { given_code(&candidate, false) };
     let evidence = Evidence::new(&candidate, &given);
@@ -51,10 +52,11 @@ pub fn with_counterexample(
 
     let in_prompt: Vec<&ExecutedExample> = shown.iter().map(|index| &examples[*index]).collect();
     let (function, wording) = (&executed.function, &assembler.wording);
-    let prompt = render::with_last_example(&sample.prompt, function, &program, &in_prompt, wording).unwrap_or_else(|| {
-        let random = &mut Random::new(assembler.seed, &sample.id);
-        render::induction(function, &program, &sample.given, &in_prompt, wording, random).prompt
-    });
+    let prompt =
+        render::with_last_example(&sample.prompt, function, &program, &in_prompt, wording).unwrap_or_else(|| {
+            let random = &mut Random::new(assembler.seed, &sample.id);
+            render::induction(function, &program, &sample.given, &in_prompt, wording, random).prompt
+        });
     if prompt.chars().count() > MAX_PROMPT_CHARS {
         return None;
     }
@@ -65,10 +67,16 @@ pub fn with_counterexample(
     };
     let (mutants, killed, killed_by_shown) = (evidence.mutants.len() as u32, killed_by(&kept), killed_by(&shown));
     let examples: Vec<ExecutedExample> = kept.iter().map(|index| examples[*index].clone()).collect();
-    let candidate = Candidate { coverage: Coverage::new(&program.anatomy, &examples), examples: &examples, ..candidate };
+    let candidate =
+        Candidate { coverage: Coverage::new(&program.anatomy, &examples), examples: &examples, ..candidate };
     Some(Sample {
         prompt,
-        examples: sample.examples.iter().cloned().chain(examples[own..].iter().map(ExecutedExample::to_record)).collect(),
+        examples: sample
+            .examples
+            .iter()
+            .cloned()
+            .chain(examples[own..].iter().map(ExecutedExample::to_record))
+            .collect(),
         shown: shown.iter().filter_map(|index| kept.binary_search(index).ok()).collect(),
         measures: Measures { mutants, killed, killed_by_shown, ..measure(&candidate) },
         ..sample.clone()
@@ -87,6 +95,7 @@ fn examples_of<'a>(
     let is_same = examples.iter().zip(&sample.examples).all(|(now, old)| now.result.ok() == old.output.as_deref());
     let (useful, _) = useful_examples(executed, "", assembler.settings.max_output_chars);
     let is_further = |example: &ExecutedExample| further.iter().any(|it| std::ptr::eq(&*it.input, example.input));
-    examples.extend(useful.into_iter().filter(is_further).map(|it| ExecutedExample { origin: Some(Origin::Search), ..it }));
+    examples
+        .extend(useful.into_iter().filter(is_further).map(|it| ExecutedExample { origin: Some(Origin::Search), ..it }));
     (is_same && executed.stable != Some(false)).then_some(examples)
 }

@@ -66,7 +66,12 @@ pub(super) fn induction(
     Rendered { prompt, completion }
 }
 
-fn allows_positional(function: &Function, signature: &Signature, shown: &[&ExecutedExample], format: &ExampleFormat) -> bool {
+fn allows_positional(
+    function: &Function,
+    signature: &Signature,
+    shown: &[&ExecutedExample],
+    format: &ExampleFormat,
+) -> bool {
     let is_in_order = |example: &&ExecutedExample| {
         let arguments = example.arguments.iter().map(|(name, _)| name);
         arguments.eq(function.parameters.iter().take(example.arguments.len()))
@@ -85,9 +90,12 @@ pub(super) fn with_last_example(
     wording: &Wording,
 ) -> Option<String> {
     let signature = Signature::new(&program.answer, &program.function_name, function);
-    let writer = |positional| ExampleWriter { function_name: &program.function_name, positional, quoting: wording.quoting };
+    let writer =
+        |positional| ExampleWriter { function_name: &program.function_name, positional, quoting: wording.quoting };
     let ways = wording.formats.iter().flat_map(|format| [(format, false), (format, true)]);
-    let texts = ways.map(|(format, positional)| (writer(positional).examples(&shown[..shown.len() - 1], format), format, positional));
+    let texts = ways.map(|(format, positional)| {
+        (writer(positional).examples(&shown[..shown.len() - 1], format), format, positional)
+    });
     let (old, format, positional) =
         texts.filter(|(text, ..)| prompt.contains(text)).min_by_key(|(text, ..)| std::cmp::Reverse(text.len()))?;
     (suits(format, shown) && (!positional || allows_positional(function, &signature, shown, format)))
@@ -187,8 +195,9 @@ fn one_line(error: &str) -> String {
 
 fn suits(format: &ExampleFormat, shown: &[&ExecutedExample]) -> bool {
     let is_literal = |it: &&ExecutedExample| it.has_literal_arguments && (it.has_literal_output || !it.returns());
-    let has_backtick =
-        |it: &&ExecutedExample| it.arguments.iter().any(|(_, source)| source.contains('`')) || it.outcome_key.contains('`');
+    let has_backtick = |it: &&ExecutedExample| {
+        it.arguments.iter().any(|(_, source)| source.contains('`')) || it.outcome_key.contains('`')
+    };
     !(format.asserts && !shown.iter().all(is_literal)
         || format.returns.contains('`') && shown.iter().any(has_backtick)
         // An interactive Python session prints nothing for None.

@@ -86,8 +86,7 @@ fn chat_samples_contain_messages() {
     for (format, _) in FORMATS {
         let out = tempfile::tempdir().expect("a folder");
         let data = out.path().join("data");
-        let mut part =
-            PartWriter::new(&data, 0, Layout { format, chat: true, ..Layout::default() }).expect("a folder");
+        let mut part = PartWriter::new(&data, 0, Layout { format, chat: true, ..Layout::default() }).expect("a folder");
         part.add(sample(1)).and_then(|()| part.finish()).expect("a part");
         let prompt = sample(1).prompt.trim_end().to_owned();
         if format == Format::Jsonl {

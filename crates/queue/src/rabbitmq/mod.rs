@@ -39,7 +39,6 @@ use runtime::{error::Failure, log_throttle::LogThrottle};
 use tokio::sync::Mutex;
 use tokio_util::sync::CancellationToken;
 
-pub use self::{inspect::Depth, parts::AllParts, settings::BrokerSettings};
 use self::{
     connection::{BrokerConnection, with_timeout, without_passwords},
     consumer::RabbitConsumer,
@@ -47,6 +46,7 @@ use self::{
     publisher::Publisher,
     topology::Topology,
 };
+pub use self::{inspect::Depth, parts::AllParts, settings::BrokerSettings};
 use super::{Queue, QueueError, QueueName, RETRY_PAUSE};
 
 /// How long to wait for a lock that another connection holds. The broker needs a moment to notice that a process was
@@ -92,12 +92,20 @@ impl Role {
 impl RabbitQueue {
     /// Connects to the broker and declares the run's queues. Waits up to `startup_wait` seconds for the broker.
     pub async fn connect(settings: &BrokerSettings, role: &str) -> Result<Self, Failure> {
-        Self::connect_with(settings, role, Topology::new(&settings.part_name()?), None, BrokerMetrics::unregistered()?).await
+        Self::connect_with(settings, role, Topology::new(&settings.part_name()?), None, BrokerMetrics::unregistered()?)
+            .await
     }
 
     /// Like [`Self::connect`], but fails with [`Failure::Usage`] if another process has the same role.
     pub async fn connect_with_lock(settings: &BrokerSettings, role: Role) -> Result<Self, Failure> {
-        Self::connect_with(settings, role.as_str(), Topology::new(&settings.part_name()?), Some(role), BrokerMetrics::unregistered()?).await
+        Self::connect_with(
+            settings,
+            role.as_str(),
+            Topology::new(&settings.part_name()?),
+            Some(role),
+            BrokerMetrics::unregistered()?,
+        )
+        .await
     }
 
     /// Like [`Self::connect`], but fails if the run does not exist, instead of creating it.

@@ -14,10 +14,11 @@ class Budget:
     """The limits of the search, from `inputs::search::BUDGET`."""
 
     max_steps: int
-    max_candidate_steps: int
+    call_steps: int
+    definition_steps: int
     step_factor: int
     spare_steps: int
-    max_calls: int
+    max_idle_steps: int
     max_finds: int
     max_result_chars: int
     wanted_values: int
@@ -37,6 +38,7 @@ class MutantJob:
     first_candidate: int
     wanted_kills: list[int]
     seen: list[tuple[str, str]]
+    max_steps: int
     steps_left: int
     skipped_mutants: list[int]
     budget: Budget

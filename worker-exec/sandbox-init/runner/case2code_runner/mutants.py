@@ -8,20 +8,21 @@ from __future__ import annotations
 from itertools import compress
 
 from .errors import is_raised_explicitly
-from .frames import number, send
+from .frames import flush, number, send
 from .job import Job, MutantJob
 from .program import execute, new_module
 from .protocol import MUTANT
-from .values import class_name_of, comparable
+from .values import SCALARS, class_name_of, comparable
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
-    from collections.abc import Callable, Iterator
+    from collections.abc import Callable, Iterable, Iterator
     from typing import Any
 
     Builder = Callable[[dict[str, Any]], dict[str, Any]]  # builds an input anew, from the names of a program
 
 ORIGINAL = -1  # stands for the unchanged function where the index of a mutant is expected
+STEPS_PER_FRAME = 2000  # Each frame restarts the clock of the time limit.
 FAILED, TOO_SLOW = "<failed>", "<too slow>"
 
 steps_left: Callable[[Iterator[int]], int] = vars(type(iter(range(1))))["__length_hint__"]
@@ -39,7 +40,7 @@ class Mutants:
 
     def __init__(self, job: Job, plan: MutantJob) -> None:
         self.job, self.plan, self.has_state = job, plan, plan.has_state
-        self.steps = self.calls = 0
+        self.steps = self.next_frame = 0
         reached.clear()
         self.shared = self.define(NoMutant())
         # The mutants of tables and default values need a module of their own. All others share one.
@@ -50,29 +51,41 @@ class Mutants:
         steps = iter(range(1, self.plan.budget.max_steps))
         names = new_module("program", {"_mutant_": mutant, "_compress_": compress, "_steps_": steps})
         execute("<mutants>", self.plan.program, names)
-        self.steps += self.plan.budget.max_steps - steps_left(steps)
+        self.steps += self.plan.budget.max_steps - steps_left(steps) + self.plan.budget.definition_steps
         return names
 
-    def call(self, mutant: int, build: Builder, max_steps: int, is_traced: bool = False) -> str:
-        """Returns a text that is equal for equal results. Of an exception only the class counts, as in rewards."""
+    def module_of(self, mutant: int) -> dict[str, Any]:
+        if self.has_state:
+            return self.define(mutant)
+        if mutant in self.in_definition:
+            return self.modules.get(mutant) or self.modules.setdefault(mutant, self.define(mutant))
+        return self.shared
+
+    def announce(self, kind: bytes, index: int) -> None:
+        """Says which input or mutant is next. A careful run says it each time, and skips what ends its process."""
+        send(kind, number(index))
+        flush()
+        self.next_frame = 0 if self.job.is_unbuffered else self.steps + STEPS_PER_FRAME
+
+    def call(self, build: Builder, max_steps: int, is_traced: bool = False) -> str:
+        """Calls the unchanged function. Returns a text that is equal for equal results."""
         steps = iter(range(1, max_steps))
         try:
-            if self.has_state:
-                names = self.define(mutant)
-            elif mutant in self.in_definition:
-                names = self.modules.get(mutant) or self.modules.setdefault(mutant, self.define(mutant))
-            else:
-                names = self.shared
-            names["_mutant_"], names["_steps_"] = NoMutant() if is_traced else mutant, steps
+            names = self.module_of(ORIGINAL)
+            names["_mutant_"], names["_steps_"] = NoMutant() if is_traced else ORIGINAL, steps
             value = names[self.job.function_name](**build(names))
             result = comparable(value) if steps_left(steps) else TOO_SLOW
         except BaseException as error:
-            result = "!" + class_name_of(error) if is_raised_explicitly(error) else FAILED
+            result = describe_error(error)
         left = steps_left(steps)
         self.last_steps = max_steps - left
-        self.steps += self.last_steps + len(result) // 16
-        self.calls += 1
+        self.steps += self.last_steps + self.plan.budget.call_steps + len(result) // 16
         return result if left else TOO_SLOW
+
+
+def describe_error(error: BaseException) -> str:
+    """Only the class of an exception counts, as in rewards."""
+    return "!" + class_name_of(error) if is_raised_explicitly(error) else FAILED
 
 
 class Trial:
@@ -81,7 +94,7 @@ class Trial:
     def __init__(self, mutants: Mutants, build: Builder, max_steps: int) -> None:
         self.mutants, self.build, budget = mutants, build, mutants.plan.budget
         reached.clear()
-        self.result = mutants.call(ORIGINAL, build, max_steps, True)
+        self.result = mutants.call(build, max_steps, True)
         if " at 0x" in self.result or "<inexact " in self.result:  # no sample shows these
             self.result = FAILED
         self.is_valid = self.result != FAILED and self.result != TOO_SLOW
@@ -89,16 +102,33 @@ class Trial:
         self.path = str(hash(frozenset(reached)))
         self.reached = (reached | mutants.in_definition).difference(mutants.plan.skipped_mutants)
 
-    def kills(self, mutant: int) -> bool:
-        if self.mutants.job.is_unbuffered:
-            send(MUTANT, number(mutant))  # If this one ends the process, the worker skips it next time.
-        return self.mutants.call(mutant, self.build, self.max_steps) != self.result
+    def each_kills(self, candidates: Iterable[int]) -> Iterator[bool]:
+        """Whether each of these mutants has another result. Most of a search's time goes into this loop."""
+        mutants, build, wanted, name = self.mutants, self.build, self.result, self.mutants.job.function_name
+        allowed, shared, in_definition = range(1, self.max_steps), mutants.shared, mutants.in_definition
+        max_cost = self.max_steps + mutants.plan.budget.call_steps + len(wanted) // 16
+        for mutant in candidates:
+            if mutants.steps >= mutants.next_frame:
+                mutants.announce(MUTANT, mutant)
+            steps = iter(allowed)
+            try:
+                names = mutants.module_of(mutant) if mutants.has_state or mutant in in_definition else shared
+                names["_mutant_"] = mutant
+                names["_steps_"] = steps
+                value = names[name](**build(names))
+                differs = not steps_left(steps) or (repr if type(value) in SCALARS else comparable)(value) != wanted
+            except BaseException as error:
+                differs = wanted[:1] != "!" or describe_error(error) != wanted
+            left = steps_left(steps)
+            mutants.steps += max_cost - left
+            yield differs or not left
 
     def killed(self) -> list[int] | None:
         """All mutants with another result. None if the function's own result changes from call to call."""
+        candidates = sorted(self.reached)
         while True:
-            killed = [*filter(self.kills, sorted(self.reached))]
-            if self.mutants.call(ORIGINAL, self.build, self.max_steps) == self.result:
+            killed = [*compress(candidates, self.each_kills(candidates))]
+            if self.mutants.call(self.build, self.max_steps) == self.result:
                 return killed
             if self.mutants.has_state:
                 return None

@@ -27,8 +27,6 @@ if TYPE_CHECKING:
 
     from .mutants import Builder
 
-CALLS_PER_FRAME = 400  # Each frame restarts the clock of the time limit.
-
 
 def builder(candidate: bytes) -> Builder:
     if candidate[:1] == b"{":  # a marshalled dict; all others are its source
@@ -49,6 +47,7 @@ class Wanted:
         self.kills = {mutant: count for mutant, count in enumerate(plan.wanted_kills) if count}
         self.results: dict[str, int] = {}
         self.paths: dict[str, int] = {}
+        self.idle_steps: dict[str, int] = {}  # what the mutants have taken on each path since the last kill there
         for result, path in plan.seen:
             self.add(result, path, [])
 
@@ -66,25 +65,32 @@ class Wanted:
         else:
             is_rare = not count and len(self.results) < budget.wanted_values
         is_rare = is_rare or self.paths.get(trial.path, 0) < 2 and len(self.paths) < budget.max_paths
-        return is_rare or any(map(trial.kills, sorted(trial.reached.intersection(self.kills))))
+        return is_rare or self.has_kill(trial)
+
+    def has_kill(self, trial: Trial) -> bool:
+        """Gives up on a path whose mutants seem unable to differ, so that the budget goes to other paths."""
+        idle_steps, before = self.idle_steps.get(trial.path, 0), trial.mutants.steps
+        if idle_steps > self.budget.max_idle_steps:
+            return False
+        has_kill = any(trial.each_kills(sorted(trial.reached.intersection(self.kills))))
+        self.idle_steps[trial.path] = 0 if has_kill else idle_steps + trial.mutants.steps - before
+        return has_kill
 
 
 def observe(job: Job, plan: MutantJob, mutants: Mutants) -> Iterator[tuple[int, Trial, list[int] | None]]:
     """Yields the inputs to report: the index of each, its trial, and the mutants that it kills unless it has failed."""
-    budget, wanted, finished_groups, finds, next_frame = plan.budget, Wanted(plan), set(), 0, 0
+    budget, wanted, finished_groups, finds = plan.budget, Wanted(plan), set(), 0
     count = len(plan.candidates or build_examples(job, dict(mutants.shared)))
     for index in range(plan.first_candidate, count):
-        if mutants.steps > plan.steps_left or mutants.calls > budget.max_calls or finds == budget.max_finds:
+        if mutants.steps > plan.steps_left or finds == budget.max_finds:
             return
         source, group, required = plan.candidates[index] if plan.candidates else (b"", 0, [])
         if group in finished_groups:
             continue
-        if job.is_unbuffered or mutants.calls >= next_frame:
-            send(CANDIDATE, number(index))
-            flush()
-            next_frame = mutants.calls + CALLS_PER_FRAME
+        if mutants.steps >= mutants.next_frame:
+            mutants.announce(CANDIDATE, index)
         build = builder(source) if source else example_builder(job, index)
-        trial = Trial(mutants, build, budget.max_steps if plan.goal == MEASURE else budget.max_candidate_steps)
+        trial = Trial(mutants, build, plan.max_steps)
         if plan.goal == MEASURE:
             if trial.result != TOO_SLOW:
                 yield index, trial, trial.killed() if trial.is_valid else None
@@ -95,7 +101,7 @@ def observe(job: Job, plan: MutantJob, mutants: Mutants) -> Iterator[tuple[int, 
                 wanted.add(trial.result, trial.path, killed)
                 finds += 1
                 yield index, trial, killed
-        elif trial.reached.issuperset(required) and all(map(trial.kills, required)):
+        elif trial.reached.issuperset(required) and all(trial.each_kills(required)):
             finished_groups.add(group)
             yield index, trial, trial.killed()
 

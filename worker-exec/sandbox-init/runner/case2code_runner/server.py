@@ -66,7 +66,8 @@ def warm_up() -> None:
         "first_candidate": 0,
         "wanted_kills": [1, 1],
         "seen": [],
-        "steps_left": 100,
+        "max_steps": 100,
+        "steps_left": 1000,
         "skipped_mutants": [],
         "budget": dict.fromkeys(Budget.__annotations__, 100),  # more than this program needs
     }

@@ -11,7 +11,7 @@ import case2code_runner
 from case2code_runner import guard, job, mutants, protocol, search, values
 
 
-def observe(goal, wanted_kills, steps_left=1000):
+def observe(goal, wanted_kills, steps_left=1000, max_idle_steps=100):
     plan = {
         "program": "def f(x):\n    return x < 3 if _mutant_ == 0 else x >= 3 if _mutant_ == 1 else x > 3\n",
         "has_state": False,
@@ -20,14 +20,16 @@ def observe(goal, wanted_kills, steps_left=1000):
         "first_candidate": 0,
         "wanted_kills": wanted_kills,
         "seen": [],
+        "max_steps": 100,
         "steps_left": steps_left,
         "skipped_mutants": [],
-        "budget": dict.fromkeys(job.Budget.__annotations__, 100) | {"wanted_per_kind": 0, "max_paths": 0},
+        "budget": dict.fromkeys(job.Budget.__annotations__, 100)
+        | dict(wanted_per_kind=0, max_paths=0, call_steps=0, definition_steps=0, max_idle_steps=max_idle_steps),
     }
     fields = dict(function_name="f", program="", examples="examples = [dict(x=1), dict(x=5)]", is_unbuffered=False)
     work = job.Job(dict(fields, run=protocol.ONLY_RUN, mutants=plan))
     found = search.observe(work, work.mutants, mutants.Mutants(work, work.mutants))
-    with mock.patch.object(search, "send"), mock.patch.object(search, "flush"):
+    with mock.patch.object(mutants, "send"), mock.patch.object(mutants, "flush"):
         return [(index, killed) for index, _, killed in found]
 
 
@@ -57,3 +59,4 @@ class Modules(unittest.TestCase):
 
     def test_limits_come_with_the_job(self):
         self.assertEqual(observe(protocol.MEASURE, [0, 0], steps_left=2), [(0, [0])])
+        self.assertEqual(observe(protocol.EXPLORE, [0, 1], max_idle_steps=0), [])
