@@ -425,7 +425,7 @@ fn a_file_that_changes_during_a_run_is_an_error() -> TestResult {
 
     // The same applies to a file that changes while it is being read.
     let path = folder.path().join("rows.jsonl");
-    fs::write(&path, "{\"content\": \"\"}\n".repeat(1_000_000))?;
+    fs::write(&path, "{\"content\": \"\"}\n".repeat(10_000))?;
     let mut items = Collector::new(std::slice::from_ref(&path), &settings)?;
     assert!(items.next().is_some_and(|item| item.is_ok()));
     fs::OpenOptions::new().append(true).open(&path)?.write_all(b"{}\n")?;

@@ -29,13 +29,15 @@ impl Dialect {
     pub fn of(start: &[u8], options: &Options) -> Option<Self> {
         let is_json_lines =
             start.split(|byte| *byte == b'\n').take(MAX_TITLE_ROWS).any(|line| line.starts_with(b"{\""));
+        // A single line of any text would pass for a header, and the file for an empty table.
+        let has_rows = start.trim_ascii().iter().any(|byte| b"\r\n".contains(byte));
         let mut headers = Vec::new();
         for separator in SEPARATORS {
             let mut records = Records::new(start, separator, u64::MAX);
             for title_rows in 0..MAX_TITLE_ROWS {
                 let Ok(Some(record)) = records.next() else { break };
                 let wanted = record.names().iter().filter(|name| is_wanted(name, &options.columns)).count();
-                if wanted > 0 || title_rows == 0 && !is_json_lines {
+                if wanted > 0 || title_rows == 0 && !is_json_lines && has_rows {
                     // The earliest row with a wanted column wins, and then the separator that finds the most.
                     let rank = (wanted > 0, MAX_TITLE_ROWS - title_rows, wanted, record.fields.len());
                     headers.push((rank, Self { separator, title_rows }));
