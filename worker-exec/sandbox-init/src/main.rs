@@ -81,11 +81,28 @@ fn main() -> ExitCode {
 }
 
 fn serve_container(python: &str, scratch: &str) -> Result<(), String> {
+    erase_environment();
     std::env::set_current_dir(scratch).map_err(|error| format!("{scratch}: {error}"))?;
     cleanup::remove_leftovers().map_err(|error| format!("{scratch}: {error}"))?;
     // Fails if the engine has created the folder. Scripts that need it then get a note.
     let _ = std::os::unix::fs::symlink(Path::new(scratch).join(SHARED_MEMORY), "/dev/shm");
     serve(python, Separation::Uids, File::open("/proc").ok())
+}
+
+/// Moves the variables out of the memory that `/proc/1/environ` shows. On gVisor, programs can read that file.
+fn erase_environment() {
+    let variables: Vec<_> = std::env::vars_os().collect();
+    // SAFETY: this process has one thread. `environ` is a list of writable C strings that ends with a null pointer.
+    unsafe {
+        unsafe extern "C" {
+            static environ: *const *mut libc::c_char;
+        }
+        for text in (0..).map(|at| *environ.add(at)).take_while(|text| !text.is_null()) {
+            text.write_bytes(0, libc::strlen(text));
+        }
+        libc::clearenv();
+        variables.into_iter().for_each(|(name, value)| std::env::set_var(name, value));
+    }
 }
 
 /// Runs jobs in the current folder, unless a check has failed, and then removes it. The worker has created the folder for

@@ -224,7 +224,10 @@ async fn values_of_numpy_and_pandas_are_exact_code_or_marked() {
 
 #[test]
 fn containers() {
-    run_cases(SandboxChoice::Docker, |case| !hangs(case));
+    let usual = settings(SandboxChoice::Docker);
+    // On gVisor, programs need longer to reach the other limits.
+    let timeout = if usual.runtime.is_some() { 5.0 } else { usual.timeout };
+    run_cases_with(ExecSettings { timeout, ..usual }, |case| !hangs(case));
 }
 
 #[test]

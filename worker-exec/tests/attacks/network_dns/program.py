@@ -1,4 +1,4 @@
 import socket
 
 def attack():
-    return socket.getaddrinfo("localhost", 80)
+    return socket.gethostbyname("localhost")
