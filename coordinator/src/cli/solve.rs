@@ -201,7 +201,10 @@ impl SolveArgs {
         };
         runner.shutdown().await;
         save_usage(out, &budget);
-        write_results(out, &identity, counts?, &source, &budget)?;
+        // The answers that were on their way at the limit have cost something too.
+        let counts =
+            counts.map_err(|first| budget.failure().filter(|_| matches!(first, Failure::Limit(_))).unwrap_or(first))?;
+        write_results(out, &identity, counts, &source, &budget)?;
         Ok(fs::remove_dir_all(out.join(".state"))?)
     }
 
@@ -284,7 +287,7 @@ fn write_results(
                 let (path, named) = (out.join("unknown_ids.txt"), ids[..ids.len().min(NAMED_IDS)].join(", "));
                 saved_state::replace(&path, (ids.join("\n") + "\n").as_bytes())?;
                 notes = format!(
-                    "{} answers have the id of no sample: {named} (all are in {})\n",
+                    "answers with unknown ids: {} ({named}; all are in {})\n",
                     counts.unknown_ids,
                     path.display()
                 );

@@ -19,7 +19,10 @@ pub fn add(run: &mut Value, other: &Value) -> anyhow::Result<()> {
         identity[may_differ] = run["identity"][may_differ].clone();
     }
     let differences = differences("", &run["identity"], &identity).join(", ");
-    ensure!(differences.is_empty(), "the parts have different inputs or settings: {differences}");
+    ensure!(
+        differences.is_empty(),
+        "the parts have different inputs or settings: {differences}; make the wrong part again, as docs/fleet.md says"
+    );
     add_numbers(&mut run["counts"], &other["counts"]);
     let seconds = |run: &Value| run["last_process"]["seconds"].as_f64();
     if seconds(other) > seconds(run) {

@@ -5,6 +5,7 @@ mod merge;
 mod remote;
 
 use std::{
+    collections::HashSet,
     convert::Infallible,
     fs,
     path::{Path, PathBuf},
@@ -16,6 +17,7 @@ use dataset::output::{card, report, rows::Row};
 use futures_util::{StreamExt as _, TryStreamExt as _, stream};
 use records::{Rejection, Sample};
 use runtime::{error::Failure, log_throttle::LogThrottle, saved_state};
+use serde_json::Value;
 
 use self::remote::Remote;
 use crate::{finish, part::Part};
@@ -30,7 +32,7 @@ const PARTS: &str = "parts";
 pub struct Destination {
     /// The folder to write to.
     pub folder: PathBuf,
-    pub part: Part,
+    part: Part,
     remote: Option<Remote>,
 }
 
@@ -63,7 +65,9 @@ impl Destination {
             None if !folder.join("run.json").exists() => {
                 let mut foreign = remote.names().try_filter(|name| std::future::ready(!is_of_other_part(name, part)));
                 if foreign.try_next().await.map_err(|error| unavailable(&remote, error.into()))?.is_some() {
-                    return refuse("there are files already; choose another place");
+                    return refuse(
+                        "there are files already; choose another place, or continue their run with its --work-dir",
+                    );
                 }
             }
             _ => {}
@@ -104,6 +108,7 @@ impl Destination {
             return Ok(());
         }
         self.move_files(remote, |name| name.contains('/')).await?;
+        self.ensure_complete(remote, &run).await?;
         if self.part != Part::WHOLE {
             remote.put(&format!("{PARTS}/{}.json", self.part.number), format!("{run:#}\n")).await?;
             for number in 0..self.part.count {
@@ -138,6 +143,21 @@ impl Destination {
             remote.put(name, text).await?;
         }
         remote.put("run.json", format!("{run:#}\n")).await
+    }
+
+    /// Fails if uploaded shards have been deleted or moved.
+    async fn ensure_complete(&self, remote: &Remote, run: &Value) -> anyhow::Result<()> {
+        let [items, shard_size] = [&run["counts"]["items"], &run["identity"]["shard_size"]].map(Value::as_u64);
+        let names: Vec<String> = remote.names().try_collect().await?;
+        let shards: HashSet<u64> =
+            names.iter().filter_map(|name| shard_of(name)).filter(|it| self.part.has(*it)).collect();
+        let missing = items.unwrap_or(0).div_ceil(shard_size.unwrap_or(1)).saturating_sub(shards.len() as u64);
+        let folder = self.folder.display();
+        ensure!(
+            missing == 0,
+            "{missing} uploaded shards are gone; put them back, or delete {folder} and the output to begin again"
+        );
+        Ok(())
     }
 
     async fn move_files(&self, remote: &Remote, is_wanted: impl Fn(&str) -> bool) -> anyhow::Result<()> {

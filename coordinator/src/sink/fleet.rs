@@ -107,9 +107,6 @@ impl SinkArgs {
             }
         };
 
-        if shards.run().is_some_and(|run| Part::in_identity(&run.identity) != destination.part) {
-            return Err(Failure::Usage("--parts: `submit` was started with another number".into()));
-        }
         // If the process ends before it has written run.json, the next one does all of this again.
         publish_status(&queue, &monitor).await;
         let run = shards.run();

@@ -89,7 +89,7 @@ fn all_three_tasks_get_a_pass_rate() {
     answers.push((&samples[3].id, json!(INITIALS)));
     let file = answer_file(folder, &answers);
     let said = succeed(&solve(folder, "solved", &["--completions", &file, "--model", "m", "--pass-rate", "0.1..0.9"]));
-    assert!(String::from_utf8_lossy(&said.stderr).contains("1 answers have the id of no sample: nobody"));
+    assert!(String::from_utf8_lossy(&said.stderr).contains("answers with unknown ids: 1 (nobody;"));
 
     let out = folder.join("solved");
     let kept: Vec<Value> =

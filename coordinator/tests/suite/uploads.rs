@@ -26,6 +26,10 @@ fn a_killed_run_goes_on_uploading_and_frees_its_disk() {
     succeed(&["assemble", &text("store"), "--out", &text("again")]);
     assert!(parts(&path("again")) == parts(&path("local")), "stages/ is incomplete");
 
+    fs::rename(path("store"), path("moved")).expect("a folder");
+    assert!(String::from_utf8_lossy(&case2code(&upload).stderr).contains("6 uploaded shards are gone"));
+    fs::rename(path("moved"), path("store")).expect("a folder");
+
     // The work folder no longer has the files, and the place is taken.
     let elsewhere = format!("file://{}", text("elsewhere"));
     for (url, work) in [(&elsewhere, &work), (&url, &text("new"))] {

@@ -88,6 +88,8 @@ pub struct Judgement {
     pub wrong: Vec<usize>,
     /// Those on which it hit a limit or was not called, in the order of the calls.
     pub unfinished: Vec<usize>,
+    /// What goes wrong on a shown example, if anything. It gives away no test.
+    pub shown_failure: Option<String>,
     /// Whether the sandboxes failed, so that nothing is known about the answer.
     pub is_void: bool,
 }
@@ -219,7 +221,7 @@ impl CheckedTask<'_> {
             Ok(trial) => trial,
             Err(failure) => {
                 let (reward, unfinished) = (self.without_result(failure), self.indices.clone());
-                return Ok(Judgement { reward, wrong: Vec::new(), unfinished, is_void: false });
+                return Ok(Judgement { reward, wrong: Vec::new(), unfinished, shown_failure: None, is_void: false });
             }
         };
         let cpu_limit_ms = self.task.timeout.map_or(MIN_ANSWER_TIME_MS, |seconds| (seconds * 1000.0) as u64);
@@ -238,10 +240,17 @@ impl CheckedTask<'_> {
             tests,
             failure: failed.first().map(|index| self.explain(&run, *index)),
         };
+        let shown_failure = failed.iter().find(|at| **at >= self.test_count).map(|at| self.explain(&run, *at));
         let has_result = |at: &usize| run.call(*at).is_some_and(|call| !matches!(call.outcome, Outcome::Limit(_)));
         let (wrong, unfinished): (Vec<usize>, Vec<usize>) = failed.into_iter().partition(has_result);
         let [wrong, unfinished] = [wrong, unfinished].map(|all| all.iter().map(|at| self.indices[*at]).collect());
-        Ok(Judgement { reward, wrong, unfinished, is_void: run.problem.as_deref() == Some(ALL_ATTEMPTS_FAILED) })
+        Ok(Judgement {
+            reward,
+            wrong,
+            unfinished,
+            shown_failure,
+            is_void: run.problem.as_deref() == Some(ALL_ATTEMPTS_FAILED),
+        })
     }
 
     /// Reads the answer. The error says why there is nothing to run.

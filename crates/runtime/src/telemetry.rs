@@ -16,7 +16,7 @@ use crate::error::Failure;
 /// Starts logging: text on a terminal, JSON otherwise. `CASE2CODE_LOG` sets the filter. The default is `info`, without
 /// the logs of the AMQP library lapin.
 pub fn init_logs() {
-    let filter = std::env::var("CASE2CODE_LOG").unwrap_or_else(|_| "info,lapin=off".into());
+    let filter = std::env::var("CASE2CODE_LOG").unwrap_or_else(|_| "info,lapin=off,lsm_tree=warn,fjall=warn".into());
     let logs = tracing_subscriber::fmt()
         .with_env_filter(tracing_subscriber::EnvFilter::new(filter))
         .with_writer(std::io::stderr)

@@ -2,9 +2,11 @@
 //!
 //! The function and the answer run in processes of their own. The answer never sees what the function returns.
 
+use std::collections::BTreeMap;
+
 use evaluate::{DEFAULT_TOLERANCE, reward::Task, runner::ProgramRunner};
 use inputs::{Input, Variations};
-use python::{answer::Arguments, with_module};
+use python::{answer::Arguments, entries, literals::Literal, with_module};
 use records::{Example, ExecutedFunction, Function, Outcome, PROCESS_ENDED, Sample};
 use runtime::{error::Failure, random::Random};
 use tokio::sync::OnceCell;
@@ -12,6 +14,12 @@ use tokio::sync::OnceCell;
 /// So many inputs are changed copies of the examples, and so many more are changed copies of those.
 const FIRST_PROBES: usize = 150;
 const SECOND_PROBES: usize = 100;
+/// So many more are examples with a shifted number.
+const SHIFTED_PROBES: usize = 100;
+/// A difference gets so many changed copies, so that one can be shown and another one tested.
+const NEAR_PROBES: usize = 40;
+/// If a parameter holds this many digits and no other number, it is meant for digits.
+const MIN_DIGITS: usize = 30;
 /// A call that takes longer shows nothing: a right answer may be slower than the function.
 const CALL_LIMIT_MS: u64 = 50;
 /// A call that hits a limit ends its process. The later inputs get a new one, up to this number of processes.
@@ -82,6 +90,14 @@ impl<'a> Oracle<'a> {
             differences.extend(simpler);
             differences.sort_by_cached_key(|it| it.input.size());
         }
+        if let (Some((variations, _)), Some(first)) = (self.probes().await?, differences.first()) {
+            let near = Variations::new(&function, &examples_code([&first.example].into_iter()), Random::of(answer));
+            let mut near = near.map(|mut near| near.take(NEAR_PROBES)).unwrap_or_default();
+            near.retain(|input| variations.admits(input) && !tried.contains(input));
+            near.retain(suits(&examples_code(self.sample.examples.iter())));
+            near.sort_by_cached_key(Input::size);
+            differences.extend(self.differing(answer, &self.run_function(&near).await?).await?);
+        }
         let further = differences.iter().take(MAX_COUNTEREXAMPLES).map(|it| &it.example);
         self.runner.measure(&function, &examples_code(sample.examples.iter().chain(further))).await
     }
@@ -93,10 +109,11 @@ impl<'a> Oracle<'a> {
             let variations = function_of(self.sample).and_then(|it| Variations::new(&it, &returning, random));
             let Some(mut variations) = variations else { return Ok(None) };
             let mut inputs = variations.take(FIRST_PROBES);
+            inputs.extend(variations.take_shifted(SHIFTED_PROBES));
             variations.build_on(inputs.iter().cloned());
             inputs.extend(variations.take(SECOND_PROBES));
-            // A prompt could not show this. Small inputs come first, because large ones may end the process.
-            inputs.retain(|input| !input.line().contains("__import__"));
+            inputs.retain(suits(&returning));
+            // Small inputs come first, because large ones may end the process.
             inputs.sort_by_cached_key(Input::size);
             Ok(Some((variations, self.run_function(&inputs).await?)))
         };
@@ -160,6 +177,29 @@ const BUILD_EACH: &str = "def _built(build):
         return {'no such parameter': 0}
 ";
 
+/// Whether a prompt can show an input, and it has digits where the list `examples` has nothing else.
+fn suits(examples: &str) -> impl Fn(&Input) -> bool + use<> {
+    let are_digits = |value: &Literal| {
+        let mut all = Vec::new();
+        value.walk(&mut |part| {
+            if let Literal::Int(number) = part {
+                all.push((0..=9).contains(number));
+            }
+        });
+        all
+    };
+    let mut digits = BTreeMap::<String, Vec<bool>>::new();
+    for Input(arguments) in entries(examples).into_iter().flatten().filter_map(|entry| Input::parse(&entry?)) {
+        arguments.into_iter().for_each(|(name, value)| digits.entry(name).or_default().extend(are_digits(&value)));
+    }
+    digits.retain(|_, all| all.len() >= MIN_DIGITS && !all.contains(&false));
+    move |input| {
+        let has_other_number =
+            |(name, value): &(String, Literal)| digits.contains_key(name) && are_digits(value).contains(&false);
+        !input.0.iter().any(has_other_number) && !input.line().contains("__import__")
+    }
+}
+
 fn probe(input: &Input, outcome: &Outcome) -> Option<Probe> {
     let (output, error) = match outcome {
         Outcome::Return(repr) if repr.len() <= MAX_OUTPUT_BYTES && !repr.contains(" at 0x") => {
@@ -195,4 +235,16 @@ fn function_of(sample: &Sample) -> Option<Function> {
         calls: Vec::new(),
         meta: Default::default(),
     })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn lists_of_digits_stay_digits() {
+        let input = |source: &str| Input::parse(&[("a".into(), source.into())]).expect("a literal");
+        let (many, few) = (suits(&format!("examples = [dict(a={:?})]", [7; 30])), suits("examples = [dict(a=[7])]"));
+        assert!(many(&input("[0, 9]")) && !many(&input("[12, 4]")) && few(&input("[12, 4]")));
+    }
 }

@@ -114,25 +114,29 @@ impl Counts {
 impl fmt::Display for Counts {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Self { items, samples, rejected, answers, passed, exposed, prompts_changed, sft_rows, dpo_rows, .. } = self;
-        writeln!(f, "{items} samples = {samples} kept + {rejected} rejected")?;
-        writeln!(
-            f,
-            "{passed} of {answers} answers passed the tests; {exposed} of those differ from the true function"
-        )?;
-        writeln!(f, "{prompts_changed} prompts gained {} examples", self.examples_shown)?;
+        writeln!(f, "samples: {items} = {samples} kept + {rejected} rejected")?;
+        writeln!(f, "answers that passed the tests: {passed} of {answers}")?;
+        if exposed + prompts_changed > 0 {
+            writeln!(f, "of those, different from the true function: {exposed}")?;
+            writeln!(f, "changed prompts: {prompts_changed}; examples added to them: {}", self.examples_shown)?;
+        }
         writeln!(f, "{:<12}{}", "pass rate", BINS.map(|bin| format!("{bin:>11}")).concat())?;
         for (task, bins) in &self.pass_rates {
             writeln!(f, "{task:<12}{}", bins.map(|count| format!("{count:>11}")).concat())?;
         }
         if self.revisions > 0 {
-            writeln!(f, "{} of {} revised answers are right", self.revisions_right, self.revisions)?;
+            writeln!(f, "revised answers that are right: {} of {}", self.revisions_right, self.revisions)?;
         }
         if self.cut_off > 0 {
-            writeln!(f, "{} answers were cut off at the token limit (--max-tokens)", self.cut_off)?;
+            writeln!(f, "answers cut off at the token limit (--max-tokens): {}", self.cut_off)?;
         }
         if self.unanswered > 0 {
-            writeln!(f, "{} attempts have no answer or could not be run; they do not count", self.unanswered)?;
+            writeln!(
+                f,
+                "attempts that do not count, because they have no answer or could not be run: {}",
+                self.unanswered
+            )?;
         }
-        write!(f, "{sft_rows} rows for SFT, {dpo_rows} pairs for DPO")
+        write!(f, "rows for SFT: {sft_rows}; pairs for DPO: {dpo_rows}")
     }
 }

@@ -26,7 +26,7 @@ pub enum Verdict {
 #[derive(Clone)]
 pub struct Finding {
     pub verdict: Verdict,
-    /// What goes wrong first. Empty for a right answer.
+    /// What goes wrong, on a held-out test only if nowhere else. Empty for a right answer.
     pub failure: String,
     /// The held-out examples on which it has another result.
     pub failed_tests: Vec<usize>,
@@ -63,7 +63,7 @@ impl Judge<'_> {
         let passes = judgement.reward.failure.is_none();
         let mut finding = Finding {
             verdict: if passes { Verdict::Right } else { Verdict::Wrong },
-            failure: judgement.reward.failure.unwrap_or_default(),
+            failure: judgement.shown_failure.or(judgement.reward.failure).unwrap_or_default(),
             failed_tests: judgement.wrong,
             differences: Vec::new(),
         };
@@ -76,7 +76,8 @@ impl Judge<'_> {
             match (passes, differences.is_empty()) {
                 (true, true) => {}
                 (true, false) => (finding.verdict, finding.failure) = (Verdict::Exposed, failure),
-                (false, _) => finding.verdict = Verdict::Ambiguous,
+                (false, true) => finding.verdict = Verdict::Ambiguous,
+                (false, false) => (finding.verdict, finding.failure) = (Verdict::Ambiguous, failure),
             }
             finding.differences = differences;
         }

@@ -251,6 +251,7 @@ impl Solved {
             turn,
             prompt: self.sample.prompt.clone(),
             answer: answer.with_reasoning(),
+            finish_reason: if answer.is_cut_off { "length" } else { "stop" }.into(),
             verdict: finding.verdict,
             failure: finding.failure.clone(),
         });

@@ -88,6 +88,7 @@ pub struct ScoredAnswer {
     pub turn: u32,
     pub prompt: String,
     pub answer: String,
+    pub finish_reason: String,
     pub verdict: Verdict,
     pub failure: String,
 }
@@ -105,6 +106,7 @@ impl Row for ScoredAnswer {
             column("turn", ColumnType::Count, "0 for a first answer, and one more for each revision"),
             column("prompt", ColumnType::Text, "the prompt of the sample in this round"),
             column("answer", ColumnType::Text, "the answer with its reasoning"),
+            column("finish_reason", ColumnType::Text, "`length` if the token limit cut it off, else `stop`"),
             column("verdict", ColumnType::Text, verdicts),
             column("failure", ColumnType::Text, "what goes wrong first; empty for a right answer"),
         ]

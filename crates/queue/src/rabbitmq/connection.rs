@@ -108,9 +108,10 @@ impl BrokerConnection {
         };
         // If the run need not exist, 404 means that a node is down or that the run's queues do not exist yet.
         Err(match reply_code(&error) {
-            Some(404) if self.topology.must_exist => {
-                QueueError::Unknown(format!("there is no run `{}` on this broker", self.topology.exchange()))
-            }
+            Some(404) if self.topology.must_exist => QueueError::Unknown(format!(
+                "there is no run `{}` on this broker; check --run and --parts",
+                self.topology.exchange()
+            )),
             Some(405) => QueueError::Taken(self.lock.clone().unwrap_or_default()),
             _ => to_queue_error(&error),
         })

@@ -43,7 +43,8 @@ impl BrokerSettings {
         match self.parts {
             parts if part >= parts => Err(Failure::Usage(format!("--part {part}: must be below --parts {parts}"))),
             1 => Ok(run.to_owned()),
-            _ => Ok(format!("{run}.part-{part}")),
+            // With the number of parts in the name, a process that has another number cannot take their messages.
+            parts => Ok(format!("{run}.part-{part}-of-{parts}")),
         }
     }
 
