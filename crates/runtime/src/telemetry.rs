@@ -14,7 +14,7 @@ use prometheus::{IntGaugeVec, Opts, Registry, TextEncoder, core::Collector, proc
 use crate::error::Failure;
 
 /// Starts logging: text on a terminal, JSON otherwise. `CASE2CODE_LOG` sets the filter. The default is `info`, without
-/// the logs of the AMQP library lapin.
+/// the logs of the AMQP library and the routine logs of the index.
 pub fn init_logs() {
     let filter = std::env::var("CASE2CODE_LOG").unwrap_or_else(|_| "info,lapin=off,lsm_tree=warn,fjall=warn".into());
     let logs = tracing_subscriber::fmt()

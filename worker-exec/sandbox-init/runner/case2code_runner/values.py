@@ -14,6 +14,7 @@ MAX_NESTING = 100
 SCALARS = frozenset((int, bool, str, bytes, type(None), bytearray, range, type(...)))
 # The packages whose classes are trusted to describe their values.
 LIBRARIES = frozenset("builtins array collections datetime decimal fractions numpy pandas pathlib uuid".split())
+IMMUTABLE, flags_of = 1 << 8, vars(type)["__flags__"].__get__
 
 
 def is_literal(value: Any, parents: tuple[int, ...] = ()) -> bool:
@@ -35,6 +36,9 @@ def is_literal(value: Any, parents: tuple[int, ...] = ()) -> bool:
 
 def is_library_class(cls: type) -> bool:
     module = str(cls.__module__)
+    # A class such as `datetime.IsoCalendarDate` has no name in its module. But no program can make an immutable class.
+    if module == "datetime" and flags_of(cls) & IMMUTABLE:
+        return True
     return module.partition(".")[0] in LIBRARIES and getattr(modules.get(module), cls.__name__, None) is cls
 
 

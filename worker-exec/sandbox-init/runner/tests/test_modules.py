@@ -1,5 +1,6 @@
 """Run with `python3 -m unittest discover -s tests` in the folder of the package."""
 
+import datetime
 import marshal
 import pkgutil
 import subprocess
@@ -43,6 +44,11 @@ class Modules(unittest.TestCase):
         self.assertEqual(values.comparable({2: 0, 1: 0}), "{1: 0, 2: 0}")
         self.assertEqual(values.describe(object()), ("<object object at 0x...>", False))
         self.assertEqual(values.describe([float("nan")]), ("[nan]", False))
+
+    def test_only_real_classes_of_libraries_are_genuine(self):
+        forged = type("IsoCalendarDate", (), {"__module__": "datetime", "__flags__": -1, "__repr__": lambda _: "1"})
+        self.assertTrue(values.is_genuine(datetime.date(2024, 2, 29).isocalendar()))
+        self.assertFalse(values.is_genuine(forged()))
 
     def test_guard_repairs_every_namespace(self):
         cleared, shadowed, subject = {"a": 1}, {}, guard.Guard()
