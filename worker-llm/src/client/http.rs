@@ -40,6 +40,10 @@ const QUOTA_CODES: [&str; 5] = [
     "exceeded_current_quota_error",
 ];
 
+/// Anthropic has no code for an empty account. It answers HTTP 400, and its message starts like this.
+const QUOTA_MESSAGES: [&str; 2] =
+    ["Your credit balance is too low", "You have reached your specified API usage limits"];
+
 /// How long a request may take, from its start.
 #[derive(Clone, Copy)]
 pub(super) struct Timeouts {
@@ -329,6 +333,7 @@ fn reports_used_up_quota(body: &str) -> bool {
     let details = error["details"].as_array().into_iter().flatten();
     let mut violations = details.filter_map(|detail| detail["violations"].as_array()).flatten();
     QUOTA_CODES.iter().any(|code| error["code"] == *code || error["type"] == *code)
+        || QUOTA_MESSAGES.iter().any(|start| error["message"].as_str().is_some_and(|it| it.starts_with(start)))
         || violations.any(|violation| violation["quotaId"].as_str().is_some_and(|id| id.contains("PerDay")))
 }
 

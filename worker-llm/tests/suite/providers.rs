@@ -143,7 +143,9 @@ async fn reasoning_tokens_count_once() {
 #[tokio::test]
 async fn a_quota_that_ends_stops_the_run() {
     let daily = json!([{ "error": { "details": [{ "violations": [{ "quotaId": "RequestsPerDay" }] }] } }]);
-    for reply in [(429, json!({ "error": { "code": "insufficient_quota" } })), (402, json!("")), (429, daily)] {
+    let coded = json!({ "error": { "code": "insufficient_quota" } });
+    let worded = json!({ "error": { "type": "invalid_request_error", "message": "Your credit balance is too low." } });
+    for reply in [(429, coded), (402, json!("")), (429, daily), (400, worded)] {
         let (url, requests) = serve(move |body| if is_question(body) { reply.clone() } else { refuse_if(false) }).await;
         let writer = start_writer(&url, &MODEL).await.expect("it starts");
         assert!(matches!(writer.process(task("x"), 7).await, Err(StageError::Unavailable(_))));

@@ -35,7 +35,9 @@ fn getters_and_wrappers_are_trivial() {
     for result in ["a.b[0]", "a == b", "[a, b]", "bool(P.match(a))", "a.splitlines()"] {
         assert!(is_trivial(result), "{result}");
     }
-    for result in ["a % 2 == 0", "a[::-1]", "re.sub('x+', '', a)", "'<{}>'.format(a)", "a.strip().lower()"] {
+    for result in
+        ["a % 2 == 0", "a[::-1]", "re.sub('x+', '', a)", "'<{}>'.format(a)", "a.strip().lstrip('0')", "a.title()"]
+    {
         assert!(!is_trivial(result), "{result}");
     }
 }

@@ -47,6 +47,8 @@ fn kind(result: &Expr, has_short_pattern: bool) -> Option<&'static str> {
         Expr::Call(call) => {
             let teaches = match last_name(result) {
                 "sub" | "subn" | "findall" | "split" => has_short_pattern,
+                // Examples show the whole rule of a change of case, and tell it from the others.
+                "upper" | "lower" | "title" | "capitalize" | "swapcase" => true,
                 "format" | "strftime" => {
                     Nodes::of_expression(result).expressions.iter().any(|it| it.is_string_literal_expr())
                 }
