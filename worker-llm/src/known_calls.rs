@@ -20,8 +20,10 @@ pub(crate) fn entries(function: &Function) -> Vec<String> {
 
 /// Adds the complete calls that the examples lack.
 pub(crate) fn add_to(inputs: &mut GeneratedInputs) {
-    let calls = format!("examples = [{}]", entries(&inputs.function).join(", "));
-    if let Some(examples) = python::merged(&inputs.examples, &calls) {
+    let calls = entries(&inputs.function);
+    if !calls.is_empty()
+        && let Some(examples) = python::merged(&inputs.examples, &format!("examples = [{}]", calls.join(", ")))
+    {
         inputs.examples = examples;
     }
 }

@@ -137,7 +137,7 @@ impl ModelWriter {
     /// # Errors
     /// A server fails. An unusable answer is no error.
     pub async fn write(&self, function: Function, seed: u64) -> Result<Verdict<GeneratedInputs>, StageError> {
-        let schema = self.schema_for(&function);
+        let schema = (self.settings.structured == Structured::Json).then(|| self.schema_for(&function)).flatten();
         let deadline = self.client.deadline();
         let mut record = self.empty_record(function, seed);
         let mut first_failure = None;
@@ -151,7 +151,7 @@ impl ModelWriter {
                     so_far: (!so_far.is_empty()).then_some(&*so_far),
                     ..PromptVariables::default()
                 },
-                schema: schema.as_ref().filter(|_| self.settings.structured == Structured::Json),
+                schema: schema.as_ref(),
                 seed: seed + u64::from(round) * SEEDS_PER_ROUND,
                 max_attempts: MAX_ATTEMPTS,
                 answer_count: self.settings.n.0 as usize,
