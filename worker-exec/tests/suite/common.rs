@@ -126,7 +126,6 @@ pub fn settings(sandbox: SandboxChoice) -> ExecSettings {
         sandbox_image: IMAGE.into(),
         runtime,
         slots: Some(1),
-        // Long enough to reach the memory limit first, even if the machine is slow.
         timeout: 0.5,
         memory_limit: 256,
         stability: true,

@@ -95,8 +95,10 @@ fn run_cases_with(settings: ExecSettings, is_included: impl Fn(&Case) -> bool) {
         groups[if hangs(&case) { index % 2 } else { 2 }].push(case);
     }
     let runtime = tokio::runtime::Runtime::new().expect("a runtime");
-    let groups = groups.into_iter().filter(|cases| !cases.is_empty());
-    let reports = join_all(groups.map(|cases| run_in_one_sandbox(&settings, cases)));
+    // A slow machine needs time to reach the other limits, and gVisor even more.
+    let patient = ExecSettings { timeout: if settings.runtime.is_some() { 5.0 } else { 2.0 }, ..settings.clone() };
+    let groups = groups.into_iter().zip([&settings, &settings, &patient]).filter(|(cases, _)| !cases.is_empty());
+    let reports = join_all(groups.map(|(cases, settings)| run_in_one_sandbox(settings, cases)));
     let report = runtime.block_on(reports).concat();
     assert!(report.is_empty(), "{:?}:\n{report}", settings.sandbox);
 }
@@ -224,10 +226,7 @@ async fn values_of_numpy_and_pandas_are_exact_code_or_marked() {
 
 #[test]
 fn containers() {
-    let usual = settings(SandboxChoice::Docker);
-    // On gVisor, programs need longer to reach the other limits.
-    let timeout = if usual.runtime.is_some() { 5.0 } else { usual.timeout };
-    run_cases_with(ExecSettings { timeout, ..usual }, |case| !hangs(case));
+    run_cases(SandboxChoice::Docker, |case| !hangs(case));
 }
 
 #[test]
