@@ -9,7 +9,7 @@
 //! - [`evaluate`]: runs programs for the evaluation of a model: its completions and the test items' own code
 //! - [`script`]: runs the scripts of `/run_code`
 //! - [`script_queue`]: decides which slow script runs next
-//! - [`function_run`]: runs one function on all its inputs, in one or more processes
+//! - `function_run`: runs one function on all its inputs, in one or more processes
 //! - [`mutants`]: measures how well the inputs determine the function, and adds further ones
 //! - [`pool`]: runs programs, keeps sandboxes open for them, checks their health and replaces them
 //! - [`session`]: sends jobs to one open sandbox and reads what comes back
