@@ -37,6 +37,9 @@ def label(node):
 def salted(word):
     return hashlib.sha1((word + ' pepper').encode()).hexdigest()
 
+def digest(word):
+    return hashlib.md5(word.strip().encode()).hexdigest()[:8]
+
 def is_admin(name):
     return name == 'root' or name == 'admin'
 
@@ -66,6 +69,7 @@ fn samples_are_mended_or_rejected_with_the_reason() {
         ("getter", Reason::Trivial),
         ("label", Reason::GuessedInputs),
         ("salted", Reason::NotInferable),
+        ("digest", Reason::NotInferable),
         ("is_admin", Reason::GuessedInputs),
         ("slow", Reason::Unmeasured),
     ];

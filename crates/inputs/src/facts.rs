@@ -24,7 +24,7 @@ pub struct ProgramFacts {
     pub imports_pandas: bool,
     /// Its numbers.
     pub numbers: Vec<f64>,
-    /// Its short texts, without patterns, formats and messages.
+    /// Its short texts, without patterns, formats and messages. Also characters that it escapes.
     pub texts: Vec<String>,
     /// Infinity and NaN, if it checks for them.
     pub special_floats: Vec<Literal>,
@@ -69,6 +69,7 @@ impl<'a> Visitor<'a> for ProgramFacts {
                 self.validates = true
             }
             "upper" | "lower" | "casefold" => self.changes_case = true,
+            "quote" | "quote_plus" | "urlencode" => self.texts.extend([" ", "&", "/"].map(String::from)),
             "abs" | "fabs" | "copysign" => self.checks_signs = true,
             "isnan" | "isna" | "isnull" | "dropna" | "fillna" => {
                 self.special_floats.extend(Literal::parse_with_code("float('nan')"))

@@ -83,6 +83,11 @@ pub(crate) fn guess(function: &Function, parameters: &[Parameter], hints: &[Inpu
     lists.into_iter().for_each(|it| it.truncate(length));
     let mut input = Input(arguments);
     for (name, value) in hints.get(random.below(hints.len())).into_iter().flat_map(|hint| &hint.0) {
+        // Elsewhere, `key` may name a function.
+        let is_called = parameters.iter().any(|it| it.name == *name && matches!(it.kind.first(), Type::Function(_)));
+        if !is_called && matches!(value, Literal::Code { pieces, .. } if pieces[0].starts_with("lambda")) {
+            continue;
+        }
         // Rules cannot guess the form of a code, such as an account number.
         if is_mostly_digits(value) == Some(true) || random.chance((40 + 10 * hints.len()).min(90)) {
             input.set(name, value.clone(), parameters);
@@ -119,4 +124,43 @@ pub fn has_evident_domain(function: &Function) -> bool {
     };
     let parameters = parameter_types(&function.program(), &function.name).unwrap_or_default();
     !parameters.is_empty() && parameters.iter().all(|it| it.has_evidence && !it.has_unknown_class && is_plain(it))
+}
+
+#[cfg(test)]
+mod tests {
+    use records::KnownCall;
+
+    use super::*;
+
+    /// The first values of the last parameter of `f(rows, PARAMETER)`.
+    fn values(parameter: &str, code: &str, hint: Option<&str>) -> Vec<String> {
+        let call = |hint: &str| KnownCall { origin: Origin::Rules, arguments: vec![(parameter.into(), hint.into())] };
+        let function = Function {
+            id: "f".into(),
+            name: "f".into(),
+            parameters: vec!["rows".into(), parameter.into()],
+            code: code.into(),
+            context: String::new(),
+            validation: false,
+            calls: hint.map(call).into_iter().collect(),
+            meta: Default::default(),
+        };
+        let inputs = first_inputs(&function, &mut Random::new(1, "")).expect("inputs");
+        inputs.iter().filter_map(|input| Some(input.0.iter().find(|it| it.0 == parameter)?.1.source())).collect()
+    }
+
+    #[test]
+    fn an_annotation_outweighs_a_name() {
+        let values = values("number", "def f(rows, number: int | float):\n    return [number, rows]\n", None);
+        assert!(values.iter().any(|it| it.contains('.')) && !values.iter().all(|it| it.contains('.')), "{values:?}");
+    }
+
+    #[test]
+    fn a_function_from_elsewhere_goes_only_to_a_parameter_that_is_called() {
+        let hint = "lambda v: v[0]";
+        for (result, is_used) in [("sorted(rows, key=key)", true), ("[key in row for row in rows]", false)] {
+            let values = values("key", &format!("def f(rows, key):\n    return {result}\n"), Some(hint));
+            assert_eq!(values.iter().any(|it| it == hint), is_used, "{values:?}");
+        }
+    }
 }

@@ -1,6 +1,9 @@
 //! Mutants of calls: dropped, swapped for a near one, or without an argument.
 
-use python::presentation::syntax::{last_name, variable};
+use python::{
+    literals::Literal,
+    presentation::syntax::{last_name, variable},
+};
 use ruff_python_ast::{Expr, ExprCall};
 use ruff_text_size::{Ranged, TextRange};
 
@@ -85,6 +88,7 @@ impl SiteFinder<'_, '_> {
             return;
         }
         self.drop_arguments(whole, call);
+        self.change_binary_format(name, call);
         let method = call.func.as_attribute_expr();
         let object = method.map(|it| &*it.value).filter(|it| !self.is_import(it));
         if let Some(method) = method {
@@ -116,14 +120,34 @@ impl SiteFinder<'_, '_> {
                     self.replace(whole, text(last));
                 }
             }
+            (None, "urlencode", [only]) if source[TextRange::new(only.end(), whole.end())].trim() == ")" => {
+                self.add(whole, TextRange::empty(only.end()), ", quote_via=lambda text, *_: text");
+            }
             (None, "min" | "max", both @ [_, _]) => both.iter().for_each(|it| self.replace(whole, text(it))),
             (None, _, [first, rest @ ..]) if is_among(name, DROPPED_FUNCTIONS) || (is_own && rest.is_empty()) => {
                 self.replace(whole, text(first));
+                self.note_dropped(name);
             }
             _ => {}
         }
         if let Some(object) = object.filter(|_| is_among(name, DROPPED_METHODS)) {
             self.replace(whole, text(object));
+            self.note_dropped(name);
+        }
+    }
+
+    /// Gives a format of `struct` the other byte order, and its integers the other signedness.
+    fn change_binary_format(&mut self, name: &str, call: &ExprCall) {
+        let format = call.arguments.args.first().filter(|_| is_among(name, "Struct pack unpack unpack_from"));
+        let Some(literal @ Expr::StringLiteral(format)) = format else { return };
+        let format = format.value.to_str();
+        let other_case = |it: char| if it.is_lowercase() { it.to_ascii_uppercase() } else { it.to_ascii_lowercase() };
+        let signs = format.chars().map(|it| if "bhilqBHILQ".contains(it) { other_case(it) } else { it }).collect();
+        let order = if format.starts_with('<') { format.replace('<', ">") } else { format.replace(['>', '!'], "<") };
+        // The sign does not change the bytes of a number that fits both, and one byte has no order.
+        let others = [(signs, name != "pack"), (order, format.contains(|it| "hilqHILQefd".contains(it)))];
+        for (other, _) in others.into_iter().filter(|(other, matters)| *matters && other != format) {
+            self.replace(literal, Literal::Str(other).source());
         }
     }
 

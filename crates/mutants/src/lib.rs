@@ -8,7 +8,9 @@
 //! it. Untch, Offutt and Harrold (1993) call this a mutant schema.
 
 mod calls;
+mod optional;
 mod patterns;
+mod repeats;
 mod sites;
 mod state;
 mod texts;
@@ -62,7 +64,9 @@ pub fn mutants_of(program: &str, name: &str, max: usize, random: &mut Random) ->
 /// Keeps one mutant of each line first, then conditions, then the others.
 fn choose(module: &Module, mut sites: Vec<Site>, max: usize, random: &mut Random) -> Vec<Site> {
     let mut edits = HashSet::new();
-    sites.retain(|it| module.source[it.edit] != it.replacement && edits.insert((it.edit, it.replacement.clone())));
+    sites.retain(|it| {
+        module.source[it.edit] != it.replacement && edits.insert((it.edit, it.replacement.clone(), it.others.len()))
+    });
     for last in 1..sites.len() {
         sites.swap(last, random.below(last + 1));
     }
@@ -99,16 +103,23 @@ impl Site {
     }
 
     fn describe(&self, module: &Module) -> Mutant {
-        let before = &module.source[TextRange::new(module.source.line_start(self.edit.start()), self.edit.start())];
-        let after = &module.source[TextRange::new(self.edit.end(), module.source.line_end(self.edit.end()))];
-        let code = [before, &self.replacement, after].concat().trim().to_owned();
-        Mutant { line: module.line(self.edit.start()), code }
+        let (mut code, mut at) = (String::new(), module.source.line_start(self.edit.start()));
+        for place in self.places() {
+            code.extend([&module.source[TextRange::new(at, place.edit.start())], &place.replacement]);
+            at = place.edit.end();
+        }
+        code.push_str(&module.source[TextRange::new(at, module.source.line_end(at))]);
+        Mutant { line: module.line(self.edit.start()), code: code.trim().to_owned() }
+    }
+
+    fn places(&self) -> impl Iterator<Item = &Self> {
+        std::iter::once(self).chain(&self.others)
     }
 }
 
 fn with_all_mutants(source: &str, sites: &[Site], mut wraps: Vec<Wrap>) -> String {
     let counted: Vec<TextRange> = wraps.iter().map(|wrap| wrap.range).collect();
-    for (number, site) in sites.iter().enumerate() {
+    for (number, site) in sites.iter().enumerate().flat_map(|(number, it)| it.places().map(move |it| (number, it))) {
         let mut mutated = site.mutated(source);
         // The copy lacks the counters of the original, and may be recursive.
         if counted.iter().any(|range| site.whole.contains_range(*range)) {
@@ -176,6 +187,44 @@ mod tests {
         }
         assert!(!all.contains("XXutf") && !all.contains(" - "), "{all}");
         assert_eq!(mutants(program, 5).changes.iter().map(|it| it.line).collect::<Vec<_>>(), [2, 4, 5, 6, 7]);
+    }
+
+    fn codes(program: &str) -> Vec<String> {
+        mutants(program, 99).changes.into_iter().map(|it| it.code).collect()
+    }
+
+    #[test]
+    fn a_repeated_call_is_dropped_everywhere() {
+        let has = |body: &str, code: &str| codes(&format!("def f(a, b):\n    {body}\n")).iter().any(|it| it == code);
+        assert!(has("return a.lower() == b.lower()", "return a == b"));
+        assert!(has("c = abs(a)\n    return c < abs(b)", "c = a\n    return c < b"));
+        assert!(!has("if b: a = abs(a)\n    return abs(b)", "if b: a = a\n    return b"), "in different branches");
+        let made = mutants("def f(a, b):\n    return a.lower() == b.lower()\n", 99);
+        let number = made.changes.iter().position(|it| it.code == "return a == b").expect("the mutant");
+        assert_eq!(made.program.matches(&format!("if _mutant_ == {number} ")).count(), 2, "{}", made.program);
+    }
+
+    #[test]
+    fn none_is_confused_with_an_empty_value_only_where_both_can_occur() {
+        for (parameter, test, mutant, exists) in [
+            ("a=None", "a", "a is not None", true),
+            ("a: list[int] | None", "not a", "a is None", true),
+            ("a: Optional[str]", "b and a is None", "b and not a", true),
+            ("a: int = None", "a is not None", "a", true),
+            ("a: str", "not a", "a is None", false),
+            ("a: Path | None", "a", "a is not None", false),
+        ] {
+            let codes = codes(&format!("def f(b, {parameter}):\n    if {test}:\n        return 1\n"));
+            assert_eq!(codes.contains(&format!("if {mutant}:")), exists, "{parameter}: {codes:?}");
+        }
+    }
+
+    #[test]
+    fn binary_formats_and_escaping_have_mutants() {
+        let all = codes("import struct\ndef f(a):\n    return struct.unpack('>iB', a), urlencode(a)\n").join("\n");
+        for wanted in ["'>Ib'", "'<iB'", "urlencode(a, quote_via="] {
+            assert!(all.contains(wanted), "{wanted} in {all}");
+        }
     }
 
     #[test]

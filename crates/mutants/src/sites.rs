@@ -14,9 +14,10 @@ use python::{
     presentation::syntax::{Nodes, assignment, first_name, is_remark, last_name, variable},
 };
 
-use crate::texts::is_sequence;
+use crate::{optional::may_be_none_or_empty, texts::is_sequence};
 
 /// A place in which one mutant differs from the function.
+#[derive(Clone)]
 pub struct Site {
     /// The smallest expression or statement around the place.
     pub whole: TextRange,
@@ -25,6 +26,8 @@ pub struct Site {
     /// The text that is different, and what replaces it.
     pub edit: TextRange,
     pub replacement: String,
+    /// Later expressions that the same mutant changes.
+    pub others: Vec<Site>,
 }
 
 /// Text to put around a part of the source.
@@ -49,6 +52,10 @@ pub struct SiteFinder<'m, 'a> {
     pub function_names: Vec<&'a str>,
     /// The variables that have a value at this place. `None` outside of functions.
     assigned: Option<Vec<String>>,
+    /// The parameters of this function that may be `None` or empty.
+    pub optional: Vec<String>,
+    /// Sites since the last branch that drop a call, with its name.
+    pub dropped: Vec<(&'static str, Site)>,
     pub sites: Vec<Site>,
     /// Code to insert that counts the turns of loops and the recursive calls.
     pub steps: Vec<Wrap>,
@@ -72,6 +79,8 @@ impl<'m, 'a> SiteFinder<'m, 'a> {
                 .collect(),
             nodes,
             assigned: None,
+            optional: Vec::new(),
+            dropped: Vec::new(),
             sites: Vec::new(),
             steps: Vec::new(),
         };
@@ -88,6 +97,7 @@ impl SiteFinder<'_, '_> {
             is_condition: false,
             edit,
             replacement: replacement.into(),
+            others: Vec::new(),
         });
     }
 
@@ -101,13 +111,21 @@ impl SiteFinder<'_, '_> {
             self.replace(condition, "True");
             self.replace(condition, "False");
             self.sites.iter_mut().rev().take(2).for_each(|site| site.is_condition = true);
+            self.confuse_none(condition);
         }
     }
 
     fn change_statement(&mut self, statement: &Stmt, edit: TextRange, replacement: &str) {
         if self.assigned.is_some() && self.is_alone(statement) {
             let (whole, replacement) = (statement.range(), replacement.to_owned());
-            self.sites.push(Site { whole, is_statement: true, is_condition: false, edit, replacement });
+            self.sites.push(Site {
+                whole,
+                is_statement: true,
+                is_condition: false,
+                edit,
+                replacement,
+                others: Vec::new(),
+            });
         }
     }
 
@@ -218,6 +236,7 @@ impl SiteFinder<'_, '_> {
 
 impl<'a> Visitor<'a> for SiteFinder<'_, '_> {
     fn visit_body(&mut self, body: &'a [Stmt]) {
+        self.drop_repeats();
         let (count, assigned) = (self.sites.len(), self.assigned.clone());
         for (index, statement) in body.iter().enumerate() {
             // An assignment directly before `raise` usually builds the message.
@@ -225,6 +244,7 @@ impl<'a> Visitor<'a> for SiteFinder<'_, '_> {
                 self.visit_stmt(statement);
             }
         }
+        self.drop_repeats();
         // Reached sites serve as coverage, so each branch needs one, unless it only writes messages.
         if self.sites.len() == count
             && let Some(first) = body.iter().find(|it| it.is_pass_stmt() || it.is_assign_stmt())
@@ -273,8 +293,11 @@ impl<'a> Visitor<'a> for SiteFinder<'_, '_> {
             Stmt::FunctionDef(def) => {
                 self.visit_parameters(&def.parameters);
                 let outer = self.assigned.replace(def.parameters.iter().map(|it| it.name().to_string()).collect());
+                let optional = def.parameters.iter_non_variadic_params().filter(|it| may_be_none_or_empty(it));
+                let optional =
+                    std::mem::replace(&mut self.optional, optional.map(|it| it.name().to_string()).collect());
                 self.visit_body(&def.body);
-                self.assigned = outer;
+                (self.assigned, self.optional) = (outer, optional);
                 return;
             }
             Stmt::For(r#for) if !r#for.is_async => {

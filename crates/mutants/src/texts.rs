@@ -115,8 +115,9 @@ impl SiteFinder<'_, '_> {
             match element {
                 InterpolatedStringElement::Literal(it) if !is_pattern => self.add(whole, it.range, "XX"),
                 InterpolatedStringElement::Interpolation(it) if it.debug_text.is_none() => {
-                    let count = self.sites.len();
+                    let (count, dropped) = (self.sites.len(), self.dropped.len());
                     self.visit_expr(&it.expression);
+                    self.dropped.truncate(dropped);
                     for site in self.sites.split_off(count) {
                         if !site.replacement.contains(['\'', '"', '\\', '\n']) {
                             self.add(whole, site.whole, format!("({})", site.mutated(self.module.source)));

@@ -36,6 +36,9 @@ const EXPRESSIONS: &[&str] = &[
     "min(*a)",
     "sorted(X, reverse=True)",
     "(X).strip()",
+    "(abs(X) < abs(Y))",
+    "unpack('>i', X)",
+    "urlencode(X)",
     "f(X, b=Y)",
     "sum(X for i in a if Y)",
 ];
@@ -83,7 +86,7 @@ fn program() -> impl Strategy<Value = String> {
     let statement = filled(STATEMENTS, expression()).prop_recursive(2, 6, 2, |inner| {
         (filled(BLOCKS, expression()), block(inner)).prop_map(|(template, block)| template.replace('B', &block))
     });
-    block(statement).prop_map(|body| format!("LIMIT = 10\ndef f(a, b=1):{body}\n    return a + LIMIT\n"))
+    block(statement).prop_map(|body| format!("LIMIT = 10\ndef f(a, b=None):{body}\n    return a + LIMIT\n"))
 }
 
 proptest! {

@@ -197,13 +197,10 @@ impl Draft<'_> {
         if let Some(helper) = self.needless_helper() {
             return Some(format!("the shown examples have the same results without `{helper}`"));
         }
-        let scrambler = scrambling_module(&program.answer);
-        if scrambler == Some("random") {
-            return Some("the results depend on the order in which random numbers are drawn".into());
-        }
-        let is_salt = |it: &Literal| as_written(it).is_some() && is_hidden(it, &self.given.source.to_lowercase());
-        if scrambler.is_some() && self.evidence.constants.iter().any(is_salt) {
-            return Some("a hash hides the texts that go into it".into());
+        match scrambling_module(&program.answer) {
+            Some("random") => return Some("the results depend on the order in which random numbers are drawn".into()),
+            Some(_) => return Some("a hash hides what goes into it".into()),
+            None => {}
         }
         // A number can be computed from the examples, but a word cannot.
         let has_word = hidden.iter().any(|it| it.matches(char::is_alphabetic).count() > 3);

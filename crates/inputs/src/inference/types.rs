@@ -156,7 +156,7 @@ impl Graph {
         if let Some((usual, excluded)) = self.facts(value).usual_kind
             && votes.contains_key(&usual)
         {
-            votes.retain(|kind, _| !excluded.contains(kind));
+            votes.retain(|kind, count| !excluded.contains(kind) || *count >= ANNOTATION_WEIGHT);
         }
         let most =
             votes.iter().filter(|(kind, _)| **kind != Kind::None).map(|(_, count)| *count).max().unwrap_or_default();

@@ -1,0 +1,42 @@
+//! Mutants that confuse `None` with an empty value or 0.
+
+use python::presentation::syntax::{Nodes, last_name, variable};
+use ruff_python_ast::{CmpOp, Expr, ParameterWithDefault, UnaryOp};
+
+use crate::sites::SiteFinder;
+
+/// Types that have a value which counts as false. For `bool`, nobody would tell it from `None`.
+const WITH_EMPTY_VALUE: [&str; 15] = [
+    "bytes", "dict", "Dict", "float", "int", "Iterable", "list", "List", "Mapping", "Sequence", "set", "Set", "str",
+    "tuple", "Tuple",
+];
+
+/// Whether the annotation and the default allow both `None` and an empty value.
+pub fn may_be_none_or_empty(parameter: &ParameterWithDefault) -> bool {
+    let Some(annotation) = parameter.annotation() else {
+        return parameter.default().is_some_and(Expr::is_none_literal_expr);
+    };
+    let parts = Nodes::of_expression(annotation).expressions;
+    let is_none = |it: &Expr| it.is_none_literal_expr() || last_name(it) == "Optional";
+    parts.iter().copied().chain(parameter.default()).any(is_none)
+        && parts.iter().any(|it| WITH_EMPTY_VALUE.contains(&last_name(it)))
+}
+
+impl SiteFinder<'_, '_> {
+    /// Swaps a test for truth and a test for `None`.
+    pub fn confuse_none(&mut self, condition: &Expr) {
+        let (tested, before, after) = match condition {
+            Expr::UnaryOp(it) if it.op == UnaryOp::Not => (&*it.operand, "", " is None"),
+            Expr::Compare(it) => match (&it.ops[..], &it.comparators[..]) {
+                ([CmpOp::Is], [Expr::NoneLiteral(_)]) => (&*it.left, "not ", ""),
+                ([CmpOp::IsNot], [Expr::NoneLiteral(_)]) => (&*it.left, "", ""),
+                _ => return,
+            },
+            Expr::BoolOp(it) => return it.values.iter().for_each(|it| self.confuse_none(it)),
+            _ => (condition, "", " is not None"),
+        };
+        if let Some(name) = variable(tested).filter(|name| self.optional.iter().any(|it| it == name)) {
+            self.replace(condition, format!("{before}{name}{after}"));
+        }
+    }
+}

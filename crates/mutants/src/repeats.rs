@@ -1,0 +1,31 @@
+//! Mutants that drop a repeated call in all its places.
+//!
+//! In `a.lower() == b.lower()`, two equal texts in capitals kill the mutants that drop one call. But `a == b` fits them too.
+
+use crate::sites::{Site, SiteFinder};
+
+/// Calls that bring values into a normal form.
+const NORMALISERS: [&str; 9] = ["abs", "casefold", "lower", "normpath", "replace", "round", "set", "strip", "upper"];
+
+impl SiteFinder<'_, '_> {
+    /// Notes that the last site drops a call of this name.
+    pub fn note_dropped(&mut self, name: &str) {
+        let name = NORMALISERS.into_iter().find(|it| *it == name);
+        self.dropped.extend(name.zip(self.sites.last().cloned()));
+    }
+
+    /// Joins the noted sites. Call it before control flow branches or meets: a mutant that was reached counts as coverage
+    /// of its first line.
+    pub fn drop_repeats(&mut self) {
+        let mut dropped = std::mem::take(&mut self.dropped);
+        dropped.sort_by_key(|(name, site)| (*name, site.whole.start()));
+        dropped.dedup_by(|(name, inner), (other, outer)| name == other && outer.whole.contains_range(inner.whole));
+        for group in dropped.chunk_by(|a, b| a.0 == b.0) {
+            if let [(_, first), others @ ..] = group
+                && !others.is_empty()
+            {
+                self.sites.push(Site { others: others.iter().map(|(_, it)| it.clone()).collect(), ..first.clone() });
+            }
+        }
+    }
+}
