@@ -83,7 +83,7 @@ pub(crate) fn guess(function: &Function, parameters: &[Parameter], hints: &[Inpu
     lists.into_iter().for_each(|it| it.truncate(length));
     let mut input = Input(arguments);
     for (name, value) in hints.get(random.below(hints.len())).into_iter().flat_map(|hint| &hint.0) {
-        // Elsewhere, `key` may name a function.
+        // A hint may come from another function's parameter of the same name. A lambda fits only if ours is called.
         let is_called = parameters.iter().any(|it| it.name == *name && matches!(it.kind.first(), Type::Function(_)));
         if !is_called && matches!(value, Literal::Code { pieces, .. } if pieces[0].starts_with("lambda")) {
             continue;
@@ -132,7 +132,7 @@ mod tests {
 
     use super::*;
 
-    /// The first values of the last parameter of `f(rows, PARAMETER)`.
+    /// The values that `first_inputs` gives to `parameter`. `code` defines `f`, which takes `rows` and that parameter.
     fn values(parameter: &str, code: &str, hint: Option<&str>) -> Vec<String> {
         let call = |hint: &str| KnownCall { origin: Origin::Rules, arguments: vec![(parameter.into(), hint.into())] };
         let function = Function {

@@ -5,13 +5,13 @@ use ruff_python_ast::{CmpOp, Expr, ParameterWithDefault, UnaryOp};
 
 use crate::sites::SiteFinder;
 
-/// Types that have a value which counts as false. For `bool`, nobody would tell it from `None`.
+/// Types with an empty value, such as `''`, `[]` or 0. `bool` is left out: few functions tell `False` from `None`.
 const WITH_EMPTY_VALUE: [&str; 15] = [
     "bytes", "dict", "Dict", "float", "int", "Iterable", "list", "List", "Mapping", "Sequence", "set", "Set", "str",
     "tuple", "Tuple",
 ];
 
-/// Whether the annotation and the default allow both `None` and an empty value.
+/// Whether a caller may pass both `None` and an empty value, as for `a: str | None` or `a=None`.
 pub fn may_be_none_or_empty(parameter: &ParameterWithDefault) -> bool {
     let Some(annotation) = parameter.annotation() else {
         return parameter.default().is_some_and(Expr::is_none_literal_expr);

@@ -1,6 +1,7 @@
 //! Mutants that drop a repeated call in all its places.
 //!
-//! In `a.lower() == b.lower()`, two equal texts in capitals kill the mutants that drop one call. But `a == b` fits them too.
+//! Take `a.lower() == b.lower()`. The input `a='X', b='X'` kills both mutants that drop one call, yet the wrong answer
+//! `a == b` passes it. Only a mutant that drops both calls makes the search look for `a='x', b='X'`.
 
 use crate::sites::{Site, SiteFinder};
 
@@ -14,8 +15,10 @@ impl SiteFinder<'_, '_> {
         self.dropped.extend(name.zip(self.sites.last().cloned()));
     }
 
-    /// Joins the noted sites. Call it before control flow branches or meets: a mutant that was reached counts as coverage
-    /// of its first line.
+    /// Adds one mutant for each call that was noted more than once, and forgets the notes.
+    ///
+    /// Call it at the start and the end of each block. Reaching any place of a mutant marks its first line as run, so
+    /// all places must be in one block.
     pub fn drop_repeats(&mut self) {
         let mut dropped = std::mem::take(&mut self.dropped);
         dropped.sort_by_key(|(name, site)| (*name, site.whole.start()));

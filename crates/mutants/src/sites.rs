@@ -54,7 +54,7 @@ pub struct SiteFinder<'m, 'a> {
     assigned: Option<Vec<String>>,
     /// The parameters of this function that may be `None` or empty.
     pub optional: Vec<String>,
-    /// Sites since the last branch that drop a call, with its name.
+    /// Calls such as `lower()` since the last start or end of a block: the name, and the mutant that drops the call.
     pub dropped: Vec<(&'static str, Site)>,
     pub sites: Vec<Site>,
     /// Code to insert that counts the turns of loops and the recursive calls.

@@ -1,8 +1,8 @@
 //! Reads a model's answer to a task.
 //!
-//! 1. `blocks` splits the text at fences and tags, and drops the reasoning.
+//! 1. The module `blocks` splits the text at code fences and tags, and drops the model's reasoning.
 //! 2. For induction, `statements` finds the Python in each block, and `program` chooses what runs.
-//! 3. For deduction and abduction, `data` finds the final value or call.
+//! 3. For deduction and abduction, `data` finds the last value or call that the model gives.
 
 mod blocks;
 mod data;
