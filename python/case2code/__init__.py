@@ -8,12 +8,14 @@ import subprocess
 import sys
 import sysconfig
 from pathlib import Path
-from typing import TYPE_CHECKING, NoReturn, Sequence, Union
+from typing import TYPE_CHECKING, Iterable, NoReturn, Sequence, Union
+
+from .inputs import Code, Row, Samples, as_arguments, code_of, samples_of
 
 if TYPE_CHECKING:
     from datasets import Dataset
 
-__all__ = ["load", "program", "run", "solve"]
+__all__ = ["load", "program", "run", "select", "solve"]
 
 Option = Union[str, int, float, bool, "os.PathLike[str]", None]
 
@@ -29,11 +31,15 @@ def program() -> str:
 
 
 def run(
-    *inputs: Union[str, "os.PathLike[str]"],
+    *inputs: Code,
     out: Union[str, "os.PathLike[str]"],
     **options: Union[Option, Sequence[Option]],
 ) -> Path:
     """Makes samples from raw code, as ``case2code run`` does, and returns the output folder.
+
+    An input is a path, a pattern or a URL; a function; a source text; a row such as ``{"id": …, "content": …}``; or an
+    iterable of these, such as a ``DataFrame`` or a ``Dataset``. A function brings along the imports, constants and
+    helpers that it uses.
 
     Each option has the name of a flag, with underscores: ``run("corpus", out="OUT", writer="builtin", max_functions=500)``.
     ``True`` sets a flag without a value. A list gives the flag several times. The same call continues a run that was
@@ -41,58 +47,81 @@ def run(
 
     Raises ``subprocess.CalledProcessError`` if the run fails. The program has printed the reason then.
     """
-    return _start(["run", *map(os.fspath, inputs)], out, options)
+    columns = {name: str(options[name]) for name in ("content_column", "id_column") if options.get(name)}
+    return _start("run", code_of(inputs, **columns), out, options)
+
+
+def select(
+    *inputs: Samples,
+    out: Union[str, "os.PathLike[str]"],
+    **options: Union[Option, Sequence[Option]],
+) -> Path:
+    """Makes a dataset from some of the samples of others, as ``case2code select`` does, and returns the output folder.
+
+    An input is a path, a ``DataFrame``, a ``Dataset`` or a list of samples. Options and errors are as in ``run``:
+    ``select("OUT", "OUT2", out="BOTH", max_per_behaviour=1)``. ``chat=False`` turns lists of messages into texts.
+    """
+    if options.get("chat") is False:
+        options["chat"] = "false"
+    return _start("select", samples_of(inputs), out, options)
 
 
 def solve(
-    dataset: Union[str, "os.PathLike[str]"],
+    dataset: Samples,
     *,
     out: Union[str, "os.PathLike[str]"],
     **options: Union[Option, Sequence[Option]],
 ) -> Path:
     """Lets a model answer the samples of a run, as ``case2code solve`` does, and returns the output folder.
 
+    ``dataset`` is a path, a ``DataFrame``, a ``Dataset`` or a list of samples.
+
     Options and errors are as in ``run``: ``solve("OUT", out="SOLVED", llm_url=url, attempts=8, pass_rate=(0.1, 0.9))``.
     """
     rates = options.get("pass_rate")
     if isinstance(rates, (list, tuple)):
         options["pass_rate"] = "..".join(map(str, rates))
-    return _start(["solve", os.fspath(dataset)], out, options)
+    return _start("solve", samples_of([dataset]), out, options)
 
 
 def _start(
-    arguments: list[str], out: Union[str, "os.PathLike[str]"], options: dict[str, Union[Option, Sequence[Option]]]
+    command: str,
+    inputs: Iterable[Union[str, Row]],
+    out: Union[str, "os.PathLike[str]"],
+    options: dict[str, Union[Option, Sequence[Option]]],
 ) -> Path:
-    command = [program(), *arguments, "--out", os.fspath(out)]
+    start, flags = [program(), command], ["--out", os.fspath(out)]
     for name, value in options.items():
         flag = "--" + name.replace("_", "-")
         for each in value if isinstance(value, (list, tuple)) else [value]:
             if name == "stability":  # the only one with the values true and false
-                command.append(f"{flag}={str(each).lower()}")
+                flags.append(f"{flag}={str(each).lower()}")
             elif each is True:
-                command.append(flag)
+                flags.append(flag)
             elif each is not None and each is not False:
-                command.append(f"{flag}={each}")
-    subprocess.run(command, check=True)
+                flags.append(f"{flag}={each}")
+    with as_arguments(inputs) as (arguments, table):
+        subprocess.run([*start, *arguments, *flags], stdin=table, check=True)
     return Path(out)
 
 
-def load(out: Union[str, "os.PathLike[str]"], split: str = "train", table: str = "samples") -> Dataset:
+def load(out: Union[str, "os.PathLike[str]"], split: Union[str, None] = None, table: str = "samples") -> Dataset:
     """Loads the samples of an output folder. This needs the package ``datasets``.
 
-    ``split`` can be ``"validation"`` if the run had the option ``validation``. In the output of ``solve``, ``table``
-    can be ``"sft"``, ``"dpo"`` or ``"answers"``.
+    ``split`` can be ``"validation"`` if the run had the option ``validation``. The default is ``"train"``, or
+    ``"validation"`` if there is no other. In the output of ``solve``, ``table`` can be ``"sft"``, ``"dpo"`` or ``"answers"``.
     """
     from datasets import load_dataset
 
     if table != "samples":
-        return load_dataset(os.path.abspath(out), table, split=split)
-    if not Path(out, "data").is_dir():
-        raise FileNotFoundError(f"{os.fspath(out)} is no output folder with samples")
+        loaded = load_dataset(os.path.abspath(out), table, split=split)
+        return loaded if split else loaded["train" if "train" in loaded else "validation"]
     # Without `data_files`, the cache of `datasets` returns the samples of any earlier folder with the same name.
     patterns = {"train": "data/part-*", "validation": "validation/part-*"}
     files = {name: pattern for name, pattern in patterns.items() if any(Path(out).glob(pattern))}
-    return load_dataset(os.path.abspath(out), data_files=files, split=split)
+    if not files:
+        raise FileNotFoundError(f"{os.fspath(out)} is no output folder with samples")
+    return load_dataset(os.path.abspath(out), data_files=files, split=split or next(iter(files)))
 
 
 def start_worker(name: str) -> NoReturn:
