@@ -1,6 +1,9 @@
 //! What the commands have in common.
 
-use std::{io::Write, path::PathBuf};
+use std::{
+    io::Write,
+    path::{Path, PathBuf},
+};
 
 use clap::Args;
 use runtime::{error::Failure, shutdown::CancellationToken, telemetry::Telemetry};
@@ -45,4 +48,22 @@ impl StayArgs {
 /// Prints text to stdout.
 pub fn print(text: &str) -> Result<(), Failure> {
     Ok(std::io::stdout().write_all(text.as_bytes()).map_err(anyhow::Error::from)?)
+}
+
+/// A path as a user would type it in a shell.
+pub fn shell_word(path: &Path) -> String {
+    let text = path.display().to_string();
+    let is_plain = text.chars().all(|it| it.is_alphanumeric() || "-_./@:+=,".contains(it));
+    if is_plain { text } else { format!("'{}'", text.replace('\'', r"'\''")) }
+}
+
+/// Runs blocking work on its own thread. A signal ends the command at once, without waiting for the work.
+pub async fn run_blocking<T: Send + 'static>(
+    work: impl FnOnce() -> Result<T, Failure> + Send + 'static,
+    stop: &CancellationToken,
+) -> Result<T, Failure> {
+    tokio::select! {
+        done = tokio::task::spawn_blocking(work) => done.map_err(anyhow::Error::from)?,
+        () = stop.cancelled() => Err(Failure::Stopped("the output is incomplete; run the same command again")),
+    }
 }

@@ -17,6 +17,7 @@ use serde::Deserialize as _;
 use serde_json::Value;
 
 use crate::{
+    command::shell_word,
     run_status::RunStatus,
     usage::{self, RunUsage},
 };
@@ -67,6 +68,9 @@ impl FinishedRun {
         match samples {
             0 => print_note!("no samples; the report says why: {}", report.display()),
             _ => print_note!("samples: {}   report: {}", destination.join("data").display(), report.display()),
+        }
+        if samples > 0 && destination.is_dir() {
+            print_note!("to read them: case2code view {}", shell_word(destination));
         }
         Ok(())
     }

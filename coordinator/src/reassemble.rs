@@ -1,16 +1,19 @@
 //! `case2code assemble OUT --out OUT2`: makes samples again from the saved records of a run.
 
-use std::path::Path;
+use std::{collections::HashSet, path::Path};
 
 use dataset::{
     assemble::{AssembleSettings, Assembler},
-    output::counts::RunManifest,
+    input::{self, Dataset},
+    output::{counts::RunManifest, read},
     shard::{ShardSummary, Target, write_parts},
     stages,
 };
+use records::{ItemOutcome, Rejection, Sample};
 use runtime::{
     error::Failure,
-    output_folder::{Command, OutputFolder, read_manifest},
+    output_folder::{Command, OutputFolder, SampleFiles, is_written_by_us, read_manifest},
+    print_note,
 };
 use serde_json::json;
 
@@ -23,24 +26,72 @@ use crate::{
 /// Makes samples from the run in `from` and writes them to `out`. The default `seed` is that of the run.
 pub fn reassemble(from: &Path, out: &Path, settings: &AssembleSettings, seed: Option<u64>) -> Result<(), Failure> {
     let status = RunStatus { started_unix_s: unix_time(), ..RunStatus::default() };
+    if !is_written_by_us(from) && Dataset::open(from).is_ok() {
+        return Err(without_stages(from));
+    }
     let run: RunManifest = read_manifest(from)?;
     let seed = seed.unwrap_or(run.identity.seed);
     let assembler = Assembler::new(settings, seed)?.for_run(&run.identity);
     let parts = stages::outcome_parts(from)?;
     if parts.is_empty() {
-        return Err(Failure::Usage(format!("{} holds no records", from.join(stages::FOLDER).display())));
+        return Err(without_stages(from));
     }
+    let remaining = remaining_ids(from, run.counts.samples)?;
     let identity = run.identity.with(identity::of_samples(settings)?)?.with(json!({ "seed": seed }))?;
     let Some(folder) = OutputFolder::open(out, Command::Assemble)?.resume(&identity)? else { return Ok(()) };
     finish::begin(&folder, &identity)?;
-    let mut summaries: Vec<ShardSummary> = Vec::new();
+    let (mut summaries, mut deleted) = (Vec::new(), 0);
     for (shard, part) in parts {
-        let target = Target { out, shard, keep_stages: false };
-        summaries.push(write_parts(target, stages::records(&part)?, &assembler)?);
+        let target = Target { out, shard, keep_stages: true };
+        let records = stages::records(&part)?.filter(|record| {
+            let (Some(remaining), Ok(record)) = (&remaining, record) else { return true };
+            let Ok(ItemOutcome::Executed(executed)) = ItemOutcome::read(record) else { return true };
+            let is_left = remaining.contains(&blake3::hash(executed.function.id.as_bytes()));
+            deleted += u64::from(!is_left);
+            is_left
+        });
+        summaries.push(write_parts(target, records, &assembler)?);
+    }
+    if remaining.is_some() {
+        print_note!(
+            "{deleted} functions were deleted from {} and stay left out; the others get all their samples",
+            from.display()
+        );
     }
     let total = ShardSummary::sum(&summaries);
-    if total.items < run.counts.items {
+    if total.items + deleted < run.counts.items {
         tracing::warn!(items = run.counts.items, records = total.items, "stages/ lacks records of the run");
     }
     FinishedRun { identity, versions: run.versions_with_own(), total, usage: run.usage, status }.write(folder, out)
+}
+
+/// The failure for samples that have no saved records.
+pub fn without_stages(from: &Path) -> Failure {
+    Failure::Usage(format!(
+        "{} holds no records: `assemble` needs a whole output folder with stages/, which `run`, `sink` and `assemble` \
+         write. `case2code select` filters samples and changes their format without it",
+        from.display()
+    ))
+}
+
+/// If the user has deleted some samples: the hashes of the ids of the functions that are still there, or were rejected.
+fn remaining_ids(from: &Path, samples: u64) -> Result<Option<HashSet<blake3::Hash>>, Failure> {
+    let ids_in = |file: &Path| {
+        let id = |(_, row): (u64, input::Columns)| {
+            let id = row.get("id").and_then(|id| id.as_str()).unwrap_or_default();
+            blake3::hash(Sample::function_id_of(id).as_bytes())
+        };
+        input::rows(file, Some(&["id"])).map(move |row| row.map(id))
+    };
+    let files = SampleFiles::find(from)?.files;
+    let sample_ids = || files.iter().flat_map(|file| ids_in(&file.path));
+    let found = sample_ids().try_fold(0, |count, id| id.map(|_| count + 1))?;
+    if found == 0 && samples > 0 {
+        print_note!("{} has none of its {samples} samples any more; all are made again", from.display());
+    }
+    if found == 0 || found >= samples {
+        return Ok(None);
+    }
+    let rejections = read::parts::<Rejection>(from)?;
+    sample_ids().chain(rejections.iter().flat_map(|part| ids_in(part))).collect::<Result<_, _>>().map(Some)
 }

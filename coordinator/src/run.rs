@@ -142,7 +142,7 @@ impl RunArgs {
         let index = corpus.index.clone();
         let result = tokio::select! {
             result = process_items(&queue, &run, corpus, shards, &monitor, &stop_or_limit) => result,
-            never = monitor.watch(out, Some(&budget)) => match never {},
+            never = monitor.watch(out, Some((&budget, &writer.metrics().client))) => match never {},
             never = destination.keep_uploading() => match never {},
         };
         executor.shutdown().await;

@@ -6,7 +6,8 @@ use runtime::telemetry::Collectors;
 /// All metrics of a writer and its client. Clones share their values.
 #[derive(Clone, Debug)]
 pub struct Metrics {
-    pub(crate) client: llm::Metrics,
+    /// Those of the requests.
+    pub client: llm::Metrics,
     pub(crate) written: IntCounterVec,
     pub(crate) asked_again: IntCounterVec,
     pub(crate) repairs: IntCounterVec,

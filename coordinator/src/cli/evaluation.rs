@@ -31,7 +31,7 @@ use serde::{Deserialize, Serialize};
 use worker_llm::settings::WriterSettings;
 
 use super::filters::SeedArg;
-use crate::command::{Context, print};
+use crate::command::{Context, print, shell_word};
 
 #[derive(Debug, Args)]
 pub(crate) struct EvalArgs {
@@ -110,7 +110,14 @@ impl EvalArgs {
                 (generate(&items, &data_hash, n.get(), (&self.model.llm, &template), seed, out, stop).await?, None)
             }
         };
-        let evaluation = Evaluation { items, data_hash, completions, completions_file_hash, float_tolerance, scoring };
+        let name = |file: &PathBuf| file.file_name().unwrap_or_default().display().to_string();
+        let model = match (&self.completions, self.model.llm.model) {
+            (None, _) => evaluate::format::generation_setting(out, "model")?.unwrap_or_default(),
+            (Some(file), model) => model.unwrap_or_else(|| format!("The answers in {}", name(file))),
+        };
+        let title = format!("{model} on {}", name(&self.data));
+        let evaluation =
+            Evaluation { title, items, data_hash, completions, completions_file_hash, float_tolerance, scoring };
         let runner = match &broker.run {
             Some(_) => unless_stopped(stop, ProgramRunner::connect(&broker, &context.telemetry)).await?,
             None => ProgramRunner::start_local(&self.exec, &context.telemetry).await?,
@@ -118,7 +125,9 @@ impl EvalArgs {
         let runner = runner.with_max_in_flight(self.programs_in_flight as usize);
         let summary = evaluation.run(&runner, &folder, stop).await;
         runner.shutdown().await;
-        print(&summary?.to_string())
+        print(&summary?.to_string())?;
+        runtime::print_note!("{}; report: {}", evaluation.title, out.join("report.html").display());
+        Ok(())
     }
 }
 
@@ -151,7 +160,8 @@ pub(crate) struct MakeTestArgs {
     /// File to write (JSON Lines, in the published form)
     #[arg(id = "test", value_name = "OUT")]
     out: PathBuf,
-    /// Samples to choose from: the output folder of a run, or a JSON Lines file
+    /// Samples to choose from: an output folder, one of its splits, or a table. If there is a validation split, the
+    /// items come from it alone
     #[arg(long, value_name = "DATASET")]
     from: PathBuf,
     /// Number of items
@@ -190,15 +200,28 @@ impl MakeTestArgs {
         if let Some(runner) = runner {
             runner.shutdown().await;
         }
-        let TestSet { rows, samples } = test_set?;
+        let TestSet { rows, samples, is_from_validation } = test_set?;
         if rows.is_empty() {
             let message = "no sample is suitable: it needs held-out inputs, and no other sample may have similar code";
-            return Err(Failure::Usage(message.into()));
+            let hint = format!(
+                "; only the validation split was used, and --from {}/data takes the other",
+                self.from.display()
+            );
+            return Err(Failure::Usage(format!("{message}{}", if is_from_validation { &hint } else { "" })));
         }
         let text: String = rows.iter().map(|row| format!("{row}\n")).collect();
         let file = File::create_new(&self.out).and_then(|mut file| file.write_all(text.as_bytes()));
         file.map_err(|error| Failure::Usage(format!("{}: {error}", self.out.display())))?;
         let items = rows.len();
-        print(&format!("chose {items} of {samples} samples; do not train on samples with the ids in this test set\n"))
+        if is_from_validation {
+            return print(&format!(
+                "chose {items} of the {samples} samples of the validation split; none has a twin in the training split\n"
+            ));
+        }
+        let (from, test) = (shell_word(&self.from), shell_word(&self.out));
+        print(&format!(
+            "chose {items} of {samples} samples. Before you train, remove them and their twins:\n  \
+             case2code select {from} --exclude {test} --out TRAIN\n"
+        ))
     }
 }

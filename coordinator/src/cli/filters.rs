@@ -10,7 +10,10 @@ use std::{
 
 use clap::Args;
 use collect::CollectSettings;
-use dataset::assemble::{AssembleSettings, Assembler};
+use dataset::{
+    assemble::{AssembleSettings, Assembler},
+    input::Dataset,
+};
 use llm::budget::Usage;
 use queue::{
     filter::{self, ReadLine, Reading},
@@ -26,7 +29,7 @@ use worker_exec::stage::Execute;
 use worker_llm::{Writer, settings::WriterSettings};
 
 use crate::{
-    command::{Context, InputArgs},
+    command::{Context, InputArgs, run_blocking},
     reassemble,
 };
 
@@ -181,6 +184,9 @@ impl AssembleArgs {
                 (Some(from), Some(out)) => return reassemble::reassemble(from, out, &settings, seed),
                 (None, None) => {}
                 (None, Some(_)) if files.file.as_deref().is_some_and(|file| !file.exists()) => {} // `open_input` says so
+                (None, Some(_)) if let Some(file) = files.file.as_deref().filter(|it| Dataset::open(it).is_ok()) => {
+                    return Err(reassemble::without_stages(file));
+                }
                 _ => {
                     let message = "--out DIR is needed if FILE is the output folder of a run, and only then; the \
                                    samples of other input go to stdout";
@@ -242,17 +248,6 @@ impl Write for RejectedFile {
 
     fn flush(&mut self) -> io::Result<()> {
         Ok(()) // `File` has no buffer
-    }
-}
-
-/// Runs blocking work on its own thread. A signal ends the command at once, without waiting for the work.
-async fn run_blocking(
-    work: impl FnOnce() -> Result<(), Failure> + Send + 'static,
-    stop: &CancellationToken,
-) -> Result<(), Failure> {
-    tokio::select! {
-        done = tokio::task::spawn_blocking(work) => done.map_err(anyhow::Error::from)?,
-        () = stop.cancelled() => Err(Failure::Stopped("the output is incomplete; run the same command again")),
     }
 }
 

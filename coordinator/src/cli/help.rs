@@ -61,13 +61,13 @@ const WITHOUT_EFFECT: &str = "Accepted, but without effect here";
 
 /// Groups the options of all commands, shortens `-h`, and adapts the settings of the writer for `eval`.
 pub(super) fn shorten(command: Command) -> Command {
-    let prompt = "`evaluate` adds to the item's prompt how the function will be called. `plain` is the item's prompt \
-                  alone, for models that were tuned on such prompts";
+    let prompt = "`code-block` adds to the item's prompt what the answer must look like, and `evaluate` does so in the \
+                  published wording. `plain` is the item's prompt alone, for models that were tuned on such prompts";
     // A trial costs money, so OPENAI_BASE_URL, which may be meant for other programs, does not start one.
     let command = command.mut_subcommand("doctor", |doctor| doctor.mut_arg("llm_url", |url| url.env(None::<&str>)));
     let command = command.mut_args(group).mut_args(shorten_option).mut_subcommands(shorten_command);
     command.mut_subcommand("solve", adapt_solve).mut_subcommand("eval", |eval| {
-        eval.mut_arg("prompt", |arg| arg.default_value("evaluate").help(prompt)).mut_args(group_for_eval)
+        eval.mut_arg("prompt", |arg| arg.default_value(evaluate::prompt::DEFAULT).help(prompt)).mut_args(group_for_eval)
     })
 }
 

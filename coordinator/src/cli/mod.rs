@@ -1,5 +1,6 @@
 //! The command line. Each command has a struct with its flags and a method `run`.
 
+mod datasets;
 mod evaluation;
 mod filters;
 mod help;
@@ -34,6 +35,10 @@ enum Command {
     Run(Box<run::RunArgs>),
     /// Let a model answer the samples of a run: pass rates, better tests, and data for SFT and DPO
     Solve(Box<solve::SolveArgs>),
+    /// Filter, merge or convert datasets, without a model
+    Select(datasets::SelectArgs),
+    /// Read and search samples, rejections and answers in a browser
+    View(datasets::ViewArgs),
     /// Extract functions from raw code (JSON Lines)
     Collect(filters::CollectArgs),
     /// Write example inputs for functions (JSON Lines)
@@ -61,8 +66,8 @@ enum Command {
     /// Build a test set from samples
     MakeTest(evaluation::MakeTestArgs),
     /// Write report.html of a finished run again
-    Report(show::ReportArgs),
-    /// Print the sample or the rejection of one function, by default the first sample
+    Report(datasets::ReportArgs),
+    /// Print what became of one function or one file, by default the first sample
     Show(show::ShowArgs),
     /// Check which sandboxes work on this machine and whether the broker can be reached
     Doctor(doctor::DoctorArgs),
@@ -103,6 +108,8 @@ pub fn main() -> Result<(), Failure> {
         match cli.command {
             Command::Run(args) => args.run(&context).await,
             Command::Solve(args) => args.run(&context).await,
+            Command::Select(args) => args.run(&context).await,
+            Command::View(args) => args.run(&context).await,
             Command::Collect(args) => args.run(&context).await,
             Command::WriteInputs(args) => args.run(&context).await,
             Command::Execute(args) => args.run(&context).await,

@@ -1,9 +1,10 @@
 //! The settings that a command takes from the run that it continues. So new defaults do not change a run.
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use clap::{ArgMatches, FromArgMatches};
 use dataset::assemble::ShownRange;
+use evaluate::prompt;
 use queue::rabbitmq::BrokerSettings;
 use runtime::{error::Failure, manifest::Identity, output_folder::saved_identity};
 use serde_json::{Map, Value};
@@ -21,6 +22,9 @@ use crate::{
 /// The run has a newer format. Nothing in its folder has been touched yet.
 pub fn of_run(command: &str, given: &ArgMatches) -> Result<Map<String, Value>, Failure> {
     let path = |name: &str| given.try_get_one::<PathBuf>(name).ok().flatten().map(PathBuf::as_path);
+    if let ("eval", Some(out)) = (command, path("out")) {
+        return Ok(of_evaluation(out, path("prompts_dir")));
+    }
     let saved = match (command, path("out"), part_of(command, given)) {
         ("show" | "report", Some(out), _) => saved_identity(out).map(|_| None),
         ("run", Some(out), _) => saved_identity(&local_folder(out, path("work_dir"), run::WORK_NAME, Part::WHOLE)),
@@ -32,7 +36,7 @@ pub fn of_run(command: &str, given: &ArgMatches) -> Result<Map<String, Value>, F
         _ => Ok(None),
     };
     let identity = match saved {
-        Ok(Some(identity)) if !identity.is_solved() => identity,
+        Ok(Some(identity)) if !identity.is_solved() && !identity.is_selection() => identity,
         Err(newer @ Failure::Usage(_)) => return Err(newer),
         _ => return Ok(Map::new()), // the command itself reports files that it cannot use
     };
@@ -44,6 +48,16 @@ pub fn of_run(command: &str, given: &ArgMatches) -> Result<Map<String, Value>, F
         settings.remove("answer"); // the profile implies it
     }
     Ok(settings)
+}
+
+/// The published template was the default of 0.2.0. It stays so where it has begun, or where the user has replaced it.
+fn of_evaluation(out: &Path, prompts: Option<&Path>) -> Map<String, Value> {
+    let has = |name| prompts.is_some_and(|folder| folder.join(format!("{name}.jinja")).exists());
+    let is_published = match evaluate::format::generation_setting(out, "prompt") {
+        Ok(Some(name)) => name == prompt::PUBLISHED,
+        _ => has(prompt::PUBLISHED) && !has(prompt::DEFAULT),
+    };
+    is_published.then(|| ("prompt".to_owned(), prompt::PUBLISHED.into())).into_iter().collect()
 }
 
 /// The part of a `submit` or a sink, and its name.

@@ -9,7 +9,10 @@ use std::{
 
 use clap::{Args, value_parser};
 use collect::InputIdentity;
-use dataset::output::{Format, Layout, counts::RunManifest};
+use dataset::{
+    input::Dataset,
+    output::{Format, Layout},
+};
 use evaluate::{prompt::QuestionTemplate, runner::ProgramRunner};
 use llm::{Metrics, budget::Budget};
 use queue::rabbitmq::BrokerSettings;
@@ -17,7 +20,7 @@ use records::ExecutionEnvironment;
 use runtime::{
     error::Failure,
     manifest::{Identity, Manifest},
-    output_folder::{Command, OutputFolder, read_manifest},
+    output_folder::{Command, OutputFolder},
     settings::share,
     shutdown::unless_stopped,
     telemetry::register,
@@ -50,7 +53,7 @@ const UNKNOWN_IDS: &str = "unknown_ids.txt";
 
 #[derive(Debug, Args)]
 pub(crate) struct SolveArgs {
-    /// Output folder of a finished run
+    /// The samples: an output folder, one of its splits, or a table
     #[arg(value_name = "DATASET")]
     dataset: PathBuf,
     /// Output folder. To continue after a stop, run the same command again
@@ -66,7 +69,8 @@ pub(crate) struct SolveArgs {
     /// Number of answers to each prompt [default: 8; with --completions, all]
     #[arg(long, value_name = "N", value_parser = value_parser!(u32).range(1..=1024))]
     attempts: Option<u32>,
-    /// Keep only samples whose pass rate is in this range, ends included, such as 0.1..0.9
+    /// Keep only samples whose pass rate is in this range, ends included, such as 0.1..0.9. `select --where` does
+    /// this afterwards
     #[arg(long, value_name = "MIN..MAX", value_parser = share_range)]
     pass_rate: Option<RangeInclusive<f64>>,
     /// Show each wrong answer what goes wrong, and give it up to N further turns
@@ -112,8 +116,8 @@ fn share_range(text: &str) -> Result<RangeInclusive<f64>, String> {
 impl SolveArgs {
     pub(crate) async fn run(mut self, context: &Context) -> Result<(), Failure> {
         self.model.check()?;
-        let run: RunManifest = read_manifest(&self.dataset)?;
-        let parts = input::parts(&self.dataset)?;
+        let run = Dataset::open_finished(&self.dataset)?;
+        let (parts, samples) = input::parts(&run)?;
         self.chat |= run.identity.chat && self.format != Format::Reference;
         self.imports.imports.extend_from_slice(&run.identity.imports);
         let problem = match &self.completions {
@@ -142,12 +146,17 @@ impl SolveArgs {
                 let unknown = AnswerFile::read(file, &parts)?.unknown_ids().count();
                 return print(&format!("no model would be called; {unknown} answers have no sample\n"));
             }
-            _ => return self.solve_all(&run, &parts, context).await,
+            _ => return self.solve_all(&run, (&parts, samples), context).await,
         };
         Err(Failure::Usage(problem.into()))
     }
 
-    async fn solve_all(&self, run: &RunManifest, parts: &[Part], context: &Context) -> Result<(), Failure> {
+    async fn solve_all(
+        &self,
+        run: &Dataset,
+        (parts, samples): (&[Part], u64),
+        context: &Context,
+    ) -> Result<(), Failure> {
         let out = self.out.as_ref().ok_or_else(|| Failure::Usage("give --out DIR".into()))?;
         let file = self.completions.as_ref().map(|file| AnswerFile::read(file, parts)).transpose()?;
         let mut identity =
@@ -215,7 +224,7 @@ impl SolveArgs {
             // The limits change verdicts, so all parts must have the same.
             folder.begin(&identity.with(json!({ "timeout_s": timeout_s, "memory_limit_mib": memory_limit_mib }))?)?;
             context.telemetry.ready_while(|| true);
-            output.write_all(&solver, parts, run.counts.samples, concurrency).await
+            output.write_all(&solver, parts, samples, concurrency).await
         };
         let counts = tokio::select! {
             counts = unless_stopped(&context.stop, work) => counts,
@@ -235,7 +244,8 @@ impl SolveArgs {
 
     /// The settings that change the output, without those of the model.
     fn identity(&self, parts: &[Part], file: Option<&AnswerFile>) -> Result<Identity, Failure> {
-        let files: Vec<PathBuf> = parts.iter().map(|part| part.path.canonicalize()).collect::<Result<_, _>>()?;
+        let whole = |path: &PathBuf| path.canonicalize().unwrap_or_else(|_| path.clone());
+        let files: Vec<PathBuf> = parts.iter().map(|part| whole(&part.file.path)).collect();
         let identity = Identity::new(json!({
             "command": "solve",
             "inputs": InputIdentity { arguments: Vec::new(), ..InputIdentity::of_files(&files)? },

@@ -40,20 +40,21 @@ impl RunMonitor {
 
     /// Shows the progress of the run in the folder `out`, and measures the free space there. If the run uses a model,
     /// also saves what it has cost, so that limits apply to all processes of a run together.
-    pub async fn watch(&self, out: &Path, budget: Option<&Budget>) -> Infallible {
+    pub async fn watch(&self, out: &Path, model: Option<(&Budget, &llm::Metrics)>) -> Infallible {
         let mut progress = Progress::start("outcomes");
         loop {
             tokio::time::sleep(REDRAW_INTERVAL).await;
             self.metrics.measure_disk(out);
             let RunStatus { items, outcomes, written, .. } = *self.status.borrow();
             let mut note = format!("{written} shards written");
-            if let Some(budget) = budget {
+            if let Some((budget, requests)) = model {
+                progress.waits_for(requests.is_waiting().then_some("the model"));
                 usage::save(out, budget);
                 let usage = budget.total();
                 note += &format!(", {} tokens in, {} out", usage.prompt_tokens, usage.completion_tokens);
                 note += &budget.cost().map_or_else(String::new, |cost| format!(", cost {cost:.2}"));
             }
-            progress.update(outcomes, items.unwrap_or(outcomes), note);
+            progress.update(outcomes, items, note);
         }
     }
 }

@@ -1,12 +1,12 @@
 use std::{collections::HashSet, path::PathBuf};
 
 use python::{Fingerprint, NGRAM_WORDS, SimilarityHashes, ngram_hashes, word_hashes};
-use runtime::error::Failure;
+use runtime::{error::Failure, output_folder::SampleFiles};
 use serde_json::Value;
 
 /// Prompts and solutions of benchmarks (`--decontaminate`).
 #[derive(Debug, Default)]
-pub(super) struct Benchmarks {
+pub struct Benchmarks {
     /// N-grams of prompts and solutions.
     ngrams: HashSet<u64>,
     /// Structures of the solutions.
@@ -21,7 +21,7 @@ impl Benchmarks {
     /// [`Failure::Unavailable`] if a file cannot be read. [`Failure::Usage`] if a row has other columns.
     pub fn read(files: &[PathBuf]) -> Result<Self, Failure> {
         let mut benchmarks = Self::default();
-        for file in files {
+        for file in &tables_of(files)? {
             let name = file.display();
             let unavailable = |error: std::io::Error| Failure::Unavailable(format!("--decontaminate {name}: {error}"));
             let usage = |message: String| Failure::Usage(format!("--decontaminate {name}: {message}"));
@@ -84,6 +84,7 @@ impl Benchmarks {
         }
     }
 
+    /// Whether there is no benchmark.
     pub fn is_empty(&self) -> bool {
         self.ngrams.is_empty() && self.structures.is_empty()
     }
@@ -100,4 +101,16 @@ impl Benchmarks {
         let has_same_structure = self.structures.contains(&function.structure);
         has_same_structure.then(|| "a benchmark has the same solution with other names".to_owned())
     }
+}
+
+/// The tables that `--decontaminate` names. A folder stands for the samples in it.
+pub(super) fn tables_of(arguments: &[PathBuf]) -> Result<Vec<PathBuf>, Failure> {
+    let mut tables = Vec::new();
+    for argument in arguments {
+        match argument.is_dir() {
+            true => tables.extend(SampleFiles::find(argument)?.files.into_iter().map(|file| file.path)),
+            false => tables.push(argument.clone()),
+        }
+    }
+    Ok(tables)
 }

@@ -11,8 +11,7 @@ use anyhow::{Context, anyhow, ensure};
 use records::Sample;
 use runtime::{
     error::Failure,
-    manifest::Identity,
-    output_folder::{PART_FOLDERS, numbered_files},
+    output_folder::{SampleFiles, is_written_by_us, numbered_files},
     parallel,
 };
 use serde_json::Value;
@@ -138,12 +137,11 @@ fn function_digests(code: &str) -> Vec<u64> {
     functions.iter().filter_map(|function| Some(!program_digest(&function.code)?)).chain([hash(code)]).collect()
 }
 
-/// The files with the samples and rejections of a run.
+/// The files with the samples of a dataset, and with its rejections if it has any.
 pub(super) fn parts_of(out: &Path) -> anyhow::Result<Vec<PathBuf>> {
-    Identity::in_file(&out.join("run.json"), out.display())?; // refuses a newer format
-    let mut parts = Vec::new();
-    for folder in PART_FOLDERS {
-        parts.extend(numbered_files(&out.join(folder), &["parquet", "jsonl"])?.into_iter().map(|(_, part)| part));
-    }
-    Ok(parts)
+    let samples = SampleFiles::find(out).map_err(|failure| anyhow!("this is not an output folder: {failure}"));
+    let rejections = numbered_files(&out.join("rejected"), &["parquet", "jsonl"])?;
+    let samples =
+        if samples.is_err() && !rejections.is_empty() && !is_written_by_us(out) { Vec::new() } else { samples?.files };
+    Ok(samples.into_iter().map(|file| file.path).chain(rejections.into_iter().map(|(_, part)| part)).collect())
 }

@@ -7,7 +7,7 @@ use runtime::error::Failure;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
-use super::{CollectSettings, Input, excluded_ids::parts_of, input::FileVersion};
+use super::{CollectSettings, Input, benchmarks::tables_of, excluded_ids::parts_of, input::FileVersion};
 
 /// Identifies the input files of a run, which can only resume with the same ones.
 ///
@@ -62,6 +62,14 @@ impl InputIdentity {
         Ok(Self::of_versions(files, versions.into_iter()))
     }
 
+    /// The identity of what `--decontaminate` names.
+    ///
+    /// # Errors
+    /// [`Failure::Unavailable`] if a file does not exist.
+    pub fn of_benchmarks(arguments: &[PathBuf]) -> Result<Self, Failure> {
+        Ok(Self { arguments: as_texts(arguments), ..Self::of_files(&tables_of(arguments)?)? })
+    }
+
     /// The identity of earlier outputs.
     ///
     /// # Errors
@@ -96,7 +104,7 @@ impl CollectSettings {
         let mut identity = json!(self);
         if let Value::Object(table) = &mut identity {
             if !self.decontaminate.is_empty() {
-                table.insert("decontaminate".into(), json!(InputIdentity::of_files(&self.decontaminate)?));
+                table.insert("decontaminate".into(), json!(InputIdentity::of_benchmarks(&self.decontaminate)?));
             }
             if !self.exclude.is_empty() {
                 table.insert("exclude".into(), json!(InputIdentity::of_outputs(&self.exclude)?));

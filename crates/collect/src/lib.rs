@@ -47,6 +47,7 @@ mod source_file;
 mod splits;
 mod unique_ids;
 
+pub use benchmarks::Benchmarks;
 pub use collector::{Collector, Item};
 pub use discover::Listing;
 pub use explain::explain;

@@ -27,7 +27,8 @@ pub(super) fn parse_python_file(bytes: &[u8], location: &SourceLocation, setting
 
 /// The raw code of a whole file. Rejects it if a licence is required.
 pub(super) fn of_module(content: String, location: &SourceLocation, settings: &CollectSettings) -> Code {
-    let raw = RawCode { id: location.id(), content, import_code: Vec::new(), meta: Meta::new() };
+    let meta = Meta::from_iter([("path".to_owned(), location.file.as_str().into())]);
+    let raw = RawCode { id: location.id(), content, import_code: Vec::new(), meta };
     with_license(raw, None, location, settings)
 }
 

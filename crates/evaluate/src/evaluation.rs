@@ -25,6 +25,8 @@ use super::{
 
 /// What to evaluate, and how.
 pub struct Evaluation {
+    /// Names the model and the test set, for the report.
+    pub title: String,
     /// The test set.
     pub items: Vec<Item>,
     /// The hash of its file.
@@ -109,7 +111,7 @@ impl Evaluation {
         let summary = Summary::new(&judged, identity, environment.sandbox.clone(), unknown, &self.scoring);
         let json = serde_json::to_string_pretty(&summary).map_err(anyhow::Error::from)? + "\n";
         folder.write("summary.json", &json)?;
-        let page = html_report::render(&summary, &self.items, &self.completions, &judged)?;
+        let page = html_report::render(&self.title, &summary, &self.items, &self.completions, &judged)?;
         folder.write("report.html", &page)?;
         Ok(summary)
     }

@@ -33,6 +33,11 @@ pub fn float_tolerance(out: &Path) -> Result<Option<f64>, Failure> {
     Ok(read(out, IDENTITY_FILE)?.and_then(|identity| identity["float_tolerance"].as_f64()))
 }
 
+/// A setting with which a model was asked, such as `model` or `prompt`. `None` if none was asked.
+pub fn generation_setting(out: &Path, name: &str) -> Result<Option<String>, Failure> {
+    Ok(read_generation(out)?.and_then(|generation| Some(generation[name].as_str()?.to_owned())))
+}
+
 /// Reads a JSON object with a format that this program knows. Returns `None` if the file does not exist.
 pub(super) fn read(out: &Path, file: &str) -> Result<Option<Value>, Failure> {
     let path = out.join(file);

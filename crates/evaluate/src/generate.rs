@@ -70,6 +70,8 @@ pub async fn generate(
     let requests = stream::iter(requests).take_until(has_failed.cancelled()).buffer_unordered(settings.max_in_flight());
     let mut requests = std::pin::pin!(requests);
     let mut progress = Progress::start("answers");
+    progress.waits_for(Some("the model"));
+    progress.update(0, items.len() as u64 * u64::from(n), String::new());
     while let Some(answer) = unless_stopped(stop, async { Ok(requests.next().await) }).await? {
         if let Err(failure) = answer {
             has_failed.cancel();

@@ -1,7 +1,6 @@
 //! Renders `report.html`, a page that works without a network.
 
-use anyhow::Context;
-use minijinja::{AutoEscape, Environment, value::Serde};
+use dataset::output::pages;
 use serde_json::json;
 
 use super::{
@@ -17,6 +16,7 @@ const SECTION_SIZE: usize = 40;
 
 /// Renders the page. `judged` has the verdicts on each item, in the order of `items`.
 pub fn render(
+    title: &str,
     summary: &Summary,
     items: &[Item],
     completions: &[Completion],
@@ -41,10 +41,11 @@ pub fn render(
         });
         json!({ "title": title, "rows": rows.collect::<Vec<_>>() })
     };
-    let mut environment = Environment::new();
-    environment.set_auto_escape_callback(|_| AutoEscape::Html);
-    environment.add_template("eval.html", include_str!("eval.html.jinja"))?;
-    let page = environment.get_template("eval.html")?.render(Serde(json!({
+    let scores: Vec<_> = summary.pass_at.iter().map(|(k, scores)| (k, scores.clean.to_string())).collect();
+    let values = json!({
+        "title": title,
+        "scores": scores,
+        "counts": { "items": summary.items, "completions": summary.completions },
         "summary": summary.to_string(),
         "identity": serde_json::to_string_pretty(&summary.identity)?,
         "sections": [
@@ -57,6 +58,6 @@ pub fn render(
             }),
             section("Right by the clean verdict", |verdict| verdict.clean == CleanVerdict::Correct),
         ],
-    })));
-    page.context("rendering report.html")
+    });
+    pages::render(include_str!("report.html"), &values)
 }

@@ -2,6 +2,7 @@
 
 use std::{collections::HashSet, path::Path};
 
+use dataset::input::Dataset;
 use runtime::error::Failure;
 use serde::{Deserialize, Deserializer};
 
@@ -78,8 +79,12 @@ impl ExpectedOutput {
 
 /// Reads a test set, and checks that ids are unique. Also returns the hash of the file.
 pub fn read_items(path: &Path) -> Result<(Vec<Item>, String), Failure> {
-    let (mut items, hash): (Vec<Item>, _) = table::read(path, &ITEMS)?;
     let usage_error = |message: String| Failure::Usage(format!("--data {}: {message}", path.display()));
+    let are_samples = || Dataset::open(path).is_ok_and(|it| it.columns.iter().any(|name| name == "examples"));
+    let (mut items, hash): (Vec<Item>, _) = table::read(path, &ITEMS).map_err(|failure| match are_samples() {
+        true => usage_error("these are samples; `case2code make-test` makes a test set from them".into()),
+        false => failure,
+    })?;
     if items.is_empty() {
         return Err(usage_error("holds no test item".into()));
     }

@@ -5,7 +5,7 @@ use std::{
     path::Path,
 };
 
-use dataset::output::read;
+use dataset::input::Dataset;
 use futures_util::{StreamExt, TryStreamExt, stream};
 use python::literals::strings::json_ascii;
 use records::{Example, Sample};
@@ -24,12 +24,14 @@ const CANDIDATES_PER_ITEM: usize = 20;
 pub struct TestSet {
     /// Its rows, in the published form.
     pub rows: Vec<Value>,
-    /// Number of all samples.
+    /// Number of the samples from which they were chosen.
     pub samples: usize,
+    /// Whether those are the validation split.
+    pub is_from_validation: bool,
 }
 
-/// Chooses up to `items` samples from the output folder of a run, or from a file with samples. Each has at least
-/// `held_out` distinct inputs that the prompt does not show. Reads the samples several times, because they may need more
+/// Chooses up to `items` samples from a dataset: from its validation split if it has one, and then only those without a
+/// twin in the training split. Each has at least `held_out` distinct inputs that the prompt does not show. Reads the samples several times, because they may need more
 /// memory than there is. With a `runner`, only samples that reproduce their outputs are chosen.
 pub async fn make_test(
     from: &Path,
@@ -38,17 +40,23 @@ pub async fn make_test(
     seed: u64,
     runner: Option<&ProgramRunner>,
 ) -> Result<TestSet, Failure> {
+    let mut dataset = Dataset::open(from)?;
+    let is_from_validation = dataset.files.iter().any(|file| file.is_for_validation);
+    if let Some(folder) = dataset.folder.as_deref().filter(|_| is_from_validation && !dataset.is_whole_folder) {
+        let training = Dataset::open(folder)?.files.into_iter().filter(|file| !file.is_for_validation);
+        dataset.files.splice(0..0, training);
+    }
     let (mut samples, mut has_examples) = (0, false);
     // The suitable samples with the smallest random numbers, each with its position among the functions.
     let mut candidates: BTreeMap<(usize, usize), Sample> = BTreeMap::new();
-    for (position, sample) in functions(from, |sample| {
-        samples += 1;
+    for (position, sample) in functions(&dataset, |sample, is_for_validation| {
+        samples += usize::from(is_for_validation == is_from_validation);
         has_examples |= !sample.examples.is_empty();
-    })?
+    })
     .enumerate()
     {
-        let sample = sample?;
-        if !sample.shown.is_empty() && count_held_out(&sample) >= held_out {
+        let (sample, is_for_validation) = sample?;
+        if is_for_validation == is_from_validation && !sample.shown.is_empty() && count_held_out(&sample) >= held_out {
             candidates.insert((Random::new(seed, &sample.id).below(usize::MAX), position), sample);
             if candidates.len() > items.saturating_mul(CANDIDATES_PER_ITEM) {
                 candidates.pop_last();
@@ -62,13 +70,20 @@ pub async fn make_test(
     let positions: HashMap<usize, usize> =
         candidates.keys().enumerate().map(|(at, (_, position))| (*position, at)).collect();
     let mut similarity = SimilarityIndex::new(candidates.values());
-    for sample in functions(from, |_| {})? {
-        similarity.count(&sample?);
+    let mut without_twin: HashSet<&str> = candidates.values().map(|it| it.traits.behaviour.as_str()).collect();
+    for sample in functions(&dataset, |_, _| {}) {
+        let (sample, is_for_validation) = sample?;
+        similarity.count(&sample);
+        if is_from_validation && !is_for_validation && !sample.traits.behaviour.is_empty() {
+            without_twin.remove(sample.traits.behaviour.as_str());
+        }
     }
-    for (position, sample) in functions(from, |_| {})?.enumerate() {
-        similarity.compare(&sample?, positions.get(&position).copied());
+    for (position, sample) in functions(&dataset, |_, _| {}).enumerate() {
+        similarity.compare(&sample?.0, positions.get(&position).copied());
     }
-    let unique = candidates.iter().enumerate().filter(|(at, (_, sample))| !similarity.has_similar(*at, sample));
+    let unique = candidates.iter().enumerate().filter(|(at, (_, sample))| {
+        !similarity.has_similar(*at, sample) && without_twin.contains(sample.traits.behaviour.as_str())
+    });
     let mut unique: Vec<(usize, &Sample)> = unique.map(|(_, ((_, position), sample))| (*position, sample)).collect();
     unique.sort_by_key(|(_, sample)| sample.code.lines().count());
     if let Some(runner) = runner {
@@ -76,7 +91,11 @@ pub async fn make_test(
     }
     let mut chosen = evenly_spaced(unique, items);
     chosen.sort_by_key(|(position, _)| *position);
-    Ok(TestSet { rows: chosen.into_iter().map(|(_, sample)| published_row(sample)).collect(), samples })
+    Ok(TestSet {
+        rows: chosen.into_iter().map(|(_, sample)| published_row(sample)).collect(),
+        samples,
+        is_from_validation,
+    })
 }
 
 /// Runs the candidates that would be chosen and removes those that fail, until all that would be chosen have passed.
@@ -106,24 +125,19 @@ async fn drop_unstable(
     }
 }
 
-/// Reads one sample of each function, and passes every sample to `see`.
-fn functions<'a>(from: &Path, mut see: impl FnMut(&Sample) + 'a) -> Result<Functions<'a>, Failure> {
-    let parts = if from.is_dir() { read::parts::<Sample>(from)? } else { vec![from.to_owned()] };
+/// Reads one sample of each function, with whether it is for validation. Passes every sample to `see`.
+fn functions<'a>(
+    dataset: &'a Dataset,
+    mut see: impl FnMut(&Sample, bool) + 'a,
+) -> impl Iterator<Item = Result<(Sample, bool), Failure>> + 'a {
     let mut seen = HashSet::new();
-    let samples = parts.into_iter().flat_map(|part| read::rows::<Sample>(&part));
-    Ok(Box::new(samples.filter_map(move |sample| {
-        let sample = match sample {
-            Ok(sample) => sample,
-            Err(error) => return Some(Err(Failure::Usage(format!("--from: not samples: {error:#}")))),
-        };
-        see(&sample);
-        let is_new = sample.task == "induction"
-            && seen.insert(blake3::hash(format!("{}\0{}", sample.function_name, sample.code).as_bytes()));
-        is_new.then_some(Ok(sample))
-    })))
+    dataset.samples().filter(move |sample| {
+        let Ok((sample, is_for_validation)) = sample else { return true };
+        see(sample, *is_for_validation);
+        sample.task == "induction"
+            && seen.insert(blake3::hash(format!("{}\0{}", sample.function_name, sample.code).as_bytes()))
+    })
 }
-
-type Functions<'a> = Box<dyn Iterator<Item = Result<Sample, Failure>> + 'a>;
 
 /// Counts the distinct inputs that the prompt does not show.
 fn count_held_out(sample: &Sample) -> usize {
@@ -158,6 +172,9 @@ fn published_row(sample: &Sample) -> Value {
     });
     if !sample.given.is_empty() {
         row["given"] = json!(sample.given);
+    }
+    if !sample.traits.behaviour.is_empty() {
+        row["behaviour"] = json!(sample.traits.behaviour);
     }
     row
 }

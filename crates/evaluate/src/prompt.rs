@@ -5,10 +5,20 @@ use std::{fmt::Display, path::Path};
 use minijinja::{AutoEscape, Environment, UndefinedBehavior, context};
 use runtime::error::Failure;
 
+/// The name of the default template of `eval`.
+pub const DEFAULT: &str = "code-block";
+/// The name of the template with the published wording. Small models copy its `**input_dict` into their signature.
+pub const PUBLISHED: &str = "evaluate";
+
 /// Evaluations store the hash of their template, so any change here keeps stopped ones from continuing.
-const BUILT_IN: [(&str, &str); 2] = [
+const BUILT_IN: [(&str, &str); 3] = [
     (
-        "evaluate",
+        DEFAULT,
+        "{{ prompt }}\n\nAnswer with one Python code block that defines the function `{{ func_name }}`. Its parameters \
+         must have the names that the inputs have.\n",
+    ),
+    (
+        PUBLISHED,
         "{{ prompt }}\n\nAnswer with one Python code block. The function is called as `{{ func_name }}(**input_dict)`, \
          so its parameters must have the names that the inputs have.\n",
     ),
@@ -33,7 +43,9 @@ impl QuestionTemplate {
                 std::fs::read_to_string(&file).map_err(|error| invalid(name, format!("{}: {error}", file.display())))?
             }
             (None, Some((_, text))) => (*text).to_owned(),
-            (None, None) => return Err(invalid(name, "choose `evaluate`, `plain`, or a template in --prompts-dir")),
+            (None, None) => {
+                return Err(invalid(name, "choose `code-block`, `evaluate`, `plain`, or a template in --prompts-dir"));
+            }
         };
         let hash = blake3::hash(text.as_bytes()).to_string();
         let mut environment = Environment::new();

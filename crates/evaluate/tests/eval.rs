@@ -69,6 +69,7 @@ fn evaluation() -> Result<(Evaluation, Vec<(String, String)>)> {
     }
     Ok((
         Evaluation {
+            title: "m on test.jsonl".into(),
             items,
             data_hash: String::new(),
             completions,

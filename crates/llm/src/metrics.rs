@@ -120,6 +120,12 @@ impl Metrics {
         })
     }
 
+    /// Whether a server has a request, or has asked for a pause.
+    pub fn is_waiting(&self) -> bool {
+        let families = [&self.in_flight, &self.resting].into_iter().flat_map(prometheus::core::Collector::collect);
+        families.flat_map(|mut family| family.take_metric()).any(|metric| metric.get_gauge().get_value() > 0.0)
+    }
+
     /// All metrics, for a registry.
     pub fn collectors(&self) -> Collectors {
         vec![

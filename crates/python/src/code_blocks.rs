@@ -37,16 +37,16 @@ pub(crate) fn python_blocks(text: &str) -> Vec<CodeBlock> {
 }
 
 /// The line that opens a fenced block.
-struct OpeningFence {
+pub(crate) struct OpeningFence {
     mark: char,
     length: usize,
     /// Spaces before the fence. In a list item, the whole block is indented.
     indent: usize,
-    is_python: bool,
+    pub is_python: bool,
 }
 
 impl OpeningFence {
-    fn of(line: &str) -> Option<Self> {
+    pub fn of(line: &str) -> Option<Self> {
         let trimmed = line.trim_start_matches(' ');
         let mark = trimmed.chars().next().filter(|mark| matches!(mark, '`' | '~'))?;
         let length = trimmed.chars().take_while(|c| *c == mark).count();
@@ -61,7 +61,7 @@ impl OpeningFence {
         })
     }
 
-    fn is_closed_by(&self, line: &str) -> bool {
+    pub fn is_closed_by(&self, line: &str) -> bool {
         let line = line.trim();
         line.chars().count() >= self.length && line.chars().all(|c| c == self.mark)
     }

@@ -9,6 +9,7 @@
 //! - [`examples_block`] finds the example inputs in a model's answer.
 //! - [`answer`] reads the answer to a task, and [`equality`] compares its results with the expected ones.
 //! - [`literals`] reads and writes literals and the output of `repr`.
+//! - [`highlight`] finds the keywords and literals that a page colours.
 //! - [`presentation`] tidies a program, and finds what a prompt must show of it.
 
 mod anatomy;
@@ -20,6 +21,7 @@ mod depth;
 pub mod equality;
 mod examples;
 mod hashes;
+pub mod highlight;
 mod imports;
 mod length;
 pub mod literals;

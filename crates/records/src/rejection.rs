@@ -31,6 +31,18 @@ impl Rejection {
         self.detail.rsplit_once(Self::FLAG_HINT).map(|(_, flag)| flag)
     }
 
+    /// The name of the function, if the record has one.
+    pub fn function_name(&self) -> Option<&str> {
+        self.record["name"].as_str().or(self.record["function_name"].as_str())
+    }
+
+    /// The code of the item, or its whole record if that contains no code.
+    pub fn source(&self) -> String {
+        let record = &self.record;
+        let source = [&record["code"], &record["content"], record].into_iter().find_map(Value::as_str);
+        source.map_or_else(|| if record.is_null() { String::new() } else { record.to_string() }, str::to_owned)
+    }
+
     /// Rejects the function that `record` is about.
     pub fn of(record: &impl Record, reason: Reason, detail: impl Into<String>) -> Self {
         let function = record.function();

@@ -50,7 +50,7 @@ pub struct Sample {
     /// How often a model solves it. Only `solve` writes these fields.
     #[serde(flatten)]
     pub difficulty: Option<Difficulty>,
-    /// The columns of `--keep-raw` and `--for-eval`. Only `--format reference` writes them, and they are not read back.
+    /// The columns of `--keep-raw` and `--for-eval`, or those that a user has added. Only `--format reference` writes them.
     #[serde(skip)]
     pub published: Map<String, Value>,
 }

@@ -110,6 +110,6 @@ impl AnswerFile {
     }
 }
 
-fn hash_of(id: &str) -> u64 {
+pub(crate) fn hash_of(id: &str) -> u64 {
     u64::from_le_bytes(*blake3::hash(id.as_bytes()).as_bytes().first_chunk().expect("a hash has 32 bytes"))
 }

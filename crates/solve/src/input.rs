@@ -1,57 +1,59 @@
 //! The dataset whose samples are answered.
 
-use std::path::{Path, PathBuf};
+use std::{collections::HashSet, path::PathBuf};
 
 use dataset::{
     assemble::{AnswerForm, AssembleSettings, Assembler},
-    output::{
-        read,
-        rows::{Row, VALIDATION},
-    },
+    input::{self, Dataset},
 };
 use records::Sample;
-use runtime::{error::Failure, manifest::Identity, output_folder::numbered_files, profile::Profile};
+use runtime::{error::Failure, manifest::Identity, output_folder::SampleFile, profile::Profile};
 use serde::Deserialize;
+
+use crate::file::hash_of;
 
 /// A file of samples.
 #[derive(Clone, Debug)]
 pub struct Part {
     /// Its place among all parts of both splits.
     pub position: u64,
-    /// The number in its name.
-    pub number: u64,
-    /// Whether it belongs to the validation split.
-    pub is_for_validation: bool,
     /// The file.
-    pub path: PathBuf,
+    pub file: SampleFile,
 }
 
 impl Part {
     /// Its samples, one at a time.
     pub fn samples(&self) -> impl Iterator<Item = anyhow::Result<Sample>> + use<> {
-        read::rows(&self.path)
+        input::samples(&self.file.path).map(|sample| Ok(sample?))
     }
 }
 
-/// The parts of a dataset.
+/// The parts of a dataset, and the number of its samples.
 ///
 /// # Errors
-/// [`Failure::Usage`] if it has no samples with tests.
-pub fn parts(folder: &Path) -> Result<Vec<Part>, Failure> {
-    let mut parts = Vec::new();
-    for split in Sample::FOLDERS {
-        for (number, path) in numbered_files(&folder.join(split), &["parquet", "jsonl"])? {
-            parts.push(Part { position: parts.len() as u64, number, is_for_validation: *split == VALIDATION, path });
+/// [`Failure::Usage`] if it has no samples with tests, or two with the same id.
+pub fn parts(dataset: &Dataset) -> Result<(Vec<Part>, u64), Failure> {
+    let invalid = |problem: &str| Err(Failure::Usage(format!("{}: {problem}", dataset.path.display())));
+    match dataset.samples().next().transpose()? {
+        None => return invalid("the run has no samples"),
+        Some((first, _)) if first.examples.is_empty() => {
+            return invalid(
+                "the samples have no tests, as with `--format reference`; `case2code assemble` writes them in another format",
+            );
+        }
+        Some(_) => {}
+    }
+    // Answers are stored by id. Our own commands write distinct ones, but a table may join several runs.
+    let (mut ids, mut count) = (HashSet::new(), 0);
+    for id in dataset.ids() {
+        let id = id?;
+        count += 1;
+        if dataset.folder.is_none() && !ids.insert(hash_of(&id)) {
+            return invalid(&format!("two samples have the id `{id}`; `case2code select` makes ids distinct"));
         }
     }
-    let problem = match parts.iter().flat_map(Part::samples).next().transpose()? {
-        None => "the run has no samples",
-        Some(first) if first.examples.is_empty() => {
-            "the samples have no tests, as with `--format reference`; `case2code assemble` writes them in another format"
-        }
-        Some(_) => return Ok(parts),
-    };
-    Err(Failure::Usage(format!("{}: {problem}", folder.display())))
+    let parts = (0..).zip(&dataset.files).map(|(position, file)| Part { position, file: file.clone() });
+    Ok((parts.collect(), count))
 }
 
 /// What words prompts as the run with this identity did.

@@ -9,7 +9,10 @@ use std::{
     rc::Rc,
 };
 
-use dataset::output::{Format, Layout, PartWriter, rows::Row};
+use dataset::{
+    input::{SPLIT, split_name},
+    output::{Format, Layout, PartWriter, rows::Row},
+};
 use futures_util::{StreamExt as _, stream};
 use llm::store::AnswerStore;
 use records::{Rejection, Sample, reason::Reason};
@@ -18,7 +21,7 @@ use runtime::{error::Failure, failpoint, output_folder::OutputFolder, progress::
 use crate::{
     counts::Counts,
     input::Part,
-    solver::{Solved, Solver},
+    solver::{Solved, Solver, Source},
     tables::{Demonstration, Preference, ScoredAnswer},
 };
 
@@ -65,6 +68,8 @@ impl Output<'_> {
         let results = stream::iter(steps).map(solve).buffered(concurrency);
         let mut results = std::pin::pin!(results);
         let (mut progress, mut writers, mut failure) = (Progress::start("samples"), None, None);
+        progress.waits_for(matches!(solver.source, Source::Model(_)).then_some("the model"));
+        progress.update(counts.items, total, String::new());
         while let Some(result) = results.next().await {
             match result {
                 _ if has_failed.get() => {}
@@ -77,7 +82,7 @@ impl Output<'_> {
                         Some(writers) => writers,
                         none => none.insert(Writers::new(self, part)?),
                     };
-                    let rejection = self.rejection(&solved);
+                    let rejection = self.rejection(&solved, part);
                     writers.add(solved, rejection)?;
                     let answers = counts.answers + writers.counts.answers;
                     progress.update(counts.items + writers.counts.items, total, format!("{answers} answers"));
@@ -107,7 +112,7 @@ impl Output<'_> {
         Box::new(samples.chain([Ok(Step::End(part))]))
     }
 
-    fn rejection(&self, Solved { sample, problem, counts, .. }: &Solved) -> Option<Rejection> {
+    fn rejection(&self, Solved { sample, problem, counts, .. }: &Solved, part: &Part) -> Option<Rejection> {
         let (reason, detail) = match (problem, &self.pass_rate, sample.difficulty.as_ref().and_then(|it| it.pass_rate))
         {
             (Some(problem), ..) => (Reason::Unscorable, problem.clone()),
@@ -120,7 +125,9 @@ impl Output<'_> {
             (_, Some(_), None) => (Reason::PassRate, "it has no pass rate, because it has no answer".into()),
             _ => return None,
         };
-        Some(Rejection::new(&sample.id, reason, detail, sample))
+        let mut rejection = Rejection::new(&sample.id, reason, detail, sample);
+        rejection.record[SPLIT] = split_name(part.file.is_for_validation).into();
+        Some(rejection)
     }
 }
 
@@ -142,9 +149,11 @@ impl Writers {
         fn writer<R: Row>(folder: &Path, part: &Part, layout: Layout) -> std::io::Result<PartWriter<R>> {
             match R::FOLDERS {
                 [only] => PartWriter::new(&folder.join(only), part.position, layout),
-                splits => {
-                    PartWriter::new(&folder.join(splits[usize::from(part.is_for_validation)]), part.number, layout)
-                }
+                splits => PartWriter::new(
+                    &folder.join(splits[usize::from(part.file.is_for_validation)]),
+                    part.file.number,
+                    layout,
+                ),
             }
         }
         let (folder, layout) = (output.folder.path(), output.layout);

@@ -2,10 +2,17 @@
 
 use std::{fmt::Write as _, path::Path};
 
-use dataset::output::{Layout, card::add_columns, features, read, recipes::recipe, report::parts_to_read, rows::Row};
-use minijinja::{AutoEscape, Environment, value::Serde};
+use dataset::output::{
+    Layout,
+    card::{TAGS, add_columns},
+    features, pages, read,
+    recipes::recipe,
+    report::parts_to_read,
+    rows::Row,
+};
 use records::{Rejection, Sample};
 use runtime::{manifest::Manifest, output_folder::numbered_files};
+use serde::Serialize;
 use serde_json::json;
 
 use crate::{
@@ -40,6 +47,20 @@ pub fn card(run: &Manifest<Counts>, out: &Path) -> anyhow::Result<String> {
         lacks_traits: !run.identity.reviewable,
         ..Layout::default()
     };
+    card_of_tables(run, layout, out, "Solved Case2Code samples", &CARD.replace("RECIPE", &recipe("solved")))
+}
+
+/// Returns a card with a title and a text, for the tables that `out` has.
+///
+/// # Errors
+/// The folder cannot be read.
+pub fn card_of_tables(
+    run: &Manifest<impl Serialize>,
+    layout: Layout,
+    out: &Path,
+    title: &str,
+    text: &str,
+) -> anyhow::Result<String> {
     let tables = [
         ("samples", Sample::FOLDERS, Sample::columns(layout)),
         ("sft", Demonstration::FOLDERS, Demonstration::columns(layout)),
@@ -47,10 +68,8 @@ pub fn card(run: &Manifest<Counts>, out: &Path) -> anyhow::Result<String> {
         ("answers", ScoredAnswer::FOLDERS, ScoredAnswer::columns(layout)),
         ("rejected", Rejection::FOLDERS, Rejection::columns(layout)),
     ];
-    let (mut header, mut text) = (
-        "---\npretty_name: Solved Case2Code samples\nconfigs:\n".to_owned(),
-        CARD.replace("RECIPE", &recipe("solved")),
-    );
+    let mut header = format!("---\npretty_name: {title}\n{TAGS}configs:\n");
+    let mut text = text.to_owned();
     for (name, folders, columns) in tables {
         let mut files = String::new();
         for (folder, split) in folders.iter().zip(["train", "validation"]) {
@@ -68,8 +87,8 @@ pub fn card(run: &Manifest<Counts>, out: &Path) -> anyhow::Result<String> {
                 "- config_name: {name}\n{default}  description: run {}\n{features}  data_files:\n{files}",
                 run.digest()
             )?;
+            add_columns(&mut text, name, folders[0], &columns)?;
         }
-        add_columns(&mut text, name, folders[0], &columns)?;
     }
     Ok(header + "---\n" + &text)
 }
@@ -109,11 +128,15 @@ pub fn report(run: &Manifest<Counts>, out: &Path) -> anyhow::Result<String> {
         answers.push(answer);
     }
     add(answers);
-    let mut environment = Environment::new();
-    environment.set_auto_escape_callback(|_| AutoEscape::Html);
-    environment.add_template("report.html", include_str!("report.html.jinja"))?;
     let sections: Vec<_> = SECTIONS.iter().zip(sections).collect();
     let identity = serde_json::to_string_pretty(&run.identity)?;
-    let values = json!({ "run": run, "counts": run.counts, "bins": BINS, "sections": sections, "identity": identity });
-    Ok(environment.get_template("report.html")?.render(Serde(values))?)
+    let values = json!({
+        "run": run,
+        "counts": run.counts,
+        "warnings": run.counts.warnings(),
+        "bins": BINS,
+        "sections": sections,
+        "identity": identity,
+    });
+    pages::render(include_str!("report.html"), &values)
 }

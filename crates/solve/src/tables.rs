@@ -9,6 +9,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::judge::Verdict;
 
+/// A turn of a conversation.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Message {
     role: String,
@@ -16,11 +17,11 @@ pub struct Message {
 }
 
 impl Message {
-    pub fn user(content: String) -> Self {
+    pub(crate) fn user(content: String) -> Self {
         Self { role: "user".into(), content }
     }
 
-    pub fn assistant(content: String) -> Self {
+    pub(crate) fn assistant(content: String) -> Self {
         Self { role: "assistant".into(), content }
     }
 }
@@ -31,6 +32,7 @@ const MODEL: Column = column("model", ColumnType::Text, "name of the model that 
 
 /// A right answer, for supervised fine-tuning.
 #[derive(Serialize, Deserialize)]
+#[expect(missing_docs, reason = "its columns describe the fields")]
 pub struct Demonstration {
     pub id: String,
     pub task: String,
@@ -57,6 +59,7 @@ impl Row for Demonstration {
 
 /// A right and a wrong answer to the same question.
 #[derive(Serialize, Deserialize)]
+#[expect(missing_docs, reason = "its columns describe the fields")]
 pub struct Preference {
     pub id: String,
     pub task: String,
@@ -81,6 +84,7 @@ impl Row for Preference {
 
 /// An answer, with the verdict that it had under the prompt and the tests of its time.
 #[derive(Serialize, Deserialize)]
+#[expect(missing_docs, reason = "its columns describe the fields")]
 pub struct ScoredAnswer {
     pub id: String,
     pub round: u32,

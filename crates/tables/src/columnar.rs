@@ -66,7 +66,8 @@ fn guarded<T>(read: impl FnOnce() -> Result<T, ArrowError>) -> io::Result<T> {
 }
 
 fn needed(schema: &Schema, options: &Options) -> Vec<usize> {
-    (0..schema.fields().len()).filter(|at| is_wanted(schema.field(*at).name(), &options.columns)).collect()
+    let is_needed = |at: &usize| options.reads_all || is_wanted(schema.field(*at).name(), &options.columns);
+    (0..schema.fields().len()).filter(is_needed).collect()
 }
 
 fn table(

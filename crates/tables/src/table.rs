@@ -12,6 +12,8 @@ pub struct Options {
     /// The columns that are used. They are found whatever their letter case, and `a.b` is the field `b` of the column
     /// `a`. Other columns may be left out.
     pub columns: Vec<String>,
+    /// Whether the other columns are read too.
+    pub reads_all: bool,
     /// The columns that hold lists. CSV has these as text.
     pub list_columns: &'static [&'static str],
     /// A larger row is reported as [`RowError::TooLarge`].
@@ -24,7 +26,7 @@ impl Options {
     /// Reads these columns, from rows of up to 256 MiB.
     pub fn new(columns: &[&str]) -> Self {
         let columns = columns.iter().map(|&name| name.to_owned()).collect();
-        Self { columns, list_columns: &[], max_row_bytes: 256 << 20, repairs_text: true }
+        Self { columns, reads_all: false, list_columns: &[], max_row_bytes: 256 << 20, repairs_text: true }
     }
 }
 

@@ -155,7 +155,7 @@ pub(super) fn read_text(file: Option<&Path>, profile: Profile) -> Result<Cow<'st
 }
 
 impl Wording {
-    /// Reads and checks the wording `file`. Without one, reads that of the profile.
+    /// Reads and checks the wording `file`. The keys that it lacks have the values of the profile.
     ///
     /// # Errors
     /// [`Failure::Usage`] names the file and the mistake.
@@ -164,8 +164,15 @@ impl Wording {
             let file = file.map_or("prompts/samples.toml".into(), Path::to_string_lossy);
             Failure::Usage(format!("{file}: {mistake}"))
         };
+        let source = |text: &str| config::File::from_str(text, config::FileFormat::Toml);
+        let own = source(&read_text(file, profile)?);
+        let alone = config::Config::builder().add_source(own.clone()).build();
+        // A complete file stands alone, so that the optional keys which it leaves out keep their meaning.
+        let is_complete = alone.and_then(config::Config::try_deserialize::<Self>).is_ok();
+        let built_in = if is_complete { Cow::Borrowed("") } else { read_text(None, profile)? };
         let wording: Self = config::Config::builder()
-            .add_source(config::File::from_str(&read_text(file, profile)?, config::FileFormat::Toml))
+            .add_source(source(&built_in))
+            .add_source(own)
             .build()
             .and_then(config::Config::try_deserialize)
             .map_err(|error| invalid_file(error.to_string()))?;

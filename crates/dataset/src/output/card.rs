@@ -13,18 +13,11 @@ use super::{
     rows::{REJECTED, Row, TRAINING, VALIDATION},
 };
 
+/// The lines of a card's header by which the Hub lists a dataset.
+pub const TAGS: &str = "task_categories:\n- text-generation\ntags:\n- code\n- synthetic\n";
+
 /// The patterns in the header also work during a run, because they do not match the names of unfinished parts, which
 /// start with a dot.
-const HEADER: &str = "\
----
-pretty_name: Case2Code samples
-task_categories:
-- text-generation
-tags:
-- code
-- synthetic
-configs:
-";
 const SAMPLES_CONFIG: &str = "\
 - config_name: samples
   default: true
@@ -76,7 +69,7 @@ pub fn render(run: Option<&RunManifest>, folders: &[&str]) -> anyhow::Result<Str
     let rejected = described(rejected, &REJECTIONS, matches!(format, Some("jsonl" | "reference")));
     let review = run.map(|run| format!(" {}", run.counts.review)).unwrap_or_default();
     let mut card = format!(
-        "{HEADER}{samples}{splits}{rejected}---
+        "---\npretty_name: Case2Code samples\n{TAGS}configs:\n{samples}{splits}{rejected}---
 
 # Case2Code samples
 

@@ -25,7 +25,7 @@ fn field(name: &str, data_type: &DataType) -> Value {
 fn value_type(data_type: &DataType) -> Value {
     match data_type {
         DataType::Struct(fields) => fields.iter().map(|it| field(it.name(), it.data_type())).collect(),
-        DataType::Int32 => "int64".into(), // as `datasets` reads the integers of JSON
+        DataType::Int32 => "int32".into(),
         DataType::Float64 => "float64".into(),
         DataType::Boolean => "bool".into(),
         _ => "string".into(),

@@ -8,6 +8,7 @@
 //! - [`counts`]: the counts in `run.json`
 //! - [`card`]: the dataset card, `README.md`
 //! - [`distributions`]: counts how long prompts are, how many examples they show, and so on
+//! - [`pages`]: what all HTML pages share
 //! - [`report`]: the page `report.html`
 
 pub mod card;
@@ -16,6 +17,7 @@ pub mod counts;
 pub mod distributions;
 pub mod features;
 mod layout;
+pub mod pages;
 pub mod parts;
 pub mod read;
 pub mod recipes;

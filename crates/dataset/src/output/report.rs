@@ -3,8 +3,6 @@
 
 use std::{collections::BTreeMap, path::Path};
 
-use anyhow::Context;
-use minijinja::{AutoEscape, Environment, value::Serde};
 use records::{
     FlagCounts, Rejection, Sample,
     reason::{Reason, StageName},
@@ -14,6 +12,7 @@ use serde_json::{Value, json};
 use super::{
     counts::{RunCounts, RunManifest},
     distributions::{Bin, Distributions},
+    pages,
     read::{self, parts},
     rows::Row,
 };
@@ -21,6 +20,8 @@ use runtime::random::Random;
 
 /// The page shows at most this many samples and this many rejections.
 const MAX_ROWS: usize = 50;
+
+const NAMED_REASONS: usize = 3;
 
 /// At most this many parts are read, so that the report of a large run does not take long.
 const MAX_PARTS: usize = 50;
@@ -37,8 +38,6 @@ pub fn numbers(run: &RunManifest, out: &Path) -> anyhow::Result<Value> {
 
 /// Returns the page. `run` is the content of `run.json`. The same run and parts always give the same page.
 pub fn render(run: &RunManifest, out: &Path) -> anyhow::Result<String> {
-    let mut distributions = Distributions::default();
-    let samples = random_rows(out, |sample: &Sample| distributions.add(sample))?;
     // The first rejection for each reason.
     let mut examples: BTreeMap<Reason, Value> = BTreeMap::new();
     let mut flags = FlagCounts::default();
@@ -47,10 +46,9 @@ pub fn render(run: &RunManifest, out: &Path) -> anyhow::Result<String> {
         examples.entry(rejection.reason).or_insert_with(|| rejection_view(rejection));
     })?;
     let counts = &run.counts;
-    let mut environment = Environment::new();
-    environment.set_auto_escape_callback(|_| AutoEscape::Html);
-    environment.add_template("report.html", include_str!("report.html.jinja"))?;
-    let page = environment.get_template("report.html")?.render(Serde(json!({
+    let values = json!({
+        "counts": counts,
+        "model": run.identity.model,
         "version": run.version,
         "identity": serde_json::to_string_pretty(&run.identity)?,
         "funnel": funnel(counts),
@@ -64,15 +62,21 @@ pub fn render(run: &RunManifest, out: &Path) -> anyhow::Result<String> {
         "per_accepted": per_accepted(run),
         "seconds": run.last_process.map(|last| last.seconds),
         "resumed": run.last_process.map_or(0, |last| last.outcomes_resumed),
-        "counted_samples": distributions.samples,
-        "charts": distributions.bins().iter().map(|(name, bins)| chart(name, bins)).collect::<Vec<_>>(),
-        "origins": shares(&distributions.origins()),
-        "twins": distributions.twins(),
         "review": counts.review,
-        "samples": samples,
         "rejections": rejections.iter().map(rejection_view).collect::<Vec<_>>(),
-    })));
-    page.context("rendering report.html")
+    });
+    pages::render(include_str!("pages/run.html"), &with_samples(values, out)?)
+}
+
+/// Adds what the template `samples.html` shows about the samples in `out`.
+pub fn with_samples(mut values: Value, out: &Path) -> anyhow::Result<Value> {
+    let mut distributions = Distributions::default();
+    values["samples"] = json!(random_rows(out, |sample: &Sample| distributions.add(sample))?);
+    values["counted_samples"] = json!(distributions.samples);
+    values["charts"] = distributions.bins().iter().map(|(name, bins)| chart(name, bins)).collect();
+    values["origins"] = json!(shares(&distributions.origins()));
+    values["twins"] = distributions.twins();
+    Ok(values)
 }
 
 /// Tokens and seconds for each accepted function. The seconds are null if the run was resumed, because the time of
@@ -127,19 +131,20 @@ fn random_rows<R: Row + 'static>(out: &Path, mut visit: impl FnMut(&R)) -> anyho
     Ok(chosen)
 }
 
-/// How many items were left after each stage.
+/// How many items were left after each stage, with its most frequent reasons.
 fn funnel(counts: &RunCounts) -> Vec<Value> {
     let mut left = counts.items;
-    let mut steps = vec![("items: functions, and rows or files that cannot be read", left)];
+    let mut steps = vec![json!({"name": "items", "count": left})];
     let after_stage = ["functions that can run", "functions with inputs", "functions that ran", "functions accepted"];
     for (stage, name) in StageName::ALL.into_iter().zip(after_stage) {
         left = left.saturating_sub(counts.rejected_by_stage.get(&stage).copied().unwrap_or(0));
-        steps.push((name, left));
+        let reasons = counts.reasons().into_iter().filter(|(reason, _)| reason.stage() == stage);
+        let mut why: Vec<_> = reasons.map(|(reason, count)| format!("{count} {reason}")).collect();
+        why.splice(why.len().min(NAMED_REASONS).., (why.len() > NAMED_REASONS).then(|| "…".to_owned()));
+        steps.push(json!({"name": name, "count": left, "why": why.join(", ")}));
     }
-    steps.push(("samples", counts.samples));
-    let max = steps.iter().map(|(_, count)| *count).max().unwrap_or(0);
-    let step = |(name, count)| json!({"name": name, "count": count, "percent": percent(count, max)});
-    steps.into_iter().map(step).collect()
+    steps.push(json!({"name": "samples", "count": counts.samples}));
+    steps
 }
 
 fn reason_rows(counts: &RunCounts, examples: &BTreeMap<Reason, Value>) -> Vec<Value> {
@@ -157,12 +162,9 @@ fn reason_rows(counts: &RunCounts, examples: &BTreeMap<Reason, Value>) -> Vec<Va
     counts.reasons().into_iter().map(row).collect()
 }
 
-/// Shows the source code of the rejected item, or its whole record if that contains no code.
 fn rejection_view(rejection: &Rejection) -> Value {
-    let Rejection { id, reason, detail, record, .. } = rejection;
-    let source = [&record["code"], &record["content"], record].into_iter().find_map(Value::as_str);
-    let source = source.map_or_else(|| record.to_string(), str::to_owned);
-    json!({"id": id, "reason": reason.as_str(), "detail": detail, "source": source})
+    let Rejection { id, reason, detail, .. } = rejection;
+    json!({"id": id, "reason": reason.as_str(), "detail": detail, "source": rejection.source()})
 }
 
 /// Rounded to one decimal place.

@@ -21,7 +21,7 @@ pub const VALIDATION: &str = "validation";
 pub const REJECTED: &str = "rejected";
 /// The origin of the examples in upgraded JSON Lines. `datasets` takes the types from the first part, so it would refuse
 /// the origins of later parts if the first had only null.
-pub(super) const UNKNOWN_ORIGIN: &str = "unknown";
+pub(crate) const UNKNOWN_ORIGIN: &str = "unknown";
 
 /// A type of record that parts contain: a sample or a rejection.
 pub trait Row: Serialize + DeserializeOwned {
@@ -86,7 +86,7 @@ pub(super) fn read_line<R: Row>(line: &str) -> serde_json::Result<R> {
 }
 
 /// Replaces one origin by another in the examples of a row.
-pub(super) fn replace_origins(mut row: Value, from: &Value, to: &Value) -> Value {
+pub(crate) fn replace_origins(mut row: Value, from: &Value, to: &Value) -> Value {
     let examples = row.get_mut("examples").and_then(Value::as_array_mut).into_iter().flatten();
     for origin in examples.filter_map(|example| example.get_mut("origin")) {
         if *origin == *from {

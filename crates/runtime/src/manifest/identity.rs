@@ -106,6 +106,11 @@ impl Identity {
         self.command.as_deref() == Some("solve")
     }
 
+    /// Whether it belongs to the output of `select`.
+    pub fn is_selection(&self) -> bool {
+        self.command.as_deref() == Some("select")
+    }
+
     /// The name of the release that has stored it, if that release stored no version.
     pub fn older_release(&self) -> Option<&'static str> {
         self.stored_format.release()

@@ -36,12 +36,12 @@ pub const UNFINISHED: &str = "the run in this folder is not finished; run its co
 pub(super) enum Contents {
     /// No output, but perhaps the state of a command that has ended before it began to work.
     Nothing,
-    /// The output of `run`, `sink`, `assemble` or `solve`.
+    /// The output of `run`, `sink`, `assemble`, `select` or `solve`.
     Finished(Identity),
     /// A stopped `run` or `sink`. Its settings may change until it has an identity.
     StoppedRun(Option<Identity>),
     StoppedSolve(Identity),
-    /// A stopped `assemble`, which keeps no state and so is known by its files alone.
+    /// A stopped `assemble` or `select`, which keeps no state and so is known by its files alone.
     StoppedAssemble {
         has_parts: bool,
     },
@@ -55,7 +55,7 @@ impl Contents {
     pub fn of(out: &Path) -> Result<Self, Failure> {
         // If the folder cannot be read, locking it fails with a better message.
         let names = |folder: &Path| fs::read_dir(folder).into_iter().flatten().flatten().map(|entry| entry.file_name());
-        Ok(if EVALUATION_FILES.iter().any(|file| out.join(file).exists()) {
+        Ok(if is_evaluation(out) {
             Self::Evaluation
         } else if has_manifest(out) {
             Identity::in_file(&out.join(MANIFEST), out.display())?.map_or(Self::Foreign, Self::Finished)
@@ -117,6 +117,11 @@ fn run_identity(out: &Path) -> Result<Option<Identity>, Failure> {
 /// The path of a file in the state of a folder.
 pub fn state_file(out: &Path, name: &str) -> PathBuf {
     out.join(STATE).join(name)
+}
+
+/// Whether a folder holds an evaluation, finished or not.
+pub fn is_evaluation(out: &Path) -> bool {
+    EVALUATION_FILES.iter().any(|file| out.join(file).exists())
 }
 
 /// Whether a folder holds a `run` or a `sink` that has begun, but not ended.

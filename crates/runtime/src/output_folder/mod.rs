@@ -2,12 +2,15 @@
 //!
 //! - [`OutputFolder`]: opens, locks, resumes and finishes a folder, for every command
 //! - `contents`: finds out what a folder holds
+//! - [`SampleFiles`]: finds the samples in a folder, a split or a table
 
 mod contents;
 mod owner;
+mod sample_files;
 
 pub use contents::{
-    PART_FOLDERS, RUN_EVENTS, UNFINISHED, is_unfinished, is_written_by_us, numbered_files, read_manifest,
-    saved_identity, state_file,
+    PART_FOLDERS, RUN_EVENTS, UNFINISHED, is_evaluation, is_unfinished, is_written_by_us, numbered_files,
+    read_manifest, saved_identity, state_file,
 };
 pub use owner::{Command, OutputFolder};
+pub use sample_files::{SampleFile, SampleFiles};

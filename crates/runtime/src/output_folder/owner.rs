@@ -18,6 +18,9 @@ use crate::{
     saved_state::{self, lock_folder},
 };
 
+const OTHER_PART_FOLDERS: [&str; 6] =
+    ["stages/outcomes", "answers", "sft/train", "sft/validation", "dpo/train", "dpo/validation"];
+
 /// A command that writes an output folder.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[expect(missing_docs, reason = "the variants have the names of the commands")]
@@ -25,6 +28,7 @@ pub enum Command {
     Run,
     Sink,
     Assemble,
+    Select,
     Solve,
     /// An evaluation is never finished for good, because the same command repeats programs that could not be run.
     Eval,
@@ -37,11 +41,16 @@ impl Command {
             (_, Contents::Nothing)
             | (Self::Eval, Contents::Evaluation)
             | (Self::Solve, Contents::StoppedSolve(_))
-            | (Self::Assemble, Contents::StoppedAssemble { .. })
+            | (Self::Assemble | Self::Select, Contents::StoppedAssemble { .. })
             | (Self::Run | Self::Sink, Contents::StoppedRun(_) | Contents::StoppedAssemble { has_parts: false }) => {
                 None
             }
             (Self::Solve, Contents::Finished(identity)) if identity.is_solved() => None,
+            (Self::Select, Contents::Finished(identity)) if identity.is_selection() => None,
+            (Self::Select, _) => Some("the folder has files that are not from `select`; choose another folder"),
+            (_, Contents::Finished(identity)) if identity.is_selection() => {
+                Some("the folder has the output of `select`; choose another folder")
+            }
             (Self::Run | Self::Sink | Self::Assemble, Contents::Finished(identity)) if !identity.is_solved() => None,
             (Self::Assemble, Contents::StoppedRun(_)) => Some(UNFINISHED),
             (_, Contents::Evaluation) => Some("the folder has the output of `eval`; choose another folder"),
@@ -134,7 +143,7 @@ impl OutputFolder {
         Ok(match self.command {
             Command::Sink => save(SINK_IDENTITY),
             Command::Solve => save(SOLVE_IDENTITY),
-            Command::Assemble => self.remove_parts(),
+            Command::Assemble | Command::Select => self.remove_parts(),
             // A run has all its settings in its events, so those of an earlier sink must not count.
             Command::Run if sink_file.exists() => fs::remove_file(sink_file).map_err(Into::into),
             // Their journals depend on the identity, so they save it with them.
@@ -162,7 +171,8 @@ impl OutputFolder {
     }
 
     fn remove_parts(&self) -> anyhow::Result<()> {
-        for folder in PART_FOLDERS.iter().map(|name| self.path.join(name)).filter(|folder| folder.exists()) {
+        let names = PART_FOLDERS.iter().chain(&OTHER_PART_FOLDERS);
+        for folder in names.map(|name| self.path.join(name)).filter(|folder| folder.exists()) {
             for entry in fs::read_dir(&folder)? {
                 let entry = entry?;
                 if is_part(&entry.file_name().to_string_lossy()) {

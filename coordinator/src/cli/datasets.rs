@@ -1,0 +1,125 @@
+//! Commands for a finished dataset: `select`, `view` and `report`.
+
+use std::{
+    net::Ipv4Addr,
+    path::{Path, PathBuf},
+};
+
+use clap::Args;
+use dataset::output::{counts::RunManifest, report};
+use runtime::{
+    error::Failure,
+    output_folder::{SampleFiles, is_written_by_us, read_manifest},
+    print_note,
+};
+use select::SelectSettings;
+use tokio::net::TcpListener;
+use view::Viewer;
+
+use crate::command::{Context, print, run_blocking, shell_word};
+
+const DEFAULT_PORT: u16 = 8642;
+
+#[derive(Debug, Args)]
+pub(crate) struct SelectArgs {
+    /// The samples: output folders, their splits, or tables. Several are merged
+    #[arg(id = "datasets", value_name = "DATASET", required = true)]
+    inputs: Vec<PathBuf>,
+    /// Output folder
+    #[arg(long, value_name = "DIR")]
+    out: PathBuf,
+    #[command(flatten)]
+    settings: SelectSettings,
+}
+
+impl SelectArgs {
+    pub(crate) async fn run(self, context: &Context) -> Result<(), Failure> {
+        let work = move || {
+            let Some(counts) = select::select(&self.inputs, &self.settings, &self.out)? else { return Ok(()) };
+            print_note!("{counts}");
+            if self.settings.conditions.iter().any(|condition| condition.contains("pass_rate")) {
+                self.inputs.iter().for_each(|input| self.note_rejected_samples(input));
+            }
+            if counts.samples == 0 {
+                tracing::warn!("no sample is kept");
+            }
+            print_note!("report: {}", self.out.join("report.html").display());
+            Ok(())
+        };
+        run_blocking(work, &context.stop).await
+    }
+
+    /// A range of pass rates may reach beyond the one that `solve` has kept.
+    fn note_rejected_samples(&self, input: &Path) {
+        let Ok(RunManifest { identity, counts, .. }) = read_manifest(input) else { return };
+        let rejected = input.join("rejected");
+        if identity.is_solved() && counts.rejected > 0 && !self.inputs.contains(&rejected) {
+            let (count, rejected) = (counts.rejected, shell_word(&rejected));
+            print_note!(
+                "`solve` has rejected {count} further samples; to choose from them too, add the input {rejected}"
+            );
+        }
+    }
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct ViewArgs {
+    /// An output folder, one of its splits, or a table of samples
+    #[arg(value_name = "DATASET")]
+    dataset: PathBuf,
+    /// Print the address of the samples that meet this condition, as in `select`
+    #[arg(id = "where", long = "where", value_name = "CONDITION")]
+    conditions: Vec<String>,
+    /// Port on 127.0.0.1 [default: 8642, or any free one if that is taken]
+    #[arg(long)]
+    port: Option<u16>,
+}
+
+impl ViewArgs {
+    pub(crate) async fn run(self, context: &Context) -> Result<(), Failure> {
+        let bind = |port| TcpListener::bind((Ipv4Addr::LOCALHOST, port));
+        let listener = match (bind(self.port.unwrap_or(DEFAULT_PORT)).await, self.port) {
+            (Err(error), Some(port)) => return Err(Failure::Unavailable(format!("--port {port}: {error}"))),
+            (Err(_), None) => bind(0).await?,
+            (Ok(listener), _) => listener,
+        };
+        let viewer = run_blocking(move || Viewer::load(&self.dataset), &context.stop).await?;
+        let path = match &self.conditions[..] {
+            [] => "/".to_owned(),
+            [only] => viewer.path_for(only)?,
+            several => viewer.path_for(&format!("({})", several.join(") and (")))?,
+        };
+        print_note!("{}; press Ctrl-C to stop", viewer.describe());
+        print(&format!("http://{}{path}\n", listener.local_addr()?))?;
+        Ok(view::serve(viewer, listener, &context.stop).await?)
+    }
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct ReportArgs {
+    /// Output folder of a finished run
+    #[arg(value_name = "DIR")]
+    out: PathBuf,
+    /// Print the numbers of the report as JSON, and write nothing
+    #[arg(long)]
+    json: bool,
+}
+
+impl ReportArgs {
+    pub(crate) fn run(&self) -> Result<(), Failure> {
+        let out = &self.out;
+        if !is_written_by_us(out) && SampleFiles::find(out).is_ok() {
+            let remedy = "`case2code select` makes one from a split or a table";
+            return Err(Failure::Usage(format!("{}: a report needs a whole output folder; {remedy}", out.display())));
+        }
+        let run: RunManifest = read_manifest(out)?;
+        let page = match (self.json, run.identity.is_solved(), run.identity.is_selection()) {
+            (true, false, false) => return print(&format!("{:#}\n", report::numbers(&run, out)?)),
+            (true, ..) => return print(&read_manifest::<serde_json::Value>(out)?.to_text()),
+            (false, true, _) => solve::pages::report(&read_manifest(out)?, out)?,
+            (false, _, true) => select::pages::report(&read_manifest(out)?, out)?,
+            (false, ..) => report::render(&run, out)?,
+        };
+        Ok(std::fs::write(out.join("report.html"), page)?)
+    }
+}

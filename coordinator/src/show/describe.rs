@@ -1,0 +1,68 @@
+//! Words records for the terminal.
+
+use dataset::output::distributions::origin_name;
+use records::{ExecutedFunction, Execution, Mutant, Outcome, Rejection, Sample};
+
+pub fn describe_executed(executed: &ExecutedFunction) -> String {
+    let ExecutedFunction { function, generation, executions, stable, sandbox, mutants, review, .. } = executed;
+    let (id, program, answer) = (&function.id, function.program(), generation.completion.trim_end());
+    let (method, model, prompt) = (&generation.method, &generation.model, &generation.prompt);
+    let mut text = format!("{id}\n\n--- function\n{}\n\n", program.trim_end());
+    text += &format!("--- inputs: {method} by {model}, prompt {prompt}\n{answer}\n\n");
+    let stable = match stable {
+        Some(true) => "stable",
+        Some(false) => "unstable",
+        None => "stability not checked",
+    };
+    text += &format!("--- outcomes: Python {}, {}, {stable}\n", sandbox.python, sandbox.backend);
+    for Execution { input, outcome, lines, origin, .. } in executions {
+        text += &match outcome {
+            Outcome::Return(repr) => format!("{input} -> {repr}"),
+            Outcome::Error(error) => format!("{input} raises {}: {}", error.class, error.message),
+            Outcome::Limit(limit) => format!("{input} hit the limit: {limit:?}"),
+        };
+        if origin.is_some() {
+            text += &format!("   from {}", origin_name(*origin));
+        }
+        text += &lines.as_ref().map_or_else(|| "\n".to_owned(), |lines| format!("   lines {lines:?}\n"));
+    }
+    if let Some(mutants) = mutants {
+        let is_killed = |mutant| executions.iter().any(|execution| execution.killed.contains(&mutant));
+        let alive: Vec<&Mutant> = (0..).zip(mutants).filter(|(at, _)| !is_killed(*at)).map(|(_, it)| it).collect();
+        text += &format!("\n--- mutants: {} of {} have the same outcomes\n", alive.len(), mutants.len());
+        text.extend(alive.iter().map(|Mutant { line, code, .. }| format!("line {line}: {code}\n")));
+    }
+    if let Some(review) = review {
+        text += &format!("\n--- review: {} calls dropped, {} added", review.dropped_calls, review.added_calls);
+        text += &format!("; blind attempt: {}\n", serde_json::json!(review.attempt).as_str().unwrap_or_default());
+        text.extend(review.refused_rewrite.iter().map(|problem| format!("the rewrite was refused: {problem}\n")));
+    }
+    text + "\n"
+}
+
+pub fn describe_sample(sample: &Sample) -> String {
+    let Sample { id, examples, shown, prompt, completion, .. } = sample;
+    let mut origins = String::new();
+    for (index, example) in examples.iter().enumerate().filter(|(_, example)| example.origin.is_some()) {
+        let side = if shown.contains(&index) { "shown" } else { "held out" };
+        origins += &format!("{side:8}  {:9}  {}\n", origin_name(example.origin), example.input);
+    }
+    if !origins.is_empty() {
+        origins = format!("--- origins\n{origins}\n");
+    }
+    let (examples, shown) = (examples.len(), shown.len());
+    let rate = sample.difficulty.as_ref().and_then(|it| Some((it.pass_rate?, it.attempts, &it.model)));
+    let rate = rate.map(|(rate, attempts, model)| format!(", pass rate {rate:.2} in {attempts} attempts of {model}"));
+    let rate = rate.unwrap_or_default();
+    format!(
+        "{id}: {examples} examples, {shown} shown{rate}\n\n{origins}--- prompt\n{}\n--- completion\n{}\n",
+        prompt.trim_end(),
+        completion.trim_end()
+    )
+}
+
+pub fn describe_rejection(rejection: &Rejection) -> String {
+    let Rejection { id, stage, reason, detail, .. } = rejection;
+    let code = rejection.source();
+    format!("{id}: rejected by {stage}: {reason}\n{detail}\n{}\n\n{}\n", reason.describe(), code.trim_end())
+}

@@ -1,0 +1,178 @@
+//! Reads the samples of any dataset: an output folder, one of its splits, or tables that another program has saved.
+//!
+//! - [`Dataset`]: its files and its settings
+//! - `cells`: turns the cells of a row into a sample
+//! - [`Condition`]: the expression of `--where`
+
+mod cells;
+mod condition;
+
+use std::path::{Path, PathBuf};
+
+pub use condition::{Condition, Verdict};
+use records::{Sample, reason::Reason};
+use runtime::{
+    error::Failure,
+    manifest::Identity,
+    output_folder::{SampleFile, SampleFiles, read_manifest, saved_identity},
+};
+use serde_json::{Value, json};
+pub use tables::Columns;
+
+use crate::output::{Layout, counts::RunManifest, rows::REJECTED};
+
+/// The name under which a row has its split.
+pub const SPLIT: &str = "split";
+
+/// The name of a split, as `datasets` has it.
+pub fn split_name(is_for_validation: bool) -> &'static str {
+    if is_for_validation { "validation" } else { "train" }
+}
+
+/// Samples that a command reads.
+#[derive(Clone, Debug)]
+pub struct Dataset {
+    /// The argument that names it.
+    pub path: PathBuf,
+    /// The output folder that is the dataset, or contains it.
+    pub folder: Option<PathBuf>,
+    /// Whether it is that whole folder.
+    pub is_whole_folder: bool,
+    /// Its tables.
+    pub files: Vec<SampleFile>,
+    /// The settings with which it was made. A table of another program has only what its first row shows.
+    pub identity: Identity,
+    /// What its first row looks like. The format is not set.
+    pub layout: Layout,
+    /// The names of its columns.
+    pub columns: Vec<String>,
+}
+
+impl Dataset {
+    /// Finds the files, and reads the first row.
+    ///
+    /// # Errors
+    /// `path` does not exist, or holds something else than samples.
+    pub fn open(path: &Path) -> Result<Self, Failure> {
+        let SampleFiles { folder, is_whole_folder, mut files } = SampleFiles::find(path)?;
+        if let Some(folder) = &folder {
+            let is_rejected = |file: &&mut SampleFile| file.path.parent().is_some_and(|it| it.ends_with(REJECTED));
+            for (number, file) in (0..).zip(files.iter_mut().filter(is_rejected)) {
+                (file.number, file.is_for_validation) = (number, is_rejected_from_validation(&file.path, folder)?);
+            }
+        }
+        let first = files.iter().flat_map(|file| sample_rows(&file.path)).next().transpose()?;
+        let first = first.map(|(_, row)| row).unwrap_or_default();
+        files.iter().flat_map(|file| samples(&file.path)).next().transpose()?;
+        let header = files.first().and_then(|file| open(&file.path, None).ok()?.header).unwrap_or_default();
+        let columns: Vec<String> = first.keys().cloned().chain(header).collect();
+        let has = |name: &str| columns.iter().any(|column| column == name);
+        let layout = Layout {
+            chat: first.get("prompt").is_some_and(cells::is_messages),
+            legacy_columns: has("messages"),
+            has_difficulty: has("attempts"),
+            lacks_traits: !has("behaviour"),
+            ..Layout::default()
+        };
+        let identity = match folder.as_deref().map(saved_identity).transpose()?.flatten() {
+            Some(identity) => identity,
+            None => Identity::new(json!({ "chat": layout.chat, "reviewable": !layout.lacks_traits }))?,
+        };
+        Ok(Self { path: path.to_owned(), folder, is_whole_folder, files, identity, layout, columns })
+    }
+
+    /// Like [`Self::open`], but refuses an output folder whose command has not finished.
+    pub fn open_finished(path: &Path) -> Result<Self, Failure> {
+        let dataset = Self::open(path)?;
+        if dataset.is_whole_folder {
+            let _: RunManifest = read_manifest(path)?;
+        }
+        Ok(dataset)
+    }
+
+    /// All samples in order, each with whether it is for validation.
+    pub fn samples(&self) -> impl Iterator<Item = Result<(Sample, bool), Failure>> + Send + use<'_> {
+        self.files.iter().flat_map(|file| samples(&file.path).map(|sample| Ok((sample?, file.is_for_validation))))
+    }
+
+    /// The ids of all samples. This is much quicker than reading them.
+    pub fn ids(&self) -> impl Iterator<Item = Result<String, Failure>> + use<'_> {
+        let rows = self.files.iter().flat_map(|file| rows(&file.path, Some(&["id"])));
+        rows.map(|row| Ok(row?.1.get("id").map(cells::as_text).unwrap_or_default()))
+    }
+}
+
+/// The samples in a table. Columns that samples do not have are moved to `meta`.
+pub fn samples(file: &Path) -> impl Iterator<Item = Result<Sample, Failure>> + Send + use<> {
+    let name = file.display().to_string();
+    sample_rows(file).map(move |row| {
+        let (number, row) = row?;
+        cells::sample(row).map_err(|problem| Failure::Usage(format!("{name}:{number}: not a sample: {problem}")))
+    })
+}
+
+/// A sample as conditions and pages see it: its columns and its split.
+pub fn as_row(sample: &Sample, is_for_validation: bool) -> Columns {
+    let Value::Object(mut row) = json!(sample) else { return Columns::new() };
+    row.extend(sample.published.clone());
+    row.insert(SPLIT.into(), split_name(is_for_validation).into());
+    row
+}
+
+/// The rows of a table with their numbers. If `only` names columns, the others may be missing.
+pub fn rows(file: &Path, only: Option<&[&str]>) -> impl Iterator<Item = NumberedRow> + Send + use<> {
+    let name = file.display().to_string();
+    let table: Box<dyn Iterator<Item = _> + Send> = match open(file, only) {
+        Ok(table) => Box::new(table),
+        Err(error) => Box::new(std::iter::once(Err(error))),
+    };
+    table.map(move |row| match row {
+        Ok(tables::Row { number, columns: Ok(columns) }) => Ok((number, columns)),
+        Ok(tables::Row { number, columns: Err(error) }) => Err(Failure::Usage(format!("{name}:{number}: {error}"))),
+        Err(error) if tables::is_damage(&error) => Err(Failure::Usage(format!("{name}: {error}"))),
+        Err(error) => Err(Failure::Unavailable(format!("{name}: {error}"))),
+    })
+}
+
+type NumberedRow = Result<(u64, Columns), Failure>;
+
+fn open(file: &Path, only: Option<&[&str]>) -> std::io::Result<tables::Table> {
+    let named = tables::Options::new(only.unwrap_or(&["id", "prompt", "completion"]));
+    tables::open_path(file, &tables::Options { reads_all: only.is_none(), ..named })
+}
+
+/// A sample that `solve --pass-rate` has rejected is in the column `record`.
+fn sample_rows(file: &Path) -> impl Iterator<Item = NumberedRow> + Send + use<> {
+    rows(file, None).filter_map(|row| {
+        let Ok((number, row)) = row else { return Some(row) };
+        let Some(record) = rejected_sample(&row) else { return Some(Ok((number, row))) };
+        if row.get("reason").and_then(Value::as_str) != Some(Reason::PassRate.as_str()) {
+            tracing::warn!(id = record["id"].as_str(), "leaving out a sample that `solve` could not score");
+            return None;
+        }
+        Some(Ok((number, record)))
+    })
+}
+
+fn rejected_sample(row: &Columns) -> Option<Columns> {
+    match cells::nested(row.get("record").filter(|_| row.contains_key("reason"))?.clone()) {
+        Value::Object(record) if record.contains_key("id") && record.contains_key("prompt") => Some(record),
+        _ => None,
+    }
+}
+
+/// All rows of a part come from one split.
+fn is_rejected_from_validation(part: &Path, folder: &Path) -> Result<bool, Failure> {
+    let Some(record) = rows(part, None).next().transpose()?.and_then(|(_, row)| rejected_sample(&row)) else {
+        return Err(Failure::Usage(format!("{}: these are rejected functions, not samples", part.display())));
+    };
+    match record.get(SPLIT) {
+        Some(split) => Ok(split == split_name(true)),
+        None if ["validation", "sft/validation"].iter().any(|name| folder.join(name).exists()) => {
+            let problem = "version 0.2.0 did not record the splits of these samples";
+            let remedy = "`solve DATASET --completions SOLVED/answers` scores the saved answers again";
+            Err(Failure::Usage(format!("{}: {problem}; {remedy}", part.display())))
+        }
+        None => Ok(false),
+    }
+}

@@ -1,0 +1,83 @@
+//! The field `counts` of `run.json`.
+
+use std::fmt;
+
+use records::Sample;
+use serde::{Deserialize, Serialize};
+
+/// What has become of the samples that were read.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Counts {
+    /// Samples that were read.
+    pub items: u64,
+    /// Each input with the number of its samples.
+    pub inputs: Vec<(String, u64)>,
+    /// The conditions in their order. A sample counts for the first one that it fails.
+    pub removed: Vec<Step>,
+    /// Samples that are kept.
+    pub samples: u64,
+    /// Those in the validation split.
+    pub validation: u64,
+    /// Those that got another id.
+    pub renamed: u64,
+    /// Those that a model has reviewed.
+    pub reviewed: u64,
+    /// Rows of `sft/`.
+    pub sft_rows: u64,
+    /// Rows of `dpo/`.
+    pub dpo_rows: u64,
+    /// Rows of `answers/`.
+    pub answers: u64,
+}
+
+/// What one condition has removed.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+pub struct Step {
+    /// The condition, in words or as its flag.
+    pub condition: String,
+    /// Number of samples that it has removed.
+    pub rows: u64,
+    /// Those of them that have no value in a column that it names.
+    pub without_value: u64,
+}
+
+impl Step {
+    pub(crate) fn new(condition: impl Into<String>) -> Self {
+        Self { condition: condition.into(), ..Self::default() }
+    }
+
+    pub(crate) fn add(&mut self, is_for_empty_value: bool) {
+        self.rows += 1;
+        self.without_value += u64::from(is_for_empty_value);
+    }
+}
+
+impl Counts {
+    pub(crate) fn add(&mut self, sample: &Sample, id: &str, is_for_validation: bool) {
+        self.samples += 1;
+        self.validation += u64::from(is_for_validation);
+        self.renamed += u64::from(sample.id != id);
+        self.reviewed += u64::from(sample.traits.reviewed);
+    }
+}
+
+impl fmt::Display for Counts {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let Self { items, samples, validation, renamed, sft_rows, dpo_rows, answers, .. } = self;
+        write!(f, "{items} samples = {samples} kept ({validation} for validation) + {} removed", items - samples)?;
+        for Step { condition, rows, without_value } in &self.removed {
+            write!(f, "\n  {rows:>7}  {condition}")?;
+            if *without_value > 0 {
+                write!(f, " ({without_value} have no value in a column that it names)")?;
+            }
+        }
+        if *renamed > 0 {
+            write!(f, "\n{renamed} samples got a new id, such as ID@2, because another sample has theirs")?;
+        }
+        if *answers > 0 {
+            write!(f, "\nanswers: {answers}; rows for SFT: {sft_rows}; pairs for DPO: {dpo_rows}")?;
+        }
+        Ok(())
+    }
+}

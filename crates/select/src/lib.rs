@@ -1,0 +1,96 @@
+//! Makes a dataset from others, without a model: `case2code select`.
+//!
+//! The samples pass through one at a time. Memory holds only hashes.
+//!
+//! 1. `screens` says whether a sample meets the conditions. `twins` recognises the samples of other datasets.
+//! 2. `ids` removes repeated samples, and renames those whose id is taken.
+//! 3. `output` writes the samples, and the answers that belong to them.
+//! 4. [`pages`] writes the report and the dataset card from the [`Counts`].
+
+mod counts;
+mod ids;
+mod output;
+pub mod pages;
+mod screens;
+mod settings;
+mod twins;
+
+use std::path::{Path, PathBuf};
+
+pub use counts::Counts;
+use dataset::{input::Dataset, output::Layout};
+use runtime::{
+    error::Failure,
+    manifest::Manifest,
+    output_folder::{Command, OutputFolder},
+    parallel,
+    progress::Progress,
+};
+pub use settings::SelectSettings;
+
+use crate::{counts::Step, ids::Ids, output::Output, screens::Screens, twins::TwinLimit};
+
+/// Writes the samples of `inputs` that meet the settings to `out`. Returns `None` if that is done already.
+///
+/// # Errors
+/// An input holds no samples, a condition is not valid, or `out` holds something else.
+pub fn select(inputs: &[PathBuf], settings: &SelectSettings, out: &Path) -> Result<Option<Counts>, Failure> {
+    let inputs: Vec<Dataset> = inputs.iter().map(|path| Dataset::open_finished(path)).collect::<Result<_, _>>()?;
+    let layout = settings.layout(&inputs)?;
+    let identity = settings.identity(&inputs, layout)?;
+    let screens = Screens::new(&inputs, settings)?;
+    let Some(folder) = OutputFolder::open(out, Command::Select)?.resume(&identity)? else { return Ok(None) };
+    folder.begin(&identity)?;
+    let run = Manifest::new(identity, copy(&inputs, &screens, settings, layout, out)?);
+    folder.finish(&run, &pages::report(&run, out)?, &pages::card(&run, layout, out)?)?;
+    Ok(Some(run.counts))
+}
+
+fn copy(
+    inputs: &[Dataset],
+    screens: &Screens,
+    settings: &SelectSettings,
+    layout: Layout,
+    out: &Path,
+) -> Result<Counts, Failure> {
+    let mut counts = Counts { removed: screens.steps(), ..Counts::default() };
+    let (mut repeated, mut limit) =
+        (Step::new("the same as an earlier sample"), TwinLimit::new(settings.max_per_behaviour));
+    let (mut ids, mut output, mut progress) = (Ids::default(), Output::new(out, layout), Progress::start("samples"));
+    for (position, input) in inputs.iter().enumerate() {
+        let (mut samples, before) = (input.samples(), counts.items);
+        let screen = |sample: Result<_, Failure>| {
+            let (sample, is_for_validation) = sample?;
+            Ok((screens.objection(&sample, is_for_validation, position)?, sample, is_for_validation))
+        };
+        output.begin_input(input);
+        parallel::for_each_in_order(
+            || samples.next(),
+            screen,
+            |screened: Result<_, Failure>| {
+                let (objection, sample, is_for_validation) = screened?;
+                counts.items += 1;
+                if counts.items.is_multiple_of(256) {
+                    progress.update(counts.items, None, format!("{} kept", counts.samples));
+                }
+                if let Some(objection) = objection {
+                    counts.removed[objection.step].add(objection.is_for_empty_value);
+                } else if let Some(id) = ids.free_id(&sample) {
+                    if limit.admits(&sample) {
+                        ids.take(&id, &sample);
+                        counts.add(&sample, &id, is_for_validation);
+                        output.add(sample, id, is_for_validation)?;
+                    }
+                } else {
+                    repeated.add(false);
+                }
+                Ok::<_, Failure>(())
+            },
+        )?;
+        output.add_answers(&mut counts)?;
+        counts.inputs.push((input.path.display().to_string(), counts.items - before));
+    }
+    output.finish()?;
+    counts.removed.extend(Some(repeated).filter(|step| step.rows > 0).into_iter().chain(limit.step()));
+    Ok(counts)
+}

@@ -1,0 +1,45 @@
+//! Writes `report.html` and the dataset card of a selection.
+
+use std::path::Path;
+
+use dataset::output::{Layout, pages, recipes::recipe, report::with_samples};
+use runtime::manifest::Manifest;
+use serde_json::json;
+
+use crate::Counts;
+
+pub(crate) fn card(run: &Manifest<Counts>, layout: Layout, out: &Path) -> anyhow::Result<String> {
+    let Counts { samples, reviewed, sft_rows, .. } = run.counts;
+    let answers = match sft_rows {
+        0 => String::new(),
+        _ => format!(
+            "\n`sft` has a model's verified answers, and `dpo` pairs of a right and a wrong one:\n\n{}",
+            recipe("solved")
+        ),
+    };
+    let text = format!(
+        "\n# Case2Code samples\n\nEach sample shows what a Python function returns for some inputs and asks for the function. All \
+         outputs were recorded by\nrunning the function in a sandbox. A model has reviewed {reviewed} of the {samples} \
+         samples. They were selected like this:\n\n```\n{}\n```\n\n## Training\n\nTRL takes the samples as they are:\n\n{}{answers}\n\
+         `PATH` is this folder. `run.json` contains the settings and counts, and `report.html` explains them.\n",
+        run.counts,
+        recipe("sft"),
+    );
+    solve::pages::card_of_tables(run, layout, out, "Case2Code samples", &text)
+}
+
+/// Returns the page.
+///
+/// # Errors
+/// The samples cannot be read.
+pub fn report(run: &Manifest<Counts>, out: &Path) -> anyhow::Result<String> {
+    let mut left = run.counts.items;
+    let mut funnel = vec![json!({"name": "samples read", "count": left})];
+    for step in &run.counts.removed {
+        left = left.saturating_sub(step.rows);
+        funnel.push(json!({"name": step.condition, "count": left}));
+    }
+    let values =
+        json!({ "counts": run.counts, "funnel": funnel, "identity": serde_json::to_string_pretty(&run.identity)? });
+    pages::render(include_str!("report.html"), &with_samples(values, out)?)
+}

@@ -1,0 +1,79 @@
+//! The settings of `select`, and what its output inherits from its inputs.
+
+use std::{collections::BTreeSet, num::NonZeroU32, path::PathBuf};
+
+use collect::InputIdentity;
+use dataset::{
+    input::Dataset,
+    output::{Format, Layout},
+};
+use runtime::{error::Failure, manifest::Identity};
+use serde_json::{Map, json};
+
+/// What `solve` needs to word a changed prompt like the others. The first input that is an output folder gives them.
+const INHERITED: [&str; 5] = ["seed", "profile", "answer", "max_output_chars", "wording_file"];
+
+/// Which samples are kept, and how they are written.
+#[derive(Clone, Debug, clap::Args)]
+pub struct SelectSettings {
+    /// Keep only samples that meet this condition, such as 'pass_rate < 0.3 and lines > 4'. It is a Jinja expression
+    /// over the columns and `split`. Several must all be met
+    #[arg(id = "where", long = "where", value_name = "CONDITION")]
+    pub conditions: Vec<String>,
+    /// Leave out the samples of these test sets or datasets, and their twins
+    #[arg(long, value_delimiter = ',', value_name = "DATASET,…")]
+    pub exclude: Vec<PathBuf>,
+    /// Leave out functions that occur in these benchmarks, as `run` does
+    #[arg(long, value_delimiter = ',', value_name = "FILE,…")]
+    pub decontaminate: Vec<PathBuf>,
+    /// Keep at most this many samples with the same `behaviour`: the first ones
+    #[arg(long, value_name = "N")]
+    pub max_per_behaviour: Option<NonZeroU32>,
+    /// Format of the output
+    #[arg(long, value_enum, default_value_t = Format::Parquet)]
+    pub format: Format,
+    /// Write prompts and completions as lists of messages [default: as in the first input]
+    #[arg(long, num_args = 0..=1, require_equals = true, default_missing_value = "true", value_name = "BOOL")]
+    pub chat: Option<bool>,
+}
+
+impl SelectSettings {
+    /// The output has all columns of today, also if an older release wrote an input.
+    pub(crate) fn layout(&self, inputs: &[Dataset]) -> Result<Layout, Failure> {
+        let has_columns = self.format != Format::Reference;
+        if self.chat == Some(true) && !has_columns {
+            return Err(Failure::Usage("--chat: `--format reference` has no messages".into()));
+        }
+        let first = inputs.iter().find(|input| !input.files.is_empty()).map(|input| input.layout).unwrap_or_default();
+        Ok(Layout {
+            format: self.format,
+            chat: has_columns && self.chat.unwrap_or(first.chat),
+            legacy_columns: has_columns && first.legacy_columns,
+            has_difficulty: inputs.iter().any(|input| input.layout.has_difficulty),
+            lacks_traits: false,
+        })
+    }
+
+    pub(crate) fn identity(&self, inputs: &[Dataset], layout: Layout) -> Result<Identity, Failure> {
+        let files = inputs.iter().flat_map(|input| &input.files).map(|file| file.path.clone());
+        let arguments = inputs.iter().map(|input| input.path.display().to_string()).collect();
+        let imports: BTreeSet<&String> = inputs.iter().flat_map(|input| &input.identity.imports).collect();
+        let first = inputs.iter().find(|input| input.folder.is_some()).map(|input| input.identity.settings());
+        let inherited = first.into_iter().flatten().filter(|(name, _)| INHERITED.contains(&name.as_str()));
+        let inherited: Map<_, _> = inherited.map(|(name, value)| (name.clone(), value.clone())).collect();
+        let identity = Identity::new(json!({
+            "command": "select",
+            "inputs": InputIdentity { arguments, ..InputIdentity::of_files(&files.collect::<Vec<_>>())? },
+            "where": self.conditions,
+            "exclude": InputIdentity::of_benchmarks(&self.exclude)?,
+            "decontaminate": InputIdentity::of_benchmarks(&self.decontaminate)?,
+            "max_per_behaviour": self.max_per_behaviour,
+            "format": layout.format,
+            "chat": layout.chat,
+            "legacy_columns": layout.legacy_columns,
+            "reviewable": true,
+            "imports": imports,
+        }))?;
+        Ok(identity.with(inherited)?)
+    }
+}

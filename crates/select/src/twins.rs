@@ -1,0 +1,133 @@
+//! Recognises the same function, and its twins, in another dataset. Ids say nothing, because two runs may share them.
+
+use std::{
+    collections::{HashMap, HashSet},
+    num::NonZeroU32,
+};
+
+use dataset::input::{self, Columns};
+use records::Sample;
+use runtime::{error::Failure, output_folder::SampleFile};
+use serde_json::Value;
+
+use crate::counts::Step;
+
+/// A hash of some texts.
+pub(crate) fn hash(texts: &[&str]) -> u64 {
+    let mut hasher = blake3::Hasher::new();
+    texts.iter().for_each(|text| _ = hasher.update(text.as_bytes()).update(&[0xff]));
+    u64::from_le_bytes(*hasher.finalize().as_bytes().first_chunk().expect("a hash has 32 bytes"))
+}
+
+/// What a sample is recognised by. A row may lack any of them.
+#[derive(Clone, Copy)]
+pub(crate) struct Keys {
+    /// The program without names, comments and layout.
+    code: Option<u64>,
+    prompt: Option<u64>,
+    behaviour: Option<u64>,
+}
+
+impl Keys {
+    fn new(code: &str, prompt: &str, behaviour: &str) -> Self {
+        let structure = python::with_module(code, |module| format!("{:?}", module.structure_of_all()));
+        let key = |kind, text: &str| (!text.is_empty()).then(|| hash(&[kind, text]));
+        Self {
+            code: key("code", structure.as_deref().ok().filter(|_| !code.is_empty()).unwrap_or(code)),
+            prompt: key("prompt", prompt.trim()),
+            behaviour: key("behaviour", behaviour),
+        }
+    }
+
+    pub fn of(sample: &Sample) -> Self {
+        Self::new(&sample.code, &sample.prompt, &sample.traits.behaviour)
+    }
+
+    /// Test sets and other tables need not have all columns of a sample.
+    fn of_row(row: &Columns) -> Self {
+        let text = |name| row.get(name).and_then(Value::as_str).unwrap_or_default();
+        Self::new(text("code"), text("prompt"), text("behaviour"))
+    }
+}
+
+/// The samples in some files.
+#[derive(Default)]
+pub(crate) struct SampleSet {
+    keys: HashSet<u64>,
+    /// Whether some row does not say its behaviour.
+    pub lacks_behaviours: bool,
+}
+
+impl SampleSet {
+    pub fn read<'a>(files: impl IntoIterator<Item = &'a SampleFile>) -> Result<Self, Failure> {
+        let mut set = Self::default();
+        for file in files {
+            for row in input::rows(&file.path, Some(&["code", "prompt", "behaviour"])) {
+                let (number, row) = row?;
+                let Keys { code, prompt, behaviour } = Keys::of_row(&row);
+                if code.or(prompt).is_none() {
+                    let place = file.path.display();
+                    return Err(Failure::Usage(format!("{place}:{number}: the row has no `code` and no `prompt`")));
+                }
+                set.lacks_behaviours |= behaviour.is_none();
+                set.keys.extend([code, prompt, behaviour].into_iter().flatten());
+            }
+        }
+        Ok(set)
+    }
+
+    /// Takes the behaviours of its samples from a dataset that has them too.
+    pub fn learn_behaviours<'a>(&mut self, files: impl IntoIterator<Item = &'a SampleFile>) -> Result<(), Failure> {
+        for row in files.into_iter().flat_map(|file| input::rows(&file.path, Some(&["code", "prompt", "behaviour"]))) {
+            let keys = Keys::of_row(&row?.1);
+            if self.has(keys) {
+                self.keys.extend(keys.behaviour);
+            }
+        }
+        Ok(())
+    }
+
+    pub fn has(&self, keys: Keys) -> bool {
+        [keys.code, keys.prompt].iter().flatten().any(|key| self.keys.contains(key))
+    }
+
+    pub fn has_twin(&self, keys: Keys) -> bool {
+        keys.behaviour.is_some_and(|key| self.keys.contains(&key))
+    }
+}
+
+/// `--max-per-behaviour`.
+pub(crate) struct TwinLimit {
+    limit: Option<NonZeroU32>,
+    kept: HashMap<u64, u32>,
+    removed: u64,
+    unmeasured: u64,
+}
+
+impl TwinLimit {
+    pub fn new(limit: Option<NonZeroU32>) -> Self {
+        Self { limit, kept: HashMap::new(), removed: 0, unmeasured: 0 }
+    }
+
+    /// Whether there is room for the sample. If so, it counts as kept.
+    pub fn admits(&mut self, sample: &Sample) -> bool {
+        let Some(limit) = self.limit else { return true };
+        if sample.traits.behaviour.is_empty() {
+            self.unmeasured += 1;
+            return true;
+        }
+        let kept = self.kept.entry(hash(&[&sample.traits.behaviour])).or_default();
+        let has_room = *kept < limit.get();
+        *kept += u32::from(has_room);
+        self.removed += u64::from(!has_room);
+        has_room
+    }
+
+    pub fn step(&self) -> Option<Step> {
+        let mut condition = format!("--max-per-behaviour {}", self.limit?);
+        if self.unmeasured > 0 {
+            condition += &format!(" ({} samples have no `behaviour` and are kept)", self.unmeasured);
+        }
+        Some(Step { rows: self.removed, ..Step::new(condition) })
+    }
+}

@@ -1,0 +1,123 @@
+//! Renders the rows that a query finds.
+
+use dataset::{
+    input::{Columns, Condition},
+    output::pages,
+};
+use python::highlight;
+use runtime::error::Failure;
+use serde_json::{Value, json};
+use url::form_urlencoded;
+
+use crate::{Viewer, store::Store};
+
+const PAGE_ROWS: usize = 20;
+/// More of a text is not shown.
+const MAX_TEXT_BYTES: usize = 100_000;
+/// The columns that are shown as blocks, and whether each is Python code as a whole.
+const TEXTS: [(&str, bool); 4] = [("prompt", false), ("completion", false), ("answer", false), ("code", true)];
+
+/// The query string of a page.
+#[derive(Default)]
+pub(crate) struct Query {
+    search: String,
+    condition: String,
+    /// From 1.
+    page: usize,
+}
+
+impl Query {
+    pub fn parse(text: &str) -> Self {
+        let mut query = Self { page: 1, ..Self::default() };
+        for (name, value) in form_urlencoded::parse(text.as_bytes()) {
+            match &*name {
+                "search" => query.search = value.trim().to_owned(),
+                "where" => query.condition = value.trim().to_owned(),
+                "page" => query.page = value.parse::<u32>().unwrap_or(1).max(1) as usize,
+                _ => {}
+            }
+        }
+        query
+    }
+
+    /// The words of the search in lower case. Those in double quotes count as one.
+    fn words(&self) -> Vec<String> {
+        let search = self.search.to_lowercase();
+        let parts = search.split('"').enumerate();
+        let words =
+            parts.flat_map(|(at, part)| if at % 2 == 1 { vec![part] } else { part.split_whitespace().collect() });
+        words.filter(|word| !word.is_empty()).map(str::to_owned).collect()
+    }
+
+    fn find(&self, store: &Store) -> Result<(usize, Vec<Columns>), Failure> {
+        let condition = Some(&self.condition).filter(|text| !text.is_empty() && store.len() > 0);
+        let condition = condition.map(|text| Condition::new(text, &store.columns())).transpose();
+        let wanted = (self.page - 1) * PAGE_ROWS..self.page * PAGE_ROWS;
+        let (total, places) = store.find(&self.words(), condition.map_err(Failure::Usage)?.as_ref(), wanted)?;
+        Ok((total, store.rows(&places)?))
+    }
+}
+
+pub(crate) fn link(table: &str, search: &str, condition: &str, page: usize) -> String {
+    let page = if page > 1 { page.to_string() } else { String::new() };
+    let pairs = [("search", search), ("where", condition), ("page", &page)];
+    let mut query = form_urlencoded::Serializer::new(String::new());
+    query.extend_pairs(pairs.into_iter().filter(|(_, value)| !value.is_empty()));
+    format!("/{table}?{}", query.finish()).trim_end_matches('?').to_owned()
+}
+
+/// Returns the page, and whether the query was valid.
+pub(crate) fn render(viewer: &Viewer, table: &str, store: &Store, query: &Query) -> Result<(String, bool), Failure> {
+    let (total, rows, error) = match query.find(store) {
+        Ok((total, rows)) => (total, rows, None),
+        Err(Failure::Usage(message)) => (0, Vec::new(), Some(message)),
+        Err(failure) => return Err(failure),
+    };
+    let pages = total.div_ceil(PAGE_ROWS);
+    let to_page = |page| link(table, &query.search, &query.condition, page);
+    let tab = |(name, store): &(&str, Store)| json!({"name": name, "rows": store.len(), "link": link(name, &query.search, "", 1)});
+    let values = json!({
+        "name": viewer.name,
+        "table": table,
+        "tabs": viewer.tables.iter().map(tab).collect::<Vec<_>>(),
+        "has_report": viewer.report.is_some(),
+        "search": query.search,
+        "condition": query.condition,
+        "columns": store.columns(),
+        "error": error,
+        "total": total,
+        "first": (query.page - 1) * PAGE_ROWS + 1,
+        "previous": (query.page > 1).then(|| to_page((query.page - 1).min(pages))),
+        "next": (query.page < pages).then(|| to_page(query.page + 1)),
+        "last": (query.page + 1 < pages).then(|| to_page(pages)),
+        "cards": rows.iter().map(|row| card(viewer, table, row)).collect::<Vec<_>>(),
+    });
+    Ok((pages::render(include_str!("view.html"), &values)?, error.is_none()))
+}
+
+fn card(viewer: &Viewer, table: &str, row: &Columns) -> Value {
+    let mut texts = Columns::new();
+    for (name, is_code) in TEXTS {
+        if let Some(whole) = row.get(name).and_then(Value::as_str) {
+            let text = whole[..whole.floor_char_boundary(MAX_TEXT_BYTES)].trim_end();
+            let is_code = is_code || name != "prompt" && !text.contains("```") && text.contains("def ");
+            let mut pieces = if is_code { highlight::of_code(text) } else { highlight::of_text(text) };
+            pieces.extend((whole.len() > MAX_TEXT_BYTES).then_some(("comment", "\n… the rest is not shown")));
+            texts.insert(name.into(), json!(pieces));
+        }
+    }
+    let with_same = |table: &str, column: &str| {
+        let value =
+            row.get(column).filter(|value| *value != "" && viewer.tables.iter().any(|(name, _)| *name == table));
+        value.map(|value| link(table, "", &format!("{column} == {value}"), 1))
+    };
+    let links = match table {
+        "samples" => vec![("twins", with_same(table, "behaviour")), ("answers", with_same("answers", "id"))],
+        "rejections" => vec![("same reason", with_same(table, "reason"))],
+        _ => vec![("sample", with_same("samples", "id")), ("all its answers", with_same(table, "id"))],
+    };
+    let is_plain = |name: &&String| !texts.contains_key(*name) && *name != "examples";
+    let as_text = |value: &Value| value.as_str().map_or_else(|| value.to_string(), str::to_owned);
+    let cells: Vec<_> = row.keys().filter(is_plain).map(|name| (name, as_text(&row[name]))).collect();
+    json!({"row": row, "texts": texts, "links": links, "cells": cells})
+}
