@@ -27,11 +27,12 @@ test: cargo ## the tests, in a few minutes; installs what is missing, such as Ra
 	./deploy/tests/services
 	cargo test --locked --workspace
 
-test-all: cargo ## also the long tests, the Python package, S3, gVisor, and fleets with Compose and Kubernetes
+test-all: cargo ## also the long tests, the Python package, a browser, S3, gVisor, and fleets with Compose and Kubernetes
 	./deploy/tests/services
 	cargo test --locked --workspace --no-fail-fast -- --include-ignored
 	./deploy/tests/files
 	./deploy/tests/python
+	./deploy/tests/viewer
 	./deploy/tests/s3
 	./deploy/tests/gvisor
 	./deploy/tests/fleet

@@ -94,6 +94,8 @@ def _start(
     for name, value in options.items():
         flag = "--" + name.replace("_", "-")
         for each in value if isinstance(value, (list, tuple)) else [value]:
+            if callable(each) or (isinstance(each, Iterable) and not isinstance(each, (str, bytes))):
+                raise TypeError(f"{name} takes a text, a number or the path of a file, not {type(each).__name__}")
             if name == "stability":  # the only one with the values true and false
                 flags.append(f"{flag}={str(each).lower()}")
             elif each is True:

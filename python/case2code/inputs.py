@@ -87,7 +87,7 @@ def as_arguments(items: Iterable[str | Row]) -> Iterator[tuple[list[str], IO[byt
             table.write(line)
             digest.update(line)
         if not arguments:
-            raise ValueError("the input is empty; a generator gives its items only once")
+            raise ValueError("the input is empty (if it is a generator, it may have been used up)")
         if table is not None:
             table.seek(0)
             # The time stands for the content: the same rows continue a run, and other rows are refused.

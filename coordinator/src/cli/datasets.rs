@@ -6,7 +6,10 @@ use std::{
 };
 
 use clap::Args;
-use dataset::output::{counts::RunManifest, report};
+use dataset::{
+    input::Dataset,
+    output::{counts::RunManifest, report},
+};
 use runtime::{
     error::Failure,
     output_folder::{SampleFiles, is_written_by_us, read_manifest},
@@ -120,6 +123,14 @@ impl ReportArgs {
             (false, _, true) => select::pages::report(&read_manifest(out)?, out)?,
             (false, ..) => report::render(&run, out)?,
         };
-        Ok(std::fs::write(out.join("report.html"), page)?)
+        std::fs::write(out.join("report.html"), page)?;
+        let (found, written) = (Dataset::open(out)?.ids().count() as u64, run.counts.samples);
+        if found != written {
+            print_note!(
+                "the report has the counts of the run, with {written} samples, but the folder now has {found}; `case2code select` makes a dataset of those"
+            );
+        }
+        print_note!("report: {}", out.join("report.html").display());
+        Ok(())
     }
 }

@@ -2,7 +2,7 @@
 
 use std::{
     fs::File,
-    io::Write,
+    io::{ErrorKind, Write},
     num::{NonZeroU32, NonZeroUsize},
     path::PathBuf,
 };
@@ -211,7 +211,10 @@ impl MakeTestArgs {
         }
         let text: String = rows.iter().map(|row| format!("{row}\n")).collect();
         let file = File::create_new(&self.out).and_then(|mut file| file.write_all(text.as_bytes()));
-        file.map_err(|error| Failure::Usage(format!("{}: {error}", self.out.display())))?;
+        let hint = |error: &std::io::Error| {
+            if error.kind() == ErrorKind::AlreadyExists { "; a test set is never replaced" } else { "" }
+        };
+        file.map_err(|error| Failure::Usage(format!("{}: {error}{}", self.out.display(), hint(&error))))?;
         let items = rows.len();
         if is_from_validation {
             return print(&format!(

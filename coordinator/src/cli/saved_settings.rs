@@ -23,6 +23,7 @@ use crate::{
 pub fn of_run(command: &str, given: &ArgMatches) -> Result<Map<String, Value>, Failure> {
     let path = |name: &str| given.try_get_one::<PathBuf>(name).ok().flatten().map(PathBuf::as_path);
     if let ("eval", Some(out)) = (command, path("out")) {
+        evaluate::format::check(out)?;
         return Ok(of_evaluation(out, path("prompts_dir")));
     }
     let saved = match (command, path("out"), part_of(command, given)) {

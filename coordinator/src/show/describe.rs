@@ -54,8 +54,9 @@ pub fn describe_sample(sample: &Sample) -> String {
     let rate = sample.difficulty.as_ref().and_then(|it| Some((it.pass_rate?, it.attempts, &it.model)));
     let rate = rate.map(|(rate, attempts, model)| format!(", pass rate {rate:.2} in {attempts} attempts of {model}"));
     let rate = rate.unwrap_or_default();
+    let counts = if examples > 0 { format!(": {examples} examples, {shown} shown") } else { String::new() };
     format!(
-        "{id}: {examples} examples, {shown} shown{rate}\n\n{origins}--- prompt\n{}\n--- completion\n{}\n",
+        "{id}{counts}{rate}\n\n{origins}--- prompt\n{}\n--- completion\n{}\n",
         prompt.trim_end(),
         completion.trim_end()
     )

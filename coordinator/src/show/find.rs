@@ -40,7 +40,7 @@ pub fn find(dataset: &Dataset, query: &str) -> Result<Vec<Found>, Failure> {
         }
     }
     let mut found = scan(&samples, &["id", "function_name", "meta"], query)?;
-    found.extend(scan(&rejections, &["id", "reason", "record"], query)?);
+    found.extend(scan(&rejections, &["id", "reason", "detail", "record"], query)?);
     let best = found.iter().map(|row| row.kind).min();
     found.retain(|row| Some(row.kind) == best);
     Ok(found)
@@ -69,7 +69,8 @@ fn compare(row: &Columns, query: &str, file: &Path) -> Option<Found> {
     };
     let (id, record) =
         (row.get("id").map(|id| id.as_str().map_or_else(|| id.to_string(), str::to_owned))?, object("record"));
-    let name = text(row.get("function_name").or(record.get("name")).or(record.get("function_name")));
+    let name = Rejection::function_name_in(&record, &text(row.get("detail")))
+        .map_or_else(|| text(row.get("function_name")), str::to_owned);
     let meta = record.get("meta").cloned().unwrap_or_else(|| object("meta"));
     let function = Sample::function_id_of(&id);
     let paths = [&['#', '@'][..], &[':', '#', '@']].map(|marks| function.split(marks).next().unwrap_or_default());

@@ -80,6 +80,9 @@ fn describe(dataset: &Dataset, found: &[Found]) -> Result<Option<String>, Failur
             text.extend(rejection.as_ref().map(describe_rejection));
         }
     }
+    if dataset.is_whole_folder && dataset.path.join("answers").is_dir() {
+        runtime::print_note!("`case2code view` shows the model's answers");
+    }
     let executed = dataset.folder.as_deref().map(|out| find_executed(out, function, &first.file)).transpose()?;
     Ok(Some(executed.flatten().as_ref().map(describe_executed).unwrap_or_default() + &text))
 }

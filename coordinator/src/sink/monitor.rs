@@ -46,14 +46,17 @@ impl RunMonitor {
             tokio::time::sleep(REDRAW_INTERVAL).await;
             self.metrics.measure_disk(out);
             let RunStatus { items, outcomes, written, .. } = *self.status.borrow();
-            let mut note = format!("{written} shards written");
+            // A narrow terminal cuts off the end of the line.
+            let mut notes = Vec::new();
             if let Some((budget, requests)) = model {
                 progress.waits_for(requests.is_waiting().then_some("the model"));
                 usage::save(out, budget);
+                notes.extend(budget.cost().map(|cost| format!("cost {cost:.2}")));
                 let usage = budget.total();
-                note += &format!(", {} tokens in, {} out", usage.prompt_tokens, usage.completion_tokens);
-                note += &budget.cost().map_or_else(String::new, |cost| format!(", cost {cost:.2}"));
+                notes.push(format!("{} tokens in, {} out", usage.prompt_tokens, usage.completion_tokens));
             }
+            notes.push(format!("{written} shards written"));
+            let note = notes.join(", ");
             progress.update(outcomes, items, note);
         }
     }

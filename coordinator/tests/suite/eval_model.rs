@@ -109,7 +109,7 @@ fn a_model_is_asked_only_once_for_each_answer() {
     {
         let requests = requests.lock().expect("nobody panics while holding it");
         let prompt = requests[0]["messages"][0]["content"].as_str().expect("text");
-        assert!(prompt.contains("This is item") && prompt.contains("`double(**input_dict)`"), "{prompt}");
+        assert!(prompt.contains("This is item") && prompt.contains("defines the function `double`"), "{prompt}");
         let mut seeds: Vec<_> = requests.iter().map(|request| request["seed"].as_u64()).collect();
         seeds.sort_unstable();
         seeds.dedup();

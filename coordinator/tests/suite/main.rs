@@ -9,6 +9,7 @@ mod broker;
 mod process;
 
 mod answer_files;
+mod datasets;
 mod eval_fleet;
 mod eval_model;
 mod eval_upgrade;
@@ -28,5 +29,7 @@ mod serve;
 mod solve;
 mod spending;
 mod stages;
+mod tutorial;
 mod upgrade;
 mod uploads;
+mod view;

@@ -39,6 +39,14 @@ impl ExcludedIds {
     fn add(&mut self, folder: &Path) -> anyhow::Result<()> {
         let (options, mut rows) = (tables::Options::new(&["id", "code", "record"]), 0);
         let mut parts = parts_of(folder)?.into_iter();
+        if let Some(first) = parts.as_slice().first().filter(|_| !folder.join("data").is_dir()) {
+            let row = tables::open_path(first, &tables::Options::new(&["prompt", "reason"]))?.next().transpose()?;
+            let is_ours = |row: tables::Columns| row.contains_key("prompt") || row.contains_key("reason");
+            ensure!(
+                row.is_none_or(|row| row.columns.is_ok_and(is_ours)),
+                "this is not an output folder or a table of samples"
+            );
+        }
         let read = |part: PathBuf| {
             let key = |row: std::io::Result<tables::Row>| key_of(row?.columns.map_err(|error| anyhow!("{error}"))?);
             let keys =

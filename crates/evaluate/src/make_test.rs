@@ -64,7 +64,7 @@ pub async fn make_test(
         }
     }
     if !has_examples {
-        let message = "holds no samples with examples; use a run that was written with --format parquet or jsonl";
+        let message = "holds no samples with examples: it needs the columns `examples`, `shown`, `code` and `function_name`, which --format parquet and jsonl have";
         return Err(Failure::Usage(format!("--from {} {message}", from.display())));
     }
     let positions: HashMap<usize, usize> =

@@ -31,9 +31,15 @@ impl Rejection {
         self.detail.rsplit_once(Self::FLAG_HINT).map(|(_, flag)| flag)
     }
 
-    /// The name of the function, if the record has one.
+    /// The name of the function, if the item is one.
     pub fn function_name(&self) -> Option<&str> {
-        self.record["name"].as_str().or(self.record["function_name"].as_str())
+        Self::function_name_in(&self.record, &self.detail)
+    }
+
+    /// The name of the function in these fields of a rejection. `collect` has it only in the detail.
+    pub fn function_name_in<'a>(record: &'a Value, detail: &'a str) -> Option<&'a str> {
+        let in_detail = || Some(detail.split_once(": `")?.1.split_once("`: ")?.0);
+        record["name"].as_str().or(record["function_name"].as_str()).or_else(in_detail)
     }
 
     /// The code of the item, or its whole record if that contains no code.

@@ -15,6 +15,8 @@ pub struct Counts {
     pub inputs: Vec<(String, u64)>,
     /// The conditions in their order. A sample counts for the first one that it fails.
     pub removed: Vec<Step>,
+    /// Repeated samples that were removed with their pass rate and their answers.
+    pub repeated_with_answers: u64,
     /// Samples that are kept.
     pub samples: u64,
     /// Those in the validation split.
@@ -71,6 +73,13 @@ impl fmt::Display for Counts {
             if *without_value > 0 {
                 write!(f, " ({without_value} have no value in a column that it names)")?;
             }
+        }
+        if self.repeated_with_answers > 0 {
+            let count = self.repeated_with_answers;
+            write!(
+                f,
+                "\n{count} repeated samples had a pass rate and answers, which are left out: the first input wins"
+            )?;
         }
         if *renamed > 0 {
             write!(f, "\n{renamed} samples got a new id, such as ID@2, because another sample has theirs")?;

@@ -39,7 +39,15 @@ pub fn select(inputs: &[PathBuf], settings: &SelectSettings, out: &Path) -> Resu
     let layout = settings.layout(&inputs)?;
     let identity = settings.identity(&inputs, layout)?;
     let screens = Screens::new(&inputs, settings)?;
-    let Some(folder) = OutputFolder::open(out, Command::Select)?.resume(&identity)? else { return Ok(None) };
+    let folder = OutputFolder::open(out, Command::Select)?;
+    let is_taken = |_| {
+        Failure::Usage(format!(
+            "--out {}: it holds a selection from other inputs or with other settings; delete it, or choose another folder",
+            out.display()
+        ))
+    };
+    folder.ensure_continues(&identity).map_err(is_taken)?;
+    let Some(folder) = folder.resume(&identity)? else { return Ok(None) };
     folder.begin(&identity)?;
     let run = Manifest::new(identity, copy(&inputs, &screens, settings, layout, out)?);
     folder.finish(&run, &pages::report(&run, out)?, &pages::card(&run, layout, out)?)?;
@@ -83,6 +91,7 @@ fn copy(
                     }
                 } else {
                     repeated.add(false);
+                    counts.repeated_with_answers += u64::from(sample.difficulty.is_some_and(|it| it.attempts > 0));
                 }
                 Ok::<_, Failure>(())
             },

@@ -38,7 +38,7 @@ pub fn parts(dataset: &Dataset) -> Result<(Vec<Part>, u64), Failure> {
         None => return invalid("the run has no samples"),
         Some((first, _)) if first.examples.is_empty() => {
             return invalid(
-                "the samples have no tests, as with `--format reference`; `case2code assemble` writes them in another format",
+                "the samples have no tests, because the column `examples` is missing. After `--format reference`, `case2code assemble` writes them with it",
             );
         }
         Some(_) => {}

@@ -45,7 +45,7 @@ fn find(columns: &Columns, name: &str) -> Option<Value> {
 /// Reads a list or an object that was saved as text: as JSON, or as Python prints it.
 pub fn nested_value(text: &str) -> Option<Value> {
     let text = Some(text.trim()).filter(|text| text.starts_with(['[', '{']))?;
-    serde_json::from_str(text).ok().or_else(|| python::literals::Literal::parse(&with_commas(text))?.to_json())
+    serde_json::from_str(text).ok().or_else(|| python::literals::parse_as_json(&with_commas(text)))
 }
 
 /// numpy prints an array without commas. Python would join its texts into one.

@@ -75,7 +75,7 @@ pub(crate) fn render(viewer: &Viewer, table: &str, store: &Store, query: &Query)
     };
     let pages = total.div_ceil(PAGE_ROWS);
     let to_page = |page| link(table, &query.search, &query.condition, page);
-    let tab = |(name, store): &(&str, Store)| json!({"name": name, "rows": store.len(), "link": link(name, &query.search, "", 1)});
+    let tab = |(name, store): &(&str, Store)| json!({"name": name, "rows": store.len(), "link": link(name, "", "", 1)});
     let values = json!({
         "name": viewer.name,
         "table": table,

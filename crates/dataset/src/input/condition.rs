@@ -12,7 +12,7 @@ static ENVIRONMENT: LazyLock<Environment<'static>> = LazyLock::new(|| {
     environment
 });
 
-const EXAMPLES: &str = "examples: lines > 4 and not prints; 'sort' in function_name; meta.path is startingwith 'src/'";
+const EXAMPLES: &str = "join conditions with `and`, `or` and `not`; examples: lines > 4 and not prints; 'sort' in function_name; meta.path is startingwith 'src/'";
 
 /// What a condition says about a row.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -35,6 +35,9 @@ pub struct Condition {
     /// The columns and fields, such as `meta.stars`, that must not be empty. minijinja would take an empty value for
     /// less than any number.
     required: Vec<String>,
+    /// The columns and fields that are compared with a constant, and whether that is a text. minijinja would compare a
+    /// text with a number without a word.
+    compared: Vec<(String, bool)>,
 }
 
 impl Condition {
@@ -55,12 +58,25 @@ impl Condition {
         let words: Vec<&str> = text.split(|it: char| !it.is_alphanumeric() && !"_'\"".contains(it)).collect();
         let tests_for_empty = ["none", "None", "defined", "undefined", "default"].iter().any(|it| words.contains(it));
         let required = expression.undeclared_variables(true).into_iter().filter(|_| !tests_for_empty).collect();
-        Ok(Self { text: text.to_owned(), expression, columns, required })
+        let compared =
+            expression.undeclared_variables(true).into_iter().flat_map(|name| comparisons(text, name)).collect();
+        Ok(Self { text: text.to_owned(), compared, expression, columns, required })
     }
 
     /// Evaluates the condition. The error is a message for the user.
     pub fn check(&self, row: &Columns) -> Result<Verdict, String> {
-        if self.required.iter().any(|name| is_empty(row, name)) {
+        for (name, with_text) in &self.compared {
+            match (value_of(row, name), with_text) {
+                (Some(Value::Number(_) | Value::Bool(_)), true) => {
+                    return Err(format!("`{name}` is no text; leave out the quotes"));
+                }
+                (Some(Value::String(_)), false) => {
+                    return Err(format!("`{name}` is a text; use quotes, or `{name}|float`"));
+                }
+                _ => {}
+            }
+        }
+        if self.required.iter().any(|name| value_of(row, name).is_none()) {
             return Ok(Verdict::Unknown);
         }
         let cell = |name: &String| minijinja::Value::from(Serde(row.get(name).unwrap_or(&Value::Null)));
@@ -71,13 +87,29 @@ impl Condition {
     }
 }
 
-fn is_empty(row: &Columns, name: &str) -> bool {
+/// The value of a column or a field, unless it is empty.
+fn value_of<'a>(row: &'a Columns, name: &str) -> Option<&'a Value> {
     let (column, field) = name.split_once('.').unwrap_or((name, ""));
-    match row.get(column) {
-        None | Some(Value::Null) => true,
-        Some(Value::Object(fields)) if !field.is_empty() => is_empty(fields, field),
-        Some(_) => false,
+    match row.get(column)? {
+        Value::Null => None,
+        Value::Object(fields) if !field.is_empty() => value_of(fields, field),
+        value => Some(value),
     }
+}
+
+/// Finds where `name` is followed by a comparison with a text or a number.
+fn comparisons(text: &str, name: String) -> Vec<(String, bool)> {
+    let constant = |(at, _): (usize, &str)| {
+        let is_whole = !text[..at].ends_with(|it: char| it.is_alphanumeric() || "_.".contains(it));
+        let is_quoted = text[..at].matches(['\'', '"']).count() % 2 == 1;
+        let rest = text[at + name.len()..]
+            .trim_start()
+            .strip_prefix(['<', '>', '=', '!'])
+            .filter(|_| is_whole && !is_quoted)?;
+        let first = rest.trim_start_matches(['=', ' ']).chars().next()?;
+        (first.is_ascii_digit() || "'\"".contains(first)).then(|| (name.clone(), !first.is_ascii_digit()))
+    };
+    text.match_indices(&name).filter_map(constant).collect()
 }
 
 fn describe(error: &minijinja::Error) -> String {
@@ -116,6 +148,8 @@ mod tests {
     fn mistakes_are_named() {
         for (text, message) in [
             ("line > 4", "no column `line`"),
+            ("lines < '3'", "leave out the quotes"),
+            ("meta.path == 3", "is a text"),
             ("lines = 4", "syntax error"),
             ("", "syntax error"),
             ("id.startswith('a')", "unknown method"),

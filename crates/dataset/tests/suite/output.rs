@@ -249,7 +249,7 @@ fn the_report_shows_counts_reasons_and_rows_and_escapes_them() {
 }
 
 #[test]
-fn the_report_opens_with_samples_orders_reasons_and_omits_zero_costs() {
+fn the_report_opens_with_the_result_orders_reasons_and_omits_zero_costs() {
     let out = tempfile::tempdir().expect("a folder");
     write(Format::Jsonl, out.path(), 0, &[Sample { shown: vec![1], ..sample(1) }], &rejections()).expect("parts");
     let mut run = run();
@@ -258,7 +258,15 @@ fn the_report_opens_with_samples_orders_reasons_and_omits_zero_costs() {
     let rejected_by_reason = [(Reason::Unreadable, 1), (Reason::OnlyNone, 2)].into();
     run.counts = RunCounts { rejected_by_reason, ..RunCounts::default() };
     let html = report::render(&run, out.path()).expect("a page");
-    let order = ["Held-out tests", "# test", ">50.0%<", "From raw code", "only_none", "unreadable"];
+    let order = [
+        "From raw code",
+        "What to do next",
+        "Held-out tests",
+        "# test",
+        ">50.0%<",
+        "<code>only_none",
+        "<code>unreadable",
+    ];
     assert!(order.map(|text| html.find(text).expect(text)).is_sorted(), "{html}");
     assert!(!html.contains("tokens"), "{html}");
 }

@@ -4,9 +4,11 @@
 //! - [`Literal`]: literals as values that can be changed and written again
 //! - [`strings`]: string literals
 
+mod json;
 mod literal;
 pub mod repr;
 pub mod strings;
 
+pub use json::parse_as_json;
 pub use literal::Literal;
 pub use repr::{Value, is_literal, without_addresses};

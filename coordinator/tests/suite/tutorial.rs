@@ -1,0 +1,38 @@
+//! The first steps of a new user. `deploy/tests/python` also runs the commands that need a trainer or a model.
+
+use std::{fs, path::Path, process::Command};
+
+use crate::process::{counts, repository};
+
+fn with_program(program: &str) -> Command {
+    let programs = Path::new(env!("CARGO_BIN_EXE_case2code")).parent().expect("a folder");
+    let mut command = Command::new(program);
+    command.env("PATH", format!("{}:{}", programs.display(), std::env::var("PATH").unwrap_or_default()));
+    command
+}
+
+fn check(command: &mut Command) {
+    let output = command.output().expect("it starts");
+    assert!(output.status.success(), "{command:?}: {}", String::from_utf8_lossy(&output.stderr));
+}
+
+#[test]
+fn the_commands_of_the_tutorial_work() {
+    let folder = tempfile::tempdir().expect("a folder");
+    std::os::unix::fs::symlink(repository().join("examples"), folder.path().join("examples")).expect("a link");
+    let tutorial = fs::read_to_string(repository().join("docs/tutorial.md")).expect("the tutorial");
+    let is_run =
+        |line: &&str| line.starts_with("case2code ") && !line.contains("--llm-url") && !line.contains(" view ");
+    for line in tutorial.lines().filter(is_run) {
+        check(with_program("sh").args(["-c", line]).current_dir(folder.path()).env("CASE2CODE_SANDBOX", "namespace"));
+    }
+    let [selected, train] = ["SELECTED", "TRAIN"].map(|name| counts(&folder.path().join(name))["samples"].as_u64());
+    assert!(train > Some(20) && train < selected, "{train:?} of {selected:?}");
+}
+
+#[test]
+fn the_python_package_takes_functions_texts_and_rows() {
+    let mut python = with_program("python3");
+    python.args(["-B", "-m", "unittest", "discover", "python/tests"]).env("PYTHONPATH", repository().join("python"));
+    check(python.current_dir(repository()));
+}
