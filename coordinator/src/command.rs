@@ -19,8 +19,8 @@ pub struct Context {
 #[derive(Debug, Args)]
 pub struct InputArgs {
     /// Python files, notebooks, tables (JSON, CSV, Parquet, Arrow), patterns like 'part-*.parquet', folders, or, for
-    /// `collect`, `-` for a table on stdin. Object storage is read from s3://, gs:// or file:// URLs. A URL that
-    /// ends in / names a folder. Credentials come from the AWS_… or GOOGLE_… environment variables
+    /// `collect`, `-` for a table on stdin. Also hf://datasets/OWNER/NAME/PATH on the Hugging Face Hub, and s3://, gs:// or
+    /// file:// URLs, in which a folder ends in /. Credentials come from HF_TOKEN, AWS_… or GOOGLE_…
     #[arg(id = "raw", value_name = "INPUT", required = true)]
     pub paths: Vec<PathBuf>,
 }
@@ -66,4 +66,13 @@ pub async fn run_blocking<T: Send + 'static>(
         done = tokio::task::spawn_blocking(work) => done.map_err(anyhow::Error::from)?,
         () = stop.cancelled() => Err(Failure::Stopped("the output is incomplete; run the same command again")),
     }
+}
+
+/// Replaces each URL by the path of a downloaded copy.
+pub async fn download(arguments: impl IntoIterator<Item = &mut PathBuf>, context: &Context) -> Result<(), Failure> {
+    for argument in arguments {
+        let own = argument.clone();
+        *argument = run_blocking(move || remote::local_path(&own), &context.stop).await?;
+    }
+    Ok(())
 }

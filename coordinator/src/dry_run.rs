@@ -17,7 +17,8 @@ pub fn estimate(inputs: &[PathBuf], collect: &CollectSettings, writer: &WriterSe
     let (mut functions, mut rejected) = (0u64, BTreeMap::<_, u64>::new());
     let (mut text, mut shown) = (String::new(), 0);
     let mut unread = records::UnreadFiles::default();
-    for item in Collector::new(inputs, collect)? {
+    let mut collector = Collector::new(inputs, collect)?;
+    for item in &mut collector {
         match item?.outcome {
             Ok(function) => {
                 let prompt = estimate.add(&function)?;
@@ -38,6 +39,6 @@ pub fn estimate(inputs: &[PathBuf], collect: &CollectSettings, writer: &WriterSe
     for (reason, count) in &rejected {
         text += &format!("  {count:>7}  {reason}\n");
     }
-    text.extend(unread.lines().map(|line| line + "\n"));
+    text.extend(unread.lines().chain(collector.skipped_rows().line()).map(|line| line + "\n"));
     Ok(text + &estimate.describe()?)
 }

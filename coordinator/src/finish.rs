@@ -11,7 +11,7 @@ use dataset::{
     },
     shard::ShardSummary,
 };
-use records::Sample;
+use records::{Sample, SkippedRows};
 use runtime::{error::Failure, manifest::Identity, output_folder::OutputFolder, print_note};
 use serde::Deserialize as _;
 use serde_json::Value;
@@ -33,6 +33,8 @@ pub struct FinishedRun {
     pub identity: Identity,
     pub versions: Vec<String>,
     pub total: ShardSummary,
+    /// A sink does not know them.
+    pub skipped_rows: SkippedRows,
     /// A [`RunUsage`], or null.
     pub usage: Value,
     pub status: RunStatus,
@@ -41,7 +43,8 @@ pub struct FinishedRun {
 impl FinishedRun {
     /// Finishes the folder and prints a summary. `destination` is the value of `--out`.
     pub fn write(self, folder: OutputFolder, destination: &Path) -> Result<(), Failure> {
-        let mut run = RunManifest::new(self.identity, self.total.to_counts());
+        let mut run =
+            RunManifest::new(self.identity, RunCounts { skipped_rows: self.skipped_rows, ..self.total.to_counts() });
         (run.versions, run.usage, run.last_process) = (self.versions, self.usage, Some(self.status.last_process()));
         let out = folder.path();
         let folders: Vec<&str> = Sample::FOLDERS.iter().copied().filter(|folder| out.join(folder).exists()).collect();
@@ -54,7 +57,7 @@ impl FinishedRun {
         for (reason, count) in run.counts.reasons() {
             print_note!("  {count:>7}  {reason}");
         }
-        self.total.unread.lines().for_each(|line| print_note!("{line}"));
+        self.total.unread.lines().chain(self.skipped_rows.line()).for_each(|line| print_note!("{line}"));
         if let Some(spent) = RunUsage::deserialize(&run.usage).ok().filter(|spent| spent.model != "builtin") {
             print_note!("{}", usage::describe(&spent.total, spent.cost));
             if without_model > 0 {

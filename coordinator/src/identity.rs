@@ -25,22 +25,50 @@ pub struct SharedSettings {
     pub shard_size: NonZeroU64,
 }
 
-/// Lists the input files. Also returns the part of the identity that `submit` and `run` have in common.
+/// The Hub asks for fewer files in a folder.
+const MAX_FILES_IN_FOLDER: u64 = 10_000;
+
+/// Lists the input files. Also returns the part of the identity that `submit` and `run` have in common. Inputs on the Hub
+/// are pinned in `settings`, to the commits of the `saved` run if there is one.
 pub async fn list_inputs(
     arguments: &[PathBuf],
-    collect: &CollectSettings,
+    settings: &mut CollectSettings,
     shared: &SharedSettings,
+    saved: Option<Identity>,
     stop: &CancellationToken,
 ) -> Result<(Listing, Identity), Failure> {
-    let (arguments, collect) = (arguments.to_owned(), collect.clone());
+    let (arguments, collect) = (arguments.to_owned(), settings.clone());
+    let shard_size = shared.shard_size.get();
     let identity = Identity::new(json!({ "version": VERSION }))?.with(shared)?;
     // Listing millions of files takes a while, so it runs on its own thread.
     let listed = tokio::task::spawn_blocking(move || {
+        let collect = collect.pinned(&arguments, saved.as_ref())?;
         let listing = Listing::of(&arguments, &collect)?;
+        if saved.is_none() {
+            note_many_shards(&listing, &collect, shard_size);
+        }
         let inputs = InputIdentity::of(&arguments, &listing.inputs)?;
-        Ok((listing, identity.with(json!({ "inputs": inputs }))?.with(collect.identity()?)?))
+        Ok((listing, identity.with(json!({ "inputs": inputs }))?.with(collect.identity()?)?, collect))
     });
-    unless_stopped(stop, async { listed.await.map_err(anyhow::Error::from)? }).await
+    let (listing, identity, pinned) =
+        unless_stopped(stop, async { listed.await.map_err(anyhow::Error::from)? }).await?;
+    *settings = pinned;
+    Ok((listing, identity))
+}
+
+/// The estimate is rough, so both the warning and its advice leave room.
+fn note_many_shards(listing: &Listing, collect: &CollectSettings, shard_size: u64) {
+    let Some(items) =
+        collect::items_beyond(shard_size.saturating_mul(MAX_FILES_IN_FOLDER / 2), &listing.inputs, collect)
+    else {
+        return;
+    };
+    let least = items.div_ceil(MAX_FILES_IN_FOLDER / 3);
+    let advice = least.next_multiple_of(10_u64.pow(least.ilog10()));
+    runtime::print_note!(
+        "the input has roughly {items} items, so a folder of the output may get {MAX_FILES_IN_FOLDER} files or more, which is too \
+         many for the Hub; --shard-size {advice} keeps it below that"
+    );
 }
 
 /// The part of the identity that belongs to the process that writes the samples.

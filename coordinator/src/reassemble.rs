@@ -58,11 +58,12 @@ pub fn reassemble(from: &Path, out: &Path, settings: &AssembleSettings, seed: Op
             from.display()
         );
     }
-    let total = ShardSummary::sum(&summaries);
+    let (total, skipped_rows) = (ShardSummary::sum(&summaries), run.counts.skipped_rows);
     if total.items + deleted < run.counts.items {
         tracing::warn!(items = run.counts.items, records = total.items, "stages/ lacks records of the run");
     }
-    FinishedRun { identity, versions: run.versions_with_own(), total, usage: run.usage, status }.write(folder, out)
+    FinishedRun { identity, versions: run.versions_with_own(), total, skipped_rows, usage: run.usage, status }
+        .write(folder, out)
 }
 
 /// The failure for samples that have no saved records.

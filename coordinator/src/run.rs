@@ -15,7 +15,7 @@ use records::message::RunOpen;
 use runtime::{
     error::Failure,
     manifest::Identity,
-    output_folder::{Command, OutputFolder},
+    output_folder::{Command, OutputFolder, saved_identity},
     shutdown::{CancellationToken, unless_stopped},
 };
 use sandbox::{Executor, settings::ExecSettings};
@@ -86,16 +86,17 @@ impl RunArgs {
             return print(&text);
         }
         let destination = Destination::open(&self.out, self.work_dir.as_deref(), WORK_NAME, Part::WHOLE).await?;
-        self.run_all(&destination, context).await?;
-        destination.finish().await
+        let result = self.run_all(&destination, context).await;
+        destination.finish_after(result).await
     }
 
     /// Runs all stages until everything is written, or until the process is stopped.
-    async fn run_all(&self, destination: &Destination, context: &Context) -> Result<(), Failure> {
+    async fn run_all(&mut self, destination: &Destination, context: &Context) -> Result<(), Failure> {
         let (out, stop) = (&destination.folder, &context.stop);
         Assembler::new(&self.assemble, self.shared.seed)?; // reports invalid settings before anything is paid for
         let (Listing { inputs, skipped }, identity) =
-            identity::list_inputs(&self.inputs.paths, &self.collect, &self.shared, stop).await?;
+            identity::list_inputs(&self.inputs.paths, &mut self.collect, &self.shared, saved_identity(out)?, stop)
+                .await?;
         let identity = identity
             .with(self.writer.identity())?
             .with(self.exec.identity())?
@@ -159,8 +160,9 @@ impl RunArgs {
         let adaptations = writer.adaptations().into_iter().chain(llm_worker.failed_test()).collect();
         let usage = json!(RunUsage::new(&budget, model, total.accepted, adaptations));
         skipped.print();
+        let skipped_rows = index.skipped_rows();
         index.remove()?;
-        FinishedRun { identity, versions, total, usage, status }.write(shards.into_folder(), &self.out)
+        FinishedRun { identity, versions, total, skipped_rows, usage, status }.write(shards.into_folder(), &self.out)
     }
 
     /// Starts the stages between collecting and the sink. Returns the queues that connect them.

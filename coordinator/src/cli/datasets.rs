@@ -19,7 +19,7 @@ use select::SelectSettings;
 use tokio::net::TcpListener;
 use view::Viewer;
 
-use crate::command::{Context, print, run_blocking, shell_word};
+use crate::command::{Context, download, print, run_blocking, shell_word};
 
 const DEFAULT_PORT: u16 = 8642;
 
@@ -36,7 +36,8 @@ pub(crate) struct SelectArgs {
 }
 
 impl SelectArgs {
-    pub(crate) async fn run(self, context: &Context) -> Result<(), Failure> {
+    pub(crate) async fn run(mut self, context: &Context) -> Result<(), Failure> {
+        download(self.inputs.iter_mut().chain(&mut self.settings.exclude), context).await?;
         let work = move || {
             let Some(counts) = select::select(&self.inputs, &self.settings, &self.out)? else { return Ok(()) };
             print_note!("{counts}");
@@ -79,7 +80,8 @@ pub(crate) struct ViewArgs {
 }
 
 impl ViewArgs {
-    pub(crate) async fn run(self, context: &Context) -> Result<(), Failure> {
+    pub(crate) async fn run(mut self, context: &Context) -> Result<(), Failure> {
+        download([&mut self.dataset], context).await?;
         let bind = |port| TcpListener::bind((Ipv4Addr::LOCALHOST, port));
         let listener = match (bind(self.port.unwrap_or(DEFAULT_PORT)).await, self.port) {
             (Err(error), Some(port)) => return Err(Failure::Unavailable(format!("--port {port}: {error}"))),

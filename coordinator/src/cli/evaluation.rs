@@ -31,7 +31,7 @@ use serde::{Deserialize, Serialize};
 use worker_llm::settings::WriterSettings;
 
 use super::filters::SeedArg;
-use crate::command::{Context, print, shell_word};
+use crate::command::{Context, download, print, shell_word};
 
 #[derive(Debug, Args)]
 pub(crate) struct EvalArgs {
@@ -84,7 +84,13 @@ struct ScoreSettings {
 }
 
 impl EvalArgs {
-    pub(crate) async fn run(self, context: &Context) -> Result<(), Failure> {
+    pub(crate) async fn run(mut self, context: &Context) -> Result<(), Failure> {
+        let name = |file: &PathBuf| match file.to_str() {
+            Some(url) if remote::is_url(url) => url.to_owned(),
+            _ => file.file_name().unwrap_or_default().display().to_string(),
+        };
+        let test_set = name(&self.data);
+        download([&mut self.data].into_iter().chain(&mut self.completions), context).await?;
         let ScoreSettings { float_tolerance, n } = self.score;
         let saved_tolerance = evaluate::format::float_tolerance(&self.out)?;
         let float_tolerance = float_tolerance.or(saved_tolerance).unwrap_or(evaluate::DEFAULT_TOLERANCE);
@@ -110,12 +116,11 @@ impl EvalArgs {
                 (generate(&items, &data_hash, n.get(), (&self.model.llm, &template), seed, out, stop).await?, None)
             }
         };
-        let name = |file: &PathBuf| file.file_name().unwrap_or_default().display().to_string();
         let model = match (&self.completions, self.model.llm.model) {
             (None, _) => evaluate::format::generation_setting(out, "model")?.unwrap_or_default(),
             (Some(file), model) => model.unwrap_or_else(|| format!("The answers in {}", name(file))),
         };
-        let title = format!("{model} on {}", name(&self.data));
+        let title = format!("{model} on {test_set}");
         let evaluation =
             Evaluation { title, items, data_hash, completions, completions_file_hash, float_tolerance, scoring };
         let runner = match &broker.run {
@@ -193,10 +198,11 @@ impl MakeTestArgs {
     }
 
     pub(crate) async fn run(&self, context: &Context) -> Result<(), Failure> {
+        let mut dataset = self.from.clone();
+        download([&mut dataset], context).await?;
         let (seed, runner) = (self.seed.seed.unwrap_or(0), self.start_runner(context).await?);
         let test_set =
-            unless_stopped(&context.stop, make_test(&self.from, self.items, self.held_out, seed, runner.as_ref()))
-                .await;
+            unless_stopped(&context.stop, make_test(&dataset, self.items, self.held_out, seed, runner.as_ref())).await;
         if let Some(runner) = runner {
             runner.shutdown().await;
         }

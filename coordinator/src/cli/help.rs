@@ -4,7 +4,7 @@ use clap::{Arg, Command};
 
 /// Options that `-h` shows, with a text that fits on a line.
 const COMMON: [(&str, &str); 18] = [
-    ("raw", "Python files, notebooks or tables, or folders of them; also from S3 and Google Cloud"),
+    ("raw", "Python files, notebooks or tables, or folders of them; also hf://, s3:// and gs://"),
     ("config", "Settings file (TOML)"),
     ("out", "Output folder; the same command continues a stopped run"),
     ("dry_run", "Estimate requests, tokens and cost; send nothing"),

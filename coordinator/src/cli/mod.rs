@@ -124,7 +124,7 @@ pub fn main() -> Result<(), Failure> {
             Command::Compare(args) => args.run(),
             Command::MakeTest(args) => args.run(&context).await,
             Command::Report(args) => args.run(),
-            Command::Show(args) => args.run(),
+            Command::Show(args) => args.run(&context).await,
             Command::Doctor(args) => args.run().await,
         }
     });

@@ -42,7 +42,7 @@ use worker_llm::settings::WriterSettings;
 
 use super::filters::SeedArg;
 use crate::{
-    command::{Context, print},
+    command::{Context, download, print},
     usage::{self, SolveUsage},
 };
 
@@ -116,6 +116,7 @@ fn share_range(text: &str) -> Result<RangeInclusive<f64>, String> {
 impl SolveArgs {
     pub(crate) async fn run(mut self, context: &Context) -> Result<(), Failure> {
         self.model.check()?;
+        download([&mut self.dataset].into_iter().chain(&mut self.completions), context).await?;
         let run = Dataset::open_finished(&self.dataset)?;
         let (parts, samples) = input::parts(&run)?;
         self.chat |= run.identity.chat && self.format != Format::Reference;

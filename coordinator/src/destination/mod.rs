@@ -2,6 +2,7 @@
 //! uploaded from there and then deleted, so whatever is left in the folder is what has to be uploaded.
 
 mod merge;
+mod multipart;
 mod remote;
 mod uploads;
 
@@ -10,6 +11,7 @@ use std::{
     convert::Infallible,
     fs,
     path::{Path, PathBuf},
+    sync::atomic::{AtomicBool, Ordering},
     time::Duration,
 };
 
@@ -26,6 +28,8 @@ use self::{
 use crate::part::Part;
 
 const UPLOAD_INTERVAL: Duration = Duration::from_secs(1);
+/// A process that is told to stop must end soon, even if the store is down.
+const ABORT_TIMEOUT: Duration = Duration::from_secs(10);
 const UPLOADS_AT_ONCE: usize = 8;
 /// The file in the work folder that says where its files have gone.
 const MARK: &str = ".uploaded-to.json";
@@ -37,6 +41,7 @@ pub struct Destination {
     pub folder: PathBuf,
     part: Part,
     remote: Option<Remote>,
+    has_uploaded: AtomicBool,
 }
 
 /// The folder that a process writes to. `out` may be a URL, and `name` is that of the run or its part.
@@ -57,7 +62,7 @@ impl Destination {
     pub async fn open(out: &Path, work_dir: Option<&Path>, name: &str, part: Part) -> Result<Self, Failure> {
         let folder = local_folder(out, work_dir, name, part);
         if folder == out {
-            return Ok(Self { folder, remote: None, part });
+            return Ok(Self { folder, remote: None, part, has_uploaded: false.into() });
         }
         let remote = Remote::new(out)?;
         let refuse = |problem: &str| Err(Failure::Usage(format!("--out {}: {problem}", out.display())));
@@ -66,9 +71,10 @@ impl Destination {
                 return refuse(&format!("the run in {} goes to {url}; choose another --work-dir", folder.display()));
             }
             None if !folder.join("run.json").exists() => {
-                let mut foreign =
-                    remote.files().try_filter(|(name, _)| std::future::ready(!is_of_other_part(name, part)));
-                if foreign.try_next().await.map_err(|error| unavailable(&remote, error.into()))?.is_some() {
+                let is_foreign = |(name, _): &(String, u64)| std::future::ready(!is_of_other_part(name, part));
+                let foreign =
+                    ::remote::again_if_cut(|| async { remote.files().try_filter(is_foreign).try_next().await });
+                if foreign.await.map_err(|error| unavailable(&remote, error.into()))?.is_some() {
                     return refuse(
                         "there are files already; choose another place, or continue their run with its --work-dir",
                     );
@@ -76,7 +82,7 @@ impl Destination {
             }
             _ => {}
         }
-        Ok(Self { folder, remote: Some(remote), part })
+        Ok(Self { folder, remote: Some(remote), part, has_uploaded: false.into() })
     }
 
     /// Uploads the files of shards as they appear. While the store fails, they stay on disk.
@@ -94,9 +100,18 @@ impl Destination {
     }
 
     /// Uploads the rest of a finished run. `run.json` comes last, from the part that finishes last.
-    pub async fn finish(&self) -> Result<(), Failure> {
-        let Some(remote) = &self.remote else { return Ok(()) };
-        self.finish_at(remote).await.map_err(|error| unavailable(remote, error))
+    /// If the `result` of the run is a failure, this only aborts what is being uploaded.
+    pub async fn finish_after(&self, result: Result<(), Failure>) -> Result<(), Failure> {
+        let Some(remote) = &self.remote else { return result };
+        let result = match result {
+            Ok(()) => self.finish_at(remote).await.map_err(|error| unavailable(remote, error)),
+            failure => failure,
+        };
+        // Another process may own the folder if this one has never got to upload.
+        if self.has_uploaded.load(Ordering::Relaxed) {
+            let _ = tokio::time::timeout(ABORT_TIMEOUT, remote.abort_uploads(&self.folder)).await;
+        }
+        result
     }
 
     async fn finish_at(&self, remote: &Remote) -> anyhow::Result<()> {
@@ -108,7 +123,7 @@ impl Destination {
             ensure!(is_own, "it holds the output of another run; choose another place");
         }
         self.move_files(remote, |name| name.contains('/')).await?;
-        let (uploaded, stored) = (Uploads::open(&self.folder)?.earlier, remote.files().try_collect().await?);
+        let (uploaded, stored) = (Uploads::open(&self.folder)?.earlier, remote.sizes().await?);
         ensure_complete(&own, &uploaded, &stored).map_err(|problem| {
             anyhow!("{problem}; put them back, or delete {} and the output to begin again", self.folder.display())
         })?;
@@ -131,7 +146,7 @@ impl Destination {
         let mut run = parts[0].clone();
         parts[1..].iter().try_for_each(|part| merge::add(&mut run, part.clone()))?;
         // Other parts may have ended long ago, or only just now.
-        let stored = remote.files().try_collect().await?;
+        let stored = remote.sizes().await?;
         for (number, part) in (0..).zip(&parts) {
             let uploaded = remote.read_json(&list_name(number)).await?.unwrap_or_default();
             ensure_complete(part, &uploaded, &stored).map_err(|problem| {
@@ -167,6 +182,8 @@ impl Destination {
     }
 
     async fn move_files(&self, remote: &Remote, is_wanted: impl Fn(&str) -> bool) -> anyhow::Result<()> {
+        self.has_uploaded.store(true, Ordering::Relaxed);
+        remote.abort_uploads(&self.folder).await;
         let mut names = files(&self.folder, "")?;
         names.retain(|name| is_wanted(name));
         if names.is_empty() {

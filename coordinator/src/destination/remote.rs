@@ -4,12 +4,14 @@ use std::{fmt::Display, path::Path, sync::Arc};
 
 use anyhow::{Context as _, ensure};
 use bytes::Bytes;
-use collect::ObjectUrl;
 use futures_util::{Stream, TryStreamExt as _};
 use object_store::{ObjectStoreExt as _, buffered::BufWriter, local::LocalFileSystem, path::Path as Key};
+use remote::{ObjectUrl, again_if_cut};
 use runtime::error::Failure;
 use serde::de::DeserializeOwned;
 use tokio::io::AsyncWriteExt as _;
+
+use super::{multipart, uploads::Sizes};
 
 /// Names in it are relative to the output, such as `data/part-00000.parquet`.
 pub struct Remote {
@@ -26,7 +28,7 @@ impl Remote {
             None => {
                 let folder = std::fs::create_dir_all(out).and_then(|()| out.canonicalize());
                 let key = folder.map_err(|error| usage(&error))?.display().to_string();
-                ObjectUrl { store: Arc::new(LocalFileSystem::new()), base: "file:///".into(), key }
+                ObjectUrl { store: Arc::new(LocalFileSystem::new()), multipart: None, base: "file:///".into(), key }
             }
         };
         if url.base == "file:///" {
@@ -54,13 +56,35 @@ impl Remote {
         })
     }
 
+    /// All of [`Self::files`].
+    pub async fn sizes(&self) -> object_store::Result<Sizes> {
+        again_if_cut(|| self.files().try_collect()).await
+    }
+
     /// Returns the size of the file.
     pub async fn upload(&self, folder: &Path, name: &str) -> anyhow::Result<u64> {
-        let mut writer = BufWriter::new(self.url.store.clone(), self.key(name)?);
         let mut file = tokio::fs::File::open(folder.join(name)).await?;
+        let bytes = file.metadata().await?.len();
+        if let Some(store) = self.url.multipart.as_deref().filter(|_| bytes > multipart::PART_BYTES) {
+            multipart::upload(store, &self.key(name)?, file, folder).await.with_context(|| name.to_owned())?;
+            return Ok(bytes);
+        }
+        let mut writer = BufWriter::new(self.url.store.clone(), self.key(name)?);
         let bytes = tokio::io::copy(&mut file, &mut writer).await.with_context(|| name.to_owned())?;
         writer.shutdown().await.with_context(|| name.to_owned())?;
         Ok(bytes)
+    }
+
+    /// Removes the parts of unfinished uploads from the work folder `folder`. A failure is only logged, because the next
+    /// call tries again.
+    pub async fn abort_uploads(&self, folder: &Path) {
+        let Some(store) = self.url.multipart.as_deref() else { return };
+        if let Err(error) = multipart::abort_all(store, folder).await {
+            tracing::warn!(
+                error = format!("{error:#}"),
+                "could not abort an unfinished upload; the same command tries again"
+            );
+        }
     }
 
     /// Writes a small file, and checks that it has arrived.
@@ -88,8 +112,9 @@ impl Remote {
     }
 
     async fn read(&self, name: &str) -> anyhow::Result<Option<Bytes>> {
-        match self.url.store.get(&self.key(name)?).await {
-            Ok(file) => Ok(Some(file.bytes().await?)),
+        let key = self.key(name)?;
+        match again_if_cut(|| async { self.url.store.get(&key).await?.bytes().await }).await {
+            Ok(bytes) => Ok(Some(bytes)),
             Err(object_store::Error::NotFound { .. }) => Ok(None),
             Err(error) => Err(error.into()),
         }

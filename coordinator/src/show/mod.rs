@@ -21,7 +21,7 @@ use self::{
     describe::{describe_executed, describe_rejection, describe_sample},
     find::Found,
 };
-use crate::command::print;
+use crate::command::{Context, download, print};
 
 #[derive(Debug, Args)]
 pub(crate) struct ShowArgs {
@@ -34,7 +34,8 @@ pub(crate) struct ShowArgs {
 }
 
 impl ShowArgs {
-    pub(crate) fn run(&self) -> Result<(), Failure> {
+    pub(crate) async fn run(mut self, context: &Context) -> Result<(), Failure> {
+        download([&mut self.out], context).await?;
         let dataset = Dataset::open(&self.out)?;
         let text = match &self.id {
             None => dataset.samples().next().transpose()?.map(|(sample, _)| describe_sample(&sample)),

@@ -56,8 +56,7 @@ impl SinkArgs {
     pub(crate) async fn run(self, context: &Context) -> Result<(), Failure> {
         let (name, part) = (self.broker.part_name()?, Part::of(&self.broker)?);
         let destination = Destination::open(&self.out, self.work_dir.as_deref(), &name, part).await?;
-        self.receive(&destination, context).await?;
-        destination.finish().await?;
+        destination.finish_after(self.receive(&destination, context).await).await?;
         self.stay.wait(context).await;
         Ok(())
     }
@@ -104,7 +103,8 @@ impl SinkArgs {
         let identity = shards.identity()?.with(own_identity)?;
         let (versions, total, status) = (shards.state().versions.clone(), shards.total(), shards.run_status());
         // Each worker counts only its own usage.
-        FinishedRun { identity, versions, total, usage: Value::Null, status }.write(shards.into_folder(), &self.out)?;
+        FinishedRun { identity, versions, total, skipped_rows: Default::default(), usage: Value::Null, status }
+            .write(shards.into_folder(), &self.out)?;
         queue.close().await;
         Ok(())
     }

@@ -89,11 +89,17 @@ impl SubmitArgs {
     /// Publishes a run, or the rest of one.
     async fn submit(self, context: &Context) -> Result<(), Failure> {
         let Self { broker, shared, submit: settings, .. } = self;
-        let collect = CollectSettings { seed: shared.seed, ..self.collect };
+        let mut collect = CollectSettings { seed: shared.seed, ..self.collect };
         let (name, part, stop) = (&broker.part_name()?, Part::of(&broker)?, &context.stop);
         let state = state_folder(settings.state.as_deref(), name);
-        let (Listing { inputs, skipped }, identity) =
-            identity::list_inputs(&self.inputs.paths, &collect, &shared, stop).await?;
+        let (Listing { inputs, skipped }, identity) = identity::list_inputs(
+            &self.inputs.paths,
+            &mut collect,
+            &shared,
+            Identity::in_file(&state.join(CURSOR_FILE), state.display())?,
+            stop,
+        )
+        .await?;
         skipped.print();
         let identity = part.identity(identity)?;
         let location = format!("--state {}", state.display());
@@ -194,6 +200,7 @@ impl SubmitArgs {
         feed::close_run(&queue, &run, cursor.next, stop).await?;
         cursor.complete = true;
         cursor.save(&state)?;
+        corpus.index.skipped_rows().line().inspect(|line| runtime::print_note!("{line}"));
         corpus.index.remove()?;
         runtime::print_note!("{} items submitted", cursor.submitted());
         queue.close().await;

@@ -19,7 +19,10 @@ pub fn program(name: &str) -> Command {
     command.stdin(Stdio::null()).current_dir(repository());
     for (name, _) in std::env::vars_os() {
         let ours = name.to_string_lossy();
-        if ["CASE2CODE_", "OPENAI_", "AMQP_URL", "AWS_", "GOOGLE_"].iter().any(|start| ours.starts_with(start)) {
+        if ["CASE2CODE_", "OPENAI_", "AMQP_URL", "AWS_", "GOOGLE_", "HF_", "HUGGING_FACE_"]
+            .iter()
+            .any(|start| ours.starts_with(start))
+        {
             command.env_remove(&name); // the developer's own settings must not change a test
         }
     }

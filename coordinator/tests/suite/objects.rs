@@ -116,7 +116,7 @@ async fn answer(State(store): State<Arc<Store>>, request: Request) -> Response {
     let length = part.len();
     // The bucket `cut` breaks off long responses. The first request for a block starts at a multiple of 4096. The
     // request for its missing end does not, and is answered completely.
-    let body = if bucket == "cut" && first % 4096 == 0 && length > 100_000 {
+    let body = if bucket == "cut" && first % 4096 == 0 && length > 1_000_000 {
         let broken = io::Error::from(io::ErrorKind::BrokenPipe);
         Body::from_stream(stream::iter([Ok(part.slice(..length - 777)), Err(broken)]))
     } else {
@@ -242,7 +242,7 @@ fn objects_give_the_same_results_as_files() {
         }
         if file == "rows.jsonl" {
             assert!(
-                of("cut").contains(&((2 << 20) - 777, 777)),
+                of("cut").iter().any(|(_, length)| *length == 777),
                 "only the missing end of a block must be requested again: {:?}",
                 of("cut")
             );

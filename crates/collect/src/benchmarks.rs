@@ -1,8 +1,11 @@
 use std::{collections::HashSet, path::PathBuf};
 
 use python::{Fingerprint, NGRAM_WORDS, SimilarityHashes, ngram_hashes, word_hashes};
+use remote::{Named, hub::Commits};
 use runtime::{error::Failure, output_folder::SampleFiles};
 use serde_json::Value;
+
+use super::{Input, input::InputKind};
 
 /// Prompts and solutions of benchmarks (`--decontaminate`).
 #[derive(Debug, Default)]
@@ -19,16 +22,20 @@ impl Benchmarks {
     ///
     /// # Errors
     /// [`Failure::Unavailable`] if a file cannot be read. [`Failure::Usage`] if a row has other columns.
-    pub fn read(files: &[PathBuf]) -> Result<Self, Failure> {
+    pub fn read(files: &[PathBuf], commits: &Commits) -> Result<Self, Failure> {
         let mut benchmarks = Self::default();
-        for file in &tables_of(files)? {
-            let name = file.display();
+        for file in &tables_of(files, commits)? {
+            let name = file.display_path();
             let unavailable = |error: std::io::Error| Failure::Unavailable(format!("--decontaminate {name}: {error}"));
             let usage = |message: String| Failure::Usage(format!("--decontaminate {name}: {message}"));
             let options = tables::Options::new(&["prompt", "canonical_solution", "code", "text", "task_id"]);
             let mut is_empty = true;
-            for row in tables::open_path(file, &options).map_err(unavailable)? {
-                let tables::Row { number, columns } = row.map_err(unavailable)?;
+            let table = file
+                .object
+                .as_ref()
+                .map_or_else(|| tables::open_path(&file.path, &options), |it| it.open_table(&options));
+            for row in table.map_err(unavailable)? {
+                let tables::Row { number, columns, .. } = row.map_err(unavailable)?;
                 let columns = columns.map_err(|error| usage(format!("row {number}: {error}")))?;
                 if !benchmarks.add_row(&Value::Object(columns)) {
                     return Err(usage(format!(
@@ -103,13 +110,41 @@ impl Benchmarks {
     }
 }
 
-/// The tables that `--decontaminate` names. A folder stands for the samples in it.
-pub(super) fn tables_of(arguments: &[PathBuf]) -> Result<Vec<PathBuf>, Failure> {
+/// The tables that `--decontaminate` names. A folder stands for the tables in it.
+pub(super) fn tables_of(arguments: &[PathBuf], commits: &Commits) -> Result<Vec<Input>, Failure> {
     let mut tables = Vec::new();
     for argument in arguments {
-        match argument.is_dir() {
-            true => tables.extend(SampleFiles::find(argument)?.files.into_iter().map(|file| file.path)),
-            false => tables.push(argument.clone()),
+        if let Some(url) = argument.to_str().filter(|text| remote::is_url(text)) {
+            let (found, before) = (remote::find(url, commits)?, tables.len());
+            for object in found.objects {
+                let (kind, name) = (InputKind::of_name(&object.key), object.key.clone());
+                let is_table = matches!(kind, InputKind::Rows | InputKind::Data)
+                    && SampleFiles::may_hold_samples(&name[found.folder.len()..]);
+                if found.named == Named::File || is_table {
+                    tables.push(Input {
+                        path: object.url.clone().into(),
+                        name,
+                        kind,
+                        object: Some(object),
+                        version: None,
+                    });
+                }
+            }
+            if tables.len() == before {
+                return Err(Failure::Unavailable(format!("--decontaminate {url}: it has no table")));
+            }
+            continue;
+        }
+        let files = match argument.is_dir() {
+            true => SampleFiles::find(argument)?.files.into_iter().map(|file| file.path).collect(),
+            false => vec![argument.clone()],
+        };
+        for file in files {
+            let metadata = file
+                .metadata()
+                .map_err(|error| Failure::Unavailable(format!("--decontaminate {}: {error}", file.display())));
+            let metadata = if file.as_os_str() == "-" { None } else { Some(metadata?) };
+            tables.push(Input::local(file, String::new(), metadata.as_ref()));
         }
     }
     Ok(tables)

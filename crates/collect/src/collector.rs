@@ -1,7 +1,7 @@
 use std::path::PathBuf;
 
 use python::Fingerprint;
-use records::{Function, Rejection, reason::Reason};
+use records::{Function, Rejection, SkippedRows, reason::Reason};
 use runtime::error::Failure;
 
 use super::{
@@ -35,6 +35,7 @@ pub struct Collector {
     near_duplicates: MinHashIndex,
     next_index: u64,
     accepted: u64,
+    skipped: SkippedRows,
 }
 
 impl Collector {
@@ -59,9 +60,10 @@ impl Collector {
     /// # Errors
     /// The same as for [`Self::from_inputs`].
     pub fn resume(inputs: Vec<Input>, settings: &CollectSettings, index: Index, item: u64) -> Result<Self, Failure> {
-        let benchmarks = Benchmarks::read(&settings.decontaminate)?;
+        let benchmarks = Benchmarks::read(&settings.decontaminate, &settings.commits)?;
         let excluded = ExcludedIds::read(&settings.exclude)?;
-        let Checkpoint { position, items, accepted } = index.checkpoint_before(item);
+        let Checkpoint { position, items, accepted, skipped } = index.checkpoint_before(item);
+        index.set_skipped_rows(skipped);
         let codes = reader::read_all(inputs, settings, index.clone(), position);
         Ok(Self {
             candidates: parser::parse_all(codes, benchmarks, settings),
@@ -71,7 +73,13 @@ impl Collector {
             index,
             next_index: items,
             accepted,
+            skipped,
         })
+    }
+
+    /// The rows that were no items, so far.
+    pub fn skipped_rows(&self) -> SkippedRows {
+        self.skipped
     }
 
     /// The number of the next item.
@@ -118,8 +126,14 @@ impl Collector {
         while let Some(parsed) = self.candidates.next().transpose()? {
             let candidate = match parsed {
                 Parsed::Candidate(candidate) => candidate,
+                Parsed::Skipped(rows) => {
+                    self.skipped += rows;
+                    self.index.set_skipped_rows(self.skipped);
+                    continue;
+                }
                 Parsed::Reached(position) => {
-                    self.index.offer(Checkpoint { position, items: self.next_index, accepted: self.accepted })?;
+                    let Self { next_index: items, accepted, skipped, .. } = *self;
+                    self.index.offer(Checkpoint { position, items, accepted, skipped })?;
                     continue;
                 }
             };

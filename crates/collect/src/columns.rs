@@ -8,7 +8,7 @@ use tables::Columns;
 use super::CollectSettings;
 
 /// The default name of a column, and its other names. They count if there is no column with the default name.
-const OTHER_NAMES: [(&str, &[&str]); 5] = [
+const OTHER_NAMES: [(&str, &[&str]); 7] = [
     ("content", &["code", "func_code_string", "whole_func_string", "text"]),
     ("id", &["hexsha", "blob_id"]),
     (
@@ -24,9 +24,47 @@ const OTHER_NAMES: [(&str, &[&str]); 5] = [
             "meta.license",
         ],
     ),
-    ("repo_name", &["max_stars_repo_name", "metadata.repo_name", "metadata.max_stars_repo_name", "meta.repo_name"]),
-    ("path", &["max_stars_repo_path", "metadata.path", "metadata.max_stars_repo_path", "meta.path"]),
+    (
+        "repo_name",
+        &[
+            "max_stars_repo_name",
+            "metadata.repo_name",
+            "metadata.max_stars_repo_name",
+            "meta.repo_name",
+            "repo",
+            "repository",
+            "repository_name",
+            "repo_path",
+            "repo_full_name",
+            "nwo",
+            "metadata.repo",
+            "metadata.repository",
+            "metadata.repo_path",
+            "meta.repo",
+        ],
+    ),
+    (
+        "path",
+        &[
+            "max_stars_repo_path",
+            "metadata.path",
+            "metadata.max_stars_repo_path",
+            "meta.path",
+            "file_path",
+            "func_path_in_repository",
+            "metadata.file_path",
+            "meta.file_path",
+        ],
+    ),
+    (LANGUAGE, &["lang", "programming_language", "metadata.language", "metadata.lang", "meta.language"]),
+    (VENDORED, &["metadata.is_vendor", "meta.is_vendor"]),
 ];
+
+pub(super) const LANGUAGE: &str = "language";
+pub(super) const VENDORED: &str = "is_vendor";
+/// The id of a file at Software Heritage, and its encoding.
+pub(super) const BLOB_ID: &str = "blob_id";
+pub(super) const BLOB_ENCODING: &str = "src_encoding";
 
 /// Columns with the name of a repository, and with the path of a file in it.
 const REPOSITORY: [&str; 2] = ["repo_name", "max_stars_repo_name"];
@@ -51,10 +89,11 @@ pub(super) fn value_of<'a>(columns: &'a Columns, name: &str) -> Option<&'a Value
     value(name_of(name, |name| value(name).is_some()))
 }
 
-/// The licence, repository and path, if the row has them only inside another column.
-pub(super) fn nested_origin(columns: &Columns) -> impl Iterator<Item = (&'static str, &Value)> {
-    let is_nested = |name: &&str| name_of(name, |name| columns.contains_key(name)).contains('.');
-    let names = [LICENSE[0], REPOSITORY[0], PATH[0]].into_iter().filter(is_nested);
+/// The licence, repository and path, if the row has them only under a name that is not copied as it is.
+pub(super) fn other_origin(columns: &Columns) -> impl Iterator<Item = (&'static str, &Value)> {
+    let is_copied = |name| [&LICENSE[..], &REPOSITORY, &PATH].iter().any(|names| names.contains(&name));
+    let is_elsewhere = move |name: &&'static str| !is_copied(name_of(name, |name| columns.contains_key(name)));
+    let names = [LICENSE[0], REPOSITORY[0], PATH[0]].into_iter().filter(is_elsewhere);
     names.filter_map(|name| Some((name, value_of(columns, name)?)))
 }
 
@@ -62,12 +101,14 @@ impl CollectSettings {
     /// How tables are read. A row need not have all of the columns.
     pub(super) fn table_options(&self) -> tables::Options {
         let mut columns = vec![self.content_column.as_str(), &self.id_column, &self.license_column, "import_code"];
-        columns.extend(self.kept_columns());
+        columns.extend(self.kept_columns().chain([LANGUAGE, VENDORED, BLOB_ID, BLOB_ENCODING]));
         let others: Vec<&str> = columns.iter().flat_map(|column| other_names(column)).copied().collect();
         columns.extend(others);
         columns.sort_unstable();
         columns.dedup();
+        let content = self.content_column.as_str();
         tables::Options {
+            item_columns: [content].iter().chain(other_names(content)).map(|name| (*name).to_owned()).collect(),
             list_columns: &["import_code", "license", "licenses", "max_stars_repo_licenses", "detected_licenses"],
             max_row_bytes: self.max_line_bytes,
             repairs_text: false,

@@ -48,8 +48,8 @@ fn of_argument(argument: &Path, settings: &CollectSettings) -> Result<Value, Fai
             hasher.update(input.name.as_bytes()).update(&[0]);
         }
         if let Some(object) = &input.object {
-            hasher.update(object.content_version().as_bytes());
-            size += object.meta.size;
+            hasher.update(object.version.as_bytes());
+            size += object.size;
         } else {
             match hash(&input.path, &mut hasher) {
                 Ok(bytes) => size += bytes,

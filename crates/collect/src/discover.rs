@@ -25,7 +25,7 @@ impl Listing {
     ///
     /// - a file, or a pattern such as `part-*.parquet`
     /// - a folder: its notebooks, and its Python files or else its tables
-    /// - a URL (`s3://`, `gs://`, `file://`), which works like a folder if it ends in `/`
+    /// - a URL (`hf://`, `s3://`, `gs://`, `file://`). In a store, a folder ends in `/`
     /// - `-` for a table on stdin, the default
     ///
     /// # Errors
@@ -51,7 +51,7 @@ impl Listing {
             listing.inputs.push(Input::stdin());
         }
         for argument in arguments {
-            match argument.to_str().filter(|text| objects::is_url(text)) {
+            match argument.to_str().filter(|text| remote::is_url(text)) {
                 Some(url) => listing.inputs.extend(objects::discover(url, settings, &mut listing.skipped)?),
                 None => {
                     for path in expand_pattern(argument)? {

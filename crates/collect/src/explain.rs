@@ -19,8 +19,12 @@ pub fn explain(arguments: &[PathBuf], settings: &CollectSettings, out: &mut dyn 
     let files = reader::repository_of(&inputs, settings);
     for input in inputs {
         let path = input.display_path();
-        for code in reader::read_with(files.clone(), vec![input], settings, Default::default(), Default::default()) {
-            let (reader::LocatedCode { location, code, repository }, _) = code?;
+        let rows = reader::read_with(files.clone(), vec![input], settings, Default::default(), Default::default());
+        for entry in
+            rows.flat_map(|row| row.map_or_else(|it| vec![Err(it)], |(row, _)| row.into_iter().map(Ok).collect()))
+        {
+            let reader::Entry::Code(located) = entry? else { continue };
+            let reader::LocatedCode { location, code, repository } = *located;
             let Ok(code) = code.inspect_err(|rejection| tracing::warn!("{}", rejection.detail)) else { continue };
             let path = if location.row.is_some() { &code.id } else { &path };
             let source = python::normalize(&code.content);

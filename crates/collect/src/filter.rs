@@ -18,7 +18,8 @@ pub fn run_filter(
 ) -> Result<Counts, Failure> {
     let (mut counts, mut flags) = (Counts::default(), FlagCounts::default());
     let (mut unread, mut unreadable) = (UnreadFiles::default(), 0);
-    for item in Collector::new(arguments, settings)? {
+    let mut collector = Collector::new(arguments, settings)?;
+    for item in &mut collector {
         match item?.outcome {
             Ok(function) => {
                 line(&function).and_then(|line| out.write_all(&line)).context("writing functions")?;
@@ -42,7 +43,7 @@ pub fn run_filter(
     for (flag, count) in flags.largest() {
         tracing::info!("{count} rejected functions lack nothing but what {flag} allows");
     }
-    unread.lines().for_each(|line| runtime::print_note!("{line}"));
+    unread.lines().chain(collector.skipped_rows().line()).for_each(|line| runtime::print_note!("{line}"));
     // Files are checked at the start, but stdin cannot be.
     if counts.passed == 0 && unreadable > 0 && unreadable == counts.rejected && settings.sample.is_none() {
         return Err(Failure::Unavailable("no row of the input can be read; see --content-column".into()));

@@ -116,17 +116,22 @@ pub(super) fn choose(
 ) -> Result<Vec<Input>, Failure> {
     found.sort_by(|one, other| one.path.cmp(&other.path));
     let is_unknown = |input: &Input| settings.files == Files::Legacy && !input.has_legacy_name();
-    let has_python = found.iter().any(|input| input.kind == InputKind::Python && !is_unknown(input));
+    // A dataset on the Hub may have a script that loads its tables.
+    let is_dataset = found.iter().any(|input| input.is_on_hub() && input.kind == InputKind::Rows);
+    let has_python = !is_dataset && found.iter().any(|input| input.kind == InputKind::Python && !is_unknown(input));
     let skip_of = |input: &Input| match input.kind {
         _ if is_unknown(input) => Some(Skip::NoCode),
-        InputKind::Python | InputKind::Notebook => None,
+        InputKind::Python | InputKind::Notebook => is_dataset.then_some(Skip::LoadingScript),
+        InputKind::Other if is_dataset => Some(Skip::of_other(&input.name)),
         InputKind::Rows | InputKind::Data if has_python => Some(Skip::BesidePython),
         // The library `datasets` puts results of its own beside the data.
         InputKind::Rows if input.file_name().starts_with("cache-") && input.name.ends_with(".arrow") => {
             Some(Skip::NoCode)
         }
         InputKind::Rows => None,
-        InputKind::Data | InputKind::Other => (has_python || !probe::has_code(input, settings)).then_some(Skip::NoCode),
+        InputKind::Data | InputKind::Other => {
+            (has_python || !probe::has_code(input, settings)).then(|| Skip::of_other(&input.name))
+        }
     };
     let (mut inputs, mut found) = (Vec::new(), found.into_iter());
     let take = |(skip, input): (Option<Skip>, Input)| {

@@ -3,6 +3,7 @@ use std::{
     path::{Path, PathBuf},
 };
 
+use remote::hub::Commits;
 use runtime::error::Failure;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
@@ -40,8 +41,8 @@ impl InputIdentity {
         }
         let name_and_version = |input: &Input| match &input.object {
             Some(object) => {
-                let version = FileVersion { bytes: object.meta.size, ..FileVersion::default() };
-                (format!("{}\0{}", input.name, object.content_version()), version)
+                let version = FileVersion { bytes: object.size, ..FileVersion::default() };
+                (format!("{}\0{}", input.name, object.version), version)
             }
             None => (input.name.clone(), input.version.unwrap_or_default()),
         };
@@ -66,8 +67,15 @@ impl InputIdentity {
     ///
     /// # Errors
     /// [`Failure::Unavailable`] if a file does not exist.
-    pub fn of_benchmarks(arguments: &[PathBuf]) -> Result<Self, Failure> {
-        Ok(Self { arguments: as_texts(arguments), ..Self::of_files(&tables_of(arguments)?)? })
+    pub fn of_benchmarks(arguments: &[PathBuf], commits: &Commits) -> Result<Self, Failure> {
+        let version = |table: &Input| match &table.object {
+            Some(object) => (
+                format!("{}\0{}", object.url, object.version),
+                FileVersion { bytes: object.size, ..FileVersion::default() },
+            ),
+            None => (table.path.display().to_string(), table.version.unwrap_or_default()),
+        };
+        Ok(Self::of_versions(arguments, tables_of(arguments, commits)?.iter().map(version)))
     }
 
     /// The identity of earlier outputs.
@@ -104,7 +112,10 @@ impl CollectSettings {
         let mut identity = json!(self);
         if let Value::Object(table) = &mut identity {
             if !self.decontaminate.is_empty() {
-                table.insert("decontaminate".into(), json!(InputIdentity::of_benchmarks(&self.decontaminate)?));
+                table.insert(
+                    "decontaminate".into(),
+                    json!(InputIdentity::of_benchmarks(&self.decontaminate, &self.commits)?),
+                );
             }
             if !self.exclude.is_empty() {
                 table.insert("exclude".into(), json!(InputIdentity::of_outputs(&self.exclude)?));

@@ -13,6 +13,7 @@ use std::{
 };
 
 use anyhow::Context;
+use records::SkippedRows;
 use runtime::saved_state::{self, Journal};
 use serde::{Deserialize, Serialize};
 use tempfile::TempDir;
@@ -40,6 +41,7 @@ pub(crate) struct Checkpoint {
     /// The number of the next item.
     pub items: u64,
     pub accepted: u64,
+    pub skipped: SkippedRows,
 }
 
 /// The index of one corpus with one set of settings. Clones share it.
@@ -58,6 +60,7 @@ struct State {
     checkpoints: Vec<Checkpoint>,
     interval: u64,
     is_removed: bool,
+    skipped: SkippedRows,
 }
 
 impl Default for Index {
@@ -108,6 +111,15 @@ impl Index {
         let folder = state.folder.take().filter(|folder| folder.exists() && state.temporary.is_none());
         *state = State { is_removed: true, ..State::default() };
         folder.as_deref().and_then(Path::parent).map_or(Ok(()), fs::remove_dir_all)
+    }
+
+    /// The rows that the latest collector has skipped, with those before its checkpoint.
+    pub fn skipped_rows(&self) -> SkippedRows {
+        self.lock().skipped
+    }
+
+    pub(crate) fn set_skipped_rows(&self, skipped: SkippedRows) {
+        self.lock().skipped = skipped;
     }
 
     fn lock(&self) -> MutexGuard<'_, State> {

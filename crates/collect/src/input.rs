@@ -9,12 +9,11 @@ use std::{
 };
 
 use nix::errno::Errno;
+use percent_encoding::percent_decode_str;
+use remote::Object;
 use runtime::error::Failure;
 
-use super::{
-    CollectSettings,
-    object_file::{Object, ObjectFile},
-};
+use super::CollectSettings;
 
 /// Time between attempts to open a file while there is no free file descriptor.
 const RETRY_INTERVAL: Duration = Duration::from_millis(100);
@@ -107,12 +106,24 @@ impl Input {
     }
 
     pub(super) fn open_table(&self, settings: &CollectSettings) -> io::Result<tables::Table> {
-        let options = settings.table_options();
+        let options = tables::Options { constants: self.partition(), ..settings.table_options() };
         match &self.object {
-            Some(object) => tables::open(ObjectFile::new(object), &options),
+            Some(object) => object.open_table(&options),
             None if self.is_stdin() => tables::open_stream(Box::new(io::stdin()), &options),
             None => tables::open(open_file(&self.path)?, &options),
         }
+    }
+
+    /// The columns in the names of its folders, such as `license=mit/`.
+    fn partition(&self) -> tables::Columns {
+        let folders = self.path.parent().into_iter().flatten().filter_map(|folder| folder.to_str()?.split_once('='));
+        let decoded = |text| percent_decode_str(text).decode_utf8_lossy().into_owned();
+        let values = folders.filter(|(_, value)| *value != "__HIVE_DEFAULT_PARTITION__");
+        values.map(|(name, value)| (decoded(name), decoded(value).into())).collect()
+    }
+
+    pub(super) fn is_on_hub(&self) -> bool {
+        self.object.as_ref().is_some_and(Object::is_on_hub)
     }
 
     pub(super) fn is_stdin(&self) -> bool {
@@ -129,14 +140,14 @@ impl Input {
 
     /// Its size. 0 if it is not known.
     pub(super) fn size_bytes(&self) -> u64 {
-        let object_bytes = self.object.as_ref().map(|object| object.meta.size);
+        let object_bytes = self.object.as_ref().map(|object| object.size);
         object_bytes.or(self.version.map(|version| version.bytes)).unwrap_or(0)
     }
 
     /// Opens the file or object.
     pub(super) fn open(&self) -> io::Result<Box<dyn Read + Send>> {
         Ok(match &self.object {
-            Some(object) => Box::new(ObjectFile::new(object)),
+            Some(object) => Box::new(object.open()),
             None if self.is_stdin() => Box::new(io::stdin()),
             None => Box::new(open_file(&self.path)?),
         })
@@ -152,8 +163,8 @@ impl Input {
     /// # Errors
     /// [`Failure::Unavailable`] if the object's store has failed, or if a local file has changed.
     pub(super) fn check(&self) -> Result<(), Failure> {
-        if let Some(message) = self.object.as_ref().and_then(|object| object.failure.get()) {
-            return Err(self.unavailable(message));
+        if let Some(message) = self.object.as_ref().and_then(Object::failure) {
+            return Err(self.unavailable(&message));
         }
         match self.version {
             Some(found) if fs::metadata(&self.path).map(|now| FileVersion::of(&now)).ok() != Some(found) => {

@@ -2,10 +2,10 @@
 //!
 //! A [`Collector`] combines these steps:
 //!
-//! 1. `discover` lists the input files ([`Input`]). They are in a `folder` or in an object store (`objects`,
-//!    `object_file`). `probe` checks that they can be read.
-//! 2. `reader` reads raw code from them: Python files and notebooks (`source_file`), and the rows of tables, whose
-//!    `columns` `row` interprets.
+//! 1. `discover` lists the input files ([`Input`]). They are in a `folder` or at a URL (`objects`).
+//!    `probe` checks that they can be read.
+//! 2. `reader` reads raw code from them: Python files and notebooks (`source_file`), and the rows of tables
+//!    (`table_rows`), whose `columns` `row` interprets. Rows in another `language` are skipped, and `blobs` fetches missing code.
 //! 3. `parser` distributes the raw code over all cores. `candidates` finds its functions and rejects those that do not
 //!    meet the settings, for example because they are part of one of the `benchmarks`. With `--collect broad`, functions
 //!    can take code from other files of their `repository`, and calls from their `projects`.
@@ -16,11 +16,13 @@
 //! interrupted run is still the same.
 
 mod benchmarks;
+mod blobs;
 mod candidates;
 mod collector;
 mod columns;
 pub mod content_identity;
 mod discover;
+mod estimate;
 mod excluded_ids;
 mod explain;
 mod filter;
@@ -28,10 +30,10 @@ mod folder;
 mod identity;
 mod index;
 mod input;
+mod language;
 mod location;
 mod near_duplicates;
 mod notebook;
-mod object_file;
 mod objects;
 mod parser;
 mod probe;
@@ -45,16 +47,17 @@ mod size_limit;
 mod skipped;
 mod source_file;
 mod splits;
+mod table_rows;
 mod unique_ids;
 
 pub use benchmarks::Benchmarks;
 pub use collector::{Collector, Item};
 pub use discover::Listing;
+pub use estimate::items_beyond;
 pub use explain::explain;
 pub use filter::run_filter;
 pub use identity::InputIdentity;
 pub use index::Index;
 pub use input::Input;
-pub use objects::ObjectUrl;
 pub use settings::{CollectProfile, CollectSettings, Files};
 pub use skipped::Skipped;

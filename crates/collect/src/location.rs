@@ -12,7 +12,10 @@ pub(super) struct Position {
     pub file: usize,
     /// How many of its rows come before.
     pub rows: usize,
-    /// How many rows and Python files come before in all, without those that `--sample` leaves out.
+    /// How many of these come before the repository of the last one. Reading starts again there, because the rows of a
+    /// repository need each other.
+    pub rows_before_group: usize,
+    /// How many rows and Python files come before in all, without those that are skipped.
     pub total: u64,
 }
 
@@ -26,18 +29,26 @@ pub(super) struct SourceLocation {
     pub file: String,
     /// Line of the row, from 1. None for a Python file.
     pub row: Option<u64>,
+    /// Its position in the row, from 1, if that has a list of files.
+    pub item: Option<u64>,
 }
 
 impl SourceLocation {
+    /// A whole file.
+    pub fn of_file(name: &str) -> Self {
+        Self { file: name.to_owned(), row: None, item: None }
+    }
+
     /// The id of raw code that has none of its own: `path/file.py:1`.
     pub fn id(&self) -> String {
-        format!("{}:{}", self.file, self.row.unwrap_or(1))
+        let item = self.item.map(|item| format!(".{item}")).unwrap_or_default();
+        format!("{}:{}{item}", self.file, self.row.unwrap_or(1))
     }
 
     /// Prefixes `message` with the position of the row or file.
     pub fn detail(&self, message: impl std::fmt::Display) -> String {
         match self.row {
-            Some(row) => format!("{}:{row}: {message}", self.file),
+            Some(_) => format!("{}: {message}", self.id()),
             None => format!("{}: {message}", self.file),
         }
     }
@@ -45,7 +56,7 @@ impl SourceLocation {
     /// Prefixes `message` with the position of a line in the source code.
     pub fn detail_at(&self, line: u32, message: impl std::fmt::Display) -> String {
         match self.row {
-            Some(row) => format!("{}:{row}: line {line} of the source: {message}", self.file),
+            Some(_) => format!("{}: line {line} of the source: {message}", self.id()),
             None => format!("{}:{line}: {message}", self.file),
         }
     }

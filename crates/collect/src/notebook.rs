@@ -1,8 +1,8 @@
-//! Reads the code cells of a Jupyter notebook as one module.
+//! Reads the code cells of a Jupyter notebook, or the fenced code of a text, as one module.
 
 use std::io::{self, BufRead as _, BufReader, Read};
 
-use records::{Rejection, reason::Reason};
+use records::{RawCode, Rejection, reason::Reason};
 use serde::Deserialize;
 use serde_json::{Value, json};
 
@@ -41,7 +41,7 @@ pub(super) fn read(file: impl Read, location: &SourceLocation, settings: &Collec
     if file.fill_buf()?.starts_with(b"\xef\xbb\xbf") {
         file.consume(3);
     }
-    let Notebook { cells, worksheets, metadata } = match serde_json::from_reader(file) {
+    let notebook: Notebook = match serde_json::from_reader(file) {
         Ok(Notebook { cells: None, worksheets, .. }) if worksheets.is_empty() => {
             return unreadable("not a notebook: it has no cells".into());
         }
@@ -49,36 +49,73 @@ pub(super) fn read(file: impl Read, location: &SourceLocation, settings: &Collec
         Err(error) if error.is_io() => return Err(error.into()),
         Err(error) => return unreadable(format!("not a notebook: {error}")),
     };
-    let language = metadata["language_info"]["name"].as_str().or(metadata["kernelspec"]["language"].as_str());
-    if let Some(language) = language.filter(|it| !it.is_empty() && !it.to_ascii_lowercase().contains("python")) {
+    if let Some(language) = notebook.other_language() {
         return unreadable(format!("the language of the notebook is {language:.40}"));
     }
-    let cells = cells.into_iter().chain(worksheets.into_iter().filter_map(|sheet| sheet.cells)).flatten();
-    let text_of = |source: &Value| match source {
-        Value::Array(lines) => lines.iter().filter_map(Value::as_str).collect(),
-        other => other.as_str().unwrap_or_default().to_owned(),
-    };
-    let cells: Vec<(usize, String)> = (1..)
-        .zip(cells)
-        .filter(|(_, cell)| cell.cell_type == "code")
-        .map(|(at, cell)| (at, text_of(&cell.source)))
-        .collect();
+    let cells = notebook.code_cells();
     let bytes = cells.iter().map(|(_, text)| text.len() as u64).sum();
     if bytes > settings.max_line_bytes {
         return Ok(vec![Err(location.reject_too_large(bytes, cells[0].1.as_bytes(), settings))]);
     }
+    let (module, rejections) = joined(cells, "cell", &location.file, location);
+    Ok([row::of_module(module, location, settings)].into_iter().chain(rejections).collect())
+}
+
+impl Notebook {
+    fn other_language(&self) -> Option<&str> {
+        let language =
+            self.metadata["language_info"]["name"].as_str().or(self.metadata["kernelspec"]["language"].as_str());
+        language.filter(|it| !it.is_empty() && !it.to_ascii_lowercase().contains("python"))
+    }
+
+    /// Each with its number among all cells.
+    fn code_cells(self) -> Vec<(usize, String)> {
+        let cells = self.cells.into_iter().chain(self.worksheets.into_iter().filter_map(|sheet| sheet.cells)).flatten();
+        let text_of = |source: &Value| match source {
+            Value::Array(lines) => lines.iter().filter_map(Value::as_str).collect(),
+            other => other.as_str().unwrap_or_default().to_owned(),
+        };
+        (1..)
+            .zip(cells)
+            .filter(|(_, cell)| cell.cell_type == "code")
+            .map(|(at, cell)| (at, text_of(&cell.source)))
+            .collect()
+    }
+}
+
+/// The valid cells as one module, and a rejection for each of the others.
+fn joined(cells: Vec<(usize, String)>, kind: &str, name: &str, location: &SourceLocation) -> (String, Vec<Code>) {
     let (mut module, mut rejections) = (String::new(), Vec::new());
     for (number, content) in cells {
         match python::notebook::cell_source(&content) {
             Ok(source) => module += &(source + "\n"),
             Err(error) => {
-                let id = format!("{}:cell-{number}", location.file);
-                let detail = location.detail(format!("cell {number}: {error}"));
+                let (id, detail) =
+                    (format!("{name}:{kind}-{number}"), location.detail(format!("{kind} {number}: {error}")));
                 let rejection =
                     Rejection::new(&id, Reason::SyntaxError, detail, &json!({"id": id, "content": content}));
                 rejections.push(Err(Box::new(rejection)));
             }
         }
     }
-    Ok([row::of_module(module, location, settings)].into_iter().chain(rejections).collect())
+    (module, rejections)
+}
+
+/// If the code of a row is a notebook or Markdown, replaces it by the Python in it. Rejections of bad cells follow. Returns
+/// `None` for a notebook in another language.
+pub(super) fn unwrapped(mut raw: RawCode, location: &SourceLocation) -> Option<Vec<Code>> {
+    let text = raw.content.trim_start_matches('\u{feff}').trim_start();
+    let notebook = text.starts_with('{').then(|| serde_json::from_str::<Notebook>(text).ok()).flatten();
+    let (cells, kind) = match notebook.filter(|it| it.cells.is_some() || !it.worksheets.is_empty()) {
+        Some(notebook) if notebook.other_language().is_some() => return None,
+        Some(notebook) => (notebook.code_cells(), "cell"),
+        None => match python::notebook::fenced_code(&raw.content) {
+            Some(blocks) => ((1..).zip(blocks).collect(), "block"),
+            None => return Some(vec![Ok(raw)]),
+        },
+    };
+    let (module, rejections) = joined(cells, kind, &raw.id, location);
+    let has_module = rejections.is_empty() || !module.trim().is_empty();
+    raw.content = module;
+    Some(has_module.then_some(Ok(raw)).into_iter().chain(rejections).collect())
 }

@@ -2,6 +2,7 @@
 
 use std::{iter, sync::mpsc::sync_channel, thread};
 
+use records::SkippedRows;
 use runtime::{error::Failure, parallel};
 
 use super::{
@@ -9,7 +10,7 @@ use super::{
     benchmarks::Benchmarks,
     candidates::{Candidate, candidates_of},
     location::Position,
-    reader::LocatedCode,
+    reader::{Entry, Row},
 };
 
 /// Rows or files that a thread parses at a time …
@@ -24,43 +25,56 @@ const BATCHES_AHEAD: usize = 8;
 /// What the parser has found next.
 pub(super) enum Parsed {
     Candidate(Candidate),
+    Skipped(SkippedRows),
     /// All candidates before this position have come.
     Reached(Position),
 }
 
-/// Finds the functions in everything that `codes` returns. An error ends both iterators.
+/// Finds the functions in everything that `rows` returns. An error ends both iterators.
 pub(super) fn parse_all(
-    mut codes: impl Iterator<Item = Result<(LocatedCode, Position), Failure>> + Send + 'static,
+    mut rows: impl Iterator<Item = Result<(Row, Position), Failure>> + Send + 'static,
     benchmarks: Benchmarks,
     settings: &CollectSettings,
 ) -> Box<dyn Iterator<Item = Result<Parsed, Failure>> + Send> {
     let settings = settings.clone();
     let (sender, parsed) = sync_channel(BATCHES_AHEAD);
     let work = move || {
+        let threads = settings.parse_threads.map(usize::from);
+        let threads = threads.unwrap_or_else(|| thread::available_parallelism().map_or(1, usize::from));
+        let mut count = 0;
         let next_batch = || {
+            // Batches grow with what has been read, so that a run that stops early has not read far ahead.
+            let length = (count / (2 * (parallel::STARTED_AHEAD * threads + BATCHES_AHEAD))).clamp(1, BATCH_LEN);
             let (mut batch, mut bytes) = (Vec::new(), 0);
-            while batch.len() < BATCH_LEN && bytes < BATCH_BYTES {
-                let Some(code) = codes.next() else { break };
-                bytes += code.as_ref().map_or(0, |(code, _)| code.size_bytes());
-                batch.push(code);
+            while batch.len() < length && bytes < BATCH_BYTES {
+                let Some(row) = rows.next() else { break };
+                bytes += row.iter().flat_map(|(row, _)| row).map(Entry::size_bytes).sum::<usize>();
+                batch.push(row);
             }
+            count += batch.len();
             Some(batch).filter(|batch| !batch.is_empty())
         };
-        let parse = |batch: Vec<Result<(LocatedCode, Position), Failure>>| {
+        let parse_entry = |entry| match entry {
+            Entry::Skipped(rows) => vec![Ok(Parsed::Skipped(rows))],
+            Entry::Code(code) => match candidates_of(*code, &benchmarks, &settings) {
+                Ok(found) => found.into_iter().map(Parsed::Candidate).map(Ok).collect(),
+                Err(failure) => vec![Err(failure)],
+            },
+        };
+        let parse = |batch: Vec<Result<(Row, Position), Failure>>| {
             let mut candidates = Vec::new();
-            let end = batch.last().and_then(|code| Some(code.as_ref().ok()?.1));
-            for code in batch {
-                match code.and_then(|(code, _)| candidates_of(code, &benchmarks, &settings)) {
-                    Ok(found) => candidates.extend(found.into_iter().map(Parsed::Candidate).map(Ok)),
+            let end = batch.last().and_then(|row| Some(row.as_ref().ok()?.1));
+            for row in batch {
+                match row {
+                    Ok((row, _)) => candidates.extend(row.into_iter().flat_map(parse_entry)),
                     Err(failure) => candidates.push(Err(failure)),
                 }
             }
             candidates.extend(end.map(Parsed::Reached).map(Ok));
             candidates
         };
-        let threads = settings.parse_threads.map(usize::from);
         // Sending fails if the collector has stopped early.
-        let _ = parallel::for_each_in_order_on(threads, next_batch, parse, |candidates| sender.send(candidates));
+        let _ = parallel::for_each_in_order_on(Some(threads), next_batch, parse, |candidates| sender.send(candidates));
     };
     let mut thread = Some(thread::spawn(work));
     // A panic must not look like the end of the input.

@@ -7,7 +7,7 @@ use tables::{RowError, type_name};
 
 use super::{
     CollectSettings, Input,
-    columns::{name_of, value_of},
+    columns::{BLOB_ID, name_of, value_of},
     input::InputKind,
     skipped::{Skip, Skipped},
     source_file,
@@ -15,6 +15,9 @@ use super::{
 
 /// A table has no source code if this many rows have none.
 const PROBED_ROWS: usize = 10_000;
+
+/// A dataset on the Hub may have thousands of large files. They are judged by their names and by the first ones.
+const MAX_PROBED_HUB_BYTES: u64 = 256 << 10;
 
 enum Problem {
     /// What is wrong with the column. With `is_certain`, the header shows it.
@@ -31,6 +34,9 @@ enum Problem {
 /// Whether a file whose name does not tell is a table with source code, or a pointer to one. If reading it fails, it
 /// counts as one, so that [`check`] reports the failure.
 pub(super) fn has_code(input: &Input, settings: &CollectSettings) -> bool {
+    if input.is_on_hub() && input.size_bytes() > MAX_PROBED_HUB_BYTES {
+        return input.kind == InputKind::Data;
+    }
     match input.open_table(settings) {
         // Any text can be read as CSV.
         Ok(table) if input.kind == InputKind::Other && table.header.is_some() && !table.is_typed => false,
@@ -46,7 +52,9 @@ pub(super) fn has_code(input: &Input, settings: &CollectSettings) -> bool {
 /// A table lacks the column with the source code, or no file has anything readable.
 pub(super) fn check(inputs: &[Input], settings: &CollectSettings, skipped: &mut Skipped) -> Result<(), Failure> {
     let (mut is_readable, mut first_failure) = (inputs.iter().any(Input::is_stdin), None);
-    let mut tables = inputs.iter().filter(|input| !input.kind.is_source() && !input.is_stdin());
+    let tables = inputs.iter().filter(|input| !input.kind.is_source() && !input.is_stdin());
+    let (on_hub, others): (Vec<_>, Vec<_>) = tables.partition(|input| input.is_on_hub());
+    let mut tables = on_hub.into_iter().filter(|input| input.size_bytes() > 0).take(1).chain(others);
     let probe = |input| (input, probe_table(input, settings));
     parallel::for_each_in_order(
         || tables.next(),
@@ -80,7 +88,11 @@ pub(super) fn check(inputs: &[Input], settings: &CollectSettings, skipped: &mut 
             None => is_readable = true,
         }
     }
-    first_failure.filter(|_| !is_readable).map_or(Ok(()), Err)
+    // The files on the Hub that were not opened may be readable.
+    let has_more = inputs.iter().filter(|input| input.is_on_hub()).nth(1).is_some();
+    first_failure
+        .filter(|failure| !is_readable && (!has_more || matches!(failure, Failure::Usage(_))))
+        .map_or(Ok(()), Err)
 }
 
 fn probe_table(input: &Input, settings: &CollectSettings) -> Result<Result<(), Problem>, Failure> {
@@ -92,6 +104,11 @@ fn probe_table(input: &Input, settings: &CollectSettings) -> Result<Result<(), P
     input.check().map(|()| probed)
 }
 
+/// Whether the header of a table has a column with the code, or with its id.
+pub(super) fn has_source(table: &tables::Table, settings: &CollectSettings) -> bool {
+    table.lists(name_of(&settings.content_column, |name| table.lists(name))) || table.lists(BLOB_ID)
+}
+
 fn check_table(table: tables::Table, settings: &CollectSettings) -> Result<(), Problem> {
     let (content, is_typed) = (settings.content_column.as_str(), table.is_typed);
     let missing = |names: Vec<String>| Problem::Column {
@@ -101,8 +118,14 @@ fn check_table(table: tables::Table, settings: &CollectSettings) -> Result<(), P
         ),
         is_certain: is_typed,
     };
+    let needs_blobs = || {
+        Problem::Column {
+        message: "its rows have no code, only a `blob_id`; `--blobs s3://softwareheritage/content` fetches the code. Read the terms of the dataset first".into(),
+        is_certain: true,
+    }
+    };
     if let Some(header) = &table.header
-        && !table.lists(name_of(content, |name| table.lists(name)))
+        && !has_source(&table, settings)
     {
         return Err(missing(header.clone()));
     }
@@ -114,6 +137,9 @@ fn check_table(table: tables::Table, settings: &CollectSettings) -> Result<(), P
                 Some(value) => {
                     let message = format!("column `{content}` contains {}, not text", type_name(value));
                     Problem::Column { message, is_certain: is_typed }
+                }
+                None if columns.contains_key(BLOB_ID) => {
+                    return settings.blobs.as_ref().map(drop).ok_or_else(needs_blobs);
                 }
                 None if has_header => Problem::Unreadable(format!("column `{content}` is empty")),
                 None => missing(columns.into_iter().map(|(name, _)| name).collect()),

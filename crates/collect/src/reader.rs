@@ -1,12 +1,13 @@
+//! Reads the raw code of all inputs, in order.
+
 use std::{
     collections::{HashMap, HashSet},
-    io, iter,
+    iter,
     sync::Arc,
 };
 
-use records::{json_size, reason::Reason};
+use records::{SkippedRows, json_size};
 use runtime::error::Failure;
-use serde_json::json;
 
 use super::{
     CollectProfile, CollectSettings, Input,
@@ -14,9 +15,10 @@ use super::{
     index::Index,
     location::{Position, SourceLocation},
     repository::{Repository, RepositoryPath, path_of},
-    row::{self, Code},
+    row::Code,
     settings::Files,
     source_file,
+    table_rows::TableRows,
     unique_ids::make_unique,
 };
 
@@ -33,28 +35,39 @@ pub(super) struct LocatedCode {
     pub repository: Option<RepositoryPath>,
 }
 
-impl LocatedCode {
-    /// Approximate size.
-    pub fn size_bytes(&self) -> usize {
-        self.code.as_ref().map_or_else(|rejection| json_size::of_value(&rejection.record), |raw| raw.content.len())
+/// What the reader has found next.
+pub(super) enum Entry {
+    Code(Box<LocatedCode>),
+    Skipped(SkippedRows),
+}
+
+impl Entry {
+    fn code(&self) -> Option<&Code> {
+        if let Self::Code(located) = self { Some(&located.code) } else { None }
     }
 
-    /// Whether `--sample` selects it. This depends on seed and id alone, so it stays the same when the input grows.
-    fn is_sampled(&self, settings: &CollectSettings) -> bool {
-        let Some(fraction) = settings.sample else { return true };
-        let id = self.code.as_ref().map_or_else(|rejection| &rejection.id, |raw| &raw.id);
-        let mut hasher = blake3::Hasher::new();
-        hasher.update(&settings.seed.to_le_bytes()).update(id.as_bytes());
-        let mut bytes = [0; 8];
-        hasher.finalize_xof().fill(&mut bytes);
-        // 53 bits fit into a float exactly. The position is below 1, so a fraction of 1.0 selects everything.
-        let position = (u64::from_le_bytes(bytes) >> 11) as f64 / (1u64 << 53) as f64;
-        position < fraction
+    /// Approximate size.
+    pub fn size_bytes(&self) -> usize {
+        let size =
+            |code: &Code| code.as_ref().map_or_else(|it| json_size::of_value(&it.record), |raw| raw.content.len());
+        self.code().map_or(0, size)
     }
 }
 
-/// Rows and Python files. Nothing comes after an error.
-pub(super) type Codes = Box<dyn Iterator<Item = Result<LocatedCode, Failure>> + Send>;
+/// Whether `--sample` selects an id. This depends on seed and id alone, so it stays the same when the input grows.
+pub(super) fn is_sampled(id: &str, settings: &CollectSettings) -> bool {
+    let Some(fraction) = settings.sample else { return true };
+    let mut hasher = blake3::Hasher::new();
+    hasher.update(&settings.seed.to_le_bytes()).update(id.as_bytes());
+    let mut bytes = [0; 8];
+    hasher.finalize_xof().fill(&mut bytes);
+    // 53 bits fit into a float exactly. The position is below 1, so a fraction of 1.0 selects everything.
+    let position = (u64::from_le_bytes(bytes) >> 11) as f64 / (1u64 << 53) as f64;
+    position < fraction
+}
+
+/// The entries of one row or Python file. A notebook has several if some of its cells are rejected.
+pub(super) type Row = Vec<Entry>;
 
 /// Reads the rows and Python files of all inputs. Only one of them is in memory, or with `--collect broad`, some rows of the
 /// same repository. Their size is limited. Starts at `from`, and returns each with the position after it.
@@ -65,7 +78,7 @@ pub(super) fn read_all(
     settings: &CollectSettings,
     index: Index,
     from: Position,
-) -> impl Iterator<Item = Result<(LocatedCode, Position), Failure>> + Send + use<> {
+) -> impl Iterator<Item = Result<(Row, Position), Failure>> + Send + use<> {
     read_with(repository_of(&inputs, settings), inputs, settings, index, from)
 }
 
@@ -81,123 +94,110 @@ pub(super) fn read_with(
     settings: &CollectSettings,
     index: Index,
     from: Position,
-) -> impl Iterator<Item = Result<(LocatedCode, Position), Failure>> + Send + use<> {
+) -> impl Iterator<Item = Result<(Row, Position), Failure>> + Send + use<> {
     let settings = Arc::new(settings.clone());
-    let (sampling, has_unique_ids) = (Arc::clone(&settings), settings.files != Files::Legacy);
-    let mut has_failed = false;
-    inputs
-        .into_iter()
-        .enumerate()
-        .skip(from.file)
-        .flat_map(move |(file, input)| {
-            let codes = read(input, &settings, repository.as_ref());
-            let codes = codes.unwrap_or_else(|failure| Box::new(iter::once(Err(failure))));
-            let done = if file == from.file { from.rows } else { 0 };
-            let codes = codes.zip(1..).skip_while(move |(code, rows)| code.is_ok() && *rows <= done);
-            codes.map(move |(code, rows)| Ok((code?, file, rows)))
-        })
-        .filter(move |code: &Result<(LocatedCode, usize, usize), Failure>| {
-            code.as_ref().map_or(true, |(code, ..)| code.is_sampled(&sampling))
-        })
-        .zip(from.total..)
-        .map(move |(code, number)| {
-            let (mut code, file, rows) = code?;
-            if has_unique_ids {
-                make_unique(&mut code.code, &code.location, number, &index)?;
+    let (own, mut total, mut has_failed) = (Arc::clone(&settings), from.total, false);
+    let rows_of = move |(file, input)| {
+        let start = if file == from.file { from } else { Position { file, ..Position::default() } };
+        let groups = read(input, &own, repository.as_ref(), start)
+            .unwrap_or_else(|failure| Box::new(iter::once(vec![Err(failure)])));
+        let mut rows = start.rows_before_group;
+        let with_positions = move |group: Group| {
+            let before = rows;
+            rows += group.len();
+            let position = move |rows| Position { file, rows, rows_before_group: before, total: 0 };
+            group.into_iter().zip(before + 1..).map(move |(row, rows)| Ok((row?, position(rows))))
+        };
+        groups.flat_map(with_positions).filter(move |row| row.as_ref().map_or(true, |(_, it)| it.rows > start.rows))
+    };
+    let with_ids = move |row: Result<(Row, Position), Failure>| {
+        let (mut row, position) = row?;
+        row.retain(|entry| {
+            entry.code().is_none_or(|code| is_sampled(code.as_ref().map_or_else(|it| &it.id, |raw| &raw.id), &settings))
+        });
+        for entry in &mut row {
+            let Entry::Code(located) = entry else { continue };
+            if settings.files != Files::Legacy {
+                make_unique(&mut located.code, &located.location, total, &index)?;
             }
-            Ok((code, Position { file, rows, total: number + 1 }))
-        })
-        .take_while(move |code: &Result<_, Failure>| !std::mem::replace(&mut has_failed, code.is_err()))
+            total += 1;
+        }
+        Ok((row, Position { total, ..position }))
+    };
+    let rows = inputs.into_iter().enumerate().skip(from.file).flat_map(rows_of).map(with_ids);
+    rows.take_while(move |row: &Result<_, Failure>| !std::mem::replace(&mut has_failed, row.is_err()))
 }
 
-fn read(input: Input, settings: &Arc<CollectSettings>, repository: Option<&Arc<Repository>>) -> Result<Codes, Failure> {
+/// Rows that can use each other's code.
+type Group = Vec<Result<Row, Failure>>;
+type Groups = Box<dyn Iterator<Item = Group> + Send>;
+
+fn read(
+    input: Input,
+    settings: &Arc<CollectSettings>,
+    repository: Option<&Arc<Repository>>,
+    start: Position,
+) -> Result<Groups, Failure> {
     input.check()?;
     if input.kind.is_source() {
         let repository = repository.map(|it| RepositoryPath { repository: Arc::clone(it), path: path_of(&input) });
-        let location = SourceLocation { file: input.name.clone(), row: None };
-        let located = move |code| Ok(LocatedCode { location: location.clone(), code, repository: repository.clone() });
-        return Ok(Box::new(source_file::read(&input, settings)?.into_iter().map(located)));
-    }
-    let rows = read_rows(input, Arc::clone(settings));
-    Ok(if repository.is_some() { group_rows(rows, settings) } else { rows })
-}
-
-/// Reads a table. If it is damaged, one rejection stands for the rest.
-fn read_rows(input: Input, settings: Arc<CollectSettings>) -> Codes {
-    let mut rows: Box<dyn Iterator<Item = io::Result<tables::Row>> + Send> = match input.open_table(&settings) {
-        Ok(table) => Box::new(table),
-        Err(error) => Box::new(iter::once(Err(error))),
-    };
-    let mut location = SourceLocation { file: input.name.clone(), row: Some(0) };
-    Box::new(iter::from_fn(move || {
-        let code = match rows.next() {
-            None => return input.check().err().map(Err),
-            Some(Ok(row)) => {
-                location.row = Some(row.number);
-                row::parse(row.columns, &location, &settings)
-            }
-            Some(Err(error)) => {
-                if let Err(failure) = input.check() {
-                    return Some(Err(failure));
-                }
-                let message = match error.kind() {
-                    _ if !tables::is_damage(&error) => return Some(Err(input.unavailable(&error))),
-                    io::ErrorKind::Unsupported => error.to_string(),
-                    _ => format!("the file is damaged, so the rest of it is skipped: {error}"),
-                };
-                location.row = location.row.map(|row| row + 1);
-                Err(location.reject(Reason::Unreadable, message, &json!(null)))
-            }
+        let location = SourceLocation::of_file(&input.name);
+        let entry = |code| {
+            Entry::Code(Box::new(LocatedCode { location: location.clone(), code, repository: repository.clone() }))
         };
-        Some(Ok(LocatedCode { location: location.clone(), code, repository: None }))
-    }))
+        return Ok(Box::new(iter::once(vec![Ok(source_file::read(&input, settings)?
+            .into_iter()
+            .map(entry)
+            .collect())])));
+    }
+    let rows =
+        TableRows::open(input, Arc::clone(settings), start.rows_before_group, start.file == 0 && start.rows == 0)?;
+    Ok(if repository.is_some() { group_rows(rows, Arc::clone(settings)) } else { Box::new(rows.map(|row| vec![row])) })
 }
 
 /// Gives rows access to each other if they follow each other and are from the same repository.
-fn group_rows(codes: Codes, settings: &Arc<CollectSettings>) -> Codes {
-    let (mut codes, settings) = (codes.peekable(), Arc::clone(settings));
-    let next_group = move || {
-        let mut group = vec![codes.next()?];
-        let name = origin_of(&group[0]).map(|(name, _)| name.to_owned());
+fn group_rows(rows: TableRows, settings: Arc<CollectSettings>) -> Groups {
+    let mut rows = rows.peekable();
+    Box::new(iter::from_fn(move || {
+        let mut group = vec![rows.next()?];
+        let name = file_of(&group[0]).map(|(name, ..)| name.to_owned());
         let mut bytes = 0;
         while let Some(name) = &name
             && bytes < MAX_ROWS_BYTES
-            // A rejected row has no origin.
-            && let Some(code) = codes.next_if(|code| origin_of(code).is_none_or(|(other, _)| other == name))
+            && group.last().is_some_and(Result::is_ok)
+            // A rejected or skipped row has no origin.
+            && let Some(row) = rows.next_if(|row| file_of(row).is_none_or(|(other, ..)| other == name))
         {
-            bytes += MIN_ROW_BYTES + code.as_ref().map_or(0, LocatedCode::size_bytes);
-            group.push(code);
+            bytes += MIN_ROW_BYTES + row.iter().flatten().map(Entry::size_bytes).sum::<usize>();
+            group.push(row);
         }
         if group.len() > 1 {
-            let mut files = HashMap::new();
-            let mut repeated_paths = HashSet::new();
-            for code in &group {
-                if let (Some((_, path)), Some(text)) = (origin_of(code), content_of(code))
-                    && files.insert(path.to_owned(), text.to_owned()).is_some()
-                {
-                    repeated_paths.insert(path.to_owned());
-                }
-            }
-            // They may be from several versions of the repository.
-            files.retain(|path, _| !repeated_paths.contains(path));
-            let repository = Repository::of_texts(files, &settings);
-            for code in &mut group {
-                let path = origin_of(code).map(|(_, path)| path.to_owned());
-                if let (Ok(code), Some(path)) = (code, path) {
-                    code.repository = Some(RepositoryPath { repository: Arc::clone(&repository), path });
-                }
-            }
+            connect(&mut group, &settings);
         }
         Some(group)
-    };
-    Box::new(iter::from_fn(next_group).flatten())
+    }))
 }
 
-/// The repository of a row, and the path in it.
-fn origin_of(code: &Result<LocatedCode, Failure>) -> Option<(&str, &str)> {
-    origin(&code.as_ref().ok()?.code.as_ref().ok()?.meta)
+fn connect(group: &mut Group, settings: &Arc<CollectSettings>) {
+    let (mut files, mut repeated_paths) = (HashMap::new(), HashSet::new());
+    for (_, path, text) in group.iter().filter_map(file_of) {
+        if files.insert(path.to_owned(), text.to_owned()).is_some() {
+            repeated_paths.insert(path.to_owned());
+        }
+    }
+    // They may be from several versions of the repository.
+    files.retain(|path, _| !repeated_paths.contains(path));
+    let repository = Repository::of_texts(files, settings);
+    for row in group {
+        let path = file_of(row).map(|(_, path, _)| path.to_owned());
+        if let (Ok([Entry::Code(located), ..]), Some(path)) = (row.as_deref_mut(), path) {
+            located.repository = Some(RepositoryPath { repository: Arc::clone(&repository), path });
+        }
+    }
 }
 
-fn content_of(code: &Result<LocatedCode, Failure>) -> Option<&str> {
-    Some(&code.as_ref().ok()?.code.as_ref().ok()?.content)
+/// The repository of a row, the path in it, and the code.
+fn file_of(row: &Result<Row, Failure>) -> Option<(&str, &str, &str)> {
+    let raw = row.as_ref().ok()?.first()?.code()?.as_ref().ok()?;
+    origin(&raw.meta).map(|(repository, path)| (repository, path, raw.content.as_str()))
 }

@@ -4,7 +4,7 @@ use tables::{Columns, RowError, type_name};
 
 use super::{
     CollectSettings,
-    columns::{nested_origin, value_of},
+    columns::{other_origin, value_of},
     location::SourceLocation,
     size_limit::{MAX_DEPTH, depth},
 };
@@ -99,7 +99,7 @@ fn raw_code(columns: &Columns, location: &SourceLocation, settings: &CollectSett
     }
     let kept = settings.kept_columns().filter_map(|name| Some((name.to_owned(), columns.get(name)?.clone())));
     let mut meta = kept.collect::<Meta>();
-    for (name, value) in nested_origin(columns).filter(|(_, value)| depth(value) <= MAX_DEPTH) {
+    for (name, value) in other_origin(columns).filter(|(_, value)| depth(value) <= MAX_DEPTH) {
         meta.insert(name.into(), value.clone());
     }
     // Each sample names the licence for which its row was selected.

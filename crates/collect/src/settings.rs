@@ -3,6 +3,8 @@ use std::path::PathBuf;
 use clap::{Args as _, FromArgMatches as _};
 use python::AllowedImports;
 use records::reason::Reason;
+use remote::hub::Commits;
+use runtime::{error::Failure, manifest::Identity};
 use serde::{Deserialize, Serialize};
 
 /// Which functions are accepted.
@@ -27,7 +29,7 @@ pub enum CollectProfile {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, clap::ValueEnum)]
 #[serde(rename_all = "kebab-case")]
 pub enum Files {
-    /// Not virtual environments, hidden files, or what `.gitignore` and `.ignore` name
+    /// Not virtual environments, hidden files, what `.gitignore` and `.ignore` name, or rows that are marked as vendored
     Project,
     /// Those as well
     All,
@@ -67,6 +69,11 @@ pub struct CollectSettings {
     /// Column that contains the id of a row. The default id consists of file name and line
     #[arg(long, default_value = "id", value_name = "NAME")]
     pub id_column: String,
+    /// For rows that have only a `blob_id`: fetch their code from here, such as s3://softwareheritage/content. A mirror may
+    /// also be a folder, or an https:// URL
+    #[arg(long, value_name = "URL")]
+    #[serde(skip)]
+    pub blobs: Option<String>,
     /// Columns to copy into the `meta` field of every sample, besides licence, repository and path
     #[arg(long, value_delimiter = ',', value_name = "NAME,…")]
     pub keep_columns: Vec<String>,
@@ -117,6 +124,10 @@ pub struct CollectSettings {
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..=1024))]
     #[serde(skip)]
     pub parse_threads: Option<u16>,
+    /// The commits of the inputs that are on the Hub.
+    #[arg(skip)]
+    #[serde(default, skip_serializing_if = "Commits::is_empty")]
+    pub commits: Commits,
     /// The run's seed, for `--sample`.
     #[arg(skip)]
     #[serde(skip)]
@@ -129,6 +140,16 @@ fn module_name(text: &str) -> Result<String, &'static str> {
 }
 
 impl CollectSettings {
+    /// Pins the commits of these inputs and of the benchmarks. A run that is continued keeps its `saved` ones.
+    ///
+    /// # Errors
+    /// The Hub does not give a dataset.
+    pub fn pinned(self, inputs: &[PathBuf], saved: Option<&Identity>) -> Result<Self, Failure> {
+        let saved = saved.and_then(|identity| Commits::deserialize(identity.settings().get("commits")?).ok());
+        let arguments = inputs.iter().chain(&self.decontaminate).filter_map(|argument| argument.to_str());
+        Ok(Self { commits: remote::hub::pin(arguments, &saved.unwrap_or_default())?, ..self })
+    }
+
     /// The modules that the context of a function may import.
     pub(super) fn allowed_imports(&self) -> AllowedImports {
         AllowedImports::new(&self.imports, self.collect == CollectProfile::Broad)

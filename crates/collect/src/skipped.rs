@@ -13,17 +13,30 @@ pub(super) enum Skip {
     Output,
     BesidePython,
     Link,
+    Archive,
+    LoadingScript,
     NoCode,
     Empty,
 }
 
 impl Skip {
+    /// Why a file that is neither Python nor a table is not read.
+    pub fn of_other(name: &str) -> Self {
+        let extensions = name.rsplit('.').take(2).map(str::to_ascii_lowercase);
+        let is_archive = extensions
+            .into_iter()
+            .any(|it| ["zip", "tar", "tgz", "tbz2", "txz", "7z", "rar", "whl", "egg"].contains(&it.as_str()));
+        if is_archive && name.contains('.') { Self::Archive } else { Self::NoCode }
+    }
+
     fn description(self) -> &'static str {
         match self {
             Self::Environment => "virtual environments, installed packages and builds (name them, or use --files all)",
             Self::Ignored => "hidden or ignored (name them, or use --files all)",
             Self::Output => "written by case2code",
             Self::BesidePython => "data files beside Python files (name them to read them)",
+            Self::Archive => "archives (unpack them)",
+            Self::LoadingScript => "scripts beside the tables of a dataset",
             Self::Empty => "tables without rows",
             Self::Link => "links to folders, pipes and devices",
             Self::NoCode => "neither Python, nor notebooks, nor tables with source code (see --content-column)",

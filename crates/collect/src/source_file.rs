@@ -19,7 +19,7 @@ pub(super) fn read(input: &Input, settings: &CollectSettings) -> Result<Vec<Code
     if input.kind != InputKind::Notebook {
         return Ok(vec![read_python_file(input, settings)?]);
     }
-    let location = SourceLocation { file: input.name.clone(), row: None };
+    let location = SourceLocation::of_file(&input.name);
     let codes = input.open().and_then(|file| notebook::read(file, &location, settings));
     input.check()?;
     codes.or_else(|error| unopened(input, &location, &error).map(|code| vec![code]))
@@ -33,7 +33,7 @@ pub(super) fn unreadable(input: &Input, settings: &CollectSettings) -> Result<Op
 
 /// Reads a Python file. Without read permission it is rejected. Other failures end the run.
 pub(super) fn read_python_file(input: &Input, settings: &CollectSettings) -> Result<Code, Failure> {
-    let location = SourceLocation { file: input.name.clone(), row: None };
+    let location = SourceLocation::of_file(&input.name);
     let max_bytes = settings.max_line_bytes;
     let mut bytes = Vec::new();
     let read = input.open().and_then(|file| file.take(max_bytes.saturating_add(1)).read_to_end(&mut bytes));

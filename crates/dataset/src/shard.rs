@@ -9,7 +9,7 @@ use std::{
 
 use anyhow::Context;
 use records::{
-    ExecutedFunction, Generation, ItemOutcome, Rejection, Sample, UnreadFiles, WriteMethod,
+    ExecutedFunction, Generation, ItemOutcome, Rejection, Sample, SkippedRows, UnreadFiles, WriteMethod,
     reason::{Reason, StageName},
 };
 use runtime::{failpoint, parallel};
@@ -83,6 +83,7 @@ impl ShardSummary {
             completion_tokens: self.completion_tokens,
             executed_by_maker: self.made_by.clone(),
             review: self.review,
+            skipped_rows: SkippedRows::default(),
         }
     }
 

@@ -7,7 +7,7 @@ use std::{
     path::{Path, PathBuf},
 };
 
-use runtime::error::Failure;
+use runtime::{error::Failure, output_folder::SampleFiles};
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 use tables::{Options, Row};
@@ -26,10 +26,20 @@ pub struct RowKind<'a> {
     pub nullable: &'a [&'static str],
 }
 
-/// Reads all rows of a file, or of stdin for `-`. Also returns the BLAKE3 hash of the bytes.
+/// Reads all rows of a file, of the tables in a folder, or of stdin for `-`. Also returns the BLAKE3 hash of the bytes.
 pub(crate) fn read<T: DeserializeOwned>(path: &Path, kind: &RowKind) -> Result<(Vec<T>, String), Failure> {
-    let (rows, hash) = rows(path, kind)?;
-    Ok((rows.collect::<Result<_, _>>()?, hash))
+    let tables = match path.is_dir().then(|| SampleFiles::find(path)) {
+        Some(Ok(found)) => found.files.into_iter().map(|file| file.path).collect(),
+        _ => vec![path.to_owned()],
+    };
+    let (mut all, mut hashes) = (Vec::new(), Vec::new());
+    for table in tables {
+        let (rows, hash) = rows(&table, kind)?;
+        all.extend(rows.collect::<Result<Vec<T>, _>>()?);
+        hashes.push(hash);
+    }
+    let hash = if hashes.len() == 1 { hashes.concat() } else { blake3::hash(hashes.concat().as_bytes()).to_string() };
+    Ok((all, hash))
 }
 
 /// The file itself, or the files of a folder in the order of their names. Hidden ones are left out.
@@ -57,7 +67,7 @@ pub fn rows<T: DeserializeOwned>(
     let (table, hash) = opened.map_err(|error| usage_error("", &error))?;
     let nullable: Vec<&str> = kind.nullable.iter().copied().filter(|name| table.lists(name)).collect();
     let rows = table.map(move |row| {
-        let Row { number, columns } = row.map_err(|error| usage_error("", &error))?;
+        let Row { number, columns, .. } = row.map_err(|error| usage_error("", &error))?;
         let invalid =
             |error: &dyn Display| usage_error(&format!(":{number}"), &format!("not a {}: {error}", kind.name));
         let mut columns = columns.map_err(|error| invalid(&error))?;

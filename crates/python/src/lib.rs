@@ -39,6 +39,7 @@ mod source;
 mod star_imports;
 mod statement;
 mod stdlib;
+mod versions;
 
 pub use anatomy::{CodeSpan, CoveragePoint, CoveragePoints};
 pub use answer::without_reasoning;
@@ -55,3 +56,4 @@ pub use rewrite::RemovedParts;
 pub use source::{DecodeError, decode, normalize};
 pub use statement::Statement;
 pub use stdlib::ALLOWED_MODULES;
+pub use versions::too_new_for;

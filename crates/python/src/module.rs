@@ -17,6 +17,7 @@ use super::{
     methods::{MethodReader, object_of},
     source::encoding_in_comment,
     statement::{Statement, contains_statement, is_import},
+    versions::python_2_construct,
 };
 
 /// Newest syntax that is accepted: that of the newest Python that a sandbox runs.
@@ -98,6 +99,10 @@ pub fn with_module_for<R>(
 ) -> Result<R, SyntaxError> {
     let error = |offset: usize, message: String| {
         let newlines = source.bytes().take(offset).filter(|byte| *byte == b'\n').count();
+        let message = match source.lines().nth(newlines).and_then(python_2_construct) {
+            Some(construct) => format!("this is Python 2, which is not supported: it has {construct}"),
+            None => message,
+        };
         SyntaxError { line: Some(u32::try_from(newlines + 1).unwrap_or(u32::MAX)), message }
     };
     if let Some(offset) = source.find('\0') {

@@ -1,6 +1,10 @@
 //! Turns the code cells of a notebook into plain Python.
 
-use crate::{SyntaxError, normalize, with_module};
+use crate::{
+    SyntaxError,
+    code_blocks::{OpeningFence, python_blocks},
+    normalize, with_module,
+};
 
 /// After these cell magics, the cell is still Python.
 const PYTHON_CELL_MAGICS: [&str; 6] = ["time", "timeit", "capture", "prun", "file", "writefile"];
@@ -27,6 +31,21 @@ pub fn cell_source(cell: &str) -> Result<String, SyntaxError> {
             None => return Err(error),
         }
     }
+}
+
+/// The fenced Python blocks of a Markdown text. `None` if it has no fence, or is Python that has one in a string.
+pub fn fenced_code(text: &str) -> Option<Vec<String>> {
+    let may_have_fence = text.contains("```") || text.contains("~~~");
+    // Before a fence in a docstring, the quotes are open.
+    let start = text.split_inclusive('\n').take_while(|line| OpeningFence::of(line).is_none()).map(str::len);
+    let start = text.get(..may_have_fence.then(|| start.sum())?).filter(|start| start.len() < text.len())?;
+    let is_in_string = ["\"\"\"", "'''"].iter().any(|quotes| start.matches(quotes).count() % 2 == 1);
+    if is_in_string || with_module(&normalize(text), |_| ()).is_ok() {
+        return None;
+    }
+    // A block without a language may be the output of a program.
+    let is_code = |source: &String| source.contains("def ") || cell_source(source).is_ok();
+    Some(python_blocks(text).into_iter().map(|block| block.source).filter(is_code).collect())
 }
 
 /// Returns `None` if the line has no command.

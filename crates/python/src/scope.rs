@@ -301,6 +301,7 @@ pub(super) fn defined_names(statement: &Stmt) -> Vec<&str> {
         Stmt::Import(ast::StmtImport { names, .. }) | Stmt::ImportFrom(ast::StmtImportFrom { names, .. }) => {
             names.iter().map(imported_name).collect()
         }
+        Stmt::TypeAlias(alias) => alias.name.as_name_expr().map(|name| name.id.as_str()).into_iter().collect(),
         Stmt::Assign(assign) => match &assign.targets[..] {
             [Expr::Name(name)] => vec![&name.id],
             _ => Vec::new(),

@@ -19,6 +19,7 @@ mod record;
 mod rejection;
 pub mod review;
 mod sample;
+mod skipped_rows;
 mod unread;
 
 pub use evaluation::{
@@ -35,4 +36,5 @@ pub use outcome::ItemOutcome;
 pub use record::{MessageBody, Record, RecordType};
 pub use rejection::{FlagCounts, Rejection};
 pub use sample::{Difficulty, Example, Measures, Sample, Traits, text_or_messages};
+pub use skipped_rows::SkippedRows;
 pub use unread::UnreadFiles;

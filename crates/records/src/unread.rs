@@ -17,7 +17,7 @@ impl UnreadFiles {
         let is_unread = rejection.reason == Reason::Unreadable
             || rejection.reason == Reason::TooLarge && !rejection.detail.contains('`');
         if let Some((location, _)) = rejection.detail.split_once(": ").filter(|_| is_unread) {
-            let file = location.rsplit_once(':').filter(|(_, row)| row.parse::<u64>().is_ok());
+            let file = location.rsplit_once(':').filter(|(_, row)| row.parse::<f64>().is_ok());
             self.note(file.map_or(location, |(file, _)| file), 1, &rejection.detail);
         }
     }

@@ -6,7 +6,7 @@ use std::{
 };
 
 /// How many jobs per thread may be started before the result of the first one is taken.
-const STARTED_AHEAD: usize = 4;
+pub const STARTED_AHEAD: usize = 4;
 
 /// Runs `work` on each job that `next` returns, until it returns none. Passes the results to `take`, in the order of the
 /// jobs. Both run on the calling thread. Stops at the first error of `take`.

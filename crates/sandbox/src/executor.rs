@@ -161,6 +161,14 @@ impl Executor {
         let first = self.pool.run_function(id, &job).await?;
         meter.log(id, "calls");
         Ok(match first {
+            Err((Reason::DefinitionFailed, _))
+                if let Some(syntax) = python::too_new_for(&program, &self.info().python) =>
+            {
+                let detail = format!(
+                    "the sandbox's Python is too old; choose a newer one with --python or --sandbox-image. {syntax}"
+                );
+                Rejection::of(input, Reason::DefinitionFailed, detail).into()
+            }
             Err((reason, detail)) => Rejection::of(input, reason, detail).into(),
             Ok(mut first) => {
                 first.extend(slow.into_iter().map(|index| Call::unfinished(index, Outcome::Limit(Limit::Time))));

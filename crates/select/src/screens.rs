@@ -53,7 +53,7 @@ impl Screens {
             screens.push(Screen::Exclude(path.display().to_string(), set));
         }
         if !settings.decontaminate.is_empty() {
-            screens.push(Screen::Benchmarks(Benchmarks::read(&settings.decontaminate)?));
+            screens.push(Screen::Benchmarks(Benchmarks::read(&settings.decontaminate, &Default::default())?));
         }
         let origins: Vec<_> =
             inputs.iter().map(|it| it.folder.as_ref().unwrap_or(&it.path).canonicalize().ok()).collect();

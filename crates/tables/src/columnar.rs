@@ -4,6 +4,7 @@ use std::{
     fmt::Display,
     io::{self, Read, Seek},
     iter,
+    ops::Range,
     panic::{AssertUnwindSafe, catch_unwind},
     sync::Arc,
 };
@@ -18,7 +19,7 @@ use parquet::arrow::{
     arrow_reader::{ArrowReaderMetadata, ArrowReaderOptions, ParquetRecordBatchReaderBuilder},
 };
 
-use crate::{Columns, Options, Row, RowError, Table, columns::is_wanted, shared_file::SharedFile};
+use crate::{Columns, Options, Row, RowError, Table, items, projection, shared_file::SharedFile};
 
 /// Rows that are decoded at a time: as many as fill [`BATCH_BYTES`] on average, and at most [`MAX_BATCH_ROWS`].
 const BATCH_BYTES: i64 = 8 << 20;
@@ -26,7 +27,7 @@ const MAX_BATCH_ROWS: i64 = 64;
 
 pub(crate) fn parquet(file: impl Read + Seek + Send + 'static, options: &Options) -> io::Result<Table> {
     let file = SharedFile::new(file)?;
-    let (schema, batches) = guarded(|| {
+    let (schema, length, batches) = guarded(|| {
         let metadata = ArrowReaderMetadata::load(&file, ArrowReaderOptions::new())?;
         // Views point into the decoded page. A long text that many rows repeat is then in memory only once.
         let fields = metadata.schema().fields().iter().map(|field| with_types(field, &as_view));
@@ -36,11 +37,16 @@ pub(crate) fn parquet(file: impl Read + Seek + Send + 'static, options: &Options
         let row_bytes = groups.map(|group| group.total_byte_size() / group.num_rows().max(1)).max().unwrap_or(0);
         let batch_rows = (BATCH_BYTES / row_bytes.max(1)).clamp(1, MAX_BATCH_ROWS) as usize;
         let schema = Arc::clone(metadata.schema());
-        let mask = ProjectionMask::roots(metadata.parquet_schema(), needed(&schema, options));
+        let leaves = projection::leaves(&schema, options);
+        if let Some(plan) = &options.plan {
+            plan.get_or_init(|| projection::byte_ranges(metadata.metadata(), &leaves));
+        }
+        let mask = ProjectionMask::leaves(metadata.parquet_schema(), leaves);
+        let length = u64::try_from(metadata.metadata().file_metadata().num_rows()).ok();
         let builder = ParquetRecordBatchReaderBuilder::new_with_metadata(file, metadata);
-        Ok((schema, builder.with_projection(mask).with_batch_size(batch_rows).build()?))
+        Ok((schema, length, builder.with_projection(mask).with_batch_size(batch_rows).build()?))
     })?;
-    Ok(table(&schema, batches, options))
+    Ok(Table { length, ..table(&schema, batches, options) })
 }
 
 pub(crate) fn arrow_stream(stream: impl Read + Send + 'static, options: &Options) -> io::Result<Table> {
@@ -53,7 +59,7 @@ pub(crate) fn arrow_file(file: impl Read + Seek + Send + 'static, options: &Opti
 
 fn arrow(batches: impl RecordBatchReader + Send + 'static, options: &Options) -> io::Result<Table> {
     let schema = batches.schema();
-    let needed = needed(&schema, options);
+    let needed = projection::roots(&schema, options);
     Ok(table(&schema, batches.map(move |batch| batch?.project(&needed)), options))
 }
 
@@ -65,28 +71,59 @@ fn guarded<T>(read: impl FnOnce() -> Result<T, ArrowError>) -> io::Result<T> {
     catch_unwind(AssertUnwindSafe(read)).map_err(|_| damaged(&"its metadata is damaged"))?.map_err(|it| damaged(&it))
 }
 
-fn needed(schema: &Schema, options: &Options) -> Vec<usize> {
-    let is_needed = |at: &usize| options.reads_all || is_wanted(schema.field(*at).name(), &options.columns);
-    (0..schema.fields().len()).filter(is_needed).collect()
-}
-
 fn table(
     schema: &Schema,
     mut batches: impl Iterator<Item = Result<RecordBatch, ArrowError>> + Send + 'static,
     options: &Options,
 ) -> Table {
-    let header = schema.fields().iter().map(|field| field.name().clone()).collect();
-    let (mut batch, mut rest, mut number, max_bytes) = (Vec::new(), 0..0, 0, options.max_row_bytes);
+    let list = projection::item_list(schema, options);
+    let fields = schema.fields().iter().chain(list.iter().flat_map(|(_, fields)| *fields));
+    let header = fields.map(|field| field.name().clone()).collect();
+    let (list, own) = (list.map(|(at, _)| schema.field(at).name().clone()), options.clone());
+    let (mut batch, mut rest, mut number, mut items) = (Vec::new(), 0..0, 0, None::<Items>);
     let mut next_row = move || loop {
-        if let Some(at) = rest.next() {
-            number += 1;
-            return Ok(Some(Row { number, columns: columns_of(&batch, at, max_bytes)? }));
+        if let Some(row) = items.as_mut().map(|items| items.next(number, &own)).transpose()?.flatten() {
+            return Ok(Some(row));
         }
-        let Some(next) = batches.next().transpose()? else { return Ok(None) };
-        (batch, rest) = (for_json(&next)?, 0..next.num_rows());
+        let Some(at) = rest.next() else {
+            let Some(next) = batches.next().transpose()? else { return Ok(None) };
+            (batch, rest) = (for_json(&next)?, 0..next.num_rows());
+            continue;
+        };
+        number += 1;
+        match &list {
+            None => return Ok(Some(Row::new(number, columns_of(&batch, at, own.max_row_bytes)?))),
+            Some(list) => items = Items::of(&batch, list, at, own.max_row_bytes)?,
+        }
     };
     let rows = iter::from_fn(move || guarded(&mut next_row).transpose());
     Table { is_typed: true, ..Table::new(Some(header), Box::new(rows), options) }
+}
+
+/// The objects in the list of one row. They are converted one at a time, because a repository can be large.
+struct Items {
+    list: String,
+    others: Result<Columns, RowError>,
+    fields: Vec<(FieldRef, ArrayRef)>,
+    rest: Range<usize>,
+}
+
+impl Items {
+    fn of(batch: &[(FieldRef, ArrayRef)], list: &str, at: usize, max_bytes: u64) -> Result<Option<Self>, ArrowError> {
+        let (lists, others): (Vec<_>, Vec<_>) = batch.iter().cloned().partition(|(field, _)| field.name() == list);
+        let Some((_, column)) = lists.first().filter(|(_, column)| column.is_valid(at)) else { return Ok(None) };
+        let objects = column.as_list_opt::<i32>().map_or_else(|| column.as_list::<i64>().value(at), |it| it.value(at));
+        let (rest, objects) = (0..objects.len(), objects.as_struct());
+        let fields = objects.fields().iter().cloned().zip(objects.columns().iter().cloned()).collect();
+        Ok(Some(Self { list: list.to_owned(), others: columns_of(&others, at, max_bytes)?, fields, rest }))
+    }
+
+    fn next(&mut self, number: u64, options: &Options) -> Result<Option<Row>, ArrowError> {
+        let Some(at) = self.rest.next() else { return Ok(None) };
+        let join = |item| Ok(items::joined(self.others.as_ref().map_err(Clone::clone)?, &self.list, item, options));
+        let columns = columns_of(&self.fields, at, options.max_row_bytes)?.and_then(join);
+        Ok(Some(Row { number, item: Some(at as u64 + 1), columns }))
+    }
 }
 
 /// Applies `change` to the type of a field, and to all types inside it.

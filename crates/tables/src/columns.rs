@@ -5,8 +5,13 @@ use serde_json::{Map, Value};
 /// The values of a row by column. Parquet, Arrow and CSV leave out empty cells.
 pub type Columns = Map<String, Value>;
 
-fn is_same(column: &str, wanted: &str) -> bool {
-    column.trim().eq_ignore_ascii_case(wanted)
+/// `Repo Name`, `repo-name` and `repoName` are all `repo_name`. But `_id` is not `id`.
+pub(crate) fn is_same(column: &str, wanted: &str) -> bool {
+    fn letters(name: &str) -> impl Iterator<Item = u8> {
+        let bytes = name.bytes().enumerate().filter(|(at, byte)| *at == 0 || !matches!(byte, b' ' | b'_' | b'-'));
+        bytes.map(|(_, byte)| byte.to_ascii_lowercase())
+    }
+    letters(column.trim()).eq(letters(wanted))
 }
 
 /// Whether `column` is the wanted one, or may have it as a field.
@@ -29,7 +34,7 @@ pub(crate) fn add_wanted(columns: &mut Columns, wanted: &[String]) {
     }
 }
 
-fn find(columns: &Columns, name: &str) -> Option<Value> {
+pub(crate) fn find(columns: &Columns, name: &str) -> Option<Value> {
     let get = |name: &str| columns.iter().find(|(column, _)| is_same(column, name)).map(|(_, value)| value);
     get(name).cloned().or_else(|| {
         let (outer, inner) = name.split_once('.')?;

@@ -67,7 +67,7 @@ pub fn open_stream(stream: Stream, options: &Options) -> io::Result<Table> {
 
 fn unpack(mut stream: Stream, options: &Options) -> io::Result<Table> {
     for _ in 0..=MAX_LAYERS {
-        let head = Head::read(&mut stream, 64);
+        let head = Head::read(&mut stream, 512);
         let start = head.bytes.clone();
         let mut whole = BufReader::with_capacity(BUFFER_BYTES, head.before(stream));
         stream = match &start[..] {
@@ -81,6 +81,11 @@ fn unpack(mut stream: Stream, options: &Options) -> io::Result<Table> {
             [b'P', b'K', 3, 4, ..] => {
                 return Err(unsupported("it is a zip archive or a spreadsheet; unpack it, or save it as CSV"));
             }
+            _ if start.get(257..262) == Some(b"ustar") && start.contains(&0) => {
+                return Err(unsupported("it is a tar archive; unpack it"));
+            }
+            [b'7', b'z', 0xbc, 0xaf, ..] => return Err(unsupported("it is a 7z archive; unpack it")),
+            [b'R', b'a', b'r', b'!', 0x1a, ..] => return Err(unsupported("it is a RAR archive; unpack it")),
             _ if is_lfs_pointer(&start) => return Err(unsupported(LFS_POINTER)),
             _ if start.starts_with(PARQUET) || start.starts_with(ARROW_FILE) => {
                 let mut copy = tempfile::tempfile()?;

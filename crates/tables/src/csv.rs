@@ -61,7 +61,7 @@ pub(crate) fn open(text: impl BufRead + Send + 'static, dialect: Dialect, option
             length if length > max_bytes => Err(RowError::too_large(length, &record.fields.concat())),
             _ => record.columns(&names, lists),
         };
-        Ok(Row { number, columns })
+        Ok(Row::new(number, columns))
     });
     Ok(Table::new(Some(header), Box::new(rows), options))
 }

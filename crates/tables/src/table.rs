@@ -1,10 +1,17 @@
 //! A table and its rows, whatever the format.
 
-use std::io;
+use std::{
+    io,
+    ops::Range,
+    sync::{Arc, OnceLock},
+};
 
 use serde_json::Value;
 
 use crate::columns::{self, Columns};
+
+/// Ranges of bytes, sorted by their start.
+pub type ReadPlan = Arc<OnceLock<Vec<Range<u64>>>>;
 
 /// What the caller needs of a table.
 #[derive(Clone, Debug)]
@@ -14,6 +21,13 @@ pub struct Options {
     pub columns: Vec<String>,
     /// Whether the other columns are read too.
     pub reads_all: bool,
+    /// If a row has none of these columns, but a list of objects that have one, each object becomes a row. It also gets the
+    /// other columns of the row.
+    pub item_columns: Vec<String>,
+    /// Values for the rows that lack these columns.
+    pub constants: Columns,
+    /// Is told which bytes of a Parquet file will be read.
+    pub plan: Option<ReadPlan>,
     /// The columns that hold lists. CSV has these as text.
     pub list_columns: &'static [&'static str],
     /// A larger row is reported as [`RowError::TooLarge`].
@@ -26,7 +40,16 @@ impl Options {
     /// Reads these columns, from rows of up to 256 MiB.
     pub fn new(columns: &[&str]) -> Self {
         let columns = columns.iter().map(|&name| name.to_owned()).collect();
-        Self { columns, reads_all: false, list_columns: &[], max_row_bytes: 256 << 20, repairs_text: true }
+        Self {
+            columns,
+            reads_all: false,
+            item_columns: Vec::new(),
+            constants: Columns::new(),
+            plan: None,
+            list_columns: &[],
+            max_row_bytes: 256 << 20,
+            repairs_text: true,
+        }
     }
 }
 
@@ -35,8 +58,16 @@ impl Options {
 pub struct Row {
     /// The line in JSON Lines, or else the position among the rows. Both start at 1.
     pub number: u64,
+    /// Its position in the list that it comes from, from 1. See [`Options::item_columns`].
+    pub item: Option<u64>,
     /// Its values, or why they cannot be read. The rows after a bad one are still read.
     pub columns: Result<Columns, RowError>,
+}
+
+impl Row {
+    pub(crate) fn new(number: u64, columns: Result<Columns, RowError>) -> Self {
+        Self { number, item: None, columns }
+    }
 }
 
 /// Why a single row cannot be read.
@@ -79,13 +110,23 @@ pub struct Table {
     pub header: Option<Vec<String>>,
     /// Whether the columns have types, as in Parquet and Arrow.
     pub is_typed: bool,
+    /// The number of the last row, if the format tells it.
+    pub length: Option<u64>,
+    pub(crate) constants: Columns,
     pub(crate) rows: Rows,
     pub(crate) wanted: Vec<String>,
 }
 
 impl Table {
     pub(crate) fn new(header: Option<Vec<String>>, rows: Rows, options: &Options) -> Self {
-        Self { header, is_typed: false, rows, wanted: options.columns.clone() }
+        Self {
+            header,
+            is_typed: false,
+            length: None,
+            constants: options.constants.clone(),
+            rows,
+            wanted: options.columns.clone(),
+        }
     }
 
     /// Whether the header has a column that can hold `name`.
@@ -100,7 +141,12 @@ impl Iterator for Table {
     fn next(&mut self) -> Option<Self::Item> {
         let mut row = self.rows.next()?;
         match &mut row {
-            Ok(Row { columns: Ok(columns), .. }) => columns::add_wanted(columns, &self.wanted),
+            Ok(Row { columns: Ok(columns), .. }) => {
+                for (name, value) in &self.constants {
+                    columns.entry(name).or_insert_with(|| value.clone());
+                }
+                columns::add_wanted(columns, &self.wanted);
+            }
             Ok(_) => {}
             Err(_) => self.rows = Box::new(std::iter::empty()),
         }

@@ -127,8 +127,8 @@ pub fn rows(file: &Path, only: Option<&[&str]>) -> impl Iterator<Item = Numbered
         Err(error) => Box::new(std::iter::once(Err(error))),
     };
     table.map(move |row| match row {
-        Ok(tables::Row { number, columns: Ok(columns) }) => Ok((number, columns)),
-        Ok(tables::Row { number, columns: Err(error) }) => Err(Failure::Usage(format!("{name}:{number}: {error}"))),
+        Ok(tables::Row { number, columns: Ok(columns), .. }) => Ok((number, columns)),
+        Ok(tables::Row { number, columns: Err(error), .. }) => Err(Failure::Usage(format!("{name}:{number}: {error}"))),
         Err(error) if tables::is_damage(&error) => Err(Failure::Usage(format!("{name}: {error}"))),
         Err(error) => Err(Failure::Unavailable(format!("{name}: {error}"))),
     })

@@ -2,7 +2,10 @@
 
 use std::collections::BTreeMap;
 
-use records::reason::{Reason, StageName};
+use records::{
+    SkippedRows,
+    reason::{Reason, StageName},
+};
 use runtime::manifest::Manifest;
 use serde::{Deserialize, Serialize};
 
@@ -27,6 +30,9 @@ pub struct RunCounts {
     pub completion_tokens: u64,
     pub executed_by_maker: BTreeMap<String, u64>,
     pub review: ReviewCounts,
+    /// Rows that are no items. Only `run` records them.
+    #[serde(skip_serializing_if = "SkippedRows::is_empty")]
+    pub skipped_rows: SkippedRows,
 }
 
 impl RunCounts {

@@ -146,7 +146,7 @@ impl Identity {
     /// Describes the settings in which another part of the run differs, but must not.
     pub fn differences_to_part(&self, other: &Self) -> Vec<String> {
         let mut other = other.stored.clone();
-        other.retain(|name, _| !["part", "version", "wording"].contains(&name.as_str()));
+        other.retain(|name, _| !["part", "version", "wording", "commits"].contains(&name.as_str()));
         differences("", &self.stored.clone().into(), &other.into())
     }
 
@@ -158,8 +158,8 @@ impl Identity {
                 now.remove(hash);
             }
         }
-        // The user's templates may move, because their hashes are compared.
-        now.retain(|name, _| !["schema", "version", "wording_file", "prompts_dir"].contains(&name.as_str()));
+        // The user's templates may move, because their hashes are compared. So may a commit, because its files are.
+        now.retain(|name, _| !["schema", "version", "wording_file", "prompts_dir", "commits"].contains(&name.as_str()));
         if self.version.as_deref() != Some(VERSION) {
             now.remove("sandbox_image_digest"); // the image contains a part of the program
         }

@@ -49,6 +49,11 @@ pub struct SampleFiles {
 }
 
 impl SampleFiles {
+    /// Whether a file or folder with this path in a dataset is neither hidden nor something else that we know.
+    pub fn may_hold_samples(path: &str) -> bool {
+        !path.split('/').any(|name| name.starts_with('.') || name.starts_with("cache-") || NO_SAMPLES.contains(&name))
+    }
+
     /// `path` is an output folder, one of its splits, a table, or a folder of tables such as `datasets` saves.
     ///
     /// # Errors
@@ -60,9 +65,6 @@ impl SampleFiles {
         let whole_path =
             path.canonicalize().or_else(|_| path.metadata().map(|_| path.to_owned())).map_err(|error| {
                 match error.kind() {
-                    _ if path.to_string_lossy().contains("://") => {
-                        Failure::Usage(message(&"download the samples first"))
-                    }
                     io::ErrorKind::NotFound => Failure::Unavailable(message(&"no such file or folder")),
                     _ => unreadable(error),
                 }
@@ -105,7 +107,7 @@ fn add_tables(folder: &Path, is_validation: bool, depth: usize, files: &mut Vec<
     for entry in folder.read_dir()? {
         let path = entry?.path();
         let name = path.file_name().unwrap_or_default().to_string_lossy().to_ascii_lowercase();
-        if name.starts_with('.') || name.starts_with("cache-") || NO_SAMPLES.contains(&name.as_str()) {
+        if !SampleFiles::may_hold_samples(&name) {
             continue;
         }
         let is_validation = is_validation || HELD_OUT_SPLITS.contains(&first_word(&path).as_str());

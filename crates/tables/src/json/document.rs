@@ -2,10 +2,11 @@
 
 use serde_json::Value;
 
-use crate::{Columns, columns::is_wanted};
+use crate::{Columns, Options, columns::is_wanted, items};
 
 /// Returns `None` if the object is a single row.
-pub(super) fn rows(mut object: Columns, wanted: &[String]) -> Option<Vec<Value>> {
+pub(super) fn rows(mut object: Columns, options: &Options) -> Option<Vec<Value>> {
+    let wanted = &options.columns;
     let has_wanted = |row: &Columns| row.keys().any(|name| is_wanted(name, wanted));
     // pandas, `orient="split"`
     if let (Some(Value::Array(names)), Some(Value::Array(rows))) = (object.get("columns"), object.get("data")) {
@@ -13,12 +14,14 @@ pub(super) fn rows(mut object: Columns, wanted: &[String]) -> Option<Vec<Value>>
         let row = |values: &Value| Some(Value::Object(names.clone().zip(values.as_array()?.clone()).collect()));
         return rows.iter().map(row).collect();
     }
-    // `{"data": [row, …]}`, which is also `orient="table"`
-    let is_rows = |value: &Value| value[0].as_object().is_some_and(has_wanted);
-    if !object.iter().any(|(name, value)| value.is_string() && is_wanted(name, wanted))
-        && let Some(rows) = object.values_mut().find(|value| is_rows(value))
+    // `{"data": [row, …]}`, which is also `orient="table"`, or a list for each split
+    let is_row =
+        |row: &Value| row.as_object().is_some_and(|row| has_wanted(row) || items::list_in(row, "", options).is_some());
+    let is_rows = |value: &Value| value.as_array().is_some_and(|rows| rows.iter().any(is_row));
+    if !object.iter().any(|(name, value)| value.is_string() && is_wanted(name, wanted)) && object.values().any(is_rows)
     {
-        return rows.as_array_mut().map(std::mem::take);
+        let lists = object.into_values().filter(is_rows).flat_map(|mut rows| rows.as_array_mut().map(std::mem::take));
+        return Some(lists.flatten().collect());
     }
     // A list for each column, as from `to_dict`
     let length = object.values().next()?.as_array().map(Vec::len);
@@ -28,6 +31,15 @@ pub(super) fn rows(mut object: Columns, wanted: &[String]) -> Option<Vec<Value>>
     }
     if !object.values().all(Value::is_object) {
         return None;
+    }
+    // A table for each split, whose columns are lists or objects
+    let is_table =
+        |table: &Columns| has_wanted(table) && table.values().all(|column| column.is_array() || column.is_object());
+    if object.values().filter_map(Value::as_object).all(is_table)
+        && let Some(tables) =
+            object.values().map(|table| rows(table.as_object()?.clone(), options)).collect::<Option<Vec<_>>>()
+    {
+        return Some(tables.concat());
     }
     // `orient="index"`
     if object.values().filter_map(Value::as_object).any(has_wanted) {

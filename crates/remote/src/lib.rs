@@ -1,0 +1,40 @@
+//! Reads files from object stores and from the Hugging Face Hub, for synchronous code.
+//!
+//! - [`find`] lists the [`Object`]s that a URL names: in a `store` (`s3://`, `gs://`, `file://`) or on the [`hub`] (`hf://`).
+//! - [`ObjectFile`] reads one at any position, and [`local_path`] downloads small inputs as a whole.
+//! - [`Mirror`] fetches many small files at once.
+//!
+//! `http` repeats the requests that are not made by the library `object_store`.
+
+mod download;
+mod file;
+mod http;
+pub mod hub;
+mod listing;
+mod mirror;
+mod object;
+mod store;
+
+use std::sync::LazyLock;
+
+pub use download::local_path;
+pub use file::ObjectFile;
+pub use listing::{Found, Named, find, is_url};
+pub use mirror::{Mirror, PendingFile};
+pub use object::Object;
+pub use store::{ObjectUrl, again_if_cut};
+use tokio::runtime::{Builder, Runtime};
+
+/// The error is a message for the user. It holds no token and no signed URL.
+type Outcome<T> = Result<T, String>;
+
+fn runtime() -> Outcome<&'static Runtime> {
+    static RUNTIME: LazyLock<std::io::Result<Runtime>> =
+        LazyLock::new(|| Builder::new_multi_thread().worker_threads(1).enable_all().build());
+    RUNTIME.as_ref().map_err(ToString::to_string)
+}
+
+/// Runs requests and waits for their result. Must not be called from asynchronous code.
+fn wait<T>(requests: impl Future<Output = Outcome<T>>) -> Outcome<T> {
+    runtime()?.block_on(requests)
+}

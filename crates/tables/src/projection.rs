@@ -1,0 +1,76 @@
+//! Chooses the columns of a Parquet or Arrow file that are decoded.
+
+use std::ops::Range;
+
+use arrow_schema::{DataType, Field, Fields, Schema};
+use parquet::file::metadata::ParquetMetaData;
+
+use crate::{
+    Options,
+    columns::{is_same, is_wanted},
+    items::is_item_field,
+};
+
+/// The position of the column whose objects become rows, and their fields.
+pub(crate) fn item_list<'a>(schema: &'a Schema, options: &Options) -> Option<(usize, &'a Fields)> {
+    let list = schema.fields().iter().enumerate().find_map(|(at, column)| {
+        let (DataType::List(item) | DataType::LargeList(item)) = column.data_type() else { return None };
+        let DataType::Struct(fields) = item.data_type() else { return None };
+        fields.iter().any(|field| is_item_field(column.name(), field.name(), options)).then_some((at, fields))
+    })?;
+    let mut others = schema.fields().iter().enumerate().filter(|(at, _)| *at != list.0);
+    (!others.any(|(_, column)| is_wanted(column.name(), &options.item_columns))).then_some(list)
+}
+
+/// The positions of the needed columns.
+pub(crate) fn roots(schema: &Schema, options: &Options) -> Vec<usize> {
+    let list = item_list(schema, options).map(|(at, _)| at);
+    let is_needed =
+        |at: &usize| options.reads_all || list == Some(*at) || is_wanted(schema.field(*at).name(), &options.columns);
+    (0..schema.fields().len()).filter(is_needed).collect()
+}
+
+/// The positions of the needed leaves. Parquet stores each field of an object as a column of its own.
+pub(crate) fn leaves(schema: &Schema, options: &Options) -> Vec<usize> {
+    let (roots, list, mut needed) = (roots(schema, options), item_list(schema, options), Vec::new());
+    for (at, column) in schema.fields().iter().enumerate() {
+        let is_list = list.is_some_and(|(list, _)| list == at);
+        let is_whole = options.reads_all || options.columns.iter().any(|name| is_same(column.name(), name));
+        let fields = match (column.data_type(), list) {
+            (_, Some((_, fields))) if is_list => fields,
+            (DataType::Struct(fields), _) if !is_whole => fields,
+            _ => {
+                needed.extend(std::iter::repeat_n(roots.contains(&at), count_leaves(column)));
+                continue;
+            }
+        };
+        let inner = options.columns.iter().filter_map(|name| name.split_once('.'));
+        let inner: Vec<String> =
+            inner.filter(|(outer, _)| is_same(column.name(), outer)).map(|it| it.1.into()).collect();
+        for field in fields {
+            let is_needed = is_wanted(field.name(), &inner) || is_list && is_wanted(field.name(), &options.columns);
+            needed.extend(std::iter::repeat_n(is_needed, count_leaves(field)));
+        }
+    }
+    (0..needed.len()).filter(|at| needed[*at]).collect()
+}
+
+fn count_leaves(field: &Field) -> usize {
+    use DataType::{FixedSizeList, LargeList, LargeListView, List, ListView, Map, Struct};
+    match field.data_type() {
+        Struct(fields) => fields.iter().map(|field| count_leaves(field)).sum(),
+        List(item) | LargeList(item) | ListView(item) | LargeListView(item) | FixedSizeList(item, _) | Map(item, _) => {
+            count_leaves(item)
+        }
+        _ => 1,
+    }
+}
+
+/// Where these leaves are in the file.
+pub(crate) fn byte_ranges(metadata: &ParquetMetaData, leaves: &[usize]) -> Vec<Range<u64>> {
+    let chunks =
+        metadata.row_groups().iter().flat_map(|group| leaves.iter().map(|leaf| group.column(*leaf).byte_range()));
+    let mut ranges: Vec<_> = chunks.map(|(start, length)| start..start.saturating_add(length)).collect();
+    ranges.sort_by_key(|range| range.start);
+    ranges
+}
