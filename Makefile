@@ -33,6 +33,7 @@ test-all: cargo ## also the long tests, the Python package, a browser, S3, gViso
 	./deploy/tests/files
 	./deploy/tests/python
 	./deploy/tests/viewer
+	./deploy/tests/hub
 	./deploy/tests/s3
 	./deploy/tests/gvisor
 	./deploy/tests/fleet

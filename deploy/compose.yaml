@@ -73,11 +73,14 @@ services:
       <<: *environment
       CASE2CODE_IN_FLIGHT: "${IN_FLIGHT:-100000}"
       CASE2CODE_SHARD_SIZE: "${SHARD_SIZE:-1000}"
+      HF_TOKEN: "${HF_TOKEN:-}"
+      HF_ENDPOINT: "${HF_ENDPOINT:-}"
     volumes:
       - ${INPUT_DIR:-../examples}:/input:ro
       - ${SETTINGS:-./settings.toml}:/etc/case2code/settings.toml:ro
       - &output "${OUTPUT_DIR:-../output}:/data"
-    networks: [broker]
+    tmpfs: ["/tmp:mode=1777,size=64m"]
+    networks: [broker, edge]
     mem_limit: 1g
     cpus: 1.0
     depends_on:
@@ -226,7 +229,7 @@ services:
 
 networks:
   broker: {internal: true} # has no route to the internet
-  edge: {} # for worker-llm, and for ports that are published on this machine
+  edge: {} # for submit and worker-llm, and for ports that are published on this machine
   monitoring: {internal: true} # for Grafana and Prometheus
 
 volumes:

@@ -116,8 +116,10 @@ pub(super) fn choose(
 ) -> Result<Vec<Input>, Failure> {
     found.sort_by(|one, other| one.path.cmp(&other.path));
     let is_unknown = |input: &Input| settings.files == Files::Legacy && !input.has_legacy_name();
-    // A dataset on the Hub may have a script that loads its tables.
-    let is_dataset = found.iter().any(|input| input.is_on_hub() && input.kind == InputKind::Rows);
+    // A dataset on the Hub may have a script at its top that loads its tables.
+    let is_below_top = |input: &Input| input.object.as_ref().is_some_and(|object| object.key.contains('/'));
+    let is_dataset = found.iter().any(|input| input.is_on_hub() && input.kind == InputKind::Rows)
+        && !found.iter().any(|input| input.kind.is_source() && is_below_top(input));
     let has_python = !is_dataset && found.iter().any(|input| input.kind == InputKind::Python && !is_unknown(input));
     let skip_of = |input: &Input| match input.kind {
         _ if is_unknown(input) => Some(Skip::NoCode),

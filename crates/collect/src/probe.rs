@@ -97,6 +97,8 @@ pub(super) fn check(inputs: &[Input], settings: &CollectSettings, skipped: &mut 
 
 fn probe_table(input: &Input, settings: &CollectSettings) -> Result<Result<(), Problem>, Failure> {
     let probed = match input.open_table(settings) {
+        // Its first rows would cost a download of several pages.
+        Ok(table) if input.is_on_hub() && table.is_typed && has_content(&table, settings) => Ok(()),
         Ok(table) => check_table(table, settings),
         Err(error) if tables::is_damage(&error) => Err(Problem::Unreadable(error.to_string())),
         Err(error) => Err(Problem::Failed(error)),
@@ -106,7 +108,11 @@ fn probe_table(input: &Input, settings: &CollectSettings) -> Result<Result<(), P
 
 /// Whether the header of a table has a column with the code, or with its id.
 pub(super) fn has_source(table: &tables::Table, settings: &CollectSettings) -> bool {
-    table.lists(name_of(&settings.content_column, |name| table.lists(name))) || table.lists(BLOB_ID)
+    has_content(table, settings) || table.lists(BLOB_ID)
+}
+
+fn has_content(table: &tables::Table, settings: &CollectSettings) -> bool {
+    table.lists(name_of(&settings.content_column, |name| table.lists(name)))
 }
 
 fn check_table(table: tables::Table, settings: &CollectSettings) -> Result<(), Problem> {

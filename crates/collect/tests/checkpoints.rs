@@ -15,7 +15,18 @@ fn corpus(folder: &Path) -> Result<(Vec<Input>, CollectSettings), Failure> {
             let family = (k * 7 + file * 100) % 230;
             let lines: String = (0..family % 9 + 8).map(|it| format!("    a = a * {it} + b{family}\n")).collect();
             let content = format!("def f(a, b{family}):\n{lines}    return a + {}\n", k % 3);
-            format!("{}\n", serde_json::json!({ "id": k % 250, "content": content }))
+            // The rows of a repository use its first file, and some are skipped.
+            let (path, content) = match k % 40 {
+                0 => ("base.py".to_owned(), format!("BASE = {k}\n")),
+                _ if k % 4 == 1 => (
+                    format!("{k}.py"),
+                    format!("from base import BASE\n{}", content.replace("return", "return BASE +")),
+                ),
+                _ => (format!("{k}.{}", if k % 50 == 7 { "js" } else { "py" }), content),
+            };
+            let language = if path.ends_with("js") { "JavaScript" } else { "Python" };
+            let row = serde_json::json!({ "id": k % 250, "content": content, "repo": format!("r{}", k / 40), "path": path, "language": language });
+            format!("{row}\n")
         };
         fs::write(folder.join(format!("{file}.jsonl")), (0..300).map(row).collect::<String>())?;
     }
@@ -36,11 +47,12 @@ fn every_checkpoint_leads_to_the_same_items() -> Result<(), Failure> {
     let index = Index::open(&state.path().join("index"), "one")?.with_interval(50);
     let resume = |item| Collector::resume(inputs.clone(), &settings, index.clone(), item);
     assert_eq!(resume(0)?.take(400).collect::<Result<Vec<_>, _>>()?, all[..400]);
-    for item in [390, 100, 599, 330] {
+    for item in [390, 100, 580, 330] {
         let collector = resume(item)?;
         let first = collector.next_index();
         assert!((item - 100..=item).contains(&first), "{first} for {item}");
         assert_eq!(collector.collect::<Result<Vec<_>, _>>()?, all[first as usize..]);
+        assert_eq!(index.skipped_rows().other_language, 6);
     }
     Ok(())
 }

@@ -18,6 +18,7 @@ spec:
           envFrom:
             - configMapRef: {name: case2code}
             - secretRef: {name: store, optional: true} # AWS_ACCESS_KEY_ID …, if the account has no role
+            - secretRef: {name: hub, optional: true} # HF_TOKEN, for a gated or private dataset
           env:
             - name: PART # the number of the pod; see ../parts
               valueFrom: {fieldRef: {fieldPath: "metadata.labels['apps.kubernetes.io/pod-index']"}}

@@ -18,7 +18,7 @@ configMapGenerator:
     behavior: merge
     literals:
       - CASE2CODE_RUN=first # the name of the run; for another run, change it and apply again
-      - INPUT=s3://bucket/code/ # the raw code; for files, add the component ../../input and set /input
+      - INPUT=s3://bucket/code/ # the raw code, or hf://datasets/…; for files, add the component ../../input and set /input
       - OUTPUT=s3://bucket/samples # optional; each finished shard is uploaded to OUTPUT/RUN
       - CASE2CODE_SHARD_SIZE=1000 # any other setting: this is --shard-size
   - name: llm
@@ -28,6 +28,7 @@ configMapGenerator:
 # secretGenerator: # keys, if the servers need them
   # - {name: llm, namespace: case2code, literals: [OPENAI_API_KEY=…]}
   # - {name: store, namespace: case2code, literals: [AWS_ACCESS_KEY_ID=…, AWS_SECRET_ACCESS_KEY=…]}
+  # - {name: hub, namespace: case2code, literals: [HF_TOKEN=…]}
 patches:
   - target: {kind: StatefulSet, name: submit} # its index of functions; docs/fleet.md has the size. It cannot change later
     patch: |
