@@ -1,4 +1,19 @@
 # To be sourced in the repository's root, after install.sh.
+# With CASE2CODE_BIN=DIR, cargo builds nothing. DIR must then have case2code, worker-llm, worker-exec and builtin-llm, each
+# directly or in DIR/examples.
+
+# A relative path starts in the folder from which the test was called.
+if [[ -n ${CASE2CODE_BIN:-} && $CASE2CODE_BIN != /* ]]; then CASE2CODE_BIN=${OLDPWD:-$PWD}/$CASE2CODE_BIN; fi
+
+# program NAME: prints the path of a program that is built.
+program() {
+  local folder=${CASE2CODE_BIN:-target/debug} path
+  for path in "$folder/$1" "$folder/examples/$1"; do
+    if [[ -f $path && -x $path ]]; then echo "$path"; return; fi
+  done
+  echo "tests: the program $1 is neither in $folder nor in $folder/examples" >&2
+  return 1
+}
 
 # build_fleet FOLDER: copies what a fleet needs to this folder, and builds the images case2code/*:test there.
 build_fleet() {
@@ -9,11 +24,14 @@ build_fleet() {
     if command -v docker-compose >/dev/null; then COMPOSE=docker-compose; fi
   fi
   deploy/tests/images debian:trixie-slim python:3.13-slim-trixie rabbitmq:4.2.5-management
-  cargo build --locked --workspace --bins --examples
+  if [ -z "${CASE2CODE_BIN:-}" ]; then cargo build --locked --workspace --bins --examples; fi
   mkdir "$1/dist"
-  local name
-  for name in case2code worker-llm worker-exec; do strip -o "$1/dist/$name" "target/debug/$name"; done
-  strip -o "$1/builtin-llm" target/debug/examples/builtin-llm
+  local name path
+  for name in case2code worker-llm worker-exec builtin-llm; do
+    path=$(program $name)
+    strip -o "$1/dist/$name" "$path"
+  done
+  mv "$1/dist/builtin-llm" "$1"
   cp -r deploy examples "$1"
   rm -f "$1/deploy/.env"
   if (cd "$1" && $COMPOSE -f deploy/compose.yaml config) >"$1/build" 2>&1 || ! grep -q 'run deploy/init' "$1/build"; then
