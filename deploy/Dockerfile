@@ -55,8 +55,10 @@ FROM ${PYTHON} AS worker-exec
 LABEL org.opencontainers.image.source="https://github.com/case2code/fleet" \
       org.opencontainers.image.licenses="Apache-2.0" \
       org.opencontainers.image.title="case2code worker-exec"
+# Python's image has no .pyc files, and programs cannot write any. Each of them would compile all that it imports.
+RUN python3 -m compileall -q -x /site-packages/ "$(python3 -c 'import sysconfig; print(sysconfig.get_path("stdlib"))')"
 ARG PACKAGES=""
-RUN [ -z "$PACKAGES" ] || pip install --no-cache-dir $PACKAGES
+RUN [ -z "$PACKAGES" ] || pip install --no-cache-dir --compile $PACKAGES
 COPY --from=binaries /dist/worker-exec /usr/local/bin/worker-exec
 ENV CASE2CODE_METRICS_ADDR=0.0.0.0:9090
 EXPOSE 9090
