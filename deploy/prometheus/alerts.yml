@@ -1,5 +1,7 @@
 # What wakes someone up. docs/operations.md says what to do at each; `promtool test rules tests/*.yml` tests them.
 # BrokerDown, ProcessDown and CrashLoop come first: without these processes the others have nothing to go by.
+# In a run with parts, workers have the label run="NAME". submit and the sinks have run="NAME.part-K-of-N", and the names of
+# the queues begin with that. An alert about one part names the part. Rules that compare both sides join on `whole_run`.
 groups:
   - name: case2code
     rules:
@@ -28,6 +30,23 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} was started {{ $value }} times again within 15 minutes"
           runbook_url: https://github.com/case2code/fleet/blob/main/docs/operations.md#alerts
+      - alert: SettingsDiffer
+        # A process reports its own difference, and each sink that sees it reports it too.
+        expr: |
+          max by (run, program, host, setting) (
+            label_replace(case2code_settings_differ, "run", "$1", "run", "(.+)\\.part-[0-9]+-of-[0-9]+")) > 0
+        labels: {severity: page}
+        annotations:
+          summary: "Run {{ $labels.run }}: the setting {{ $labels.setting }} of {{ $labels.program }} on {{ $labels.host }} differs from the run's"
+          runbook_url: https://github.com/case2code/fleet/blob/main/docs/operations.md#alerts
+      - alert: RepeatedError
+        # Without the broker, every process repeats an error.
+        expr: max by (run, instance) (case2code_process_problems) > 0 unless on () ALERTS{alertname="BrokerDown"}
+        for: 1m
+        labels: {severity: ticket}
+        annotations:
+          summary: "Run {{ $labels.run }}: {{ $labels.instance }} logs an error again and again; `case2code status` shows it"
+          runbook_url: https://github.com/case2code/fleet/blob/main/docs/operations.md#alerts
       - alert: SubmitStopped
         # The sink knows the number of items as soon as all are submitted.
         expr: max by (run) (case2code_sink_items) == 0 unless on (run) case2code_process_info{process="submit"}
@@ -39,9 +58,13 @@ groups:
       - alert: WorkersWithoutSink
         # The queue .run has a message from the first submit until the sink is done.
         expr: |
-          count by (run) (case2code_process_info{process=~"worker-.+"})
+          max by (run) (
+            count by (whole_run) (label_replace(case2code_process_info{process=~"worker-.+"}, "whole_run", "$1", "run", "(.+)"))
+            * on (whole_run) group_right ()
+            group by (run, whole_run) (label_replace(
+              label_replace(rabbitmq_detailed_queue_messages{queue=~".+\\.run"} > 0, "run", "$1", "queue", "(.+)\\.run"),
+              "whole_run", "$1", "run", "(.+?)(\\.part-[0-9]+-of-[0-9]+)?")))
           unless on (run) case2code_process_info{process="sink"}
-          and on (run) label_replace(rabbitmq_detailed_queue_messages{queue=~".+\\.run"} > 0, "run", "$1", "queue", "(.+)\\.run")
         for: 15m
         labels: {severity: ticket}
         annotations:
@@ -60,12 +83,15 @@ groups:
         # Two cases have other reasons: workers that reach no LLM server at their start, and outcomes that came twice and
         # are left over when the sink is done.
         expr: |
-          label_replace(
-            (sum by (queue) (rabbitmq_detailed_queue_messages_ready{queue=~".+\\.(functions|inputs|outcomes|repairs)"}) > 0)
-            unless on (queue) (sum by (queue) (rabbitmq_detailed_queue_consumers) > 0)
-            unless on (queue) label_replace(rabbitmq_detailed_queue_messages{queue=~".+\\.run"} == 0, "queue", "$1.outcomes", "queue", "(.+)\\.run"),
-            "run", "$1", "queue", "(.+)\\.[^.]+")
-          unless on (run) ALERTS{alertname="LlmAllDown"}
+          max by (run, queue) (
+            label_replace(
+              label_replace(
+                (sum by (queue) (rabbitmq_detailed_queue_messages_ready{queue=~".+\\.(functions|inputs|outcomes|repairs)"}) > 0)
+                unless on (queue) (sum by (queue) (rabbitmq_detailed_queue_consumers) > 0)
+                unless on (queue) label_replace(rabbitmq_detailed_queue_messages{queue=~".+\\.run"} == 0, "queue", "$1.outcomes", "queue", "(.+)\\.run"),
+                "run", "$1", "queue", "(.+)\\.[^.]+"),
+              "whole_run", "$1", "run", "(.+?)(\\.part-[0-9]+-of-[0-9]+)?")
+            unless on (whole_run) label_replace(ALERTS{alertname="LlmAllDown"}, "whole_run", "$1", "run", "(.+)"))
         for: 5m
         labels: {severity: page}
         annotations:

@@ -235,3 +235,110 @@ tests:
             exp_annotations:
               summary: "a waits for the broker's confirms and gets none"
               runbook_url: https://github.com/case2code/fleet/blob/main/docs/operations.md#alerts
+  - name: a worker with another setting, which two sinks see too, until it is restarted
+    interval: 1m
+    input_series:
+      - {series: 'case2code_settings_differ{run="big", instance="exec", program="worker-exec", host="node-7", setting="timeout"}', values: "1x4 stale"}
+      - {series: 'case2code_settings_differ{run="big.part-0-of-3", instance="sink-0", program="worker-exec", host="node-7", setting="timeout"}', values: "1x4 stale"}
+      - {series: 'case2code_settings_differ{run="big.part-1-of-3", instance="sink-1", program="worker-exec", host="node-7", setting="timeout"}', values: "1x4 stale"}
+    alert_rule_test:
+      - eval_time: 1m
+        alertname: SettingsDiffer
+        exp_alerts:
+          - exp_labels: {severity: page, run: big, program: worker-exec, host: node-7, setting: timeout}
+            exp_annotations:
+              summary: "Run big: the setting timeout of worker-exec on node-7 differs from the run's"
+              runbook_url: https://github.com/case2code/fleet/blob/main/docs/operations.md#alerts
+      - {eval_time: 6m, alertname: SettingsDiffer, exp_alerts: []}
+  - name: a process repeats an error, and later all do because the broker is down
+    interval: 1m
+    input_series:
+      - {series: 'up{job="rabbitmq"}', values: "1x9 0x10"}
+      - {series: 'case2code_process_problems{run="demo", instance="sink"}', values: "0 0 1x20"}
+      - {series: 'case2code_process_problems{run="demo", instance="exec"}', values: "0x9 1x10"}
+    alert_rule_test:
+      - {eval_time: 2m, alertname: RepeatedError, exp_alerts: []}
+      - eval_time: 4m
+        alertname: RepeatedError
+        exp_alerts:
+          - exp_labels: {severity: ticket, run: demo, instance: sink}
+            exp_annotations:
+              summary: "Run demo: sink logs an error again and again; `case2code status` shows it"
+              runbook_url: https://github.com/case2code/fleet/blob/main/docs/operations.md#alerts
+      - {eval_time: 13m, alertname: RepeatedError, exp_alerts: []}
+  - name: of three parts, the first works, the second has no sink, and the third is done
+    interval: 1m
+    input_series:
+      - {series: 'case2code_process_info{run="big", process="worker-llm", instance="llm"}', values: "1x30"}
+      - {series: 'case2code_process_info{run="big", process="worker-exec", instance="exec"}', values: "1x30"}
+      - {series: 'case2code_process_info{run="big.part-0-of-3", process="sink", instance="sink-0"}', values: "1x30"}
+      - {series: 'rabbitmq_detailed_queue_messages{queue="big.part-0-of-3.run"}', values: "1x30"}
+      - {series: 'rabbitmq_detailed_queue_messages{queue="big.part-1-of-3.run"}', values: "1x30"}
+      - {series: 'rabbitmq_detailed_queue_messages{queue="big.part-2-of-3.run"}', values: "0x30"}
+      - {series: 'rabbitmq_detailed_queue_messages_ready{queue="big.part-1-of-3.outcomes"}', values: "9x30"}
+      - {series: 'rabbitmq_detailed_queue_messages_ready{queue="big.part-2-of-3.outcomes"}', values: "3x30"}
+      - {series: 'rabbitmq_detailed_queue_messages_ready{queue="big.settings"}', values: "2x30"}
+    alert_rule_test:
+      - eval_time: 17m
+        alertname: WorkersWithoutSink
+        exp_alerts:
+          - exp_labels: {severity: ticket, run: big.part-1-of-3}
+            exp_annotations:
+              summary: "Run big.part-1-of-3: 2 workers are up and nobody takes what they do"
+              runbook_url: https://github.com/case2code/fleet/blob/main/docs/operations.md#alerts
+      - eval_time: 17m
+        alertname: QueueWithoutConsumers
+        exp_alerts:
+          - exp_labels: {severity: page, run: big.part-1-of-3, queue: big.part-1-of-3.outcomes}
+            exp_annotations:
+              summary: "9 messages wait in big.part-1-of-3.outcomes and nobody consumes them"
+              runbook_url: https://github.com/case2code/fleet/blob/main/docs/operations.md#alerts
+  - name: the queues of parts have no consumers because the LLM servers are down
+    interval: 1m
+    input_series:
+      - {series: 'case2code_llm_resting{run="big", endpoint="a"}', values: "1x20"}
+      - {series: 'rabbitmq_detailed_queue_messages_ready{queue="big.part-0-of-3.functions"}', values: "7x20"}
+      - {series: 'rabbitmq_detailed_queue_messages_ready{queue="big.part-1-of-3.functions"}', values: "7x20"}
+    alert_rule_test:
+      - {eval_time: 10m, alertname: QueueWithoutConsumers, exp_alerts: []}
+      - eval_time: 10m
+        alertname: LlmAllDown
+        exp_alerts:
+          - exp_labels: {severity: page, run: big}
+            exp_annotations:
+              summary: "Run big: no worker reaches any LLM server"
+              runbook_url: https://github.com/case2code/fleet/blob/main/docs/operations.md#alerts
+  - name: one part stands still, without submit and with a full disk, while another works
+    interval: 1m
+    input_series:
+      - {series: 'case2code_process_info{run="big.part-0-of-3", process="submit"}', values: "1x20"}
+      - {series: 'case2code_sink_items{run="big.part-0-of-3"}', values: "0x20"}
+      - {series: 'case2code_sink_items{run="big.part-1-of-3"}', values: "0x20"}
+      - {series: 'case2code_sink_last_progress_timestamp_seconds{run="big.part-0-of-3"}', values: "0+60x20"}
+      - {series: 'case2code_sink_last_progress_timestamp_seconds{run="big.part-1-of-3"}', values: "0x20"}
+      - {series: 'case2code_sink_disk_free_bytes{run="big.part-0-of-3"}', values: "9e9x20"}
+      - {series: 'case2code_sink_disk_free_bytes{run="big.part-1-of-3"}', values: "0x20"}
+      - {series: 'rabbitmq_detailed_queue_messages{queue="big.part-0-of-3.outcomes"}', values: "7x20"}
+      - {series: 'rabbitmq_detailed_queue_messages{queue="big.part-1-of-3.outcomes"}', values: "7x20"}
+    alert_rule_test:
+      - eval_time: 12m
+        alertname: SubmitStopped
+        exp_alerts:
+          - exp_labels: {severity: page, run: big.part-1-of-3}
+            exp_annotations:
+              summary: "Run big.part-1-of-3: not all items are submitted, and submit is not running"
+              runbook_url: https://github.com/case2code/fleet/blob/main/docs/operations.md#alerts
+      - eval_time: 12m
+        alertname: NoProgress
+        exp_alerts:
+          - exp_labels: {severity: page, run: big.part-1-of-3}
+            exp_annotations:
+              summary: "Run big.part-1-of-3: no outcome reached the disk for 10 minutes, with work in the queues"
+              runbook_url: https://github.com/case2code/fleet/blob/main/docs/operations.md#alerts
+      - eval_time: 12m
+        alertname: SinkDisk
+        exp_alerts:
+          - exp_labels: {severity: page, run: big.part-1-of-3}
+            exp_annotations:
+              summary: "Run big.part-1-of-3: the sink's disk is nearly full, or refuses writes"
+              runbook_url: https://github.com/case2code/fleet/blob/main/docs/operations.md#alerts
