@@ -1,99 +1,185 @@
 #!/usr/bin/env python3
-"""Writes dashboards/*.json from the tables below: a panel is a title, a unit, what it is for, and its queries.
+"""Writes dashboards/*.json from the tables below.
+
+A panel is a title, a unit, a kind, a description and its queries, and may end with more options for its values. A query is
+an expression and its legend. For a table, the legend is the title of the values' column, or "" to hide that column.
 
 usage: make_dashboards.py [--check]     --check fails if the files are not what this would write
 """
 import json
 import pathlib
+import re
 import sys
 
 HERE = pathlib.Path(__file__).parent / "dashboards"
-RUN = 'run=~"$run"'
-I = 'run=~"$run", instance=~"$instance"'
-QUEUES = r'queue=~"($run)\\.(functions|inputs|outcomes|repairs)"'
+DATASOURCE = {"type": "prometheus", "uid": "prometheus"}
+# In a run with parts, workers have the label run="NAME". submit and the sinks have run="NAME.part-K-of-N", and the names of
+# the queues begin with that. Selecting NAME selects all of them, and selecting a part selects only that part.
+PART = r"(\\.part-[0-9]+-of-[0-9]+)?"
+RUN = f'run=~"($run){PART}"'
+I = f'{RUN}, instance=~"$instance"'
+ALERT_NAMES = "|".join(re.findall(r"- alert: (\w+)", (HERE.parent.parent / "prometheus/alerts.yml").read_text()))
+
+
+def queues(names: str) -> str:
+    """Selects the queues of the run whose names end in one of `names`, which is a regular expression."""
+    return rf'queue=~"($run){PART}\\.({names})"'
+
+
+def last(metric: str, by: str = "run") -> str:
+    """The last value of each part in the time range, also after its process has ended.
+
+    A restarted sink may be another instance. It counts the work of earlier ones too, so instances are not added up.
+    """
+    return f"max by ({by}) (last_over_time({metric}{{{RUN}}}[$__range]))"
+
+
+def now(metric: str) -> str:
+    """The current value of each part."""
+    return f"max by (run) ({metric}{{{RUN}}})"
+
+
+def whole(parts: str, combine: str = "sum") -> str:
+    """Combines the values of the parts of each run. The result has the run's name in the label `whole_run`."""
+    return f'{combine} by (whole_run) (label_replace({parts}, "whole_run", "$1", "run", "(.+?){PART}"))'
+
+
+def cost(function: str, window: str) -> str:
+    """Applies `rate` or `increase` to the tokens of each worker, and multiplies them with that worker's prices."""
+    prompt, completion = (
+        f"sum by (run, instance) ({function}(case2code_llm_{kind}_tokens_total{{{I}}}[{window}]))"
+        f' * max by (run, instance) (last_over_time(case2code_llm_price{{{I}, kind="{kind}"}}[{window}]))'
+        for kind in ("prompt", "completion"))
+    return f"sum by (run) ({prompt} + {completion}) / 1e6"
+
+
+def colours(base: str, *steps: tuple[float, str]) -> dict[str, object]:
+    """Gives a value the colour of the last step that it reaches. Without this, Grafana shows values from 80 on in red."""
+    return {"thresholds": {"mode": "absolute", "steps": [{"value": value, "color": colour} for value, colour in ((None, base), *steps)]}}
+
+
+def finished_at(value: int) -> dict[str, object]:
+    """Shows the word "finished" instead of this value."""
+    return {"mappings": [{"type": "value", "options": {str(value): {"text": "finished", "color": "green", "index": 0}}}]}
+
+
+QUEUES = queues("functions|inputs|outcomes|repairs")
+OUTCOMES = last("case2code_sink_outcomes_total")
+# The sink knows the number of items only when submit has ended. Until then, submit has an estimate.
+ITEMS = f"({last('case2code_sink_items')} > 0 or {last('case2code_submit_expected_items')} > 0)"
+FINISHED = f"({last('case2code_sink_items')} > 0) == {OUTCOMES}"
+ITEMS_LEFT = whole(f"{ITEMS} - ({OUTCOMES} or 0 * {ITEMS})")
+# `rate` would be too low while a series is younger than its window. Sinks that have ended do not count.
+PACE = whole(f"max by (run) (deriv(case2code_sink_outcomes_total{{{RUN}}}[5m]) and case2code_sink_outcomes_total{{{RUN}}})")
+ACCEPTED = whole(last("case2code_sink_accepted_total"))
+REJECTED = last("case2code_sink_rejected_total", "run, stage, reason")
+COST = ("Cost in the time range", "short", "stat",
+        "What the tokens of the selected time range have cost, in the currency of --price. It is an estimate, because tokens before a worker's first scrape and after its last one are not seen.",
+        [(cost("increase", "$__range"), "{{run}}")], {"noValue": "needs --price", "decimals": 2})
 
 PIPELINE = [
-    ("Time left", "s", "stat", "Items without an outcome over the rate of outcomes. Empty until submit is done: only then the number of items is known.",
-     [(f"(max by (run) (case2code_sink_items{{{RUN}}} > 0) - max by (run) (case2code_sink_outcomes_total{{{RUN}}})) / sum by (run) (rate(case2code_sink_outcomes_total{{{RUN}}}[$__rate_interval]))", "{{run}}")]),
-    ("Items with an outcome", "percentunit", "stat", "How far the run is. Empty until submit is done.",
-     [(f"max by (run) (case2code_sink_outcomes_total{{{RUN}}}) / max by (run) (case2code_sink_items{{{RUN}}} > 0)", "{{run}}")]),
-    ("Samples written", "short", "stat", "Rows in shards that are done. They may be used already.",
-     [(f"sum by (run) (case2code_sink_samples_total{{{RUN}}})", "{{run}}")]),
-    ("Since the last outcome", "s", "stat", "More than some minutes, with queues that are not empty: something is stuck. The alert is NoProgress.",
-     [(f"time() - max by (run) (case2code_sink_last_progress_timestamp_seconds{{{RUN}}})", "{{run}}")]),
-    ("Records handed on, by stage", "ops", "timeseries", "The stages move at the pace of the slowest. One line below the others with a queue before it is the bottleneck.",
+    ("Time left", "s", "stat", "How long the remaining items take at the pace of the last five minutes. Until submit has ended, their number is an estimate.",
+     [(f"({ITEMS_LEFT} > 0) / ({PACE} > 0) or {ITEMS_LEFT} == 0", "{{whole_run}}")], {"noValue": "unknown", **finished_at(0)}),
+    ("Items done", "percentunit", "stat", "The share of the items whose outcome is on disk. Until submit has ended, the number of items is an estimate.",
+     [(f"clamp_max({whole(OUTCOMES)} / {whole(ITEMS)}, 1)", "{{whole_run}}")], {"noValue": "unknown", "max": 1}),
+    ("Samples written", "locale", "stat", "The samples in finished shards. You can use them while the run goes on.",
+     [(whole(last("case2code_sink_samples_total")), "{{whole_run}}")]),
+    ("Yield", "percentunit", "stat", "The share of the items in finished shards that became samples.",
+     [(f"{ACCEPTED} / ({ACCEPTED} + {whole(REJECTED)} > 0)", "{{whole_run}}")], {"noValue": "no shard yet", "max": 1}),
+    COST,
+    ("Since the last outcome", "s", "stat", "How long ago the sink wrote an outcome; with parts, the sink that has waited longest. After some minutes, ask `case2code status` why.",
+     [(whole(f"0 * ({FINISHED}) - 1 or clamp_min(time() - {last('case2code_sink_last_progress_timestamp_seconds')}, 0)", "max"), "{{whole_run}}")],
+     {**colours("green", (120, "orange"), (600, "red")), **finished_at(-1)}),
+    ("Alerts", "short", "table", "The alerts of all runs that fire, or will fire if nothing changes (`pending`). docs/operations.md says what to do.",
+     [(f'max by (alertname, alertstate, run, instance, queue, program, host, setting) (ALERTS{{alertname=~"{ALERT_NAMES}"}})', "")], {"noValue": "none"}),
+    ("Processes", "short", "table", "How many processes of each program and version are running. If two versions stay for long, finish the upgrade.",
+     [(f"count by (process, version) (case2code_process_info{{{RUN}}})", "processes")], {"noValue": "none"}),
+    ("Records a second, by stage", "ops", "timeseries", "The slowest stage sets the pace. With reviews, each function passes the workers several times.",
      [(f"sum by (stage) (rate(case2code_stage_done_total{{{I}}}[$__rate_interval]))", "{{stage}}"),
       (f"sum(rate(case2code_sink_outcomes_total{{{I}}}[$__rate_interval]))", "sink"),
       (f"sum(rate(case2code_submit_items_total{{{I}}}[$__rate_interval]))", "submit")]),
-    ("Where is the bottleneck? What is in use", "percentunit", "timeseries", "What does the work, in use over what there is. LLM servers near 100 %: more GPUs make it faster. Sandboxes near 100 %: more worker-exec do. LLM servers down above 0: these are the bottleneck, whatever the others say.",
+    ("Load of LLM servers and sandboxes", "percentunit", "timeseries", "The line near 100 % is the bottleneck. Add GPUs for the LLM servers, or worker-exec for the sandboxes. If LLM servers are down, start them first.",
      [(f"sum(case2code_llm_in_flight{{{I}}}) / sum(case2code_llm_limit{{{I}}})", "LLM servers"),
       (f"sum(avg_over_time(case2code_exec_slots_busy{{{I}}}[1m])) / sum(case2code_exec_slots{{{I}}})", "sandboxes"),
       (f"avg(case2code_llm_resting{{{I}}})", "LLM servers down")]),
-    ("Messages in queues", "short", "timeseries", "Ready and unacknowledged. The longest queue stands before the bottleneck.",
+    ("Messages in queues", "short", "timeseries", "The messages that wait or are being processed. The stage that reads the longest queue is the bottleneck.",
      [(f"sum by (queue) (rabbitmq_detailed_queue_messages{{{QUEUES}}})", "{{queue}}")]),
-    ("Work on a record", "s", "timeseries", "Median and 90 %, without queues. If it grows at the same load, the service behind the stage is slow.",
+    ("Time for one record", "s", "timeseries", "The median and the 90th percentile, without the time in queues. If it grows at the same load, the service behind the stage is slow.",
      [(f"histogram_quantile(0.5, sum by (stage, le) (rate(case2code_stage_duration_seconds_bucket{{{I}}}[$__rate_interval])))", "{{stage}} 50 %"),
       (f"histogram_quantile(0.9, sum by (stage, le) (rate(case2code_stage_duration_seconds_bucket{{{I}}}[$__rate_interval])))", "{{stage}} 90 %")]),
-    ("Rejected, by reason", "short", "timeseries", "As workers turn them down, in the last quarter of an hour. A reason that takes over: read its rows in rejected/.",
+    ("Rejected, by reason", "short", "timeseries", "What submit and the workers have rejected in the 15 minutes before each point. If one reason dominates, read its rows in rejected/.",
      [(f"sum by (stage, outcome) (increase(case2code_stage_done_total{{{I}, outcome!~\"pass|repair|review\"}}[15m])) > 0", "{{stage}}: {{outcome}}"),
       (f"sum by (outcome) (increase(case2code_submit_items_total{{{I}, outcome!=\"function\"}}[15m])) > 0", "collect: {{outcome}}")]),
-    ("Rejected in written shards", "short", "bar", "Of the whole run so far, the assembler's reasons among them.",
-     [(f"sum by (stage, reason) (case2code_sink_rejected_total{{{RUN}}}) > 0", "{{stage}}: {{reason}}")]),
-    ("Yield", "percentunit", "timeseries", "Functions that became samples, of all items in written shards.",
-     [(f"sum by (run) (case2code_sink_accepted_total{{{RUN}}}) / (sum by (run) (case2code_sink_accepted_total{{{RUN}}}) + sum by (run) (case2code_sink_rejected_total{{{RUN}}}))", "{{run}}")]),
-    ("Duplicates and dead letters", "short", "timeseries", "Duplicates: connections were lost, harmless. Set aside: read `case2code dead`.",
-     [(f"sum by (run) (case2code_sink_duplicates_total{{{RUN}}})", "duplicates"),
-      (f"sum by (run) (case2code_sink_set_aside_total{{{RUN}}})", "set aside")]),
-    ("Shards", "short", "timeseries", "Written and open. Many open ones for long: some item is missing in each, see `case2code status`.",
-     [(f"max by (run) (case2code_sink_shards_total{{{RUN}}})", "written"), (f"max by (run) (case2code_sink_open_shards{{{RUN}}})", "open")]),
-    ("Attempts that a service failed", "ops", "timeseries", "Unavailable: look at the service. Failed: it works, but not on these records.",
+    ("Rejected in written shards", "short", "bargauge", "Why items became no samples, since the start of the run. This includes the reasons of the sink.",
+     [(f"sum by (stage, reason) ({REJECTED}) > 0", "{{stage}}: {{reason}}")], {"noValue": "none"}),
+    ("Yield over time", "percentunit", "timeseries", "The share of the items in finished shards that became samples, for each sink that is running.",
+     [(f"{now('case2code_sink_accepted_total')} / ({now('case2code_sink_accepted_total')} + sum by (run) (max by (run, stage, reason) (case2code_sink_rejected_total{{{RUN}}})))", "{{run}}")]),
+    ("Duplicates and dead letters", "short", "timeseries", "Duplicates come after a lost connection and do no harm. `case2code dead` explains the dead letters.",
+     [(whole(now("case2code_sink_duplicates_total")), "{{whole_run}}: duplicates"),
+      (whole(now("case2code_sink_set_aside_total")), "{{whole_run}}: dead letters")]),
+    ("Shards", "short", "timeseries", "The shards of the sinks that are running. An open shard waits for outcomes. If there are more and more, see `case2code status`.",
+     [(whole(now("case2code_sink_shards_total")), "{{whole_run}}: written"), (whole(now("case2code_sink_open_shards")), "{{whole_run}}: open")]),
+    ("Failed attempts", "ops", "timeseries", "With `unavailable`, the LLM server or the sandbox is down. With `failed`, it works but fails for some records.",
      [(f"sum by (stage, reason) (rate(case2code_stage_failed_total{{{I}}}[$__rate_interval]))", "{{stage}}: {{reason}}")]),
-    ("Sink: room on disk", "bytes", "timeseries", "The alert SinkDisk comes at 5 GB.",
+    ("Free disk space of the sink", "bytes", "timeseries", "The alert SinkDisk fires below 5 GB.",
      [(f"min by (run) (case2code_sink_disk_free_bytes{{{RUN}}})", "{{run}}")]),
-    ("Disk errors", "ops", "timeseries", "Batches that the disk refused. Nothing is lost; free the disk.",
+    ("Disk errors", "ops", "timeseries", "Failed attempts of the sink to write. It tries again and loses nothing. `case2code status` names the cause.",
      [(f"sum by (run) (rate(case2code_sink_disk_errors_total{{{RUN}}}[$__rate_interval]))", "{{run}}")]),
-    ("Window full", "bool", "timeseries", "1: submit waits for the workers. Gone once everything is submitted.",
-     [(f"max by (run) (case2code_submit_window_full{{{RUN}}})", "{{run}}")]),
-    ("Processes", "short", "table", "How many of each program and version are up. Two versions for long: finish the upgrade.",
-     [(f"count by (process, version) (case2code_process_info{{{RUN}}})", "{{process}} {{version}}")]),
+    ("submit waits for the workers", "bool", "timeseries", "submit waits while the queues hold --in-flight messages. The line ends when submit does.",
+     [(now("case2code_submit_window_full"), "{{run}}")]),
 ]
+NO_REVIEWS = {"noValue": "no reviews"}
 LLM = [
+    COST,
+    ("Prompt tokens in the time range", "short", "stat", "The prompt tokens that the servers have counted, including those from their prefix cache.",
+     [(f"sum by (run) (increase(case2code_llm_prompt_tokens_total{{{I}}}[$__range]))", "{{run}}")]),
+    ("Completion tokens in the time range", "short", "stat", "The tokens that the servers have written.",
+     [(f"sum by (run) (increase(case2code_llm_completion_tokens_total{{{I}}}[$__range]))", "{{run}}")]),
+    ("Requests for each record", "short", "stat", "A record is a function or one step of its review, and ideally needs one request. If it needs more, see the panel \"Asked again, by reason\".",
+     [(f"sum(increase(case2code_llm_calls_total{{{I}}}[$__range])) / (sum(increase(case2code_stage_done_total{{{I}, stage=\"write-inputs\"}}[$__range])) > 0)", "requests")], {"decimals": 2}),
+    ("Cost an hour", "short", "timeseries", "What an hour costs at the current pace, in the currency of --price.",
+     [(f"3600 * {cost('rate', '$__rate_interval')}", "{{run}}")], {"noValue": "needs --price"}),
     ("Requests at the servers, of the limit", "percentunit", "timeseries", "Near 100 %: the servers are kept as full as they can be, more GPUs make it faster. Far below with a long queue: this client is held up.",
      [(f"sum by (endpoint) (case2code_llm_in_flight{{{I}}}) / sum by (endpoint) (case2code_llm_limit{{{I}}})", "{{endpoint}}")]),
     ("Requests at the servers", "short", "timeseries", "In flight and the adaptive limit. A limit that falls: the server is full.",
      [(f"sum by (endpoint) (case2code_llm_in_flight{{{I}}})", "{{endpoint}}"), (f"sum by (endpoint) (case2code_llm_limit{{{I}}})", "{{endpoint}} limit")]),
-    ("Tokens a second", "short", "timeseries", "What the servers give. Level under load: they are full.",
+    ("Tokens a second", "short", "timeseries", "The tokens that the servers read and write. If these stop growing with the load, the servers are full.",
      [(f"sum(rate(case2code_llm_prompt_tokens_total{{{I}}}[$__rate_interval]))", "prompt"),
       (f"sum(rate(case2code_llm_completion_tokens_total{{{I}}}[$__rate_interval]))", "completion"),
       (f"sum(rate(case2code_llm_cached_tokens_total{{{I}}}[$__rate_interval]))", "of the prompt, cached by the server")]),
     ("Time to an answer", "s", "timeseries", "Median and 90 %. Grows with load: compare with the tokens a second.",
      [(f"histogram_quantile(0.5, sum by (endpoint, le) (rate(case2code_llm_answer_seconds_bucket{{{I}}}[$__rate_interval])))", "{{endpoint}} 50 %"),
       (f"histogram_quantile(0.9, sum by (endpoint, le) (rate(case2code_llm_answer_seconds_bucket{{{I}}}[$__rate_interval])))", "{{endpoint}} 90 %")]),
-    ("Functions that wait", "short", "timeseries", "The queue before the LLM workers.",
-     [('sum by (queue) (rabbitmq_detailed_queue_messages{queue=~"($run)\\\\.(functions|functions\\\\.retry|repairs)"})', "{{queue}}")]),
-    ("Waiting for room, requests", "short", "timeseries", "Requests that wait on average. More workers only make this longer once the servers are full.",
+    ("Functions that wait", "short", "timeseries", "The messages that wait for worker-llm or are being processed there.",
+     [(f"sum by (queue) (rabbitmq_detailed_queue_messages{{{queues('functions|functions[.]retry|repairs')}}})", "{{queue}}")]),
+    ("Requests that wait for a server", "short", "timeseries", "Requests that wait on average. More workers only make this longer once the servers are full.",
      [(f"sum by (model) (rate(case2code_llm_waiting_seconds_total{{{I}}}[$__rate_interval]))", "{{model}}")]),
     ("Calls and retries", "ops", "timeseries", "Retries that go on: look at that server's log.",
      [(f"sum by (endpoint) (rate(case2code_llm_calls_total{{{I}}}[$__rate_interval]))", "{{endpoint}}"),
       (f"sum by (endpoint) (rate(case2code_llm_retries_total{{{I}}}[$__rate_interval]))", "{{endpoint}} again")]),
-    ("Servers that rest", "short", "timeseries", "Workers that leave this server alone after failures.",
+    ("Servers that are down", "short", "timeseries", "How many workers send no requests to this server because it has failed.",
      [(f"sum by (endpoint) (case2code_llm_resting{{{I}}})", "{{endpoint}}")]),
-    ("Calls a function", "short", "stat", "For each function and each step of its review, 1 is ideal. More: answers are cut short or unusable, see the next panel.",
-     [(f"sum(rate(case2code_llm_calls_total{{{I}}}[15m])) / sum(rate(case2code_stage_done_total{{{I}, stage=\"write-inputs\"}}[15m]))", "calls")]),
     ("Asked again, by reason", "ops", "timeseries", "Many `salvaged`: raise --max-tokens.",
      [(f"sum by (reason) (rate(case2code_writer_asked_again_total{{{I}}}[$__rate_interval]))", "{{reason}}")]),
-    ("Inputs, by how they were won", "ops", "timeseries", "Mostly `plain` or `structured` is good.",
+    ("Functions that got inputs, by method", "ops", "timeseries", "If most are `salvaged` or `repaired`, try --structured json.",
      [(f"sum by (method) (rate(case2code_writer_written_total{{{I}}}[$__rate_interval]))", "{{method}}")]),
     ("Repairs", "ops", "timeseries", "Few that give inputs: --repair 0 saves their tokens.",
      [(f"sum by (cause, outcome) (rate(case2code_writer_repairs_total{{{I}}}[$__rate_interval]))", "{{cause}}: {{outcome}}")]),
-    ("Workers that review", "percentunit", "timeseries", "Below 100 %: --review is off, or the model has failed its test. See the worker's log.",
+    ("Workers that review", "percentunit", "timeseries", "A worker does not review if --review is off or its model has failed the test. Its log says which.",
      [(f"avg by (model) (case2code_review_enabled{{{I}}})", "{{model}}")]),
-    ("Reviews, by outcome", "ops", "timeseries", "Many `unusable` or `refused`: the model is too weak, or --max-tokens is too low.",
-     [(f"sum by (step, outcome) (rate(case2code_review_answers_total{{{I}}}[$__rate_interval]))", "{{step}}: {{outcome}}"),
-      (f"sum by (check, outcome) (rate(case2code_review_checks_total{{{I}}}[$__rate_interval]))", "{{check}}: {{outcome}}")]),
+    ("Review: tokens a second, by step", "short", "timeseries", "Prompt and completion tokens of the steps of a review. Answers from the cache count too.",
+     [(f"sum by (step) (rate(case2code_review_tokens_total{{{I}}}[$__rate_interval]))", "{{step}}")], NO_REVIEWS),
+    ("Review: verdicts of the model", "ops", "timeseries", "The model keeps a function (`usable`) or names its fault. If many answers are `unusable`, raise --max-tokens.",
+     [(f'sum by (outcome) (rate(case2code_review_answers_total{{{I}, step="review"}}[$__rate_interval]))', "{{outcome}}")], NO_REVIEWS),
+    ("Review: rewrites", "ops", "timeseries", "The sandbox compares each rewrite with its original. If most are `refused`, the model is too weak.",
+     [(f'sum by (outcome) (rate(case2code_review_checks_total{{{I}, check="rewrite"}}[$__rate_interval]))', "{{outcome}}")], NO_REVIEWS),
+    ("Review: blind attempts", "ops", "timeseries", "The model tries to solve each sample from its prompt alone. If the attempt has `differed`, the prompt gains an example. `failed` marks hard samples.",
+     [(f'sum by (outcome) (rate(case2code_review_checks_total{{{I}, check="attempt"}}[$__rate_interval]))', "{{outcome}}")], NO_REVIEWS),
+    ("Review: answers in later steps", "ops", "timeseries", "The model's answers for blind attempts (`attempt`) and about fresh inputs (`calls`). If many are `unusable`, raise --max-tokens.",
+     [(f'sum by (step, outcome) (rate(case2code_review_answers_total{{{I}, step!="review"}}[$__rate_interval]))', "{{step}}: {{outcome}}")], NO_REVIEWS),
 ]
 EXECUTION = [
-    ("Programs a second, by end", "ops", "timeseries", "`done` and `ended` are normal. Many `wall`: the machine is overloaded, lower --slots.",
+    ("Programs a second, by how they ended", "ops", "timeseries", "`done` and `ended` are normal. Many `wall`: the machine is overloaded, lower --slots.",
      [(f"sum by (outcome) (rate(case2code_exec_programs_total{{{I}}}[$__rate_interval]))", "{{outcome}}")]),
     ("Slots in use", "percentunit", "timeseries", "Near 100 % with a queue: add worker-exec.",
      [(f"sum by (instance) (case2code_exec_slots_busy{{{I}}}) / sum by (instance) (case2code_exec_slots{{{I}}})", "{{instance}}")]),
@@ -120,8 +206,8 @@ BROKER = [
      [(f"sum by (queue) (rabbitmq_detailed_queue_messages_unacked{{{QUEUES}}})", "{{queue}}")]),
     ("Consumers", "short", "timeseries", "0 with messages that wait: the alert QueueWithoutConsumers.",
      [(f"sum by (queue) (rabbitmq_detailed_queue_consumers{{{QUEUES}}})", "{{queue}}")]),
-    ("Dead letters and retries", "short", "timeseries", "`.dead`: read `case2code dead`. The others wait 5 s and come back.",
-     [('sum by (queue) (rabbitmq_detailed_queue_messages{queue=~"($run)\\\\.(dead|.+\\\\.retry)"})', "{{queue}}")]),
+    ("Dead letters and retries", "short", "timeseries", "`case2code dead` explains the messages in `.dead`. Those in `.retry` return to their queue after 5 seconds.",
+     [(f"sum by (queue) (rabbitmq_detailed_queue_messages{{{queues('dead|[a-z]+[.]retry')}}})", "{{queue}}")]),
     ("Publishes", "ops", "timeseries", "By queue and outcome. Failures that go on: the broker refuses or is out of reach.",
      [(f"sum by (queue, outcome) (rate(case2code_broker_publishes_total{{{I}}}[$__rate_interval]))", "{{queue}} {{outcome}}")]),
     ("Confirm, 99 %", "s", "timeseries", "Above a second: the broker's disk is too slow, or an alarm blocks it.",
@@ -132,41 +218,57 @@ BROKER = [
      [("rabbitmq_process_resident_memory_bytes", "used"), ("rabbitmq_resident_memory_limit_bytes", "limit")]),
     ("Broker disk", "bytes", "timeseries", "At the limit it blocks publishers.",
      [("rabbitmq_disk_space_available_bytes", "free"), ("rabbitmq_disk_space_available_limit_bytes", "limit")]),
-    ("Connections", "short", "timeseries", "Two a process.", [("rabbitmq_connections", "connections")]),
+    ("Connections", "short", "timeseries", "Each process has two connections to the broker.", [("rabbitmq_connections", "connections")]),
 ]
 
 
-def variable(name, query, all_value=".*"):
-    return {"name": name, "label": name, "type": "query", "datasource": {"type": "prometheus", "uid": "prometheus"},
+def variable(name: str, query: str) -> dict[str, object]:
+    return {"name": name, "label": name, "type": "query", "datasource": DATASOURCE,
             "query": {"query": query, "refId": name}, "definition": query, "refresh": 2, "multi": True, "includeAll": True,
-            "allValue": all_value, "current": {"text": "All", "value": "$__all"}, "sort": 1}
+            "allValue": ".*", "current": {"text": "All", "value": "$__all"}, "sort": 1}
 
 
-def panel(number, title, unit, kind, description, queries):
-    wide = {"stat": 6, "table": 24}.get(kind, 12)
-    kinds = {"bar": "bargauge"}
-    return {"id": number, "title": title, "type": kinds.get(kind, kind), "description": description, "w": wide,
-            "datasource": {"type": "prometheus", "uid": "prometheus"},
-            "fieldConfig": {"defaults": {"unit": unit, "min": 0}, "overrides": []},
-            "options": {"legend": {"displayMode": "table", "placement": "right", "calcs": ["lastNotNull", "max"]}} if kind == "timeseries" else {},
-            "targets": [{"refId": chr(65 + k), "expr": expr, "legendFormat": legend, "instant": kind in ("stat", "table", "bar"),
-                         "datasource": {"type": "prometheus", "uid": "prometheus"}} for k, (expr, legend) in enumerate(queries)]}
+LAST_VALUE = {"calcs": ["lastNotNull"], "values": False}
+OPTIONS = {
+    "stat": {"reduceOptions": LAST_VALUE, "colorMode": "value", "graphMode": "none"},
+    "bargauge": {"reduceOptions": LAST_VALUE, "orientation": "horizontal", "displayMode": "basic"},
+    "table": {"showHeader": True},
+    "timeseries": {"legend": {"showLegend": True, "displayMode": "table", "placement": "right", "calcs": ["lastNotNull", "max"]}},
+}
+SIZES = {"stat": (4, 4), "table": (12, 6)}
+
+
+def panel(title: str, unit: str, kind: str, description: str, queries: list[tuple[str, str]],
+          more: dict[str, object] | None = None) -> dict[str, object]:
+    is_range = kind == "timeseries"
+    defaults = {"unit": unit, "min": 0, "color": {"mode": "palette-classic" if is_range else "thresholds"}, **colours("blue")}
+    made = {"title": title, "type": kind, "description": description, "datasource": DATASOURCE,
+            "fieldConfig": {"defaults": {**defaults, **(more or {})}, "overrides": []}, "options": OPTIONS[kind],
+            "targets": [{"refId": chr(65 + k), "expr": expr, "legendFormat": legend, "instant": not is_range, "range": is_range,
+                         "format": "table" if kind == "table" else "time_series", "datasource": DATASOURCE}
+                        for k, (expr, legend) in enumerate(queries)]}
+    if kind == "table":
+        [(_, column)] = queries
+        columns = {"excludeByName": {"Time": True, "Value": not column}, "renameByName": {"Value": column}}
+        made["transformations"] = [{"id": "organize", "options": columns}]
+    return made
 
 
 def dashboard(uid, title, rows):
     panels, x, y, line = [], 0, 0, 0
     for number, row in enumerate(rows, 1):
-        made = panel(number, *row)
-        width, height = made.pop("w"), 4 if row[2] == "stat" else 8
-        if x + width > 24:
-            x, y, line = 0, y + line, 0
-        made["gridPos"] = {"x": x, "y": y, "w": width, "h": height}
-        x, line = x + width, max(line, height)
-        panels.append(made)
+        width, height = SIZES.get(row[2], (12, 8))
+        if x + width > 24 or height != line:
+            x, y = 0, y + line
+        panels.append({"id": number, **panel(*row), "gridPos": {"x": x, "y": y, "w": width, "h": height}})
+        x, line = x + width, height
+    links = [{"type": "dashboards", "title": "Case2Code", "tags": ["case2code"], "asDropdown": False, "includeVars": True, "keepTime": True},
+             {"type": "link", "title": "Manual", "icon": "doc", "targetBlank": True,
+              "url": "https://github.com/case2code/fleet/blob/main/docs/operations.md"}]
     return {"uid": uid, "title": title, "tags": ["case2code"], "schemaVersion": 39, "editable": True, "refresh": "10s",
-            "time": {"from": "now-1h", "to": "now"}, "timezone": "", "panels": panels,
+            "time": {"from": "now-1h", "to": "now"}, "timezone": "", "links": links, "panels": panels,
             "templating": {"list": [variable("run", "label_values(case2code_process_info, run)"),
-                                    variable("instance", 'label_values(case2code_process_info{run=~"$run"}, instance)')]}}
+                                    variable("instance", f"label_values(case2code_process_info{{{RUN}}}, instance)")]}}
 
 
 ALL = {"pipeline": ("Pipeline", PIPELINE), "llm": ("LLM", LLM), "execution": ("Execution", EXECUTION), "broker": ("Broker", BROKER)}

@@ -1,13 +1,14 @@
 #!/usr/bin/env python3
-"""Runs every query of every dashboard and alert against a Prometheus that scrapes a running fleet.
+"""Sends every query of every dashboard to the Prometheus of a fleet, as Grafana does, and checks its alert rules.
 
-usage: dashboards.py http://127.0.0.1:9099 [--minutes 5] [--picture FILE.png --only pipeline]
+usage: dashboards.py http://127.0.0.1:9099 [--run NAME] [--finished run.json] [--picture FILE.png --only pipeline]
 
 Fails if a query is refused, if one returns nothing that is not in EMPTY below, or if a metric is named that no scrape
-has. --picture draws what the panels would show (needs matplotlib).
+has. With --finished, the headline panels must agree with run.json. --picture draws the graphs (needs matplotlib).
 """
 import argparse
 import json
+import math
 import pathlib
 import re
 import sys
@@ -15,13 +16,13 @@ import time
 import urllib.parse
 import urllib.request
 
-DEPLOY = pathlib.Path(__file__).parent.parent
+from panels import RANGE_S, STEP_S, boards, filled
+
 # Panels that can be empty in a run without problems.
-EMPTY = {"Pipeline/Time left", "Pipeline/Items with an outcome", "Pipeline/Rejected, by reason",
+EMPTY = {"Pipeline/Alerts", "Pipeline/Rejected, by reason",
          "Execution/Opening a sandbox, 90 %", "Execution/Time of a request to `case2code serve`"}
 # Metrics that appear only after their event has happened.
-UNSEEN = {"case2code_writer_asked_again_total", "case2code_writer_repairs_total",
-          "case2code_review_answers_total"}
+UNSEEN = {"case2code_writer_asked_again_total", "case2code_writer_repairs_total"}
 NAME = re.compile(r"\b((?:case2code|rabbitmq|process)_[a-z0-9_]+)\b")
 
 
@@ -34,39 +35,59 @@ def ask(server, path, **parameters):
         raise SystemExit(f"{parameters.get('query', path)}: {error.read().decode()}")
 
 
-def filled(expr):
-    for name, value in (("$__rate_interval", "30s"), ("$run", ".*"), ("$instance", ".*")):
-        expr = expr.replace(name, value)
-    return expr
-
-
 def panels():
-    for path in sorted(DEPLOY.glob("grafana/dashboards/*.json")):
-        board = json.loads(path.read_text())
+    for board in boards():
         for panel in board["panels"]:
-            assert panel.get("description"), f"{path}: {panel['title']} has no description"
-            assert panel["fieldConfig"]["defaults"].get("unit"), f"{path}: {panel['title']} has no unit"
             yield board["title"].split(": ")[-1], panel
 
 
-def series(server, expr, minutes, end):
-    data = ask(server, "query_range", query=filled(expr), start=end - 60 * minutes, end=end, step=5)
-    return [row for row in data["result"] if any(value != "NaN" for _, value in row["values"])]
+def series(server, target, run, end):
+    """The series that a panel gets for this query, each with its `values`. Series without a number are left out."""
+    query = filled(target["expr"], run)
+    if target["instant"]:
+        rows = [{**row, "values": [row["value"]]} for row in ask(server, "query", query=query, time=end)["result"]]
+    else:
+        end -= end % STEP_S
+        rows = ask(server, "query_range", query=query, start=end - RANGE_S, end=end, step=STEP_S)["result"]
+    return [row for row in rows if any(math.isfinite(float(value)) for _, value in row["values"])]
+
+
+def wrong_headlines(server, run, end, finished):
+    """Compares the numbers at the top of the home dashboard with run.json, or with what a run that goes on must show."""
+    shown = {panel["title"]: [float(row["values"][0][1]) for row in series(server, panel["targets"][0], run, end)]
+             for board, panel in panels() if board == "Pipeline" and panel["type"] == "stat"}
+    print(shown)
+    expected = {"Time left": lambda value: value > 0, "Items done": lambda value: 0 < value < 1,
+                "Since the last outcome": lambda value: value >= 0, "Cost in the time range": lambda value: value > 0}
+    if finished:
+        counts = json.loads(finished.read_text())["counts"]
+        # deploy/tests/fleet restarts no worker, so the counters have all tokens.
+        spent = " + ".join(f'sum(case2code_llm_{kind}_tokens_total) * max(case2code_llm_price{{kind="{kind}"}}) / 1e6'
+                           for kind in ("prompt", "completion"))
+        cost = float(ask(server, "query", query=spent, time=end)["result"][0]["value"][1])
+        print(f"the tokens have cost {cost}")
+        expected |= {"Cost in the time range": lambda value: math.isclose(value, cost, rel_tol=0.2),
+                     "Time left": lambda value: value == 0, "Items done": lambda value: value == 1,
+                     "Since the last outcome": lambda value: value == -1,
+                     "Samples written": lambda value: value == counts["samples"],
+                     "Yield": lambda value: math.isclose(value, counts["accepted"] / counts["items"])}
+    return [f"Pipeline/{title} shows {shown[title]}" for title, is_right in expected.items()
+            if len(shown[title]) != 1 or not is_right(shown[title][0])]
 
 
 def legend(target, labels):
     return re.sub(r"\{\{(\w+)\}\}", lambda match: labels.get(match[1], ""), target["legendFormat"])
 
 
-def draw(server, minutes, end, only, file):
+def draw(server, run, end, only, file):
     import matplotlib
     matplotlib.use("Agg")
     from matplotlib import pyplot
-    chosen = [panel for board, panel in panels() if board.lower() == only.lower()]
+    chosen = [panel for board, panel in panels() if board.lower() == only.lower() and panel["type"] == "timeseries"]
     figure, axes = pyplot.subplots(-(-len(chosen) // 3), 3, figsize=(22, 3.4 * -(-len(chosen) // 3)))
     for axis, panel in zip(axes.flat, chosen):
         for target in panel["targets"]:
-            for row in series(server, target["expr"], minutes, end):
+            for row in series(server, target, run, end):
                 moments = [(at - end) / 60 for at, _ in row["values"]]
                 axis.plot(moments, [float(value) for _, value in row["values"]], label=legend(target, row["metric"]))
         axis.set_title(f"{panel['title']} [{panel['fieldConfig']['defaults']['unit']}]", fontsize=10)
@@ -80,7 +101,8 @@ def draw(server, minutes, end, only, file):
 def main():
     parser = argparse.ArgumentParser()
     parser.add_argument("server")
-    parser.add_argument("--minutes", type=float, default=5)
+    parser.add_argument("--run", default=".*")
+    parser.add_argument("--finished", type=pathlib.Path)
     parser.add_argument("--picture")
     parser.add_argument("--only", default="pipeline")
     options = parser.parse_args()
@@ -91,10 +113,11 @@ def main():
         for target in panel["targets"]:
             named |= set(NAME.findall(target["expr"]))
             asked += 1
-            if not series(options.server, target["expr"], options.minutes, end):
+            if not series(options.server, target, options.run, end):
                 place = f"{board}/{panel['title']}"
                 names = set(NAME.findall(target["expr"]))
-                (empty if place in EMPTY or names <= UNSEEN else wrong).append(f"{place}: {filled(target['expr'])}")
+                (empty if place in EMPTY or names <= UNSEEN else wrong).append(f"{place}: {filled(target['expr'], options.run)}")
+    wrong += wrong_headlines(options.server, options.run, end, options.finished)
     alerts = 0
     for group in ask(options.server, "rules", type="alert")["groups"]:
         for rule in group["rules"]:
@@ -106,7 +129,7 @@ def main():
         wrong.append("Prometheus has no alert rules")
     wrong += [f"no scrape has {name}" for name in sorted(named - known - UNSEEN)]
     if options.picture:
-        draw(options.server, options.minutes, end, options.only, options.picture)
+        draw(options.server, options.run, end, options.only, options.picture)
     print(f"{asked} queries, {len(empty)} empty as they may be, {alerts} alerts, {len(named)} metrics, {len(wrong)} wrong")
     print("\n".join(wrong), file=sys.stderr)
     sys.exit(bool(wrong))
