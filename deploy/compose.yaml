@@ -112,6 +112,7 @@ services:
       OPENAI_BASE_URL: "${OPENAI_BASE_URL:-http://host.docker.internal:8000/v1}"
       OPENAI_API_KEY: "${OPENAI_API_KEY:-}"
       CASE2CODE_PRICE: "${PRICE:-}"
+      CASE2CODE_SAME_SETTINGS: "${SAME_SETTINGS:-true}"
     volumes: ["${SETTINGS:-./settings.toml}:/etc/case2code/settings.toml:ro"]
     extra_hosts: ["host.docker.internal:host-gateway"]
     networks: [broker, edge]
@@ -156,6 +157,7 @@ services:
       AMQP_URL: "amqp://worker-exec:${EXEC_BROKER_PASSWORD:?run deploy/init first}@rabbitmq:5672/%2f"
       CASE2CODE_SANDBOX: socket:/run/sandboxes
       CASE2CODE_SLOTS: "${SANDBOXES:-2}"
+      CASE2CODE_SAME_SETTINGS: "${SAME_SETTINGS:-true}"
     volumes:
       - ${SETTINGS:-./settings.toml}:/etc/case2code/settings.toml:ro
       - sandboxes:/run/sandboxes:ro
@@ -197,20 +199,19 @@ services:
       - --config.file=/etc/prometheus/prometheus.yml
       - --storage.tsdb.path=/prometheus
       - --storage.tsdb.retention.time=15d
-      - --storage.tsdb.retention.size=256MB
+      - --storage.tsdb.retention.size=1GB
     volumes:
       - ./prometheus/prometheus.yml:/etc/prometheus/prometheus.yml:ro
       - ./prometheus/alerts.yml:/etc/prometheus/alerts.yml:ro
       - ./prometheus/alertmanagers:/etc/prometheus/alertmanagers:ro
-    # The data is kept in memory. Its size counts towards mem_limit.
-    tmpfs: ["/prometheus:uid=65534,gid=65534,mode=0700,size=512m"]
+      - prometheus:/prometheus
     ports: ["127.0.0.1:${PROMETHEUS_PORT:-9099}:9090"]
     networks: [broker, edge, monitoring]
     mem_limit: 1g
     cpus: 1.0
 
   grafana:
-    image: grafana/grafana:12.2.1
+    image: grafana/grafana:12.4.15 # 12.4 gets security fixes until May 2027
     profiles: [grafana]
     restart: unless-stopped
     cap_drop: [ALL]
@@ -218,8 +219,15 @@ services:
     logging: *logs
     environment:
       GF_SECURITY_ADMIN_PASSWORD: "${GRAFANA_PASSWORD:?run deploy/init first}"
+      GF_DASHBOARDS_DEFAULT_HOME_DASHBOARD_PATH: /var/lib/grafana/dashboards/pipeline.json
+      # The dashboards need no plugins, so Grafana has nothing to download or to report.
+      GF_PLUGINS_PREINSTALL_DISABLED: "true"
+      GF_ANALYTICS_CHECK_FOR_PLUGIN_UPDATES: "false"
+      GF_ANALYTICS_CHECK_FOR_UPDATES: "false"
       GF_ANALYTICS_REPORTING_ENABLED: "false"
+      GF_NEWS_NEWS_FEED_ENABLED: "false"
     volumes:
+      - grafana:/var/lib/grafana
       - ./grafana/provisioning:/etc/grafana/provisioning:ro
       - ./grafana/dashboards:/var/lib/grafana/dashboards:ro
     ports: ["127.0.0.1:${GRAFANA_PORT:-3000}:3000"]
@@ -234,5 +242,7 @@ networks:
 
 volumes:
   broker: {}
+  prometheus: {}
+  grafana: {}
   # In memory, so that sockets of killed containers do not stay.
   sandboxes: {driver_opts: {type: tmpfs, device: tmpfs, o: "size=1m,mode=755"}}

@@ -11,7 +11,12 @@ patches:
     target: {labelSelector: "app in (submit, sink, worker-llm, worker-exec, serve)"}
 configMapGenerator:
   - name: case2code
-    literals: [CASE2CODE_RUN=demo, INPUT=/input, OUTPUT=/data, CASE2CODE_STARTUP_WAIT=300]
+    literals:
+      - CASE2CODE_RUN=demo
+      - INPUT=/input
+      - OUTPUT=/data
+      - CASE2CODE_STARTUP_WAIT=300
+      - CASE2CODE_SAME_SETTINGS=true # a worker whose settings differ from those of the run takes no work and is not ready
   - name: llm
     literals: ["OPENAI_BASE_URL=http://vllm.llm.svc:8000/v1"]
 images:
