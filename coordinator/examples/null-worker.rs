@@ -233,7 +233,14 @@ fn queue_loads(path: &Path) -> anyhow::Result<[QueueLoad; 3]> {
         [QueueName::Functions, QueueName::Inputs, QueueName::Outcomes].map(empty);
     let text = std::fs::read_to_string(path).with_context(|| path.display().to_string())?;
     for (index, line) in (0..).zip(text.lines()) {
-        let address = || Address { run_id: RunId("b".repeat(32)), seed: 0, shard: index / 1000, index, reply_to: None };
+        let address = || Address {
+            run_id: RunId("b".repeat(32)),
+            seed: 0,
+            shard: index / 1000,
+            index,
+            reply_to: None,
+            workers: Vec::new(),
+        };
         let function: Function = serde_json::from_str(line)?;
         functions.messages.push(Message::new(address(), &function));
         let inputs_record = with_inputs(function);

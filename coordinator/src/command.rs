@@ -35,12 +35,19 @@ pub struct StayArgs {
 }
 
 impl StayArgs {
-    /// With `--stay`, waits for a signal.
+    /// Whether `--stay` is given.
+    pub fn stays(self) -> bool {
+        self.stay
+    }
+
+    /// With `--stay`, waits for a signal. Otherwise, waits until Prometheus has the final counts.
     pub async fn wait(self, context: &Context) {
         if self.stay {
             context.telemetry.ready_while(|| true);
             tracing::info!("everything is done; waiting for a signal to end");
             context.stop.cancelled().await;
+        } else {
+            context.stop.run_until_cancelled(context.telemetry.wait_for_last_scrape()).await;
         }
     }
 }

@@ -116,7 +116,7 @@ pub async fn publish_to_sink<Q: Queue>(
 }
 
 fn address(run: &RunOpen, shard: u64, index: u64) -> Address {
-    Address { run_id: run.run_id.clone(), seed: run.seed, shard, index, reply_to: None }
+    Address { run_id: run.run_id.clone(), seed: run.seed, shard, index, reply_to: None, workers: Vec::new() }
 }
 
 async fn publish(

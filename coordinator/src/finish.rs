@@ -12,7 +12,12 @@ use dataset::{
     shard::ShardSummary,
 };
 use records::{Sample, SkippedRows};
-use runtime::{error::Failure, manifest::Identity, output_folder::OutputFolder, print_note};
+use runtime::{
+    error::Failure,
+    manifest::{Identity, WorkerCount},
+    output_folder::OutputFolder,
+    print_note,
+};
 use serde::Deserialize as _;
 use serde_json::Value;
 
@@ -35,6 +40,7 @@ pub struct FinishedRun {
     pub total: ShardSummary,
     /// A sink does not know them.
     pub skipped_rows: SkippedRows,
+    pub workers: Vec<WorkerCount>,
     /// A [`RunUsage`], or null.
     pub usage: Value,
     pub status: RunStatus,
@@ -46,6 +52,7 @@ impl FinishedRun {
         let mut run =
             RunManifest::new(self.identity, RunCounts { skipped_rows: self.skipped_rows, ..self.total.to_counts() });
         (run.versions, run.usage, run.last_process) = (self.versions, self.usage, Some(self.status.last_process()));
+        run.workers = self.workers;
         let out = folder.path();
         let folders: Vec<&str> = Sample::FOLDERS.iter().copied().filter(|folder| out.join(folder).exists()).collect();
         let (report, card) = (report::render(&run, out)?, card::render(Some(&run), &folders)?);
@@ -62,6 +69,15 @@ impl FinishedRun {
             print_note!("{}", usage::describe(&spent.total, spent.cost));
             if without_model > 0 {
                 print_note!("{without_model} functions have their inputs from the builtin writer alone");
+            }
+        }
+        for program in ["worker-llm", "worker-exec"] {
+            let sets = run.workers.iter().filter(|it| it.worker.get("program").is_some_and(|name| name == program));
+            if let counts @ [_, _, ..] = &sets.map(|it| it.functions.to_string()).collect::<Vec<_>>()[..] {
+                print_note!(
+                    "{program} had different settings or versions, for {} functions; see `workers` in run.json",
+                    counts.join(" and ")
+                );
             }
         }
         if accepted > 0 {

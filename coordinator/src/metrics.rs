@@ -14,6 +14,7 @@ use crate::run_status::{RunStatus, unix_time};
 pub struct CoordinatorMetrics {
     pub(crate) submitted: IntCounterVec,
     pub(crate) window_full: IntGauge,
+    pub(crate) expected_items: Gauge,
     outcomes: IntCounter,
     duplicates: IntCounter,
     pub(crate) dead_letters: IntCounter,
@@ -43,6 +44,10 @@ impl CoordinatorMetrics {
             window_full: IntGauge::new(
                 "case2code_submit_window_full",
                 "1 while submit waits because the queues hold --in-flight messages.",
+            )?,
+            expected_items: Gauge::new(
+                "case2code_submit_expected_items",
+                "An estimate of the items of the run, or of this part. It is rough at first, and improves with each input file.",
             )?,
             outcomes: IntCounter::new(
                 "case2code_sink_outcomes_total",
@@ -107,7 +112,11 @@ impl CoordinatorMetrics {
 
     /// The metrics of `submit`, to be registered.
     pub fn submit_collectors(&self) -> Collectors {
-        vec![Box::new(self.submitted.clone()), Box::new(self.window_full.clone())]
+        vec![
+            Box::new(self.submitted.clone()),
+            Box::new(self.window_full.clone()),
+            Box::new(self.expected_items.clone()),
+        ]
     }
 
     /// The metrics of `sink` and `run`, to be registered.

@@ -62,8 +62,16 @@ pub fn reassemble(from: &Path, out: &Path, settings: &AssembleSettings, seed: Op
     if total.items + deleted < run.counts.items {
         tracing::warn!(items = run.counts.items, records = total.items, "stages/ lacks records of the run");
     }
-    FinishedRun { identity, versions: run.versions_with_own(), total, skipped_rows, usage: run.usage, status }
-        .write(folder, out)
+    FinishedRun {
+        identity,
+        versions: run.versions_with_own(),
+        total,
+        skipped_rows,
+        workers: run.workers,
+        usage: run.usage,
+        status,
+    }
+    .write(folder, out)
 }
 
 /// The failure for samples that have no saved records.

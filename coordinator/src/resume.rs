@@ -71,6 +71,16 @@ impl Corpus {
         self.index.has_checkpoint_before(self.part.item_in_run(item, self.shard_size))
     }
 
+    /// A rough number of the items of the whole run. This reads a sample of the input.
+    pub fn estimate_from_sample(&self) -> u64 {
+        collect::items_beyond(0, &self.inputs, &self.settings).unwrap_or(0)
+    }
+
+    /// The items that this part will have, by what has been collected so far, or else by the estimate `from_sample`.
+    pub fn expected_items(&self, from_sample: u64) -> u64 {
+        self.index.progress().expected_items(from_sample, self.settings.max_functions) / self.part.count
+    }
+
     fn collect(&self) -> Result<Items, Failure> {
         Ok(self.items_near(0)?.1)
     }

@@ -160,9 +160,10 @@ impl RunArgs {
         let adaptations = writer.adaptations().into_iter().chain(llm_worker.failed_test()).collect();
         let usage = json!(RunUsage::new(&budget, model, total.accepted, adaptations));
         skipped.print();
-        let skipped_rows = index.skipped_rows();
+        let skipped_rows = index.progress().skipped;
         index.remove()?;
-        FinishedRun { identity, versions, total, skipped_rows, usage, status }.write(shards.into_folder(), &self.out)
+        FinishedRun { identity, versions, total, skipped_rows, workers: Vec::new(), usage, status }
+            .write(shards.into_folder(), &self.out)
     }
 
     /// Starts the stages between collecting and the sink. Returns the queues that connect them.

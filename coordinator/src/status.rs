@@ -11,7 +11,8 @@ use clap::Args;
 use futures_util::future::try_join_all;
 use queue::{
     QueueError, QueueName,
-    rabbitmq::{BrokerSettings, Depth, RabbitQueue, processes::ProcessStatus},
+    rabbitmq::{BrokerSettings, Depth, RabbitQueue, claim, processes::ProcessStatus},
+    statement::Statement,
 };
 use runtime::error::Failure;
 use serde::Serialize;
@@ -43,7 +44,11 @@ impl StatusArgs {
     pub(crate) async fn run(self, context: &Context) -> Result<(), Failure> {
         let stop = &context.stop;
         let queues = connect(&self.broker, "status").await?;
-        let read = || try_join_all(queues.iter().map(FleetStatus::read));
+        let read = async || {
+            let mut parts = try_join_all(queues.iter().map(FleetStatus::read)).await?;
+            parts[0].problems.splice(0..0, wrong_settings(&queues[0], &self.broker).await);
+            Ok::<_, QueueError>(parts)
+        };
         if !self.watch {
             return print(&self.text(&read().await.map_err(anyhow::Error::from)?));
         }
@@ -78,6 +83,15 @@ impl StatusArgs {
         }
         json
     }
+}
+
+/// The processes that differ from their run, and this one if it has another `--parts`.
+async fn wrong_settings(queue: &RabbitQueue, broker: &BrokerSettings) -> Vec<String> {
+    // A run of an older release has no statements.
+    let statements = queue.statements().await.unwrap_or_default();
+    let own = Statement { program: "status".into(), parts: broker.parts, ..Statement::default() };
+    let own = Statement { differences: own.compare(&statements, &[]), ..own };
+    statements.iter().chain([&own]).filter_map(Statement::problem).collect()
 }
 
 /// The queues of each part of the run.
@@ -120,7 +134,9 @@ impl FleetStatus {
         }
         let (message, told_unix_s) = queue.run_status().await?.unwrap_or_default();
         // A sink of another version may publish something else. That is ignored.
-        let sink: Option<RunStatus> = serde_json::from_slice(&message).ok();
+        let mut sink: Option<RunStatus> = serde_json::from_slice(&message).ok();
+        let holder = if sink.as_ref().is_some_and(RunStatus::is_finished) { claim::holder(queue).await? } else { None };
+        let earlier_run = sink.take_if(|sink| holder.is_some_and(|run| Some(run.run_id) != sink.run_id));
         let mut shards_waiting_on_dead = BTreeSet::new();
         if let Some(run_id) = sink.as_ref().filter(|sink| !sink.is_finished()).and_then(|sink| sink.run_id.as_ref()) {
             let letters = queue.dead(MAX_DEAD_LETTERS).await?.into_iter();
@@ -130,6 +146,11 @@ impl FleetStatus {
         let (has_submit, has_sink) = (queue.is_locked("submit").await?, queue.is_locked("sink").await?);
         let mut status = Self { queues, sink, told_unix_s, shards_waiting_on_dead, processes, problems: Vec::new() };
         status.problems = status.find_problems(has_submit, has_sink);
+        if earlier_run.is_some() && !has_sink {
+            let problem =
+                "the last sink has finished an earlier run of this name; the new one needs a sink with another --out";
+            status.problems.insert(0, problem.into());
+        }
         Ok(status)
     }
 
@@ -146,6 +167,18 @@ impl FleetStatus {
             _ => format!("{count} processes of {program} cannot work: {problem}"),
         });
         let mut problems: Vec<String> = waiting.collect();
+        let mut failing: BTreeMap<(&str, &str), Vec<&str>> = BTreeMap::new();
+        // A process that cannot work has said why.
+        for process in self.processes.iter().filter(|process| process.problem.is_none()) {
+            process
+                .errors
+                .iter()
+                .for_each(|error| failing.entry((&process.program, error)).or_default().push(&process.host));
+        }
+        problems.extend(failing.into_iter().map(|((program, error), hosts)| {
+            let more = if hosts.len() > 1 { format!(" and {} more", hosts.len() - 1) } else { String::new() };
+            format!("{program} on {}{more} logs again and again: {error}", hosts[0])
+        }));
         let ready =
             |name: QueueName| self.queues.iter().any(|queue| queue.queue == name.as_str() && queue.depth.ready > 0);
         let is_finished = self.sink.as_ref().is_some_and(RunStatus::is_finished);
@@ -176,7 +209,7 @@ impl Display for FleetStatus {
             writeln!(f, "{queue:<18}{ready:>10}{unacknowledged:>16}{consumers:>12}")?;
         }
         match &self.sink {
-            Some(sink) => f.write_str(&describe(sink))?,
+            Some(sink) => f.write_str(&describe(sink, self.problems.is_empty()))?,
             None => f.write_str("\nthe sink has not published a status yet\n")?,
         }
         for problem in &self.problems {
@@ -187,13 +220,14 @@ impl Display for FleetStatus {
     }
 }
 
-fn describe(status: &RunStatus) -> String {
+/// With a problem, the time left would be a guess.
+fn describe(status: &RunStatus, is_healthy: bool) -> String {
     let RunStatus { items, outcomes, duplicates, shards, written, open, .. } = status;
     let of = |total: &Option<u64>| total.map_or_else(|| "so far".to_owned(), |total| format!("of {total}"));
     let left = match status.seconds_left() {
         Some(0.0) => ", done".to_owned(),
-        Some(seconds) => format!(", {} min left", (seconds / 60.0).ceil()),
-        None => String::new(),
+        Some(seconds) if is_healthy => format!(", {} min left", (seconds / 60.0).ceil()),
+        _ => String::new(),
     };
     let rate = status.rate_per_s();
     format!(

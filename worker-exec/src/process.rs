@@ -10,6 +10,7 @@ use sandbox::{
     Executor, backends,
     settings::{ExecSettings, ImportsArg},
 };
+use serde_json::json;
 
 use crate::task::ExecWorker;
 
@@ -34,9 +35,11 @@ async fn work(worker: WorkerProcess) -> Result<(), Failure> {
     let executor = Arc::new(worker.start(|| Executor::start(&settings)).await?);
     let stage = Arc::new(ExecWorker::new(&executor)?);
     let collectors = stage.collectors();
+    let identity = vec![settings.identity(), json!({ "imports": settings.imports, "python": executor.info().python })];
     let stop = worker.stop.clone();
     let problem = || executor.outage();
-    let worked = worker.consume(stage, collectors, Route::EXECUTE, executor.concurrency(), stop, problem).await;
+    let worked =
+        worker.consume((stage, identity), collectors, Route::EXECUTE, executor.concurrency(), stop, problem).await;
     executor.shutdown().await;
     worked
 }

@@ -31,10 +31,11 @@ async fn work(worker: WorkerProcess) -> Result<(), Failure> {
     let metrics = Metrics::unregistered()?;
     worker.register(metrics.collectors())?;
     let writer = worker.start(|| Writer::start_with_metrics(&settings, budget.clone(), metrics.clone())).await?;
+    let identity = vec![settings.identity(), writer.identity()];
     let stop = budget.stops(&worker.stop);
     worker
         .consume(
-            Arc::new(LlmWorker::new(writer)),
+            (Arc::new(LlmWorker::new(writer)), identity),
             Vec::new(),
             Route::WRITE_INPUTS,
             settings.concurrency(),

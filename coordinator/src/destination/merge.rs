@@ -9,9 +9,17 @@ pub fn add(run: &mut RunManifest, other: RunManifest) -> anyhow::Result<()> {
     let differences = run.identity.differences_to_part(&other.identity).join(", ");
     ensure!(
         differences.is_empty(),
-        "the parts have different inputs or settings: {differences}; make the wrong part again, as docs/fleet.md says"
+        "the parts have different inputs or settings; from part 0 to part {}: {differences}; make the wrong part again, as \
+         docs/fleet.md says",
+        other.identity.part
     );
     run.counts.add(&other.counts);
+    for counted in other.workers.iter().cloned() {
+        match run.workers.iter_mut().find(|known| known.worker == counted.worker) {
+            Some(known) => known.functions += counted.functions,
+            None => run.workers.push(counted),
+        }
+    }
     let seconds = |run: &RunManifest| run.last_process.map(|last| last.seconds);
     if seconds(&other) > seconds(run) {
         run.last_process = other.last_process;

@@ -19,7 +19,13 @@ use anyhow::{Context as _, anyhow, ensure};
 use dataset::output::{card, counts::RunManifest, report, rows::Row};
 use futures_util::{StreamExt as _, TryStreamExt as _, stream};
 use records::{Rejection, Sample};
-use runtime::{error::Failure, log_throttle::LogThrottle, output_folder::read_manifest, saved_state};
+use runtime::{
+    error::Failure,
+    log_throttle::LogThrottle,
+    manifest::Identity,
+    output_folder::{OutputFolder, is_unfinished, read_manifest},
+    saved_state,
+};
 
 use self::{
     remote::Remote,
@@ -65,13 +71,20 @@ impl Destination {
             return Ok(Self { folder, remote: None, part, has_uploaded: false.into() });
         }
         let remote = Remote::new(out)?;
+        // A sink whose --parts was forgotten has begun to use the folder as its own.
+        let is_unopened = is_unfinished(out) && OutputFolder::discard_if_unopened(out)?;
         let refuse = |problem: &str| Err(Failure::Usage(format!("--out {}: {problem}", out.display())));
         match saved_state::read_json::<String>(&folder.join(MARK))? {
             Some(url) if url != remote.url() => {
                 return refuse(&format!("the run in {} goes to {url}; choose another --work-dir", folder.display()));
             }
             None if !folder.join("run.json").exists() => {
-                let is_foreign = |(name, _): &(String, u64)| std::future::ready(!is_of_other_part(name, part));
+                let is_foreign = |(name, _): &(String, u64)| {
+                    std::future::ready(
+                        !is_of_other_part(name, part)
+                            && !(is_unopened && (name == "README.md" || name.starts_with(".state/"))),
+                    )
+                };
                 let foreign =
                     ::remote::again_if_cut(|| async { remote.files().try_filter(is_foreign).try_next().await });
                 if foreign.await.map_err(|error| unavailable(&remote, error.into()))?.is_some() {
@@ -85,6 +98,16 @@ impl Destination {
         Ok(Self { folder, remote: Some(remote), part, has_uploaded: false.into() })
     }
 
+    /// The identities of the other parts that have finished.
+    pub async fn finished_parts(&self) -> Result<Vec<Identity>, Failure> {
+        let (Some(remote), mut parts) = (&self.remote, Vec::new()) else { return Ok(Vec::new()) };
+        for number in (0..self.part.count).filter(|number| *number != self.part.number) {
+            let part = remote.read_json::<RunManifest>(&manifest_name(number)).await;
+            parts.extend(part.map_err(|error| unavailable(remote, error))?.map(|part| part.identity));
+        }
+        Ok(parts)
+    }
+
     /// Uploads the files of shards as they appear. While the store fails, they stay on disk.
     pub async fn keep_uploading(&self) -> Infallible {
         let Some(remote) = &self.remote else { return std::future::pending().await };
@@ -94,7 +117,11 @@ impl Destination {
             if let Err(error) = self.move_files(remote, |name| shard_of(name).is_some()).await
                 && log_throttle.allows("upload")
             {
-                tracing::warn!(error = format!("{error:#}"), "cannot upload; trying again until it works");
+                tracing::warn!(
+                    error = format!("{error:#}"),
+                    to = remote.url(),
+                    "cannot upload; trying again until it works"
+                );
             }
         }
     }

@@ -1,6 +1,6 @@
 //! Writes the files of a complete shard. This needs nothing of the sink, which goes on meanwhile.
 
-use std::path::PathBuf;
+use std::{collections::BTreeMap, path::PathBuf};
 
 use dataset::{
     assemble::Assembler,
@@ -20,6 +20,7 @@ pub struct Assembly {
     pub keep_stages: bool,
     pub records: Records,
     pub assembler: Assembler,
+    pub by_worker: BTreeMap<usize, u64>,
 }
 
 /// A shard whose files are written.
@@ -38,7 +39,11 @@ impl Assembly {
             keys.push(item_keys::of_outcome(&record)?);
             Ok(record)
         });
-        let summary = ShardSummary { shard: self.shard, ..write_parts(target, records, &self.assembler)? };
+        let summary = ShardSummary {
+            shard: self.shard,
+            by_worker: self.by_worker,
+            ..write_parts(target, records, &self.assembler)?
+        };
         Ok(Assembled { summary, keys })
     }
 }

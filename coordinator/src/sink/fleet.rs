@@ -8,18 +8,20 @@ use clap::Args;
 use dataset::assemble::{AssembleSettings, Assembler};
 use queue::{
     Consumer, Delivery, Queue, QueueError, QueueName,
-    rabbitmq::{BrokerSettings, RabbitQueue, Role, claim},
+    rabbitmq::{BrokerSettings, RabbitQueue, Role, claim, settings_watch::SettingsWatch},
+    statement::Statement,
 };
 use records::message::RunOpen;
 use runtime::{
     error::Failure,
     output_folder::{Command, OutputFolder},
+    repeated_errors,
     shutdown::{CancellationToken, unless_stopped},
 };
 use serde_json::Value;
 
 use super::{
-    BATCH_SIZE, drain,
+    BATCH_SIZE, comparison, drain,
     monitor::RunMonitor,
     shards::{Shards, StageSettings},
 };
@@ -57,8 +59,10 @@ impl SinkArgs {
         let (name, part) = (self.broker.part_name()?, Part::of(&self.broker)?);
         let destination = Destination::open(&self.out, self.work_dir.as_deref(), &name, part).await?;
         destination.finish_after(self.receive(&destination, context).await).await?;
-        self.stay.wait(context).await;
-        Ok(())
+        tokio::select! {
+            () = self.stay.wait(context) => Ok(()),
+            failure = comparison::wait_for_new_run(&self.broker, &destination.folder), if self.stay.stays() => Err(failure),
+        }
     }
 
     /// Receives the outcomes of a run until all its samples are written.
@@ -66,20 +70,38 @@ impl SinkArgs {
         let (Self { broker, assemble, .. }, out) = (self, &destination.folder);
         Assembler::new(assemble, 0)?; // reports invalid settings before any message is taken
         let own_identity = identity::of_samples(assemble)?;
-        let Some(folder) = OutputFolder::open(out, Command::Sink)?.resume(&own_identity)? else { return Ok(()) };
+        let Some(folder) = OutputFolder::open(out, Command::Sink)?.resume(&own_identity)? else {
+            return unless_stopped(&context.stop, comparison::ensure_no_new_run(broker, out)).await;
+        };
         let queue = unless_stopped(&context.stop, RabbitQueue::connect_with_lock(broker, Role::Sink)).await?;
         let mut shards = Shards::open(folder, assemble.clone(), self.stages)?;
         shards.take_over(None)?;
+        let own = Statement {
+            program: "sink".into(),
+            settings: own_identity.settings().clone(),
+            run: shards.run().cloned(),
+            workers: comparison::worker_settings(&shards.state().workers),
+            refuses: shards.run().is_none(),
+            ..Statement::default()
+        };
+        let watch = SettingsWatch::new(queue.clone(), broker, own, &context.telemetry)?;
+        watch.remember(destination.finished_parts().await?.iter().map(comparison::statement_of_finished).collect());
+        if let Some(problem) = watch.start().await {
+            return Err(Failure::Usage(problem));
+        }
         finish::begin(shards.folder(), &own_identity)?;
 
         let monitor = RunMonitor::new(&context.telemetry, queue.metrics().collectors())?;
         let prefetch = u16::try_from(2 * BATCH_SIZE).unwrap_or(u16::MAX);
         let outcomes = queue.consume(QueueName::Outcomes, prefetch);
         let watched = queue.clone();
-        context.telemetry.ready_while(move || watched.is_connected());
+        context.telemetry.ready_while(move || watched.is_connected() && !repeated_errors::is_failing());
         let mut consumer = SinkConsumer { outcomes, stop: context.stop.clone() };
         let result = tokio::select! {
             result = drain(shards, &queue, &mut consumer, &monitor, &context.stop) => result,
+            failure = comparison::refusal(&watch) => return Err(failure),
+            never = watch.keep_comparing() => match never {},
+            never = comparison::keep_telling(&watch, &monitor) => match never {},
             never = monitor.watch(out, None) => match never {},
             never = destination.keep_uploading() => match never {},
             never = publish_periodically(&queue, &monitor) => match never {},
@@ -97,14 +119,25 @@ impl SinkArgs {
         // If the process ends before it has written run.json, the next one does all of this again.
         publish_status(&queue, &monitor).await;
         let run = shards.run();
+        watch.update(|own| (own.run, own.is_finished) = (run.cloned(), true));
+        watch.publish().await;
         if let Err(error) = release_name(&queue, run).await {
             tracing::warn!(%error, "could not release the name of the run; it stays in use on the broker");
         }
         let identity = shards.identity()?.with(own_identity)?;
         let (versions, total, status) = (shards.state().versions.clone(), shards.total(), shards.run_status());
+        let workers = shards.state().worker_counts();
         // Each worker counts only its own usage.
-        FinishedRun { identity, versions, total, skipped_rows: Default::default(), usage: Value::Null, status }
-            .write(shards.into_folder(), &self.out)?;
+        FinishedRun {
+            identity,
+            versions,
+            total,
+            skipped_rows: Default::default(),
+            workers,
+            usage: Value::Null,
+            status,
+        }
+        .write(shards.into_folder(), &self.out)?;
         queue.close().await;
         Ok(())
     }

@@ -21,6 +21,9 @@ struct Line<'a> {
     schema: u64,
     /// The number of the item in the run.
     index: u64,
+    /// The numbers of the settings of its workers.
+    #[serde(default)]
+    workers: Vec<usize>,
     #[serde(borrow)]
     record: &'a RawValue,
 }
@@ -34,6 +37,8 @@ pub struct ShardJournal {
     journal: Journal,
     /// The start and length of each item's line in the file.
     lines: BTreeMap<u64, (u64, usize)>,
+    /// The number of outcomes for each set of settings.
+    pub by_worker: BTreeMap<usize, u64>,
 }
 
 impl ShardJournal {
@@ -51,15 +56,20 @@ impl ShardJournal {
     /// Opens or creates the journal of a shard.
     pub fn open(folder: &OutputFolder, shard: u64) -> anyhow::Result<Self> {
         let path = folder.state_file(&format!("journal-{shard:05}.jsonl"));
-        let mut lines = BTreeMap::new();
+        let (mut lines, mut by_worker) = (BTreeMap::new(), BTreeMap::new());
         let journal = Journal::open(&path, |line, start| match serde_json::from_slice::<Line<'_>>(line) {
-            Ok(Line { schema, index, record }) if schema <= FORMAT && ItemOutcome::read(record.get()).is_ok() => {
-                lines.entry(index).or_insert((start, line.len()));
+            Ok(Line { schema, index, workers, record })
+                if schema <= FORMAT && ItemOutcome::read(record.get()).is_ok() =>
+            {
+                if let Entry::Vacant(entry) = lines.entry(index) {
+                    entry.insert((start, line.len()));
+                    workers.into_iter().for_each(|worker| *by_worker.entry(worker).or_default() += 1);
+                }
                 true
             }
             _ => false,
         })?;
-        Ok(Self { path, journal, lines })
+        Ok(Self { path, journal, lines, by_worker })
     }
 
     /// The numbers of the items with an outcome.
@@ -69,12 +79,13 @@ impl ShardJournal {
 
     /// Appends outcomes as JSON without line breaks, and waits until they are on disk. Drops those of items that have
     /// one already. Returns how many were new.
-    pub fn append<'a>(&mut self, outcomes: impl Iterator<Item = (u64, &'a [u8])>) -> io::Result<usize> {
-        let (mut text, mut new) = (Vec::new(), BTreeMap::new());
-        for (index, record) in outcomes.filter(|(index, _)| !self.lines.contains_key(index)) {
+    pub fn append<'a>(&mut self, outcomes: impl Iterator<Item = (u64, Vec<usize>, &'a [u8])>) -> io::Result<usize> {
+        let (mut text, mut new, mut counted) = (Vec::new(), BTreeMap::new(), Vec::new());
+        for (index, workers, record) in outcomes.filter(|(index, ..)| !self.lines.contains_key(index)) {
             if let Entry::Vacant(entry) = new.entry(index) {
                 let start = text.len();
-                write!(text, r#"{{"index":{index},"schema":{FORMAT},"record":"#)?;
+                write!(text, r#"{{"index":{index},"schema":{FORMAT},"workers":{workers:?},"record":"#)?;
+                counted.extend(workers);
                 text.extend_from_slice(record);
                 text.extend_from_slice(b"}\n");
                 entry.insert((self.journal.bytes() + start as u64, text.len() - start));
@@ -83,6 +94,7 @@ impl ShardJournal {
         if !new.is_empty() {
             self.journal.append(&text)?;
         }
+        counted.into_iter().for_each(|worker| *self.by_worker.entry(worker).or_default() += 1);
         let count = new.len();
         self.lines.append(&mut new);
         Ok(count)

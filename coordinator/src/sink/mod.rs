@@ -9,9 +9,11 @@
 //! - [`journal`]: saves the outcomes of one shard as they arrive
 //! - [`upgrade`]: converts the files of a run that an older release began
 //! - [`monitor`]: shows how far the run is
+//! - [`comparison`]: compares the settings of a sink with those of other processes
 //! - [`fleet`]: `case2code sink`, the sink as a process of its own
 
 mod assembly;
+mod comparison;
 pub mod fleet;
 pub mod journal;
 pub mod monitor;
@@ -73,7 +75,7 @@ pub async fn drain(
                 Ok(change) => {
                     match &change {
                         // No other message can be read before the run is open.
-                        Change::State(StateEvent::Open(run)) => shards.open_run(run)?,
+                        Change::State(event) if let StateEvent::Open(run) = &**event => shards.open_run(run)?,
                         Change::Seal(request) => {
                             changes.extend(assembled(&mut assembly).await?);
                             requests.push((message.address, request.from_index));
@@ -112,8 +114,8 @@ pub async fn drain(
             return Ok(shards);
         }
         if !early.is_empty() {
-            tracing::warn!(
-                messages = early.len(),
+            tracing::error!(
+                folder = %shards.folder().path().display(),
                 "the run of these messages is not open yet; `submit` opens it, or `submit --again` if the sink has a \
                  new output folder"
             );
@@ -175,6 +177,7 @@ async fn write(
                 monitor.metrics.disk_errors.inc();
                 tracing::error!(
                     error = format!("{error:#}"),
+                    folder = %shards.folder().path().display(),
                     "cannot write to disk; trying again until it works, and acknowledging no messages until then"
                 );
                 tokio::select! {

@@ -3,6 +3,7 @@
 use std::{convert::Infallible, path::Path, time::Duration};
 
 use llm::budget::Budget;
+use records::message::RunOpen;
 use runtime::{
     error::Failure,
     progress::Progress,
@@ -20,6 +21,8 @@ const REDRAW_INTERVAL: Duration = Duration::from_secs(1);
 pub struct RunMonitor {
     pub status: watch::Sender<RunStatus>,
     pub metrics: CoordinatorMetrics,
+    /// The open run, and the settings of its workers as JSON.
+    pub run: watch::Sender<Option<(RunOpen, Vec<String>)>>,
 }
 
 impl RunMonitor {
@@ -29,13 +32,19 @@ impl RunMonitor {
         for collectors in [metrics.sink_collectors(), others] {
             register(&telemetry.registry, collectors).map_err(anyhow::Error::from)?;
         }
-        Ok(Self { status: watch::Sender::default(), metrics })
+        Ok(Self { status: watch::Sender::default(), metrics, run: watch::Sender::default() })
     }
 
     pub fn update(&self, shards: &Shards) {
         let status = shards.run_status();
         self.metrics.update(&status, || shards.total());
         self.status.send_replace(status);
+        let workers = &shards.state().workers;
+        if let Some(run) =
+            shards.run().filter(|_| self.run.borrow().as_ref().is_none_or(|(_, known)| known.len() != workers.len()))
+        {
+            self.run.send_replace(Some((run.clone(), workers.clone())));
+        }
     }
 
     /// Shows the progress of the run in the folder `out`, and measures the free space there. If the run uses a model,

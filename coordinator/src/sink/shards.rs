@@ -62,7 +62,7 @@ pub struct Shards {
 
 /// What a message changes.
 pub enum Change {
-    State(StateEvent),
+    State(Box<StateEvent>),
     /// Seals the shards. The sender waits for a reply.
     Seal(InventoryRequest),
     /// The files of a shard are written.
@@ -74,6 +74,7 @@ pub enum Change {
         shard: u64,
         index: u64,
         record: Vec<u8>,
+        workers: Vec<String>,
     },
 }
 
@@ -263,9 +264,9 @@ impl Shards {
                 return Err(format!("item {index} does not belong to shard {shard}"));
             }
         }
-        let state = Change::State;
+        let state = |event| Change::State(Box::new(event));
         // Records are written again, because the received text may contain line breaks.
-        let outcome = |record| Change::Outcome { shard, index, record };
+        let outcome = |record| Change::Outcome { shard, index, record, workers: message.address.workers.clone() };
         let change = match message.record_type {
             RecordType::RunOpen => {
                 let run: RunOpen = message.decode().map_err(|error| error.to_string())?;
@@ -286,17 +287,20 @@ impl Shards {
 
     /// Saves changes. It is safe to repeat this after an error.
     pub fn save(&mut self, changes: &[Change]) -> anyhow::Result<()> {
-        let mut outcomes: BTreeMap<u64, Vec<(u64, &[u8])>> = BTreeMap::new();
+        let mut outcomes: BTreeMap<u64, Vec<_>> = BTreeMap::new();
         for change in changes {
             match change {
-                Change::State(event) => self.save_event(event.clone())?,
+                Change::State(event) => self.save_event(StateEvent::clone(event))?,
                 Change::Seal(request) => self.seal(request.first_shard)?,
                 Change::Assembled(assembled) => self.finish_shard(assembled)?,
                 Change::WriteComplete => self.write_complete_shards()?,
-                Change::Outcome { shard, index, record } => {
+                Change::Outcome { shard, index, record, workers } => {
+                    workers.iter().try_for_each(|worker| self.save_event(StateEvent::Worker(worker.clone())))?;
+                    let workers =
+                        workers.iter().filter_map(|worker| self.state.workers.iter().position(|it| it == worker));
                     self.out_of_order += u64::from(*index < self.highest_index);
                     self.highest_index = self.highest_index.max(*index);
-                    outcomes.entry(*shard).or_default().push((*index, record));
+                    outcomes.entry(*shard).or_default().push((*index, workers.collect(), record.as_slice()));
                 }
             }
         }
@@ -333,6 +337,7 @@ impl Shards {
             file_number: Part::in_identity(&self.identity()?).shard_in_run(shard),
             keep_stages: !self.stages.no_stages,
             records: self.open[&shard].records()?,
+            by_worker: self.open[&shard].by_worker.clone(),
             assembler: Assembler::new(&self.settings, run.seed)?.for_run(&self.identity()?),
         }))
     }

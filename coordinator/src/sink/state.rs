@@ -4,7 +4,11 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use dataset::shard::ShardSummary;
 use records::message::{RunClosed, RunOpen, ShardClosed};
+use runtime::manifest::WorkerCount;
 use serde::{Deserialize, Serialize};
+
+/// Further sets of settings are not counted.
+const MAX_WORKERS: usize = 200;
 
 /// A line of `.state/run.jsonl`.
 #[derive(Clone, Serialize, Deserialize)]
@@ -13,6 +17,8 @@ pub enum StateEvent {
     Open(RunOpen),
     /// This version of the program takes part in the run.
     Version(String),
+    /// An outcome has come from a worker with these settings, as JSON.
+    Worker(String),
     ShardClosed(ShardClosed),
     RunClosed(RunClosed),
     /// The shards before this one take no more outcomes, because the collector has changed.
@@ -28,6 +34,8 @@ pub struct RunState {
     /// The run. `None` until it is open.
     pub run: Option<RunOpen>,
     pub versions: Vec<String>,
+    /// The settings of the workers. Journals and summaries know them by their positions.
+    pub workers: Vec<String>,
     /// The first shard that is not sealed.
     pub first_shard: u64,
     /// The number of items of each closed shard that is not sealed.
@@ -48,6 +56,7 @@ impl RunState {
         match event {
             StateEvent::Open(_) => self.run.is_some(),
             StateEvent::Version(version) => self.versions.contains(version),
+            StateEvent::Worker(worker) => self.workers.len() >= MAX_WORKERS || self.workers.contains(worker),
             StateEvent::ShardClosed(ShardClosed { shard, .. }) => {
                 self.closed.contains_key(shard) || !self.takes(*shard)
             }
@@ -64,6 +73,7 @@ impl RunState {
         match event {
             StateEvent::Open(run) => self.run = Some(run),
             StateEvent::Version(version) => self.versions.push(version),
+            StateEvent::Worker(worker) => self.workers.push(worker),
             StateEvent::ShardClosed(closed) => _ = self.closed.insert(closed.shard, closed.count),
             StateEvent::RunClosed(closed) => self.run_closed = Some(closed),
             StateEvent::Sealed { first_shard } => {
@@ -79,6 +89,14 @@ impl RunState {
                 }
             }
         }
+    }
+
+    /// The field `workers` of `run.json`.
+    pub fn worker_counts(&self) -> Vec<WorkerCount> {
+        let count = |(number, functions): (&usize, &u64)| {
+            Some(WorkerCount { functions: *functions, worker: serde_json::from_str(self.workers.get(*number)?).ok()? })
+        };
+        self.total.by_worker.iter().filter_map(count).collect()
     }
 
     /// Whether a shard still takes outcomes.

@@ -4,6 +4,7 @@ mod cursor;
 mod remaining;
 
 use std::{
+    convert::Infallible,
     num::NonZeroU32,
     path::{Path, PathBuf},
 };
@@ -12,7 +13,8 @@ use clap::Args;
 use collect::{CollectSettings, Listing, content_identity};
 use queue::{
     QueueError, QueueName,
-    rabbitmq::{BrokerSettings, RabbitQueue, Role, claim},
+    rabbitmq::{BrokerSettings, RabbitQueue, Role, claim, settings_watch::SettingsWatch},
+    statement::Statement,
 };
 use records::message::{RunId, RunOpen};
 use runtime::{
@@ -21,7 +23,7 @@ use runtime::{
     log_throttle::LogThrottle,
     manifest::Identity,
     saved_state::{self, lock_folder},
-    shutdown::unless_stopped,
+    shutdown::{CancellationToken, unless_stopped},
     telemetry::register,
 };
 use serde::{Deserialize, Serialize};
@@ -115,6 +117,7 @@ impl SubmitArgs {
             })?;
             saved.identity.ensure_continued_by(&comparable, &location)?;
         }
+        let is_new = saved.as_ref().is_none_or(|saved| saved.next == 0 && !saved.complete);
         let mut cursor = match saved {
             Some(saved) => Cursor { identity: identity.clone(), complete: saved.complete && !settings.again, ..saved },
             None => {
@@ -129,6 +132,23 @@ impl SubmitArgs {
         }
         let watched = queue.clone();
         context.telemetry.ready_while(move || watched.is_connected());
+        let (seed, shard_size) = (shared.seed, shared.shard_size.get());
+        let run = RunOpen { run_id: cursor.run_id.clone(), seed, shard_size, identity: json!(identity) };
+        let own =
+            Statement { program: "submit".into(), run: Some(run.clone()), refuses: is_new, ..Statement::default() };
+        let watch = SettingsWatch::new(queue.clone(), &broker, own, &context.telemetry)?;
+        // A finished submission says nothing, because its name may belong to another run by now.
+        if !cursor.complete
+            && let Some(problem) = watch.start().await
+        {
+            return Err(Failure::Usage(problem));
+        }
+        watch.update(|own| own.refuses = false);
+        if is_new && SinkProgress::has_finished_another(&queue, &run.run_id).await {
+            tracing::warn!(
+                "a finished run had the name `{name}`; its sink does not take these items, so start one with another --out"
+            );
+        }
         // The run id must be saved before it claims the run's name. Otherwise a crash could leave the name taken forever.
         cursor.save(&state)?;
         if cursor.next > 0 && !settings.again || cursor.complete {
@@ -151,8 +171,6 @@ impl SubmitArgs {
                 return Ok(());
             }
         }
-        let (seed, shard_size) = (shared.seed, shared.shard_size.get());
-        let run = RunOpen { run_id: cursor.run_id.clone(), seed, shard_size, identity: json!(identity) };
         // The connection may break just after it was opened.
         let is_claimed = loop {
             match claim::claim(&queue, &run).await {
@@ -166,44 +184,79 @@ impl SubmitArgs {
                  folder to continue it, choose another --run, or delete it with `case2code purge`"
             )));
         }
-        feed::publish_to_sink(&queue, &run, &run, stop).await?;
-
         let corpus = Corpus::open(inputs, collect, &identity, &state.join("index"))?;
-        let items = remaining::items(&queue, &run, &corpus, &mut cursor, &state, settings.again);
+        let publisher =
+            Publisher { queue: &queue, run: &run, state: &state, settings: &settings, metrics: &metrics, stop };
+        tokio::select! {
+            result = publisher.publish_all(&corpus, cursor) => result?,
+            never = watch.keep_comparing() => match never {},
+            never = queue.keep_reporting("submit", || None) => match never {},
+            never = keep_estimating(&corpus, &metrics) => match never {},
+        }
+        queue.close().await;
+        Ok(())
+    }
+}
+
+/// Sets the metric of the expected items.
+async fn keep_estimating(corpus: &Corpus, metrics: &CoordinatorMetrics) -> Infallible {
+    // A short submission needs no estimate, and should not read a sample for one.
+    sleep(CHECK_INTERVAL).await;
+    let own = corpus.clone();
+    let at_first = tokio::task::spawn_blocking(move || own.estimate_from_sample()).await.unwrap_or(0);
+    loop {
+        metrics.expected_items.set(corpus.expected_items(at_first) as f64);
+        sleep(CHECK_INTERVAL).await;
+    }
+}
+
+/// Publishes the items of a run that has its name.
+struct Publisher<'a> {
+    queue: &'a RabbitQueue,
+    run: &'a RunOpen,
+    state: &'a Path,
+    settings: &'a SubmitSettings,
+    metrics: &'a CoordinatorMetrics,
+    stop: &'a CancellationToken,
+}
+
+impl Publisher<'_> {
+    async fn publish_all(self, corpus: &Corpus, mut cursor: Cursor) -> Result<(), Failure> {
+        let Self { queue, run, state, settings, metrics, stop } = self;
+        feed::publish_to_sink(queue, run, run, stop).await?;
+        let items = remaining::items(queue, run, corpus, &mut cursor, state, settings.again);
         let Some(items) = unless_stopped(stop, items).await? else {
             runtime::print_note!("the sink has finished the run");
-            queue.close().await;
             return Ok(());
         };
         cursor.numbered.get_or_insert_default().collector = collector_id();
-        cursor.save(&state)?;
+        cursor.save(state)?;
         let mut chunks = feed::collect_chunks(items);
         while let Some(chunk) = unless_stopped(stop, async { chunks.recv().await.transpose() }).await? {
             let Some(end) = chunk.last().map(|last| last.index + 1) else { continue };
-            unless_stopped(stop, wait_for_room(&queue, settings.in_flight.get(), &metrics)).await?;
+            unless_stopped(stop, wait_for_room(queue, settings.in_flight.get(), metrics)).await?;
             let outcomes: Vec<&str> = chunk
                 .iter()
                 .map(|item| item.outcome.as_ref().map_or_else(|rejection| rejection.reason.as_str(), |_| "function"))
                 .collect();
             cursor.numbered.get_or_insert_default().extend(&chunk);
-            cursor.save(&state)?;
-            feed::publish_chunk(&queue, &run, chunk, stop).await?;
-            feed::close_shards(&queue, &run, cursor.next..end, stop).await?;
+            cursor.save(state)?;
+            feed::publish_chunk(queue, run, chunk, stop).await?;
+            feed::close_shards(queue, run, cursor.next..end, stop).await?;
             outcomes.into_iter().for_each(|outcome| metrics.submitted.with_label_values(&[outcome]).inc());
             cursor.next = end;
             failpoint::pass("cursor.before_write");
-            cursor.save(&state)?;
+            cursor.save(state)?;
             failpoint::pass("cursor.written");
         }
         cursor.numbered.get_or_insert_default().is_all = true;
-        cursor.save(&state)?;
-        feed::close_run(&queue, &run, cursor.next, stop).await?;
+        cursor.save(state)?;
+        feed::close_run(queue, run, cursor.next, stop).await?;
         cursor.complete = true;
-        cursor.save(&state)?;
-        corpus.index.skipped_rows().line().inspect(|line| runtime::print_note!("{line}"));
+        cursor.save(state)?;
+        corpus.index.progress().skipped.line().inspect(|line| runtime::print_note!("{line}"));
         corpus.index.remove()?;
         runtime::print_note!("{} items submitted", cursor.submitted());
-        queue.close().await;
         Ok(())
     }
 }

@@ -38,6 +38,12 @@ impl SinkProgress {
         Ok(progress.filter(|progress| progress.run_id.as_ref() == Some(run_id)).unwrap_or_default())
     }
 
+    /// Whether the last sink under this name has finished another run.
+    pub async fn has_finished_another(queue: &RabbitQueue, run_id: &RunId) -> bool {
+        let message = queue.peek(QueueName::Progress).await.ok().flatten().unwrap_or_default();
+        serde_json::from_slice::<Self>(&message).is_ok_and(|it| it.is_finished() && it.run_id.as_ref() != Some(run_id))
+    }
+
     /// Whether all samples are written.
     pub fn is_finished(&self) -> bool {
         self.shards == Some(self.written)

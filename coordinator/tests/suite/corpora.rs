@@ -95,6 +95,22 @@ fn files_in_a_list_keep_their_repository() {
 }
 
 #[test]
+fn all_lists_are_read_and_a_file_knows_better_than_its_repository() {
+    let folder = tempfile::tempdir().expect("a folder");
+    let file = |k: u32, licence: &str| json!({"content": format!("def f(n):\n    return n + {k}\n"), "lang": "Python", "detected_licenses": [licence]});
+    let rows = [
+        json!({"license": "MIT", "language": "C", "files": [file(1, "MIT"), file(2, "GPL")], "tests": [file(3, "MIT")]}),
+    ];
+    let described = [json!({"text": "About us", "files": [file(1, "MIT")]})];
+    for (rows, ids) in [(rows, json!(["t:1.1", "t:1.3"])), (described, json!(["t:1.1"]))] {
+        for bytes in [parquet(&rows, 1), json_lines(&[rows[0].clone(), rows[0].clone()]).into()] {
+            write(&folder.path().join("t"), bytes);
+            assert_eq!(column(&collect(folder.path(), "t --licenses mit").0, "id"), ids);
+        }
+    }
+}
+
+#[test]
 fn columns_come_from_folders_and_from_other_spellings() {
     let folder = tempfile::tempdir().expect("a folder");
     for (k, partition) in ["license=mit/language=Python", "license=gpl/language=Python", "license=mit/language=C%2B%2B"]

@@ -10,7 +10,11 @@ use crate::process::repository;
 fn collectors() -> prometheus::Result<Collectors> {
     let coordinator = CoordinatorMetrics::unregistered()?;
     let groups: [Collectors; 9] = [
-        vec![Box::new(runtime::telemetry::process_info()?)],
+        vec![
+            Box::new(runtime::telemetry::process_info()?),
+            Box::new(runtime::telemetry::process_problems()?),
+            Box::new(queue::rabbitmq::settings_watch::settings_metric()?),
+        ],
         queue::consume::StageMetrics::unregistered()?.collectors(),
         queue::rabbitmq::metrics::BrokerMetrics::unregistered()?.collectors(),
         worker_llm::metrics::Metrics::unregistered()?.collectors(),

@@ -20,6 +20,7 @@ mod hub;
 mod interface;
 mod machine;
 mod metrics_doc;
+mod mistakes;
 mod objects;
 mod parts;
 mod review;

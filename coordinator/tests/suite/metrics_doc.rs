@@ -6,8 +6,11 @@ use std::fmt::Write;
 use coordinator::metrics::CoordinatorMetrics;
 use evaluate::serve::ServeMetrics;
 use prometheus::process_collector::ProcessCollector;
-use queue::{consume::StageMetrics, rabbitmq::metrics::BrokerMetrics};
-use runtime::telemetry::{Collectors, process_info};
+use queue::{
+    consume::StageMetrics,
+    rabbitmq::{metrics::BrokerMetrics, settings_watch::settings_metric},
+};
+use runtime::telemetry::{Collectors, process_info, process_problems};
 use sandbox::metrics::ExecMetrics;
 use worker_exec::review::CheckMetrics;
 use worker_llm::metrics::Metrics;
@@ -42,7 +45,11 @@ fn section(text: &mut String, title: &str, collectors: Collectors) {
 fn the_documented_metrics_are_those_in_the_code() {
     let valid = "all names are valid";
     let mut text = HEAD.to_owned();
-    let info: Collectors = vec![Box::new(process_info().expect(valid)), Box::new(ProcessCollector::for_self())];
+    let info: Collectors = vec![
+        Box::new(process_info().expect(valid)),
+        Box::new(process_problems().expect(valid)),
+        Box::new(ProcessCollector::for_self()),
+    ];
     section(&mut text, "Every process", info);
     section(
         &mut text,
@@ -54,6 +61,7 @@ fn the_documented_metrics_are_those_in_the_code() {
         "Publishing: every process of a fleet",
         BrokerMetrics::unregistered().expect(valid).collectors(),
     );
+    section(&mut text, "Settings: every process of a fleet", vec![Box::new(settings_metric().expect(valid))]);
     section(&mut text, "Writing inputs: worker-llm, run", Metrics::unregistered().expect(valid).collectors());
     section(
         &mut text,

@@ -118,9 +118,10 @@ pub(super) fn tables_of(arguments: &[PathBuf], commits: &Commits) -> Result<Vec<
             let (found, before) = (remote::find(url, commits)?, tables.len());
             for object in found.objects {
                 let (kind, name) = (InputKind::of_name(&object.key), object.key.clone());
-                let is_table = matches!(kind, InputKind::Rows | InputKind::Data)
-                    && SampleFiles::may_hold_samples(&name[found.folder.len()..]);
-                if found.named == Named::File || is_table {
+                let below = &name[found.folder.len()..];
+                let is_other = !SampleFiles::may_hold_samples(below) || below.ends_with(".md");
+                let is_table = matches!(kind, InputKind::Rows | InputKind::Data) || found.named == Named::Pattern;
+                if found.named == Named::File || is_table && !is_other {
                     tables.push(Input {
                         path: object.url.clone().into(),
                         name,
@@ -128,6 +129,11 @@ pub(super) fn tables_of(arguments: &[PathBuf], commits: &Commits) -> Result<Vec<
                         object: Some(object),
                         version: None,
                     });
+                } else if !is_other {
+                    runtime::print_note!(
+                        "--decontaminate: {} does not have the name of a table, so it is not read",
+                        object.url
+                    );
                 }
             }
             if tables.len() == before {

@@ -45,6 +45,14 @@ fn unavailable(problem: String) -> Failure {
     Failure::Unavailable(format!("--blobs: {problem}"))
 }
 
+/// The Stack v2 has some names that browsers do not use.
+fn encoding_of(label: &str) -> Option<&'static encoding_rs::Encoding> {
+    let others =
+        [("UHC", "euc-kr"), ("MacRoman", "macintosh"), ("MacCyrillic", "x-mac-cyrillic"), ("CP932", "shift_jis")];
+    let label = others.iter().find(|(name, _)| name.eq_ignore_ascii_case(label)).map_or(label, |(_, known)| known);
+    encoding_rs::Encoding::for_label(label.as_bytes())
+}
+
 impl Blobs {
     /// `is_at_start` says that no earlier row of the corpus can have shown that the place is right.
     pub fn new(settings: &CollectSettings, is_at_start: bool) -> Result<Option<Self>, Failure> {
@@ -93,11 +101,14 @@ impl Blobs {
             return unreadable("does not match its id");
         }
         // The corpus has guessed the encoding, so it counts only where Python's own rules fail.
-        let guessed = encoding.and_then(|label| encoding_rs::Encoding::for_label(label.as_bytes()));
+        let guessed = encoding.as_deref().and_then(encoding_of);
         match (python::decode(&bytes), guessed.map(|encoding| encoding.decode(&bytes))) {
             (Ok(text), _) if !text.contains('\0') => Ok(Ok(text.into_owned())),
             (_, Some((text, _, false))) | (Ok(text), _) => Ok(Ok(text.into_owned())),
-            (Err(error), _) => unreadable(&format!("cannot be decoded: {error}")),
+            (Err(error), _) => unreadable(&format!(
+                "cannot be decoded, also not as {}: {error}",
+                encoding.as_deref().unwrap_or("UTF-8")
+            )),
         }
     }
 }

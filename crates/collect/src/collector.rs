@@ -5,7 +5,7 @@ use records::{Function, Rejection, SkippedRows, reason::Reason};
 use runtime::error::Failure;
 
 use super::{
-    CollectSettings, Input,
+    CollectSettings, Input, Progress,
     benchmarks::Benchmarks,
     candidates::{ParsedFunction, Similarity},
     excluded_ids::ExcludedIds,
@@ -36,6 +36,11 @@ pub struct Collector {
     next_index: u64,
     accepted: u64,
     skipped: SkippedRows,
+    /// For each input file, the share of the bytes that come before it.
+    shares_before: Vec<f64>,
+    file: usize,
+    /// See [`Progress`].
+    finished: (f64, u64),
 }
 
 impl Collector {
@@ -63,7 +68,11 @@ impl Collector {
         let benchmarks = Benchmarks::read(&settings.decontaminate, &settings.commits)?;
         let excluded = ExcludedIds::read(&settings.exclude)?;
         let Checkpoint { position, items, accepted, skipped } = index.checkpoint_before(item);
-        index.set_skipped_rows(skipped);
+        let total = inputs.iter().map(Input::size_bytes).sum::<u64>().max(1) as f64;
+        let add =
+            |share: &mut f64, input: &Input| Some(std::mem::replace(share, *share + input.size_bytes() as f64 / total));
+        let shares_before = inputs.iter().scan(0.0, add).collect();
+        index.set_progress(Progress { skipped, items, accepted, finished: (0.0, 0) });
         let codes = reader::read_all(inputs, settings, index.clone(), position);
         Ok(Self {
             candidates: parser::parse_all(codes, benchmarks, settings),
@@ -74,6 +83,9 @@ impl Collector {
             next_index: items,
             accepted,
             skipped,
+            shares_before,
+            file: position.file,
+            finished: (0.0, 0),
         })
     }
 
@@ -122,18 +134,27 @@ impl Collector {
         Ok(Ok(parsed.function))
     }
 
+    fn tell_progress(&self) {
+        let Self { skipped, next_index: items, accepted, finished, .. } = *self;
+        self.index.set_progress(Progress { skipped, items, accepted, finished });
+    }
+
     fn next_item(&mut self) -> Result<Option<Item>, Failure> {
         while let Some(parsed) = self.candidates.next().transpose()? {
             let candidate = match parsed {
                 Parsed::Candidate(candidate) => candidate,
                 Parsed::Skipped(rows) => {
                     self.skipped += rows;
-                    self.index.set_skipped_rows(self.skipped);
+                    self.tell_progress();
                     continue;
                 }
                 Parsed::Reached(position) => {
                     let Self { next_index: items, accepted, skipped, .. } = *self;
                     self.index.offer(Checkpoint { position, items, accepted, skipped })?;
+                    if std::mem::replace(&mut self.file, position.file) != position.file {
+                        self.finished = (self.shares_before[position.file], items);
+                    }
+                    self.tell_progress();
                     continue;
                 }
             };

@@ -51,6 +51,7 @@ const OTHER_NAMES: [(&str, &[&str]); 7] = [
             "metadata.max_stars_repo_path",
             "meta.path",
             "file_path",
+            "file_name",
             "func_path_in_repository",
             "metadata.file_path",
             "meta.file_path",
@@ -108,6 +109,7 @@ impl CollectSettings {
         columns.dedup();
         let content = self.content_column.as_str();
         tables::Options {
+            synonyms: OTHER_NAMES.iter().map(|(name, others)| [&[*name], *others].concat()).collect(),
             item_columns: [content].iter().chain(other_names(content)).map(|name| (*name).to_owned()).collect(),
             list_columns: &["import_code", "license", "licenses", "max_stars_repo_licenses", "detected_licenses"],
             max_row_bytes: self.max_line_bytes,

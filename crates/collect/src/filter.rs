@@ -46,7 +46,8 @@ pub fn run_filter(
     unread.lines().chain(collector.skipped_rows().line()).for_each(|line| runtime::print_note!("{line}"));
     // Files are checked at the start, but stdin cannot be.
     if counts.passed == 0 && unreadable > 0 && unreadable == counts.rejected && settings.sample.is_none() {
-        return Err(Failure::Unavailable("no row of the input can be read; see --content-column".into()));
+        let flag = if settings.blobs.is_some() { "--blobs" } else { "--content-column" };
+        return Err(Failure::Unavailable(format!("no row of the input can be read; see {flag}")));
     }
     Ok(counts)
 }

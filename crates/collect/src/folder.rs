@@ -124,7 +124,6 @@ pub(super) fn choose(
     let skip_of = |input: &Input| match input.kind {
         _ if is_unknown(input) => Some(Skip::NoCode),
         InputKind::Python | InputKind::Notebook => is_dataset.then_some(Skip::LoadingScript),
-        InputKind::Other if is_dataset => Some(Skip::of_other(&input.name)),
         InputKind::Rows | InputKind::Data if has_python => Some(Skip::BesidePython),
         // The library `datasets` puts results of its own beside the data.
         InputKind::Rows if input.file_name().starts_with("cache-") && input.name.ends_with(".arrow") => {

@@ -19,7 +19,7 @@ use serde::{Deserialize, Serialize};
 use tempfile::TempDir;
 
 use self::disk::Disk;
-use crate::location::Position;
+use crate::{Progress, location::Position};
 
 /// A checkpoint comes after about this many items. Their entries take up to 150 MB.
 const CHECKPOINT_ITEMS: u64 = 40_000;
@@ -60,7 +60,7 @@ struct State {
     checkpoints: Vec<Checkpoint>,
     interval: u64,
     is_removed: bool,
-    skipped: SkippedRows,
+    progress: Progress,
 }
 
 impl Default for Index {
@@ -113,13 +113,13 @@ impl Index {
         folder.as_deref().and_then(Path::parent).map_or(Ok(()), fs::remove_dir_all)
     }
 
-    /// The rows that the latest collector has skipped, with those before its checkpoint.
-    pub fn skipped_rows(&self) -> SkippedRows {
-        self.lock().skipped
+    /// How far the latest collector is.
+    pub fn progress(&self) -> Progress {
+        self.lock().progress
     }
 
-    pub(crate) fn set_skipped_rows(&self, skipped: SkippedRows) {
-        self.lock().skipped = skipped;
+    pub(crate) fn set_progress(&self, progress: Progress) {
+        self.lock().progress = progress;
     }
 
     fn lock(&self) -> MutexGuard<'_, State> {

@@ -1,6 +1,9 @@
 //! Looks into the input files, so that a wrong column or an unreadable input is reported before the run starts.
 
-use std::io::{self, ErrorKind};
+use std::{
+    io::{self, ErrorKind},
+    sync::Once,
+};
 
 use runtime::{error::Failure, parallel};
 use tables::{RowError, type_name};
@@ -19,6 +22,8 @@ const PROBED_ROWS: usize = 10_000;
 /// A dataset on the Hub may have thousands of large files. They are judged by their names and by the first ones.
 const MAX_PROBED_HUB_BYTES: u64 = 256 << 10;
 
+const NO_TABLES: [&str; 10] = ["md", "png", "jpg", "jpeg", "gif", "svg", "pdf", "zip", "yaml", "yml"];
+
 enum Problem {
     /// What is wrong with the column. With `is_certain`, the header shows it.
     Column {
@@ -34,8 +39,12 @@ enum Problem {
 /// Whether a file whose name does not tell is a table with source code, or a pointer to one. If reading it fails, it
 /// counts as one, so that [`check`] reports the failure.
 pub(super) fn has_code(input: &Input, settings: &CollectSettings) -> bool {
-    if input.is_on_hub() && input.size_bytes() > MAX_PROBED_HUB_BYTES {
-        return input.kind == InputKind::Data;
+    let extension = input.name.rsplit('.').next().unwrap_or_default().to_ascii_lowercase();
+    if input.is_on_hub() && NO_TABLES.contains(&extension.as_str()) {
+        return false;
+    }
+    if input.is_on_hub() && input.kind == InputKind::Data && input.size_bytes() > MAX_PROBED_HUB_BYTES {
+        return true;
     }
     match input.open_table(settings) {
         // Any text can be read as CSV.
@@ -96,7 +105,7 @@ pub(super) fn check(inputs: &[Input], settings: &CollectSettings, skipped: &mut 
 }
 
 fn probe_table(input: &Input, settings: &CollectSettings) -> Result<Result<(), Problem>, Failure> {
-    let probed = match input.open_table(settings) {
+    let probed = match input.open_table(settings).inspect(|table| note_missing_columns(table, settings)) {
         // Its first rows would cost a download of several pages.
         Ok(table) if input.is_on_hub() && table.is_typed && has_content(&table, settings) => Ok(()),
         Ok(table) => check_table(table, settings),
@@ -104,6 +113,22 @@ fn probe_table(input: &Input, settings: &CollectSettings) -> Result<Result<(), P
         Err(error) => Err(Problem::Failed(error)),
     };
     input.check().map(|()| probed)
+}
+
+/// Other files may have the columns that a flag names, so this is only a warning.
+fn note_missing_columns(table: &tables::Table, settings: &CollectSettings) {
+    static NOTED: Once = Once::new();
+    let named = [(&settings.id_column, "id"), (&settings.license_column, "license")];
+    let named = named.into_iter().filter(|(name, default)| name != default).map(|(name, _)| name);
+    let is_missing = |name: &&String| table.header.is_some() && !table.lists(name);
+    if let missing @ [_, ..] = &named.chain(&settings.keep_columns).filter(is_missing).collect::<Vec<_>>()[..] {
+        NOTED.call_once(|| {
+            tracing::warn!(
+                "a table lacks the columns {missing:?}; it has {:.300}",
+                table.header.iter().flatten().cloned().collect::<Vec<_>>().join(", ")
+            )
+        });
+    }
 }
 
 /// Whether the header of a table has a column with the code, or with its id.

@@ -71,7 +71,7 @@ fn raw_code(columns: &Columns, location: &SourceLocation, settings: &CollectSett
     let content = match column(&settings.content_column) {
         Some(Value::String(content)) => without_star_coder_header(content).to_owned(),
         Some(other) => return Err(wrong_type(&settings.content_column, other, "a string")),
-        None => return Err(format!("no column `{}`", settings.content_column)),
+        None => return Err(format!("no column `{}`, or it is empty", settings.content_column)),
     };
     let id = match column(&settings.id_column) {
         Some(Value::String(id)) if id.len() > MAX_ID_BYTES => {

@@ -44,9 +44,10 @@ impl TableRows {
     pub fn open(input: Input, settings: Arc<CollectSettings>, done: usize, is_at_start: bool) -> Result<Self, Failure> {
         let failing = |error| Box::new(std::iter::once(Err(error)));
         let mut rows: Box<dyn Iterator<Item = _> + Send> = match input.open_table(&settings) {
-            Ok(table) if table.is_typed && !probe::has_source(&table, &settings) => {
-                failing(io::Error::new(io::ErrorKind::Unsupported, format!("no column `{}`", settings.content_column)))
-            }
+            Ok(table) if table.is_typed && !probe::has_source(&table, &settings) => failing(io::Error::new(
+                io::ErrorKind::Unsupported,
+                format!("the file has no column `{}`, so none of its rows is read", settings.content_column),
+            )),
             Ok(table) => Box::new(table),
             Err(error) => failing(error),
         };

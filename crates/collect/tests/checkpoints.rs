@@ -52,7 +52,7 @@ fn every_checkpoint_leads_to_the_same_items() -> Result<(), Failure> {
         let first = collector.next_index();
         assert!((item - 100..=item).contains(&first), "{first} for {item}");
         assert_eq!(collector.collect::<Result<Vec<_>, _>>()?, all[first as usize..]);
-        assert_eq!(index.skipped_rows().other_language, 6);
+        assert_eq!(index.progress().skipped.other_language, 6);
     }
     Ok(())
 }

@@ -53,6 +53,9 @@ pub struct ShardSummary {
     /// different settings.
     #[serde(default)]
     pub made_by: BTreeMap<String, u64>,
+    /// In a fleet: functions by the settings of their workers, which the sink has numbered.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub by_worker: BTreeMap<usize, u64>,
     /// What the reviews have done.
     #[serde(default)]
     pub review: ReviewCounts,
@@ -98,6 +101,7 @@ impl ShardSummary {
         add_counts(&mut self.rejected, &other.rejected);
         add_counts(&mut self.rejected_by_stage, &other.rejected_by_stage);
         add_counts(&mut self.made_by, &other.made_by);
+        add_counts(&mut self.by_worker, &other.by_worker);
         self.unread.merge(&other.unread);
     }
 }

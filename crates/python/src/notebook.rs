@@ -45,7 +45,8 @@ pub fn fenced_code(text: &str) -> Option<Vec<String>> {
     }
     // A block without a language may be the output of a program.
     let is_code = |source: &String| source.contains("def ") || cell_source(source).is_ok();
-    Some(python_blocks(text).into_iter().map(|block| block.source).filter(is_code).collect())
+    let blocks: Vec<String> = python_blocks(text).into_iter().map(|block| block.source).filter(is_code).collect();
+    Some(blocks).filter(|blocks| blocks.iter().any(|block| !block.trim().is_empty()))
 }
 
 /// Returns `None` if the line has no command.

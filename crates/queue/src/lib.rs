@@ -11,6 +11,7 @@ pub mod filter;
 pub mod memory;
 pub mod rabbitmq;
 pub mod stage;
+pub mod statement;
 pub mod worker_process;
 
 use std::{

@@ -4,6 +4,7 @@ use std::{
     convert::Infallible,
     net::SocketAddr,
     path::PathBuf,
+    pin::pin,
     process::ExitCode,
     sync::{Arc, Mutex, PoisonError},
 };
@@ -16,12 +17,14 @@ use runtime::{
     shutdown::{CancellationToken, ignore_interrupted, unless_stopped},
     telemetry::{self, Collectors, Telemetry},
 };
+use serde_json::{Value, json};
 use tokio::sync::OnceCell;
 
 use crate::{
     consume::{Route, StageMetrics, consume},
-    rabbitmq::{AllParts, BrokerSettings, RabbitQueue},
+    rabbitmq::{AllParts, BrokerSettings, RabbitQueue, settings_watch::SettingsWatch},
     stage::Stage,
+    statement::{Statement, WorkerSettings},
 };
 
 /// Fleet worker: takes records from the queues of a run, and publishes the results.
@@ -34,6 +37,10 @@ struct WorkerArgs {
     /// Address on which to serve /metrics, /livez and /readyz, e.g. 127.0.0.1:9091
     #[arg(long, value_name = "ADDR", env = "CASE2CODE_METRICS_ADDR")]
     metrics_addr: Option<SocketAddr>,
+    /// Do no work while the settings that change the output differ from those of the run. Without this flag, a difference
+    /// is only reported
+    #[arg(long)]
+    same_settings: bool,
     #[command(flatten)]
     broker: BrokerSettings,
 }
@@ -125,10 +132,10 @@ impl WorkerProcess {
 
     /// Connects to the broker, and runs the stage on the messages of a route until `stop` is cancelled. Then waits until
     /// the process is stopped. `limit` says what holds the worker up, and `case2code status` shows it. `collectors` are
-    /// the metrics of the stage that are not registered yet.
+    /// the metrics of the stage that are not registered yet. `settings` are tables of those that change its results.
     pub async fn consume<S: Stage>(
         &self,
-        stage: Arc<S>,
+        (stage, settings): (Arc<S>, Vec<Value>),
         collectors: Collectors,
         route: Route,
         concurrency: usize,
@@ -139,17 +146,46 @@ impl WorkerProcess {
         self.register(collectors)?;
         self.register(queue.collectors())?;
         let metrics = StageMetrics::register(&self.telemetry.registry)?;
-        let connection = queue.clone();
-        self.telemetry.ready_while(move || connection.parts().iter().all(RabbitQueue::is_connected));
-        tracing::info!(run = self.args.broker.run_name()?, concurrency, "working");
+        let settings = WorkerSettings::new(&self.name, settings);
+        let queue = queue.with_stamp(&json!(settings).to_string());
+        let own = Statement {
+            program: self.name.clone(),
+            settings: settings.settings,
+            refuses: self.args.same_settings,
+            ..Statement::default()
+        };
+        let watch = SettingsWatch::new(queue.parts()[0].clone(), &self.args.broker, own, &self.telemetry)?;
+        self.stop.run_until_cancelled(watch.start()).await;
+        let may_work = |own: &Statement| !own.refuses || own.differences.is_empty();
+        let (connection, own, run) = (queue.clone(), watch.subscribe(), self.args.broker.run_name()?);
+        self.telemetry
+            .ready_while(move || connection.parts().iter().all(RabbitQueue::is_connected) && may_work(&own.borrow()));
         let work = async {
-            consume(Arc::clone(&stage), queue.clone(), route, concurrency, metrics, stop).await;
+            let mut own = watch.subscribe();
+            while !stop.is_cancelled() && stop.run_until_cancelled(own.wait_for(may_work)).await.is_some() {
+                tracing::info!(run, concurrency, "working");
+                let pause = stop.child_token();
+                let mut consuming = pin!(consume(
+                    Arc::clone(&stage),
+                    queue.clone(),
+                    route,
+                    concurrency,
+                    metrics.clone(),
+                    pause.clone()
+                ));
+                tokio::select! {
+                    () = &mut consuming => break,
+                    _ = own.wait_for(|own| !may_work(own)) => pause.cancel(),
+                }
+                consuming.await;
+            }
             // If the process ended at a limit, Docker or Kubernetes would start it again, and it would spend as much once
             // more.
             self.stop.cancelled().await;
         };
         tokio::select! {
             () = work => {}
+            never = watch.keep_comparing() => match never {},
             Ok(never) = self.keep_reporting(|| limit().or_else(|| stage.outage())) => match never {},
         }
         join_all(queue.parts().iter().map(RabbitQueue::close)).await;

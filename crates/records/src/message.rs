@@ -53,6 +53,8 @@ pub struct Address {
     pub index: u64,
     /// The queue for the reply, if the message is a request. Outcomes of items go to the sink instead.
     pub reply_to: Option<String>,
+    /// The settings of the workers that have worked on the item, each as JSON. Workers of 0.2.0 do not pass them on.
+    pub workers: Vec<String>,
 }
 
 /// A record on its way to the next stage.

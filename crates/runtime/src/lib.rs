@@ -6,6 +6,7 @@
 //! - [`shutdown`]: stopping by signal
 //! - [`telemetry`]: logs, metrics and health endpoints
 //! - [`log_throttle`]: logs a repeated warning at most every 30 seconds
+//! - [`repeated_errors`]: notices the errors that are logged again and again
 //! - [`parallel`]: runs jobs on all cores
 //! - [`descriptors`]: raises the limit of open files
 //! - [`lock_file`]: keeps a second process away from a folder
@@ -28,6 +29,7 @@ pub mod parallel;
 pub mod profile;
 pub mod progress;
 pub mod random;
+pub mod repeated_errors;
 pub mod saved_state;
 pub mod settings;
 pub mod shutdown;

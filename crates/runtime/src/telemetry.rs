@@ -5,26 +5,39 @@ use std::{
     net::{SocketAddr, TcpListener, TcpStream},
     process::ExitCode,
     sync::{Arc, Mutex, PoisonError},
-    time::Duration,
+    time::{Duration, Instant},
 };
 
 use axum::{Router, http::StatusCode, routing::get};
-use prometheus::{IntGaugeVec, Opts, Registry, TextEncoder, core::Collector, process_collector::ProcessCollector};
+use prometheus::{
+    IntGauge, IntGaugeVec, Opts, Registry, TextEncoder, core::Collector, process_collector::ProcessCollector,
+};
 
-use crate::error::Failure;
+use tokio::sync::watch;
+use tracing::Level;
+use tracing_subscriber::{
+    EnvFilter, Layer as _, filter::filter_fn, layer::SubscriberExt as _, util::SubscriberInitExt as _,
+};
+
+use crate::{error::Failure, repeated_errors};
+
+/// A process waits at most this long for its last scrape.
+const MAX_SCRAPE_WAIT: Duration = Duration::from_secs(65);
 
 /// Starts logging: text on a terminal, JSON otherwise. `CASE2CODE_LOG` sets the filter. The default is `info`, without
 /// the logs of the AMQP library and the routine logs of the index.
 pub fn init_logs() {
     let filter = std::env::var("CASE2CODE_LOG").unwrap_or_else(|_| "info,lapin=off,lsm_tree=warn,fjall=warn".into());
-    let logs = tracing_subscriber::fmt()
-        .with_env_filter(tracing_subscriber::EnvFilter::new(filter))
+    let logs = tracing_subscriber::fmt::layer()
         .with_writer(std::io::stderr)
         // It would panic if nobody reads stderr any more.
         .log_internal_errors(false)
         .with_target(false);
+    let logs = if std::io::stderr().is_terminal() { logs.boxed() } else { logs.json().boxed() };
+    let errors =
+        repeated_errors::Recorder.with_filter(filter_fn(repeated_errors::counts).with_max_level_hint(Level::WARN));
     // Fails if logging was started before, which happens in tests.
-    let _ = if std::io::stderr().is_terminal() { logs.try_init() } else { logs.json().try_init() };
+    let _ = tracing_subscriber::registry().with(logs.with_filter(EnvFilter::new(filter))).with(errors).try_init();
 }
 
 /// Handles the argument `probe`, which container images use as health check: asks the running process whether it is
@@ -75,6 +88,9 @@ pub struct Telemetry {
     /// All metrics of the process.
     pub registry: Registry,
     is_ready: Arc<Mutex<Condition>>,
+    problems: IntGauge,
+    /// When the metrics were fetched the last time, and the time before.
+    scrapes: watch::Sender<[Option<Instant>; 2]>,
 }
 
 /// Creates the metric that names the program and its version.
@@ -82,6 +98,14 @@ pub fn process_info() -> prometheus::Result<IntGaugeVec> {
     let help = "Always 1. The labels name the program and its version. If versions differ for longer than an upgrade \
                 takes, finish the upgrade or roll it back.";
     IntGaugeVec::new(Opts::new("case2code_process_info", help), &["process", "version"])
+}
+
+/// Creates the metric that counts the [`repeated_errors`].
+pub fn process_problems() -> prometheus::Result<IntGauge> {
+    IntGauge::new(
+        "case2code_process_problems",
+        "Errors that this process logs again and again. `case2code status` shows them.",
+    )
 }
 
 impl Telemetry {
@@ -93,12 +117,28 @@ impl Telemetry {
         info.with_label_values(&[name, env!("CARGO_PKG_VERSION")]).set(1);
         registry.register(Box::new(info))?;
         registry.register(Box::new(ProcessCollector::for_self()))?;
-        Ok(Self { registry, is_ready: Arc::new(Mutex::new(Box::new(|| false))) })
+        let problems = process_problems()?;
+        registry.register(Box::new(problems.clone()))?;
+        Ok(Self {
+            registry,
+            is_ready: Arc::new(Mutex::new(Box::new(|| false))),
+            problems,
+            scrapes: watch::Sender::default(),
+        })
     }
 
     /// From now on `/readyz` reports the process as ready whenever `condition` is true. Replaces an earlier condition.
     pub fn ready_while(&self, condition: impl Fn() -> bool + Send + 'static) {
         *self.is_ready.lock().unwrap_or_else(PoisonError::into_inner) = Box::new(condition);
+    }
+
+    /// If the metrics are fetched regularly, waits until that has happened once more. Otherwise, the final counts would be lost.
+    pub async fn wait_for_last_scrape(&self) {
+        let [Some(last), Some(before)] = *self.scrapes.borrow() else { return };
+        let timeout = (2 * (last - before)).saturating_sub(last.elapsed()).min(MAX_SCRAPE_WAIT);
+        if let Ok(Ok(())) = tokio::time::timeout(timeout, self.scrapes.subscribe().changed()).await {
+            tokio::time::sleep(Duration::from_millis(500)).await; // for sending the response
+        }
     }
 
     /// Starts the HTTP server, which runs until the process ends. Does nothing without an address.
@@ -111,7 +151,10 @@ impl Telemetry {
         };
         let listener = listen().map_err(|error| Failure::Usage(format!("--metrics-addr {address}: {error}")))?;
         let (registry, is_ready) = (self.registry.clone(), Arc::clone(&self.is_ready));
+        let (problems, scrapes) = (self.problems.clone(), self.scrapes.clone());
         let metrics = move || {
+            problems.set(repeated_errors::current().len() as i64);
+            scrapes.send_modify(|times| *times = [Some(Instant::now()), times[0]]);
             let text = TextEncoder::new().encode_to_string(&registry.gather());
             async move { text.map_err(|error| (StatusCode::INTERNAL_SERVER_ERROR, error.to_string())) }
         };

@@ -1,6 +1,7 @@
 //! Reads Parquet and Arrow.
 
 use std::{
+    borrow::Cow,
     fmt::Display,
     io::{self, Read, Seek},
     iter,
@@ -76,10 +77,11 @@ fn table(
     mut batches: impl Iterator<Item = Result<RecordBatch, ArrowError>> + Send + 'static,
     options: &Options,
 ) -> Table {
-    let list = projection::item_list(schema, options);
-    let fields = schema.fields().iter().chain(list.iter().flat_map(|(_, fields)| *fields));
+    let lists = projection::item_lists(schema, options);
+    let fields = schema.fields().iter().chain(lists.values().flat_map(|fields| *fields));
     let header = fields.map(|field| field.name().clone()).collect();
-    let (list, own) = (list.map(|(at, _)| schema.field(at).name().clone()), options.clone());
+    let (lists, own): (Vec<String>, _) =
+        (lists.keys().map(|at| schema.field(*at).name().clone()).collect(), options.clone());
     let (mut batch, mut rest, mut number, mut items) = (Vec::new(), 0..0, 0, None::<Items>);
     let mut next_row = move || loop {
         if let Some(row) = items.as_mut().map(|items| items.next(number, &own)).transpose()?.flatten() {
@@ -91,38 +93,46 @@ fn table(
             continue;
         };
         number += 1;
-        match &list {
-            None => return Ok(Some(Row::new(number, columns_of(&batch, at, own.max_row_bytes)?))),
-            Some(list) => items = Items::of(&batch, list, at, own.max_row_bytes)?,
+        if lists.is_empty() {
+            return Ok(Some(Row::new(number, columns_of(&batch, at, own.max_row_bytes)?)));
         }
+        items = Some(Items::of(&batch, &lists, at, own.max_row_bytes)?);
     };
     let rows = iter::from_fn(move || guarded(&mut next_row).transpose());
     Table { is_typed: true, ..Table::new(Some(header), Box::new(rows), options) }
 }
 
-/// The objects in the list of one row. They are converted one at a time, because a repository can be large.
+/// The objects in the lists of one row. They are converted one at a time, because a repository can be large.
 struct Items {
-    list: String,
     others: Result<Columns, RowError>,
-    fields: Vec<(FieldRef, ArrayRef)>,
-    rest: Range<usize>,
+    /// Each list with the fields of its objects, and the positions of those that are left.
+    lists: Vec<(FieldRef, Batch, Range<usize>)>,
+    count: u64,
 }
 
+type Batch = Vec<(FieldRef, ArrayRef)>;
+
 impl Items {
-    fn of(batch: &[(FieldRef, ArrayRef)], list: &str, at: usize, max_bytes: u64) -> Result<Option<Self>, ArrowError> {
-        let (lists, others): (Vec<_>, Vec<_>) = batch.iter().cloned().partition(|(field, _)| field.name() == list);
-        let Some((_, column)) = lists.first().filter(|(_, column)| column.is_valid(at)) else { return Ok(None) };
-        let objects = column.as_list_opt::<i32>().map_or_else(|| column.as_list::<i64>().value(at), |it| it.value(at));
-        let (rest, objects) = (0..objects.len(), objects.as_struct());
-        let fields = objects.fields().iter().cloned().zip(objects.columns().iter().cloned()).collect();
-        Ok(Some(Self { list: list.to_owned(), others: columns_of(&others, at, max_bytes)?, fields, rest }))
+    fn of(batch: &Batch, names: &[String], at: usize, max_bytes: u64) -> Result<Self, ArrowError> {
+        let (lists, others): (Batch, Batch) =
+            batch.iter().cloned().partition(|(field, _)| names.contains(field.name()));
+        let objects_of = |(list, column): (FieldRef, ArrayRef)| {
+            let objects =
+                column.as_list_opt::<i32>().map_or_else(|| column.as_list::<i64>().value(at), |it| it.value(at));
+            let (rest, objects) = (0..objects.len(), objects.as_struct());
+            (list, objects.fields().iter().cloned().zip(objects.columns().iter().cloned()).collect(), rest)
+        };
+        let lists = lists.into_iter().filter(|(_, column)| column.is_valid(at)).map(objects_of).collect();
+        Ok(Self { others: columns_of(&others, at, max_bytes)?, lists, count: 0 })
     }
 
     fn next(&mut self, number: u64, options: &Options) -> Result<Option<Row>, ArrowError> {
-        let Some(at) = self.rest.next() else { return Ok(None) };
-        let join = |item| Ok(items::joined(self.others.as_ref().map_err(Clone::clone)?, &self.list, item, options));
-        let columns = columns_of(&self.fields, at, options.max_row_bytes)?.and_then(join);
-        Ok(Some(Row { number, item: Some(at as u64 + 1), columns }))
+        let next = self.lists.iter_mut().find_map(|(list, fields, rest)| Some((list, fields, rest.next()?)));
+        let Some((list, fields, at)) = next else { return Ok(None) };
+        let join = |item| Ok(items::joined(self.others.as_ref().map_err(Clone::clone)?, list.name(), item, options));
+        let columns = columns_of(fields, at, options.max_row_bytes)?.and_then(join);
+        self.count += 1;
+        Ok(Some(Row { number, item: Some(self.count), columns }))
     }
 }
 
@@ -174,6 +184,14 @@ fn text_at(column: &dyn Array, at: usize) -> Option<&str> {
     column.as_string_view_opt().map(|texts| texts.value(at)).or_else(plain).or_else(large)
 }
 
+/// Code that is stored as bytes. Other bytes, such as hashes, are written in hexadecimal.
+fn source_at(column: &dyn Array, at: usize) -> Option<Cow<'_, str>> {
+    let plain = || column.as_binary_opt::<i32>().map(|cells| cells.value(at));
+    let large = || column.as_binary_opt::<i64>().map(|cells| cells.value(at));
+    let bytes = column.as_binary_view_opt().map(|cells| cells.value(at)).or_else(plain).or_else(large)?;
+    python::decode(bytes).ok().filter(|text| text.contains(['\n', ' ']))
+}
+
 /// The size of the texts in a cell, without copying them.
 fn text_bytes(column: &dyn Array, at: usize) -> u64 {
     let of_all = |items: &dyn Array| (0..items.len()).map(|at| text_bytes(items, at)).sum();
@@ -202,6 +220,7 @@ fn columns_of(
     for (field, column) in cells() {
         let value = match text_at(column, at) {
             Some(text) => text.into(),
+            None if let Some(source) = source_at(column, at).filter(|it| it.len() as u64 <= max_bytes) => source.into(),
             None => {
                 let mut json = Vec::new();
                 make_encoder(field, column, &options)?.encode(at, &mut json);

@@ -1,43 +1,46 @@
 //! Chooses the columns of a Parquet or Arrow file that are decoded.
 
-use std::ops::Range;
+use std::{collections::BTreeMap, ops::Range};
 
 use arrow_schema::{DataType, Field, Fields, Schema};
 use parquet::file::metadata::ParquetMetaData;
 
 use crate::{
     Options,
-    columns::{is_same, is_wanted},
-    items::is_item_field,
+    columns::{holds, is_same, is_wanted},
+    items::{is_item_field, takes_place_of_row},
 };
 
-/// The position of the column whose objects become rows, and their fields.
-pub(crate) fn item_list<'a>(schema: &'a Schema, options: &Options) -> Option<(usize, &'a Fields)> {
-    let list = schema.fields().iter().enumerate().find_map(|(at, column)| {
+/// The positions of the columns whose objects become rows, and their fields.
+pub(crate) fn item_lists<'a>(schema: &'a Schema, options: &Options) -> BTreeMap<usize, &'a Fields> {
+    let has =
+        |name: &str| schema.fields().iter().any(|column| holds(column.name(), name) && !column.data_type().is_list());
+    let lists = schema.fields().iter().enumerate().filter_map(|(at, column)| {
         let (DataType::List(item) | DataType::LargeList(item)) = column.data_type() else { return None };
         let DataType::Struct(fields) = item.data_type() else { return None };
-        fields.iter().any(|field| is_item_field(column.name(), field.name(), options)).then_some((at, fields))
-    })?;
-    let mut others = schema.fields().iter().enumerate().filter(|(at, _)| *at != list.0);
-    (!others.any(|(_, column)| is_wanted(column.name(), &options.item_columns))).then_some(list)
+        let has_field = fields.iter().any(|field| is_item_field(column.name(), field.name(), options));
+        (has_field && takes_place_of_row(column.name(), has, options)).then_some((at, fields))
+    });
+    lists.collect()
 }
 
 /// The positions of the needed columns.
 pub(crate) fn roots(schema: &Schema, options: &Options) -> Vec<usize> {
-    let list = item_list(schema, options).map(|(at, _)| at);
-    let is_needed =
-        |at: &usize| options.reads_all || list == Some(*at) || is_wanted(schema.field(*at).name(), &options.columns);
+    let lists = item_lists(schema, options);
+    let is_needed = |at: &usize| {
+        options.reads_all || lists.contains_key(at) || is_wanted(schema.field(*at).name(), &options.columns)
+    };
     (0..schema.fields().len()).filter(is_needed).collect()
 }
 
 /// The positions of the needed leaves. Parquet stores each field of an object as a column of its own.
 pub(crate) fn leaves(schema: &Schema, options: &Options) -> Vec<usize> {
-    let (roots, list, mut needed) = (roots(schema, options), item_list(schema, options), Vec::new());
+    let (roots, lists, mut needed) = (roots(schema, options), item_lists(schema, options), Vec::new());
     for (at, column) in schema.fields().iter().enumerate() {
-        let is_list = list.is_some_and(|(list, _)| list == at);
+        let is_list = lists.contains_key(&at);
         let is_whole = options.reads_all || options.columns.iter().any(|name| is_same(column.name(), name));
-        let fields = match (column.data_type(), list) {
-            (_, Some((_, fields))) if is_list => fields,
+        let fields = match (column.data_type(), lists.get(&at)) {
+            (_, Some(fields)) => *fields,
             (DataType::Struct(fields), _) if !is_whole => fields,
             _ => {
                 needed.extend(std::iter::repeat_n(roots.contains(&at), count_leaves(column)));

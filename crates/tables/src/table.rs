@@ -24,6 +24,8 @@ pub struct Options {
     /// If a row has none of these columns, but a list of objects that have one, each object becomes a row. It also gets the
     /// other columns of the row.
     pub item_columns: Vec<String>,
+    /// Groups of columns that mean the same. If an object has one of a group, those of its row do not count.
+    pub synonyms: Vec<Vec<&'static str>>,
     /// Values for the rows that lack these columns.
     pub constants: Columns,
     /// Is told which bytes of a Parquet file will be read.
@@ -44,6 +46,7 @@ impl Options {
             columns,
             reads_all: false,
             item_columns: Vec::new(),
+            synonyms: Vec::new(),
             constants: Columns::new(),
             plan: None,
             list_columns: &[],
@@ -131,7 +134,7 @@ impl Table {
 
     /// Whether the header has a column that can hold `name`.
     pub fn lists(&self, name: &str) -> bool {
-        self.header.iter().flatten().any(|column| columns::holds(column, name))
+        self.header.iter().flatten().chain(self.constants.keys()).any(|column| columns::holds(column, name))
     }
 }
 

@@ -85,7 +85,14 @@ impl Caller {
         loop {
             let name = reply_queue.borrow_and_update().clone();
             if !name.is_empty() {
-                let address = Address { run_id: RunId(name.clone()), seed: 0, shard: 0, index, reply_to: Some(name) };
+                let address = Address {
+                    run_id: RunId(name.clone()),
+                    seed: 0,
+                    shard: 0,
+                    index,
+                    reply_to: Some(name),
+                    workers: Vec::new(),
+                };
                 let message = Message::new(address, request);
                 self.queue.publish_with_retry(self.to, &message, &CancellationToken::new()).await?;
             }
@@ -155,7 +162,7 @@ async fn read_from_new_queue(
                 last_reply = Instant::now();
                 match wire::message(&delivery.properties, delivery.data) {
                     // There is no sender if this is the second reply to a request that was published twice.
-                    Ok(reply) => _ = pending.lock().remove(&reply.address.index).map(|sender| sender.send(reply)),
+                    Ok(reply) => _ = pending.lock().remove(&reply.address.index).map(|sender| sender.send(reply).is_ok()),
                     Err(reason) => tracing::warn!(reason, "received a message that is not a reply"),
                 }
             }

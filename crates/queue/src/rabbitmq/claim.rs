@@ -24,6 +24,11 @@ pub async fn is_held_by(queue: &RabbitQueue, run_id: &RunId) -> Result<bool, Que
     Ok(queue.peek(QueueName::Run).await?.is_some_and(|holder| is_run(&holder, run_id)))
 }
 
+/// The run that the name belongs to.
+pub async fn holder(queue: &RabbitQueue) -> Result<Option<RunOpen>, QueueError> {
+    Ok(queue.peek(QueueName::Run).await?.and_then(|holder| serde_json::from_slice(&holder).ok()))
+}
+
 fn is_run(holder: &[u8], run_id: &RunId) -> bool {
     serde_json::from_slice::<RunOpen>(holder).is_ok_and(|holder| holder.run_id == *run_id)
 }

@@ -1,8 +1,9 @@
 //! A connection to the broker that is opened when it is first needed and opened again after it breaks.
 
 use std::{
+    io,
     sync::{
-        Arc,
+        Arc, LazyLock,
         atomic::{AtomicUsize, Ordering},
     },
     time::Duration,
@@ -10,7 +11,11 @@ use std::{
 
 use lapin::{Connection, ConnectionProperties, options::QueueDeclareOptions, types::FieldTable, uri::AMQPUri};
 use runtime::error::Failure;
-use tokio::sync::Mutex;
+use tokio::{
+    runtime::{Builder, Runtime},
+    sync::Mutex,
+};
+use tokio_util::task::AbortOnDropHandle;
 
 use super::{
     error::{reply_code, to_queue_error},
@@ -89,7 +94,7 @@ impl BrokerConnection {
         let node = &self.nodes[self.attempts.fetch_add(1, Ordering::SeqCst) % self.nodes.len()];
         let properties = ConnectionProperties::default().with_connection_name(self.name.as_str().into());
         let connect = async {
-            let connection = Connection::connect_uri(node.clone(), properties).await?;
+            let connection = open(node.clone(), properties).await?;
             self.topology.declare(&connection).await?;
             if let Some(lock) = &self.lock {
                 // A lock is an exclusive queue, which the broker deletes together with the connection. The process does
@@ -112,17 +117,27 @@ impl BrokerConnection {
                 "there is no run `{}` on this broker; check --run and --parts",
                 self.topology.exchange()
             )),
+            Some(404) => QueueError::Unavailable(format!("{error}; if the run has begun, check --run and --parts")),
             Some(405) => QueueError::Taken(self.lock.clone().unwrap_or_default()),
             _ => to_queue_error(&error),
         })
     }
 }
 
+/// Opens a connection on a runtime that never ends. lapin has a thread for each connection, which panics if it uses a
+/// runtime that is shutting down.
+async fn open(node: AMQPUri, properties: ConnectionProperties) -> lapin::Result<Connection> {
+    static RUNTIME: LazyLock<io::Result<Runtime>> =
+        LazyLock::new(|| Builder::new_multi_thread().worker_threads(1).thread_name("amqp").enable_all().build());
+    let runtime = RUNTIME.as_ref().map_err(|error| io::Error::new(error.kind(), error.to_string()))?;
+    AbortOnDropHandle::new(runtime.spawn(Connection::connect_uri(node, properties))).await.map_err(io::Error::other)?
+}
+
 /// Checks whether at least one node accepts a connection. The outer error is about an invalid URL.
 pub async fn reach(urls: &str) -> Result<Result<(), QueueError>, Failure> {
     let mut last = Ok(());
     for node in parse_urls(urls)? {
-        let connect = Connection::connect_uri(node, ConnectionProperties::default());
+        let connect = open(node, ConnectionProperties::default());
         last = match tokio::time::timeout(Duration::from_secs(5), connect).await {
             Ok(Ok(connection)) => return Ok(with_timeout(connection.close(200, "done".into())).await),
             Ok(Err(error)) => Err(to_queue_error(&error)),

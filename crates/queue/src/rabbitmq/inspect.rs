@@ -1,10 +1,12 @@
 //! Functions for commands that inspect a run: reading messages without removing them, checking locks, deleting queues.
 
+use std::time::Duration;
+
 use lapin::{
     BasicProperties,
     message::Delivery,
     options::{BasicGetOptions, QueueDeclareOptions},
-    types::FieldTable,
+    types::{FieldTable, ShortString},
 };
 use records::message::Message;
 use serde::Serialize;
@@ -56,7 +58,18 @@ impl RabbitQueue {
 
     /// Returns the body of the first message in a queue. The message stays there.
     pub async fn peek(&self, name: QueueName) -> Result<Option<Vec<u8>>, QueueError> {
-        Ok(self.read(name, 1).await?.pop().map(|message| message.data))
+        Ok(self.first(name).await?.map(|message| message.data))
+    }
+
+    /// A message is hidden while another process reads it. So an empty queue is read again.
+    async fn first(&self, name: QueueName) -> Result<Option<Delivery>, QueueError> {
+        for pause_ms in [20, 60, 120] {
+            if let Some(message) = self.read(name, 1).await?.pop() {
+                return Ok(Some(message));
+            }
+            tokio::time::sleep(Duration::from_millis(pause_ms)).await;
+        }
+        Ok(self.read(name, 1).await?.pop())
     }
 
     /// Returns up to `limit` dead letters, the oldest first. They stay in their queue.
@@ -65,9 +78,13 @@ impl RabbitQueue {
     }
 
     pub(super) async fn read(&self, name: QueueName, limit: usize) -> Result<Vec<Delivery>, QueueError> {
+        self.read_queue(self.topology().queue(name), limit).await
+    }
+
+    pub(super) async fn read_queue(&self, name: ShortString, limit: usize) -> Result<Vec<Delivery>, QueueError> {
         let channel = self.open_channel().await?;
         let mut messages = Vec::new();
-        let get = || with_timeout(channel.basic_get(self.topology().queue(name), BasicGetOptions::default()));
+        let get = || with_timeout(channel.basic_get(name.clone(), BasicGetOptions::default()));
         while messages.len() < limit
             && let Some(message) = get().await?
         {
@@ -86,11 +103,7 @@ impl RabbitQueue {
 
     /// Returns the latest run status, and when it was published, in seconds since 1970, if it says so.
     pub async fn run_status(&self) -> Result<Option<(Vec<u8>, Option<u64>)>, QueueError> {
-        Ok(self
-            .read(QueueName::Progress, 1)
-            .await?
-            .pop()
-            .map(|message| (message.data, *message.properties.timestamp())))
+        Ok(self.first(QueueName::Progress).await?.map(|message| (message.data, *message.properties.timestamp())))
     }
 
     /// Whether a process holds the lock of `role` (`submit` or `sink`).

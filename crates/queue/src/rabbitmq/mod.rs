@@ -11,6 +11,7 @@
 //! - [`caller`]: sends requests to workers and receives the replies
 //! - [`inspect`]: functions for commands that inspect a run
 //! - [`processes`]: what each process says about itself
+//! - [`settings_watch`]: compares the settings of a process with those of its run
 //! - [`metrics`]: metrics of publishing and consuming
 //!
 //! lapin's own recovery of connections is off, because it can make a publish hang forever.
@@ -27,6 +28,7 @@ mod parts;
 pub mod processes;
 mod publisher;
 mod settings;
+pub mod settings_watch;
 pub mod topology;
 pub mod wire;
 

@@ -1,6 +1,7 @@
 //! The queues of all parts of a run, for a worker that serves them together.
 
 use std::{
+    borrow::Cow,
     collections::HashMap,
     sync::{Arc, Mutex, PoisonError},
 };
@@ -20,6 +21,8 @@ pub struct AllParts {
     queues: Arc<[RabbitQueue]>,
     /// The part from which the messages with an id come. Each part has an id of its own, and so has each caller.
     origins: Arc<Mutex<HashMap<RunId, usize>>>,
+    /// The settings of this worker.
+    stamp: Option<Arc<str>>,
 }
 
 impl AllParts {
@@ -30,7 +33,7 @@ impl AllParts {
             let topology = Topology::new(&part.part_name()?);
             queues.push(RabbitQueue::connect_with(&part, role, topology, None, metrics.clone()).await?);
         }
-        Ok(Self { queues: queues.into(), origins: Arc::default() })
+        Ok(Self { queues: queues.into(), origins: Arc::default(), stamp: None })
     }
 
     /// The queues of each part.
@@ -43,6 +46,22 @@ impl AllParts {
         self.queues[0].metrics().collectors()
     }
 
+    /// The same queues, on which the results for items name these settings.
+    pub fn with_stamp(&self, stamp: &str) -> Self {
+        Self { stamp: Some(stamp.into()), ..self.clone() }
+    }
+
+    fn stamped<'a>(&self, message: &'a Message) -> Cow<'a, Message> {
+        let is_result = message.attempt == 0 && message.address.reply_to.is_none();
+        let mut message = Cow::Borrowed(message);
+        if let Some(stamp) =
+            self.stamp.as_deref().filter(|stamp| is_result && !message.address.workers.iter().any(|it| it == stamp))
+        {
+            message.to_mut().address.workers.push(stamp.to_owned());
+        }
+        message
+    }
+
     fn origin(&self, message: &Message) -> &RabbitQueue {
         let origins = self.origins.lock().unwrap_or_else(PoisonError::into_inner);
         &self.queues[origins.get(&message.address.run_id).copied().unwrap_or(0)]
@@ -53,7 +72,7 @@ impl Queue for AllParts {
     type Consumer = PartsConsumer;
 
     async fn publish(&self, to: QueueName, message: &Message) -> Result<(), QueueError> {
-        self.origin(message).publish(to, message).await
+        self.origin(message).publish(to, &self.stamped(message)).await
     }
 
     async fn publish_with_retry(
@@ -62,7 +81,7 @@ impl Queue for AllParts {
         message: &Message,
         stop: &CancellationToken,
     ) -> Result<(), QueueError> {
-        self.origin(message).publish_with_retry(to, message, stop).await
+        self.origin(message).publish_with_retry(to, &self.stamped(message), stop).await
     }
 
     fn consume(&self, from: QueueName, prefetch: u16) -> PartsConsumer {

@@ -12,10 +12,10 @@ use super::RabbitQueue;
 use crate::{QueueError, QueueName};
 
 /// How often a process publishes its status. The broker keeps it for three times as long.
-const INTERVAL: Duration = Duration::from_secs(5);
+pub(super) const INTERVAL: Duration = Duration::from_secs(5);
 
 /// Maximum number of messages that are read. There are up to three from each process.
-const MAX_MESSAGES: usize = 3_000;
+pub(super) const MAX_MESSAGES: usize = 3_000;
 
 /// What a process says about itself.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -30,21 +30,29 @@ pub struct ProcessStatus {
     pub unacknowledged: BTreeMap<String, u64>,
     /// The service that it waits for, and the reason. `None` while it can work.
     pub problem: Option<String>,
+    /// What it logs again and again as an error.
+    #[serde(default)]
+    pub errors: Vec<String>,
+}
+
+/// The name of this machine or container.
+pub(super) fn host() -> String {
+    // All pods of worker-exec have the same host name, because programs can read it.
+    let host = std::env::var("POD_NAME").or_else(|_| std::fs::read_to_string("/proc/sys/kernel/hostname"));
+    host.unwrap_or_default().trim().to_owned()
 }
 
 impl RabbitQueue {
     /// Publishes the status of this process again and again.
     pub async fn keep_reporting(&self, program: &str, problem: impl Fn() -> Option<String>) -> Infallible {
-        // All pods of worker-exec have the same host name, because programs can read it.
-        let host = std::env::var("POD_NAME").or_else(|_| std::fs::read_to_string("/proc/sys/kernel/hostname"));
-        let host = host.unwrap_or_default().trim().to_owned();
         loop {
             let status = ProcessStatus {
                 program: program.to_owned(),
-                host: host.clone(),
+                host: host(),
                 pid: std::process::id(),
                 unacknowledged: self.metrics().unacknowledged(),
                 problem: problem(),
+                errors: runtime::repeated_errors::current(),
             };
             // Plain data with string keys, so writing it as JSON cannot fail.
             let body = serde_json::to_vec(&status).unwrap_or_default();

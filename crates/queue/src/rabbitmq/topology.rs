@@ -79,6 +79,13 @@ impl Topology {
         format!("{}.{name}", self.run).into()
     }
 
+    /// The queue in which processes state their settings. All parts share it, so that a wrong `--parts` shows.
+    pub fn settings_queue(&self) -> ShortString {
+        let is_part =
+            |(_, part): &(&str, &str)| part.split("-of-").map(str::parse::<u32>).filter(Result::is_ok).count() == 2;
+        format!("{}.settings", self.run.rsplit_once(".part-").filter(is_part).map_or(&*self.run, |(run, _)| run)).into()
+    }
+
     /// The name of a role's lock: `{run}.sink.lock` or `{run}.submit.lock`.
     pub fn lock(&self, role: &str) -> String {
         format!("{}.{role}.lock", self.run)
@@ -117,6 +124,23 @@ impl Topology {
                 }
             }
         }
+        // A run of an older release lacks this queue, so it need not exist.
+        if !passive {
+            let (queue, options) =
+                (self.settings_queue(), QueueDeclareOptions { durable: true, ..QueueDeclareOptions::default() });
+            channel.queue_declare(queue.clone(), options, self.arguments(QueueName::Processes)).await?;
+            for exchange in [self.exchange(), self.worker_exec_exchange()] {
+                channel
+                    .queue_bind(
+                        queue.clone(),
+                        exchange,
+                        queue.clone(),
+                        QueueBindOptions::default(),
+                        FieldTable::default(),
+                    )
+                    .await?;
+            }
+        }
         channel.close(200, "declared".into()).await
     }
 
@@ -125,6 +149,7 @@ impl Topology {
         for name in QueueName::ALL {
             channel.queue_delete(self.queue(name), QueueDeleteOptions::default()).await?;
         }
+        channel.queue_delete(self.settings_queue(), QueueDeleteOptions::default()).await?;
         channel.exchange_delete(self.worker_exec_exchange(), ExchangeDeleteOptions::default()).await?;
         channel.exchange_delete(self.exchange(), ExchangeDeleteOptions::default()).await
     }

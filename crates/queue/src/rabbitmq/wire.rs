@@ -18,6 +18,10 @@ const REASON: &str = "reason";
 /// The header that says when a message was published, in milliseconds since 1970. Only metrics use it.
 const PUBLISHED: &str = "published_ms";
 
+/// The header with the settings of the workers, one on each line. All headers together must fit into a frame.
+const WORKERS: &str = "workers";
+const MAX_WORKERS: usize = 8;
+
 /// The delivery mode of messages that survive a restart of the broker.
 pub const PERSISTENT: u8 = 2;
 
@@ -36,6 +40,9 @@ pub fn properties(message: &Message) -> BasicProperties {
     let mut text = |name: &str, value: &str| _ = headers.insert(name.into(), AMQPValue::LongString(value.into()));
     text("run_id", &message.address.run_id.0);
     text("seed", &message.address.seed.to_string()); // as text, because AMQP has no unsigned 64-bit number
+    if !message.address.workers.is_empty() {
+        text(WORKERS, &message.address.workers.join("\n"));
+    }
     let properties = BasicProperties::default()
         .with_type(message.record_type.to_string().into())
         .with_content_type("application/json".into())
@@ -98,6 +105,7 @@ pub fn message(properties: &BasicProperties, body: Vec<u8>) -> Result<Message, S
         shard: number("shard")?,
         index: number("index")?,
         reply_to: properties.reply_to().as_ref().map(ToString::to_string),
+        workers: text(WORKERS).unwrap_or_default().lines().take(MAX_WORKERS).map(str::to_owned).collect(),
     };
     Ok(Message {
         record_type: RecordType::from_name(kind).ok_or_else(|| format!("unknown record type `{kind}`"))?,

@@ -113,7 +113,8 @@ async fn every_record_gets_one_outcome_however_the_stage_fails() {
     let feeder = queue.clone();
     tokio::spawn(async move {
         for index in 0..ITEMS {
-            let address = Address { run_id: RunId("r".into()), seed: 0, shard: 0, index, reply_to: None };
+            let address =
+                Address { run_id: RunId("r".into()), seed: 0, shard: 0, index, reply_to: None, workers: Vec::new() };
             feeder.publish(QueueName::Functions, &Message::new(address, &function(index))).await.expect("open");
         }
     });
@@ -161,7 +162,8 @@ async fn unfinished_records_are_requeued_after_a_stop() {
     let stop = CancellationToken::new();
     let metrics = StageMetrics::register(&prometheus::Registry::new()).expect("new names");
     let record = Function { name: "never_ends".into(), ..function(0) };
-    let address = Address { run_id: RunId("r".into()), seed: 0, shard: 0, index: 1, reply_to: None };
+    let address =
+        Address { run_id: RunId("r".into()), seed: 0, shard: 0, index: 1, reply_to: None, workers: Vec::new() };
     queue.publish(QueueName::Functions, &Message::new(address.clone(), &record)).await.expect("room");
     let working = consume(Arc::clone(&stage), queue.clone(), Route::WRITE_INPUTS, 4, metrics, stop.clone());
     let stopping = async {

@@ -30,7 +30,8 @@ fn settings(broker: &Broker, run: &str) -> BrokerSettings {
 }
 
 pub fn message(index: u64) -> Message {
-    let address = Address { run_id: RunId("r".into()), seed: u64::MAX, shard: 0, index, reply_to: None };
+    let address =
+        Address { run_id: RunId("r".into()), seed: u64::MAX, shard: 0, index, reply_to: None, workers: Vec::new() };
     Message { record_type: RecordType::Function, address, attempt: 1, body: b"{}".to_vec() }
 }
 

@@ -92,7 +92,12 @@ impl HubUrl {
             _ => {
                 let mut entries = self.entries(&commit, parent_of(&self.path), false).await?.unwrap_or_default();
                 entries.retain(|entry| entry.path == self.path);
-                Some(entries).filter(|it| !it.is_empty()).ok_or("the dataset has no such file or folder")?
+                Some(entries).filter(|it| !it.is_empty()).ok_or(match self.path.split('/').next() {
+                    Some("tree" | "blob" | "resolve") => {
+                        "leave out `tree/main` or `blob/main`; a revision follows the name, after an @"
+                    }
+                    _ => "the dataset has no such file or folder",
+                })?
             }
         };
         let version = Arc::new((self.repository.clone(), commit));

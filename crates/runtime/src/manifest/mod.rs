@@ -9,4 +9,4 @@ mod releases;
 mod run_json;
 
 pub use identity::{Identity, IdentityFields};
-pub use run_json::{LastProcess, Manifest};
+pub use run_json::{LastProcess, Manifest, WorkerCount};

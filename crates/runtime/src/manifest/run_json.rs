@@ -1,7 +1,7 @@
 //! The file `run.json`.
 
 use serde::{Deserialize, Serialize};
-use serde_json::{Value, json};
+use serde_json::{Map, Value, json};
 
 use super::identity::Identity;
 use crate::format::VERSION;
@@ -25,9 +25,22 @@ pub struct Manifest<C> {
     /// Requests, tokens and cost, as the command reports them. Null if it has not counted them.
     #[serde(default)]
     pub usage: Value,
+    /// In a fleet: each set of settings that workers had.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub workers: Vec<WorkerCount>,
     /// The process that has finished the run. `solve` does not record it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub last_process: Option<LastProcess>,
+}
+
+/// The workers that had the same settings.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct WorkerCount {
+    /// Number of the functions that they have worked on.
+    pub functions: u64,
+    /// Their `program`, `version` and `settings`.
+    #[serde(flatten)]
+    pub worker: Map<String, Value>,
 }
 
 /// What the last process of a run has done. This depends on time and machine.
@@ -50,7 +63,16 @@ impl<C: Serialize> Manifest<C> {
     /// The manifest of work that this program has finished.
     pub fn new(identity: Identity, counts: C) -> Self {
         let (version, versions) = (VERSION.to_owned(), Vec::new());
-        Self { complete: true, version, versions, identity, counts, usage: Value::Null, last_process: None }
+        Self {
+            complete: true,
+            version,
+            versions,
+            identity,
+            counts,
+            usage: Value::Null,
+            workers: Vec::new(),
+            last_process: None,
+        }
     }
 
     /// The text of the file.

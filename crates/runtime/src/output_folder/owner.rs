@@ -95,6 +95,21 @@ impl OutputFolder {
         Ok(Self { path: path.to_owned(), command, contents, lock })
     }
 
+    /// Whether a folder has only the files of a sink that has never had a run. They are deleted, unless that sink still runs.
+    pub fn discard_if_unopened(path: &Path) -> Result<bool, Failure> {
+        let is_unopened = || Ok::<_, Failure>(matches!(Contents::of(path)?, Contents::StoppedRun(None)));
+        if !is_unopened()? {
+            return Ok(false);
+        }
+        if let Ok(_lock) = lock_folder(&path.join(STATE), "")
+            && is_unopened()?
+        {
+            // Another part may be doing the same.
+            let _ = (fs::remove_file(path.join("README.md")), fs::remove_dir_all(path.join(STATE)));
+        }
+        Ok(true)
+    }
+
     /// The folder.
     pub fn path(&self) -> &Path {
         &self.path

@@ -15,8 +15,9 @@ pub(super) fn rows(mut object: Columns, options: &Options) -> Option<Vec<Value>>
         return rows.iter().map(row).collect();
     }
     // `{"data": [row, …]}`, which is also `orient="table"`, or a list for each split
-    let is_row =
-        |row: &Value| row.as_object().is_some_and(|row| has_wanted(row) || items::list_in(row, "", options).is_some());
+    let is_row = |row: &Value| {
+        row.as_object().is_some_and(|row| has_wanted(row) || !items::lists_in(row, &[], options).is_empty())
+    };
     let is_rows = |value: &Value| value.as_array().is_some_and(|rows| rows.iter().any(is_row));
     if !object.iter().any(|(name, value)| value.is_string() && is_wanted(name, wanted)) && object.values().any(is_rows)
     {

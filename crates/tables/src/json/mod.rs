@@ -15,18 +15,14 @@ use crate::{Columns, Options, Row, RowError, Table, items, table::Rows, type_nam
 /// A file that is one object may hold a whole table. It is read at once, up to this many times the size of a row.
 const ROWS_IN_DOCUMENT: u64 = 16;
 
-/// An empty list of this name gives no row, even if no row before has shown what it holds.
-const USUAL_LIST: &str = "files";
-
 /// `start` is the beginning of `text`.
 pub(crate) fn open(text: impl BufRead + Send + 'static, start: &[u8], options: &Options) -> Table {
     let (mut splitter, own) = (Splitter::new(text, start), options.clone());
     let rows = iter::once_with(move || -> Rows {
         let options = own;
         let first = splitter.next(options.max_row_bytes.saturating_mul(ROWS_IN_DOCUMENT)).transpose();
-        let has_list = |piece: &Piece| {
-            parse(&piece.bytes, &options).is_ok_and(|row| items::list_in(&row, USUAL_LIST, &options).is_some())
-        };
+        let has_lists = |row: &Columns| !items::lists_in(row, &[], &options).is_empty();
+        let has_list = |piece: &Piece| parse(&piece.bytes, &options).is_ok_and(|row| has_lists(&row));
         let second = first.as_ref().and_then(|first| first.as_ref().ok()).and_then(|first| {
             let rows = if !options.item_columns.is_empty() && has_list(first) { ROWS_IN_DOCUMENT } else { 1 };
             splitter.next(options.max_row_bytes.saturating_mul(rows)).transpose()
@@ -37,8 +33,8 @@ pub(crate) fn open(text: impl BufRead + Send + 'static, start: &[u8], options: &
             && let Some(rows) = document::rows(object, &options)
         {
             let of_row = move |(row, number): (Value, u64)| match as_columns(row) {
-                Ok(row) if let Some(list) = items::list_in(&row, USUAL_LIST, &options) => {
-                    item_rows(row, &list, number, &options)
+                Ok(row) if let lists @ [_, ..] = &items::lists_in(&row, &[], &options)[..] => {
+                    item_rows(row, lists, number, &options)
                 }
                 Ok(row) => vec![Row::new(number, limited(row, &options))],
                 Err(error) => vec![Row::new(number, Err(error))],
@@ -46,12 +42,12 @@ pub(crate) fn open(text: impl BufRead + Send + 'static, start: &[u8], options: &
             return Box::new(rows.into_iter().zip(1..).flat_map(of_row).map(Ok));
         }
         let mut ahead = first.into_iter().chain(second);
-        let mut list = None::<String>;
+        let mut lists = Vec::new();
         let next_rows = move || {
             // The limit is for each object of a list, so rows with lists may be larger.
-            let max_bytes = options.max_row_bytes.saturating_mul(if list.is_some() { ROWS_IN_DOCUMENT } else { 1 });
+            let max_bytes = options.max_row_bytes.saturating_mul(if lists.is_empty() { 1 } else { ROWS_IN_DOCUMENT });
             Some(match ahead.next().or_else(|| splitter.next(max_bytes).transpose())? {
-                Ok(piece) => rows_of(&piece, &mut list, &options).into_iter().map(Ok).collect(),
+                Ok(piece) => rows_of(&piece, &mut lists, &options).into_iter().map(Ok).collect(),
                 Err(error) => vec![Err(error)],
             })
         };
@@ -60,13 +56,14 @@ pub(crate) fn open(text: impl BufRead + Send + 'static, start: &[u8], options: &
     Table::new(None, Box::new(rows.flatten()), options)
 }
 
-/// `list` is the column whose objects have become rows so far.
-fn rows_of(piece: &Piece, list: &mut Option<String>, options: &Options) -> Vec<Row> {
+/// `known` has the columns whose objects have become rows in the last such row.
+fn rows_of(piece: &Piece, known: &mut Vec<String>, options: &Options) -> Vec<Row> {
     let is_too_large = piece.length > options.max_row_bytes;
     let may_fit = !is_too_large || piece.is_whole() && !options.item_columns.is_empty();
     let columns = match may_fit.then(|| parse(&piece.bytes, options)) {
-        Some(Ok(row)) if let Some(found) = items::list_in(&row, list.as_deref().unwrap_or(USUAL_LIST), options) => {
-            return item_rows(row, list.insert(found), piece.number, options);
+        Some(Ok(row)) if let lists @ [_, ..] = &items::lists_in(&row, known, options)[..] => {
+            *known = lists.to_vec();
+            return item_rows(row, lists, piece.number, options);
         }
         Some(columns) if !is_too_large => columns,
         _ => Err(RowError::too_large(piece.length, &piece.bytes)),
@@ -74,9 +71,14 @@ fn rows_of(piece: &Piece, list: &mut Option<String>, options: &Options) -> Vec<R
     vec![Row::new(piece.number, columns)]
 }
 
-fn item_rows(mut others: Columns, list: &str, number: u64, options: &Options) -> Vec<Row> {
-    let Some(Value::Array(objects)) = others.shift_remove(list) else { return Vec::new() };
-    let row = |(object, item)| {
+fn item_rows(mut others: Columns, lists: &[String], number: u64, options: &Options) -> Vec<Row> {
+    let mut objects = Vec::new();
+    for list in lists {
+        if let Some(Value::Array(found)) = others.shift_remove(list) {
+            objects.extend(found.into_iter().map(|object| (list, object)));
+        }
+    }
+    let row = |((list, object), item): ((&String, Value), u64)| {
         let columns = as_columns(object).and_then(|object| limited(object, options));
         Row { number, item: Some(item), columns: columns.map(|object| items::joined(&others, list, object, options)) }
     };

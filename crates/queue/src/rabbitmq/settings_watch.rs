@@ -1,0 +1,240 @@
+//! Compares the settings of a process with those of its run, at its start and from then on.
+//!
+//! The [`Statement`]s are in the queue `{run}.settings`, which all parts share, and expire soon. A worker speaks only while
+//! it differs or while others depend on it, so that the queue stays short however large the fleet is.
+
+use std::{
+    collections::BTreeMap,
+    convert::Infallible,
+    sync::{Mutex, MutexGuard, PoisonError},
+    time::{Duration, Instant, UNIX_EPOCH},
+};
+
+use lapin::BasicProperties;
+use prometheus::{IntGaugeVec, Opts};
+use runtime::{error::Failure, format::VERSION, log_throttle::LogThrottle, telemetry::Telemetry};
+use tokio::sync::watch;
+
+use super::{
+    BrokerSettings, RabbitQueue,
+    processes::{INTERVAL, MAX_MESSAGES, host},
+};
+use crate::{QueueError, statement::Statement};
+
+/// After this time, a worker that agrees with its run reads only in every third turn.
+const START: Duration = Duration::from_secs(60);
+/// A statement is hidden while another process reads it. So it counts until it was missing this often.
+const MAX_MISSES: u32 = 2;
+
+/// Creates the metric of the differences.
+pub fn settings_metric() -> prometheus::Result<IntGaugeVec> {
+    let help = "1 for each setting in which a process differs from its run. A sink also reports other processes. `case2code \
+                status` names the values.";
+    IntGaugeVec::new(Opts::new("case2code_settings_differ", help), &["program", "host", "setting"])
+}
+
+/// The comparison of one process.
+pub struct SettingsWatch {
+    queue: RabbitQueue,
+    own: watch::Sender<Statement>,
+    heard: Mutex<Heard>,
+    metric: IntGaugeVec,
+    log_throttle: LogThrottle,
+}
+
+#[derive(Default)]
+struct Heard {
+    /// Each with the number of reads in a row that have missed it.
+    lately: Vec<(Statement, u32)>,
+    /// By `--parts` and `--part`.
+    sinks: BTreeMap<(u32, u32), Statement>,
+    /// Those that no process makes any more.
+    lasting: Vec<Statement>,
+    has_failed: bool,
+}
+
+impl RabbitQueue {
+    /// The latest statement of each process that has made one in the last seconds.
+    pub async fn statements(&self) -> Result<Vec<Statement>, QueueError> {
+        let mut latest = BTreeMap::new();
+        for message in self.read_queue(self.topology().settings_queue(), MAX_MESSAGES).await? {
+            let Ok(statement) = serde_json::from_slice::<Statement>(&message.data) else { continue };
+            // Code that breaks out of a sandbox must not speak for a sink.
+            let is_own_matter =
+                statement.program == "worker-exec" && statement.run.is_none() && statement.workers.is_empty();
+            if is_own_matter || !message.exchange.as_str().ends_with(".worker-exec") {
+                latest.insert((statement.program.clone(), statement.host.clone(), statement.pid), statement);
+            }
+        }
+        Ok(latest.into_values().collect())
+    }
+}
+
+impl SettingsWatch {
+    /// `own` says the program and what it knows. With [`Statement::refuses`], a difference will keep it from working.
+    pub fn new(
+        queue: RabbitQueue,
+        broker: &BrokerSettings,
+        own: Statement,
+        telemetry: &Telemetry,
+    ) -> Result<Self, Failure> {
+        let metric = settings_metric()?;
+        telemetry.registry.register(Box::new(metric.clone()))?;
+        let own = Statement {
+            version: VERSION.into(),
+            host: host(),
+            pid: std::process::id(),
+            since_unix_ms: UNIX_EPOCH.elapsed().unwrap_or_default().as_millis() as u64,
+            parts: broker.parts,
+            part: broker.part.unwrap_or(0),
+            ..own
+        };
+        Ok(Self {
+            queue,
+            own: watch::Sender::new(own),
+            heard: Mutex::default(),
+            metric,
+            log_throttle: LogThrottle::default(),
+        })
+    }
+
+    fn heard(&self) -> MutexGuard<'_, Heard> {
+        self.heard.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Also compares with these, which stand for parts that are finished.
+    pub fn remember(&self, statements: Vec<Statement>) {
+        self.heard().lasting = statements;
+    }
+
+    /// Changes what the process says from now on.
+    pub fn update(&self, change: impl FnOnce(&mut Statement)) {
+        self.own.send_modify(change);
+    }
+
+    /// The statement of this process, with its differences.
+    pub fn subscribe(&self) -> watch::Receiver<Statement> {
+        self.own.subscribe()
+    }
+
+    /// Makes the statement once.
+    pub async fn publish(&self) {
+        let mut own = self.own.borrow().clone();
+        own.refuses &= !own.differences.is_empty();
+        // Plain data with string keys, so writing it as JSON cannot fail.
+        let (body, to) = (serde_json::to_vec(&own).unwrap_or_default(), self.queue.topology().settings_queue());
+        if let Err(error) = self.queue.inner.publisher.publish(to, false, &body, BasicProperties::default()).await {
+            tracing::debug!(%error, "could not publish the settings of this process");
+        }
+    }
+
+    /// The first comparison. Returns the problem if the process must not work. Of two that start together, the later one
+    /// sees the other, because each speaks before it reads.
+    pub async fn start(&self) -> Option<String> {
+        self.publish().await;
+        self.compare().await;
+        // The statements that count may have been hidden. For a worker, those are the ones of the sinks.
+        for pause_ms in [40, 80, 160, 320] {
+            let own = self.own.borrow().clone();
+            let is_informed = own.is_worker() && !self.heard().sinks.is_empty();
+            if !own.refuses || is_informed || !own.differences.is_empty() {
+                break;
+            }
+            tokio::time::sleep(Duration::from_millis(pause_ms + u64::from(own.pid % 32))).await;
+            self.compare().await;
+        }
+        let own = self.own.borrow().clone();
+        own.problem().filter(|_| own.refuses)
+    }
+
+    /// Compares again and again.
+    pub async fn keep_comparing(&self) -> Infallible {
+        let started = Instant::now();
+        for turn in 0_u64.. {
+            // Soon after the start, the processes that were hidden or a little slower are there.
+            tokio::time::sleep(if turn < 2 { INTERVAL / 5 } else { INTERVAL }).await;
+            let own = self.own.borrow().clone();
+            let is_calm = own.is_worker() && own.differences.is_empty();
+            if !is_calm || self.is_needed(&own) {
+                self.publish().await;
+            }
+            if !is_calm || started.elapsed() < START || turn.is_multiple_of(3) {
+                self.compare().await;
+            }
+        }
+        std::future::pending().await
+    }
+
+    /// Whether later workers have to compare themselves with this one.
+    fn is_needed(&self, own: &Statement) -> bool {
+        let heard = self.heard();
+        let lately: Vec<Statement> = heard.lately.iter().map(|(statement, _)| statement.clone()).collect();
+        own.settings_in(heard.sinks.values()).is_none() && own.earlier_peer(&lately).is_none()
+    }
+
+    async fn compare(&self) {
+        let before = self.own.borrow().clone();
+        let statements = match self.queue.statements().await {
+            Ok(statements) => statements,
+            Err(reason) => {
+                if self.queue.is_connected() && !std::mem::replace(&mut self.heard().has_failed, true) {
+                    tracing::warn!(%reason, "cannot compare the settings with those of the run; docs/upgrading.md has the permission for it");
+                }
+                return;
+            }
+        };
+        let (others, sinks) = self.heard().add(statements, &before);
+        let own = Statement { differences: before.compare(&others, &sinks), ..before.clone() };
+        self.metric.reset();
+        let reported = others.iter().filter(|_| own.program == "sink").chain([&own]);
+        for (process, difference) in
+            reported.flat_map(|process| process.differences.iter().map(move |it| (process, it)))
+        {
+            self.metric.with_label_values(&[&process.program, &process.host, &difference.setting]).set(1);
+        }
+        if let Some(problem) = own.problem().filter(|problem| self.log_throttle.allows(problem)) {
+            tracing::warn!("{problem}");
+        }
+        if own.differences != before.differences {
+            self.update(|statement| statement.differences = own.differences);
+            self.publish().await;
+        }
+    }
+}
+
+impl Heard {
+    /// Returns the statements that count, and the last one of each sink.
+    fn add(&mut self, mut statements: Vec<Statement>, own: &Statement) -> (Vec<Statement>, Vec<Statement>) {
+        let is_same = |a: &Statement, b: &Statement| (&a.program, &a.host, a.pid) == (&b.program, &b.host, b.pid);
+        statements.retain(|statement| !is_same(statement, own));
+        // While the latest statement of a sink is hidden, an older one may be there.
+        let recency = |it: &Statement| (it.since_unix_ms, it.is_finished, it.run.is_some(), it.workers.len());
+        for sink in statements.iter().filter(|it| it.program == "sink") {
+            if self.sinks.get(&(sink.parts, sink.part)).is_none_or(|known| recency(known) <= recency(sink)) {
+                self.sinks.insert((sink.parts, sink.part), sink.clone());
+            }
+        }
+        self.lately.retain_mut(|(old, misses)| {
+            *misses += 1;
+            *misses < MAX_MISSES && !statements.iter().any(|new| is_same(new, old))
+        });
+        self.lately.extend(statements.into_iter().map(|statement| (statement, 0)));
+        let others = self.lately.iter().map(|(statement, _)| statement).chain(&self.lasting);
+        (others.cloned().collect(), self.sinks.values().cloned().collect())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{Heard, Statement};
+    use crate::statement::WorkerSettings;
+
+    #[test]
+    fn an_older_statement_of_a_sink_does_not_replace_a_later_one() {
+        let older = Statement { program: "sink".into(), ..Statement::default() };
+        let later = Statement { workers: vec![WorkerSettings::new("worker-exec", [])], ..older.clone() };
+        let (mut heard, own) = (Heard::default(), Statement::default());
+        heard.add(vec![later.clone()], &own);
+        assert_eq!(heard.add(vec![older], &own).1, [later]);
+    }
+}
