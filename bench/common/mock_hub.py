@@ -3,8 +3,8 @@
 usage: mock_hub.py FOLDER
 
 FOLDER/OWNER/NAME/COMMIT/ holds the files of a commit, and FOLDER/OWNER/NAME/refs.json the commit of each revision. The
-first line of the output has the URLs of both servers. Each request is added to FOLDER/requests.jsonl. The download server
-also has the files of FOLDER/softwareheritage, as a bucket does.
+first line of the output has the URLs of both servers. Each request is added to FOLDER/requests.jsonl. The download
+server also has the files of FOLDER/softwareheritage, as a bucket does.
 
 The owner decides how a dataset behaves:
   gated, private   need the token hf_secret
