@@ -168,8 +168,10 @@ impl FleetStatus {
         });
         let mut problems: Vec<String> = waiting.collect();
         let mut failing: BTreeMap<(&str, &str), Vec<&str>> = BTreeMap::new();
-        // A process that cannot work has said why.
-        for process in self.processes.iter().filter(|process| process.problem.is_none()) {
+        let is_finished = self.sink.as_ref().is_some_and(RunStatus::is_finished);
+        // A process that cannot work has said why. The errors of a sink that has finished and ended are past.
+        let is_past = |process: &ProcessStatus| process.program == "sink" && is_finished && !has_sink;
+        for process in self.processes.iter().filter(|process| process.problem.is_none() && !is_past(process)) {
             process
                 .errors
                 .iter()
@@ -181,7 +183,6 @@ impl FleetStatus {
         }));
         let ready =
             |name: QueueName| self.queues.iter().any(|queue| queue.queue == name.as_str() && queue.depth.ready > 0);
-        let is_finished = self.sink.as_ref().is_some_and(RunStatus::is_finished);
         // The last message of `submit` says how many items there are. It may still be in the queue.
         let is_submitted = self.sink.as_ref().is_some_and(|sink| sink.items.is_some()) || ready(QueueName::Outcomes);
         if !is_submitted && !has_submit {

@@ -165,7 +165,9 @@ impl Destination {
         let mut parts: Vec<RunManifest> = Vec::new();
         for number in 0..self.part.count {
             let Some(part) = remote.read_json(&manifest_name(number)).await? else {
-                runtime::print_note!("part {number} is not finished; the last part writes run.json");
+                runtime::print_note!(
+                    "part {number} is not finished in this --out, which all parts must share; the last part writes run.json"
+                );
                 return Ok(());
             };
             parts.push(part);

@@ -144,9 +144,12 @@ impl SubmitArgs {
             return Err(Failure::Usage(problem));
         }
         watch.update(|own| own.refuses = false);
-        if is_new && SinkProgress::has_finished_another(&queue, &run.run_id).await {
+        if is_new
+            && SinkProgress::has_finished_another(&queue, &run.run_id).await
+            && !queue.is_locked("sink").await.unwrap_or(false)
+        {
             tracing::warn!(
-                "a finished run had the name `{name}`; its sink does not take these items, so start one with another --out"
+                "a finished run had the name `{name}`; its sink does not take these items, so start a new one, with an --out that does not hold that run"
             );
         }
         // The run id must be saved before it claims the run's name. Otherwise a crash could leave the name taken forever.

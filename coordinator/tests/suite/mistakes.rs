@@ -205,6 +205,20 @@ fn a_part_with_another_seed_is_refused_at_its_start() {
 }
 
 #[test]
+fn a_part_is_compared_with_one_whose_submit_has_long_ended() {
+    let fleet = Fleet::new("late", 14);
+    // A worker creates the queues that `status` needs. `status` knows the number of parts only from statements.
+    let writer = fleet.start(WRITER);
+    writer.expect_log("working");
+    drop(writer);
+    fleet.expect_exit(0, "submit corpus.jsonl --parts 2 --part 0");
+    wait_until("the statements have expired", DEADLINE, || !fleet.status("").contains("--parts 2"));
+    let said = fleet.expect_exit(2, "submit corpus.jsonl --parts 2 --part 1 --seed 5");
+    assert!(said.contains("seed is 5, but 0 in submit of part 0."), "{said}");
+    fleet.expect_exit(0, "submit corpus.jsonl --parts 2 --part 1");
+}
+
+#[test]
 fn another_corpus_under_the_name_of_a_finished_run_needs_another_output() {
     let fleet = Fleet::new("reused", 7);
     let _workers = [WRITER, EXECUTOR].map(|line| fleet.start(line));

@@ -121,8 +121,10 @@ impl Statement {
     pub fn problem(&self) -> Option<String> {
         let differences: Vec<String> = self.differences.iter().map(ToString::to_string).collect();
         let consequence = if self.refuses { ", so it does no work" } else { "" };
+        let advice =
+            if self.refuses { ". If the run is wrong, see \"Mistakes in the settings\" in docs/fleet.md" } else { "" };
         (!differences.is_empty()).then(|| {
-            format!("{} has other settings than the run{consequence}: {}", self.name(), differences.join("; "))
+            format!("{} has other settings than the run{consequence}: {}{advice}", self.name(), differences.join("; "))
         })
     }
 
@@ -154,8 +156,15 @@ impl Statement {
     pub fn compare(&self, others: &[Self], sinks: &[Self]) -> Vec<Difference> {
         let finished: Vec<&RunId> =
             others.iter().filter(|it| it.is_finished).flat_map(|it| &it.run).map(|run| &run.run_id).collect();
-        let is_witness =
-            |it: &&Self| it.run.as_ref().is_some_and(|run| !finished.contains(&&run.run_id)) && !it.refuses;
+        // A statement outlives its process by some seconds.
+        let is_replaced = |it: &Self| {
+            let has_its_place =
+                |other: &Self| (&other.program, other.parts, other.part) == (&it.program, it.parts, it.part);
+            it.pid > 0 && others.iter().any(|other| has_its_place(other) && !other.refuses && other.age() > it.age())
+        };
+        let is_witness = |it: &&Self| {
+            it.run.as_ref().is_some_and(|run| !finished.contains(&&run.run_id)) && !it.refuses && !is_replaced(it)
+        };
         let witnesses: Vec<&Self> = others.iter().filter(is_witness).chain(self.run.as_ref().map(|_| self)).collect();
         let first = most_common(&witnesses, Self::identity);
         if let Some(first) = first.filter(|first| first.parts != self.parts) {
@@ -266,6 +275,14 @@ mod tests {
         assert_eq!(named(&Statement { parts: 1, ..worker(0, "1", 0) }, std::slice::from_ref(&first)), ["parts"]);
         let ended = [part("submit", 0, 9), Statement { is_finished: true, ..first }];
         assert!(named(&second, &ended).is_empty(), "the name is free again");
+    }
+
+    #[test]
+    fn a_corrected_submit_replaces_the_wrong_one() {
+        let wrong = Statement { pid: 1, ..part("submit", 0, 9) };
+        let corrected = Statement { pid: 2, since_unix_ms: 1, ..part("submit", 0, 0) };
+        assert!(named(&part("submit", 2, 0), &[wrong.clone(), corrected.clone()]).is_empty());
+        assert_eq!(named(&part("submit", 2, 0), &[wrong, Statement { refuses: true, ..corrected }]), ["seed"]);
     }
 
     #[test]

@@ -114,7 +114,7 @@ impl BrokerConnection {
         // If the run need not exist, 404 means that a node is down or that the run's queues do not exist yet.
         Err(match reply_code(&error) {
             Some(404) if self.topology.must_exist => QueueError::Unknown(format!(
-                "there is no run `{}` on this broker; check --run and --parts",
+                "there is no run `{}` on this broker; check --run and --parts. If not all parts have begun, choose one with --part",
                 self.topology.exchange()
             )),
             Some(404) => QueueError::Unavailable(format!("{error}; if the run has begun, check --run and --parts")),

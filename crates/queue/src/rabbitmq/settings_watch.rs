@@ -10,7 +10,7 @@ use std::{
     time::{Duration, Instant, UNIX_EPOCH},
 };
 
-use lapin::BasicProperties;
+use lapin::{BasicProperties, types::ShortString};
 use prometheus::{IntGaugeVec, Opts};
 use runtime::{error::Failure, format::VERSION, log_throttle::LogThrottle, telemetry::Telemetry};
 use tokio::sync::watch;
@@ -18,8 +18,9 @@ use tokio::sync::watch;
 use super::{
     BrokerSettings, RabbitQueue,
     processes::{INTERVAL, MAX_MESSAGES, host},
+    topology::Topology,
 };
-use crate::{QueueError, statement::Statement};
+use crate::{QueueError, QueueName, statement::Statement};
 
 /// After this time, a worker that agrees with its run reads only in every third turn.
 const START: Duration = Duration::from_secs(60);
@@ -38,6 +39,8 @@ pub struct SettingsWatch {
     queue: RabbitQueue,
     own: watch::Sender<Statement>,
     heard: Mutex<Heard>,
+    /// For a `submit` or a sink: the other parts, each with the queue that has its claim.
+    claims: Vec<(u32, ShortString)>,
     metric: IntGaugeVec,
     log_throttle: LogThrottle,
 }
@@ -89,8 +92,14 @@ impl SettingsWatch {
             part: broker.part.unwrap_or(0),
             ..own
         };
+        let mut claims = Vec::new();
+        for part in (0..own.parts).filter(|part| *part != own.part && !own.is_worker()) {
+            let name = BrokerSettings { part: Some(part), ..broker.clone() }.part_name()?;
+            claims.push((part, Topology::new(&name).queue(QueueName::Run)));
+        }
         Ok(Self {
             queue,
+            claims,
             own: watch::Sender::new(own),
             heard: Mutex::default(),
             metric,
@@ -172,6 +181,25 @@ impl SettingsWatch {
         own.settings_in(heard.sinks.values()).is_none() && own.earlier_peer(&lately).is_none()
     }
 
+    /// What the `submit` of each other unfinished part has said. Its claim stays when it has ended.
+    async fn claims(&self, parts: u32) -> Vec<Statement> {
+        let mut statements = Vec::new();
+        for (part, name) in &self.claims {
+            // A part that has not begun has no queue.
+            let claim = self.queue.read_queue(name.clone(), 1).await.unwrap_or_default().pop();
+            if let Some(run) = claim.and_then(|claim| serde_json::from_slice(&claim.data).ok()) {
+                statements.push(Statement {
+                    program: "submit".into(),
+                    parts,
+                    part: *part,
+                    run: Some(run),
+                    ..Statement::default()
+                });
+            }
+        }
+        statements
+    }
+
     async fn compare(&self) {
         let before = self.own.borrow().clone();
         let statements = match self.queue.statements().await {
@@ -183,7 +211,8 @@ impl SettingsWatch {
                 return;
             }
         };
-        let (others, sinks) = self.heard().add(statements, &before);
+        let (mut others, sinks) = self.heard().add(statements, &before);
+        others.extend(self.claims(before.parts).await);
         let own = Statement { differences: before.compare(&others, &sinks), ..before.clone() };
         self.metric.reset();
         let reported = others.iter().filter(|_| own.program == "sink").chain([&own]);
