@@ -84,15 +84,21 @@ impl Publisher {
             })?;
             let channel = &pooled.1;
             let options = BasicPublishOptions { mandatory, ..BasicPublishOptions::default() };
-            failpoint::pass("publish.before");
+            // Tests count these points. Reports, which are not mandatory, come at any time and would shift the count.
+            let pass = |point: &str| {
+                if mandatory {
+                    failpoint::pass(point);
+                }
+            };
+            pass("publish.before");
             let publish = async {
                 let confirm = channel.basic_publish(self.exchange.clone(), to, options, body, properties).await?;
-                failpoint::pass("publish.sent");
+                pass("publish.sent");
                 confirm.await
             };
             let (problem, is_undeclared) = match tokio::time::timeout(CONFIRM_TIMEOUT, publish).await {
                 Ok(Ok(Confirmation::Ack(None))) => {
-                    failpoint::pass("publish.confirmed");
+                    pass("publish.confirmed");
                     return Ok(());
                 }
                 Ok(Ok(Confirmation::Ack(Some(_)) | Confirmation::Nack(Some(_)))) => {
