@@ -98,7 +98,7 @@ impl Destination {
         Ok(Self { folder, remote: Some(remote), part, has_uploaded: false.into() })
     }
 
-    /// The identities of the other parts that have finished.
+    /// Reads the input and settings of every other part that has finished.
     pub async fn finished_parts(&self) -> Result<Vec<Identity>, Failure> {
         let (Some(remote), mut parts) = (&self.remote, Vec::new()) else { return Ok(Vec::new()) };
         for number in (0..self.part.count).filter(|number| *number != self.part.number) {
@@ -127,7 +127,7 @@ impl Destination {
     }
 
     /// Uploads the rest of a finished run. `run.json` comes last, from the part that finishes last.
-    /// If the `result` of the run is a failure, this only aborts what is being uploaded.
+    /// If `result` is an error, this uploads nothing more and aborts the open uploads.
     pub async fn finish_after(&self, result: Result<(), Failure>) -> Result<(), Failure> {
         let Some(remote) = &self.remote else { return result };
         let result = match result {

@@ -88,7 +88,7 @@ fn describe(dataset: &Dataset, found: &[Found]) -> Result<Option<String>, Failur
     Ok(Some(executed.flatten().as_ref().map(describe_executed).unwrap_or_default() + &text))
 }
 
-/// Finds the saved record of a function. It is in the shard that has its row in `part`.
+/// Finds the record of a function in `stages/`. `part` is the file with its row, so only that shard is searched.
 fn find_executed(out: &Path, id: &str, part: &Path) -> anyhow::Result<Option<ExecutedFunction>> {
     let quoted = serde_json::to_string(id)?;
     for (_, file) in stages::outcome_parts(out)?.iter().filter(|(_, file)| file.file_prefix() == part.file_prefix()) {

@@ -1,4 +1,4 @@
-//! The first steps of a new user. `deploy/tests/python` also runs the commands that need a trainer or a model.
+//! Tests the first steps of a new user. Steps that need a trainer or a model are tested by `deploy/tests/python`.
 
 use std::{fs, path::Path, process::Command};
 

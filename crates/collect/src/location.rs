@@ -15,7 +15,7 @@ pub(super) struct Position {
     /// How many of these come before the repository of the last one. Reading starts again there, because the rows of a
     /// repository need each other.
     pub rows_before_group: usize,
-    /// How many rows and Python files come before in all, without those that are skipped.
+    /// The number of earlier rows and Python files in the whole input. Skipped ones do not count.
     pub total: u64,
 }
 

@@ -18,7 +18,7 @@ pub struct Answer {
 }
 
 impl Answer {
-    /// Whether the model did not come to an end, by the server's word or because its thoughts stay open.
+    /// Whether the answer is incomplete: the server has cut it off, or its block of reasoning is never closed.
     pub fn is_unfinished(&self) -> bool {
         self.is_cut_off || Parts::of(&self.text).is_unfinished
     }

@@ -1,4 +1,4 @@
-//! Says when a syntax error comes from the version of Python.
+//! Recognises syntax that belongs to another version of Python: Python 2, or one newer than the sandbox has.
 
 use ruff_python_ast::{PythonVersion, token::TokenKind};
 use ruff_python_parser::{Mode, ParseOptions, lexer, parse_unchecked};

@@ -43,7 +43,7 @@ impl Keys {
         Self::new(&sample.code, &sample.prompt, &sample.traits.behaviour)
     }
 
-    /// Test sets and other tables need not have all columns of a sample.
+    /// A missing column counts as empty, because a test set may have fewer columns than a sample.
     fn of_row(row: &Columns) -> Self {
         let text = |name| row.get(name).and_then(Value::as_str).unwrap_or_default();
         Self::new(text("code"), text("prompt"), text("behaviour"))

@@ -1,4 +1,4 @@
-//! `--requests`: the requests in the format of OpenAI's Batch API, which `vllm run-batch` reads too.
+//! Writes the file of `--requests`. It has the format of OpenAI's Batch API, which `vllm run-batch` also reads.
 
 use std::{
     io::{BufWriter, Write as _},

@@ -1,5 +1,5 @@
-//! Turns the cells of a row into a sample. CSV has only texts, pandas turns integers into floats beside an empty cell,
-//! and each format leaves out empty values in its own way.
+//! Turns the cells of a row into a sample, and restores the types that a format has lost. CSV stores every value as
+//! text. pandas stores integers as floats if their column has an empty cell. An empty value may be null or missing.
 
 use std::sync::LazyLock;
 

@@ -100,7 +100,8 @@ fn left_sides(line: &str) -> Vec<&str> {
     code_chars(side).map(|it| it.0).filter(follows_word).take(MAX_READ).map(|at| &side[at..]).collect()
 }
 
-/// The sides up to the end of the statement, and the length up to there. An assertion ends before its message.
+/// Splits a text such as `= 1 + 2 = 3` at its equals signs, up to the end of the statement. Returns the sides and the
+/// number of bytes read. The message of an assertion is not read.
 fn right_sides(text: &str, is_assertion: bool) -> (Vec<&str>, usize) {
     let signed = text.trim_start_matches(['`', '*', '$', ' ']);
     let Some(rest) = SIGNS.iter().find_map(|sign| signed.strip_prefix(sign)) else { return (Vec::new(), 0) };
