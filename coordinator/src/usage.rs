@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use llm::budget::{Budget, Usage};
+use llm::budget::{Budget, StepUsage, Usage};
 use runtime::{output_folder::state_file, saved_state};
 use serde::{Deserialize, Serialize};
 
@@ -53,12 +53,22 @@ pub struct SolveUsage {
     pub cost: Option<f64>,
 }
 
-/// A line for the summary of a command.
+/// For the summary of a command: a line with the total, and one for each step.
 pub fn describe(total: &Usage, cost: Option<f64>) -> String {
-    let Usage { calls, cache_hits, prompt_tokens, completion_tokens, .. } = total;
+    let Usage { calls, cache_hits, prompt_tokens, completion_tokens, steps, .. } = total;
     let cost = cost.map(|cost| format!(", cost {cost:.4}")).unwrap_or_default();
+    let step = |(name, StepUsage { answers, prompt_tokens, cached_tokens, completion_tokens }): (
+        &String,
+        &StepUsage,
+    )| {
+        format!(
+            "\n  {name:<8}{answers} answers, {prompt_tokens} prompt ({cached_tokens} cached) and {completion_tokens} \
+             completion tokens"
+        )
+    };
+    let steps: String = steps.iter().map(step).collect();
     format!(
         "{calls} calls, {cache_hits} answers from the cache, {prompt_tokens} prompt and {completion_tokens} completion \
-         tokens{cost}"
+         tokens{cost}{steps}"
     )
 }

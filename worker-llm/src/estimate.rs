@@ -78,7 +78,7 @@ impl Estimate {
         let structured = self.settings.structured == Structured::Json && InputsSchema::of_function(function).is_some();
         let template = if structured { &prompts.json } else { &prompts.python };
         let variables =
-            PromptVariables { structured, names_modules: !self.settings.ignores_calls, ..PromptVariables::default() };
+            PromptVariables { structured, is_as_released: self.settings.ignores_calls, ..PromptVariables::default() };
         let prompt = template.render(function, variables).map_err(|error| {
             Failure::Usage(format!("prompt template {}: {error:#} (function {})", template.name, function.id))
         })?;

@@ -14,7 +14,6 @@ pub struct Metrics {
     pub(crate) mutated_inputs: IntCounter,
     pub(crate) schemas_refused: IntCounter,
     pub(crate) review_answers: IntCounterVec,
-    pub(crate) review_tokens: IntCounterVec,
     pub(crate) review_enabled: IntGaugeVec,
 }
 
@@ -60,11 +59,6 @@ impl Metrics {
                  fault that a review has found. Many unusable ones leave samples unreviewed: raise --max-tokens.",
                 &["step", "outcome"],
             )?,
-            review_tokens: counter(
-                "case2code_review_tokens_total",
-                "Prompt and completion tokens of the answers in reviews, by step. Cached answers count too.",
-                &["step"],
-            )?,
             review_enabled: IntGaugeVec::new(
                 Opts::new(
                     "case2code_review_enabled",
@@ -85,7 +79,6 @@ impl Metrics {
             Box::new(self.mutated_inputs.clone()),
             Box::new(self.schemas_refused.clone()),
             Box::new(self.review_answers.clone()),
-            Box::new(self.review_tokens.clone()),
             Box::new(self.review_enabled.clone()),
         ];
         self.client.collectors().into_iter().chain(own).collect()

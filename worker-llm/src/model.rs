@@ -310,13 +310,14 @@ impl ModelWriter {
     ) -> Result<Vec<Answer<'t>>, CallError> {
         let template = if schema.is_some() { question.json_template } else { question.python_template };
         let begins_block = self.settings.llm.api == Api::Completion && schema.is_none();
-        let request_of = |names_modules: bool, seed: u64, answer_count: usize| {
-            let variables = PromptVariables { structured: schema.is_some(), names_modules, ..question.variables };
+        let request_of = |is_as_released: bool, seed: u64, answer_count: usize| {
+            let variables = PromptVariables { structured: schema.is_some(), is_as_released, ..question.variables };
             let prompt = template.render(question.function, variables).map_err(|error| {
                 CallError::Service(StageError::Failed(format!("prompt template {}: {error:#}", template.name)))
             })?;
             let prompt = prompt + if begins_block { BLOCK_START } else { "" };
             let mut request = self.client.request(&prompt, seed & 0x7fff_ffff);
+            request.step = Some(if question.variables.problem.is_some() { "repair" } else { "inputs" });
             request.set_answer_count(answer_count);
             if let Some(schema) = schema {
                 request.set_schema(&schema.to_json());
@@ -337,10 +338,10 @@ impl ModelWriter {
             while answers.len() < question.answer_count {
                 let missing = question.answer_count - answers.len();
                 let seed = question.seed + attempt + SEEDS_PER_ANSWER * answers.len() as u64;
-                // A cache may have the answer to the question of 0.2.0, which names no modules.
-                let mut request = request_of(false, seed, missing)?;
+                // A cache may have the answer to the question of 0.2.0.
+                let mut request = request_of(true, seed, missing)?;
                 if !self.settings.ignores_calls && !self.client.is_cached(&request).await {
-                    request = request_of(true, seed, missing)?;
+                    request = request_of(false, seed, missing)?;
                 }
                 for reply in self.client.ask(&request, question.deadline).await?.split().take(missing) {
                     answers.push(Answer { inputs: extract_inputs(&reply, schema, begins_block), reply, template });

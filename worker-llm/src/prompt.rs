@@ -18,6 +18,14 @@ const BUILTIN_TEMPLATES: [(&str, &str); 6] = [
     ("write-inputs-zero-shot", include_str!("../../prompts/write-inputs-zero-shot.jinja")),
 ];
 
+/// The built-in templates whose text was different in 0.2.0. A cache of that release has answers only to these texts.
+const RELEASED_TEMPLATES: [(&str, &str); 2] = [
+    ("repair", include_str!("../../prompts/0.2.0/repair.jinja")),
+    ("write-inputs-json", include_str!("../../prompts/0.2.0/write-inputs-json.jinja")),
+];
+/// The name of such a text in the environment of its template.
+const RELEASED: &str = "0.2.0";
+
 /// Number of inputs that a question asks for: the variable `count` of the templates.
 const INPUTS_PER_QUESTION: u32 = 10;
 
@@ -46,8 +54,8 @@ pub struct PromptVariables<'a> {
     pub problem: Option<&'a str>,
     /// Whether the model has to answer in JSON.
     pub structured: bool,
-    /// Whether the question names the modules that inputs may import.
-    pub names_modules: bool,
+    /// Whether to word the question as 0.2.0 did. That release named no modules that inputs may import.
+    pub is_as_released: bool,
     /// The version of Python, if it is known.
     pub python: Option<&'a str>,
     /// For a review: the calls with their results, one on each line.
@@ -76,6 +84,7 @@ impl PromptTemplate {
             return Err(Failure::Usage(format!("--prompts-dir {}: no such folder", folder.display())));
         }
         let file = folder.map(|folder| folder.join(format!("{name}.jinja"))).filter(|file| file.exists());
+        let released = RELEASED_TEMPLATES.iter().find(|(known, _)| *known == name && file.is_none());
         let text = match (file, BUILTIN_TEMPLATES.iter().find(|(known, _)| *known == name)) {
             (Some(file), _) => std::fs::read_to_string(file).map_err(|error| invalid(error.to_string()))?,
             (None, Some((_, text))) => (*text).to_owned(),
@@ -89,6 +98,9 @@ impl PromptTemplate {
         environment.set_auto_escape_callback(|_| AutoEscape::None);
         environment.set_undefined_behavior(UndefinedBehavior::Strict);
         environment.add_template_owned(name.to_owned(), text).map_err(cannot_render)?;
+        if let Some((_, text)) = released {
+            environment.add_template(RELEASED, text).map_err(cannot_render)?;
+        }
         let template = Self { name: name.to_owned(), sha256, environment };
         let probe = Function {
             id: String::new(),
@@ -105,7 +117,6 @@ impl PromptTemplate {
             answer: Some("[]"),
             problem: Some("none"),
             structured: true,
-            names_modules: true,
             ..PromptVariables::default()
         };
         template.render(&probe, all_set).map_err(cannot_render)?;
@@ -123,14 +134,47 @@ impl PromptTemplate {
         let (code, context) = (function.code.trim(), function.context.trim());
         let program = if context.is_empty() { code.to_owned() } else { format!("{context}\n\n{code}") };
         let (name, parameters) = (&function.name, &function.parameters);
-        let PromptVariables { so_far, answer, problem, structured, names_modules, python, numbered_calls } = variables;
+        let PromptVariables { so_far, answer, problem, structured, is_as_released, python, numbered_calls } = variables;
         let python = python.unwrap_or(OLDEST_PYTHON);
         let modules: Vec<_> =
-            ALLOWED_MODULES.iter().copied().filter(|it| names_modules && *it != "__future__").collect();
+            ALLOWED_MODULES.iter().copied().filter(|it| !is_as_released && *it != "__future__").collect();
         let calls = crate::known_calls::entries(function);
-        self.environment.get_template(&self.name)?.render(context! {
+        let released = self.environment.get_template(RELEASED).ok().filter(|_| is_as_released);
+        released.map_or_else(|| self.environment.get_template(&self.name), Ok)?.render(context! {
             count => INPUTS_PER_QUESTION, name, parameters, context, code, program, so_far, answer, problem, structured,
             calls, modules, python, numbered_calls
         })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_instructions_come_before_all_that_depends_on_the_function() -> anyhow::Result<()> {
+        let other = Function { name: "triple".into(), parameters: vec!["y".into()], ..Function::default() };
+        // The zero-shot template is that of the published dataset.
+        for (name, _) in BUILTIN_TEMPLATES.iter().filter(|(name, _)| !name.ends_with("zero-shot")) {
+            for structured in [false, true] {
+                let template = PromptTemplate::load(name, None)?;
+                let variables = PromptVariables { structured, ..PromptVariables::default() };
+                let (one, other) = (template.render(&easy_function(), variables)?, template.render(&other, variables)?);
+                let shared = one.bytes().zip(other.bytes()).take_while(|(one, other)| one == other).count();
+                assert!(other.len() - shared < 130, "{name}: {}", &other[shared..]);
+            }
+        }
+        Ok(())
+    }
+
+    /// The caches of 0.2.0 hold answers to these texts.
+    #[test]
+    fn the_questions_of_the_last_release_can_still_be_worded() -> anyhow::Result<()> {
+        let variables = PromptVariables { is_as_released: true, ..PromptVariables::default() };
+        let render = |name| anyhow::Ok(PromptTemplate::load(name, None)?.render(&easy_function(), variables)?);
+        assert!(render("repair")?.starts_with("Inputs were to be written for the Python function `double`, and"));
+        assert!(render("write-inputs-json")?.starts_with("Write test inputs for the Python function `double` below."));
+        assert!(render("write-inputs")?.contains("]\n```\n\nNow the function to write inputs for."));
+        Ok(())
     }
 }

@@ -128,7 +128,7 @@ impl WriterSettings {
     /// # Errors
     /// [`Failure::Usage`] for an invalid price or limit.
     pub fn budget(&self, before: Usage) -> Result<Budget, Failure> {
-        let budget = self.llm.budget(before)?;
+        let budget = self.llm.budget(before.clone())?;
         Ok(if self.writer == WriterKind::Builtin { Budget::new(self.llm.price()?, None, None, before) } else { budget })
     }
 

@@ -279,7 +279,7 @@ fn finish(folder: OutputFolder, mut run: Manifest<Counts>, source: &Source, budg
     match source {
         Source::Model(_) => {
             let (total, cost) = (budget.total(), budget.cost());
-            (run.usage, notes) = (json!(SolveUsage { total, cost }), usage::describe(&total, cost) + "\n");
+            (notes, run.usage) = (usage::describe(&total, cost) + "\n", json!(SolveUsage { total, cost }));
         }
         Source::File(file) => {
             let mut ids: Vec<String> = file.unknown_ids().collect::<Result<_, _>>()?;

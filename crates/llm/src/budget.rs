@@ -1,6 +1,7 @@
 //! Counts the tokens and the cost of a model, and stops the run when a limit is reached.
 
 use std::{
+    collections::BTreeMap,
     str::FromStr,
     sync::{Arc, Mutex, OnceLock, PoisonError},
     time::Duration,
@@ -15,7 +16,7 @@ pub fn estimated_tokens(text: &str) -> u64 {
 }
 
 /// What a run has used so far. The tokens of a request that timed out are missing, because servers do not report them.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Usage {
     /// Requests sent, including retries.
@@ -32,6 +33,22 @@ pub struct Usage {
     pub cached_tokens: u64,
     /// Total time that requests waited for a free server or a retry.
     pub waiting_ms: u64,
+    /// The part of the tokens that each step of the work has used. Requests that test a server belong to no step.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub steps: BTreeMap<String, StepUsage>,
+}
+
+/// What the requests of one step have used.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct StepUsage {
+    /// Requests that a server has answered.
+    pub answers: u64,
+    /// Tokens in the prompts.
+    pub prompt_tokens: u64,
+    /// See [`Usage::cached_tokens`].
+    pub cached_tokens: u64,
+    /// Tokens in the answers.
+    pub completion_tokens: u64,
 }
 
 impl Usage {
@@ -53,6 +70,13 @@ impl Usage {
         self.completion_tokens += other.completion_tokens;
         self.cached_tokens += other.cached_tokens;
         self.waiting_ms += other.waiting_ms;
+        for (step, other) in &other.steps {
+            let own = self.steps.entry(step.clone()).or_default();
+            own.answers += other.answers;
+            own.prompt_tokens += other.prompt_tokens;
+            own.cached_tokens += other.cached_tokens;
+            own.completion_tokens += other.completion_tokens;
+        }
     }
 }
 
@@ -143,7 +167,7 @@ impl Budget {
 
     /// The total usage, including that of earlier processes.
     pub fn total(&self) -> Usage {
-        *self.usage.lock().unwrap_or_else(PoisonError::into_inner)
+        self.usage.lock().unwrap_or_else(PoisonError::into_inner).clone()
     }
 
     /// The total cost, or `None` without a price.
@@ -161,6 +185,9 @@ impl Budget {
     pub fn why(&self) -> Option<String> {
         if let Some(reason) = self.halted.get() {
             return Some(reason.clone());
+        }
+        if self.max_tokens_total.is_none() && self.max_cost.is_none() {
+            return None;
         }
         let (total, cost) = (self.total(), self.cost());
         let limit = match (self.max_tokens_total, self.max_cost) {

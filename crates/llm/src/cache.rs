@@ -123,7 +123,7 @@ fn format_1_hashes(request: &Request) -> Vec<blake3::Hash> {
             "stop" if is_stop_extra => OWN.len(),
             name => OWN.iter().position(|own| *own == name).unwrap_or(OWN.len()),
         });
-        Request { api: request.api, body: fields.into_iter().collect() }.hash_in_format(1)
+        Request { body: fields.into_iter().collect(), ..*request }.hash_in_format(1)
     };
     if request.body.contains_key("stop") { vec![hash(false), hash(true)] } else { vec![hash(false)] }
 }

@@ -26,7 +26,7 @@ impl Dialect {
         if let Some(format) = body.get_mut("response_format").and_then(|format| format.get_mut("json_schema")) {
             format["strict"] = schema::make_portable(&mut format["schema"]).into();
         }
-        Request { api: request.api, body }
+        Request { body, ..*request }
     }
 
     /// The differences, in words.

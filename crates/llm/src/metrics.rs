@@ -16,6 +16,7 @@ pub struct Metrics {
     prompt_tokens: IntCounterVec,
     cached_tokens: IntCounterVec,
     completion_tokens: IntCounterVec,
+    step_tokens: IntCounterVec,
     waiting_s: CounterVec,
     pub(crate) answer_s: HistogramVec,
     pub(crate) first_byte_s: HistogramVec,
@@ -64,6 +65,12 @@ impl Metrics {
                 "Completion tokens, as counted by the LLM servers. Their rate stops growing when the GPUs are fully \
                  used.",
                 &per_server,
+            )?,
+            step_tokens: counter(
+                "case2code_llm_step_tokens_total",
+                "Tokens by step (`inputs`, `repair`, `review`, `attempt`, `calls`, `exam`) and kind: `prompt`, \
+                 `completion`, or `cached`, which is a part of `prompt`.",
+                &["step", "kind"],
             )?,
             waiting_s: CounterVec::new(
                 Opts::new(
@@ -134,6 +141,7 @@ impl Metrics {
             Box::new(self.prompt_tokens.clone()),
             Box::new(self.cached_tokens.clone()),
             Box::new(self.completion_tokens.clone()),
+            Box::new(self.step_tokens.clone()),
             Box::new(self.waiting_s.clone()),
             Box::new(self.answer_s.clone()),
             Box::new(self.first_byte_s.clone()),
@@ -169,6 +177,13 @@ impl Metrics {
             (&self.completion_tokens, usage.completion_tokens),
         ] {
             counter.with_label_values(&[model, endpoint]).inc_by(count);
+        }
+        for (step, it) in &usage.steps {
+            for (kind, count) in
+                [("prompt", it.prompt_tokens), ("cached", it.cached_tokens), ("completion", it.completion_tokens)]
+            {
+                self.step_tokens.with_label_values(&[step, kind]).inc_by(count);
+            }
         }
         self.waiting_s.with_label_values(&[model]).inc_by(usage.waiting_ms as f64 / 1000.0);
     }

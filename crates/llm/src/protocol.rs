@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};
 
 use crate::{
-    budget::{Usage, estimated_tokens},
+    budget::{StepUsage, Usage, estimated_tokens},
     settings::{Api, LlmSettings},
 };
 
@@ -20,6 +20,8 @@ pub struct Request {
     pub api: Api,
     /// The JSON body. Its keys always have the same order, because the cache compares requests by their bytes.
     pub body: Map<String, Value>,
+    /// The name under which its tokens are counted, besides the total.
+    pub step: Option<&'static str>,
 }
 
 impl Request {
@@ -47,7 +49,7 @@ impl Request {
             put("stop", json!(settings.stop));
         }
         body.extend(settings.extra_fields()?);
-        Ok(Self { api: settings.api, body }.with_prompt("Say yes.", 0))
+        Ok(Self { api: settings.api, body, step: None }.with_prompt("Say yes.", 0))
     }
 
     /// The path under the server's base URL.
@@ -66,7 +68,7 @@ impl Request {
             Api::Chat => body.insert("messages".into(), json!([{ "role": "user", "content": prompt }])),
             Api::Completion => body.insert("prompt".into(), json!(prompt)),
         };
-        Self { api: self.api, body }
+        Self { body, ..*self }
     }
 
     /// Identifies the API and the whole body. Files of the cache have this name.
@@ -296,6 +298,10 @@ impl Reply {
         if usage.tokens() == 0 {
             usage.prompt_tokens = estimated_tokens(&json!(request.body).to_string());
             usage.completion_tokens = self.reasoning_tokens + self.texts().map(estimated_tokens).sum::<u64>();
+        }
+        if let Some(step) = request.step {
+            let Usage { prompt_tokens, cached_tokens, completion_tokens, .. } = usage;
+            usage.steps.insert(step.into(), StepUsage { answers: 1, prompt_tokens, cached_tokens, completion_tokens });
         }
         usage
     }

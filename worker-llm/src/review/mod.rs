@@ -3,7 +3,7 @@
 pub mod exam;
 mod opinion;
 
-use llm::{CallError, Reply, request_seed};
+use llm::{CallError, Reply, Request, request_seed};
 use python::without_reasoning;
 use queue::stage::StageError;
 use records::{
@@ -40,6 +40,8 @@ pub fn prompt(
 /// The questions about one function.
 struct Conversation<'a> {
     model: &'a ModelWriter,
+    /// The name under which the tokens are counted.
+    step: &'static str,
     /// The run's seed and the function's id decide the seed of each request.
     seed: u64,
     /// The prompt and completion tokens so far.
@@ -50,13 +52,14 @@ impl Conversation<'_> {
     /// The text of a complete answer. A request that the server refuses or always fails on has none.
     async fn ask(&mut self, prompt: &str) -> Result<Option<String>, StageError> {
         let client = self.model.client();
-        let mut request = client.request(prompt, self.seed);
+        let plain = Request { step: Some(self.step), ..client.request(prompt, self.seed) };
+        let mut request = plain.clone();
         request.change_limit(|limit| limit.saturating_mul(LIMIT_FACTOR));
         let deadline = client.deadline();
         let mut reply = client.ask(&request, deadline).await;
         if matches!(reply, Err(CallError::Refused(_))) {
             // The higher limit may be more than the model's context holds.
-            reply = client.ask(&client.request(prompt, self.seed), deadline).await;
+            reply = client.ask(&plain, deadline).await;
         }
         self.seed = (self.seed + 1) & 0x7fff_ffff;
         let reply: Reply = match reply {
@@ -103,29 +106,34 @@ pub async fn answer(
     seed: u64,
 ) -> Result<ReviewReply, StageError> {
     let Function { id, name, .. } = &executed.function;
-    let mut conversation = Conversation { model, seed: request_seed(seed, &format!("{id}/review")), tokens: [0, 0] };
+    let step = match question {
+        Question::Review(_) => "review",
+        Question::Attempt(_) => "attempt",
+        Question::Calls(_) => "calls",
+    };
+    let mut conversation =
+        Conversation { model, step, seed: request_seed(seed, &format!("{id}/review")), tokens: [0, 0] };
     let python = executed.sandbox.python.rsplit_once('.').map(|(minor, _)| minor);
     let usable = |is_usable: bool| if is_usable { "usable" } else { "unusable" };
-    let (step, outcome, answer) = match &question {
+    let (outcome, answer) = match &question {
         Question::Review(listing) => {
             let opinion = conversation.opinion(name, listing, python, MAX_TRIES).await?;
             let fault = opinion.as_ref().and_then(|it| Some(it.fault.as_ref()?.reason.as_str()));
-            ("review", fault.unwrap_or(usable(opinion.is_some())), ReviewAnswer::Review(opinion))
+            (fault.unwrap_or(usable(opinion.is_some())), ReviewAnswer::Review(opinion))
         }
         Question::Attempt(prompt) => {
             let text = conversation.ask(prompt).await?;
-            ("attempt", usable(text.is_some()), ReviewAnswer::Attempt(text))
+            (usable(text.is_some()), ReviewAnswer::Attempt(text))
         }
         Question::Calls(listing) => {
             let text = conversation.ask(&prompt(&model.prompts().review_calls, name, listing, python)?).await?;
             let kept = text.and_then(|text| opinion::kept_calls(&text, listing));
-            ("calls", usable(kept.is_some()), ReviewAnswer::Calls(kept.unwrap_or_default()))
+            (usable(kept.is_some()), ReviewAnswer::Calls(kept.unwrap_or_default()))
         }
     };
     let [prompt_tokens, completion_tokens] = conversation.tokens;
     executed.generation.prompt_tokens += prompt_tokens;
     executed.generation.completion_tokens += completion_tokens;
     metrics.review_answers.with_label_values(&[step, outcome]).inc();
-    metrics.review_tokens.with_label_values(&[step]).inc_by(prompt_tokens + completion_tokens);
     Ok(ReviewReply { executed, answer })
 }

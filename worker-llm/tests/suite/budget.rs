@@ -71,7 +71,7 @@ fn a_limit_is_reached_at_exactly_its_value() {
         (None, Some(3.0), usage(1_000_000, 0), usage(0, 1_000_000), Some("--max-cost 3")),
     ];
     for (tokens, cost, before, now, reached) in cases {
-        let budget = Budget::new(Some(price), tokens, cost, before);
+        let budget = Budget::new(Some(price), tokens, cost, before.clone());
         budget.spend(&now);
         assert_eq!(budget.total().tokens(), before.tokens() + now.tokens());
         assert_eq!(budget.exhausted().is_cancelled(), reached.is_some(), "{budget:?}");
@@ -95,6 +95,8 @@ async fn no_request_is_sent_after_the_limit() {
     // The test request at the start, one request that hits the rate limit, and two that are answered.
     assert_eq!((usage.calls, usage.retries, usage.prompt_tokens), (4, 1, 200), "{usage:?}");
     assert_eq!((usage.completion_tokens, usage.cached_tokens), (40, 128), "{usage:?}");
+    let inputs = llm::budget::StepUsage { answers: 2, prompt_tokens: 200, cached_tokens: 128, completion_tokens: 40 };
+    assert_eq!(usage.steps, [("inputs".to_owned(), inputs)].into());
     assert!(writer.budget().exhausted().is_cancelled());
     match writer.process(WriteTask::Write(function("z")), 7).await {
         Err(StageError::Unavailable(reason)) => assert!(reason.contains("--max-tokens-total 240"), "{reason}"),
