@@ -73,7 +73,7 @@ fn a_killed_run_can_be_resumed_to_the_same_bytes() {
     let folder = tempfile::tempdir().expect("a folder");
     let input = corpus(folder.path(), 210);
     let (undisturbed, killed) = (folder.path().join("undisturbed"), folder.path().join("killed"));
-    succeed(&run_flags(&input, &undisturbed, &["--slots", "2"]));
+    succeed(&run_flags(&input, &undisturbed, &["--slots", "8"]));
     for at_least in [1, 20] {
         let mut run = Running::start("case2code", &run_flags(&input, &killed, &["--slots", "1"]));
         wait_until("outcomes on disk", DEADLINE, || {

@@ -108,6 +108,8 @@ impl Shape {
 /// The fixed inputs for the types of a function.
 pub struct Probe {
     shapes: Vec<Shape>,
+    /// For each fixed input, its index in the round. Equal inputs are tried only once.
+    indices: Vec<usize>,
     /// The round that calls the function. It has no candidates if a type has no fixed values.
     pub round: Round,
 }
@@ -122,18 +124,23 @@ impl Probe {
         let shapes: Vec<Shape> =
             names.iter().map(|name| Shape::of(&values(name))).collect::<Option<_>>().unwrap_or_default();
         let mut random = Random::new(0, "behaviour");
-        let candidate = |number: usize| {
+        let input = |number: usize| {
             // The first parameter gets each fixed value once.
             let values = shapes.iter().enumerate().map(|(at, shape)| {
                 shape.scalar(number).filter(|_| at == 0).unwrap_or_else(|| shape.value(number, &mut random))
             });
-            let input = Input(names.iter().map(|name| (*name).clone()).zip(values).collect());
-            Candidate { input, group: 0, required: Vec::new() }
+            Input(names.iter().map(|name| (*name).clone()).zip(values).collect())
         };
-        let candidates = (0..if shapes.is_empty() { 0 } else { INPUTS }).map(candidate).collect();
+        let (mut candidates, mut indices) = (Vec::<Candidate>::new(), Vec::new());
+        for input in (0..if shapes.is_empty() { 0 } else { INPUTS }).map(input) {
+            let known = candidates.iter().position(|it| it.input == input);
+            indices.push(known.unwrap_or(candidates.len()));
+            candidates.extend(known.is_none().then_some(Candidate { input, group: 0, required: Vec::new() }));
+        }
         let steps_left = 2 * MAX_STEPS * INPUTS as u64;
         Self {
             shapes,
+            indices,
             round: Round { goal: Goal::Measure, candidates, max_steps: MAX_STEPS, steps_left, ..Round::default() },
         }
     }
@@ -143,9 +150,11 @@ impl Probe {
     pub fn fingerprint(&self, function: &Function, observations: &[Observation]) -> String {
         let is_large = |result: &str| result.len() > MAX_DIGITS && result[1..].bytes().all(|it| it.is_ascii_digit());
         let results = observations.iter().filter(|it| it.status == Status::Returned && it.result.is_char_boundary(1));
-        let results: BTreeMap<usize, &str> =
+        let in_round: BTreeMap<usize, &str> =
             results.filter(|it| !is_large(&it.result)).map(|it| (it.index, it.result.as_str())).collect();
-        let arguments = |index: usize| self.round.candidates.get(index).map(|it| &it.input.0[..]).unwrap_or_default();
+        let results: BTreeMap<usize, &str> =
+            self.indices.iter().enumerate().filter_map(|(at, index)| Some((at, *in_round.get(index)?))).collect();
+        let arguments = |at: usize| &self.round.candidates[self.indices[at]].input.0[..];
         // A function that returns a foreign text unchanged shows nothing of itself either.
         let is_echo = |index: usize, result: &str| matches!(arguments(index), [(_, it)] if it.source() == result);
         let own: Vec<&str> = results.iter().filter(|(at, it)| !is_echo(**at, it)).map(|(_, it)| *it).collect();

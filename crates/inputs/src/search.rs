@@ -19,6 +19,8 @@ use crate::{
 
 /// Each mutant should be killed by two examples to show, and by two to test an answer with.
 const WANTED_KILLS: u32 = 4;
+/// The same for [`Extent::Survivors`]: one to show, and one to test with.
+const WANTED_KILLS_OF_SURVIVORS: u32 = 2;
 /// Number of inputs in a round.
 const CANDIDATES: usize = 160;
 /// Calls with data frames are far slower than others.
@@ -53,7 +55,7 @@ pub const MAX_RESULT_CHARS: usize = 300;
 pub const MAX_PROCESSES: usize = 6;
 
 /// The limits of a round, by their names in the runner.
-pub const BUDGET: [(&str, i64); 12] = [
+pub const BUDGET: [(&str, i64); 8] = [
     ("max_steps", 5_000),      // of the program's definition
     ("definition_steps", 40),  // A definition costs so many steps besides its own,
     ("call_steps", 4),         // and a call so many.
@@ -62,11 +64,34 @@ pub const BUDGET: [(&str, i64); 12] = [
     ("max_idle_steps", 2_500), // without a kill, on one way through the function
     ("max_finds", 24),
     ("max_result_chars", MAX_RESULT_CHARS as i64),
+];
+
+/// The further limits of a round that looks for variety. In other rounds they are 0.
+pub const VARIETY: [(&str, i64); 4] = [
     ("wanted_values", 14),  // different returned values
     ("wanted_per_kind", 7), // examples for each of None, True and False
     ("wanted_per_error", 3),
     ("max_paths", 16), // So many ways through the function get two examples each.
 ];
+
+/// How much is done for a function. Each extent includes those before it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Extent {
+    /// Finds the mutants that each written input kills.
+    Measure,
+    /// Also takes the fingerprint of the function's [`crate::behaviour`].
+    Fingerprint,
+    /// Also searches for inputs that kill the mutants that survive all written ones. A reviewer adds the other inputs.
+    Survivors,
+    /// Searches until each mutant has enough kills, and each result and path has enough examples.
+    Full,
+}
+
+impl Extent {
+    fn wanted_kills(self) -> u32 {
+        if self == Self::Survivors { WANTED_KILLS_OF_SURVIVORS } else { WANTED_KILLS }
+    }
+}
 
 /// What the sandbox does in a round.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -89,6 +114,8 @@ pub struct Round {
     pub candidates: Vec<Candidate>,
     /// For each mutant, how many more inputs should kill it.
     pub wanted_kills: Vec<u32>,
+    /// Whether it also reports inputs that only show a rare result or path.
+    pub wants_variety: bool,
     /// The result and the path of each example so far.
     pub seen: Vec<(String, String)>,
     /// The steps that the function may take for one input.
@@ -157,6 +184,7 @@ pub struct Search<'a> {
     are_guessed: bool,
     /// Whether the only mutant is an answer. It may differ anywhere, and may have learned the written inputs by heart.
     is_answer: bool,
+    extent: Extent,
     variations: Variations,
     /// What the written inputs do, by their index.
     pub measured: BTreeMap<usize, Observation>,
@@ -173,8 +201,9 @@ pub struct Search<'a> {
 
 impl<'a> Search<'a> {
     /// `examples` is the code that builds the written inputs. `by_rules` says whether the builtin writer wrote it.
-    pub fn new(function: &'a Function, examples: &str, by_rules: bool, mutant_count: usize) -> Self {
+    pub fn new(function: &'a Function, examples: &str, by_rules: bool, mutant_count: usize, extent: Extent) -> Self {
         Self {
+            extent,
             function,
             written: written_inputs(&function.program(), examples),
             are_guessed: by_rules && function.calls.iter().all(|call| call.origin == Origin::Rules),
@@ -182,7 +211,7 @@ impl<'a> Search<'a> {
             variations: Variations::without_inputs(function, Random::of(examples)),
             measured: BTreeMap::new(),
             finds: Vec::new(),
-            wanted_kills: vec![WANTED_KILLS; mutant_count],
+            wanted_kills: vec![extent.wanted_kills(); mutant_count],
             steps_left: SEARCH_STEPS,
             rounds: Vec::new(),
             idle_rounds: 0,
@@ -192,7 +221,7 @@ impl<'a> Search<'a> {
 
     /// A search whose only mutant is a model's answer. The caller reports the inputs on which it differs.
     pub fn against_answer(function: &'a Function, examples: &str) -> Self {
-        Self { is_answer: true, ..Self::new(function, examples, false, 1) }
+        Self { is_answer: true, ..Self::new(function, examples, false, 1, Extent::Full) }
     }
 
     /// The next round, or `None` if the search is over. [`Self::end_round`] takes its results.
@@ -202,7 +231,7 @@ impl<'a> Search<'a> {
         };
         let (goal, candidates): (Goal, Vec<Candidate>) = if self.rounds.is_empty() {
             (Goal::Measure, plain(self.written.iter().cloned().collect::<Option<_>>().unwrap_or_default()))
-        } else if self.steps_left == 0 {
+        } else if self.steps_left == 0 || self.extent < Extent::Survivors {
             return None;
         } else if let Some(inputs) = self.further_inputs().filter(|inputs| !inputs.is_empty()) {
             (Goal::Explore, plain(inputs))
@@ -218,7 +247,8 @@ impl<'a> Search<'a> {
             Goal::Measure => (WRITTEN_STEPS, MEASURE_STEPS),
             _ => (CANDIDATE_STEPS, self.steps_left),
         };
-        Some(Round { goal, candidates, wanted_kills: self.wanted_kills.clone(), seen, max_steps, steps_left })
+        let (wanted_kills, wants_variety) = (self.wanted_kills.clone(), self.extent == Extent::Full);
+        Some(Round { goal, candidates, wanted_kills, wants_variety, seen, max_steps, steps_left })
     }
 
     /// The inputs that are known to return.
@@ -235,9 +265,10 @@ impl<'a> Search<'a> {
 
     fn further_inputs(&mut self) -> Option<Vec<Input>> {
         let (rounds, mutants) = (self.count(Goal::Explore), self.wanted_kills.len());
-        let killed = self.wanted_kills.iter().filter(|wanted| **wanted < WANTED_KILLS).count();
+        let killed = self.wanted_kills.iter().filter(|wanted| **wanted < self.extent.wanted_kills()).count();
         let max_idle_rounds = if killed * 100 < mutants * GOOD_SCORE_PERCENT { 2 } else { 1 };
-        let is_complete = rounds > 0 && self.wanted_kills.iter().all(|wanted| *wanted == 0);
+        let is_complete =
+            (rounds > 0 || self.extent < Extent::Full) && self.wanted_kills.iter().all(|wanted| *wanted == 0);
         if is_complete
             || rounds == MAX_SEARCH_ROUNDS
             || self.idle_rounds >= max_idle_rounds
@@ -307,7 +338,10 @@ impl<'a> Search<'a> {
                 _ => {}
             }
         }
-        if round.goal == Goal::Measure {
+        if round.goal == Goal::Measure && self.extent == Extent::Survivors {
+            self.wanted_kills.iter_mut().filter(|it| **it < WANTED_KILLS_OF_SURVIVORS).for_each(|it| *it = 0);
+        }
+        if round.goal == Goal::Measure && self.extent >= Extent::Survivors {
             let with = |status| {
                 let indices = self.measured.iter().filter(move |(_, it)| it.status == status);
                 let is_named = |input: &Input| input.0.iter().all(|(name, _)| self.function.parameters.contains(name));
@@ -342,7 +376,8 @@ impl<'a> Search<'a> {
             self.variations.start_from(vec![input.clone()]);
         }
         let max_finds = if self.is_answer { MAX_DIFFERENCES } else { MAX_ADDED };
-        let is_first = observation.killed.iter().any(|mutant| self.wanted_kills[*mutant as usize] == WANTED_KILLS);
+        let is_alive = |mutant: &u32| self.wanted_kills[*mutant as usize] == self.extent.wanted_kills();
+        let is_first = observation.killed.iter().any(is_alive);
         if !is_first && self.finds.len() >= max_finds || !self.variations.domain.admits(&input) {
             return;
         }

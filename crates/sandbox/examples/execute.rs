@@ -32,7 +32,7 @@ impl Stage for Execute {
     const NAME: StageName = StageName::Execute;
 
     async fn process(&self, input: GeneratedInputs, _seed: u64) -> Result<Verdict<ExecutedFunction>, StageError> {
-        self.0.execute(&input, true).await
+        self.0.execute(&input, sandbox::Extent::Full).await
     }
 }
 

@@ -10,6 +10,7 @@ use records::{
 };
 
 use crate::{
+    Extent,
     executor::{Executor, second_job},
     function_run::quick_result,
     job::{Job, JobKind, Run},
@@ -58,7 +59,7 @@ impl Executor {
                     repairs_left: 0,
                     wants_review: false,
                 };
-                RunResult::Measured(self.execute(&inputs, false).await?.without_repair().ok().map(Box::new))
+                RunResult::Measured(self.execute(&inputs, Extent::Measure).await?.without_repair().ok().map(Box::new))
             }
         };
         Ok(EvaluationAnswer { ran, place: self.place() })

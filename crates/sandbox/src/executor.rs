@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use inputs::search::origins;
+use inputs::search::{Extent, origins};
 use python::{Entry, entries};
 use queue::stage::{StageError, Verdict};
 use records::{
@@ -123,14 +123,14 @@ impl Executor {
         self.pool.close().await;
     }
 
-    /// Runs a function on its inputs, and with `adds_inputs` also on those that the search finds.
+    /// Runs a function on its inputs, and on those that a search of this extent finds.
     ///
     /// # Errors
     /// The sandboxes failed. This says nothing about the function.
     pub async fn execute(
         &self,
         input: &GeneratedInputs,
-        adds_inputs: bool,
+        extent: Extent,
     ) -> Result<Verdict<ExecutedFunction>, StageError> {
         let program = input.function.program();
         if program.len() + input.examples.len() > MAX_PROGRAM_BYTES {
@@ -144,7 +144,7 @@ impl Executor {
             ..Job::new(&input.function.name, &program, &input.examples, self.cpu_limit)
         };
         let id = &input.function.id;
-        let findings = search(&self.pool, input, &job, self.max_mutants, adds_inputs).await?;
+        let findings = search(&self.pool, input, &job, self.max_mutants, extent).await?;
         meter.log(id, "search");
         let by_rules = input.generation.method.write == WriteMethod::Builtin;
         let origin_of = origins(&input.function, &input.examples, if by_rules { Origin::Rules } else { Origin::Model });

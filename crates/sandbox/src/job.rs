@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use inputs::search::{BUDGET, Candidate, Round};
+use inputs::search::{BUDGET, Candidate, Round, VARIETY};
 use python::literals::Literal;
 use records::ScriptOptions;
 
@@ -169,6 +169,7 @@ impl MutantJob {
             Literal::Tuple(vec![Literal::Bytes(input.marshalled()), Literal::Int(*group as i64), numbers(required)])
         };
         let pair = |(result, path): &(String, String)| Literal::Tuple(vec![text(result), text(path)]);
+        let variety = VARIETY.map(|(name, limit)| (name, if self.round.wants_variety { limit } else { 0 }));
         vec![
             ("program", text(program)),
             ("has_state", Literal::Bool(self.has_state)),
@@ -180,7 +181,7 @@ impl MutantJob {
             ("max_steps", Literal::Int(self.round.max_steps as i64)),
             ("steps_left", Literal::Int(self.round.steps_left as i64)),
             ("skipped_mutants", list(&self.skipped_mutants)),
-            ("budget", dict(BUDGET.map(|(name, limit)| (name, Literal::Int(limit))).into())),
+            ("budget", dict(BUDGET.into_iter().chain(variety).map(|(name, it)| (name, Literal::Int(it))).collect())),
         ]
     }
 }

@@ -36,4 +36,5 @@ pub mod settings;
 pub mod survey;
 
 pub use executor::Executor;
+pub use inputs::search::Extent;
 pub use settings::ExecSettings;

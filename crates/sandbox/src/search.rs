@@ -4,7 +4,7 @@ use std::{collections::BTreeMap, time::Duration};
 
 use inputs::{
     behaviour::Probe,
-    search::{Goal, MAX_PROCESSES, MAX_PROGRAM_BYTES, Observation, Search, Status, TRIAL_LIMIT},
+    search::{Extent, Goal, MAX_PROCESSES, MAX_PROGRAM_BYTES, Observation, Search, Status, TRIAL_LIMIT},
 };
 use mutants::{Mutants, mutants_of};
 use queue::stage::StageError;
@@ -33,11 +33,11 @@ pub struct Findings {
     pub added: Vec<(Origin, Vec<u32>)>,
     /// Code that adds these inputs to the list `examples`.
     pub added_examples: String,
-    /// See [`inputs::behaviour`]. Empty without a search for further inputs.
+    /// See [`inputs::behaviour`]. Empty for [`Extent::Measure`].
     pub behaviour: String,
 }
 
-/// Measures the inputs with at most `max_mutants` mutants, and with `adds_inputs` searches for further ones.
+/// Measures the inputs with at most `max_mutants` mutants, and does what else `extent` says.
 ///
 /// # Errors
 /// The sandboxes failed. This says nothing about the function.
@@ -46,14 +46,14 @@ pub async fn search(
     inputs: &GeneratedInputs,
     job: &Job<'_>,
     max_mutants: usize,
-    adds_inputs: bool,
+    extent: Extent,
 ) -> Result<Findings, StageError> {
     let function = &inputs.function;
     let mutants = (max_mutants > 0 && job.program.len() <= MAX_PROGRAM_BYTES)
         .then(|| mutants_of(job.program, &function.name, max_mutants, &mut Random::of(&function.id)));
     let Some(Mutants { program, changes, has_state }) = mutants.flatten() else { return Ok(Findings::default()) };
     let by_rules = inputs.generation.method.write == WriteMethod::Builtin;
-    let mut search = Search::new(function, job.examples, by_rules, changes.len());
+    let mut search = Search::new(function, job.examples, by_rules, changes.len(), extent);
     let mut rounds = Rounds {
         pool,
         id: &function.id,
@@ -72,13 +72,10 @@ pub async fn search(
         (rounds.plan.round, rounds.plan.first_candidate) = (round, 0);
         let (observations, steps) = rounds.run().await?;
         search.end_round(&rounds.plan.round, observations, steps.into());
-        if !adds_inputs {
-            break;
-        }
     }
     let skipped_mutants = std::mem::replace(&mut rounds.plan.skipped_mutants, (0..changes.len()).collect());
     let mut behaviour = String::new();
-    if adds_inputs && rounds.has_begun {
+    if extent >= Extent::Fingerprint && rounds.has_begun {
         let (probe, mut observations) = (Probe::new(function, &search.returning_inputs()), Vec::new());
         if !probe.round.candidates.is_empty() {
             (rounds.plan.round, rounds.plan.first_candidate) = (probe.round.clone(), 0);

@@ -172,7 +172,7 @@ pub fn record(id: &str, name: &str, code: String, examples: String) -> Generated
 
 /// Runs a record and returns the result as JSON.
 pub async fn run_record(executor: &Executor, record: GeneratedInputs) -> Value {
-    match executor.execute(&record, true).await {
+    match executor.execute(&record, sandbox::Extent::Full).await {
         Ok(Verdict::Pass(executed)) => json!(executed),
         Ok(Verdict::Reject(rejection)) => json!(rejection),
         Ok(Verdict::Repair(request, _)) => json!(*request),

@@ -2,7 +2,7 @@
 
 use crate::common::{record, run_record, settings, start};
 use records::{ExecutedFunction, Execution, Outcome, WriteMethod};
-use sandbox::{ExecSettings, settings::SandboxChoice};
+use sandbox::{ExecSettings, Extent, settings::SandboxChoice};
 
 /// Runs the function `f` on these values of its parameter `x`, with and without mutants.
 fn run(code: &str, values: &[&str]) -> [ExecutedFunction; 2] {
@@ -48,6 +48,29 @@ fn inputs_are_added_until_they_determine_the_function() {
         without.executions.iter().map(|it| &it.outcome).collect::<Vec<_>>()
     });
     assert_eq!((without.executions.len(), without.mutants), (3, None));
+}
+
+#[tokio::test]
+async fn a_smaller_extent_adds_only_inputs_for_survivors_or_none() {
+    let code = "def f(x):\n    if x >= 90:\n        return x % 7\n    return -x\n";
+    let mut record =
+        record("test", "f", code.into(), "examples = [dict(x=95), dict(x=103), dict(x=10), dict(x=12)]".into());
+    record.function.parameters = vec!["x".into()];
+    let executor = start(&ExecSettings { mutants: 40, ..settings(SandboxChoice::Namespace) }).await;
+    let execute = async |extent| {
+        executor.execute(&record, extent).await.expect("a sandbox").without_repair().expect("the function runs")
+    };
+    let (none, few, full) =
+        (execute(Extent::Fingerprint).await, execute(Extent::Survivors).await, execute(Extent::Full).await);
+    executor.shutdown().await;
+    assert_eq!(none.executions.len(), 4);
+    assert!(surviving(&none, 4).contains(&"if x > 90:"));
+    assert_eq!(surviving(&few, few.executions.len()), surviving(&full, full.executions.len()));
+    assert!(few.executions.len() + 5 < full.executions.len(), "{:?}", few.executions);
+    let kills_survivor =
+        |it: &Execution| it.killed.iter().any(|at| none.executions.iter().all(|it| !it.killed.contains(at)));
+    assert!(few.executions[4..].iter().all(kills_survivor));
+    assert!(!full.behaviour.is_empty() && none.behaviour == full.behaviour && few.behaviour == full.behaviour);
 }
 
 #[test]

@@ -45,15 +45,16 @@ else:
     set_trace = sys.settrace
 
     def trace_line(frame: FrameType, event: str, _: object) -> Any:
-        if frame.f_code.co_filename != "<program>":
-            return None
         if event == "line":
             add_line(frame.f_lineno)
         return trace_line
 
+    def trace_call(frame: FrameType, _event: str, _: object) -> Any:
+        return trace_line if frame.f_code.co_filename == "<program>" else None
+
     def begin_lines() -> None:
         lines.clear()
-        set_trace(trace_line)
+        set_trace(trace_call)
 
     def end_lines() -> None:
         set_trace(None)
