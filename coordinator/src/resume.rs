@@ -6,7 +6,7 @@
 
 use std::path::Path;
 
-use collect::{CollectSettings, Collector, Index, Input, Item};
+use collect::{CollectSettings, Collector, Division, Index, Input, Item, Share};
 use records::{Rejection, message::ItemKey, reason::Reason};
 use runtime::{error::Failure, format::VERSION, manifest::Identity};
 use serde_json::json;
@@ -35,6 +35,8 @@ pub struct Corpus {
     part: Part,
     shard_size: u64,
     pub index: Index,
+    /// The items of the part, if the parts have divided the input.
+    share: Option<Share>,
 }
 
 /// Identifies this program. Another one may find other items, so it must not use the checkpoints of this one.
@@ -53,11 +55,20 @@ impl Corpus {
     ) -> anyhow::Result<Self> {
         let index = Index::open(index, &format!("{} {}", collector_id(), json!(identity)))?;
         let shard_size = identity.shard_size;
-        Ok(Self { inputs, settings, part: Part::in_identity(identity), shard_size, index })
+        Ok(Self { inputs, settings, part: Part::in_identity(identity), shard_size, index, share: None })
+    }
+
+    /// Takes this part's share of the input. See [`Division::run`].
+    pub fn divided(mut self, division: &Division, report: impl Fn(&[u32])) -> Result<Self, Failure> {
+        self.share = Some(division.run(std::mem::take(&mut self.inputs), &self.settings, &self.index, report)?);
+        Ok(self)
     }
 
     /// The items of the part, from the last checkpoint that is not after `item`. Also returns the number of the first.
     pub fn items_near(&self, item: u64) -> Result<(u64, Items), Failure> {
+        if let Some((first, items)) = self.share.as_ref().map(|share| share.items_near(item)) {
+            return Ok((first, Box::new(items)));
+        }
         let Self { part, shard_size, .. } = *self;
         let item = part.item_in_run(item, shard_size);
         let collector = Collector::resume(self.inputs.clone(), &self.settings, self.index.clone(), item)?;
@@ -68,7 +79,7 @@ impl Corpus {
 
     /// Whether [`Self::items_near`] saves any reading.
     pub fn has_checkpoint(&self, item: u64) -> bool {
-        self.index.has_checkpoint_before(self.part.item_in_run(item, self.shard_size))
+        self.share.is_some() || self.index.has_checkpoint_before(self.part.item_in_run(item, self.shard_size))
     }
 
     /// A rough number of the items of the whole run. This reads a sample of the input.
@@ -78,7 +89,8 @@ impl Corpus {
 
     /// The items that this part will have, by what has been collected so far, or else by the estimate `from_sample`.
     pub fn expected_items(&self, from_sample: u64) -> u64 {
-        self.index.progress().expected_items(from_sample, self.settings.max_functions) / self.part.count
+        let of_run = || self.index.progress().expected_items(from_sample, self.settings.max_functions);
+        self.share.as_ref().map_or_else(|| of_run() / self.part.count, Share::item_count)
     }
 
     fn collect(&self) -> Result<Items, Failure> {

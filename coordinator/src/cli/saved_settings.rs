@@ -86,7 +86,7 @@ fn as_setting((key, value): (String, Value)) -> Option<(String, Value)> {
         // These describe what a flag named, and are no values of it.
         "inputs" | "python" | "wording" | "version" => return None,
         // They say where the run is.
-        "part" | "parts" => return None,
+        "part" | "parts" | "shared_index" => return None,
         "model" if value == "builtin" => return None,
         // Only the user may choose less isolation, or the folder of a socket.
         "sandbox" if value != "docker" && value != "namespace" => return None,

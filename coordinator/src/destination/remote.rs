@@ -1,11 +1,11 @@
 //! The place in an object store that gets the output of a run.
 
-use std::{fmt::Display, path::Path, sync::Arc};
+use std::{fmt::Display, path::Path};
 
 use anyhow::{Context as _, ensure};
 use bytes::Bytes;
 use futures_util::{Stream, TryStreamExt as _};
-use object_store::{ObjectStoreExt as _, buffered::BufWriter, local::LocalFileSystem, path::Path as Key};
+use object_store::{ObjectStoreExt as _, buffered::BufWriter, path::Path as Key};
 use remote::{ObjectUrl, again_if_cut};
 use runtime::error::Failure;
 use serde::de::DeserializeOwned;
@@ -23,19 +23,7 @@ impl Remote {
     /// `out` is a URL or a folder.
     pub fn new(out: &Path) -> Result<Self, Failure> {
         let usage = |error: &dyn Display| Failure::Usage(format!("--out {}: {error}", out.display()));
-        let mut url = match out.to_str().filter(|out| out.contains("://")) {
-            Some(url) => ObjectUrl::parse(url).map_err(|error| usage(&error))?,
-            None => {
-                let folder = std::fs::create_dir_all(out).and_then(|()| out.canonicalize());
-                let key = folder.map_err(|error| usage(&error))?.display().to_string();
-                ObjectUrl { store: Arc::new(LocalFileSystem::new()), multipart: None, base: "file:///".into(), key }
-            }
-        };
-        if url.base == "file:///" {
-            // The own copy is deleted after the upload.
-            url.store = Arc::new(LocalFileSystem::new().with_fsync(true));
-        }
-        url.key = url.key.split('/').filter(|part| !part.is_empty()).collect::<Vec<_>>().join("/");
+        let url = ObjectUrl::of_folder(out).map_err(|error| usage(&error))?;
         Ok(Self { prefix: Key::parse(&url.key).map_err(|error| usage(&error))?, url })
     }
 

@@ -1,6 +1,7 @@
 //! `case2code submit`: publishes items to the workers of a fleet. After a restart it continues at its cursor on disk.
 
 mod cursor;
+mod division;
 mod remaining;
 
 use std::{
@@ -33,6 +34,7 @@ use tokio::time::sleep;
 pub(crate) use self::cursor::CURSOR_FILE;
 use self::{
     cursor::{Cursor, Numbered},
+    division::Waiting,
     remaining::{CHECK_INTERVAL, SinkProgress},
 };
 use crate::{
@@ -66,6 +68,10 @@ struct SubmitSettings {
     /// Folder that remembers how far the submission is, and which functions it has seen [default: ./.case2code-submit/RUN]
     #[arg(long, value_name = "DIR")]
     state: Option<PathBuf>,
+    /// With --parts: each part collects only its share of the input files. The parts compare their functions through this
+    /// folder or bucket, which all of them must reach. The output then depends on the number of parts
+    #[arg(long, value_name = "DIR|URL")]
+    shared_index: Option<PathBuf>,
     /// Pause while this many messages wait in the queues
     #[arg(long, default_value = "100000")]
     in_flight: NonZeroU32,
@@ -103,7 +109,10 @@ impl SubmitArgs {
         )
         .await?;
         skipped.print();
-        let identity = part.identity(identity)?;
+        let mut identity = part.identity(identity)?;
+        if part != Part::WHOLE {
+            identity = identity.with(json!({ "shared_index": settings.shared_index.is_some() }))?;
+        }
         let location = format!("--state {}", state.display());
         let _lock = lock_folder(&state, &location)?;
         let saved = saved_state::read_json::<Cursor>(&state.join(CURSOR_FILE))?;
@@ -112,11 +121,20 @@ impl SubmitArgs {
             if Part::in_identity(&saved.identity) != part {
                 return Err(Failure::Usage(format!("{location} belongs to another --part or other --parts")));
             }
+            if saved.identity.shared_index != identity.shared_index {
+                let how = if identity.shared_index { "without" } else { "with" };
+                return Err(Failure::Usage(format!("{location} was begun {how} --shared-index, and must go on so")));
+            }
             let comparable = tokio::task::block_in_place(|| {
                 content_identity::comparable(&identity, Some(&saved.identity), &self.inputs.paths, &collect)
             })?;
             saved.identity.ensure_continued_by(&comparable, &location)?;
         }
+        // It also ends the thread of the division if this function returns early.
+        let division_stop = stop.child_token();
+        let _ends_division = division_stop.drop_guard_ref();
+        let division = settings.shared_index.as_deref().map(|it| division::open(it, &identity, &state, &division_stop));
+        let division = division.transpose()?;
         let is_new = saved.as_ref().is_none_or(|saved| saved.next == 0 && !saved.complete);
         let mut cursor = match saved {
             Some(saved) => Cursor { identity: identity.clone(), complete: saved.complete && !settings.again, ..saved },
@@ -190,11 +208,21 @@ impl SubmitArgs {
         let corpus = Corpus::open(inputs, collect, &identity, &state.join("index"))?;
         let publisher =
             Publisher { queue: &queue, run: &run, state: &state, settings: &settings, metrics: &metrics, stop };
+        let waiting = Waiting::default();
+        let work = async {
+            let corpus = match division {
+                Some(division) => division::divide(corpus, division, waiting.clone()).await?,
+                None => corpus,
+            };
+            tokio::select! {
+                result = publisher.publish_all(&corpus, cursor) => result,
+                never = keep_estimating(&corpus, &metrics) => match never {},
+            }
+        };
         tokio::select! {
-            result = publisher.publish_all(&corpus, cursor) => result?,
+            result = work => result?,
             never = watch.keep_comparing() => match never {},
-            never = queue.keep_reporting("submit", || None) => match never {},
-            never = keep_estimating(&corpus, &metrics) => match never {},
+            never = queue.keep_reporting("submit", || waiting.problem()) => match never {},
         }
         queue.close().await;
         Ok(())

@@ -1,10 +1,10 @@
-//! A run in parts gives the same dataset as a run in one.
+//! Runs in parts: each `submit` collects everything, or with `--shared-index` only its own files.
 
 use std::{fs, time::Duration};
 
 use crate::{
     broker::Broker,
-    process::{Running, case2code, corpus, counts, parts, succeed},
+    process::{Running, case2code, command, corpus, counts, crash, expect_exit, parts, succeed, wait_until},
 };
 
 const DEADLINE: Duration = Duration::from_secs(900);
@@ -45,4 +45,40 @@ fn three_parts_write_the_same_bytes_as_one() {
     let status = succeed(&[&["status", "--json"][..], &run].concat());
     let status: Vec<serde_json::Value> = serde_json::from_slice(&status.stdout).expect("JSON");
     assert_eq!(status.iter().map(|part| &part["sink"]["outcomes"]).collect::<Vec<_>>(), [40, 40, 32]);
+}
+
+#[test]
+fn parts_with_a_shared_index_divide_the_files_and_pay_for_no_duplicate() {
+    let (url, temporary) = (Broker::shared().url(), tempfile::tempdir().expect("a folder"));
+    let folder = temporary.path();
+    let rows = fs::read_to_string(corpus(folder, 14)).expect("a corpus");
+    // The second file repeats half of the first, so the part in the middle has no file.
+    let half: String = rows.split_inclusive('\n').take(7).collect();
+    fs::write(folder.join("a.jsonl"), format!("{half}{}", " ".repeat(rows.len()))).expect("a corpus");
+    fs::write(folder.join("b.jsonl"), format!("{rows}{}", " ".repeat(half.len()))).expect("a corpus");
+    let collect = "a.jsonl b.jsonl --shard-size 4";
+    expect_exit(0, folder, &format!("run {collect} --out alone --writer builtin --sandbox namespace"));
+
+    let run = format!("--run divided --parts 3 --amqp-url {url}");
+    let submit = |part| format!("submit {collect} {run} --part {part} --state {part} --shared-index shared");
+    let start = |line: String| Running(command(folder, &line).spawn().expect("it starts"));
+    crash(folder, &submit(2), "division.segment_sent=1");
+    let refusal = expect_exit(2, folder, &submit(2).replace("--shared-index shared", ""));
+    assert!(refusal.contains("was begun with --shared-index"), "{refusal}");
+    let mut processes = vec![start(submit(2)), start(submit(0))];
+    wait_until("status names the missing part", DEADLINE, || {
+        let status = command(folder, &format!("status {run} --part 0")).output().expect("it starts");
+        String::from_utf8_lossy(&status.stdout).contains("compared their files: 1.")
+    });
+    processes.push(start(submit(1)));
+    let flags: Vec<&str> = run.split(' ').collect();
+    let _writer = Running::start("worker-llm", &[&["--writer", "builtin"][..], &flags].concat());
+    let _executor = Running::start("worker-exec", &[&["--sandbox", "namespace"][..], &flags].concat());
+    processes.extend((0..3).map(|part| start(format!("sink {run} --part {part} --out out --work-dir work"))));
+    processes.iter_mut().for_each(|process| assert_eq!(process.wait(DEADLINE), Some(0)));
+    let (alone, divided) = (counts(&folder.join("alone")), counts(&folder.join("out")));
+    for name in ["items", "rejected_by_stage", "rejected_by_reason", "samples"] {
+        assert_eq!(alone[name], divided[name], "{name}");
+    }
+    assert_eq!(divided["rejected_by_reason"]["duplicate"], 5);
 }

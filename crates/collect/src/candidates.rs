@@ -11,7 +11,7 @@ use super::{
     location::SourceLocation,
     near_duplicates::{self, Signature},
     reader::LocatedCode,
-    repository::RepositoryPath,
+    repository::{Project, RepositoryPath},
 };
 
 /// Statements in the context of a function. Among 57,000 functions of real modules, 72 were the maximum.
@@ -28,13 +28,25 @@ pub(super) type Candidate = Result<Box<ParsedFunction>, Box<Rejection>>;
 /// A function that passed all checks of its own.
 pub(super) struct ParsedFunction {
     pub function: Function,
-    /// Equal for functions with the same code and context.
-    pub fingerprint: Fingerprint,
-    /// For finding similar functions. Only if the settings need it.
-    pub similarity: Option<Similarity>,
+    pub hashes: Hashes,
     source: Arc<Source>,
     /// Line of `def` in the row's source.
     line: u32,
+    /// The project whose calls it still lacks, and the path of its file.
+    project: Option<(Project, String)>,
+}
+
+/// By which duplicates are found.
+pub(super) struct Hashes {
+    /// Equal for functions with the same code and context.
+    pub fingerprint: Fingerprint,
+    /// Only if the settings need it.
+    pub similarity: Option<Similarity>,
+}
+
+/// The part of a fingerprint that an index keeps.
+pub(super) fn short(fingerprint: Fingerprint) -> u64 {
+    u128::from_le_bytes(fingerprint.0) as u64
 }
 
 /// By which similar functions are found.
@@ -46,6 +58,20 @@ pub(super) struct Similarity {
 }
 
 impl ParsedFunction {
+    /// The project whose calls the function still lacks.
+    pub fn project(&self) -> Option<&Project> {
+        self.project.as_ref().map(|(project, _)| project)
+    }
+
+    /// # Errors
+    /// A file of the project cannot be read.
+    pub fn add_calls_in_project(&mut self) -> Result<(), Failure> {
+        if let Some((project, path)) = self.project.take() {
+            self.function.calls = project.calls()?.calls_of(&self.function, &path, self.line);
+        }
+        Ok(())
+    }
+
     pub fn reject(&self, reason: Reason, message: &str) -> Box<Rejection> {
         self.source.reject_function(&self.function, self.line, reason, message)
     }
@@ -110,7 +136,8 @@ pub(super) fn candidates_of(
         let candidate =
             |definition: &Definition| checker.candidate(definition, has_one_function && !module.is_method(definition));
         let mut candidates = own.iter().map(candidate).collect::<Result<Vec<_>, _>>()?;
-        checker.add_calls(&mut candidates).map(|()| candidates)
+        checker.find_calls(&mut candidates);
+        Ok(candidates)
     });
     match candidates {
         Err(error) => reject_all(Reason::SyntaxError, location.syntax_error_detail(&error, header_lines)),
@@ -155,24 +182,22 @@ struct FunctionChecker<'m, 'a> {
 /// The reason for a rejection, and a description.
 type Problem = (Reason, String);
 
-/// The hashes of an accepted function, by which duplicates are found.
-type Hashes = (Fingerprint, Option<Similarity>);
-
 impl FunctionChecker<'_, '_> {
-    /// Gives the accepted functions the calls in their project, or else those in their own file.
-    fn add_calls(&self, candidates: &mut [Candidate]) -> Result<(), Failure> {
-        if self.settings.collect == CollectProfile::Reference || candidates.iter().all(Result::is_err) {
-            return Ok(());
+    /// Tells the module's project about its calls. The accepted functions get theirs from there later. Without a project,
+    /// they get those in their own file now.
+    fn find_calls(&self, candidates: &mut [Candidate]) {
+        let mut accepted = candidates.iter_mut().flatten().peekable();
+        if let Some((file, project)) = self.repository.and_then(|file| Some((file, file.project()?))) {
+            if self.header_lines == 0 {
+                project.add_parsed(self.module, &file.path);
+            }
+            accepted.for_each(|parsed| parsed.project = Some((project.clone(), file.path.clone())));
+        } else if self.settings.collect != CollectProfile::Reference && accepted.peek().is_some() {
+            let index = CallIndex::new(vec![FileCalls::of(self.module, "", false)], 1);
+            for parsed in accepted {
+                parsed.function.calls = index.calls_of(&parsed.function, "", parsed.line + self.header_lines);
+            }
         }
-        let project = self.repository.map(RepositoryPath::calls).transpose()?.flatten();
-        let (index, path, header_lines) = match project.zip(self.repository) {
-            Some((index, file)) => (index, file.path.as_str(), 0),
-            None => (Arc::new(CallIndex::new(vec![FileCalls::of(self.module, "", false)])), "", self.header_lines),
-        };
-        for parsed in candidates.iter_mut().flatten() {
-            parsed.function.calls = index.calls_of(&parsed.function, path, parsed.line + header_lines);
-        }
-        Ok(())
     }
 
     /// # Errors
@@ -197,7 +222,7 @@ impl FunctionChecker<'_, '_> {
         {
             checked = self.check_program(&context, definition, &mut function.context).unwrap_or(checked);
         }
-        let (fingerprint, similarity) = match checked {
+        let hashes = match checked {
             Ok(hashes) => hashes,
             Err((reason, message)) => {
                 return Ok(Err(self.source.reject_function(&function, line, reason, &message)));
@@ -218,7 +243,7 @@ impl FunctionChecker<'_, '_> {
             }
         }
         let source = Arc::clone(self.source);
-        Ok(Ok(Box::new(ParsedFunction { function, fingerprint, similarity, source, line })))
+        Ok(Ok(Box::new(ParsedFunction { function, hashes, source, line, project: None })))
     }
 
     /// Checks a function in a program of its own, which starts with the context `found`. `None` if this program does not
@@ -270,7 +295,7 @@ impl FunctionChecker<'_, '_> {
             similarity = needs_similarity
                 .then(|| Similarity { signature: near_duplicates::signature(&hashes.code_words), shape: hashes.shape });
         }
-        Ok((self.module.fingerprint(definition, dependencies), similarity))
+        Ok(Hashes { fingerprint: self.module.fingerprint(definition, dependencies), similarity })
     }
 
     /// The end of a rejection's detail. It does not suggest importing the package that the function itself is in.

@@ -1,19 +1,18 @@
-use std::path::PathBuf;
+use std::{ops::Range, path::PathBuf};
 
-use python::Fingerprint;
 use records::{Function, Rejection, SkippedRows, reason::Reason};
 use runtime::error::Failure;
 
 use super::{
     CollectSettings, Input, Progress,
     benchmarks::Benchmarks,
-    candidates::{ParsedFunction, Similarity},
+    candidates::{Hashes, ParsedFunction, Similarity, short},
     excluded_ids::ExcludedIds,
     index::{Checkpoint, Index, Kind},
     near_duplicates::MinHashIndex,
     parser::{self, Parsed},
-    reader,
-    size_limit::limited,
+    reader, secrets,
+    size_limit::{limited, shortened_rejection},
     splits,
 };
 
@@ -30,7 +29,6 @@ pub struct Item {
 pub struct Collector {
     settings: CollectSettings,
     candidates: Box<dyn Iterator<Item = Result<Parsed, Failure>> + Send>,
-    excluded: ExcludedIds,
     index: Index,
     near_duplicates: MinHashIndex,
     next_index: u64,
@@ -65,19 +63,33 @@ impl Collector {
     /// # Errors
     /// The same as for [`Self::from_inputs`].
     pub fn resume(inputs: Vec<Input>, settings: &CollectSettings, index: Index, item: u64) -> Result<Self, Failure> {
+        let files = 0..inputs.len();
+        Self::of_files(inputs, files, settings, index, item)
+    }
+
+    /// Like [`Self::resume`], for some of the inputs. Their functions may still use code from the others.
+    pub(crate) fn of_files(
+        mut inputs: Vec<Input>,
+        files: Range<usize>,
+        settings: &CollectSettings,
+        index: Index,
+        item: u64,
+    ) -> Result<Self, Failure> {
         let benchmarks = Benchmarks::read(&settings.decontaminate, &settings.commits)?;
         let excluded = ExcludedIds::read(&settings.exclude)?;
-        let Checkpoint { position, items, accepted, skipped } = index.checkpoint_before(item);
+        let Checkpoint { mut position, items, accepted, skipped } = index.checkpoint_before(item);
+        position.file = position.file.max(files.start);
+        let repository = reader::repository_of(&inputs, settings);
+        inputs.truncate(files.end);
         let total = inputs.iter().map(Input::size_bytes).sum::<u64>().max(1) as f64;
         let add =
             |share: &mut f64, input: &Input| Some(std::mem::replace(share, *share + input.size_bytes() as f64 / total));
         let shares_before = inputs.iter().scan(0.0, add).collect();
         index.set_progress(Progress { skipped, items, accepted, finished: (0.0, 0) });
-        let codes = reader::read_all(inputs, settings, index.clone(), position);
+        let codes = reader::read_with(repository, inputs, settings, index.clone(), position);
         Ok(Self {
-            candidates: parser::parse_all(codes, benchmarks, settings),
+            candidates: parser::parse_all(codes, benchmarks, excluded, settings),
             settings: settings.clone(),
-            excluded,
             near_duplicates: MinHashIndex::new(index.clone()),
             index,
             next_index: items,
@@ -100,14 +112,14 @@ impl Collector {
     }
 
     /// Rejects a function that duplicates an accepted one, and chooses the split of the others.
-    fn without_duplicates(&mut self, mut parsed: ParsedFunction) -> anyhow::Result<Result<Function, Box<Rejection>>> {
+    fn without_duplicates(&mut self, parsed: &mut ParsedFunction) -> anyhow::Result<Result<(), Box<Rejection>>> {
         let (index, item) = (&self.index, self.next_index);
         if self.settings.is_enabled(Reason::Duplicate)
-            && index.claim(Kind::Fingerprint, short(parsed.fingerprint), item)?.is_some()
+            && index.claim(Kind::Fingerprint, short(parsed.hashes.fingerprint), item)?.is_some()
         {
             return Ok(Err(parsed.reject(Reason::Duplicate, "an earlier function has the same code and context")));
         }
-        let Some(Similarity { signature, shape }) = &parsed.similarity else { return Ok(Ok(parsed.function)) };
+        let Some(Similarity { signature, shape }) = &parsed.hashes.similarity else { return Ok(Ok(())) };
         let bands = self.near_duplicates.bands(signature)?;
         let neighbours = self.near_duplicates.neighbours(signature, &bands, item)?;
         let closest = neighbours.iter().map(|it| it.similarity).max_by(f64::total_cmp);
@@ -131,7 +143,7 @@ impl Collector {
             return Ok(Err(parsed.reject(Reason::NearDuplicate, message)));
         }
         parsed.function.validation = split == Some(true);
-        Ok(Ok(parsed.function))
+        Ok(Ok(()))
     }
 
     fn tell_progress(&self) {
@@ -139,7 +151,11 @@ impl Collector {
         self.index.set_progress(Progress { skipped, items, accepted, finished });
     }
 
-    fn next_item(&mut self) -> Result<Option<Item>, Failure> {
+    /// The next item, with its hashes if it is a function.
+    pub(crate) fn next_with_hashes(&mut self) -> Result<Option<(Item, Option<Hashes>)>, Failure> {
+        if self.settings.max_functions.is_some_and(|max| self.accepted >= max) {
+            return Ok(None);
+        }
         while let Some(parsed) = self.candidates.next().transpose()? {
             let candidate = match parsed {
                 Parsed::Candidate(candidate) => candidate,
@@ -158,23 +174,20 @@ impl Collector {
                     continue;
                 }
             };
-            let Some(candidate) = self.excluded.without_known(candidate) else { continue };
-            let outcome = match super::secrets::screened(candidate, &self.settings) {
-                Ok(parsed) => self.without_duplicates(*parsed)?,
-                Err(rejection) => Err(rejection),
+            let (outcome, hashes) = match candidate {
+                Ok(mut parsed) => match self.without_duplicates(&mut parsed)? {
+                    Ok(()) => (limited(parsed.function), Some(parsed.hashes)),
+                    Err(rejection) => (Err(shortened_rejection(secrets::masked(rejection, &self.settings))), None),
+                },
+                Err(rejection) => (Err(rejection), None),
             };
-            let outcome = limited(outcome.map_err(|rejection| super::secrets::masked(rejection, &self.settings)));
             let index = self.next_index;
             self.next_index += 1;
             self.accepted += u64::from(outcome.is_ok());
-            return Ok(Some(Item { index, outcome }));
+            return Ok(Some((Item { index, outcome }, hashes)));
         }
         Ok(None)
     }
-}
-
-fn short(fingerprint: Fingerprint) -> u64 {
-    u128::from_le_bytes(fingerprint.0) as u64
 }
 
 impl Iterator for Collector {
@@ -182,9 +195,7 @@ impl Iterator for Collector {
     type Item = Result<Item, Failure>;
 
     fn next(&mut self) -> Option<Self::Item> {
-        if self.settings.max_functions.is_some_and(|max| self.accepted >= max) {
-            return None;
-        }
-        self.next_item().inspect_err(|_| self.candidates = Box::new(std::iter::empty())).transpose()
+        let next = self.next_with_hashes().inspect_err(|_| self.candidates = Box::new(std::iter::empty()));
+        Some(next.transpose()?.map(|(item, _)| item))
     }
 }

@@ -3,7 +3,7 @@
 //! Each entry has the number of the row or item that made it, and only later ones see it. So the index may be ahead of
 //! a collector, which finds the same items from whichever checkpoint it starts.
 
-mod disk;
+pub(crate) mod disk;
 
 use std::{
     collections::HashMap,
@@ -95,6 +95,10 @@ impl Index {
     pub fn with_interval(self, items: u64) -> Self {
         self.lock().interval = items;
         self
+    }
+
+    pub(crate) fn interval(&self) -> u64 {
+        self.lock().interval
     }
 
     /// Whether there is a checkpoint that is not after this item.

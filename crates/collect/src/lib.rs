@@ -12,6 +12,8 @@
 //! 4. [`Collector`] numbers the results in input order. It rejects duplicates (`near_duplicates`), skips functions of
 //!    earlier runs (`excluded_ids`), and chooses those for validation (`splits`). It remembers them in an [`Index`].
 //!
+//! With a [`Division`], each part of a run collects only its own files.
+//!
 //! [`run_filter`] and [`explain`] are the command `case2code collect`. [`InputIdentity`] tells whether the input of an
 //! interrupted run is still the same.
 
@@ -22,6 +24,7 @@ mod collector;
 mod columns;
 pub mod content_identity;
 mod discover;
+mod division;
 mod estimate;
 mod excluded_ids;
 mod explain;
@@ -54,6 +57,7 @@ mod unique_ids;
 pub use benchmarks::Benchmarks;
 pub use collector::{Collector, Item};
 pub use discover::Listing;
+pub use division::{Division, Share};
 pub use estimate::items_beyond;
 pub use explain::explain;
 pub use filter::run_filter;

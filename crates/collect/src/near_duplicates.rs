@@ -30,6 +30,25 @@ pub(super) fn signature(word_hashes: &[u64]) -> Signature {
     smallest
 }
 
+/// One hash for each band of a signature.
+pub(super) fn band_hashes(signature: &Signature) -> impl Iterator<Item = u64> {
+    let hash = |(rows, band): (&[u32], u64)| rows.iter().fold(mixed(band), |key, row| mixed(key ^ u64::from(*row)));
+    signature.chunks_exact(BAND_ROWS).zip(1..).map(hash)
+}
+
+pub(super) const SKETCH_BYTES: usize = HASHES / 2;
+
+/// Four bits of each hash of a signature.
+pub(super) fn sketch(signature: &Signature) -> [u8; SKETCH_BYTES] {
+    std::array::from_fn(|at| (signature[2 * at] << 4 | signature[2 * at + 1] & 15) as u8)
+}
+
+/// Never less than the similarity of the signatures. On average it is 0.02 higher at 0.7, and 0.01 higher at 0.85.
+pub(super) fn sketch_similarity(one: &[u8], other: &[u8]) -> f64 {
+    let equal = |bits: u8| u16::from(bits & 15 == 0) + u16::from(bits >> 4 == 0);
+    f64::from(one.iter().zip(other).map(|(one, other)| equal(one ^ other)).sum::<u16>()) / HASHES as f64
+}
+
 /// The finalizer of SplitMix64.
 fn mixed(value: u64) -> u64 {
     let value = (value ^ (value >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
@@ -38,7 +57,7 @@ fn mixed(value: u64) -> u64 {
 }
 
 /// Functions with the same band are similar. Of very many, some are enough to find others.
-const MAX_BAND_ENTRIES: usize = 500;
+pub(super) const MAX_BAND_ENTRIES: usize = 500;
 
 /// Number of functions whose records stay in memory. The same ones are compared again and again.
 const CACHED: usize = 1 << 16;
@@ -72,8 +91,7 @@ impl MinHashIndex {
 
     /// The functions in each band of a signature.
     pub fn bands(&self, signature: &Signature) -> anyhow::Result<Vec<List>> {
-        let hash = |(rows, band): (&[u32], u64)| rows.iter().fold(mixed(band), |key, row| mixed(key ^ u64::from(*row)));
-        signature.chunks_exact(BAND_ROWS).zip(1..).map(|band| self.index.list(Kind::Band, hash(band))).collect()
+        band_hashes(signature).map(|hash| self.index.list(Kind::Band, hash)).collect()
     }
 
     /// The functions in these bands that come before `item`.

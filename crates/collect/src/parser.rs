@@ -1,6 +1,17 @@
 //! Parses raw code on all cores, in input order.
+//!
+//! There are two passes. The first parses each file once, for its functions and for its calls. The second gives the
+//! accepted functions the calls in their project. In between, they wait until the first pass has left that project.
 
-use std::{iter, sync::mpsc::sync_channel, thread};
+use std::{
+    collections::VecDeque,
+    iter,
+    sync::{
+        Arc,
+        mpsc::{SyncSender, sync_channel},
+    },
+    thread,
+};
 
 use records::SkippedRows;
 use runtime::{error::Failure, parallel};
@@ -9,8 +20,12 @@ use super::{
     CollectSettings,
     benchmarks::Benchmarks,
     candidates::{Candidate, candidates_of},
+    excluded_ids::ExcludedIds,
     location::Position,
-    reader::{Entry, Row},
+    reader::{Entry, MIN_ROW_BYTES, Row},
+    repository::{Project, RepositoryPath},
+    secrets,
+    size_limit::shortened_rejection,
 };
 
 /// Rows or files that a thread parses at a time …
@@ -19,8 +34,11 @@ const BATCH_LEN: usize = 32;
 /// … and the size at which a batch ends early.
 const BATCH_BYTES: usize = 1 << 18;
 
-/// Parsed batches that wait for the collector.
-const BATCHES_AHEAD: usize = 8;
+/// Batches that wait after each pass.
+const BATCHES_AHEAD: usize = 4;
+
+/// Batches wait for the end of a project until their rows have this size. The second pass then parses the rest itself.
+const MAX_WAITING_BYTES: usize = 64 << 20;
 
 /// What the parser has found next.
 pub(super) enum Parsed {
@@ -30,59 +48,142 @@ pub(super) enum Parsed {
     Reached(Position),
 }
 
+type Rows = Vec<Result<(Row, Position), Failure>>;
+
+/// Some rows after the first pass.
+struct Batch {
+    parsed: Vec<Result<Parsed, Failure>>,
+    bytes: usize,
+    /// The projects whose calls its functions need.
+    projects: Vec<Project>,
+    /// If it has any code, the file of the last code. The inner `None` is a row without a repository.
+    last_file: Option<Option<RepositoryPath>>,
+}
+
 /// Finds the functions in everything that `rows` returns. An error ends both iterators.
 pub(super) fn parse_all(
-    mut rows: impl Iterator<Item = Result<(Row, Position), Failure>> + Send + 'static,
+    rows: impl Iterator<Item = Result<(Row, Position), Failure>> + Send + 'static,
     benchmarks: Benchmarks,
+    excluded: ExcludedIds,
     settings: &CollectSettings,
 ) -> Box<dyn Iterator<Item = Result<Parsed, Failure>> + Send> {
-    let settings = settings.clone();
-    let (sender, parsed) = sync_channel(BATCHES_AHEAD);
-    let work = move || {
-        let threads = settings.parse_threads.map(usize::from);
-        let threads = threads.unwrap_or_else(|| thread::available_parallelism().map_or(1, usize::from));
-        let mut count = 0;
-        let next_batch = || {
-            // Batches grow with what has been read, so that a run that stops early has not read far ahead.
-            let length = (count / (2 * (parallel::STARTED_AHEAD * threads + BATCHES_AHEAD))).clamp(1, BATCH_LEN);
-            let (mut batch, mut bytes) = (Vec::new(), 0);
-            while batch.len() < length && bytes < BATCH_BYTES {
-                let Some(row) = rows.next() else { break };
-                bytes += row.iter().flat_map(|(row, _)| row).map(Entry::size_bytes).sum::<usize>();
-                batch.push(row);
-            }
-            count += batch.len();
-            Some(batch).filter(|batch| !batch.is_empty())
-        };
-        let parse_entry = |entry| match entry {
-            Entry::Skipped(rows) => vec![Ok(Parsed::Skipped(rows))],
-            Entry::Code(code) => match candidates_of(*code, &benchmarks, &settings) {
-                Ok(found) => found.into_iter().map(Parsed::Candidate).map(Ok).collect(),
-                Err(failure) => vec![Err(failure)],
-            },
-        };
-        let parse = |batch: Vec<Result<(Row, Position), Failure>>| {
-            let mut candidates = Vec::new();
-            let end = batch.last().and_then(|row| Some(row.as_ref().ok()?.1));
-            for row in batch {
-                match row {
-                    Ok((row, _)) => candidates.extend(row.into_iter().flat_map(parse_entry)),
-                    Err(failure) => candidates.push(Err(failure)),
-                }
-            }
-            candidates.extend(end.map(Parsed::Reached).map(Ok));
-            candidates
-        };
-        // Sending fails if the collector has stopped early.
-        let _ = parallel::for_each_in_order_on(Some(threads), next_batch, parse, |candidates| sender.send(candidates));
-    };
-    let mut thread = Some(thread::spawn(work));
+    let (settings, threads) = (Arc::new(settings.clone()), settings.threads());
+    let own = Arc::clone(&settings);
+    // Sending fails if the collector has stopped early.
+    let first_pass = on_thread(move |sender| {
+        let (mut batches, parse) = (batches_of(rows, threads), |rows| parse(rows, &benchmarks, &excluded, &own));
+        _ = parallel::for_each_in_order_on(Some(threads), || batches.next(), parse, |batch| sender.send(batch));
+    });
+    let second_pass = on_thread(move |sender| {
+        let mut batches = after_their_projects(first_pass.map(|batch| batch.unwrap_or_else(Batch::of_failure)));
+        let finish = |batch: Batch| batch.parsed.into_iter().map(|it| with_calls(it?, &settings)).collect::<Vec<_>>();
+        _ = parallel::for_each_in_order_on(Some(threads), || batches.next(), finish, |parsed| sender.send(parsed));
+    });
+    let mut has_failed = false;
+    let candidates = second_pass.flat_map(|parsed| parsed.unwrap_or_else(|failure| vec![Err(failure)]));
+    Box::new(candidates.take_while(move |candidate| !std::mem::replace(&mut has_failed, candidate.is_err())))
+}
+
+/// Returns what `work` sends from a thread of its own.
+fn on_thread<T: Send + 'static>(
+    work: impl FnOnce(SyncSender<T>) + Send + 'static,
+) -> impl Iterator<Item = Result<T, Failure>> + Send {
+    let (sender, receiver) = sync_channel(BATCHES_AHEAD);
+    let mut thread = Some(thread::spawn(move || work(sender)));
     // A panic must not look like the end of the input.
     let panic = iter::from_fn(move || {
         let result = thread.take()?.join();
         result.err().map(|_| Err(Failure::Other(anyhow::anyhow!("a parser thread stopped unexpectedly"))))
     });
-    let mut has_failed = false;
-    let candidates = parsed.into_iter().flatten().chain(panic);
-    Box::new(candidates.take_while(move |candidate| !std::mem::replace(&mut has_failed, candidate.is_err())))
+    receiver.into_iter().map(Ok).chain(panic)
+}
+
+fn size_bytes(row: &Result<(Row, Position), Failure>) -> usize {
+    row.iter().flat_map(|(row, _)| row).map(Entry::size_bytes).sum::<usize>().max(MIN_ROW_BYTES)
+}
+
+fn batches_of(
+    mut rows: impl Iterator<Item = Result<(Row, Position), Failure>>,
+    threads: usize,
+) -> impl Iterator<Item = Rows> {
+    let (mut count, in_flight) = (0, 2 * (parallel::STARTED_AHEAD * threads + BATCHES_AHEAD));
+    iter::from_fn(move || {
+        // Batches grow with what has been read, so that a run that stops early has not read far ahead.
+        let length = (count / (2 * in_flight)).clamp(1, BATCH_LEN);
+        let (mut batch, mut bytes) = (Vec::new(), 0);
+        while batch.len() < length && bytes < BATCH_BYTES {
+            let Some(row) = rows.next() else { break };
+            bytes += size_bytes(&row);
+            batch.push(row);
+        }
+        count += batch.len();
+        Some(batch).filter(|batch| !batch.is_empty())
+    })
+}
+
+/// The first pass.
+fn parse(rows: Rows, benchmarks: &Benchmarks, excluded: &ExcludedIds, settings: &CollectSettings) -> Batch {
+    let bytes = rows.iter().map(size_bytes).sum();
+    let mut batch = Batch { parsed: Vec::new(), bytes, projects: Vec::new(), last_file: None };
+    let end = rows.last().and_then(|row| Some(row.as_ref().ok()?.1));
+    let parse_row = |row: Result<(Row, Position), Failure>| {
+        for entry in row?.0 {
+            let located = match entry {
+                Entry::Code(located) => *located,
+                Entry::Skipped(rows) => {
+                    batch.parsed.push(Ok(Parsed::Skipped(rows)));
+                    continue;
+                }
+            };
+            if located.code.is_ok() {
+                batch.last_file = Some(located.repository.clone());
+            }
+            let found = candidates_of(located, benchmarks, settings)?.into_iter();
+            for candidate in found.filter_map(|candidate| excluded.without_known(candidate)) {
+                let candidate = secrets::screened(candidate, settings)
+                    .map_err(|rejection| shortened_rejection(secrets::masked(rejection, settings)));
+                let project = candidate.as_ref().ok().and_then(|parsed| parsed.project());
+                batch.projects.extend(project.filter(|it| batch.projects.last() != Some(it)).cloned());
+                batch.parsed.push(Ok(Parsed::Candidate(candidate)));
+            }
+        }
+        Ok(())
+    };
+    let result: Result<(), Failure> = rows.into_iter().try_for_each(parse_row);
+    batch.parsed.extend(result.map(|()| end.map(Parsed::Reached)).transpose());
+    batch
+}
+
+impl Batch {
+    fn of_failure(failure: Failure) -> Self {
+        Self { parsed: vec![Err(failure)], bytes: 0, projects: Vec::new(), last_file: None }
+    }
+}
+
+/// The same batches. Each comes when the first pass has left the projects that it needs.
+fn after_their_projects(batches: impl Iterator<Item = Batch>) -> impl Iterator<Item = Batch> {
+    let (mut batches, mut waiting, mut bytes) = (batches.fuse(), VecDeque::<Batch>::new(), 0);
+    let mut current: Option<RepositoryPath> = None;
+    iter::from_fn(move || {
+        loop {
+            let is_inside = |first: &Batch| current.iter().any(|file| first.projects.iter().any(|it| it.has(file)));
+            if bytes > MAX_WAITING_BYTES || waiting.front().is_some_and(|first| !is_inside(first)) {
+                break;
+            }
+            let Some(mut batch) = batches.next() else { break };
+            current = batch.last_file.take().unwrap_or(current.take());
+            bytes += batch.bytes;
+            waiting.push_back(batch);
+        }
+        waiting.pop_front().inspect(|batch| bytes -= batch.bytes)
+    })
+}
+
+/// The second pass.
+fn with_calls(mut parsed: Parsed, settings: &CollectSettings) -> Result<Parsed, Failure> {
+    if let Parsed::Candidate(Ok(function)) = &mut parsed {
+        function.add_calls_in_project()?;
+        secrets::drop_calls_with_secrets(&mut function.function, settings);
+    }
+    Ok(parsed)
 }

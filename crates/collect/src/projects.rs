@@ -6,7 +6,10 @@ use std::{
 };
 
 use inputs::calls::{CallIndex, FileCalls};
-use runtime::error::Failure;
+use python::Module;
+use runtime::{error::Failure, parallel};
+
+use super::CollectSettings;
 
 /// A larger folder is divided into its subfolders. Each file counts as at least [`MIN_FILE_BYTES`].
 const MAX_PROJECT_BYTES: u64 = 48 << 20;
@@ -14,8 +17,19 @@ const MIN_FILE_BYTES: u64 = 4 << 10;
 /// The indexes that were used last stay in memory, up to this size of their sources.
 const MAX_INDEXED_BYTES: u64 = 2 * MAX_PROJECT_BYTES;
 
-/// One thread fills it while the others wait.
-type IndexSlot = Arc<Mutex<Option<Arc<CallIndex>>>>;
+/// Starting a thread pays off for this many files.
+const FILES_PER_THREAD: usize = 32;
+
+/// What is known about the calls in a project.
+#[derive(Debug, Default)]
+struct Calls {
+    /// The files that have been parsed so far. Empty once there is an index.
+    files: HashMap<String, FileCalls>,
+    index: Option<Arc<CallIndex>>,
+}
+
+/// One thread makes the index while the others wait.
+type IndexSlot = Arc<Mutex<Calls>>;
 
 #[derive(Debug, Default)]
 pub(super) struct Projects {
@@ -38,7 +52,8 @@ impl Projects {
     }
 
     /// The nearest folder that has `setup.py` or tests and is no package, or else the largest within the limit.
-    fn root_of<'p>(&self, path: &'p str) -> Option<&'p str> {
+    pub fn root_of<'p>(&self, path: &'p str) -> Option<&'p str> {
+        self.paths.get(path)?;
         let mut root = None;
         for folder in folders_of(path).take_while(|folder| self.folder_bytes[*folder] <= MAX_PROJECT_BYTES) {
             if root.is_none_or(|inner: &str| self.folder_bytes[inner] < self.folder_bytes[folder]) {
@@ -55,29 +70,46 @@ impl Projects {
         root
     }
 
-    /// The calls in the project of a file, if it is part of one.
+    /// Remembers the calls in a file of the project in the folder `root`.
+    pub fn add_parsed(&self, root: &str, module: &Module, path: &str) {
+        let slot = self.slot(root);
+        let calls = || slot.lock().unwrap_or_else(PoisonError::into_inner);
+        if calls().index.is_none() {
+            let file = file_calls(root, module, path);
+            calls().files.insert(path.to_owned(), file);
+        }
+    }
+
+    /// The calls in the project in the folder `root`.
     ///
     /// # Errors
     /// Those of `read`, which returns the source of a file.
     pub fn calls(
         &self,
-        path: &str,
-        read: impl Fn(&str) -> Result<String, Failure>,
-    ) -> Result<Option<Arc<CallIndex>>, Failure> {
-        let Some(root) = self.paths.get(path).and_then(|path| self.root_of(path)) else { return Ok(None) };
+        root: &str,
+        settings: &CollectSettings,
+        read: impl Fn(&str) -> Result<String, Failure> + Sync,
+    ) -> Result<Arc<CallIndex>, Failure> {
         let slot = self.slot(root);
-        let mut index = slot.lock().unwrap_or_else(PoisonError::into_inner);
-        if index.is_none() {
-            let mut files = Vec::new();
-            for path in self.paths.range(root.to_owned()..).take_while(|path| path.starts_with(root)) {
-                let mut words = path[root.len()..].split(['/', '_', '.']);
-                let is_test = words.any(|word| matches!(word, "test" | "tests" | "conftest"));
-                // A file with a syntax error gets its own rejection.
-                files.extend(python::with_module(&read(path)?, |module| FileCalls::of(module, path, is_test)));
-            }
-            *index = Some(Arc::new(CallIndex::new(files)));
+        let calls = &mut *slot.lock().unwrap_or_else(PoisonError::into_inner);
+        if let Some(index) = &calls.index {
+            return Ok(Arc::clone(index));
         }
-        Ok(index.clone())
+        let paths = self.paths.range(root.to_owned()..).take_while(|path| path.starts_with(root));
+        let mut files: Vec<_> = paths.map(|path| (path, calls.files.remove(path))).collect();
+        let threads = |files: usize| {
+            if files < 2 * FILES_PER_THREAD { 1 } else { settings.threads().min(files / FILES_PER_THREAD) }
+        };
+        let missing: Vec<_> = files.iter_mut().filter(|(_, file)| file.is_none()).collect();
+        let parse = |(path, file): &mut (&String, Option<FileCalls>)| {
+            // A file with a syntax error gets its own rejection.
+            read(path).map(|source| *file = python::with_module(&source, |module| file_calls(root, module, path)).ok())
+        };
+        let count = threads(missing.len());
+        parallel::map(count, missing, parse).into_iter().collect::<Result<(), _>>()?;
+        let count = threads(files.len());
+        let index = CallIndex::new(files.into_iter().filter_map(|(_, file)| file).collect(), count);
+        Ok(Arc::clone(calls.index.insert(Arc::new(index))))
     }
 
     fn slot(&self, root: &str) -> IndexSlot {
@@ -93,6 +125,11 @@ impl Projects {
         });
         slot
     }
+}
+
+fn file_calls(root: &str, module: &Module, path: &str) -> FileCalls {
+    let mut words = path[root.len()..].split(['/', '_', '.']);
+    FileCalls::of(module, path, words.any(|word| matches!(word, "test" | "tests" | "conftest")))
 }
 
 /// The folders above a file, each with its `/`, from the nearest to the empty path.

@@ -24,7 +24,7 @@ use super::{
 
 /// Rows of one repository are kept until they have this size in total. Each counts as at least [`MIN_ROW_BYTES`].
 const MAX_ROWS_BYTES: usize = 64 << 20;
-const MIN_ROW_BYTES: usize = 1 << 10;
+pub(super) const MIN_ROW_BYTES: usize = 1 << 10;
 
 /// A row or Python file.
 #[derive(Clone, Debug)]
@@ -69,25 +69,15 @@ pub(super) fn is_sampled(id: &str, settings: &CollectSettings) -> bool {
 /// The entries of one row or Python file. A notebook has several if some of its cells are rejected.
 pub(super) type Row = Vec<Entry>;
 
-/// Reads the rows and Python files of all inputs. Only one of them is in memory, or with `--collect broad`, some rows of the
-/// same repository. Their size is limited. Starts at `from`, and returns each with the position after it.
-///
-/// Nothing comes after an error: [`Failure::Unavailable`] if a file cannot be read or has changed.
-pub(super) fn read_all(
-    inputs: Vec<Input>,
-    settings: &CollectSettings,
-    index: Index,
-    from: Position,
-) -> impl Iterator<Item = Result<(Row, Position), Failure>> + Send + use<> {
-    read_with(repository_of(&inputs, settings), inputs, settings, index, from)
-}
-
 /// The Python files among the inputs, if functions may use code from other files.
 pub(super) fn repository_of(inputs: &[Input], settings: &CollectSettings) -> Option<Arc<Repository>> {
     (settings.collect == CollectProfile::Broad).then(|| Repository::of_inputs(inputs, &Arc::new(settings.clone())))
 }
 
-/// Like [`read_all`], for some of the files of a repository.
+/// Reads the rows and Python files of the inputs. Only one of them is in memory, or with `--collect broad`, some rows of the
+/// same repository. Their size is limited. Starts at `from`, and returns each with the position after it.
+///
+/// Nothing comes after an error: [`Failure::Unavailable`] if a file cannot be read or has changed.
 pub(super) fn read_with(
     repository: Option<Arc<Repository>>,
     inputs: Vec<Input>,

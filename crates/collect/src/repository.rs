@@ -104,14 +104,46 @@ impl Repository {
     }
 }
 
-impl RepositoryPath {
-    /// The calls in the project of this file, if it is part of one.
+/// A folder of a repository, in which the calls of its functions are searched for.
+#[derive(Clone, Debug)]
+pub(super) struct Project {
+    repository: Arc<Repository>,
+    root: String,
+}
+
+impl PartialEq for Project {
+    fn eq(&self, other: &Self) -> bool {
+        Arc::ptr_eq(&self.repository, &other.repository) && self.root == other.root
+    }
+}
+
+impl Project {
+    /// Whether the file is in the folder or below it.
+    pub fn has(&self, file: &RepositoryPath) -> bool {
+        Arc::ptr_eq(&self.repository, &file.repository) && file.path.starts_with(&self.root)
+    }
+
+    /// Remembers the calls in one of its files, so that [`Self::calls`] need not parse it again.
+    pub fn add_parsed(&self, module: &Module, path: &str) {
+        self.repository.projects.add_parsed(&self.root, module, path);
+    }
+
+    /// The calls in all its files.
     ///
     /// # Errors
-    /// Another file cannot be read.
-    pub fn calls(&self) -> Result<Option<Arc<CallIndex>>, Failure> {
-        let Self { repository, path } = self;
-        repository.projects.calls(path, |path| repository.source_of(&repository.files[path]))
+    /// A file cannot be read.
+    pub fn calls(&self) -> Result<Arc<CallIndex>, Failure> {
+        let Self { repository, root } = self;
+        let read = |path: &str| repository.source_of(&repository.files[path]);
+        repository.projects.calls(root, &repository.settings, read)
+    }
+}
+
+impl RepositoryPath {
+    /// The project of this file, if it is part of one.
+    pub fn project(&self) -> Option<Project> {
+        let root = self.repository.projects.root_of(&self.path)?.to_owned();
+        Some(Project { repository: Arc::clone(&self.repository), root })
     }
 
     /// Remembers this file, so that it need not be parsed again. `module` is the parsed `source`.

@@ -8,10 +8,10 @@ mod shapes;
 mod tests;
 mod text;
 
-use records::{KnownCall, Rejection, reason::Reason};
+use records::{Function, KnownCall, Rejection, reason::Reason};
 use serde_json::Value;
 
-use self::text::{Finding, leading};
+use self::text::Finding;
 use super::{CollectProfile, CollectSettings, candidates::Candidate};
 
 pub(super) const MASK: &str = "<masked>";
@@ -19,25 +19,40 @@ pub(super) const MASK: &str = "<masked>";
 /// This many values of a text are also masked where they are repeated. Each takes a pass over the text.
 const MAX_REPEATED_VALUES: usize = 32;
 
+/// For each byte, whether it continues a word.
+const IS_IN_WORD: [bool; 256] = {
+    let (mut table, mut byte) = ([false; 256], 0u8);
+    while byte < 128 {
+        table[byte as usize] = byte.is_ascii_alphanumeric() || matches!(byte, b'_' | b'-');
+        byte += 1;
+    }
+    table
+};
+
 fn is_active(settings: &CollectSettings) -> bool {
     settings.collect != CollectProfile::Reference
         && !settings.without_screens.iter().any(|off| off == "all" || off == Reason::Secret.as_str())
 }
 
-/// Rejects a function that contains a secret, and drops the known calls that contain one.
+/// Rejects a function that contains a secret.
 pub(super) fn screened(candidate: Candidate, settings: &CollectSettings) -> Candidate {
-    let mut parsed = candidate?;
+    let parsed = candidate?;
     if is_active(settings) {
         for (part, text) in [("code", &parsed.function.code), ("context", &parsed.function.context)] {
             if let Some((_, kind)) = find(text).first() {
                 return Err(parsed.reject(Reason::Secret, &format!("its {part} contains {kind}")));
             }
         }
-        let is_clean =
-            |call: &KnownCall| call.arguments.iter().all(|(name, source)| find(&format!("{name}={source}")).is_empty());
-        parsed.function.calls.retain(is_clean);
     }
     Ok(parsed)
+}
+
+pub(super) fn drop_calls_with_secrets(function: &mut Function, settings: &CollectSettings) {
+    let is_clean =
+        |call: &KnownCall| call.arguments.iter().all(|(name, source)| find(&format!("{name}={source}")).is_empty());
+    if is_active(settings) {
+        function.calls.retain(is_clean);
+    }
 }
 
 /// Masks the secrets in the record and the detail of a rejection.
@@ -88,7 +103,7 @@ fn mask_text(text: &mut String, values: &mut Vec<String>) {
 fn find(text: &str) -> Vec<Finding> {
     let mut findings = scan(text);
     // Code in a string or in a broken line of JSON has escapes. These replacements keep all positions.
-    if text.contains('\\') {
+    if text.match_indices('\\').any(|(at, _)| text[at + 1..].starts_with(['"', 'n', 't'])) {
         findings.extend(scan(&text.replace("\\\"", " \"").replace("\\n", " \n").replace("\\t", "  ")));
     }
     findings.sort_by_key(|(range, _)| range.start);
@@ -102,10 +117,13 @@ fn scan(text: &str) -> Vec<Finding> {
             b'@' => (at + 1, shapes::address(text, at)),
             b':' => (at + 1, shapes::url_password(text, at)),
             _ if byte.is_ascii_alphanumeric() => {
-                let end = at + leading(&text[at..], "_-").len();
+                let end = at + text.as_bytes()[at..].iter().take_while(|it| IS_IN_WORD[usize::from(**it)]).count();
                 (end, shapes::key(text, at..end).or_else(|| named::value_after(text, at..end)))
             }
-            _ => (at + 1, None),
+            _ => {
+                at += 1;
+                continue;
+            }
         };
         at = end;
         findings.extend(finding);

@@ -150,6 +150,11 @@ impl CollectSettings {
         Ok(Self { commits: remote::hub::pin(arguments, &saved.unwrap_or_default())?, ..self })
     }
 
+    /// Number of threads that parse.
+    pub(super) fn threads(&self) -> usize {
+        self.parse_threads.map_or_else(|| std::thread::available_parallelism().map_or(1, usize::from), usize::from)
+    }
+
     /// The modules that the context of a function may import.
     pub(super) fn allowed_imports(&self) -> AllowedImports {
         AllowedImports::new(&self.imports, self.collect == CollectProfile::Broad)

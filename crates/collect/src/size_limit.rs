@@ -9,26 +9,26 @@ pub(super) const MAX_DEPTH: usize = 64;
 /// Bytes that are kept of a record that is too long.
 const KEPT_BYTES: usize = 200;
 
-/// Rejects a function that is too long. Shortens a rejection that is too long or too deep.
-pub(super) fn limited(outcome: Result<Function, Box<Rejection>>) -> Result<Function, Box<Rejection>> {
-    match outcome {
-        Ok(function) if size_bytes(&function) > json_size::MAX_BYTES => {
-            let detail = format!("`{}`: longer than {} bytes with its context", function.name, json_size::MAX_BYTES);
-            let record = shortened(&function.code, size_bytes(&function));
-            Err(Box::new(Rejection::new(function.id, Reason::TooLarge, detail, &record)))
-        }
-        Err(mut rejection) if json_size::of_value(&rejection.record) > json_size::MAX_BYTES => {
-            let bytes = json_size::of_value(&rejection.record);
-            let text = ["code", "content"].into_iter().find_map(|name| rejection.record[name].as_str());
-            rejection.record = shortened(text.or(rejection.record.as_str()).unwrap_or_default(), bytes);
-            Err(rejection)
-        }
-        Err(mut rejection) if depth(&rejection.record) > MAX_DEPTH => {
-            rejection.record = Value::String(rejection.record.to_string());
-            Err(rejection)
-        }
-        outcome => outcome,
+/// Rejects a function that is too long.
+pub(super) fn limited(function: Function) -> Result<Function, Box<Rejection>> {
+    if size_bytes(&function) <= json_size::MAX_BYTES {
+        return Ok(function);
     }
+    let detail = format!("`{}`: longer than {} bytes with its context", function.name, json_size::MAX_BYTES);
+    let record = shortened(&function.code, size_bytes(&function));
+    Err(Box::new(Rejection::new(function.id, Reason::TooLarge, detail, &record)))
+}
+
+/// Shortens a rejection that is too long or too deep.
+pub(super) fn shortened_rejection(mut rejection: Box<Rejection>) -> Box<Rejection> {
+    let bytes = json_size::of_value(&rejection.record);
+    if bytes > json_size::MAX_BYTES {
+        let text = ["code", "content"].into_iter().find_map(|name| rejection.record[name].as_str());
+        rejection.record = shortened(text.or(rejection.record.as_str()).unwrap_or_default(), bytes);
+    } else if depth(&rejection.record) > MAX_DEPTH {
+        rejection.record = Value::String(rejection.record.to_string());
+    }
+    rejection
 }
 
 /// How many levels of lists and objects a value has.

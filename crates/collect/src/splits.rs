@@ -5,7 +5,7 @@ use python::Fingerprint;
 use super::near_duplicates::Neighbour;
 
 /// Functions with at least this similarity are in the same split.
-const MIN_SIMILARITY: f64 = 0.7;
+pub(super) const MIN_SIMILARITY: f64 = 0.7;
 
 /// Returns whether a function belongs to the validation split, which gets about this share of all functions. Similar
 /// functions are in the same split, and so are those of the same shape, which differ only in names, numbers and texts.

@@ -18,11 +18,13 @@ pub struct Statement<'a> {
     /// For a method, the indices of the methods that it calls.
     pub called_methods: Vec<usize>,
     facts: OnceCell<StatementFacts<'a>>,
+    /// Whether its text has `global` or `:=`. Only with these can code inside a definition bind a name of the module.
+    may_bind_inside: OnceCell<bool>,
 }
 
 impl<'a> Statement<'a> {
     pub(super) fn new(node: &'a Stmt) -> Self {
-        Self { node, called_methods: Vec::new(), facts: OnceCell::new() }
+        Self { node, called_methods: Vec::new(), facts: OnceCell::new(), may_bind_inside: OnceCell::new() }
     }
 
     pub(super) fn facts(&self) -> &StatementFacts<'a> {
@@ -32,7 +34,8 @@ impl<'a> Statement<'a> {
     /// The names that the statement binds, usually found without the full analysis. `source` is the module's source.
     pub fn bound_names(&self, source: &str) -> Vec<&str> {
         let (mut names, text) = (defined_names(self.node), &source[self.node.range()]);
-        if names.is_empty() || self.facts.get().is_some() || text.contains("global") || text.contains(":=") {
+        let may_bind_inside = || text.contains("global") || text.contains(":=");
+        if names.is_empty() || self.facts.get().is_some() || *self.may_bind_inside.get_or_init(may_bind_inside) {
             return self.facts().bound_names.iter().map(|name| &**name).collect();
         }
         names.retain(|name| *name != "*");

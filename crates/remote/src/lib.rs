@@ -3,6 +3,7 @@
 //! - [`find`] lists the [`Object`]s that a URL names: in a `store` (`s3://`, `gs://`, `file://`) or on the [`hub`] (`hf://`).
 //! - [`ObjectFile`] reads one at any position, and [`local_path`] downloads small inputs as a whole.
 //! - [`Mirror`] fetches many small files at once.
+//! - [`SharedFolder`] passes files between processes.
 //!
 //! `http` repeats the requests that are not made by the library `object_store`.
 
@@ -13,6 +14,7 @@ pub mod hub;
 mod listing;
 mod mirror;
 mod object;
+mod shared_folder;
 mod store;
 
 use std::sync::LazyLock;
@@ -22,6 +24,7 @@ pub use file::ObjectFile;
 pub use listing::{Found, Named, find, is_url};
 pub use mirror::{Mirror, PendingFile};
 pub use object::Object;
+pub use shared_folder::SharedFolder;
 pub use store::{ObjectUrl, again_if_cut};
 use tokio::runtime::{Builder, Runtime};
 

@@ -1,6 +1,6 @@
 //! Object stores: `s3://bucket/key`, `gs://bucket/key` and `file:///path`.
 
-use std::{ops::Range, sync::Arc, time::Duration};
+use std::{ops::Range, path::Path, sync::Arc, time::Duration};
 
 use bytes::Bytes;
 use futures_util::StreamExt as _;
@@ -65,6 +65,27 @@ impl ObjectUrl {
             }
         };
         Ok(Self { store, multipart: Some(multipart), base: format!("{scheme}://{bucket}/"), key: key.into() })
+    }
+
+    /// A folder to write to, by its URL or its path. A path is created.
+    ///
+    /// # Errors
+    /// Those of [`Self::parse`], or the folder cannot be created.
+    pub fn of_folder(folder: &Path) -> Result<Self, String> {
+        let mut url = match folder.to_str().filter(|folder| folder.contains("://")) {
+            Some(url) => Self::parse(url)?,
+            None => {
+                let path = std::fs::create_dir_all(folder).and_then(|()| folder.canonicalize());
+                let key = path.map_err(|error| error.to_string())?.display().to_string();
+                Self { key, ..Self::parse("file:///")? }
+            }
+        };
+        if url.base == "file:///" {
+            // The writer may delete its own copy afterwards.
+            url.store = Arc::new(LocalFileSystem::new().with_fsync(true));
+        }
+        url.key = url.key.split('/').filter(|part| !part.is_empty()).collect::<Vec<_>>().join("/");
+        Ok(url)
     }
 }
 

@@ -2,6 +2,7 @@
 
 use std::{
     collections::VecDeque,
+    convert::Infallible,
     sync::{Mutex, PoisonError, mpsc},
 };
 
@@ -55,6 +56,24 @@ pub fn for_each_in_order_on<J: Send, R: Send, E>(
             take(result)?;
         }
     })
+}
+
+/// The results of `work` on all jobs, in their order. With one thread, it runs on the calling one.
+pub fn map<J: Send, R: Send>(
+    threads: usize,
+    jobs: impl IntoIterator<Item = J>,
+    work: impl Fn(J) -> R + Sync,
+) -> Vec<R> {
+    let (mut jobs, mut results) = (jobs.into_iter(), Vec::new());
+    if threads <= 1 {
+        return jobs.map(work).collect();
+    }
+    let take = |result| {
+        results.push(result);
+        Ok::<(), Infallible>(())
+    };
+    let Ok(()) = for_each_in_order_on(Some(threads), || jobs.next(), work, take);
+    results
 }
 
 #[cfg(test)]

@@ -37,13 +37,16 @@ impl Disk {
 }
 
 /// Writes all entries or none, and waits until they are on disk.
-pub fn add<K: AsRef<[u8]> + Ord>(map: &Keyspace, entries: impl Iterator<Item = (K, Vec<u8>)>) -> fjall::Result<()> {
+pub fn add<K: AsRef<[u8]> + Ord, V: AsRef<[u8]>>(
+    map: &Keyspace,
+    entries: impl Iterator<Item = (K, V)>,
+) -> fjall::Result<()> {
     let mut entries: Vec<_> = entries.collect();
     if entries.is_empty() {
         return Ok(());
     }
     entries.sort_unstable_by(|one, other| one.0.cmp(&other.0));
     let mut ingestion = map.start_ingestion()?;
-    entries.into_iter().try_for_each(|(key, value)| ingestion.write(key.as_ref(), value))?;
+    entries.into_iter().try_for_each(|(key, value)| ingestion.write(key.as_ref(), value.as_ref()))?;
     ingestion.finish()
 }

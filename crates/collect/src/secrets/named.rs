@@ -18,6 +18,12 @@ enum Role {
 impl Role {
     fn of(name: &str) -> Option<Self> {
         let name = name.trim_end_matches(|it: char| it.is_ascii_digit() || it == '_').as_bytes();
+        // Most words end otherwise than all of the names below.
+        let [.., before_last, last] = name else { return None };
+        let ending = [before_last.to_ascii_lowercase(), last.to_ascii_lowercase()];
+        if !matches!(&ending, b"rd" | b"wd" | b"se" | b"ey" | b"et" | b"pw" | b"ss" | b"en" | b"th" | b"ls") {
+            return None;
+        }
         let ends = |end: &&str| {
             name.len().checked_sub(end.len()).is_some_and(|at| name[at..].eq_ignore_ascii_case(end.as_bytes()))
         };

@@ -1,8 +1,10 @@
 //! Evaluates expressions without running them. Whatever might raise is unknown.
 
+use std::sync::Arc;
+
 use foldhash::HashMap;
 use python::literals::Literal;
-use ruff_python_ast::{self as ast, Expr, Operator, UnaryOp, helpers::any_over_expr};
+use ruff_python_ast::{self as ast, Expr, Operator, UnaryOp, helpers::any_over_expr, name::Name};
 use ruff_text_size::Ranged;
 
 use super::value::{GlobalName, MAX_CALL_CHARS, Value};
@@ -46,17 +48,17 @@ const MAX_RANGE_LEN: i64 = 1_000;
 /// The variables at some point of a file.
 pub(super) struct Environment {
     /// See [`GlobalName::module`].
-    pub module: String,
+    pub module: Arc<str>,
     /// The text of the file or doctest.
     pub source: String,
     /// The innermost scope is the last. An attribute of `self` is a variable `self.name`.
-    pub scopes: Vec<HashMap<String, Value>>,
+    pub scopes: Vec<HashMap<Name, Value>>,
 }
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Arguments {
     pub positional: Vec<Value>,
-    pub keywords: Vec<(String, Value)>,
+    pub keywords: Vec<(Name, Value)>,
 }
 
 impl Environment {
@@ -66,12 +68,12 @@ impl Environment {
 
     pub fn bind(&mut self, name: &str, value: Value) {
         if let Some(scope) = self.scopes.last_mut() {
-            scope.insert(name.to_owned(), value);
+            scope.insert(Name::new(name), value);
         }
     }
 
     pub fn global(&self, name: &str) -> GlobalName {
-        GlobalName::of_module(&self.module).child(name)
+        GlobalName::new(Arc::clone(&self.module), name)
     }
 
     pub fn value(&self, expression: &Expr) -> Value {
@@ -92,10 +94,10 @@ impl Environment {
         let mut keywords = Vec::new();
         for keyword in &call.arguments.keywords {
             match (&keyword.arg, self.value(&keyword.value)) {
-                (Some(name), value) => keywords.push((name.to_string(), value)),
+                (Some(name), value) => keywords.push((name.id.clone(), value)),
                 (None, Value::Dict(items)) => {
                     for (key, value) in &*items {
-                        keywords.push((key.text()?.to_owned(), value.clone()));
+                        keywords.push((Name::new(key.text()?), value.clone()));
                     }
                 }
                 (None, _) => return None,
@@ -192,7 +194,7 @@ impl Environment {
                 if !is_valid_object(&dotted, &arguments) {
                     return Some(Value::Instance(name));
                 }
-                call_source(&format!("__import__('{}').{}", name.module, name.attributes.join(".")), &arguments)
+                call_source(&format!("__import__('{}').{}", name.module, name.attributes), &arguments)
             }
             _ => None,
         }
@@ -223,7 +225,7 @@ fn range(arguments: &[Value]) -> Option<Vec<Value>> {
 fn builtin_result(name: &str, arguments: &Arguments) -> Option<Value> {
     let is_valid = match (name, &arguments.positional[..]) {
         ("dict", []) => {
-            let pairs = arguments.keywords.iter().map(|(name, value)| (Value::of_text(name), value.clone()));
+            let pairs = arguments.keywords.iter().map(|(name, value)| (Value::of_text(name.as_str()), value.clone()));
             return Some(Value::Dict(pairs.collect()));
         }
         _ if !arguments.keywords.is_empty() => false,

@@ -1,14 +1,16 @@
 //! Follows imports from each call to the function that it means.
 
-use std::{collections::BTreeMap, iter::successors};
+use std::{collections::BTreeMap, iter::successors, sync::Arc};
 
 use foldhash::{HashMap, HashSet};
 use records::{Function, KnownCall, Origin};
+use ruff_python_ast::name::Name;
+use runtime::parallel;
 
 use super::{
     scan::{Call, FileCalls, Signature, module_of, parent},
     select::{BoundCall, CalledFunction, ModuleCalls},
-    value::{GlobalName, Value},
+    value::{GlobalName, Value, joined},
 };
 
 /// Steps to resolve one name. Imports may be circular.
@@ -21,23 +23,28 @@ pub struct CallIndex {
 }
 
 impl CallIndex {
-    /// Resolves the calls. They keep the order of the files.
-    pub fn new(files: Vec<FileCalls>) -> Self {
-        let resolver = Resolver {
+    /// Resolves the calls, on this number of threads. They keep the order of the files.
+    pub fn new(mut files: Vec<FileCalls>, threads: usize) -> Self {
+        let unbound: Vec<Vec<Call>> = files.iter_mut().map(|file| std::mem::take(&mut file.calls)).collect();
+        let project = Project {
             files: files.iter().map(|file| (&*file.module, file)).collect(),
             paths: files.iter().flat_map(|file| successors(Some(&*file.module), |path| parent(path))).collect(),
         };
-        let mut calls = HashMap::<(String, String), Vec<BoundCall>>::default();
-        for file in &files {
-            for (callee, call) in file.calls.iter().filter_map(|call| resolver.bound(file, call)) {
-                calls.entry(callee).or_default().push(call);
-            }
+        let bind = |(file, calls): (_, Vec<Call>)| {
+            let mut resolver = Resolver { project: &project, located: HashMap::default() };
+            calls.into_iter().filter_map(|call| resolver.bound(file, call)).collect::<Vec<_>>()
+        };
+        let mut by_module = HashMap::<&str, HashMap<Name, Vec<BoundCall>>>::default();
+        for ((file, name), call) in parallel::map(threads, files.iter().zip(unbound), bind).into_iter().flatten() {
+            by_module.entry(&file.module).or_default().entry(name).or_default().push(call);
         }
+        // Of two files for one module, the last one counts.
+        let calls: Vec<_> = files.iter().rev().map(|it| by_module.remove(&*it.module).unwrap_or_default()).collect();
         let mut modules = HashMap::default();
-        for file in files {
+        for (file, mut calls) in files.into_iter().zip(calls.into_iter().rev()) {
             let mut functions = BTreeMap::new();
             for (name, signature) in file.functions {
-                let mut calls = calls.remove(&(file.module.clone(), name.clone())).unwrap_or_default();
+                let mut calls = calls.remove(name.as_str()).unwrap_or_default();
                 calls.sort_by_key(|call| call.origin);
                 functions.insert(name, CalledFunction { signature, calls });
             }
@@ -52,72 +59,89 @@ impl CallIndex {
     }
 }
 
-struct Resolver<'a> {
+struct Project<'a> {
     files: HashMap<&'a str, &'a FileCalls>,
     /// All modules and their folders.
     paths: HashSet<&'a str>,
 }
 
-/// A file, and a dotted name that it defines.
-type Target<'a> = (&'a FileCalls, String);
+struct Resolver<'p, 'a> {
+    project: &'p Project<'a>,
+    /// The results of [`Project::locate`], by the importing folder and the imported module.
+    located: HashMap<&'a str, HashMap<String, Option<&'a str>>>,
+}
 
-impl<'a> Resolver<'a> {
-    /// The module and name of the callee, and the call with named arguments. `None` if they do not fit.
-    fn bound(&self, file: &'a FileCalls, call: &Call) -> Option<((String, String), BoundCall)> {
-        let resolve = |name: &GlobalName| self.resolve(file, &name.module, &name.attributes, &mut { MAX_STEPS });
+/// A file, and a dotted name that it defines.
+type Target<'a> = (&'a FileCalls, Name);
+
+impl<'a> Project<'a> {
+    /// Searches for an imported module in the folders from this one upwards that are no packages.
+    fn locate(&self, folder: &str, module: &str) -> Option<&'a str> {
+        let roots = successors(Some(folder), |folder| parent(folder));
+        let roots = roots.filter(|root| self.files.get(root).is_none_or(|file| file.folder != *root));
+        let paths = roots.flat_map(|root| ["/", "/src/", "/lib/"].map(|layout| [root, layout, module].concat()));
+        // As in Python, a folder without `__init__.py` comes last.
+        paths.filter_map(|path| self.paths.get(&*path).copied()).min_by_key(|path| !self.files.contains_key(path))
+    }
+}
+
+impl<'a> Resolver<'_, 'a> {
+    /// The callee, and the call with named arguments. `None` if they do not fit.
+    fn bound(&mut self, file: &'a FileCalls, call: Call) -> Option<(Target<'a>, BoundCall)> {
+        let mut resolve = |name: &GlobalName| self.resolve(file, &name.module, &name.attributes, &mut { MAX_STEPS });
         let is_doctest = call.origin == Origin::Doctest;
         let (home, name) = resolve(&call.callee).or_else(|| {
             // A function's own docstring may call it through a package that is not in the input.
-            let is_own = is_doctest && call.caller.rsplit('.').next()? == call.callee.attributes.last()?;
-            is_own.then(|| (file, call.caller.clone()))
+            let is_own = is_doctest && call.caller.rsplit('.').next() == call.callee.attributes.rsplit('.').next();
+            is_own.then(|| (file, Name::new(&call.caller)))
         })?;
-        let Signature { parameters, max_positional, .. } = home.functions.get(&name)?;
+        let Signature { parameters, max_positional, .. } = home.functions.get(name.as_str())?;
         let is_local = home.module == file.module;
-        if call.arguments.positional.len() > *max_positional || is_local && !is_doctest && call.caller == name {
+        if call.arguments.positional.len() > *max_positional || is_local && !is_doctest && *call.caller == *name {
             return None;
         }
-        let mut arguments: Vec<_> = call.arguments.positional.iter().cloned().map(Some).collect();
+        let mut arguments: Vec<_> = call.arguments.positional.into_iter().map(Some).collect();
         arguments.resize(parameters.len(), None);
-        for (keyword, value) in &call.arguments.keywords {
-            if arguments[parameters.iter().position(|(name, _)| name == keyword)?].replace(value.clone()).is_some() {
+        for (keyword, value) in call.arguments.keywords {
+            if arguments[parameters.iter().position(|(name, _)| keyword == *name)?].replace(value).is_some() {
                 return None;
             }
         }
         for value in arguments.iter_mut().flatten() {
             if let Value::Global(global) = value {
                 let own = resolve(global).filter(|(file, _)| file.module == home.module);
-                *value = own.map_or(Value::Unknown, |(_, name)| Value::Global(GlobalName::of_module("").child(&name)));
+                *value = own
+                    .map_or(Value::Unknown, |(_, name)| Value::Global(GlobalName::new(Arc::<str>::default(), &name)));
             }
         }
-        let bound = BoundCall { origin: call.origin, caller: is_local.then(|| call.caller.clone()), arguments };
-        Some(((home.module.clone(), name), bound))
+        Some(((home, name), BoundCall { origin: call.origin, caller: is_local.then_some(call.caller), arguments }))
     }
 
-    /// Searches for an imported module in the folders above the importing file that are no packages.
-    fn locate(&self, from: &FileCalls, module: &str) -> Option<&'a str> {
+    fn locate(&mut self, from: &'a FileCalls, module: &str) -> Option<&'a str> {
         if module.is_empty() || module.starts_with('/') {
-            return self.paths.get(module).copied();
+            return self.project.paths.get(module).copied();
         }
-        let roots = successors(Some(&*from.folder), |folder| parent(folder));
-        let roots = roots.filter(|root| self.files.get(root).is_none_or(|file| file.folder != *root));
-        let paths = roots.flat_map(|root| ["/", "/src/", "/lib/"].map(|layout| [root, layout, module].concat()));
-        // As in Python, a folder without `__init__.py` comes last.
-        paths.filter_map(|path| self.paths.get(&*path).copied()).min_by_key(|path| !self.files.contains_key(path))
+        let located = self.located.entry(&from.folder).or_default();
+        if !located.contains_key(module) {
+            located.insert(module.to_owned(), self.project.locate(&from.folder, module));
+        }
+        located[module]
     }
 
-    fn resolve(&self, from: &FileCalls, module: &str, names: &[String], steps: &mut usize) -> Option<Target<'a>> {
+    /// `names` has dots between them.
+    fn resolve(&mut self, from: &'a FileCalls, module: &str, names: &str, steps: &mut usize) -> Option<Target<'a>> {
         *steps = steps.checked_sub(1)?;
-        let (module, (first, rest)) = (self.locate(from, module)?, names.split_first()?);
-        let file = self.files.get(module).copied();
+        let module = self.locate(from, module).filter(|_| !names.is_empty())?;
+        let (first, rest) = names.split_once('.').unwrap_or((names, ""));
         if !rest.is_empty()
-            && let Some(found) = self.resolve(from, &format!("{module}/{first}"), rest, steps)
+            && let Some(found) = self.resolve(from, &[module, "/", first].concat(), rest, steps)
         {
             return Some(found);
         }
-        let file = file?;
+        let file = *self.project.files.get(module)?;
         match file.globals.get(first) {
-            Some(Some(alias)) => self.resolve(file, &alias.module, &[&alias.attributes[..], rest].concat(), steps),
-            Some(None) => Some((file, names.join("."))),
+            Some(Some(alias)) => self.resolve(file, &alias.module, &joined(&alias.attributes, rest), steps),
+            Some(None) => Some((file, Name::new(names))),
             None => file.star_imports.iter().rev().find_map(|module| self.resolve(file, module, names, steps)),
         }
     }

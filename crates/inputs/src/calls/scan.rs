@@ -1,12 +1,13 @@
 //! Lists the functions of one file, and the calls in its code and docstrings.
 
-use std::{collections::BTreeMap, mem};
+use std::{collections::BTreeMap, mem, sync::Arc};
 
 use foldhash::HashMap;
 use python::{Module, with_module};
 use records::Origin;
 use ruff_python_ast::{
     self as ast, Expr, Stmt,
+    name::Name,
     statement_visitor::{self, StatementVisitor},
     visitor::{self, Visitor},
 };
@@ -14,7 +15,7 @@ use ruff_text_size::Ranged;
 
 use super::{
     evaluate::{Arguments, Environment},
-    value::{GlobalName, MAX_CALL_CHARS, Value, spread},
+    value::{GlobalName, MAX_CALL_CHARS, Value, joined, spread},
 };
 
 /// How often a statement is read, for the rows of all tables around it.
@@ -28,7 +29,7 @@ pub struct FileCalls {
     pub(super) module: String,
     pub(super) folder: String,
     /// The global names, with what they stand for if they are imports or aliases.
-    pub(super) globals: HashMap<String, Option<GlobalName>>,
+    pub(super) globals: HashMap<Name, Option<GlobalName>>,
     pub(super) star_imports: Vec<String>,
     /// By `name` or `Class.name`.
     pub(super) functions: BTreeMap<String, Signature>,
@@ -47,7 +48,7 @@ pub(super) struct Signature {
 pub(super) struct Call {
     pub callee: GlobalName,
     /// The function in whose code or docstring it is.
-    pub caller: String,
+    pub caller: Arc<str>,
     pub origin: Origin,
     pub arguments: Arguments,
 }
@@ -68,9 +69,9 @@ impl FileCalls {
         let scopes = vec![HashMap::default()];
         let mut scanner = Scanner {
             file: Self { module: module_of(path), folder, ..Self::default() },
-            names: Environment { module: module_of(path), source: module.source.to_owned(), scopes },
+            names: Environment { module: module_of(path).into(), source: module.source.to_owned(), scopes },
             origin: if is_test { Origin::Test } else { Origin::CallSite },
-            caller: String::new(),
+            caller: Arc::default(),
             repeats: 1,
             max_calls: 256 + module.source.len() / 32,
         };
@@ -93,7 +94,7 @@ struct Scanner {
     file: FileCalls,
     names: Environment,
     origin: Origin,
-    caller: String,
+    caller: Arc<str>,
     repeats: usize,
     /// Keeps the memory proportional to the file's size.
     max_calls: usize,
@@ -112,7 +113,7 @@ impl<'a> StatementVisitor<'a> for Definitions<'a> {
 }
 
 impl Scanner {
-    fn in_scope(&mut self, read: impl FnOnce(&mut Self)) -> HashMap<String, Value> {
+    fn in_scope(&mut self, read: impl FnOnce(&mut Self)) -> HashMap<Name, Value> {
         self.names.scopes.push(HashMap::default());
         read(self);
         self.names.scopes.pop().unwrap_or_default()
@@ -130,7 +131,7 @@ impl Scanner {
                     let name = if self.names.scopes.len() == 1 { def.name.as_str() } else { "<local>" };
                     self.in_scope(|it| {
                         for (member, value) in members.into_iter().filter(|(_, value)| *value != Value::Unknown) {
-                            it.names.bind(&format!("self.{member}"), value);
+                            it.names.bind(&joined("self", &member), value);
                         }
                         it.read_definitions(module, def.body.iter(), Some(name));
                     });
@@ -148,14 +149,14 @@ impl Scanner {
         let skipped = usize::from(class.is_some() && !is_static);
         let (caller, origin) = (self.caller.clone(), self.origin);
         if caller.is_empty() {
-            self.caller = class.map_or_else(|| def.name.to_string(), |class| format!("{class}.{}", def.name));
+            self.caller = joined(class.unwrap_or_default(), &def.name).as_str().into();
             let parameters = def.parameters.iter_non_variadic_params().skip(skipped);
             let signature = Signature {
                 line: module.line(def.name.start()),
                 parameters: parameters.map(|it| (it.name().to_string(), it.default.is_none())).collect(),
                 max_positional: (def.parameters.posonlyargs.len() + def.parameters.args.len()).saturating_sub(skipped),
             };
-            self.file.functions.insert(self.caller.clone(), signature);
+            self.file.functions.insert(self.caller.to_string(), signature);
         }
         if def.name.starts_with("test_") {
             self.origin = Origin::Test;
@@ -167,7 +168,7 @@ impl Scanner {
                 for (at, parameter) in def.parameters.iter().enumerate() {
                     let value = match class {
                         Some(class) if at < skipped => Value::Instance(it.names.global(class)),
-                        _ if caller.is_empty() => Value::Parameter(parameter.name().to_string()),
+                        _ if caller.is_empty() => Value::Parameter(parameter.name().id.clone()),
                         _ => Value::Unknown,
                     };
                     it.names.bind(parameter.name(), value);
@@ -256,9 +257,7 @@ impl Scanner {
     fn assign(&mut self, target: &Expr, value: Value) {
         match target {
             Expr::Name(name) => self.names.bind(&name.id, value),
-            Expr::Attribute(it) if last_name(&it.value) == "self" => {
-                self.names.bind(&format!("self.{}", it.attr), value)
-            }
+            Expr::Attribute(it) if last_name(&it.value) == "self" => self.names.bind(&joined("self", &it.attr), value),
             Expr::Tuple(ast::ExprTuple { elts, .. }) | Expr::List(ast::ExprList { elts, .. }) => {
                 let mut items = value.items().filter(|items| items.len() == elts.len()).into_iter().flatten();
                 elts.iter().for_each(|target| self.assign(target, items.next().unwrap_or(Value::Unknown)));
@@ -283,7 +282,7 @@ impl Scanner {
             if alias.name.as_str() == "*" {
                 self.file.star_imports.push(module.clone());
             } else {
-                let value = Value::Global(GlobalName::of_module(&module).child(&alias.name));
+                let value = Value::Global(GlobalName::new(module.as_str(), &alias.name));
                 self.names.bind(alias.asname.as_ref().unwrap_or(&alias.name), value);
             }
         }
@@ -298,7 +297,8 @@ impl Scanner {
         let callee = if skipped == 0 { &*call.func } else { call.arguments.args.get(skipped - 1)? };
         let Value::Global(callee) = self.names.value(callee) else { return None };
         let mut arguments = self.names.arguments(call)?;
-        arguments.positional = arguments.positional.get(skipped..).filter(|it| it.len() < 32)?.to_vec();
+        arguments.positional.get(skipped..).filter(|it| it.len() < 32)?;
+        arguments.positional.drain(..skipped);
         let mut is_telling = false;
         for value in arguments.positional.iter_mut().chain(arguments.keywords.iter_mut().map(|(_, value)| value)) {
             *value = mem::replace(value, Value::Unknown).limited(MAX_CALL_CHARS / 3);
@@ -320,7 +320,7 @@ impl<'a> Visitor<'a> for Scanner {
                     let top = alias.name.split('.').next().unwrap_or_default();
                     let (name, module) =
                         alias.asname.as_ref().map_or((top, top), |it| (it.as_str(), alias.name.as_str()));
-                    self.names.bind(name, Value::Global(GlobalName::of_module(&module.replace('.', "/"))));
+                    self.names.bind(name, Value::Global(GlobalName::new(module.replace('.', "/"), "")));
                 }
             }
             Stmt::ImportFrom(import) => self.read_import(import),

@@ -1,6 +1,6 @@
 //! Chooses the calls of one function, and hints if it has few.
 
-use std::collections::BTreeMap;
+use std::{collections::BTreeMap, sync::Arc};
 
 use foldhash::{HashMap, HashSet};
 use records::{Function, KnownCall, Origin};
@@ -22,7 +22,7 @@ const MAX_RELATED: usize = 64;
 pub(super) struct BoundCall {
     pub origin: Origin,
     /// Only if it is in the callee's file.
-    pub caller: Option<String>,
+    pub caller: Option<Arc<str>>,
     /// One for each parameter. Globals are those of the callee's file.
     pub arguments: Vec<Option<Value>>,
 }
@@ -113,7 +113,7 @@ impl ModuleCalls {
             let Some(&(function, parameter)) = senders.get(at) else { break };
             for (call, value) in self.passed(function, parameter) {
                 if let (Some(caller), Value::Parameter(name)) = (&call.caller, value)
-                    && !senders.contains(&(caller.as_str(), name.as_str()))
+                    && !senders.contains(&(&**caller, name.as_str()))
                 {
                     senders.push((caller, name));
                 }
@@ -140,7 +140,7 @@ fn globals_of(function: &Function) -> HashSet<String> {
 /// The source of a value, if it means the same in a program with these globals.
 fn source(value: &Value, globals: &HashSet<String>) -> Option<String> {
     if let Value::Global(name) = value {
-        return globals.get(name.attributes.first()?).cloned();
+        return globals.get(name.attributes.as_str()).cloned();
     }
     let literal = value.literal()?;
     let source = literal.source();

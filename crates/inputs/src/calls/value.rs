@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use python::literals::Literal;
+use ruff_python_ast::name::Name;
 
 /// The source of a call is shorter than this.
 pub(super) const MAX_CALL_CHARS: usize = 300;
@@ -23,29 +24,35 @@ pub(super) enum Value {
     /// The result of calling a global, which may be a class.
     Instance(GlobalName),
     /// An unchanged parameter of the calling function.
-    Parameter(String),
+    Parameter(Name),
 }
 
+/// Names are copied very often, so a copy of a short one allocates nothing.
 #[derive(Clone, Debug, PartialEq)]
 pub(super) struct GlobalName {
     /// A path without `.py`. It starts with `/`, unless it is from an absolute import and has to be searched for.
-    pub module: String,
-    pub attributes: Vec<String>,
+    pub module: Arc<str>,
+    /// With dots between them. Empty for the module itself.
+    pub attributes: Name,
 }
 
 impl GlobalName {
-    pub fn of_module(module: &str) -> Self {
-        Self { module: module.to_owned(), attributes: Vec::new() }
+    pub fn new(module: impl Into<Arc<str>>, attributes: &str) -> Self {
+        Self { module: module.into(), attributes: Name::new(attributes) }
     }
 
-    pub fn child(mut self, attribute: &str) -> Self {
-        self.attributes.push(attribute.to_owned());
-        self
+    pub fn child(self, attribute: &str) -> Self {
+        Self { attributes: joined(&self.attributes, attribute), ..self }
     }
 
     pub fn dotted(&self) -> String {
-        format!("{}.{}", self.module, self.attributes.join("."))
+        [&self.module, ".", &self.attributes].concat()
     }
+}
+
+/// Joins two dotted names, which may be empty.
+pub(super) fn joined(first: &str, second: &str) -> Name {
+    Name::concat(&[first, if first.is_empty() || second.is_empty() { "" } else { "." }, second])
 }
 
 impl Value {
@@ -62,7 +69,9 @@ impl Value {
         match self {
             Self::List(items) | Self::Tuple(items) => items.iter().all(|item| item.fits(left, depth + 1)),
             Self::Dict(items) => items.iter().all(|(key, it)| key.fits(left, depth + 1) && it.fits(left, depth + 1)),
-            Self::Global(name) | Self::Instance(name) => name.attributes.len() <= MAX_DEPTH,
+            Self::Global(name) | Self::Instance(name) => {
+                name.attributes.bytes().filter(|it| *it == b'.').count() < MAX_DEPTH
+            }
             Self::Code(source) => source.len() < MAX_CALL_CHARS,
             _ => true,
         }

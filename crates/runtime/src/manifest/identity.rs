@@ -51,6 +51,8 @@ pub struct IdentityFields {
     pub part: u64,
     /// Number of parts. 0 for a run without parts.
     pub parts: u64,
+    /// Whether each part collects only its own files.
+    pub shared_index: bool,
     /// Whether workers may review the functions. Runs that began before format 4 stay without reviews, and
     /// without the columns that came with them.
     pub reviewable: bool,
@@ -145,9 +147,14 @@ impl Identity {
 
     /// Describes the settings in which another part of the run differs, but must not.
     pub fn differences_to_part(&self, other: &Self) -> Vec<String> {
-        let mut other = other.stored.clone();
-        other.retain(|name, _| !["part", "version", "wording", "commits"].contains(&name.as_str()));
-        differences("", &self.stored.clone().into(), &other.into())
+        differences("", &self.stored.clone().into(), &other.common_to_parts().into())
+    }
+
+    /// The settings that are the same in all parts of a run.
+    pub fn common_to_parts(&self) -> Map<String, Value> {
+        let mut common = self.stored.clone();
+        common.retain(|name, _| !["part", "version", "wording", "commits"].contains(&name.as_str()));
+        common
     }
 
     /// Checks that a command with the identity `now` continues this run, which is stored at `location`.

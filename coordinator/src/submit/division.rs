@@ -1,0 +1,57 @@
+//! `--shared-index`: the parts of a run divide the input files, and compare their functions before they publish any.
+
+use std::{
+    path::Path,
+    sync::{Arc, Mutex, PoisonError},
+};
+
+use collect::Division;
+use remote::SharedFolder;
+use runtime::{error::Failure, log_throttle::LogThrottle, manifest::Identity, shutdown::CancellationToken};
+
+use crate::{
+    identity::derive_run_id,
+    part::Part,
+    resume::{Corpus, collector_id},
+};
+
+/// Prepares the work of this part. The shared folder gets a subfolder for each input and set of settings.
+pub fn open(shared: &Path, identity: &Identity, state: &Path, stop: &CancellationToken) -> Result<Division, Failure> {
+    let Part { number, count } = Part::in_identity(identity);
+    if count == 1 {
+        return Err(Failure::Usage("--shared-index needs --parts N and --part K".into()));
+    }
+    let shared_folder = SharedFolder::open(shared, &derive_run_id(identity.common_to_parts()).0)
+        .map_err(|error| Failure::Usage(format!("--shared-index {}: {error}", shared.display())))?;
+    let (part, parts, own_folder) = (number as u32, count as u32, state.join("share"));
+    Ok(Division { part, parts, own_folder, shared_folder, collector: collector_id(), stop: stop.clone() })
+}
+
+/// Says which parts this one waits for. Clones share that.
+#[derive(Clone, Default)]
+pub struct Waiting(Arc<Mutex<Option<String>>>);
+
+impl Waiting {
+    pub fn problem(&self) -> Option<String> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner).clone()
+    }
+}
+
+/// The corpus with only the items of this part.
+pub async fn divide(corpus: Corpus, division: Division, waiting: Waiting) -> Result<Corpus, Failure> {
+    let (url, log_throttle) = (division.shared_folder.url(), LogThrottle::default());
+    let report = move |parts: &[u32]| {
+        let parts = parts.iter().map(u32::to_string).collect::<Vec<_>>().join(", ");
+        let problem = (!parts.is_empty()).then(|| {
+            format!(
+                "it waits until these parts have collected and compared their files: {parts}. Each needs a running \
+                 `submit` with the same input, settings and --shared-index ({url})"
+            )
+        });
+        if let Some(problem) = problem.as_ref().filter(|problem| log_throttle.allows(problem)) {
+            tracing::info!("{problem}");
+        }
+        *waiting.0.lock().unwrap_or_else(PoisonError::into_inner) = problem;
+    };
+    tokio::task::spawn_blocking(move || corpus.divided(&division, report)).await?
+}

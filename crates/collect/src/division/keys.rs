@@ -1,0 +1,82 @@
+//! The hashes by which the items of different parts are compared.
+
+use records::reason::Reason;
+
+use super::mail::Outbox;
+use crate::{
+    CollectSettings, Files, Item,
+    candidates::{Hashes, Similarity, short},
+    index::Kind,
+    near_duplicates::{self, SKETCH_BYTES},
+    unique_ids,
+};
+
+/// The kind, the hash, the part and the item. Numbers are big-endian, so that the bytes sort as they do.
+pub const KEY_BYTES: usize = 1 + 8 + 4 + ITEM_BYTES;
+/// So many bytes at the start are equal in the keys that are compared with each other.
+pub const GROUP_BYTES: usize = 1 + 8;
+pub const ITEM_BYTES: usize = 5;
+
+/// An item that has a hash.
+#[derive(Clone, Copy)]
+pub struct Key {
+    pub kind: Kind,
+    pub hash: u64,
+    pub part: u32,
+    pub item: u64,
+}
+
+impl Key {
+    fn to_bytes(self) -> Vec<u8> {
+        [&[self.kind as u8][..], &self.hash.to_be_bytes(), &self.part.to_be_bytes(), &item_bytes(self.item)].concat()
+    }
+
+    /// Reads the key at the start of `bytes`.
+    pub fn read(bytes: &[u8]) -> Option<Self> {
+        let (kind, rest) = bytes.split_first()?;
+        let (hash, rest) = rest.split_first_chunk()?;
+        let (part, rest) = rest.split_first_chunk()?;
+        let kind = [Kind::Id, Kind::Fingerprint, Kind::Shape, Kind::Band].into_iter().find(|it| *it as u8 == *kind)?;
+        let (hash, part) = (u64::from_be_bytes(*hash), u32::from_be_bytes(*part));
+        Some(Self { kind, hash, part, item: read_item(rest.first_chunk()?) })
+    }
+
+    /// The size of what follows the key: whether the function is for validation, and its sketch.
+    pub fn value_bytes(self) -> usize {
+        match self.kind {
+            Kind::Id | Kind::Fingerprint => 0,
+            Kind::Shape => 1,
+            Kind::Band => 1 + SKETCH_BYTES,
+        }
+    }
+}
+
+pub fn item_bytes(item: u64) -> [u8; ITEM_BYTES] {
+    std::array::from_fn(|at| item.to_be_bytes()[8 - ITEM_BYTES + at])
+}
+
+pub fn read_item(bytes: &[u8; ITEM_BYTES]) -> u64 {
+    bytes.iter().fold(0, |item, byte| item << 8 | u64::from(*byte))
+}
+
+/// Sends the keys of an item to their owners. Only an accepted function has `hashes`.
+pub fn send(outbox: &mut Outbox, part: u32, item: &Item, hashes: Option<&Hashes>, settings: &CollectSettings) {
+    let mut send = |kind, hash, value: &[u8]| {
+        let (key, owner) = (Key { kind, hash, part, item: item.index }, outbox.owner_of(hash));
+        outbox.add(owner, &key.to_bytes());
+        outbox.add(owner, &value[..key.value_bytes()]);
+    };
+    if settings.files != Files::Legacy {
+        send(Kind::Id, unique_ids::hash(item.outcome.as_ref().map_or_else(|it| &it.id, |it| &it.id)), &[]);
+    }
+    let (Ok(function), Some(Hashes { fingerprint, similarity })) = (&item.outcome, hashes) else { return };
+    if settings.is_enabled(Reason::Duplicate) {
+        send(Kind::Fingerprint, short(*fingerprint), &[]);
+    }
+    let Some(Similarity { signature, shape }) = similarity else { return };
+    let value = [&[u8::from(function.validation)][..], &near_duplicates::sketch(signature)].concat();
+    if settings.validation.is_some() {
+        send(Kind::Shape, short(*shape), &value);
+    }
+    near_duplicates::band_hashes(signature).for_each(|hash| send(Kind::Band, hash, &value));
+}
