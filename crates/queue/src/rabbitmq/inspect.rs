@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use lapin::{
     BasicProperties,
-    message::Delivery,
+    message::{BasicGetMessage, Delivery},
     options::{BasicGetOptions, QueueDeclareOptions},
     types::{FieldTable, ShortString},
 };
@@ -78,17 +78,17 @@ impl RabbitQueue {
     }
 
     pub(super) async fn read(&self, name: QueueName, limit: usize) -> Result<Vec<Delivery>, QueueError> {
-        self.read_queue(self.topology().queue(name), limit).await
+        Ok(self.read_queue(self.topology().queue(name), limit).await?.into_iter().map(|it| it.delivery).collect())
     }
 
-    pub(super) async fn read_queue(&self, name: ShortString, limit: usize) -> Result<Vec<Delivery>, QueueError> {
+    pub(super) async fn read_queue(&self, name: ShortString, limit: usize) -> Result<Vec<BasicGetMessage>, QueueError> {
         let channel = self.open_channel().await?;
         let mut messages = Vec::new();
         let get = || with_timeout(channel.basic_get(name.clone(), BasicGetOptions::default()));
         while messages.len() < limit
             && let Some(message) = get().await?
         {
-            messages.push(message.delivery);
+            messages.push(message);
         }
         // Unacknowledged messages go back to the queue when the channel closes.
         with_timeout(channel.close(200, "done".into())).await?;

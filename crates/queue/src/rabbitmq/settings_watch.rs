@@ -26,6 +26,10 @@ use crate::{QueueError, QueueName, statement::Statement};
 const START: Duration = Duration::from_secs(60);
 /// A statement is hidden while another process reads it. So it counts until it was missing this often.
 const MAX_MISSES: u32 = 2;
+/// The pauses between the reads at the start of a process that may have to refuse its work.
+const PAUSES_MS: [u64; 12] = [40, 80, 160, 320, 500, 500, 1000, 1000, 1000, 1000, 1000, 1000];
+/// It starts after this many of them, if no other process has disturbed its last two reads.
+const MIN_PAUSES: usize = 4;
 
 /// Creates the metric of the differences.
 pub fn settings_metric() -> prometheus::Result<IntGaugeVec> {
@@ -59,8 +63,17 @@ struct Heard {
 impl RabbitQueue {
     /// The latest statement of each process that has made one in the last seconds.
     pub async fn statements(&self) -> Result<Vec<Statement>, QueueError> {
+        Ok(self.read_statements().await?.0)
+    }
+
+    /// Also returns whether another process has taken a statement in the middle of the reading.
+    async fn read_statements(&self) -> Result<(Vec<Statement>, bool), QueueError> {
+        let messages = self.read_queue(self.topology().settings_queue(), MAX_MESSAGES).await?;
+        // Each message says how many are left.
+        let left = || messages.iter().map(|message| message.message_count);
+        let has_gaps = left().zip(left().skip(1).map(|it| it + 1).chain([0])).any(|(before, after)| after < before);
         let mut latest = BTreeMap::new();
-        for message in self.read_queue(self.topology().settings_queue(), MAX_MESSAGES).await? {
+        for message in &messages {
             let Ok(statement) = serde_json::from_slice::<Statement>(&message.data) else { continue };
             // Code that breaks out of a sandbox must not speak for a sink.
             let is_own_matter =
@@ -69,7 +82,7 @@ impl RabbitQueue {
                 latest.insert((statement.program.clone(), statement.host.clone(), statement.pid), statement);
             }
         }
-        Ok(latest.into_values().collect())
+        Ok((latest.into_values().collect(), has_gaps))
     }
 }
 
@@ -141,16 +154,17 @@ impl SettingsWatch {
     /// sees the other, because each speaks before it reads.
     pub async fn start(&self) -> Option<String> {
         self.publish().await;
-        self.compare().await;
-        // The statements that count may have been hidden. For a worker, those are the ones of the sinks.
-        for pause_ms in [40, 80, 160, 320] {
+        let mut undisturbed_reads = usize::from(self.compare().await);
+        // The statements that count may have been hidden. An older one of a sink may not know the workers yet.
+        for (pauses, pause_ms) in PAUSES_MS.into_iter().enumerate() {
             let own = self.own.borrow().clone();
-            let is_informed = own.is_worker() && !self.heard().sinks.is_empty();
-            if !own.refuses || is_informed || !own.differences.is_empty() {
+            let is_informed = own.is_worker() && own.settings_in(self.heard().sinks.values()).is_some();
+            let has_seen_all = pauses >= MIN_PAUSES && undisturbed_reads >= 2;
+            if !own.refuses || is_informed || has_seen_all || !own.differences.is_empty() {
                 break;
             }
             tokio::time::sleep(Duration::from_millis(pause_ms + u64::from(own.pid % 32))).await;
-            self.compare().await;
+            undisturbed_reads = if self.compare().await { undisturbed_reads + 1 } else { 0 };
         }
         let own = self.own.borrow().clone();
         own.problem().filter(|_| own.refuses)
@@ -200,17 +214,19 @@ impl SettingsWatch {
         statements
     }
 
-    async fn compare(&self) {
+    /// Returns false if another reader seems to have hidden statements. At the start, the own one must be among them.
+    async fn compare(&self) -> bool {
         let before = self.own.borrow().clone();
-        let statements = match self.queue.statements().await {
-            Ok(statements) => statements,
+        let (statements, has_gaps) = match self.queue.read_statements().await {
+            Ok(read) => read,
             Err(reason) => {
                 if self.queue.is_connected() && !std::mem::replace(&mut self.heard().has_failed, true) {
                     tracing::warn!(%reason, "cannot compare the settings with those of the run; docs/upgrading.md has the permission for it");
                 }
-                return;
+                return true;
             }
         };
+        let has_own = statements.iter().any(|it| is_same(it, &before));
         let (mut others, sinks) = self.heard().add(statements, &before);
         others.extend(self.claims(before.parts).await);
         let own = Statement { differences: before.compare(&others, &sinks), ..before.clone() };
@@ -228,13 +244,18 @@ impl SettingsWatch {
             self.update(|statement| statement.differences = own.differences);
             self.publish().await;
         }
+        has_own && !has_gaps
     }
+}
+
+/// Whether one process has made both statements.
+fn is_same(one: &Statement, other: &Statement) -> bool {
+    (&one.program, &one.host, one.pid) == (&other.program, &other.host, other.pid)
 }
 
 impl Heard {
     /// Returns the statements that count, and the last one of each sink.
     fn add(&mut self, mut statements: Vec<Statement>, own: &Statement) -> (Vec<Statement>, Vec<Statement>) {
-        let is_same = |a: &Statement, b: &Statement| (&a.program, &a.host, a.pid) == (&b.program, &b.host, b.pid);
         statements.retain(|statement| !is_same(statement, own));
         // While the latest statement of a sink is hidden, an older one may be there.
         let recency = |it: &Statement| (it.since_unix_ms, it.is_finished, it.run.is_some(), it.workers.len());

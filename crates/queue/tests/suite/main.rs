@@ -10,3 +10,4 @@ mod isolation;
 mod permissions;
 mod rabbitmq;
 mod repairs;
+mod settings;
