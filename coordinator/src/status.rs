@@ -292,7 +292,8 @@ impl PurgeArgs {
     pub(crate) async fn run(self) -> Result<(), Failure> {
         let broker = self.broker;
         let queues = connect(&broker, "purge").await?;
-        let (run, mut messages, mut users) = (broker.run_name()?, 0, 0);
+        let run = if broker.part.is_some() { broker.part_name()? } else { broker.run_name()?.to_owned() };
+        let (mut messages, mut users) = (0, 0);
         for queue in &queues {
             for name in QueueName::ALL {
                 let depth = queue.depth(name).await.map_err(anyhow::Error::from)?;

@@ -148,7 +148,9 @@ impl Division {
         index: &Index,
     ) -> Result<SkippedRows, Failure> {
         let files = files_of(self.part, self.parts, &inputs.iter().map(Input::size_bytes).collect::<Vec<_>>());
-        runtime::print_note!("this part collects {} of {} input files", files.len(), inputs.len());
+        let advice =
+            if files.is_empty() { "; files are not split, so more and smaller ones divide better" } else { "" };
+        runtime::print_note!("this part collects {} of {} input files{advice}", files.len(), inputs.len());
         let (part, parts) = (u64::from(self.part), u64::from(self.parts));
         let max_functions = settings.max_functions.map(|max| max / parts + u64::from(part < max % parts));
         let settings = CollectSettings { max_functions, ..settings.clone() };

@@ -85,7 +85,8 @@ impl Share {
         let applies = |verdict: Verdict| self.verdicts[item as usize] & verdict as u8 != 0;
         if applies(Verdict::RepeatedId) {
             let id = outcome.as_mut().map_or_else(|rejection| &mut rejection.id, |function| &mut function.id);
-            *id = format!("{id}@part{}", self.part);
+            // The input may have ids that an earlier run has given a part's number.
+            *id = format!("{id}@part{}.{item}", self.part);
         }
         let function = outcome?;
         match REJECTIONS.iter().find(|(verdict, ..)| applies(*verdict)) {

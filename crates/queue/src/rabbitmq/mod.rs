@@ -61,6 +61,8 @@ pub struct RabbitQueue {
 }
 
 struct Inner {
+    /// `None` for a process without a lock.
+    locked_role: Option<Role>,
     topology: Topology,
     publisher: Publisher,
     consume: BrokerConnection,
@@ -149,13 +151,16 @@ impl RabbitQueue {
         }
         let publisher = Publisher::new(publish, topology.exchange_of(role));
         let (retired, log_throttle) = (Mutex::default(), LogThrottle::default());
-        Ok(Self { inner: Arc::new(Inner { topology, publisher, consume, retired, metrics, log_throttle }) })
+        Ok(Self {
+            inner: Arc::new(Inner { locked_role, topology, publisher, consume, retired, metrics, log_throttle }),
+        })
     }
 
     /// Closes both connections after everything that was sent on them.
     pub async fn close(&self) {
         let (publish, consume) = tokio::join!(self.inner.publisher.connection().close(), self.inner.consume.close());
-        if let Err(error) = publish.and(consume) {
+        // `submit` acknowledges nothing, and all that it has published is confirmed.
+        if let Some(error) = publish.and(consume).err().filter(|_| self.inner.locked_role != Some(Role::Submit)) {
             tracing::warn!(%error, "could not acknowledge the last messages; the broker will deliver them again");
         }
     }
