@@ -49,8 +49,8 @@ fn three_parts_write_the_same_bytes_as_one() {
 
 #[test]
 fn parts_with_a_shared_index_divide_the_files_and_pay_for_no_duplicate() {
-    let (url, temporary) = (Broker::shared().url(), tempfile::tempdir().expect("a folder"));
-    let folder = temporary.path();
+    let (broker, temporary) = (Broker::shared(), tempfile::tempdir().expect("a folder"));
+    let (folder, url) = (temporary.path(), broker.url());
     let rows = fs::read_to_string(corpus(folder, 14)).expect("a corpus");
     // The second file repeats half of the first, so the part in the middle has no file.
     let half: String = rows.split_inclusive('\n').take(7).collect();
