@@ -54,7 +54,7 @@ pub struct PromptVariables<'a> {
     pub problem: Option<&'a str>,
     /// Whether the model has to answer in JSON.
     pub structured: bool,
-    /// Whether to word the question as 0.2.0 did. That release named no modules that inputs may import.
+    /// Whether to use the wording of 0.2.0, so that a cache of that release can answer. It lists no allowed modules.
     pub is_as_released: bool,
     /// The version of Python, if it is known.
     pub python: Option<&'a str>,

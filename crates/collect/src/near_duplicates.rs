@@ -38,12 +38,13 @@ pub(super) fn band_hashes(signature: &Signature) -> impl Iterator<Item = u64> {
 
 pub(super) const SKETCH_BYTES: usize = HASHES / 2;
 
-/// Four bits of each hash of a signature.
+/// A short form of a signature, which parts send to each other. It keeps four bits of each hash.
 pub(super) fn sketch(signature: &Signature) -> [u8; SKETCH_BYTES] {
     std::array::from_fn(|at| (signature[2 * at] << 4 | signature[2 * at + 1] & 15) as u8)
 }
 
-/// Never less than the similarity of the signatures. On average it is 0.02 higher at 0.7, and 0.01 higher at 0.85.
+/// Estimates the similarity of two functions from their sketches. Different hashes have the same four bits once in 16
+/// times. So the estimate is never below that from the signatures, and a similarity of 0.7 counts as about 0.72.
 pub(super) fn sketch_similarity(one: &[u8], other: &[u8]) -> f64 {
     let equal = |bits: u8| u16::from(bits & 15 == 0) + u16::from(bits >> 4 == 0);
     f64::from(one.iter().zip(other).map(|(one, other)| equal(one ^ other)).sum::<u16>()) / HASHES as f64

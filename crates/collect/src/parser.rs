@@ -37,7 +37,8 @@ const BATCH_BYTES: usize = 1 << 18;
 /// Batches that wait after each pass.
 const BATCHES_AHEAD: usize = 4;
 
-/// Batches wait for the end of a project until their rows have this size. The second pass then parses the rest itself.
+/// Limit for the size of the rows that wait between the passes. Beyond it, the second pass begins early, and parses the
+/// missing files of the project itself.
 const MAX_WAITING_BYTES: usize = 64 << 20;
 
 /// What the parser has found next.

@@ -58,7 +58,7 @@ pub fn for_each_in_order_on<J: Send, R: Send, E>(
     })
 }
 
-/// The results of `work` on all jobs, in their order. With one thread, it runs on the calling one.
+/// Runs `work` on each job, and returns the results in the order of the jobs. If `threads` is 1, no thread is started.
 pub fn map<J: Send, R: Send>(
     threads: usize,
     jobs: impl IntoIterator<Item = J>,

@@ -1,4 +1,4 @@
-//! The files that parts write for each other.
+//! The files that parts write for each other. A *letter* is one such file, with keys or verdicts for one part.
 //!
 //! `ROUND/to-J/from-K-N` is the N-th letter from part K to part J. After its last letter, part K writes `ROUND/from-K.json`.
 
@@ -35,7 +35,7 @@ impl Round {
 /// What a part has sent in a round.
 #[derive(Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Sent {
-    /// Number of letters to each part.
+    /// Number of files that it has written for each receiving part.
     letters: u64,
     /// A hash of all of them.
     digest: String,
@@ -108,7 +108,7 @@ impl<'a> Outbox<'a> {
         Self { mail, round, letters: vec![Vec::new(); mail.parts as usize], bytes: 0, sent, is_dry }
     }
 
-    /// The part that owns a hash.
+    /// The part that compares all keys with this hash.
     pub fn owner_of(&self, hash: u64) -> u32 {
         (hash % u64::from(self.mail.parts)) as u32
     }
