@@ -12,8 +12,11 @@ pub const CASES: &[Case] = &[
     Case { name: "three-urls", is_quick: false, broker: BrokerNeeds::Cluster, run: three_urls },
 ];
 
+/// The proxy gives the leader every third connection. Which ones these are is chance, and an idle one does not reconnect.
+const RECONNECT: Evidence = Evidence::Reconnects(1);
+
 fn leader_killed(context: &mut CaseContext) -> Result<CaseReport, String> {
-    context.run_with_fault(1.5, "leader killed, back later", &[Evidence::Reconnects(3)], |context, fleet, work| {
+    context.run_with_fault(1.5, "leader killed, back later", &[RECONNECT], |context, fleet, work| {
         context.broker.kill();
         // The other two nodes are a majority, so the work must go on without the leader.
         work.resume_llm();
@@ -26,7 +29,7 @@ fn leader_killed(context: &mut CaseContext) -> Result<CaseReport, String> {
 }
 
 fn node_cut_off(context: &mut CaseContext) -> Result<CaseReport, String> {
-    context.run_with_fault(1.5, "leader cut off for 60 s", &[Evidence::Reconnects(3)], |context, _, _| {
+    context.run_with_fault(1.5, "leader cut off for 60 s", &[RECONNECT], |context, _, _| {
         context.broker.freeze();
         sleep_s(60);
         context.broker.thaw();
