@@ -9,6 +9,7 @@ use std::{
     time::{Duration, Instant},
 };
 
+use futures_util::future::join_all;
 use queue::{consume::ATTEMPT_DEADLINE, stage::StageError};
 use runtime::error::Failure;
 use serde_json::{Value, json};
@@ -151,24 +152,22 @@ impl Client {
         self.pool.endpoints().all(|endpoint| endpoint.is_out_of_quota.load(Ordering::Relaxed))
     }
 
-    /// Sends a short test request to every server, because some list their models even with a wrong API key. A busy or
-    /// failing server passes.
+    /// Sends a short test request to all servers at once, because some list their models even with a wrong API key. A busy
+    /// or failing server passes.
     async fn check_servers(&self) -> Result<(), RequestError> {
         let mut request = self.probe.clone();
         request.change_limit(|_| 1);
-        for endpoint in self.pool.endpoints() {
-            let result = match tokio::time::timeout(STARTUP_TIMEOUT, self.send(endpoint, &request)).await {
-                Ok(Err(error)) if error.is_about_body() => self.negotiate(endpoint).await,
-                Ok(result) => result.map(drop),
-                Err(_) => Ok(()),
-            };
-            if let Err(error) = result
-                && (error.is_refusal() || self.is_out_of_quota() && !self.waits_for_quota)
-            {
-                return Err(error);
-            }
+        let results = join_all(self.pool.endpoints().map(|endpoint| self.check_server(endpoint, &request))).await;
+        let is_fatal = |error: &RequestError| error.is_refusal() || self.is_out_of_quota() && !self.waits_for_quota;
+        results.into_iter().filter_map(Result::err).find(is_fatal).map_or(Ok(()), Err)
+    }
+
+    async fn check_server(&self, endpoint: &Endpoint, request: &Request) -> Result<(), RequestError> {
+        match tokio::time::timeout(STARTUP_TIMEOUT, self.send(endpoint, request)).await {
+            Ok(Err(error)) if error.is_about_body() => self.negotiate(endpoint).await,
+            Ok(result) => result.map(drop),
+            Err(_) => Ok(()),
         }
-        Ok(())
     }
 
     /// How many functions keep the servers busy at the moment: one and a half times as many as they take at once. So the
