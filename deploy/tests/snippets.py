@@ -11,26 +11,11 @@ import sys
 import case2code
 import duckdb
 import polars
-from tokenizers import Tokenizer, decoders, models, pre_tokenizers, trainers
-from transformers import LlamaConfig, LlamaForCausalLM, PreTrainedTokenizerFast
+from tiny_model import make_tiny_model
 
 MODEL = "Qwen/Qwen2.5-Coder-0.5B"
-CHAT_TEMPLATE = ("{% for m in messages %}{{ m.role }}<pad>{{ m.content }}<end>{% endfor %}"
-                 "{% if add_generation_prompt %}assistant<pad>{% endif %}")
+TOOL_MODEL = "Qwen/Qwen3-0.6B"
 SHORT_GRPO = "use_cpu=True, max_steps=1, num_generations=2, per_device_train_batch_size=2, "
-
-
-def make_tiny_model(folder, texts):
-    tokenizer = Tokenizer(models.BPE())
-    tokenizer.pre_tokenizer = pre_tokenizers.ByteLevel(add_prefix_space=False)
-    tokenizer.decoder = decoders.ByteLevel()
-    alphabet = pre_tokenizers.ByteLevel.alphabet()
-    tokenizer.train_from_iterator(
-        texts, trainers.BpeTrainer(vocab_size=1000, special_tokens=["<end>", "<pad>"], initial_alphabet=alphabet))
-    PreTrainedTokenizerFast(tokenizer_object=tokenizer, eos_token="<end>", pad_token="<pad>",
-                            chat_template=CHAT_TEMPLATE).save_pretrained(folder)
-    LlamaForCausalLM(LlamaConfig(vocab_size=1000, hidden_size=32, intermediate_size=64, num_hidden_layers=1,
-                                 num_attention_heads=2)).save_pretrained(folder)
 
 
 def main():
@@ -38,8 +23,11 @@ def main():
         for snippet in re.findall(r"^```python\n(.*?)^```", open(path).read(), re.M | re.S):
             if MODEL in snippet:
                 make_tiny_model("tiny", case2code.load("OUT")["completion"])
+            if TOOL_MODEL in snippet:
+                make_tiny_model("tiny-tools", case2code.load("OUT")["completion"], with_tools=True)
             print(f"--- {path}\n{snippet}", flush=True)
             snippet = re.sub(MODEL + "(-Instruct)?", "tiny", snippet).replace("SFTConfig(", "SFTConfig(use_cpu=True, ")
+            snippet = snippet.replace(TOOL_MODEL, "tiny-tools")
             snippet = snippet.replace("DPOConfig(", "DPOConfig(use_cpu=True, max_steps=1, ")
             snippet = snippet.replace("GRPOConfig(", "GRPOConfig(" + SHORT_GRPO).replace("length=4096", "length=16")
             exec(snippet.replace('"PATH"', '"OUT"'), {"__name__": "__main__"})

@@ -15,7 +15,7 @@ from .inputs import Code, Row, Samples, as_arguments, code_of, samples_of
 if TYPE_CHECKING:
     from datasets import Dataset
 
-__all__ = ["load", "program", "run", "select", "solve"]
+__all__ = ["load", "make_episodes", "program", "run", "select", "solve"]
 
 Option = Union[str, int, float, bool, "os.PathLike[str]", None]
 
@@ -82,6 +82,21 @@ def solve(
     if isinstance(rates, (list, tuple)):
         options["pass_rate"] = "..".join(map(str, rates))
     return _start("solve", samples_of([dataset]), out, options)
+
+
+def make_episodes(
+    dataset: Union[str, "os.PathLike[str]"],
+    *,
+    out: Union[str, "os.PathLike[str]"],
+    **options: Union[str, int],
+) -> Path:
+    """Writes the rows for ``case2code.episodes``, as ``case2code make-episodes`` does, and returns their file.
+
+    Options and errors are as in ``run``: ``make_episodes("OUT", out="episodes.jsonl", calls=10)``.
+    """
+    flags = [f"--{name}={value}" for name, value in options.items()]
+    subprocess.run([program(), "make-episodes", os.fspath(out), "--from", os.fspath(dataset), *flags], check=True)
+    return Path(out)
 
 
 def _start(

@@ -1,6 +1,7 @@
 //! The command line. Each command has a struct with its flags and a method `run`.
 
 mod datasets;
+mod episodes;
 mod evaluation;
 mod filters;
 mod help;
@@ -59,12 +60,14 @@ enum Command {
     Purge(status::PurgeArgs),
     /// Score a model's answers to a Case2Code test set with pass@k
     Eval(Box<evaluation::EvalArgs>),
-    /// Serve rewards for reinforcement learning over HTTP, and run scripts as SandboxFusion does
+    /// Serve rewards and episodes for reinforcement learning over HTTP, and run scripts as SandboxFusion does
     Serve(Box<serve::ServeArgs>),
     /// Compare two evaluations, and test whether the difference may be chance
     Compare(evaluation::CompareArgs),
     /// Build a test set from samples
     MakeTest(evaluation::MakeTestArgs),
+    /// Make prompts from samples for a model that may call the function before it answers
+    MakeEpisodes(episodes::MakeEpisodesArgs),
     /// Write report.html of a finished run again
     Report(datasets::ReportArgs),
     /// Print what became of one function or one file, by default the first sample
@@ -123,6 +126,7 @@ pub fn main() -> Result<(), Failure> {
             Command::Serve(args) => args.run(&context).await,
             Command::Compare(args) => args.run(),
             Command::MakeTest(args) => args.run(&context).await,
+            Command::MakeEpisodes(args) => args.run(&context).await,
             Command::Report(args) => args.run(),
             Command::Show(args) => args.run(&context).await,
             Command::Doctor(args) => args.run().await,

@@ -78,7 +78,7 @@ def in_source() -> Iterator[str]:
     for path in SOURCE.glob("python/case2code/*.py"):
         module, text = f"case2code.{path.stem}".removesuffix(".__init__"), path.read_text()
         yield from (f"variable {name}" for name in re.findall(r'"(CASE2CODE_\w+)"', text))
-        for node in ast.parse(text).body:
+        for node in [] if "._" in module else ast.parse(text).body:
             if isinstance(node, ast.FunctionDef) and not node.name.startswith("_"):
                 function, arguments = f"python {module}.{node.name}", node.args
                 yield function

@@ -30,14 +30,23 @@ impl Server {
 
     /// Sends a request. Returns the status and the body of the response.
     pub fn post(&self, path: &str, body: &str) -> (u16, Value) {
+        self.post_with_cookie(path, body, &mut String::new())
+    }
+
+    /// Replaces the cookie by that of the response, as NeMo Gym does.
+    pub fn post_with_cookie(&self, path: &str, body: &str, cookie: &mut String) -> (u16, Value) {
         let mut stream = TcpStream::connect(&self.address).expect("the server listens");
         let length = body.len();
-        let head = format!("POST {path} HTTP/1.1\r\nHost: x\r\nConnection: close\r\nContent-Length: {length}\r\n\r\n");
+        let head = format!(
+            "POST {path} HTTP/1.1\r\nHost: x\r\nCookie: {cookie}\r\nConnection: close\r\nContent-Length: {length}\r\n\r\n"
+        );
         // The server may refuse the request before it has read all of it.
         let _ = stream.write_all(head.as_bytes()).and_then(|()| stream.write_all(body.as_bytes()));
         let mut response = String::new();
         stream.read_to_string(&mut response).expect("a response");
         let (head, body) = response.split_once("\r\n\r\n").expect("a head and a body");
+        let set = head.lines().find_map(|line| line.strip_prefix("set-cookie: ")?.split(';').next());
+        *cookie = set.unwrap_or_default().to_owned();
         let status = head.split(' ').nth(1).and_then(|status| status.parse().ok()).expect("a status");
         (status, serde_json::from_str(body).unwrap_or(Value::Null))
     }

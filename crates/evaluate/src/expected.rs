@@ -7,7 +7,7 @@ use records::{ExampleCall, Outcome};
 /// arguments, marks a [`WRONG_SIGNATURE`], and sets `literal` for all values without a `__repr__` or `__eq__` of the program.
 pub(super) const SCORED: &str = "# case2code: scored by value\n";
 /// Starts the message of a `TypeError` that the call raised, not the body of the function.
-const WRONG_SIGNATURE: &str = "wrong signature: ";
+pub(super) const WRONG_SIGNATURE: &str = "wrong signature: ";
 
 /// The outcome that an answer must have on an input.
 #[derive(Clone, Debug)]

@@ -14,11 +14,13 @@
 //!
 //! [`compare`] compares two evaluations. [`make_test`] builds a test set from samples. [`serve`] is an HTTP server that
 //! gives a [`reward`] to each answer, for reinforcement learning. [`oracle`] looks for inputs on which an answer differs
-//! from the true function. [`format`](mod@format) reads what earlier releases stored.
+//! from the true function. In an [`episode`], a model may call that function first; [`make_episodes`] writes the rows for it.
+//! [`format`](mod@format) reads what earlier releases stored.
 
 pub mod answer_file;
 pub mod compare;
 pub mod completion;
+pub mod episode;
 pub mod evaluation;
 pub mod expected;
 pub mod format;
@@ -26,6 +28,7 @@ pub mod generate;
 mod html_report;
 pub mod item;
 mod json_lines;
+pub mod make_episodes;
 pub mod make_test;
 pub mod oracle;
 pub mod prompt;

@@ -58,6 +58,31 @@ impl<'a> Oracle<'a> {
         Ok(task.score(self.runner, DEFAULT_TOLERANCE).await?.failure.map(|failure| (differences, failure)))
     }
 
+    /// A small call on which the answer in `task` has another result. Unlike in [`Self::differences`], an answer that hits
+    /// its time limit differs. Otherwise it could earn a reward by hanging wherever it does not know the result.
+    ///
+    /// # Errors
+    /// Programs cannot be run at all.
+    pub async fn first_difference(&self, task: &Task, tolerance: f64) -> Result<Option<Example>, Failure> {
+        let Some(function) = function_of(self.sample) else { return Ok(None) };
+        let mut search = Search::against_answer(&function, &examples_code(self.sample.examples.iter()));
+        while let Some(round) = search.next_round() {
+            if round.goal == Goal::Measure {
+                search.end_round(&round, self.known_results(), 0);
+                continue;
+            }
+            let calls = self.call_function(round.candidates.iter().map(|it| &it.input).collect()).await?;
+            let examples = calls.iter().map(|(_, example)| example.into()).collect();
+            if let Ok(task) = (Task { examples, shown: Vec::new(), ..task.clone() }).check()
+                && let Some(at) = task.judge(self.runner, tolerance).await?.failed().min()
+            {
+                return Ok(Some(calls[at].1.clone()));
+            }
+            search.end_round(&round, Vec::new(), 0);
+        }
+        Ok(None)
+    }
+
     /// Executes the function on the examples of `sample`, followed by the differences of an answer.
     ///
     /// # Errors
@@ -67,22 +92,15 @@ impl<'a> Oracle<'a> {
         self.runner.measure(&function, &examples_code(sample.examples.iter().chain(differences))).await
     }
 
-    /// Reports the inputs of a round that kill the answer. The sample has the results of the first round.
+    /// The first round of a search needs no call, because the sample has its results.
+    fn known_results(&self) -> Vec<Observation> {
+        self.sample.examples.iter().zip(0..).map(|(it, index)| observe(index, it, Vec::new())).collect()
+    }
+
+    /// Reports the inputs of a round that kill the answer.
     async fn run_round(&self, answer: &str, round: &Round) -> Result<Vec<Observation>, Failure> {
-        let observe = |index, example: &Example, killed| Observation {
-            index,
-            status: if example.output.is_some() { Status::Returned } else { Status::Raised },
-            killed,
-            ..Observation::default()
-        };
         if round.goal == Goal::Measure {
-            return Ok(self
-                .sample
-                .examples
-                .iter()
-                .zip(0..)
-                .map(|(it, index)| observe(index, it, Vec::new()))
-                .collect());
+            return Ok(self.known_results());
         }
         let calls = self.call_function(round.candidates.iter().map(|it| &it.input).collect()).await?;
         let (mut observations, mut rest) = (Vec::new(), &calls[..]);
@@ -129,6 +147,11 @@ impl<'a> Oracle<'a> {
         let (examples, timeout) = (examples.map(Into::into).collect(), Some(TRIAL_LIMIT.as_secs_f64()));
         Task { examples, shown: Vec::new(), timeout, ..Task::of(self.sample, answer) }
     }
+}
+
+fn observe(index: usize, example: &Example, killed: Vec<u32>) -> Observation {
+    let status = if example.output.is_some() { Status::Returned } else { Status::Raised };
+    Observation { index, status, killed, ..Observation::default() }
 }
 
 /// `None` if no prompt can show the call.

@@ -95,6 +95,13 @@ pub struct Judgement {
     pub is_void: bool,
 }
 
+impl Judgement {
+    /// The indices of the examples that are known to fail. After the first unfinished one, the answer was not called.
+    pub fn failed(&self) -> impl Iterator<Item = usize> {
+        self.wrong.iter().chain(self.unfinished.first()).copied()
+    }
+}
+
 impl From<&Example> for TestCase {
     fn from(Example { input, output, error, .. }: &Example) -> Self {
         Self { input: input.clone(), output: output.clone(), error: error.clone() }
@@ -142,6 +149,23 @@ impl Task {
             timeout: None,
             partial: false,
         }
+    }
+
+    /// The function and its examples, without a prompt.
+    pub fn to_sample(&self) -> Sample {
+        let example = |TestCase { input, output, error }| Example { input, output, error, origin: None };
+        Sample {
+            function_name: self.function_name.clone(),
+            code: self.code.clone(),
+            given: self.given.clone(),
+            examples: self.examples.iter().cloned().map(example).collect(),
+            ..Sample::default()
+        }
+    }
+
+    /// The CPU time of each call.
+    pub fn cpu_limit_ms(&self) -> u64 {
+        self.timeout.map_or(MIN_ANSWER_TIME_MS, |seconds| (seconds * 1000.0) as u64)
     }
 
     /// Checks the tests.
@@ -225,7 +249,7 @@ impl CheckedTask<'_> {
                 return Ok(Judgement { reward, wrong: Vec::new(), unfinished, shown_failure: None, is_void: false });
             }
         };
-        let cpu_limit_ms = self.task.timeout.map_or(MIN_ANSWER_TIME_MS, |seconds| (seconds * 1000.0) as u64);
+        let cpu_limit_ms = self.task.cpu_limit_ms();
         let run = runner.run_tests(function_name, &program, &format!("{SCORED}{inputs}"), cpu_limit_ms).await?;
         let fails = |index: &usize| {
             let expected = &self.examples[*index].1;

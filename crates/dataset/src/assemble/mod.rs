@@ -11,12 +11,14 @@
 //! 6. `finish` adds the examples and the measurements.
 //!
 //! [`with_counterexample`] improves a finished sample by the same rules. [`review`] prepares a function for a model.
+//! [`episode`] makes a task in which the model may call the function.
 
 mod assembler;
 mod candidate;
 mod counterexample;
 mod coverage;
 mod draft;
+pub mod episode;
 mod evidence;
 mod examples;
 mod finish;

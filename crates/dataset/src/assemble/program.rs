@@ -14,7 +14,7 @@ use super::{
 };
 
 /// Names for a masked function. The first one that the program does not use is taken.
-const MASKED_NAMES: [&str; 4] = ["func", "target", "mystery", "unnamed_function"];
+pub(super) const MASKED_NAMES: [&str; 4] = ["func", "target", "mystery", "unnamed_function"];
 
 /// Only this many statements of a program are searched for definitions.
 const MAX_STATEMENTS: usize = 10_000;

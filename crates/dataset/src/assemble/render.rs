@@ -123,7 +123,7 @@ pub(super) fn question(
 }
 
 /// A Markdown code block. Its fence is longer than any row of backticks in the code.
-fn code_block(code: &str) -> String {
+pub(super) fn code_block(code: &str) -> String {
     let mut fence = "```".to_owned();
     // Most code has no backtick, which a search for a single character finds out quickly.
     while code.contains('`') && code.contains(&fence) {
@@ -190,7 +190,7 @@ impl ExampleWriter<'_> {
 }
 
 /// Joins the lines of an error message, because prompts show it in a comment.
-fn one_line(error: &str) -> String {
+pub(super) fn one_line(error: &str) -> String {
     let error = error.strip_prefix("__main__.").unwrap_or(error);
     error.lines().map(str::trim).filter(|line| !line.is_empty()).collect::<Vec<_>>().join(" ")
 }

@@ -10,6 +10,28 @@ fn read<T: DeserializeOwned>(value: Value) -> Result<T, String> {
     serde_path_to_error::deserialize(value).map_err(|error| error.to_string())
 }
 
+/// Reads the body of a request.
+pub(super) fn read_json(body: &[u8]) -> serde_json::Result<Value> {
+    serde_json::from_slice(body)
+        .or_else(|error| serde_json::from_slice(&tables::replace_lone_surrogates(body).ok_or(error)?))
+}
+
+/// NeMo Gym may keep the columns of a row in `verifier_metadata`.
+pub(super) fn with_metadata(mut row: Map<String, Value>) -> Map<String, Value> {
+    if let Some(Value::Object(metadata)) = row.remove("verifier_metadata") {
+        row.extend(metadata);
+    }
+    row
+}
+
+/// A row with the fields of its reward.
+pub(super) fn with_reward(mut row: Map<String, Value>, reward: Option<Reward>) -> Value {
+    if let Value::Object(reward) = json!(reward) {
+        row.extend(reward);
+    }
+    Value::Object(row)
+}
+
 /// The answers in a request for `/verify`.
 pub(super) enum Answers {
     One(Task),
@@ -32,11 +54,8 @@ impl Answers {
                 if !row["response"]["output"].is_array() {
                     return Err("response: must be one of OpenAI's Responses API, with a list `output`".into());
                 }
-                let mut fields = row.clone();
+                let mut fields = with_metadata(row.clone());
                 fields.remove("response");
-                if let Some(Value::Object(metadata)) = fields.remove("verifier_metadata") {
-                    fields.extend(metadata);
-                }
                 fields.insert("completion".into(), row["response"]["output"].clone());
                 Ok(Self::NemoGym(read(Value::Object(fields))?, row))
             }
@@ -56,12 +75,7 @@ impl Answers {
         match self {
             Self::Many(_) => json!(rewards),
             Self::One(_) => json!(rewards.pop()),
-            Self::NemoGym(_, mut row) => {
-                if let Ok(Value::Object(reward)) = serde_json::to_value(rewards.pop()) {
-                    row.extend(reward);
-                }
-                Value::Object(row)
-            }
+            Self::NemoGym(_, row) => with_reward(row, rewards.pop()),
         }
     }
 }

@@ -1,11 +1,13 @@
-//! The HTTP server of `case2code serve`. It runs scripts and scores answers.
+//! The HTTP server of `case2code serve`. It runs scripts, scores answers and holds episodes.
 //!
-//! The server keeps no state. If it is full, clients are told to try again, and no answer ever gets the reward 0 because
+//! Episodes are its only state, and are in memory. If it is full, clients are told to try again, and no answer ever gets the reward 0 because
 //! of that.
 
+mod episodes;
 mod messages;
 mod metrics;
 mod scripts;
+mod sessions;
 
 use std::{
     sync::Arc,
@@ -14,19 +16,23 @@ use std::{
 
 use axum::{
     Router,
-    body::{Body, Bytes, to_bytes},
+    body::{Body, to_bytes},
     extract::{Request, State},
-    http::{HeaderValue, StatusCode, header},
+    http::{HeaderMap, HeaderValue, StatusCode, Uri, header},
+    middleware,
     response::Response,
     routing::post,
 };
 use futures_util::{StreamExt, TryStreamExt, stream};
 use runtime::{error::Failure, shutdown::CancellationToken};
-use serde_json::{Map, Value, json};
+use serde_json::{Value, json};
 use tokio::{net::TcpListener, sync::Semaphore, time::timeout};
 
-use self::messages::Answers;
 pub use self::metrics::ServeMetrics;
+use self::{
+    messages::{Answers, read_json},
+    sessions::{SessionId, Sessions},
+};
 use crate::runner::ProgramRunner;
 
 /// Largest body of a request.
@@ -50,8 +56,9 @@ pub struct Server {
     places: Semaphore,
     /// One permit for each KiB of their bodies.
     memory: Semaphore,
-    /// One permit for each request for `/verify` that is being worked on.
+    /// One permit for each request for `/verify`, `/call` or `/check` that is being worked on.
     permits: Semaphore,
+    sessions: Sessions,
     metrics: ServeMetrics,
 }
 
@@ -93,6 +100,7 @@ impl Server {
             memory: Semaphore::new(MAX_BODIES_KIB),
             permits: Semaphore::new(runner.concurrency(1)),
             token: token.map(|token| blake3::hash(token.as_bytes())),
+            sessions: Sessions::new(metrics.episodes.clone()),
             runner,
             float_tolerance,
             metrics,
@@ -105,10 +113,13 @@ impl Server {
         let app = Router::new()
             .route("/run_code", post(scripts::run_code))
             .route("/verify", post(verify))
-            // NeMo Gym calls these paths. They do nothing here.
-            .route("/seed_session", post(confirm_session))
-            .route("/close_session", post(confirm_session))
+            .route("/seed_session", post(episodes::seed_session))
+            .route("/call", post(episodes::call))
+            .route("/check", post(episodes::check))
+            .route("/close_session", post(episodes::close_session))
+            // NeMo Gym calls this path. It does nothing here.
             .route("/aggregate_metrics", post(aggregate_metrics))
+            .layer(middleware::from_fn(sessions::repeat_cookie))
             .with_state(Arc::clone(&server));
         let result = axum::serve(listener, app).with_graceful_shutdown(stop.cancelled_owned()).await;
         server.runner.shutdown().await;
@@ -121,10 +132,7 @@ impl Server {
         request: Request,
         work: impl AsyncFnOnce(Value) -> Result<Value, Refusal>,
     ) -> Result<Value, Refusal> {
-        if !self.is_allowed(&request) {
-            let message = "send the header `Authorization: Bearer TOKEN`, or add ?token=TOKEN to the URL";
-            return Err(Refusal::Invalid(StatusCode::UNAUTHORIZED, message.into()));
-        }
+        self.check_password(request.uri(), request.headers())?;
         let _place = self.places.try_acquire().map_err(|_| Refusal::busy())?;
         let length = request.headers().get(header::CONTENT_LENGTH).and_then(|value| value.to_str().ok()?.parse().ok());
         let body_kib = 1 + length.unwrap_or(MAX_BODY_BYTES).min(MAX_BODY_BYTES) / 1024;
@@ -137,22 +145,24 @@ impl Server {
             let message = format!("the request is longer than {MAX_BODY_BYTES} bytes, or it was cut off");
             Refusal::Invalid(StatusCode::PAYLOAD_TOO_LARGE, message)
         })?;
-        let message = serde_json::from_slice(&body)
-            .or_else(|error| serde_json::from_slice(&tables::replace_lone_surrogates(&body).ok_or(error)?))
-            .map_err(|error| Refusal::invalid(format!("no JSON: {error}")))?;
+        let message = read_json(&body).map_err(|error| Refusal::invalid(format!("no JSON: {error}")))?;
         drop(body);
         work(message).await
     }
 
-    fn is_allowed(&self, request: &Request) -> bool {
-        let Some(token) = &self.token else { return true };
-        let header = request.headers().get(header::AUTHORIZATION).and_then(|value| value.to_str().ok());
+    fn check_password(&self, uri: &Uri, headers: &HeaderMap) -> Result<(), Refusal> {
+        let Some(token) = &self.token else { return Ok(()) };
+        let header = headers.get(header::AUTHORIZATION).and_then(|value| value.to_str().ok());
         let in_header = header.and_then(|value| value.strip_prefix("Bearer "));
-        let query = request.uri().query().unwrap_or_default().replace('+', "%2B");
+        let query = uri.query().unwrap_or_default().replace('+', "%2B");
         let in_query = url::form_urlencoded::parse(query.as_bytes()).find(|(name, _)| name == "token");
         let given = in_header.or(in_query.as_ref().map(|(_, value)| &**value));
         // Comparing hashes takes the same time for every wrong password.
-        given.is_some_and(|given| blake3::hash(given.as_bytes()) == *token)
+        if given.is_some_and(|given| blake3::hash(given.as_bytes()) == *token) {
+            return Ok(());
+        }
+        let message = "send the header `Authorization: Bearer TOKEN`, or add ?token=TOKEN to the URL";
+        Err(Refusal::Invalid(StatusCode::UNAUTHORIZED, message.into()))
     }
 
     /// Makes the response and counts it. Clients of this path repeat a request after the status `try_again`.
@@ -179,13 +189,6 @@ fn respond(status: StatusCode, body: &Value) -> Response {
     response
 }
 
-/// Repeats the id of a session of NeMo Gym, if the request has one.
-async fn confirm_session(body: Bytes) -> Response {
-    let mut fields: Map<String, Value> = serde_json::from_slice(&body).unwrap_or_default();
-    fields.retain(|name, _| name == "resources_session_id");
-    respond(StatusCode::OK, &fields.into())
-}
-
 /// Reads the whole request, because a client that is still sending would get an error instead of the response.
 async fn aggregate_metrics(body: Body) -> Response {
     let _ = timeout(BODY_TIMEOUT, body.into_data_stream().try_for_each(async |_| Ok(()))).await;
@@ -194,8 +197,11 @@ async fn aggregate_metrics(body: Body) -> Response {
 
 /// Scores one answer or several.
 async fn verify(State(server): State<Arc<Server>>, request: Request) -> Response {
-    let started = Instant::now();
+    let (started, session) = (Instant::now(), SessionId::of(request.headers()));
     let result = server.handle(request, async |message| {
+        if let Some(id) = session {
+            return episodes::verify(&server, id, message).await;
+        }
         let _permit = timeout(MAX_WAIT, server.permits.acquire()).await.map_err(|_| Refusal::busy())?;
         let answers = Answers::read(message).map_err(Refusal::invalid)?;
         let checked =

@@ -1,0 +1,291 @@
+//! An episode: a model calls a hidden function and has drafts checked, and then its answer gets a reward.
+//!
+//! The function runs only on values, and never in a process with code of the model.
+
+use python::{
+    answer::Arguments,
+    presentation::syntax::{Nodes, function, variable},
+    with_module,
+};
+use records::{Example, Outcome, RaisedError, Sample, SingleRun};
+use runtime::error::Failure;
+use sandbox::protocol::MAX_EXAMPLES;
+use serde::Deserialize;
+use serde_json::{Value, json};
+
+use crate::{
+    expected::{SCORED, WRONG_SIGNATURE},
+    oracle::Oracle,
+    reward::{Judgement, Reward, Task},
+    runner::ProgramRunner,
+};
+
+/// The calls of an episode whose row has no `max_calls`.
+pub const DEFAULT_CALLS: u32 = 20;
+/// The checks of an episode whose row has no `max_checks`.
+pub const DEFAULT_CHECKS: u32 = 1;
+/// Largest `max_calls`.
+pub const MAX_CALLS: u32 = 1_000;
+/// Largest `max_checks`.
+pub const MAX_CHECKS: u32 = 20;
+/// Largest size of the code and the examples of a row.
+const MAX_BYTES: usize = 1 << 20;
+const MAX_INPUT_BYTES: usize = 16 << 10;
+/// A longer result is cut, because it would fill the model's context.
+const MAX_OUTPUT_CHARS: usize = 2_000;
+
+/// The program may have given these names to its own tables and helpers, which arguments must not reach.
+const BUILTINS: &str =
+    "from builtins import set, frozenset, dict, list, tuple, range, bytes, bytearray, float, complex, Ellipsis\n";
+/// Through `str.format` or `getattr`, a text with one of these attributes could lead a function to its own code.
+const REFLECTION: [&str; 7] =
+    ["__globals__", "__code__", "__builtins__", "__subclasses__", "gi_frame", "gi_code", "tb_frame"];
+
+/// The columns of a row beside those of a [`Task`].
+#[derive(Deserialize)]
+struct Budget {
+    max_calls: Option<u32>,
+    max_checks: Option<u32>,
+}
+
+/// Runs programs and compares their results.
+#[derive(Clone, Copy)]
+pub struct Referee<'a> {
+    /// Where programs run.
+    pub runner: &'a ProgramRunner,
+    /// How much floats may differ.
+    pub float_tolerance: f64,
+}
+
+/// The state of an episode. A method that fails changes nothing.
+pub struct Episode {
+    /// The hidden function. Its examples are the tests, followed by the counterexamples that checks have given.
+    sample: Sample,
+    /// The same as a task, without an answer.
+    task: Task,
+    calls_left: u32,
+    checks_left: u32,
+    /// The hash of the final answer, and its reward.
+    verdict: Option<(blake3::Hash, Reward)>,
+}
+
+impl Episode {
+    /// Reads a row of a dataset.
+    ///
+    /// # Errors
+    /// The message says why the row is unsuitable.
+    pub fn of_row(mut row: Value) -> Result<Self, String> {
+        row.as_object_mut().ok_or("the row must be an object")?.insert("completion".into(), Value::Null);
+        let budget: Budget = serde_path_to_error::deserialize(&row).map_err(|error| error.to_string())?;
+        let task: Task = serde_path_to_error::deserialize(row).map_err(|error| error.to_string())?;
+        let (calls_left, checks_left) =
+            (budget.max_calls.unwrap_or(DEFAULT_CALLS), budget.max_checks.unwrap_or(DEFAULT_CHECKS));
+        if calls_left > MAX_CALLS || checks_left > MAX_CHECKS {
+            return Err(format!("max_calls may be at most {MAX_CALLS}, and max_checks {MAX_CHECKS}"));
+        }
+        if task.task.as_deref().is_some_and(|task| task != "induction") {
+            return Err("task: only an induction can be an episode".into());
+        }
+        let episode = Self {
+            sample: task.to_sample(),
+            task: Task { partial: false, ..task },
+            calls_left,
+            checks_left,
+            verdict: None,
+        };
+        if episode.size_bytes() > MAX_BYTES {
+            return Err(format!("`code`, `given` and `examples` are longer than {MAX_BYTES} bytes together"));
+        }
+        episode.task.check()?;
+        check_code(&episode.sample)?;
+        Ok(episode)
+    }
+
+    /// The size of its code and its examples.
+    pub fn size_bytes(&self) -> usize {
+        let Sample { code, given, examples, .. } = &self.sample;
+        let texts = examples.iter().flat_map(|it| [Some(&it.input), it.output.as_ref(), it.error.as_ref()]).flatten();
+        texts.chain([code, given]).map(String::len).sum()
+    }
+
+    /// Says why if the sandboxes cannot define the function, for example because a package is missing.
+    ///
+    /// # Errors
+    /// Programs cannot be run at all.
+    pub async fn problem(&self, referee: Referee<'_>) -> Result<Option<String>, Failure> {
+        let run = self.run(referee, "examples = [{'no such parameter': 0}]\n").await?;
+        Ok(run.problem.filter(|_| run.examples.is_none()))
+    }
+
+    async fn run(&self, referee: Referee<'_>, inputs: &str) -> Result<SingleRun, Failure> {
+        let (Sample { function_name, code, .. }, limit_ms) = (&self.sample, self.task.cpu_limit_ms());
+        referee.runner.run_tests(function_name, code, &format!("{SCORED}{inputs}"), limit_ms).await
+    }
+
+    /// Calls the function. `input` is what stands between the parentheses. Returns what the model reads.
+    ///
+    /// # Errors
+    /// Programs cannot be run at all.
+    pub async fn call(&mut self, referee: Referee<'_>, input: Option<&str>) -> Result<Value, Failure> {
+        if self.calls_left == 0 {
+            return Ok(json!({ "error": "no calls are left", "calls_left": 0 }));
+        }
+        let result = match self.inputs_of(input) {
+            Ok(inputs) => visible_result(self.run(referee, &inputs).await?),
+            Err(problem) => Err(problem),
+        };
+        self.calls_left -= 1;
+        Ok(match result {
+            Ok(output) => json!({ "output": shortened(output), "calls_left": self.calls_left }),
+            Err(error) => json!({ "error": shortened(error), "calls_left": self.calls_left }),
+        })
+    }
+
+    /// The code that builds the list `examples` with this one input.
+    fn inputs_of(&self, input: Option<&str>) -> Result<String, String> {
+        let input = input.ok_or("`input` must be a text with the arguments, such as \"n=7\"")?.trim();
+        if input.len() > MAX_INPUT_BYTES {
+            return Err(format!("the input is longer than {MAX_INPUT_BYTES} bytes"));
+        }
+        // Models often write the whole call.
+        let inner =
+            input.strip_prefix(&self.sample.function_name).and_then(|it| it.strip_prefix('(')?.strip_suffix(')'));
+        let Arguments { example, imports } = Arguments::parse(inner.unwrap_or(input))
+            .ok_or("the input must hold the arguments of one call, such as \"n=7, text='a b'\"")?;
+        let imports = imports.ok_or("the arguments must be values, without variables, lambdas or comprehensions")?;
+        Ok(format!("{BUILTINS}{imports}examples = [{example}]\n"))
+    }
+
+    /// Looks for an input on which a draft differs from the function. Returns what the model reads.
+    ///
+    /// # Errors
+    /// Programs cannot be run at all.
+    pub async fn check(&mut self, referee: Referee<'_>, draft: Option<&str>) -> Result<Value, Failure> {
+        if self.checks_left == 0 {
+            return Ok(json!({ "error": "no checks are left", "checks_left": 0 }));
+        }
+        let mut response = match draft {
+            None => json!({ "error": "`draft` must be a text with Python code" }),
+            Some(draft) => match self.counterexample(referee, draft).await? {
+                None => json!({ "counterexample": null }),
+                Some(example) => {
+                    let failure = self.failure_on(referee, draft, &example).await?;
+                    let (key, result) =
+                        example.output.as_ref().map_or(("error", &example.error), |_| ("output", &example.output));
+                    let response =
+                        json!({ "counterexample": { "input": example.input, key: result }, "failure": failure });
+                    self.add_test(example);
+                    response
+                }
+            },
+        };
+        self.checks_left -= 1;
+        response["checks_left"] = self.checks_left.into();
+        Ok(response)
+    }
+
+    /// The examples are the seed of the fresh inputs. So the answer gets other ones than the draft did.
+    fn add_test(&mut self, example: Example) {
+        if !self.sample.examples.contains(&example) && self.sample.examples.len() < MAX_EXAMPLES {
+            self.task.examples.push((&example).into());
+            self.sample.examples.push(example);
+        }
+    }
+
+    /// The shortest test that fails, or else a fresh input.
+    async fn counterexample(&self, referee: Referee<'_>, draft: &str) -> Result<Option<Example>, Failure> {
+        let judgement = judge(referee, &self.task_for(draft)).await?;
+        match judgement.failed().map(|at| &self.sample.examples[at]).min_by_key(|it| it.input.len()) {
+            Some(example) => Ok(Some(example.clone())),
+            None => self.fresh_difference(referee, draft).await,
+        }
+    }
+
+    async fn fresh_difference(&self, referee: Referee<'_>, answer: &str) -> Result<Option<Example>, Failure> {
+        let oracle = Oracle::new(referee.runner, &self.sample);
+        oracle.first_difference(&self.task_for(answer), referee.float_tolerance).await
+    }
+
+    /// What the answer does on one input. It runs alone, because it could otherwise return the other inputs.
+    async fn failure_on(&self, referee: Referee<'_>, answer: &str, example: &Example) -> Result<String, Failure> {
+        let task = Task { examples: vec![example.into()], shown: Vec::new(), ..self.task_for(answer) };
+        let failure = judge(referee, &task).await?.reward.failure;
+        Ok(failure.unwrap_or_else(|| "the result depends on earlier calls".into()))
+    }
+
+    fn task_for(&self, answer: &str) -> Task {
+        Task { completion: answer.to_owned(), ..self.task.clone() }
+    }
+
+    /// Ends the episode. The reward is 1 if the answer passes the tests and equals the function on fresh inputs.
+    ///
+    /// Only the first answer counts, because its reward tells what fails. A repeated request gets the same reward.
+    ///
+    /// # Errors
+    /// Programs cannot be run at all.
+    pub async fn verify(&mut self, referee: Referee<'_>, answer: &str, code: Option<&str>) -> Result<Reward, Failure> {
+        let hash = blake3::hash(answer.as_bytes());
+        let refused = |failure: &str| Reward { reward: 0.0, passed: 0, tests: 0, failure: Some(failure.into()) };
+        // NeMo Gym lets a model post to any path, so it could have begun an episode with a function of its own.
+        if code.is_some_and(|code| code != self.sample.code) {
+            return Ok(refused("the cookie belongs to the episode of another row"));
+        }
+        if let Some((first, reward)) = &self.verdict {
+            return Ok(if *first == hash { reward.clone() } else { refused("the episode has had its answer") });
+        }
+        let mut reward = judge(referee, &self.task_for(answer)).await?.reward;
+        if reward.failure.is_none()
+            && let Some(example) = self.fresh_difference(referee, answer).await?
+        {
+            let failure = Some(self.failure_on(referee, answer, &example).await?);
+            reward = Reward { reward: 0.0, tests: reward.tests + 1, failure, ..reward };
+        }
+        (self.calls_left, self.checks_left, self.verdict) = (0, 0, Some((hash, reward.clone())));
+        Ok(reward)
+    }
+}
+
+async fn judge(referee: Referee<'_>, task: &Task) -> Result<Judgement, Failure> {
+    let task = task.check().map_err(|problem| anyhow::anyhow!(problem))?;
+    task.judge(referee.runner, referee.float_tolerance).await
+}
+
+fn check_code(Sample { code, function_name, .. }: &Sample) -> Result<(), String> {
+    let checked = with_module(code, |module| {
+        function(module, function_name).ok_or_else(|| format!("`code` must define the function {function_name}"))?;
+        let mut names = Nodes::of_module(module).expressions.into_iter().filter_map(variable);
+        match names.find(|name| matches!(*name, "eval" | "exec" | "globals")) {
+            Some(name) => Err(format!("`code` uses `{name}`, through which an argument could read the function")),
+            None => Ok(()),
+        }
+    });
+    checked.map_err(|error| format!("code: {error}"))?
+}
+
+/// What the model may know about a call: the result, or an error.
+fn visible_result(run: SingleRun) -> Result<String, String> {
+    let Some(call) = run.calls.into_iter().next() else {
+        return Err("the arguments cannot be evaluated".into());
+    };
+    if let Some(name) = REFLECTION.iter().find(|name| call.input.contains(*name)) {
+        return Err(format!("the arguments must not contain `{name}`"));
+    }
+    match call.outcome {
+        Outcome::Return(repr) => Ok(repr),
+        Outcome::Error(error) if error.explicit => Err(error.text()),
+        Outcome::Error(error) if error.message.starts_with(WRONG_SIGNATURE) => Err(error.message),
+        // Python's own messages name variables, attributes and helpers.
+        Outcome::Error(error) => {
+            let class = RaisedError { message: String::new(), ..error }.text();
+            Err(format!("the function crashes with {class}; such inputs are not tested"))
+        }
+        Outcome::Limit(limit) => Err(format!("the call hit the {limit:?} limit").to_lowercase()),
+    }
+}
+
+fn shortened(text: String) -> String {
+    match text.char_indices().nth(MAX_OUTPUT_CHARS) {
+        Some((end, _)) => format!("{}… ({} characters in all)", &text[..end], text.chars().count()),
+        None => text,
+    }
+}

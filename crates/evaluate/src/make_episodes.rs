@@ -1,0 +1,115 @@
+//! Makes the rows that begin episodes from the samples of a dataset.
+
+use std::{collections::HashSet, io::Write, path::PathBuf};
+
+use dataset::{
+    assemble::{
+        Names,
+        episode::{first_examples, is_callable, masked, prompt},
+    },
+    input::Dataset,
+};
+use records::Sample;
+use runtime::error::Failure;
+use serde_json::{Value, json};
+
+use crate::episode::{DEFAULT_CALLS, DEFAULT_CHECKS, Episode, MAX_CALLS, MAX_CHECKS};
+
+const TOOLS: &str = include_str!("../../../prompts/episode-tools.json");
+
+/// What the rows are made from, and what they allow.
+#[derive(Clone, Debug, clap::Args)]
+pub struct EpisodeSettings {
+    /// The samples: an output folder, one of its splits, or a table. A whole folder gives its training split
+    #[arg(long, value_name = "DATASET")]
+    pub from: PathBuf,
+    /// Number of examples that a prompt shows
+    #[arg(long, value_name = "N", default_value_t = 2)]
+    pub examples: usize,
+    /// How often the model may call the function
+    #[arg(long, value_name = "N", default_value_t = DEFAULT_CALLS, value_parser = clap::value_parser!(u32).range(..=i64::from(MAX_CALLS)))]
+    pub calls: u32,
+    /// How often the model may have a draft checked
+    #[arg(long, value_name = "N", default_value_t = DEFAULT_CHECKS, value_parser = clap::value_parser!(u32).range(..=i64::from(MAX_CHECKS)))]
+    pub checks: u32,
+    /// Whether the function and its parameters keep their names
+    #[arg(long, value_enum, default_value_t = Names::Mask)]
+    pub names: Names,
+}
+
+/// What has become of the samples.
+#[derive(Debug, Default)]
+pub struct EpisodeCounts {
+    /// The rows that were written.
+    pub rows: usize,
+    /// Those among them whose names could not be masked.
+    pub unmasked: usize,
+    /// The numbers of the samples that were left out, by reason.
+    pub left_out: std::collections::BTreeMap<&'static str, usize>,
+}
+
+/// Writes one line of JSON for each function.
+///
+/// # Errors
+/// The dataset cannot be read, or `out` cannot be written.
+pub fn make_episodes(settings: &EpisodeSettings, out: &mut impl Write) -> Result<EpisodeCounts, Failure> {
+    let dataset = Dataset::open_finished(&settings.from)?;
+    let has_training_split = dataset.files.iter().any(|file| !file.is_for_validation);
+    let mut tools: Vec<Value> = serde_json::from_str(TOOLS).map_err(anyhow::Error::from)?;
+    tools.retain(|tool| tool["name"] == "call" || settings.checks > 0);
+    let (mut counts, mut functions) = (EpisodeCounts::default(), HashSet::new());
+    for sample in dataset.samples() {
+        let (sample, is_for_validation) = sample?;
+        let objection = if is_for_validation && has_training_split {
+            Some("in the validation split, which --from DATASET/validation takes")
+        } else if sample.task != "induction" {
+            Some("not an induction")
+        } else if sample.code.is_empty() || sample.examples.is_empty() {
+            Some("without the columns `code` and `examples`, which --format parquet and jsonl have")
+        } else if !is_callable(&sample) {
+            Some("with inputs that are code, such as lambdas or objects")
+        } else if !functions.insert(blake3::hash(format!("{}\0{}", sample.function_name, sample.code).as_bytes())) {
+            Some("with the function of an earlier sample")
+        } else {
+            None
+        };
+        if let Some(reason) = objection {
+            *counts.left_out.entry(reason).or_default() += 1;
+            continue;
+        }
+        let masked = (settings.names == Names::Mask).then(|| masked(&sample));
+        let is_unmasked = masked == Some(None);
+        match row_of(masked.flatten().unwrap_or(sample), settings, &tools) {
+            Ok(row) => {
+                writeln!(out, "{row}")?;
+                counts.rows += 1;
+                counts.unmasked += usize::from(is_unmasked);
+            }
+            Err((id, problem)) => {
+                tracing::warn!(id, "leaving out a sample: {problem}");
+                *counts.left_out.entry("that `serve` would refuse").or_default() += 1;
+            }
+        }
+    }
+    Ok(counts)
+}
+
+/// TRL reads `prompt`, and NeMo Gym `responses_create_params`. The error has the id of the sample and the problem.
+fn row_of(sample: Sample, settings: &EpisodeSettings, tools: &[Value]) -> Result<Value, (String, String)> {
+    let sample = Sample { shown: first_examples(&sample, settings.examples), ..sample };
+    let prompt = prompt(&sample, settings.calls, settings.checks).map_err(|it| (sample.id.clone(), it.to_string()))?;
+    let messages = json!([{ "role": "user", "content": prompt }]);
+    let row = json!({
+        "id": sample.id,
+        "prompt": messages,
+        "responses_create_params": { "input": messages, "tools": tools },
+        "function_name": sample.function_name,
+        "code": sample.code,
+        "given": sample.given,
+        "examples": sample.examples,
+        "shown": sample.shown,
+        "max_calls": settings.calls,
+        "max_checks": settings.checks,
+    });
+    Episode::of_row(row.clone()).map(|_| row).map_err(|problem| (sample.id, problem))
+}
