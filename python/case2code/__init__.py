@@ -92,7 +92,7 @@ def make_episodes(
 ) -> Path:
     """Writes the rows for ``case2code.episodes``, as ``case2code make-episodes`` does, and returns their file.
 
-    Options and errors are as in ``run``: ``make_episodes("OUT", out="episodes.jsonl", calls=10)``.
+    ``dataset`` is a path. Options and errors are as in ``run``: ``make_episodes("OUT", out="episodes.jsonl", calls=10)``.
     """
     flags = [f"--{name}={value}" for name, value in options.items()]
     subprocess.run([program(), "make-episodes", os.fspath(out), "--from", os.fspath(dataset), *flags], check=True)

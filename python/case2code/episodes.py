@@ -42,7 +42,7 @@ class HiddenFunction:
         """Calls the hidden function and returns its result.
 
         Args:
-            input: The arguments as Python values, such as: n=7, text='a b'
+            input: The arguments as Python values, by position or by name, such as: 7, 'a b'
         """
         return json.dumps(self._post("/call", {"input": sendable(input)}), ensure_ascii=False)
 
@@ -55,6 +55,8 @@ class HiddenFunction:
         return json.dumps(self._post("/check", {"draft": sendable(draft)}), ensure_ascii=False)
 
     def _post(self, path: str, message: dict[str, Any]) -> Any:
+        if not self._cookie:
+            raise RuntimeError("no episode has begun; call reset(**row) first")
         return post(path, json.dumps(message).encode(), self._cookie)[0]
 
 
@@ -64,5 +66,7 @@ def episode_reward(completions: Sequence[Any], environments: Sequence[HiddenFunc
     def reward(completion: Any, environment: HiddenFunction) -> float:
         return float(environment._post("/verify", {"completion": sendable(completion)})["reward"])
 
+    if len(completions) != len(environments):
+        raise ValueError(f"{len(completions)} completions for {len(environments)} environments")
     with ThreadPoolExecutor(THREADS) as pool:
         return list(pool.map(reward, completions, environments))

@@ -30,6 +30,9 @@ impl MakeEpisodesArgs {
 
     fn write(&self) -> Result<(), Failure> {
         let unwritable = |error: io::Error| Failure::Usage(format!("{}: {error}", self.out.display()));
+        if !self.out.extension().is_some_and(|it| it == "jsonl" || it == "json") {
+            return Err(Failure::Usage(format!("{}: the name must end with .jsonl", self.out.display())));
+        }
         let folder = self.out.parent().filter(|it| !it.as_os_str().is_empty()).unwrap_or(Path::new("."));
         let file = tempfile::Builder::new().permissions(PermissionsExt::from_mode(0o666)).tempfile_in(folder);
         let file = file.map_err(unwritable)?;

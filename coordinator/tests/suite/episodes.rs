@@ -72,14 +72,15 @@ fn play(server: &Server) {
     let mut episode = Episode::begin(server, &row());
     assert_eq!(episode.call("n=7"), json!({ "output": "21", "calls_left": 19 }));
     assert_eq!(episode.call("func(50)"), json!({ "output": "151", "calls_left": 18 }));
-    assert_eq!(episode.call("-2"), json!({ "error": "ValueError: negative", "calls_left": 17 }));
+    assert_eq!(episode.call("`-2`"), json!({ "error": "ValueError: negative", "calls_left": 17 }));
+    assert_eq!(episode.call(r#"{"n": 4}"#)["output"], "12");
     let checked = episode.check(NEARLY);
     let n: u64 = checked["counterexample"]["input"].as_str().and_then(|it| it[2..].parse().ok()).expect("a number");
     assert!(n > 40, "{checked}");
     assert_eq!(checked["counterexample"]["output"], (3 * n + 1).to_string());
     assert_eq!(checked["failure"], format!("func(n={n}) returned {}, not {}", 3 * n, 3 * n + 1));
     assert_eq!(episode.check(CODE), json!({ "error": "no checks are left", "checks_left": 0 }));
-    assert_eq!(episode.verify(CODE), json!({ "reward": 1.0, "passed": 7, "tests": 7, "failure": null }));
+    assert_eq!(episode.verify(CODE), json!({ "reward": 1.0, "passed": 8, "tests": 8, "failure": null }));
 }
 
 #[test]
@@ -118,8 +119,25 @@ fn a_table_of_all_known_calls_wins_nothing() {
         let found = episode.check(&answer(&table))["counterexample"].clone();
         let (input, output) = found["input"].as_str().zip(found["output"].as_str()).expect("a counterexample");
         let reward = episode.verify(&answer(&format!("{table}{}: {output}", &input[2..])));
-        assert_eq!((&reward["reward"], &reward["passed"]), (&json!(0.0), &json!(7)), "{otherwise}: {reward}");
+        assert_eq!((&reward["reward"], &reward["passed"]), (&json!(0.0), &json!(8)), "{otherwise}: {reward}");
     }
+}
+
+#[test]
+fn a_right_answer_wins_despite_a_stale_example_or_a_huge_fresh_input() {
+    let server = Server::start(&[]);
+    let mut stale = row();
+    stale["examples"][1]["output"] = "7".into();
+    assert_eq!(Episode::begin(&server, &stale).verify(CODE)["reward"], 1.0);
+
+    let examples =
+        [3, 14, 150, 2600, 6889].map(|n| json!({ "input": format!("n={n}"), "output": (2 * n).to_string() }));
+    let row = json!({ "function_name": "func", "code": "def func(n): return n + n\n", "examples": examples });
+    let reward = |above| {
+        let answer = format!("def func(n):\n    while n > {above}: pass\n    return 2 * n\n");
+        Episode::begin(&server, &row).verify(&answer)["reward"].clone()
+    };
+    assert_eq!([reward(9999), reward(6889)], [1.0, 0.0]);
 }
 
 #[test]
@@ -138,7 +156,7 @@ fn arguments_cannot_read_the_function_and_a_bad_call_costs_one_call() {
         ("n=", "one call"),
         ("n=1/0", "cannot be evaluated"),
         ("n=9**9**9**9", "cannot be evaluated"),
-        ("n='x'", "crashes with TypeError;"),
+        ("n='x'", "crashes with TypeError"),
         ("m=1", "wrong signature"),
         ("n=[0] * 10**6", "output limit"),
         (&"1".repeat(20_000), "longer than"),
@@ -165,13 +183,10 @@ fn a_function_does_not_give_itself_away() {
     );
     let examples = json!([{ "input": "text='{}', value=1", "output": "'1'" }]);
     let mut episode = Episode::begin(&server, &changed(row(), json!({ "code": code, "examples": examples })));
-    let path = "'{0.most_common.__glo' + 'bals__[_sys].modules[program].list}', Counter()";
+    let path = "'{0.most_common.__GLO' + 'bals__[_sys].modules[program].list}', Counter()";
     assert_eq!(episode.call(path)["error"], "the arguments must not contain `__globals__`");
     assert_eq!(episode.call("'{}', list")["output"], "\"<class 'list'>\"");
-    assert_eq!(
-        episode.call("'', 1")["error"],
-        "the function crashes with UnboundLocalError; such inputs are not tested"
-    );
+    assert_eq!(episode.call("'', 1")["error"], "the function crashes with UnboundLocalError");
     assert!(
         episode.call("'{}', 'ä' * 5000")["output"].as_str().is_some_and(|it| it.ends_with("(5002 characters in all)"))
     );
@@ -197,7 +212,7 @@ fn a_draft_finds_neither_the_function_nor_the_tests() {
     let server = Server::start(&["--slots", "1"]);
     let mut episode = Episode::begin(&server, &changed(row(), json!({ "timeout": 10 })));
     episode.call("n=1");
-    assert_eq!(episode.check(SPY)["failure"], "func(n=2) returned ([], 1), not 6");
+    assert_eq!(episode.check(SPY)["failure"], "func(n=1) returned ([], 1), not 3");
     // It does find code that is given.
     let mut open =
         Episode::begin(&server, &changed(row(), json!({ "timeout": 10, "given": CODE.replace("func", "twin") })));
@@ -236,11 +251,13 @@ fn unsuitable_rows_are_refused() {
     let server = Server::start(&["--token", "secret"]);
     assert_eq!(server.post("/seed_session", &row().to_string()).0, 401);
     assert_eq!(server.post("/seed_session", "{}").0, 200);
+    assert_eq!(server.post_with_cookie("/close_session", "{}", &mut "case2code_episode=1".to_owned()).0, 401);
     for (fields, message) in [
         (json!({ "code": null }), "must define the function func"),
         (json!({ "code": "def func(" }), "code: "),
         (json!({ "code": "def func(n): return eval(n)" }), "`eval`"),
         (json!({ "code": "import not_installed\ndef func(n): return n" }), "--imports"),
+        (json!({ "code": "def func(n): return T[n]", "given": "T = [0, 3]" }), "a whole program"),
         (json!({ "task": "deduction" }), "only an induction"),
         (json!({ "max_calls": -1 }), "max_calls"),
         (json!({ "max_checks": 21 }), "max_checks 20"),

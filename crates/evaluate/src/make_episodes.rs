@@ -1,6 +1,10 @@
 //! Makes the rows that begin episodes from the samples of a dataset.
 
-use std::{collections::HashSet, io::Write, path::PathBuf};
+use std::{
+    collections::{BTreeMap, HashSet},
+    io::Write,
+    path::PathBuf,
+};
 
 use dataset::{
     assemble::{
@@ -23,7 +27,7 @@ pub struct EpisodeSettings {
     /// The samples: an output folder, one of its splits, or a table. A whole folder gives its training split
     #[arg(long, value_name = "DATASET")]
     pub from: PathBuf,
-    /// Number of examples that a prompt shows
+    /// Number of examples that a prompt shows. At least one stays hidden
     #[arg(long, value_name = "N", default_value_t = 2)]
     pub examples: usize,
     /// How often the model may call the function
@@ -45,7 +49,7 @@ pub struct EpisodeCounts {
     /// Those among them whose names could not be masked.
     pub unmasked: usize,
     /// The numbers of the samples that were left out, by reason.
-    pub left_out: std::collections::BTreeMap<&'static str, usize>,
+    pub left_out: BTreeMap<&'static str, usize>,
 }
 
 /// Writes one line of JSON for each function.
@@ -56,7 +60,9 @@ pub fn make_episodes(settings: &EpisodeSettings, out: &mut impl Write) -> Result
     let dataset = Dataset::open_finished(&settings.from)?;
     let has_training_split = dataset.files.iter().any(|file| !file.is_for_validation);
     let mut tools: Vec<Value> = serde_json::from_str(TOOLS).map_err(anyhow::Error::from)?;
-    tools.retain(|tool| tool["name"] == "call" || settings.checks > 0);
+    // A row without any tool would begin no episode.
+    let offers_call = settings.calls > 0 || settings.checks == 0;
+    tools.retain(|tool| if tool["name"] == "call" { offers_call } else { settings.checks > 0 });
     let (mut counts, mut functions) = (EpisodeCounts::default(), HashSet::new());
     for sample in dataset.samples() {
         let (sample, is_for_validation) = sample?;

@@ -14,7 +14,11 @@ use records::{Example, ExecutedFunction, Function, Outcome, PROCESS_ENDED, Sampl
 use runtime::error::Failure;
 use tokio::sync::Mutex;
 
-use crate::{DEFAULT_TOLERANCE, reward::Task, runner::ProgramRunner};
+use crate::{
+    DEFAULT_TOLERANCE,
+    reward::{Judgement, Task},
+    runner::ProgramRunner,
+};
 
 /// Gives an input that cannot be built, such as the 30th of February, an argument that the function refuses.
 const BUILD_EACH: &str = "def _built(build):
@@ -58,12 +62,20 @@ impl<'a> Oracle<'a> {
         Ok(task.score(self.runner, DEFAULT_TOLERANCE).await?.failure.map(|failure| (differences, failure)))
     }
 
-    /// A small call on which the answer in `task` has another result. Unlike in [`Self::differences`], an answer that hits
-    /// its time limit differs. Otherwise it could earn a reward by hanging wherever it does not know the result.
+    /// A small call on which the answer in `task` has another result. Its author may know the results of `known` calls.
+    ///
+    /// Unlike in [`Self::differences`], an answer that hits a limit differs. Otherwise it could earn a reward by hanging
+    /// wherever it does not know the result. But a right answer may be slow on an input that is longer than all examples.
     ///
     /// # Errors
     /// Programs cannot be run at all.
-    pub async fn first_difference(&self, task: &Task, tolerance: f64) -> Result<Option<Example>, Failure> {
+    pub async fn first_difference(
+        &self,
+        task: &Task,
+        tolerance: f64,
+        known: usize,
+    ) -> Result<Option<Example>, Failure> {
+        let longest = self.sample.examples.iter().map(|it| it.input.len()).max().unwrap_or(0);
         let Some(function) = function_of(self.sample) else { return Ok(None) };
         let mut search = Search::against_answer(&function, &examples_code(self.sample.examples.iter()));
         while let Some(round) = search.next_round() {
@@ -73,10 +85,12 @@ impl<'a> Oracle<'a> {
             }
             let calls = self.call_function(round.candidates.iter().map(|it| &it.input).collect()).await?;
             let examples = calls.iter().map(|(_, example)| example.into()).collect();
-            if let Ok(task) = (Task { examples, shown: Vec::new(), ..task.clone() }).check()
-                && let Some(at) = task.judge(self.runner, tolerance).await?.failed().min()
-            {
-                return Ok(Some(calls[at].1.clone()));
+            if let Ok(task) = (Task { examples, shown: Vec::new(), ..task.clone() }).check() {
+                let Judgement { wrong, unfinished, .. } = task.judge(self.runner, tolerance).await?;
+                let hung = unfinished.first().filter(|at| **at <= known || calls[**at].1.input.len() <= longest);
+                if let Some(at) = wrong.iter().chain(hung).min() {
+                    return Ok(Some(calls[*at].1.clone()));
+                }
             }
             search.end_round(&round, Vec::new(), 0);
         }

@@ -47,13 +47,7 @@ pub fn first_examples(sample: &Sample, count: usize) -> Vec<usize> {
     let examples = &sample.examples;
     let mut candidates: Vec<usize> = (0..examples.len()).filter(|at| is_data(&examples[*at])).collect();
     // Ordinary calls come first. Edge cases are for the model to find.
-    let is_edge_case = |it: &Example| {
-        it.output.as_deref().is_none_or(|output| matches!(output, "None" | "''" | "[]" | "{}" | "()" | "0"))
-    };
-    candidates.sort_by_key(|at| {
-        let example = &examples[*at];
-        (is_edge_case(example), example.origin >= Some(Origin::Search), !sample.shown.contains(at))
-    });
+    candidates.sort_by_key(|at| (is_edge_case(&examples[*at]), examples[*at].origin >= Some(Origin::Search)));
     let mut chosen: Vec<usize> = Vec::new();
     while chosen.len() < count.min(examples.len().saturating_sub(1)) && !candidates.is_empty() {
         let is_new = |at: &usize| chosen.iter().all(|other| examples[*other].output != examples[*at].output);
@@ -61,6 +55,13 @@ pub fn first_examples(sample: &Sample, count: usize) -> Vec<usize> {
         chosen.push(candidates.remove(next));
     }
     chosen
+}
+
+/// Whether the call raises an exception, or has an empty argument or result.
+fn is_edge_case(Example { input, output, .. }: &Example) -> bool {
+    let is_empty = |value: &str| matches!(value, "''" | "[]" | "{}" | "()" | "0");
+    let mut arguments = input.split(", ").filter_map(|argument| Some(argument.split_once('=')?.1));
+    arguments.any(is_empty) || output.as_deref().is_none_or(|output| output == "None" || is_empty(output))
 }
 
 /// The question, with the shown examples of the sample and the model's budget.
@@ -78,4 +79,25 @@ pub fn prompt(sample: &Sample, calls: u32, checks: u32) -> anyhow::Result<String
     let given = if sample.given.is_empty() { String::new() } else { code_block(&sample.given) };
     let values = context! { name, signature => signature.text, given, examples, calls, checks };
     Ok(Environment::new().render_str(TEMPLATE, values)?)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn ordinary_calls_with_different_results_come_first_and_one_stays_a_test() {
+        let calls =
+            [("a=''", "1"), ("a=lambda: 1", "5"), ("a='x'", "2"), ("a='y'", "2"), ("a='q'", "None"), ("a='zz'", "3")];
+        let example = |(input, output): (&str, &str)| Example {
+            input: input.into(),
+            output: Some(output.into()),
+            error: None,
+            origin: None,
+        };
+        let mut sample = Sample { examples: calls.map(example).into(), ..Sample::default() };
+        assert_eq!(first_examples(&sample, 2), [2, 5]);
+        sample.examples.drain(..4);
+        assert_eq!(first_examples(&sample, 2), [1]);
+    }
 }

@@ -46,12 +46,10 @@ impl Server {
 
     async fn begin_episode(&self, row: Map<String, Value>) -> Result<SessionId, Refusal> {
         let _place = self.places.try_acquire().map_err(|_| Refusal::busy())?;
-        let episode = Episode::of_row(row.into()).map_err(Refusal::invalid)?;
-        let problem = timeout(MAX_WAIT, episode.problem(self.referee())).await.map_err(|_| Refusal::busy())??;
-        if let Some(problem) = problem {
-            let hint = "if it needs a package, start the server with --imports";
-            return Err(Refusal::invalid(format!("`code` does not run ({problem}); {hint}")));
-        }
+        let mut episode = Episode::of_row(row.into()).map_err(Refusal::invalid)?;
+        let prepared =
+            timeout(MAX_ANSWER_TIME, episode.prepare(self.referee())).await.map_err(|_| Refusal::busy())??;
+        prepared.map_err(Refusal::invalid)?;
         let id = SessionId::random().map_err(|error| Refusal::TryAgain(error.to_string()))?;
         let fits = self.sessions.insert(id, episode, Instant::now());
         fits.then_some(id).ok_or_else(|| Refusal::TryAgain("too many episodes are open".into()))
@@ -102,11 +100,16 @@ pub(super) async fn seed_session(
 }
 
 /// Forgets an episode.
-pub(super) async fn close_session(State(server): State<Arc<Server>>, headers: HeaderMap, body: Bytes) -> Response {
-    if let Some(id) = SessionId::of(&headers) {
-        server.sessions.remove(id);
-    }
-    respond(StatusCode::OK, &read_session(&body).1)
+pub(super) async fn close_session(
+    State(server): State<Arc<Server>>,
+    uri: Uri,
+    headers: HeaderMap,
+    body: Bytes,
+) -> Response {
+    let (started, confirmation) = (Instant::now(), read_session(&body).1);
+    let close = |id| server.check_password(&uri, &headers).map(|()| server.sessions.remove(id));
+    let closed = SessionId::of(&headers).map_or(Ok(()), close);
+    server.respond("/close_session", started, StatusCode::SERVICE_UNAVAILABLE, closed.map(|()| confirmation))
 }
 
 /// The tool that calls the hidden function.

@@ -2,19 +2,21 @@
 //!
 //! The function runs only on values, and never in a process with code of the model.
 
+mod call;
+
 use python::{
-    answer::Arguments,
     presentation::syntax::{Nodes, function, variable},
     with_module,
 };
-use records::{Example, Outcome, RaisedError, Sample, SingleRun};
+use records::{Example, Sample, SingleRun};
 use runtime::error::Failure;
 use sandbox::protocol::MAX_EXAMPLES;
 use serde::Deserialize;
 use serde_json::{Value, json};
 
+use self::call::{inputs_of, shortened, visible_result};
 use crate::{
-    expected::{SCORED, WRONG_SIGNATURE},
+    expected::SCORED,
     oracle::Oracle,
     reward::{Judgement, Reward, Task},
     runner::ProgramRunner,
@@ -30,16 +32,6 @@ pub const MAX_CALLS: u32 = 1_000;
 pub const MAX_CHECKS: u32 = 20;
 /// Largest size of the code and the examples of a row.
 const MAX_BYTES: usize = 1 << 20;
-const MAX_INPUT_BYTES: usize = 16 << 10;
-/// A longer result is cut, because it would fill the model's context.
-const MAX_OUTPUT_CHARS: usize = 2_000;
-
-/// The program may have given these names to its own tables and helpers, which arguments must not reach.
-const BUILTINS: &str =
-    "from builtins import set, frozenset, dict, list, tuple, range, bytes, bytearray, float, complex, Ellipsis\n";
-/// Through `str.format` or `getattr`, a text with one of these attributes could lead a function to its own code.
-const REFLECTION: [&str; 7] =
-    ["__globals__", "__code__", "__builtins__", "__subclasses__", "gi_frame", "gi_code", "tb_frame"];
 
 /// The columns of a row beside those of a [`Task`].
 #[derive(Deserialize)]
@@ -63,6 +55,8 @@ pub struct Episode {
     sample: Sample,
     /// The same as a task, without an answer.
     task: Task,
+    parameters: Vec<String>,
+    max_calls: u32,
     calls_left: u32,
     checks_left: u32,
     /// The hash of the final answer, and its reward.
@@ -88,7 +82,9 @@ impl Episode {
         }
         let episode = Self {
             sample: task.to_sample(),
-            task: Task { partial: false, ..task },
+            parameters: checked_parameters(&task)?,
+            task: Task { partial: false, shown: Vec::new(), ..task },
+            max_calls: calls_left,
             calls_left,
             checks_left,
             verdict: None,
@@ -97,7 +93,6 @@ impl Episode {
             return Err(format!("`code`, `given` and `examples` are longer than {MAX_BYTES} bytes together"));
         }
         episode.task.check()?;
-        check_code(&episode.sample)?;
         Ok(episode)
     }
 
@@ -108,13 +103,30 @@ impl Episode {
         texts.chain([code, given]).map(String::len).sum()
     }
 
-    /// Says why if the sandboxes cannot define the function, for example because a package is missing.
+    /// Runs the function on its examples. Those that it does not reproduce, as may happen with another Python, are no
+    /// tests. The inner error says why nobody could win, for example because a package is missing.
     ///
     /// # Errors
     /// Programs cannot be run at all.
-    pub async fn problem(&self, referee: Referee<'_>) -> Result<Option<String>, Failure> {
+    pub async fn prepare(&mut self, referee: Referee<'_>) -> Result<Result<(), String>, Failure> {
+        let own = judge(referee, &Task { given: String::new(), ..self.task_for(&self.sample.code) }).await?;
+        let Some(failure) = &own.reward.failure else { return Ok(Ok(())) };
         let run = self.run(referee, "examples = [{'no such parameter': 0}]\n").await?;
-        Ok(run.problem.filter(|_| run.examples.is_none()))
+        if let Some(problem) = run.problem.filter(|_| run.examples.is_none()) {
+            let hint = "if it needs a package, start the server with --imports";
+            return Ok(Err(format!("`code` does not run ({problem}); {hint}")));
+        }
+        let mut failed: Vec<usize> = own.failed().collect();
+        if 2 * failed.len() >= self.sample.examples.len() {
+            return Ok(Err(format!("`code` must be a whole program that reproduces the examples, but {failure}")));
+        }
+        tracing::warn!(count = failed.len(), "an episode leaves out examples that its function fails: {failure}");
+        failed.sort_unstable();
+        for at in failed.into_iter().rev() {
+            self.sample.examples.remove(at);
+            self.task.examples.remove(at);
+        }
+        Ok(Ok(()))
     }
 
     async fn run(&self, referee: Referee<'_>, inputs: &str) -> Result<SingleRun, Failure> {
@@ -130,7 +142,7 @@ impl Episode {
         if self.calls_left == 0 {
             return Ok(json!({ "error": "no calls are left", "calls_left": 0 }));
         }
-        let result = match self.inputs_of(input) {
+        let result = match inputs_of(input, &self.sample.function_name, &self.parameters) {
             Ok(inputs) => visible_result(self.run(referee, &inputs).await?),
             Err(problem) => Err(problem),
         };
@@ -139,21 +151,6 @@ impl Episode {
             Ok(output) => json!({ "output": shortened(output), "calls_left": self.calls_left }),
             Err(error) => json!({ "error": shortened(error), "calls_left": self.calls_left }),
         })
-    }
-
-    /// The code that builds the list `examples` with this one input.
-    fn inputs_of(&self, input: Option<&str>) -> Result<String, String> {
-        let input = input.ok_or("`input` must be a text with the arguments, such as \"n=7\"")?.trim();
-        if input.len() > MAX_INPUT_BYTES {
-            return Err(format!("the input is longer than {MAX_INPUT_BYTES} bytes"));
-        }
-        // Models often write the whole call.
-        let inner =
-            input.strip_prefix(&self.sample.function_name).and_then(|it| it.strip_prefix('(')?.strip_suffix(')'));
-        let Arguments { example, imports } = Arguments::parse(inner.unwrap_or(input))
-            .ok_or("the input must hold the arguments of one call, such as \"n=7, text='a b'\"")?;
-        let imports = imports.ok_or("the arguments must be values, without variables, lambdas or comprehensions")?;
-        Ok(format!("{BUILTINS}{imports}examples = [{example}]\n"))
     }
 
     /// Looks for an input on which a draft differs from the function. Returns what the model reads.
@@ -203,12 +200,12 @@ impl Episode {
 
     async fn fresh_difference(&self, referee: Referee<'_>, answer: &str) -> Result<Option<Example>, Failure> {
         let oracle = Oracle::new(referee.runner, &self.sample);
-        oracle.first_difference(&self.task_for(answer), referee.float_tolerance).await
+        oracle.first_difference(&self.task_for(answer), referee.float_tolerance, self.max_calls as usize).await
     }
 
     /// What the answer does on one input. It runs alone, because it could otherwise return the other inputs.
     async fn failure_on(&self, referee: Referee<'_>, answer: &str, example: &Example) -> Result<String, Failure> {
-        let task = Task { examples: vec![example.into()], shown: Vec::new(), ..self.task_for(answer) };
+        let task = Task { examples: vec![example.into()], ..self.task_for(answer) };
         let failure = judge(referee, &task).await?.reward.failure;
         Ok(failure.unwrap_or_else(|| "the result depends on earlier calls".into()))
     }
@@ -250,42 +247,16 @@ async fn judge(referee: Referee<'_>, task: &Task) -> Result<Judgement, Failure> 
     task.judge(referee.runner, referee.float_tolerance).await
 }
 
-fn check_code(Sample { code, function_name, .. }: &Sample) -> Result<(), String> {
+/// The parameters of the function, if it can stay hidden.
+fn checked_parameters(Task { code, function_name, .. }: &Task) -> Result<Vec<String>, String> {
     let checked = with_module(code, |module| {
-        function(module, function_name).ok_or_else(|| format!("`code` must define the function {function_name}"))?;
+        let def = function(module, function_name)
+            .ok_or_else(|| format!("`code` must define the function {function_name}"))?;
         let mut names = Nodes::of_module(module).expressions.into_iter().filter_map(variable);
         match names.find(|name| matches!(*name, "eval" | "exec" | "globals")) {
             Some(name) => Err(format!("`code` uses `{name}`, through which an argument could read the function")),
-            None => Ok(()),
+            None => Ok(def.parameters.iter_non_variadic_params().map(|it| it.name().to_string()).collect()),
         }
     });
     checked.map_err(|error| format!("code: {error}"))?
-}
-
-/// What the model may know about a call: the result, or an error.
-fn visible_result(run: SingleRun) -> Result<String, String> {
-    let Some(call) = run.calls.into_iter().next() else {
-        return Err("the arguments cannot be evaluated".into());
-    };
-    if let Some(name) = REFLECTION.iter().find(|name| call.input.contains(*name)) {
-        return Err(format!("the arguments must not contain `{name}`"));
-    }
-    match call.outcome {
-        Outcome::Return(repr) => Ok(repr),
-        Outcome::Error(error) if error.explicit => Err(error.text()),
-        Outcome::Error(error) if error.message.starts_with(WRONG_SIGNATURE) => Err(error.message),
-        // Python's own messages name variables, attributes and helpers.
-        Outcome::Error(error) => {
-            let class = RaisedError { message: String::new(), ..error }.text();
-            Err(format!("the function crashes with {class}; such inputs are not tested"))
-        }
-        Outcome::Limit(limit) => Err(format!("the call hit the {limit:?} limit").to_lowercase()),
-    }
-}
-
-fn shortened(text: String) -> String {
-    match text.char_indices().nth(MAX_OUTPUT_CHARS) {
-        Some((end, _)) => format!("{}… ({} characters in all)", &text[..end], text.chars().count()),
-        None => text,
-    }
 }
