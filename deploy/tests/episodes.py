@@ -37,7 +37,7 @@ def answer(code):
 
 
 def play_in_trl(path):
-    """Only the generation is replaced. The trainer parses the tool calls, runs them, scores the answers and takes a step."""
+    """Only the generation is replaced. The trainer parses the tool calls, runs them, scores and takes steps."""
     from case2code.episodes import HiddenFunction, episode_reward
     from datasets import load_dataset
     from tiny_model import make_tiny_model

@@ -12,7 +12,7 @@ import threading
 import time
 import urllib.error
 import urllib.request
-from typing import Any, Optional
+from typing import Any
 
 from . import program
 
@@ -21,7 +21,7 @@ RETRY_S = 600
 # The server refuses larger requests.
 MAX_BODY_BYTES = 32 << 20
 
-_server: Optional[subprocess.Popen[str]] = None
+_server: subprocess.Popen[str] | None = None
 _url = ""
 # Trainers call reward functions from several threads.
 _starting = threading.Lock()
