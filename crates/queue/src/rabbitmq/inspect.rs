@@ -1,9 +1,9 @@
 //! Functions for commands that inspect a run: reading messages without removing them, checking locks, deleting queues.
 
-use std::time::Duration;
+use std::{sync::atomic::Ordering, time::Duration};
 
 use lapin::{
-    BasicProperties,
+    BasicProperties, Channel,
     message::{BasicGetMessage, Delivery},
     options::{BasicGetOptions, QueueDeclareOptions},
     types::{FieldTable, ShortString},
@@ -11,7 +11,7 @@ use lapin::{
 use records::message::Message;
 use serde::Serialize;
 
-use super::{RabbitQueue, connection::with_timeout, error::reply_code, wire};
+use super::{RabbitQueue, connection::with_timeout, error::reply_code, topology::Topology, wire};
 use crate::{QueueError, QueueName};
 
 /// The length of a queue.
@@ -44,6 +44,10 @@ pub struct DeadLetter {
 
 /// How many characters of a body are shown.
 const SHOWN_CHARS: usize = 120;
+
+/// A connection has 2,047 channel numbers, and lapin takes them in turn. A number whose channel has met a missing queue
+/// never works again. So the connection for other parts is renewed before a number comes up a second time.
+const READS_PER_CONNECTION: usize = 1_000;
 
 impl RabbitQueue {
     /// Returns the number of waiting messages and of consumers of a queue.
@@ -82,17 +86,21 @@ impl RabbitQueue {
     }
 
     pub(super) async fn read_queue(&self, name: ShortString, limit: usize) -> Result<Vec<BasicGetMessage>, QueueError> {
-        let channel = self.open_channel().await?;
-        let mut messages = Vec::new();
-        let get = || with_timeout(channel.basic_get(name.clone(), BasicGetOptions::default()));
-        while messages.len() < limit
-            && let Some(message) = get().await?
-        {
-            messages.push(message);
+        read_and_close(self.open_channel().await?, name, limit).await
+    }
+
+    /// Returns the claim of the run or the part with this name, if it has one.
+    ///
+    /// # Errors
+    /// It has no queues, because it has not begun or is finished. That does not disturb the work of this process.
+    pub async fn claim_of(&self, part_name: &str) -> Result<Option<Vec<u8>>, QueueError> {
+        let connection = &self.inner.other_parts;
+        if self.inner.other_part_reads.fetch_add(1, Ordering::Relaxed).is_multiple_of(READS_PER_CONNECTION) {
+            connection.close().await?;
         }
-        // Unacknowledged messages go back to the queue when the channel closes.
-        with_timeout(channel.close(200, "done".into())).await?;
-        Ok(messages)
+        let channel = with_timeout(connection.get().await?.create_channel()).await?;
+        let mut messages = read_and_close(channel, Topology::new(part_name).queue(QueueName::Run), 1).await?;
+        Ok(messages.pop().map(|message| message.delivery.data))
     }
 
     /// Publishes the run status to the queue `.progress`, where it replaces the previous one.
@@ -126,6 +134,19 @@ impl RabbitQueue {
         let channel = self.open_channel().await?;
         with_timeout(self.topology().delete(&channel)).await
     }
+}
+
+async fn read_and_close(channel: Channel, name: ShortString, limit: usize) -> Result<Vec<BasicGetMessage>, QueueError> {
+    let mut messages = Vec::new();
+    let get = || with_timeout(channel.basic_get(name.clone(), BasicGetOptions::default()));
+    while messages.len() < limit
+        && let Some(message) = get().await?
+    {
+        messages.push(message);
+    }
+    // Unacknowledged messages go back to the queue when the channel closes.
+    with_timeout(channel.close(200, "done".into())).await?;
+    Ok(messages)
 }
 
 fn to_dead_letter(Delivery { properties, data, .. }: Delivery) -> DeadLetter {

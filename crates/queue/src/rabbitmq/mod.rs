@@ -33,7 +33,7 @@ pub mod topology;
 pub mod wire;
 
 use std::{
-    sync::Arc,
+    sync::{Arc, atomic::AtomicUsize},
     time::{Duration, Instant},
 };
 
@@ -66,6 +66,10 @@ struct Inner {
     topology: Topology,
     publisher: Publisher,
     consume: BrokerConnection,
+    /// For the queues of other parts, which may not exist. It is opened only in a run with parts.
+    other_parts: BrokerConnection,
+    /// How often it was used.
+    other_part_reads: AtomicUsize,
     /// The channels of retired consumers. They stay open for a while, because some of their messages may
     /// still have to be acknowledged.
     retired: Mutex<Vec<Arc<Channel>>>,
@@ -149,16 +153,28 @@ impl RabbitQueue {
             }
             tokio::time::sleep(RETRY_PAUSE).await;
         }
+        let other_parts = BrokerConnection::new(&settings.amqp_url, format!("{role} parts"), topology.clone(), None)?;
         let publisher = Publisher::new(publish, topology.exchange_of(role));
         let (retired, log_throttle) = (Mutex::default(), LogThrottle::default());
         Ok(Self {
-            inner: Arc::new(Inner { locked_role, topology, publisher, consume, retired, metrics, log_throttle }),
+            inner: Arc::new(Inner {
+                locked_role,
+                topology,
+                publisher,
+                consume,
+                other_parts,
+                other_part_reads: AtomicUsize::new(0),
+                retired,
+                metrics,
+                log_throttle,
+            }),
         })
     }
 
-    /// Closes both connections after everything that was sent on them.
+    /// Closes the connections after everything that was sent on them.
     pub async fn close(&self) {
-        let (publish, consume) = tokio::join!(self.inner.publisher.connection().close(), self.inner.consume.close());
+        let Inner { publisher, consume, other_parts, .. } = &*self.inner;
+        let (publish, consume, _) = tokio::join!(publisher.connection().close(), consume.close(), other_parts.close());
         // `submit` acknowledges nothing, and all that it has published is confirmed.
         if let Some(error) = publish.and(consume).err().filter(|_| self.inner.locked_role != Some(Role::Submit)) {
             tracing::warn!(%error, "could not acknowledge the last messages; the broker will deliver them again");

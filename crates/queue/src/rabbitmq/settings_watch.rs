@@ -10,7 +10,7 @@ use std::{
     time::{Duration, Instant, UNIX_EPOCH},
 };
 
-use lapin::{BasicProperties, types::ShortString};
+use lapin::BasicProperties;
 use prometheus::{IntGaugeVec, Opts};
 use runtime::{error::Failure, format::VERSION, log_throttle::LogThrottle, telemetry::Telemetry};
 use tokio::sync::watch;
@@ -18,9 +18,8 @@ use tokio::sync::watch;
 use super::{
     BrokerSettings, RabbitQueue,
     processes::{INTERVAL, MAX_MESSAGES, host},
-    topology::Topology,
 };
-use crate::{QueueError, QueueName, statement::Statement};
+use crate::{QueueError, statement::Statement};
 
 /// After this time, a worker that agrees with its run reads only in every third turn.
 const START: Duration = Duration::from_secs(60);
@@ -43,8 +42,8 @@ pub struct SettingsWatch {
     queue: RabbitQueue,
     own: watch::Sender<Statement>,
     heard: Mutex<Heard>,
-    /// For a `submit` or a sink: the other parts, each with the queue that has its claim.
-    claims: Vec<(u32, ShortString)>,
+    /// For a `submit` or a sink: the other parts, each with its name.
+    claims: Vec<(u32, String)>,
     metric: IntGaugeVec,
     log_throttle: LogThrottle,
 }
@@ -108,7 +107,7 @@ impl SettingsWatch {
         let mut claims = Vec::new();
         for part in (0..own.parts).filter(|part| *part != own.part && !own.is_worker()) {
             let name = BrokerSettings { part: Some(part), ..broker.clone() }.part_name()?;
-            claims.push((part, Topology::new(&name).queue(QueueName::Run)));
+            claims.push((part, name));
         }
         Ok(Self {
             queue,
@@ -200,8 +199,8 @@ impl SettingsWatch {
         let mut statements = Vec::new();
         for (part, name) in &self.claims {
             // A part that has not begun has no queue.
-            let claim = self.queue.read_queue(name.clone(), 1).await.unwrap_or_default().pop();
-            if let Some(run) = claim.and_then(|claim| serde_json::from_slice(&claim.data).ok()) {
+            let claim = self.queue.claim_of(name).await.unwrap_or_default();
+            if let Some(run) = claim.and_then(|claim| serde_json::from_slice(&claim).ok()) {
                 statements.push(Statement {
                     program: "submit".into(),
                     parts,

@@ -54,6 +54,7 @@ async fn with_a_healthy_broker() {
         deleted_queues_are_declared_again(&broker),
         retries_return_to_the_original_queue(&broker),
         a_role_has_only_one_process(&broker),
+        asking_for_a_missing_part_disturbs_nothing(&broker),
         dead_letters_can_be_read_and_stay(&broker),
         a_retired_consumer_requeues_unread_messages(&broker),
         consumers_can_be_retired_at_any_time(&broker),
@@ -206,6 +207,16 @@ async fn a_role_has_only_one_process(broker: &Broker) {
     let _sink = take(Role::Sink).await.expect("free again");
     assert!(other.is_locked("sink").await.expect("an answer"));
     assert!(!other.is_locked("submit").await.expect("an answer"));
+}
+
+/// It asks more often than a connection has channel numbers.
+async fn asking_for_a_missing_part_disturbs_nothing(broker: &Broker) {
+    let queue = queue(broker, "asking").await;
+    for _ in 0..2_100 {
+        assert!(queue.claim_of("missing").await.is_err());
+    }
+    assert_eq!(queue.claim_of("asking").await.expect("its queue exists"), None);
+    assert_eq!(queue.depth(QueueName::Functions).await.expect("a channel that works").ready, 0);
 }
 
 async fn dead_letters_can_be_read_and_stay(broker: &Broker) {
