@@ -41,7 +41,7 @@ pub struct EpisodeSettings {
     pub names: Names,
 }
 
-/// What has become of the samples.
+/// How many samples became rows, and why the others did not.
 #[derive(Debug, Default)]
 pub struct EpisodeCounts {
     /// The rows that were written.

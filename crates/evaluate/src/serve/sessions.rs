@@ -110,7 +110,7 @@ impl Sessions {
         self.lock().get(&id).filter(|it| now - it.begun < MAX_AGE).map(|it| Arc::clone(&it.episode))
     }
 
-    /// Notes that an episode needs its room no longer.
+    /// Marks an episode as finished, so that a new one may replace it when the server is full.
     pub fn end(&self, id: SessionId) {
         if self.lock().get_mut(&id).is_some_and(|it| !std::mem::replace(&mut it.is_over, true)) {
             self.open.dec();

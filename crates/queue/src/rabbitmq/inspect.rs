@@ -89,7 +89,7 @@ impl RabbitQueue {
         read_and_close(self.open_channel().await?, name, limit).await
     }
 
-    /// Returns the claim of the run or the part with this name, if it has one.
+    /// Returns the message with which `submit` has reserved this name of a run or part. `None` if it has not yet.
     ///
     /// # Errors
     /// It has no queues, because it has not begun or is finished. That does not disturb the work of this process.
