@@ -10,6 +10,7 @@ use std::{
     collections::HashSet,
     convert::Infallible,
     fs,
+    io::ErrorKind,
     path::{Path, PathBuf},
     sync::atomic::{AtomicBool, Ordering},
     time::Duration,
@@ -154,6 +155,9 @@ impl Destination {
         ensure_complete(&own, &uploaded, &stored).map_err(|problem| {
             anyhow!("{problem}; put them back, or delete {} and the output to begin again", self.folder.display())
         })?;
+        if let Some(folder) = remote.folder() {
+            remove_unfinished_copies(&folder, &uploaded)?;
+        }
         if is_published {
             return Ok(());
         }
@@ -236,6 +240,20 @@ fn ensure_complete(run: &RunManifest, uploaded: &Sizes, stored: &Sizes) -> anyho
     let missing = run.counts.items.div_ceil(run.identity.shard_size.max(1)).saturating_sub(shards.len() as u64);
     ensure!(missing == 0, "{missing} uploaded shards are gone");
     ensure_stored(uploaded, stored)
+}
+
+/// A file is copied into a folder as `NAME#1` or `NAME#2`, and then renamed. A killed process leaves that copy, and the
+/// store does not list it. Programs that read all of `data/` would take it for a shard.
+fn remove_unfinished_copies(folder: &Path, uploaded: &Sizes) -> anyhow::Result<()> {
+    let is_copy = |name: &&String| name.rsplit_once('#').is_some_and(|(name, _)| uploaded.contains_key(name));
+    let names = if uploaded.is_empty() { Vec::new() } else { files(folder, "")? };
+    for name in names.iter().filter(is_copy) {
+        match fs::remove_file(folder.join(name)) {
+            Err(error) if error.kind() != ErrorKind::NotFound => return Err(error).context(name.clone()),
+            _ => {}
+        }
+    }
+    Ok(())
 }
 
 fn manifest_name(part: u64) -> String {

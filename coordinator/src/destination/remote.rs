@@ -1,6 +1,9 @@
 //! The place in an object store that gets the output of a run.
 
-use std::{fmt::Display, path::Path};
+use std::{
+    fmt::Display,
+    path::{Path, PathBuf},
+};
 
 use anyhow::{Context as _, ensure};
 use bytes::Bytes;
@@ -73,6 +76,11 @@ impl Remote {
                 "could not abort an unfinished upload; the same command tries again"
             );
         }
+    }
+
+    /// The folder, if the place is not in a bucket.
+    pub fn folder(&self) -> Option<PathBuf> {
+        (self.url.base == "file:///").then(|| Path::new("/").join(&self.url.key))
     }
 
     /// Writes a small file, and checks that it has arrived.

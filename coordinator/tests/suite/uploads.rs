@@ -17,9 +17,14 @@ fn a_killed_run_goes_on_uploading_and_frees_its_disk() {
     let killed = program("case2code").args(&upload).env("CASE2CODE_FAILPOINT", "shard.done=4").output();
     assert_eq!(killed.expect("it starts").status.code(), None);
     assert!(!path("store/run.json").exists());
+    // A kill during an upload leaves such a file.
+    fs::create_dir_all(path("store/data")).expect("a folder");
+    fs::write(path("store/data/part-00003.parquet#2"), "PAR1").expect("a file");
+    let names = |name: &str| parts(&path(name)).into_keys().collect::<Vec<_>>();
     for _ in 0..2 {
         succeed(&upload);
-        assert!(parts(&path("store")) == parts(&path("local")) && parts(&path("work/run")).is_empty());
+        assert_eq!((names("store"), names("work/run")), (names("local"), Vec::new()));
+        assert!(parts(&path("store")) == parts(&path("local")));
         assert_eq!(counts(&path("store")), counts(&path("local")));
     }
     assert!(fs::read_to_string(path("store/report.html")).expect("a report").contains("class=\"sample\""));
