@@ -3,27 +3,33 @@
 //! Each entry has the number of the row or item that made it, and only later ones see it. So the index may be ahead of
 //! a collector, which finds the same items from whichever checkpoint it starts.
 
+mod bands;
 pub(crate) mod disk;
 
 use std::{
-    collections::HashMap,
     fs,
     path::{Path, PathBuf},
     sync::{Arc, Mutex, MutexGuard, PoisonError},
 };
 
 use anyhow::Context;
+use foldhash::HashMap;
 use records::SkippedRows;
 use runtime::saved_state::{self, Journal};
 use serde::{Deserialize, Serialize};
 use tempfile::TempDir;
 
-use self::disk::Disk;
+use self::{bands::BandFilter, disk::Disk};
 use crate::{Progress, location::Position};
 
 /// A checkpoint comes after about this many items. Their entries take up to 150 MB.
 const CHECKPOINT_ITEMS: u64 = 40_000;
 const NUMBER_BYTES: usize = 5;
+/// A resumed run reads so many saved bands at each checkpoint. Reading all at once would delay its start by minutes.
+const BANDS_PER_CHECKPOINT: usize = 8_000_000;
+
+/// A kind and a hash.
+type Key = [u8; 9];
 
 /// What a hash stands for.
 #[derive(Clone, Copy)]
@@ -32,6 +38,14 @@ pub(crate) enum Kind {
     Fingerprint,
     Shape,
     Band,
+}
+
+impl Kind {
+    fn key(self, hash: u64) -> Key {
+        let mut key = [self as u8; 9];
+        key[1..].copy_from_slice(&hash.to_be_bytes());
+        key
+    }
 }
 
 /// A place between two rows or files, from which a collector can go on.
@@ -50,10 +64,11 @@ pub struct Index(Arc<Mutex<State>>);
 
 #[derive(Default)]
 struct State {
-    lists: HashMap<[u8; 9], Vec<u8>>,
+    lists: HashMap<Key, Vec<u8>>,
     records: HashMap<u64, Vec<u8>>,
     /// `None` before the first checkpoint.
     disk: Option<Disk>,
+    bands: BandFilter,
     folder: Option<PathBuf>,
     /// Dropped after `disk`.
     temporary: Option<TempDir>,
@@ -133,13 +148,13 @@ impl Index {
 
     /// The list of a hash.
     pub(crate) fn list(&self, kind: Kind, hash: u64) -> anyhow::Result<List> {
-        let mut key = [kind as u8; 9];
-        key[1..].copy_from_slice(&hash.to_be_bytes());
-        let state = self.lock();
+        let (key, state) = (kind.key(hash), self.lock());
         let bytes = match (state.lists.get(&key), &state.disk) {
             (Some(bytes), _) => bytes.clone(),
-            (None, Some(disk)) => disk.lists.get(key)?.map_or_else(Vec::new, |bytes| bytes.to_vec()),
-            (None, None) => Vec::new(),
+            (None, Some(disk)) if state.bands.may_have(&key) => {
+                disk.lists.get(key)?.map_or_else(Vec::new, |bytes| bytes.to_vec())
+            }
+            (None, _) => Vec::new(),
         };
         Ok(List { key, bytes })
     }
@@ -207,6 +222,8 @@ impl State {
             Some(disk) => disk,
             none => none.insert(Disk::open(&folder.join("maps"))?),
         };
+        self.bands.catch_up(&disk.lists, BANDS_PER_CHECKPOINT)?;
+        self.lists.keys().for_each(|key| self.bands.add(key));
         // Lists name records, so those come first.
         disk::add(&disk.records, self.records.drain().map(|(item, record)| (item.to_be_bytes(), record)))?;
         disk::add(&disk.lists, self.lists.drain())?;
@@ -218,7 +235,7 @@ impl State {
 
 /// The numbers that have a hash, in ascending order.
 pub(crate) struct List {
-    key: [u8; 9],
+    key: Key,
     bytes: Vec<u8>,
 }
 

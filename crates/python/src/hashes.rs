@@ -1,10 +1,8 @@
 //! Hashes for finding functions that are equal or similar, whatever their comments, docstrings and layout.
 
-use std::{
-    collections::HashMap,
-    hash::{DefaultHasher, Hash, Hasher},
-};
+use std::hash::{DefaultHasher, Hash, Hasher};
 
+use foldhash::HashMap;
 use ruff_python_ast::token::{Token, TokenKind};
 use ruff_text_size::Ranged;
 
@@ -32,8 +30,14 @@ pub struct SimilarityHashes {
 
 /// Hashes each word of `text`. Words consist of letters, digits and `_`; case is ignored.
 pub fn word_hashes(text: &str) -> Vec<u64> {
+    each_word_hash(text).collect()
+}
+
+fn each_word_hash(text: &str) -> impl Iterator<Item = u64> {
     let words = text.split(|character: char| !character.is_alphanumeric() && character != '_');
-    words.filter(|word| !word.is_empty()).map(|word| hash(&word.to_lowercase())).collect()
+    let is_lowercase = |word: &str| word.bytes().all(|byte| byte.is_ascii() && !byte.is_ascii_uppercase());
+    let words = words.filter(|word| !word.is_empty());
+    words.map(move |word| if is_lowercase(word) { hash(word) } else { hash(&word.to_lowercase()) })
 }
 
 /// Hashes each sequence of [`NGRAM_WORDS`] words.
@@ -44,15 +48,16 @@ pub fn ngram_hashes(word_hashes: &[u64]) -> impl Iterator<Item = u64> {
 impl Module<'_> {
     /// The fingerprint of a function with its context. It does not depend on comments, docstrings and layout.
     pub fn fingerprint(&self, definition: &Definition, dependencies: Option<&Dependencies>) -> Fingerprint {
-        let mut hasher = blake3::Hasher::new();
+        let mut bytes = Vec::new();
         for index in program_statements(definition, dependencies) {
             for token in self.code_tokens(index) {
                 let text = if is_layout(token) { "" } else { &self.source[token.range()] };
-                hasher.update(text.as_bytes()).update(&[0xff, token.kind() as u8]);
+                bytes.extend(text.as_bytes());
+                bytes.extend([0xff, token.kind() as u8]);
             }
-            hasher.update(&[0xfe]);
+            bytes.push(0xfe);
         }
-        Fingerprint::of_hasher(&hasher)
+        Fingerprint::of(&bytes)
     }
 
     /// Hashes a function with its context.
@@ -60,7 +65,7 @@ impl Module<'_> {
         let (mut code_words, mut docstring_words) = (Vec::new(), Vec::new());
         for index in program_statements(definition, dependencies) {
             for token in self.code_tokens(index) {
-                code_words.extend(word_hashes(&self.source[token.range()]));
+                code_words.extend(each_word_hash(&self.source[token.range()]));
             }
             let docstrings = &self.statement(index).facts().docstrings;
             docstring_words.extend(docstrings.iter().map(|range| word_hashes(&self.source[*range])));
@@ -76,20 +81,20 @@ impl Module<'_> {
 
     /// Hashes a statement with numbers in place of names, except for builtins and attributes.
     fn structure(&self, index: usize, with_literals: bool) -> Fingerprint {
-        let (mut hasher, mut numbers, mut is_attribute) = (blake3::Hasher::new(), HashMap::new(), false);
+        let (mut bytes, mut numbers, mut is_attribute) = (Vec::new(), HashMap::default(), false);
         for token in self.code_tokens(index).filter(|token| !is_layout(token)) {
             let text = &self.source[token.range()];
             if token.kind() == TokenKind::Name && !is_attribute && !stdlib::is_builtin(text) {
                 let next = numbers.len();
                 let number: usize = *numbers.entry(text).or_insert(next);
-                hasher.update(&number.to_le_bytes());
+                bytes.extend(number.to_le_bytes());
             } else if with_literals || !is_literal(token.kind()) {
-                hasher.update(text.as_bytes());
+                bytes.extend(text.as_bytes());
             }
-            hasher.update(&[0xff, token.kind() as u8]);
+            bytes.extend([0xff, token.kind() as u8]);
             is_attribute = token.kind() == TokenKind::Dot;
         }
-        Fingerprint::of_hasher(&hasher)
+        Fingerprint::of(&bytes)
     }
 
     /// Number of the function's lines, without blank ones, comments and docstrings.
@@ -131,10 +136,8 @@ fn is_layout(token: &Token) -> bool {
 }
 
 impl Fingerprint {
-    fn of_hasher(hasher: &blake3::Hasher) -> Self {
-        let mut digest = [0; 16];
-        hasher.finalize_xof().fill(&mut digest);
-        Self(digest)
+    fn of(bytes: &[u8]) -> Self {
+        Self(*blake3::hash(bytes).as_bytes().first_chunk().expect("a hash has 32 bytes"))
     }
 }
 

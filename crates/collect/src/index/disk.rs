@@ -7,8 +7,8 @@ use fjall::{
     config::{BloomConstructionPolicy, FilterPolicy, FilterPolicyEntry, PartitioningPolicy, PinningPolicy},
 };
 
-/// Most lookups find nothing, and end at a Bloom filter. The filters of ten million functions fit into this.
-const CACHE_BYTES: u64 = 320 << 20;
+/// Most lookups find nothing, and end at a Bloom filter. This holds most filters of ten million functions.
+const CACHE_BYTES: u64 = 256 << 20;
 const FILTER_BITS_PER_KEY: f32 = 9.0;
 
 pub struct Disk {
