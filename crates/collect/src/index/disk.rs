@@ -21,7 +21,8 @@ pub struct Disk {
 
 impl Disk {
     pub fn open(folder: &Path) -> fjall::Result<Self> {
-        let database = Database::builder(folder).cache_size(CACHE_BYTES).worker_threads(2).open()?;
+        // Of several workers, fjall's first one never compacts. It spins while the others do.
+        let database = Database::builder(folder).cache_size(CACHE_BYTES).worker_threads(1).open()?;
         // Filters and block indexes come in small parts, so that they need no memory besides the cache.
         let options = || {
             let filter = FilterPolicyEntry::Bloom(BloomConstructionPolicy::BitsPerKey(FILTER_BITS_PER_KEY));
