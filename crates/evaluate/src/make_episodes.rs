@@ -41,7 +41,7 @@ pub struct EpisodeSettings {
     pub names: Names,
 }
 
-/// How many samples became rows, and why the others did not.
+/// Counts the episodes that were written, and the samples that were left out for each reason.
 #[derive(Debug, Default)]
 pub struct EpisodeCounts {
     /// The rows that were written.

@@ -45,7 +45,7 @@ impl<'a> Oracle<'a> {
     /// The calls on which an answer has another result, the smallest first. Also says what goes wrong on the first.
     ///
     /// # Errors
-    /// No sandbox or worker is available.
+    /// Fails if no sandbox or worker can run the code.
     pub async fn differences(&self, answer: &str) -> Result<Option<(Vec<Example>, String)>, Failure> {
         let Some(function) = function_of(self.sample) else { return Ok(None) };
         let mut search = Search::against_answer(&function, &examples_code(self.sample.examples.iter()));
@@ -68,7 +68,7 @@ impl<'a> Oracle<'a> {
     /// wherever it does not know the result. But a right answer may be slow on an input that is longer than all examples.
     ///
     /// # Errors
-    /// No sandbox or worker is available.
+    /// Fails if no sandbox or worker can run the code.
     pub async fn first_difference(
         &self,
         task: &Task,
@@ -100,7 +100,7 @@ impl<'a> Oracle<'a> {
     /// Executes the function on the examples of `sample`, followed by the differences of an answer.
     ///
     /// # Errors
-    /// No sandbox or worker is available.
+    /// Fails if no sandbox or worker can run the code.
     pub async fn measure(&self, sample: &Sample, differences: &[Example]) -> Result<Option<ExecutedFunction>, Failure> {
         let Some(function) = function_of(sample) else { return Ok(None) };
         self.runner.measure(&function, &examples_code(sample.examples.iter().chain(differences))).await

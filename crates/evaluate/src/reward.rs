@@ -227,7 +227,7 @@ impl CheckedTask<'_> {
     /// Runs the answer on the tests. Floats may differ by `tolerance`.
     ///
     /// # Errors
-    /// No sandbox or worker is available. An answer that fails gets the reward 0.
+    /// Fails if no sandbox or worker can run the code. A wrong answer is no error: its reward is 0.
     pub async fn score(&self, runner: &ProgramRunner, tolerance: f64) -> Result<Reward, Failure> {
         Ok(self.judge(runner, tolerance).await?.reward)
     }
@@ -240,7 +240,7 @@ impl CheckedTask<'_> {
     /// Like [`Self::score`], with the result of each example.
     ///
     /// # Errors
-    /// No sandbox or worker is available.
+    /// Fails if no sandbox or worker can run the code.
     pub async fn judge(&self, runner: &ProgramRunner, tolerance: f64) -> Result<Judgement, Failure> {
         let Trial { function_name, program, inputs } = match self.trial() {
             Ok(trial) => trial,

@@ -1,18 +1,20 @@
-//! A Bloom filter for the bands that are on disk. A function has 25 bands, and nearly all of them are new. The maps
-//! have filters too, but one for each of their files, so a lookup there takes many times as long.
+//! A Bloom filter in memory that saves most disk lookups of MinHash bands.
+//!
+//! The search for near-duplicates looks up 25 band hashes for each function, and nearly none of them are in the index.
+//! Without this filter, each lookup checks several files of the index.
 
 use fjall::Keyspace;
 
 use super::{Key, Kind};
 
-/// 128 MiB. With the bands of ten million functions, it lets one in eight new ones through.
+/// 128 MiB. With ten million functions, the calculated rate of false positives is about one in eight.
 const WORD_BITS: u32 = 24;
 const BITS_PER_KEY: u32 = 3;
 
 pub struct BandFilter {
     /// Empty until there is a band.
     words: Vec<u64>,
-    /// An earlier process may have saved bands from this key on, which the filter lacks.
+    /// The first key that is not loaded from disk yet. The filter cannot rule out this key or later ones.
     unread: Option<Key>,
 }
 
@@ -36,7 +38,7 @@ impl BandFilter {
         }
     }
 
-    /// Adds up to `count` of the bands that an earlier process has saved.
+    /// Loads the next `count` band hashes from disk. A resumed run starts with an empty filter.
     pub fn catch_up(&mut self, lists: &Keyspace, count: usize) -> anyhow::Result<()> {
         let Some(first) = self.unread else { return Ok(()) };
         for (done, entry) in lists.range(first..=Kind::Band.key(u64::MAX)).enumerate() {

@@ -107,7 +107,7 @@ impl Episode {
     /// tests. The inner error says why nobody could win, for example because a package is missing.
     ///
     /// # Errors
-    /// No sandbox or worker is available.
+    /// Fails if no sandbox or worker can run the code.
     pub async fn prepare(&mut self, referee: Referee<'_>) -> Result<Result<(), String>, Failure> {
         let own = judge(referee, &Task { given: String::new(), ..self.task_for(&self.sample.code) }).await?;
         let Some(failure) = &own.reward.failure else { return Ok(Ok(())) };
@@ -137,7 +137,7 @@ impl Episode {
     /// Calls the function. `input` is what stands between the parentheses. Returns what the model reads.
     ///
     /// # Errors
-    /// No sandbox or worker is available.
+    /// Fails if no sandbox or worker can run the code.
     pub async fn call(&mut self, referee: Referee<'_>, input: Option<&str>) -> Result<Value, Failure> {
         if self.calls_left == 0 {
             return Ok(json!({ "error": "no calls are left", "calls_left": 0 }));
@@ -156,7 +156,7 @@ impl Episode {
     /// Looks for an input on which a draft differs from the function. Returns what the model reads.
     ///
     /// # Errors
-    /// No sandbox or worker is available.
+    /// Fails if no sandbox or worker can run the code.
     pub async fn check(&mut self, referee: Referee<'_>, draft: Option<&str>) -> Result<Value, Failure> {
         if self.checks_left == 0 {
             return Ok(json!({ "error": "no checks are left", "checks_left": 0 }));
@@ -219,7 +219,7 @@ impl Episode {
     /// Only the first answer counts, because its reward tells what fails. A repeated request gets the same reward.
     ///
     /// # Errors
-    /// No sandbox or worker is available.
+    /// Fails if no sandbox or worker can run the code.
     pub async fn verify(&mut self, referee: Referee<'_>, answer: &str, code: Option<&str>) -> Result<Reward, Failure> {
         let hash = blake3::hash(answer.as_bytes());
         let refused = |failure: &str| Reward { reward: 0.0, passed: 0, tests: 0, failure: Some(failure.into()) };
