@@ -117,7 +117,7 @@ impl ExecWorker {
                 self.runner.measure(&function, &examples, mode).await.map_err(stage_error)?.map(Box::new),
             ),
             Job::Draw { code, generator, seeds } => {
-                Event::Drawn(self.runner.draw_checked(&code, &generator, seeds).await.map_err(stage_error)?)
+                Event::Drawn(self.runner.draw(&code, &generator, seeds, true).await.map_err(stage_error)?)
             }
             Job::Compare(sample, answer) => {
                 let (oracle, task) = (Oracle::new(&self.runner, &sample), Task::of(&sample, &answer));
@@ -125,6 +125,10 @@ impl ExecWorker {
                     return Ok(Event::Compared(Comparison::Unknown(Unknown::NoFreshInputs)));
                 }
                 Event::Compared(oracle.compare(&task, Purpose::Examples).await.map_err(stage_error)?.1)
+            }
+            Job::CompareFresh(sample, answer) => {
+                let (oracle, task) = (Oracle::new(&self.runner, &sample), Task::of(&sample, &answer));
+                Event::Compared(oracle.compare_fresh(&task).await.map_err(stage_error)?)
             }
         })
     }

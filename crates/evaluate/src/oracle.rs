@@ -109,7 +109,7 @@ impl<'a> Oracle<'a> {
     async fn draw(&self, generator: &str, seed: u32, count: u64) -> Result<Vec<Example>, Interruption> {
         // The review has taken its examples from the seeds below these.
         let first = (u64::from(seed) + 1) * count;
-        let draws = match self.runner.draw(&self.sample.code, generator, first..first + count).await? {
+        let draws = match self.runner.draw(&self.sample.code, generator, first..first + count, false).await? {
             Err(problem) if problem == ALL_ATTEMPTS_FAILED => return Err(SANDBOX_FAILED),
             draws => draws.unwrap_or_default(),
         };
@@ -141,7 +141,7 @@ impl<'a> Oracle<'a> {
     pub async fn compare(&self, task: &Task, purpose: Purpose) -> Result<(Reward, Comparison), Failure> {
         let checked = task.check().map_err(|problem| anyhow::anyhow!("{}: {problem}", self.sample.id))?;
         let judgement = checked.judge(self.runner, DEFAULT_TOLERANCE).await?;
-        let (reward, mut difference) = match judgement.comparison(&task.shown) {
+        let (reward, difference) = match judgement.comparison(&task.shown) {
             (reward, Comparison::Differs(difference)) => (reward, difference),
             (reward, Comparison::Equal) => (reward, Difference { fits_prompt: true, ..Difference::default() }),
             unknown => return Ok(unknown),
@@ -150,19 +150,31 @@ impl<'a> Oracle<'a> {
             Purpose::Examples => difference.fits_prompt,
             Purpose::ExamplesIfPlausible => difference.fits_prompt && difference.failed.len() <= reward.passed,
         };
-        let fresh = if wants_fresh { self.fresh_differences(task).await } else { Ok(Vec::new()) };
-        match fresh {
-            Ok(fresh) => difference.fresh = fresh,
-            Err(Interruption::Unknown(why)) if reward.failure.is_none() => {
-                return Ok((reward, Comparison::Unknown(why)));
+        let fresh = if wants_fresh { self.compare_fresh(task).await? } else { Comparison::Equal };
+        let comparison = match fresh {
+            Comparison::Differs(Difference { fresh, failure, .. }) => {
+                Comparison::Differs(Difference { fresh, failure, ..difference })
             }
-            Err(Interruption::Unknown(_)) => {}
+            unknown @ Comparison::Unknown(_) if reward.failure.is_none() => unknown,
+            _ if difference.failure.is_empty() => Comparison::Equal,
+            _ => Comparison::Differs(difference),
+        };
+        Ok((reward, comparison))
+    }
+
+    /// Compares the answer of `task` with the function on fresh inputs alone.
+    ///
+    /// # Errors
+    /// See [`Self::compare`].
+    pub async fn compare_fresh(&self, task: &Task) -> Result<Comparison, Failure> {
+        let fresh = match self.fresh_differences(task).await {
+            Ok(fresh) => fresh,
+            Err(Interruption::Unknown(why)) => return Ok(Comparison::Unknown(why)),
             Err(Interruption::Failure(failure)) => return Err(failure),
-        }
-        if let Some(example) = difference.fresh.first() {
-            difference.failure = self.failure_on(task, example, DEFAULT_TOLERANCE).await?;
-        }
-        Ok((reward, if difference.failure.is_empty() { Comparison::Equal } else { Comparison::Differs(difference) }))
+        };
+        let Some(example) = fresh.first() else { return Ok(Comparison::Equal) };
+        let failure = self.failure_on(task, example, DEFAULT_TOLERANCE).await?;
+        Ok(Comparison::Differs(Difference { fits_prompt: true, fresh, failure, ..Difference::default() }))
     }
 
     /// What the answer of `task` does on one input. It runs alone, because it could otherwise return the other inputs.

@@ -8,7 +8,6 @@ use std::{
     time::{Duration, Instant},
 };
 
-use inputs::generator;
 use queue::{
     QueueName,
     rabbitmq::{BrokerSettings, RabbitQueue, caller::Caller},
@@ -35,10 +34,6 @@ const MAX_REQUEST_BYTES: usize = 3 * json_size::MAX_BYTES;
 
 /// CPU time in which a generator makes one call.
 const DRAW_LIMIT_MS: u64 = 1_000;
-/// So many seeds show whether a generator is stable.
-const REPEATED_DRAWS: u64 = 24;
-const UNSTABLE: &str = "the same seed gives other calls in another process: it depends on the order of a set, on the clock, \
-                        on earlier calls, or on randomness besides `rng`";
 
 /// The problem recorded for a program that could not be run although others could. It is tried again when the
 /// evaluation is continued.
@@ -166,35 +161,20 @@ impl ProgramRunner {
     }
 
     /// Runs a generator after `code`, once for each seed. No answer is in its process. The inner error says why it does not
-    /// run at all.
-    pub async fn draw(&self, code: &str, generator: &str, seeds: Range<u64>) -> Result<Result<Draws, String>, Failure> {
-        let (program, inputs) = (generator::program(code, generator), generator::inputs(seeds));
-        let run = self.run_tests(generator::FUNCTION, &program, &inputs, DRAW_LIMIT_MS).await?;
-        Ok(run.problem.map_or_else(|| Ok(run.calls.iter().map(generator::call_of).collect()), Err))
-    }
-
-    /// Like [`Self::draw`], but a generator does not run either if some seeds give other calls in another process.
-    pub async fn draw_checked(
+    /// run at all, or, if it `is_checked`, that some seeds give other calls in another process.
+    pub async fn draw(
         &self,
         code: &str,
         generator: &str,
         seeds: Range<u64>,
+        is_checked: bool,
     ) -> Result<Result<Draws, String>, Failure> {
-        let draws = match self.draw(code, generator, seeds.clone()).await? {
-            Ok(draws) => draws,
-            failed => return Ok(failed),
-        };
-        let inputs = generator::inputs(seeds.start..seeds.end.min(seeds.start + REPEATED_DRAWS));
-        let request =
-            request("generator", generator::FUNCTION, &generator::program(code, generator), &inputs, RunMode::Twice);
-        Ok(match self.run(request).await? {
-            Ok(RunResult::Twice(RepeatedRun::Called { second, .. })) => {
-                let is_stable = second.iter().map(generator::call_of).zip(&draws).all(|(again, first)| again == *first);
-                if is_stable { Ok(draws) } else { Err(UNSTABLE.into()) }
-            }
-            Ok(RunResult::Twice(RepeatedRun::Failed(problem))) | Err(problem) => Err(problem),
-            Ok(_) => return Err(wrong_reply()),
-        })
+        let request = request("generator", "", code, generator, RunMode::Draw { seeds, is_checked });
+        match self.run(EvaluationRequest { cpu_limit_ms: Some(DRAW_LIMIT_MS), ..request }).await? {
+            Ok(RunResult::Drawn(draws)) => Ok(draws),
+            Ok(_) => Err(wrong_reply()),
+            Err(problem) => Ok(Err(problem)),
+        }
     }
 
     /// Executes a function as a run does, on the examples that the code `inputs` builds. `None` if it cannot be called.

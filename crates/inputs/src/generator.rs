@@ -1,40 +1,9 @@
-//! Draws calls from a generator, which a model has written, and compares their types with those of known calls.
+//! Compares the types in the calls of a generator with those of known calls.
 
-use std::{collections::BTreeSet, ops::Range};
+use std::collections::BTreeSet;
 
-use python::{
-    examples_code,
-    literals::{Literal, strings::quote},
-};
-use records::{Call, ExampleCall, Outcome};
-
-/// The function of [`program`] that a sandbox calls.
-pub const FUNCTION: &str = "draw";
-
-/// The program that runs `generator` after `code`.
-pub fn program(code: &str, generator: &str) -> String {
-    format!("{}\n\nload({}, {})\n", include_str!("generator/draw.py"), quote(code), quote(generator))
-}
-
-/// The inputs of [`FUNCTION`].
-pub fn inputs(seeds: Range<u64>) -> String {
-    examples_code(seeds.map(|seed| format!("{{'seed': {seed}}}")))
-}
-
-/// The call that one seed has given, or what went wrong.
-pub fn call_of(ran: &ExampleCall) -> Result<Call, String> {
-    let argument =
-        |pair| if let (Literal::Str(name), Literal::Str(source)) = pair { Some((name, source)) } else { None };
-    match &ran.outcome {
-        Outcome::Return(repr) => match Literal::parse(repr) {
-            Some(Literal::Dict(pairs)) => pairs.into_iter().map(argument).collect(),
-            _ => None,
-        }
-        .ok_or_else(|| "it returns no arguments".into()),
-        Outcome::Error(error) => Err(format!("it raises {:.300}", error.text())),
-        Outcome::Limit(limit) => Err(format!("it hits the {limit:?} limit").to_lowercase()),
-    }
-}
+use python::literals::Literal;
+use records::Call;
 
 /// The types in the arguments of some calls. Each stands with its place, such as `rows[]` for the elements of `rows`.
 #[derive(Debug, Default)]

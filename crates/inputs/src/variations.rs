@@ -4,7 +4,7 @@ mod change;
 mod widen;
 
 use foldhash::HashSet;
-use python::{entries, literals::Literal, with_module};
+use python::{entries, literal_examples, literals::Literal, with_module};
 use records::{Call, Function};
 use ruff_text_size::Ranged;
 use runtime::random::Random;
@@ -32,6 +32,14 @@ pub struct Variations {
 /// The entries of the list that `examples` builds. An entry is `None` unless it is written out and needs only the names of
 /// the program. The result is empty if the entries are computed.
 pub(crate) fn written_inputs(program: &str, examples: &str) -> Vec<Option<Input>> {
+    if let Some(entries) = literal_examples(examples) {
+        let argument = |(name, value)| if let Literal::Str(name) = name { Some((name, value)) } else { None };
+        let input = |entry| {
+            let Literal::Dict(arguments) = entry else { return None };
+            arguments.into_iter().map(argument).collect::<Option<_>>().map(Input)
+        };
+        return entries.into_iter().map(input).collect();
+    }
     let own_names = names_only_in(examples, program);
     let parse = |entry: Vec<(String, String)>| {
         let input = Input::parse(&entry)?;

@@ -1,8 +1,8 @@
-use std::collections::BTreeMap;
+use std::{collections::BTreeMap, ops::Range};
 
 use serde::{Deserialize, Serialize};
 
-use crate::{ExecutedFunction, Function, Outcome, SandboxInfo};
+use crate::{Draws, ExecutedFunction, Function, Outcome, SandboxInfo};
 
 /// Asks a worker to run a program for an evaluation: a model's answer, or the code of the test item itself. The
 /// expected outputs are not sent.
@@ -62,6 +62,13 @@ pub enum RunMode {
     Measured,
     /// The same, but a mutant stops running once several examples have killed it.
     Screened,
+    /// `examples` is a generator, which runs after the program. The function is not called.
+    Draw {
+        /// One for each call.
+        seeds: Range<u64>,
+        /// Whether some seeds run again, to show that the generator is stable.
+        is_checked: bool,
+    },
 }
 
 /// The answer to an [`EvaluationRequest`].
@@ -85,6 +92,8 @@ pub enum RunResult {
     Script(ScriptRun),
     /// The result of [`RunMode::Measured`]. Null if the function was never called.
     Measured(Option<Box<ExecutedFunction>>),
+    /// The result of [`RunMode::Draw`], or why the generator is of no use.
+    Drawn(Result<Draws, String>),
 }
 
 /// What a script did.

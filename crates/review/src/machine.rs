@@ -275,7 +275,7 @@ impl Machine {
             Err(problem) => self.take_rewrite(executed, Err(problem)),
             Ok(rewrite) => {
                 let reference = Box::new(review::reference(&executed, &self.assembler));
-                let job = Job::Compare(reference, rewrite::as_answer(&rewrite));
+                let job = Job::CompareFresh(reference, rewrite::as_answer(&rewrite));
                 run(executed, Phase::ComparingRewrite(rewrite), job)
             }
         }

@@ -80,7 +80,7 @@ pub enum Event {
     Measured(Option<Box<ExecutedFunction>>),
     /// The result of [`Job::Draw`], or why the generator does not run.
     Drawn(Result<Draws, String>),
-    /// The result of [`Job::Compare`].
+    /// The result of [`Job::Compare`] or [`Job::CompareFresh`].
     Compared(Comparison),
 }
 
@@ -124,4 +124,6 @@ pub enum Job {
     },
     /// Compare an answer with the function of a sample.
     Compare(Box<Sample>, String),
+    /// The same on fresh inputs alone, because the answer has run on the examples already.
+    CompareFresh(Box<Sample>, String),
 }

@@ -127,7 +127,9 @@ impl Script {
                         Event::Drawn(Ok(seeds.map(|seed| Ok(vec![("x".into(), generate(seed)?)])).collect())),
                     )
                 }
-                Step::Run(record, Job::Compare(..)) => ("compare", record, Event::Compared(self.comparisons.remove(0))),
+                Step::Run(record, Job::Compare(..) | Job::CompareFresh(..)) => {
+                    ("compare", record, Event::Compared(self.comparisons.remove(0)))
+                }
                 Step::Ask(Request::Repair(request)) => {
                     let inputs = GeneratedInputs { repairs_left: 0, ..request.inputs };
                     ("REPAIR", Record::Written(Box::new(inputs)), Event::Written)

@@ -15,7 +15,6 @@ use crate::{
     executor::{Executor, second_job},
     function_run::quick_result,
     job::{Job, JobKind, Run},
-    protocol::ExitCause,
     report::{Call, ProcessReport},
 };
 
@@ -43,21 +42,11 @@ impl Executor {
         };
         let ran = match runs {
             RunMode::Once(example_indices) => {
-                let job = Job {
-                    example_indices: example_indices.clone(),
-                    is_urgent: true,
-                    is_timed: request.is_timed,
-                    ..job
-                };
-                let quick = self.pool.run_quickly(&job).await?.filter(|report| {
-                    let has_failed = report.failure.is_some() && !report.is_forged;
-                    report.is_restricted && (report.exit.cause == ExitCause::Finished || has_failed)
-                });
-                let report = match quick {
-                    Some(report) => report,
-                    None => self.pool.run_undisturbed(&function.id, &job).await?,
-                };
-                RunResult::Once(single_run(report, *manner))
+                let job = Job { example_indices: example_indices.clone(), is_timed: request.is_timed, ..job };
+                RunResult::Once(single_run(self.pool.run_once(&function.id, &job).await?, *manner))
+            }
+            RunMode::Draw { seeds, is_checked } => {
+                RunResult::Drawn(self.pool.draw(job, seeds.clone(), *is_checked).await?)
             }
             RunMode::Twice => RunResult::Twice(self.run_twice(&function.id, job).await?),
             RunMode::Script => RunResult::Script(self.run_script(request).await?),
@@ -124,9 +113,9 @@ impl Executor {
 
 /// The answer about a program that ran in one process. If a call ended the process, the calls after it are missing.
 fn single_run(report: ProcessReport, style: CallStyle) -> SingleRun {
-    let is_finished = report.exit.cause == ExitCause::Finished && !report.is_forged && report.example_count.is_some();
-    let problem = if is_finished { None } else { Some(report.failure_reason()) };
-    let has_printed_text = is_finished && style == CallStyle::Published && report.exit.cpu_time <= PUBLISHED_TIMEOUT;
+    let problem = report.problem();
+    let has_printed_text =
+        problem.is_none() && style == CallStyle::Published && report.exit.cpu_time <= PUBLISHED_TIMEOUT;
     // The published evaluation gives up on output that is not valid UTF-8.
     let printed = if has_printed_text { String::from_utf8(report.printed).ok() } else { None };
     let calls_bytes: usize = report.calls.iter().map(Call::json_bytes).sum();

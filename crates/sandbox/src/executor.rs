@@ -143,7 +143,7 @@ impl Executor {
             ..Job::new(&input.function.name, &program, &input.examples, self.cpu_limit)
         };
         let id = &input.function.id;
-        let findings = search(&self.pool, input, &job, self.max_mutants, extent).await?;
+        let mut findings = search(&self.pool, input, &job, self.max_mutants, extent).await?;
         meter.log(id, "search");
         let by_rules = input.generation.method.write == WriteMethod::Builtin;
         let origin_of = origins(&input.function, &input.examples, if by_rules { Origin::Rules } else { Origin::Model });
@@ -157,7 +157,10 @@ impl Executor {
         }
         let examples = format!("{}\n{}", input.examples, findings.added_examples);
         let job = Job { examples: &examples, example_indices, ..job };
-        let first = self.pool.run_function(id, &job).await?;
+        let first = match findings.calls.take() {
+            Some(calls) => Ok(calls),
+            None => self.pool.run_function(id, &job).await?,
+        };
         meter.log(id, "calls");
         Ok(match first {
             Err((Reason::DefinitionFailed, _))

@@ -49,6 +49,19 @@ impl Pool {
         self.run_carefully(id, job.clone()).await
     }
 
+    /// Runs a program in one process, for somebody who waits.
+    pub(crate) async fn run_once(&self, id: &str, job: &Job<'_>) -> Result<ProcessReport, StageError> {
+        let job = Job { is_urgent: true, ..job.clone() };
+        let quick = self.run_quickly(&job).await?.filter(|report| {
+            let has_failed = report.failure.is_some() && !report.is_forged;
+            report.is_restricted && (report.exit.cause == ExitCause::Finished || has_failed)
+        });
+        match quick {
+            Some(report) => Ok(report),
+            None => self.run_undisturbed(id, &job).await,
+        }
+    }
+
     /// Runs a program with a short CPU limit, in a sandbox that it shares with others. Returns `None` if the sandbox
     /// broke. Any program in it may be the reason.
     ///
@@ -167,10 +180,14 @@ pub(crate) fn quick_result(job: &Job<'_>, report: ProcessReport) -> Option<Calls
     if report.is_restricted && report.failure.is_some() && !report.is_forged {
         return Some(never_called(&report));
     }
-    let expected = job.example_indices.clone().unwrap_or_else(|| (0..report.example_count.unwrap_or(0)).collect());
-    let has_expected_calls = report.calls.iter().filter(|call| call.is_finished).map(|call| call.index).eq(expected);
-    let is_complete = report.exit.cause == ExitCause::Finished && report.example_count.is_some() && has_expected_calls;
-    is_complete.then_some(Ok(report.calls))
+    (report.exit.cause == ExitCause::Finished).then(|| finished_calls(job, report))?.map(Ok)
+}
+
+/// The calls of a report, if it has all that the job asks for.
+pub(crate) fn finished_calls(job: &Job<'_>, report: ProcessReport) -> Option<Vec<Call>> {
+    let count = report.example_count?;
+    let expected = job.example_indices.clone().unwrap_or_else(|| (0..count).collect());
+    report.calls.iter().filter(|call| call.is_finished).map(|call| call.index).eq(expected).then_some(report.calls)
 }
 
 /// Says why the function was never called.

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use inputs::search::{BUDGET, Candidate, Round, VARIETY};
-use python::{literals::Literal, marshalled_examples};
+use python::{literals::Literal, marshalled_examples, sees_identity};
 use records::ScriptOptions;
 
 use crate::{
@@ -27,6 +27,8 @@ pub enum JobKind {
     Script,
     /// A round of the search for inputs, which `mutants` describes. See the runner's `search.py`.
     Search,
+    /// `examples` is a generator, and `example_indices` has its seeds. See the runner's `draw.py`.
+    Draw,
 }
 
 /// The place of a job in a stability check.
@@ -66,7 +68,7 @@ pub struct Job<'a> {
     pub is_urgent: bool,
     /// See [`records::EvaluationRequest::is_timed`]. Its calls come without their inputs if these are plain literals.
     pub is_timed: bool,
-    /// Whether the process of a search waits for further rounds.
+    /// Whether the process then waits for rounds of a search.
     pub is_dialog: bool,
     /// The work of a job of the kind `Search`.
     pub mutants: Option<&'a MutantJob>,
@@ -129,9 +131,7 @@ impl<'a> Job<'a> {
     /// The examples as data, which saves compiling them. Equal constants in source are one object, so a program that can
     /// see identities gets the source.
     fn literal_examples(&self) -> Option<Vec<Literal>> {
-        let is_singleton = |rest: &str| rest.trim_start_matches("not ").starts_with("None");
-        let sees_identity = self.program.contains("id(") || !self.program.split(" is ").skip(1).all(is_singleton);
-        if self.kind != JobKind::Calls || sees_identity {
+        if self.kind != JobKind::Calls || sees_identity(self.program) {
             return None;
         }
         let entries = marshalled_examples(self.examples).filter(|it| (1..=MAX_EXAMPLES).contains(&it.len()))?;
@@ -168,8 +168,9 @@ impl<'a> Job<'a> {
         let payload = Literal::marshalled_dict(attributes.iter().map(|(name, value)| (*name, value)));
         // Programs that import modules run in an interpreter that has already loaded the common ones. The interpreter
         // for all others is smaller and starts processes faster. Only the speed depends on this guess.
-        let has_imports =
-            self.kind == JobKind::Evaluation || self.program.contains("import") || self.examples.contains("import");
+        let has_imports = matches!(self.kind, JobKind::Evaluation | JobKind::Draw)
+            || self.program.contains("import")
+            || self.examples.contains("import");
         let is_script = self.kind == JobKind::Script;
         let kind = usize::from(self.run == Run::Second) | usize::from(has_imports) << 1 | usize::from(is_script) << 2;
         let kind = kind | extended.map_or(0, |script| 1 << 3 | (script.memory_limit_mib as usize) << 8);
@@ -181,9 +182,10 @@ impl<'a> Job<'a> {
 }
 
 impl MutantJob {
-    /// The round as a further message of a dialog. The process has the program already.
-    pub fn message(&self) -> Vec<u8> {
-        with_header(&Literal::marshalled_dict(self.fields("").iter().map(|(name, value)| (*name, value))), 0, 0)
+    /// The round as a further message of a dialog. Only the first round of a process needs the program.
+    pub fn message(&self, is_first: bool) -> Vec<u8> {
+        let fields = self.fields(if is_first { &self.program } else { "" });
+        with_header(&Literal::marshalled_dict(fields.iter().map(|(name, value)| (*name, value))), 0, 0)
     }
 
     fn fields(&self, program: &str) -> Vec<(&'static str, Literal)> {

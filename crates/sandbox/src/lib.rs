@@ -5,6 +5,7 @@
 //! - [`settings`]: the command-line settings and the limits of a program
 //! - [`executor`]: turns a function and its inputs into outcomes
 //! - [`evaluate`]: runs programs for the evaluation of a model: its completions and the test items' own code
+//! - `draw`: runs generators
 //! - [`script`]: runs the scripts of `/run_code`
 //! - [`script_queue`]: decides which slow script runs next
 //! - `function_run`: runs one function on all its inputs, in one or more processes
@@ -19,6 +20,7 @@
 
 pub mod backends;
 pub mod cpu_meter;
+mod draw;
 pub mod evaluate;
 pub mod executor;
 mod function_run;

@@ -138,6 +138,12 @@ impl ProcessReport {
         Self { exit, ..self }
     }
 
+    /// Says why, unless the process has built its examples and run to its end.
+    pub fn problem(&self) -> Option<String> {
+        let is_finished = self.exit.cause == ExitCause::Finished && !self.is_forged && self.example_count.is_some();
+        (!is_finished).then(|| self.failure_reason())
+    }
+
     /// Why the process did not run to its end, as a phrase for the detail of a rejection.
     pub fn failure_reason(&self) -> String {
         match &self.failure {

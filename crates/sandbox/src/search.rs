@@ -11,10 +11,11 @@ use records::{GeneratedInputs, Mutant, Origin, WriteMethod};
 use runtime::{attempt::StageError, random::Random};
 
 use crate::{
+    function_run::finished_calls,
     job::{Job, JobKind, MutantJob},
     pool::{Dialog, Pool},
     protocol::{ExitCause, MAX_EXAMPLES, MAX_TURN_BYTES},
-    report::MutantReport,
+    report::{Call, MutantReport},
 };
 
 /// Protects the worker from programs that forge frames to gain time. Others end far earlier, by their budget of steps.
@@ -34,6 +35,8 @@ pub struct Findings {
     pub added_examples: String,
     /// See [`inputs::behaviour`]. Empty for [`Extent::Measure`].
     pub behaviour: String,
+    /// The calls of the job itself, if they have run in the process of the search.
+    pub calls: Option<Vec<Call>>,
 }
 
 /// Measures the inputs with at most `max_mutants` mutants, and does what else `extent` says.
@@ -61,10 +64,13 @@ pub async fn search(
         cpu_limit: TRIAL_LIMIT.min(job.cpu_limit),
         cpu_time: Duration::ZERO,
         dialog: None,
+        has_program: false,
         is_careful: false,
         has_begun: false,
         processes_left: MAX_PROCESSES,
     };
+    // Otherwise the search decides which inputs the job gets.
+    let calls = if extent < Extent::Survivors && !by_rules { rounds.begin_with_calls().await? } else { None };
     while rounds.processes_left > 0
         && let Some(round) = search.next_round()
     {
@@ -85,7 +91,7 @@ pub async fn search(
     }
     rounds.end_dialog().await;
     if !rounds.has_begun {
-        return Ok(Findings::default());
+        return Ok(Findings { calls, ..Findings::default() });
     }
     // If the measurement has not reached the end of a very long list, there may be no room left in it.
     search.finds.truncate((MAX_EXAMPLES / 4).saturating_sub(search.measured.len()));
@@ -102,6 +108,7 @@ pub async fn search(
         written: Some(search.measured.iter().map(|(index, it)| (*index, killed(it))).collect()),
         added: search.finds.iter().map(|find| (find.origin, killed(&find.observation))).collect(),
         behaviour,
+        calls,
         // A tuple can be added to a list as well as to a tuple.
         added_examples: if lines.is_empty() { lines } else { format!("examples += (\n{lines})\n") },
     })
@@ -117,6 +124,8 @@ struct Rounds<'a> {
     cpu_time: Duration,
     /// The process that has run the rounds so far.
     dialog: Option<Dialog<'a>>,
+    /// Whether that process has the mutants.
+    has_program: bool,
     /// Whether a dialog has failed. Careful runs give the same results, and say which call has ended a process.
     is_careful: bool,
     /// Whether any input has been tried.
@@ -131,14 +140,26 @@ impl Rounds<'_> {
         }
     }
 
+    /// Runs the job's own calls, and keeps their process for the rounds. Returns `None` if they do not finish there.
+    async fn begin_with_calls(&mut self) -> Result<Option<Vec<Call>>, StageError> {
+        let job = Job { is_dialog: true, cpu_limit: self.cpu_limit, ..self.job.clone() };
+        let report = self.dialog.insert(self.pool.dialog(job.meter).await?).say(&job.message()).await;
+        let calls = report.filter(|report| !report.is_forged).and_then(|report| finished_calls(&job, report));
+        if calls.is_none() {
+            self.end_dialog().await;
+        }
+        Ok(calls)
+    }
+
     fn search_job(&self) -> Job<'_> {
         Job { kind: JobKind::Search, mutants: Some(&self.plan), cpu_limit: self.cpu_limit, ..self.job.clone() }
     }
 
     /// Runs the planned round in the process of the earlier ones. Returns `None` if it does not finish there.
     async fn run_in_dialog(&mut self) -> Result<Option<MutantReport>, StageError> {
-        let further = self.dialog.as_ref().map(|_| self.plan.message()).filter(|it| it.len() <= MAX_TURN_BYTES);
-        let message = match further {
+        let is_first = !std::mem::replace(&mut self.has_program, true);
+        let further = self.dialog.as_ref().map(|_| self.plan.message(is_first));
+        let message = match further.filter(|it| it.len() <= MAX_TURN_BYTES) {
             Some(message) => message,
             None => {
                 self.end_dialog().await;

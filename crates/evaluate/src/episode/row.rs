@@ -165,7 +165,7 @@ impl Row {
     /// Without its generator, the episode would reward every answer that passes the tests.
     async fn try_generator(&self, referee: Referee<'_>) -> Result<Result<(), String>, Failure> {
         let Some(generator) = &self.sample.traits.generator else { return Ok(Ok(())) };
-        let problem = match referee.runner.draw(&self.sample.code, generator, 0..TRIED_SEEDS).await? {
+        let problem = match referee.runner.draw(&self.sample.code, generator, 0..TRIED_SEEDS, false).await? {
             Ok(draws) if draws.iter().any(Result::is_ok) => return Ok(Ok(())),
             Ok(draws) => draws.into_iter().find_map(Result::err).unwrap_or_default(),
             Err(problem) if problem == ALL_ATTEMPTS_FAILED => return Err(sandbox_failure()),

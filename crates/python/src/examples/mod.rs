@@ -12,7 +12,7 @@ mod write;
 pub use block::{ExamplesBlock, examples_block};
 pub use entries::entries;
 pub use generator::generator_in;
-pub use marshalled::marshalled_examples;
+pub use marshalled::{literal_examples, marshalled_examples, sees_identity};
 pub use merge::{follow_up_examples_block, merged};
 pub use questions::questions_in;
 pub use write::{dict_of, examples_code, keyword_arguments};

@@ -37,6 +37,9 @@ impl Literal {
 
     /// Reads any expression. The parts that are no literals become [`Literal::Code`].
     pub fn parse_with_code(source: &str) -> Option<Self> {
+        if let Some(literal) = super::plain::parse(source) {
+            return Some(literal);
+        }
         let literal = with_module(source.trim(), |module| match &module.statements[..] {
             [only] => only.node.as_expr_stmt().map(|statement| Self::with_code(&statement.value, module.source)),
             _ => None,
@@ -135,7 +138,7 @@ impl Literal {
         })
     }
 
-    fn is_hashable(&self) -> bool {
+    pub(super) fn is_hashable(&self) -> bool {
         match self {
             Self::Tuple(items) => items.iter().all(Self::is_hashable),
             other => !matches!(other, Self::List(_) | Self::Set(_) | Self::Dict(_)),

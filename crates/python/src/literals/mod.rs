@@ -6,6 +6,7 @@
 
 mod json;
 mod literal;
+pub(crate) mod plain;
 pub mod repr;
 pub mod strings;
 

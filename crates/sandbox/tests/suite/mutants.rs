@@ -50,6 +50,33 @@ fn inputs_are_added_until_they_determine_the_function() {
     assert_eq!((without.executions.len(), without.mutants), (3, None));
 }
 
+/// Runs the function `f` on these values of `x`, without a search for further ones.
+async fn measure(code: &str, values: std::ops::Range<u32>, extent: Extent) -> ExecutedFunction {
+    let examples = python::examples_code(values.map(|value| format!("{{'x': {value}}}")));
+    let executor = start(&ExecSettings { mutants: 40, ..settings(SandboxChoice::Namespace) }).await;
+    let verdict = executor.execute(&record("test", "f", code.into(), examples), extent).await;
+    executor.shutdown().await;
+    verdict.expect("a sandbox").into_result().expect("the function runs")
+}
+
+#[tokio::test]
+async fn a_screened_mutant_stops_after_six_kills() {
+    let code = "def f(x):\n    return x * 3 + 5\n";
+    let (all, screened) = (measure(code, 10..30, Extent::Measure).await, measure(code, 10..30, Extent::Screen).await);
+    assert!(all.executions.iter().all(|it| it.killed.len() > 1));
+    assert_eq!(screened.executions[..6], all.executions[..6]);
+    assert!(screened.executions[6..].iter().all(|it| it.killed.len() == 1), "{:?}", screened.executions);
+}
+
+#[tokio::test]
+async fn no_mutant_changes_the_results_of_the_calls_in_its_process() {
+    let code = "import decimal\ndef f(x):\n    if x > 50:\n        decimal.getcontext().prec = 2\n    \
+                return str(decimal.Decimal(x) / 8)\n";
+    let executed = measure(code, 1..2, Extent::Measure).await;
+    assert_eq!(executed.executions[0].outcome, Outcome::Return("'0.125'".into()));
+    assert_eq!(executed.stable, Some(true));
+}
+
 #[tokio::test]
 async fn a_smaller_extent_adds_only_inputs_for_survivors_or_none() {
     let code = "def f(x):\n    if x >= 90:\n        return x % 7\n    return -x\n";

@@ -51,6 +51,7 @@ fn rust_and_python_agree() {
         "EFFECTS": EFFECTS,
         "RESULT": RESULT,
         "SEARCH": JobKind::Search as u8,
+        "DRAW": JobKind::Draw as u8,
         "MEASURE": Goal::Measure as u8,
         "EXPLORE": Goal::Explore as u8,
         "SHRINK": Goal::Shrink as u8,

@@ -4,8 +4,9 @@ from __future__ import annotations
 
 from marshal import loads as load_value
 
-from .calls import call, send_input
+from .calls import DEFAULT_DIGIT_LIMIT, call, send_input, set_digit_limit
 from .clock import shift_clock
+from .draw import draw
 from .effects import watch_stdout
 from .errors import fail
 from .evaluation import evaluate
@@ -13,7 +14,7 @@ from .frames import NO_TEXT, flush, number, send, send_limit, set_buffering
 from .guard import restore_names
 from .job import Job, example_order
 from .program import build_examples, define, reseed, seed
-from .protocol import CALL, DEFINED, EVALUATION, EXAMPLE_COUNT, FINISHED, RESTRICTED, SEARCH
+from .protocol import CALL, DEFINED, DRAW, EVALUATION, EXAMPLE_COUNT, FINISHED, RESTRICTED, SEARCH
 from .search import run_rounds
 
 
@@ -59,14 +60,18 @@ def run(job: Job, dialog_fd: int | None = None) -> None:
     send(RESTRICTED)  # after this frame, the worker blames every failure on the program and not on the sandbox
     if job.kind == EVALUATION:
         evaluate(job)
-    elif job.kind == SEARCH and job.mutants:
+    elif job.kind == DRAW:
+        draw(job)
+    elif job.kind != SEARCH:
+        call_on_examples(job)
+    # The calls come first, because a mutant may change the modules of the process.
+    if job.mutants or dialog_fd is not None:
         restore = restore_names
         try:
-            run_rounds(job, job.mutants, dialog_fd)
+            set_digit_limit(DEFAULT_DIGIT_LIMIT)
+            run_rounds(job, dialog_fd)
         except:  # noqa: E722 (the program may have shadowed `BaseException`)
             pass  # the last frame of the round is missing, so the worker ends the search
         restore()
-    else:
-        call_on_examples(job)
     send(FINISHED)
     flush()

@@ -6,7 +6,7 @@ EXIT_OUT_OF_MEMORY = 71
 CONTROL_FD = 3
 
 # The kinds of jobs.
-CALLS, EVALUATION, SCRIPT, SEARCH = 0, 1, 2, 3
+CALLS, EVALUATION, SCRIPT, SEARCH, DRAW = 0, 1, 2, 3, 4
 # The goal of a round of the search, and how a call in it has ended.
 MEASURE, EXPLORE, SHRINK = 0, 1, 2
 TRIAL_RETURNED, TRIAL_RAISED, TRIAL_FAILED = 0, 1, 2

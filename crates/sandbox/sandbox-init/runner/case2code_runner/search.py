@@ -136,10 +136,11 @@ def receive(fd: int) -> bytes:
     return message
 
 
-def run_rounds(job: Job, plan: MutantJob, dialog_fd: int | None) -> None:
+def run_rounds(job: Job, dialog_fd: int | None) -> None:
     """In a dialog, runs further rounds until the worker ends the process. They reuse only the compiled program, so a
     round has the same results as in a process of its own."""
-    run_round(job, plan)
+    if job.mutants:
+        run_round(job, job.mutants)
     while dialog_fd is not None:
         send(WAITING)
         flush()
