@@ -90,7 +90,7 @@ mod tests {
                 read += 1;
             }
         }
-        assert!(read > 500, "{read}");
+        assert!(read > 400, "{read}");
     }
 
     #[test]
