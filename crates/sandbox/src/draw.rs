@@ -1,4 +1,4 @@
-//! Draws calls from a generator. A model has written it, so it shares no process with a call whose result counts.
+//! Draws calls from a generator. It runs in a process of its own, so a model's code cannot change a true result.
 
 use std::ops::Range;
 

@@ -49,7 +49,7 @@ impl Pool {
         self.run_carefully(id, job.clone()).await
     }
 
-    /// Runs a program in one process, for somebody who waits.
+    /// Runs all calls in one process, as an urgent job: first with the short limit, and if need be with the full one.
     pub(crate) async fn run_once(&self, id: &str, job: &Job<'_>) -> Result<ProcessReport, StageError> {
         let job = Job { is_urgent: true, ..job.clone() };
         let quick = self.run_quickly(&job).await?.filter(|report| {

@@ -68,7 +68,7 @@ pub struct Job<'a> {
     pub is_urgent: bool,
     /// See [`records::EvaluationRequest::is_timed`]. Its calls come without their inputs if these are plain literals.
     pub is_timed: bool,
-    /// Whether the process then waits for rounds of a search.
+    /// Whether the process stays after this job, to run rounds of a search.
     pub is_dialog: bool,
     /// The work of a job of the kind `Search`.
     pub mutants: Option<&'a MutantJob>,

@@ -124,7 +124,7 @@ struct Rounds<'a> {
     cpu_time: Duration,
     /// The process that has run the rounds so far.
     dialog: Option<Dialog<'a>>,
-    /// Whether that process has the mutants.
+    /// Whether the program with the mutants has been sent to `dialog`.
     has_program: bool,
     /// Whether a dialog has failed. Careful runs give the same results, and say which call has ended a process.
     is_careful: bool,

@@ -1,4 +1,4 @@
-//! Reads the most common literals without building a syntax tree, which takes ten times as long. It gives up on all
+//! Reads the most common literals without building a syntax tree. It gives up on all
 //! else, such as escapes, sets and comments, and the caller then asks the parser.
 
 use super::{Literal, repr::next_token};
@@ -50,7 +50,7 @@ impl Reader<'_> {
         Some((items, has_comma))
     }
 
-    /// Skips white space, and the sign if it comes next.
+    /// Skips white space. If `sign` comes next, skips it too and returns true.
     fn takes(&mut self, sign: char) -> bool {
         let rest = self.0.trim_start_matches([' ', '\n']);
         let after = rest.strip_prefix(sign);
