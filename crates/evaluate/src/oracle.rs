@@ -68,7 +68,7 @@ pub struct Oracle<'a> {
     sample: &'a Sample,
     /// The calls of the generator with their results, the smallest first.
     generated: OnceCell<Vec<Example>>,
-    /// The calls of the function so far, by their arguments. `None` if no sample can show the result.
+    /// The examples and the calls of the function so far, by their arguments. `None` if no sample can show the result.
     calls: Mutex<HashMap<Call, Option<Example>>>,
 }
 
@@ -261,6 +261,15 @@ impl<'a> Oracle<'a> {
         max_result_chars: usize,
     ) -> Result<Vec<(usize, Example)>, Interruption> {
         let (Sample { function_name, code, .. }, mut results) = (self.sample, self.calls.lock().await);
+        if results.is_empty() {
+            let returning =
+                self.sample.examples.iter().filter_map(|it| Some((Arguments::parse(&it.input)?, it.output.clone()?)));
+            results.extend(returning.map(|(arguments, output)| {
+                let call = arguments.without_brackets();
+                let example = example(&call, &Outcome::Return(output), max_result_chars);
+                (call, example)
+            }));
+        }
         let new: Vec<&Call> = calls.iter().filter(|call| !results.contains_key(*call)).collect();
         let mut rest = &new[..];
         for _ in 0..MAX_PROCESSES {

@@ -4,7 +4,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use inputs::search::Extent;
-use python::{dict_of, entries, examples_code, literals::is_literal, presentation::allowed_imports_in};
+use python::{
+    dict_of, entries, examples_code,
+    literals::{Literal, is_literal},
+    presentation::allowed_imports_in,
+};
 use records::{
     Call, ExecutedFunction, Execution, Function, GeneratedInputs, Mark, Mutant, Origin, Outcome, RunMode,
     review::Opinion,
@@ -54,10 +58,30 @@ fn has_only_literals(call: &Call) -> bool {
     call.iter().all(|(_, source)| is_literal(source))
 }
 
-/// The job that runs the function on the `added` calls alone.
-pub fn job(executed: &ExecutedFunction, added: &[NewCall], mode: RunMode) -> Job {
-    let examples = code(executed, added.iter().map(|it| &it.arguments));
-    Job::Measure(Box::new(executed.function.clone()), examples, mode)
+/// The job that runs the function on those `added` calls that have not run yet. `None` if there are none.
+pub fn job(executed: &ExecutedFunction, added: &[NewCall], mode: RunMode) -> Option<Job> {
+    let first = executed.executions.len();
+    let (places, mut seen) = (places(executed, added), BTreeSet::new());
+    let new = added.iter().zip(places).filter(|(_, place)| *place >= first && seen.insert(*place));
+    let new: Vec<&Call> = new.map(|(it, _)| &it.arguments).collect();
+    (!new.is_empty()).then(|| Job::Measure(Box::new(executed.function.clone()), code(executed, new.into_iter()), mode))
+}
+
+/// Where the result of each `added` call is, in a list of the record's executions and then those of [`job`].
+fn places(executed: &ExecutedFunction, added: &[NewCall]) -> Vec<usize> {
+    let mut known: BTreeMap<Call, usize> = executed.executions.iter().map(|it| it.arguments.clone()).zip(0..).collect();
+    let mut next = executed.executions.len();
+    let place = |NewCall { arguments, origin, .. }: &NewCall| {
+        let mut call = arguments.clone();
+        // The record and generators write a literal as `repr` does.
+        for (_, source) in call.iter_mut().filter(|_| *origin != Origin::Generator) {
+            Literal::parse(source).into_iter().for_each(|literal| *source = literal.source());
+        }
+        let place = *known.entry(call).or_insert(next);
+        next += usize::from(place == next);
+        place
+    };
+    added.iter().map(place).collect()
 }
 
 /// The job that runs a rewrite on the calls in use, from the index `first` on.
@@ -101,11 +125,22 @@ fn code<'a>(executed: &ExecutedFunction, calls: impl Iterator<Item = &'a Call> +
     format!("{imports}\n{}", examples_code(calls.map(|call| dict_of(call))))
 }
 
-/// The result of [`job`], with the origins and marks of the calls. `None` unless all of them have run.
-pub fn results(added: &[NewCall], measured: Option<Box<ExecutedFunction>>) -> Option<ExecutedFunction> {
-    let mut measured = measured.filter(|it| it.executions.len() == added.len())?;
-    measured.executions.iter_mut().zip(added).for_each(|(it, new)| (it.origin, it.mark) = (Some(new.origin), new.mark));
-    Some(*measured)
+/// An execution for each `added` call, with its origin and mark. `measured` is the result of [`job`]. `None` unless all
+/// calls have run.
+pub fn results(
+    executed: &ExecutedFunction,
+    added: &[NewCall],
+    measured: Option<Box<ExecutedFunction>>,
+) -> Option<ExecutedFunction> {
+    let mut measured =
+        measured.map_or_else(|| ExecutedFunction { executions: Vec::new(), ..executed.clone() }, |it| *it);
+    renumber_kills(&mut measured, &mut executed.mutants.clone());
+    let all: Vec<&Execution> = executed.executions.iter().chain(&measured.executions).collect();
+    let execution = |(place, new): (usize, &NewCall)| {
+        Some(Execution { origin: Some(new.origin), mark: new.mark, ..(*all.get(place)?).clone() })
+    };
+    let executions = places(executed, added).into_iter().zip(added).map(execution).collect::<Option<_>>()?;
+    Some(ExecutedFunction { executions, ..measured })
 }
 
 /// Adds the calls of a later measurement to the record.

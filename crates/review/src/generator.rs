@@ -83,7 +83,8 @@ pub fn add_calls(
     tried: &[NewCall],
     measured: Option<Box<ExecutedFunction>>,
 ) -> Result<(), String> {
-    let mut measured = calls::results(tried, measured).ok_or("its calls cannot be built from their source")?;
+    let mut measured =
+        calls::results(executed, tried, measured).ok_or("its calls cannot be built from their source")?;
     check_results(&measured.executions)?;
     calls::renumber_kills(&mut measured, &mut executed.mutants);
     let mut known: Vec<Execution> = executed.executions.iter().filter(|it| it.is_in_use()).cloned().collect();

@@ -85,6 +85,14 @@ impl Machine {
         }
     }
 
+    /// Goes on at once if all calls have run before.
+    fn measure(&self, executed: Executed, phase: Phase, job: Option<Job>) -> Step {
+        match job {
+            Some(job) => run(executed, phase, job),
+            None => self.next(Record::InReview(executed, phase), Event::Measured(None)),
+        }
+    }
+
     // 0. With `--derive`, the function itself. The model has two tries.
 
     fn take_derivation(&self, derivation: Derivation) -> Step {
@@ -160,7 +168,7 @@ impl Machine {
             return self.draw(executed, opinion.generator);
         }
         let job = calls::job(&executed, &added, RunMode::Measured);
-        run(executed, Phase::AddingCalls(Box::new(opinion), added), job)
+        self.measure(executed, Phase::AddingCalls(Box::new(opinion), added), job)
     }
 
     fn take_added_calls(
@@ -171,7 +179,7 @@ impl Machine {
         measured: Option<Executed>,
     ) -> Step {
         let first_added = executed.executions.len();
-        let Some(measured) = calls::results(&added, measured) else {
+        let Some(measured) = calls::results(&executed, &added, measured) else {
             return self.add_calls(executed, opinion, calls::second_try(added));
         };
         calls::append(&mut executed, measured);
@@ -196,7 +204,7 @@ impl Machine {
             Err(problem) => self.repair_generator(executed, source, problem),
             Ok(tried) => {
                 let job = calls::job(&executed, &tried, RunMode::Screened);
-                run(executed, Phase::TryingGenerator(source, tried), job)
+                self.measure(executed, Phase::TryingGenerator(source, tried), job)
             }
         }
     }
@@ -311,12 +319,12 @@ impl Machine {
             return self.settle(executed, kept);
         }
         let job = calls::job(&executed, &added, RunMode::Measured);
-        run(executed, Phase::AddingEvidence(added), job)
+        self.measure(executed, Phase::AddingEvidence(added), job)
     }
 
     fn take_evidence(&self, mut executed: Executed, added: Vec<NewCall>, measured: Option<Executed>) -> Step {
         let first = executed.executions.len();
-        let Some(measured) = calls::results(&added, measured).filter(|it| it.stable != Some(false)) else {
+        let Some(measured) = calls::results(&executed, &added, measured).filter(|it| it.stable != Some(false)) else {
             return self.add_evidence(executed, calls::second_try(added), None);
         };
         calls::append(&mut executed, measured);

@@ -1,5 +1,7 @@
 //! Drives the machine with a scripted model and a scripted sandbox.
 
+use std::{cell::RefCell, rc::Rc};
+
 use assemble::{AssembleSettings, Assembler};
 use records::{
     Call, Comparison, Difference, Example, ExecutedFunction, Function, GeneratedInputs, Generation, ItemOutcome, Mark,
@@ -29,6 +31,8 @@ struct Script {
     generators: Vec<Generate>,
     /// The rewrite returns something else for this argument.
     rewrite_is_wrong_for: Option<i64>,
+    /// The arguments of each job that measures.
+    measured: Rc<RefCell<Vec<Vec<String>>>>,
 }
 
 impl Default for Script {
@@ -41,6 +45,7 @@ impl Default for Script {
             questions: "",
             generators: Vec::new(),
             rewrite_is_wrong_for: None,
+            measured: Rc::default(),
         }
     }
 }
@@ -117,7 +122,11 @@ impl Script {
                     Event::Executed(Verdict::Pass(self.execute(&inputs.function, &inputs.examples))),
                 ),
                 Step::Run(record, Job::Measure(function, examples, _)) => {
-                    ("measure", record, Event::Measured(Some(self.execute(&function, &examples))))
+                    let measured = self.execute(&function, &examples);
+                    self.measured
+                        .borrow_mut()
+                        .push(measured.executions.iter().map(|it| it.arguments[0].1.clone()).collect());
+                    ("measure", record, Event::Measured(Some(measured)))
                 }
                 Step::Run(record, Job::Draw { seeds, .. }) => {
                     let generate = self.generators.remove(0);
@@ -318,4 +327,17 @@ fn a_test_that_a_fitting_attempt_fails_is_shown_or_goes() {
     let (executed, steps) = second.with_generators(&[varied]).run();
     assert_eq!(steps, "execute REVIEW draw measure ATTEMPT compare ATTEMPT compare");
     assert_eq!(left(&sample_of(executed)), [0; 0]);
+}
+
+#[test]
+fn a_call_that_has_run_does_not_run_again() {
+    let mut script = Script { questions: "questions = [(f(12), f(x=20))]", ..Script::default() };
+    script.opinion.examples = Some("examples = [dict(x=20), dict(x=0x2), dict(x=20), dict(x=21)]".into());
+    let jobs = Rc::clone(&script.measured);
+    let (executed, steps) = script.with_generators(&[|seed| Ok((10 + seed % 13).to_string())]).run();
+    assert_eq!(steps, "execute REVIEW measure draw measure ATTEMPT compare");
+    assert_eq!(*jobs.borrow(), [vec!["20", "21"], vec!["17", "18", "19", "22"]]);
+    let sample = sample_of(executed);
+    assert!(sample.traits.generator.is_some());
+    assert_eq!(shows(&sample, 12), Some(true));
 }
