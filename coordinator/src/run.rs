@@ -56,7 +56,7 @@ pub(crate) struct RunArgs {
     /// With a URL as --out, each shard is written to DIR/run and uploaded from there [default: ./.case2code-sink/URL]
     #[arg(long, value_name = "DIR")]
     work_dir: Option<PathBuf>,
-    /// Only extract the functions, then print three prompts and the expected number of calls, tokens and cost. No model
+    /// Only extract the functions, then print three prompts and an upper estimate of calls, tokens and cost. No model
     /// is called and nothing is written
     #[arg(long)]
     dry_run: bool,

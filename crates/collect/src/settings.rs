@@ -106,7 +106,7 @@ pub struct CollectSettings {
     #[arg(long, value_delimiter = ',', value_name = "FILE,…")]
     pub decontaminate: Vec<PathBuf>,
     /// Reject functions whose similarity to an earlier one is at least this, from 0 to 1. Start with 0.85. Keeps an
-    /// index on disk; docs/performance.md has its size
+    /// index on disk; docs/fleet.md has its size
     #[arg(long, value_name = "SIMILARITY", value_parser = runtime::settings::share)]
     pub near_duplicates: Option<f64>,
     /// Put this share of the functions into a split of their own, `validation`. Similar functions are in the same split, and

@@ -41,9 +41,15 @@ pub fn apply(executed: &mut ExecutedFunction, opinion: &Opinion) -> Vec<NewCall>
     // The model's imports are those of the inputs.
     executed.generation.completion += &format!("\n{examples}");
     let added = entries(examples).into_iter().flatten().flatten().take(MAX_ADDED);
-    // Without a generator, the tests may need them.
-    let mark = |at: usize| (at < MAX_DECISIVE && opinion.generator.is_some()).then_some(Mark::Needed);
+    let mark = |at: usize| (at < MAX_DECISIVE).then_some(Mark::Needed);
     added.enumerate().map(|(at, arguments)| NewCall { arguments, origin: Origin::Model, mark: mark(at) }).collect()
+}
+
+/// Unless a generator has given calls, the tests may need those that the reviewer has added for the prompt.
+pub fn release_for_tests(executed: &mut ExecutedFunction) {
+    if !executed.executions.iter().any(|it| it.is_in_use() && it.origin == Some(Origin::Generator)) {
+        executed.executions.iter_mut().for_each(|it| _ = it.mark.take_if(|mark| *mark == Mark::Needed));
+    }
 }
 
 /// One input that cannot be built spoils all, so the second try has only those of a model that are literals. There

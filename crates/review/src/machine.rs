@@ -264,6 +264,7 @@ impl Machine {
     // 4. The rewrite.
 
     fn run_rewrite(&self, mut executed: Executed) -> Step {
+        calls::release_for_tests(&mut executed);
         let Some(review) = &mut executed.review else { return done(executed) };
         match review.proposed_rewrite.take().map(|program| rewrite::function_of(&program, &executed)) {
             None => self.ask_for_attempt(executed),

@@ -341,3 +341,14 @@ fn a_call_that_has_run_does_not_run_again() {
     assert!(sample.traits.generator.is_some());
     assert_eq!(shows(&sample, 12), Some(true));
 }
+
+#[test]
+fn added_calls_must_be_shown_only_if_a_generator_gives_tests() {
+    let (known, broken): (Generate, Generate) = (|seed| Ok((2 + seed % 15).to_string()), |_| Err("it fails".into()));
+    for (generators, expected) in [(&[varied as Generate][..], 2), (&[known], 0), (&[broken, broken], 0)] {
+        let mut script = Script::default().with_generators(generators);
+        script.opinion.examples = Some("examples = [dict(x=200), dict(x=9)]".into());
+        let needed = script.run().0.executions.iter().filter(|it| it.mark == Some(Mark::Needed)).count();
+        assert_eq!(needed, expected);
+    }
+}

@@ -94,7 +94,7 @@ impl fmt::Display for ReviewCounts {
         )?;
         write!(
             f,
-            "Prompts in which its blind attempt found a gap: {attempts_differed}. Its questions that they answer: {questions}."
+            "Prompts in which its blind attempt found a gap: {attempts_differed}. Examples added for its questions: {questions}."
         )?;
         if *accepted_unreviewed > 0 {
             write!(f, " Accepted without a usable review: {accepted_unreviewed}.")?;
