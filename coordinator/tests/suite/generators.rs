@@ -80,6 +80,7 @@ fn a_bad_generator_is_named_to_the_model_and_loses_no_sample() {
         ),
         ("def generate(rng):\n    return dict(values=[rng.randrange(99)])\n", "the function crashes"),
         ("def generate(rng):\n    return [rng.randrange(99)]\n", "must return a dict"),
+        ("def generate(rng):\n    return dict(numbers=iter([1]))\n", "no function or iterator"),
         ("def generate(rng):\n    import subprocess\n    return dict(numbers=[1])\n", "imports subprocess"),
         ("def generate(rng):\n    while True: pass\n", "time limit"),
     ];

@@ -95,7 +95,7 @@ def checked_source(name: str, value: Any, program: dict[str, Any]) -> str:
     except Exception:
         is_rebuilt = False
     if not is_rebuilt:
-        raise TypeError(f"no example can show the value of `{name}`: {source[:100]}")
+        raise TypeError(f"`{name}` is {source[:100]}, but a generator can pass only data, no function or iterator")
     return source
 
 
