@@ -68,7 +68,7 @@ pub struct Oracle<'a> {
     sample: &'a Sample,
     /// The calls of the generator with their results, the smallest first.
     generated: OnceCell<Vec<Example>>,
-    /// The examples and the calls of the function so far, by their arguments. `None` if no sample can show the result.
+    /// The known results by their arguments, from the sample and from later calls. `None` if no sample can show one.
     calls: Mutex<HashMap<Call, Option<Example>>>,
 }
 

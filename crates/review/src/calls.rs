@@ -45,7 +45,7 @@ pub fn apply(executed: &mut ExecutedFunction, opinion: &Opinion) -> Vec<NewCall>
     added.enumerate().map(|(at, arguments)| NewCall { arguments, origin: Origin::Model, mark: mark(at) }).collect()
 }
 
-/// Unless a generator has given calls, the tests may need those that the reviewer has added for the prompt.
+/// Lets the reviewer's added calls become tests if no generator has given calls. Otherwise too few tests might be left.
 pub fn release_for_tests(executed: &mut ExecutedFunction) {
     if !executed.executions.iter().any(|it| it.is_in_use() && it.origin == Some(Origin::Generator)) {
         executed.executions.iter_mut().for_each(|it| _ = it.mark.take_if(|mark| *mark == Mark::Needed));

@@ -85,7 +85,7 @@ impl Machine {
         }
     }
 
-    /// Goes on at once if all calls have run before.
+    /// Runs the job. Without one, all results are known already, and the next step follows at once.
     fn measure(&self, executed: Executed, phase: Phase, job: Option<Job>) -> Step {
         match job {
             Some(job) => run(executed, phase, job),
