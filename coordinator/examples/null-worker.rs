@@ -190,12 +190,12 @@ impl Script {
         executed.generation.seed = Some(answers + 1);
         let calls = executed.executions.iter().take(LISTED_CALLS).map(|it| format!("{} {:?}\n", it.input, it.outcome));
         let question = Question::Attempt(executed.function.program() + &calls.collect::<String>());
-        ExecResult::Ask(Request::Review(Box::new(ReviewRequest { executed, question })))
+        ExecResult::Ask(Request::Review(Box::new(ReviewRequest { executed, question, phase: None })))
     }
 
     fn reply(&self, ReviewRequest { executed, .. }: ReviewRequest) -> ReviewReply {
         let answer = ReviewAnswer::Attempt(Some(executed.function.code.clone() + &executed.generation.completion));
-        ReviewReply { executed, answer }
+        ReviewReply { executed, answer, phase: None }
     }
 
     /// The messages that submit and the null workers would publish for one function of each record.
@@ -278,7 +278,8 @@ async fn send_and_receive(
         channel.confirm_select(ConfirmSelectOptions::default()).await?;
         let options = BasicPublishOptions { mandatory: true, ..BasicPublishOptions::default() };
         let send = |message: &Message| {
-            let (properties, body) = (wire::properties(message), message.body.clone());
+            let (properties, body) = wire::encode(message);
+            let body = body.into_owned();
             let (exchange, key) = (topology.exchange(), queue.clone());
             let channel = &channel;
             async move {

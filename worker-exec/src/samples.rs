@@ -53,7 +53,7 @@ impl Machines {
                 Ok(Arc::clone(machine))
             }
             _ => {
-                let machine = Arc::new(Machine::new(Assembler::new(settings, seed)?));
+                let machine = Arc::new(Machine::new(Assembler::new(settings, seed)?, collect::derived::function_in));
                 *latest = Some((settings.clone(), seed, Arc::clone(&machine)));
                 Ok(machine)
             }

@@ -4,9 +4,11 @@
 use std::sync::Arc;
 
 use evaluate::{
-    oracle::{Oracle, Purpose},
+    DEFAULT_TOLERANCE,
+    comparison::Referee,
+    oracle::fresh_calls,
     reward::Task,
-    runner::ProgramRunner,
+    runner::{NotRun, ProgramRunner},
 };
 use queue::stage::{Input, Output, Stage, StageError, Verdict};
 use records::{
@@ -90,7 +92,7 @@ impl ExecWorker {
             let is_derivation = matches!(record, Record::Derived(_));
             let step = machine.next(record, event);
             if is_derivation {
-                self.metrics.count_derivation(matches!(step, Step::Run(..)));
+                self.metrics.count_derivation(matches!(step, Step::Run(..) | Step::Ask(Request::Repair(_))));
             }
             (record, event) = match step {
                 Step::Run(record, job) => {
@@ -113,22 +115,18 @@ impl ExecWorker {
             Job::Execute(inputs, extent) => {
                 Event::Executed(self.executor.execute(&inputs, extent).await?.map(Box::new))
             }
-            Job::Measure(function, examples, mode) => Event::Measured(
-                self.runner.measure(&function, &examples, mode).await.map_err(stage_error)?.map(Box::new),
-            ),
             Job::Draw { code, generator, seeds } => {
-                Event::Drawn(self.runner.draw(&code, &generator, seeds, true).await.map_err(stage_error)?)
+                Event::Drawn(known(self.runner.draw(&code, &generator, seeds, true).await)?)
             }
-            Job::Compare(sample, answer) => {
-                let (oracle, task) = (Oracle::new(&self.runner, &sample), Task::of(&sample, &answer));
+            Job::Fresh(sample) => Event::Fresh(known(fresh_calls(&self.runner, &sample, 0).await)?.calls),
+            Job::Compare { sample, answer, fresh } => {
+                let task = Task::of(&sample, &answer);
                 if task.check().is_err() {
-                    return Ok(Event::Compared(Comparison::Unknown(Unknown::NoFreshInputs)));
+                    return Ok(Event::Compared(Comparison::Unknown(Unknown::TooFewInputs { compared: 0 })));
                 }
-                Event::Compared(oracle.compare(&task, Purpose::Examples).await.map_err(stage_error)?.1)
-            }
-            Job::CompareFresh(sample, answer) => {
-                let (oracle, task) = (Oracle::new(&self.runner, &sample), Task::of(&sample, &answer));
-                Event::Compared(oracle.compare_fresh(&task).await.map_err(stage_error)?)
+                let referee = Referee { runner: &self.runner, float_tolerance: DEFAULT_TOLERANCE };
+                let compared = referee.compare(&task, |_, _| true, async { Ok(Some(&fresh[..])) }).await;
+                Event::Compared(compared.map_err(stage_error)?.1)
             }
         })
     }
@@ -190,7 +188,7 @@ impl Stage for ExecWorker {
             ExecTask::Execute(inputs) => self.advance(Record::Written(inputs), Event::Written, seed).await,
             ExecTask::Derived(derivation) => self.advance(Record::Derived(derivation), Event::Written, seed).await,
             ExecTask::Check(reply) => {
-                let record = Record::InReview(Box::new(reply.executed), Phase::Asked);
+                let record = Record::InReview(Box::new(reply.executed), Phase::Asked(reply.phase));
                 self.advance(record, Event::Answered(reply.answer), seed).await
             }
             ExecTask::Evaluate(request) => {
@@ -205,4 +203,9 @@ fn stage_error(failure: Failure) -> StageError {
         Failure::Unavailable(reason) => StageError::Unavailable(reason),
         other => StageError::Failed(other.to_string()),
     }
+}
+
+/// If the sandboxes fail on this function alone, the attempt has failed. No model is blamed for that.
+fn known<T>(result: Result<Option<T>, Failure>) -> Result<T, StageError> {
+    result.map_err(stage_error)?.ok_or_else(|| StageError::Failed(NotRun::SandboxFailed.to_string()))
 }

@@ -11,7 +11,7 @@ use records::{
 use crate::{
     model::ModelWriter,
     prompt::{PromptTemplate, PromptVariables},
-    review::LIMIT_FACTOR,
+    questions::LIMIT_FACTOR,
 };
 
 /// Kinds of computations, one in each line. Without one, a model writes the same few kinds again and again.

@@ -9,7 +9,7 @@ use crate::{
     derive, known_calls,
     model::Prompts,
     prompt::{PromptVariables, RELEASES},
-    review,
+    questions,
     settings::{ReviewMode, Structured, WriterKind, WriterSettings},
     structured::InputsSchema,
 };
@@ -65,18 +65,19 @@ impl Estimate {
         let is_seed = function.lineage.is_some();
         let function = &mut function.clone();
         known_calls::prepare(function, self.settings.ignores_calls);
-        if !is_seed && self.settings.spares_model(function) {
+        if !is_seed && self.settings.rules().spare_model(function) {
             return Ok(None);
         }
         if self.settings.review != ReviewMode::Off && (is_seed || !is_hopeless(function)) {
             let listing = Listing { program: function.program(), calls: Vec::new() };
-            let prompt = review::prompt(&prompts.review, &function.name, &listing, PromptVariables::default());
+            let prompt = questions::prompt(&prompts.review, &function.name, &listing, PromptVariables::default());
             self.reviews += 1;
             self.review_tokens +=
                 estimated_tokens(&prompt.map_err(|error| Failure::Usage(error.to_string()))?) + CALL_TOKENS;
             let second =
-                review::prompt(&prompts.review_questions, &function.name, &listing, PromptVariables::default());
-            self.review_tokens += estimated_tokens(&second.unwrap_or_default()) + estimated_tokens(review::QUESTIONS);
+                questions::prompt(&prompts.review_questions, &function.name, &listing, PromptVariables::default());
+            self.review_tokens +=
+                estimated_tokens(&second.unwrap_or_default()) + estimated_tokens(questions::QUESTIONS);
         }
         if is_seed {
             let seed = Seed { function: function.clone(), imports: Vec::new(), failed: None };
@@ -86,7 +87,7 @@ impl Estimate {
             self.prompt_tokens += estimated_tokens(&prompt);
             return Ok(Some(prompt));
         }
-        if self.settings.tries_rules_first(function) {
+        if self.settings.rules().go_first(function) {
             self.left_to_rules += 1;
             // With `--frugal`, only the sandbox can tell which functions need the model, so all are counted.
             if !self.settings.frugal {
@@ -119,11 +120,11 @@ impl Estimate {
             return Ok("the builtin writer uses no model: no prompts, no calls, no tokens\n".to_owned());
         }
         let Self { calls, prompt_tokens, .. } = self;
-        let answers = (calls - self.seeds) * u64::from(self.settings.llm.n.0) + self.seeds * review::LIMIT_FACTOR;
+        let answers = (calls - self.seeds) * u64::from(self.settings.llm.n.0) + self.seeds * questions::LIMIT_FACTOR;
         let completion_tokens = answers * u64::from(self.settings.llm.max_tokens);
         // Each function gets a review with its generator, a blind attempt, and a look at the reader's questions.
         let review_calls = 3 * self.reviews;
-        let review_completions = review_calls * review::LIMIT_FACTOR * u64::from(self.settings.llm.max_tokens);
+        let review_completions = review_calls * questions::LIMIT_FACTOR * u64::from(self.settings.llm.max_tokens);
         let reviews = match review_calls {
             0 => String::new(),
             _ => format!(

@@ -4,14 +4,14 @@
 //!
 //! - [`settings`]: the flags that a user can set
 //! - [`task`]: the records that a worker receives, and its answers
-//! - [`writer`]: passes each function to the model or to the builtin writer
+//! - [`writer`]: carries out the steps of [`review::writing`]
 //! - [`model`]: asks a model about one function, and asks again when an answer is unusable
 //! - [`prompt`]: renders the question from a template
 //! - [`structured`]: asks for answers in JSON, and converts them to Python
-//! - [`builtin`]: infers inputs from the function's source, without a model
 //! - `known_calls`: adds the calls that people wrote
 //! - `fill`: adds changed copies of inputs, up to `--inputs`
-//! - `review`: asks the questions of a review, and finds out whether the model is fit for them
+//! - `questions`: asks the questions of a review, and finds out whether the model is fit for them
+//! - `opinion`: reads a verdict with its calls and its code
 //!
 //! Beside that path:
 //!
@@ -21,21 +21,22 @@
 //! - [`published`]: reads rows of published data sets that already contain a model's answers
 //! - [`trial`]: tries a server with one small function
 
-pub mod builtin;
 mod derive;
 pub mod estimate;
 mod fill;
 mod known_calls;
 pub mod metrics;
 pub mod model;
+mod opinion;
 pub mod process;
 pub mod prompt;
 pub mod published;
-mod review;
+mod questions;
 pub mod settings;
 pub mod structured;
 pub mod task;
 pub mod trial;
 pub mod writer;
 
+pub use review::builtin;
 pub use writer::{WriteTask, Writer};

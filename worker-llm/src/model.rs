@@ -14,8 +14,8 @@ use tokio::sync::OnceCell;
 
 use crate::{
     metrics::Metrics,
+    opinion::declined,
     prompt::{PromptTemplate, PromptVariables, RELEASES, easy_function},
-    review::declined,
     settings::{Structured, WriterSettings},
     structured::{ExtractedInputs, InputsSchema},
 };

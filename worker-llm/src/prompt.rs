@@ -75,6 +75,8 @@ pub struct PromptVariables<'a> {
     pub level: u32,
     /// What its author meant it to do.
     pub intent: &'a str,
+    /// Whether the reviewer may mend it.
+    pub may_mend: bool,
     /// For a seed: a kind of computation.
     pub hint: Option<&'a str>,
 }
@@ -163,6 +165,7 @@ impl PromptTemplate {
             numbered_calls,
             level,
             intent,
+            may_mend,
             hint,
         } = variables;
         let python = python.unwrap_or(OLDEST_PYTHON);
@@ -173,7 +176,7 @@ impl PromptTemplate {
         let released = release.and_then(|release| self.environment.get_template(release).ok());
         released.map_or_else(|| self.environment.get_template(&self.name), Ok)?.render(context! {
             count, name, parameters, context, code, program, so_far, answer, problem, structured,
-            calls, modules, python, numbered_calls, may_decline, level, intent, hint
+            calls, modules, python, numbered_calls, may_decline, level, intent, may_mend, hint
         })
     }
 }

@@ -7,7 +7,7 @@ use llm::{
     budget::{Budget, Usage},
     settings::{LlmSettings, check_range},
 };
-use records::Function;
+use review::writing::Rules;
 use runtime::{error::Failure, profile::Profile};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
@@ -149,14 +149,13 @@ impl WriterSettings {
         Self { writer, ..self }
     }
 
-    /// Whether rules write all inputs of a function although there is a model, because it will be rejected anyway.
-    pub(crate) fn spares_model(&self, function: &Function) -> bool {
-        self.writer == WriterKind::Auto && assemble::review::is_hopeless(function)
-    }
-
-    /// Whether rules write the first inputs of a function although there is a model.
-    pub(crate) fn tries_rules_first(&self, function: &Function) -> bool {
-        self.writer == WriterKind::Auto && (self.frugal || inputs::has_evident_domain(function))
+    pub(crate) fn rules(&self) -> Rules {
+        match self.writer {
+            WriterKind::Builtin => Rules::Always,
+            WriterKind::Auto if self.frugal => Rules::First,
+            WriterKind::Auto => Rules::IfEvident,
+            WriterKind::Openai => Rules::Never,
+        }
     }
 
     /// The settings that determine which inputs are written, as a JSON object.

@@ -19,7 +19,7 @@ use tokio::sync::OnceCell;
 use crate::{
     derive::derive,
     model::ModelWriter,
-    review::{
+    questions::{
         self,
         exam::{self, Grade},
     },
@@ -213,8 +213,8 @@ impl Stage for LlmWorker {
                 verdict.map(|inputs| LlmResult::Inputs(Box::new(GeneratedInputs { wants_review, ..inputs })))
             }
             LlmTask::Review(request) => Verdict::Pass(LlmResult::Reply(Box::new(match self.reviewer().await? {
-                Some(model) => review::answer(model, self.writer.metrics(), *request, seed).await?,
-                None => review::unanswered(*request),
+                Some(model) => questions::answer(model, self.writer.metrics(), *request, seed).await?,
+                None => questions::unanswered(*request),
             }))),
         })
     }

@@ -9,7 +9,7 @@ use crate::{
     metrics::Metrics,
     model::ModelWriter,
     prompt::easy_function,
-    review::exam,
+    questions::exam,
     settings::{Structured, WriterKind, WriterSettings},
 };
 

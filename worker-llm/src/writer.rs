@@ -5,14 +5,12 @@ use std::sync::Arc;
 use llm::{budget::Budget, request_seed};
 use python::presentation::split_records;
 use queue::stage::{Input, Stage, StageError, Verdict};
-use records::{
-    Function, GeneratedInputs, Generation, RecordType, RepairRequest, WriteMethod, message::Message, reason::StageName,
-};
+use records::{Function, GeneratedInputs, RecordType, RepairRequest, WriteMethod, message::Message, reason::StageName};
+use review::writing::{self, WriteStep};
 use runtime::error::Failure;
 use serde_json::{Value, json};
 
 use crate::{
-    builtin,
     fill::fill,
     known_calls,
     metrics::Metrics,
@@ -132,50 +130,25 @@ impl Writer {
             WriteTask::Repair(request) => &mut request.inputs.function,
         };
         known_calls::prepare(function, self.settings.ignores_calls);
-        // If all of a model's list failed, the calls in it may be the cause.
-        let have_calls_failed = matches!(&task, WriteTask::Repair(request)
-            if !request.keep && request.inputs.generation.method.write != WriteMethod::Builtin);
-        let verdict = match (&self.model, task) {
-            (None, WriteTask::Write(function)) => builtin::write(&function, seed),
-            // The builtin writer would write the same inputs again.
-            (None, WriteTask::Repair(request)) => {
-                Verdict::Pass(GeneratedInputs { repairs_left: 0, declined: None, ..request.inputs })
-            }
-            (Some(_), WriteTask::Write(function)) if self.settings.spares_model(&function) => {
-                builtin::write(&function, seed)
-            }
-            (Some(model), WriteTask::Write(function)) if self.settings.tries_rules_first(&function) => {
-                match builtin::write(&function, seed) {
-                    // If they turn out to be too weak, they come back as a repair.
-                    Verdict::Pass(inputs) => Verdict::Pass(GeneratedInputs { repairs_left: 1, ..inputs }),
-                    _ => model.write(function, request_seed, reviews).await?,
-                }
-            }
-            (Some(model), WriteTask::Repair(request))
-                if request.inputs.generation.method.write == WriteMethod::Builtin =>
-            {
-                let RepairRequest { inputs: builtin, keep, .. } = *request;
-                match model.write(builtin.function.clone(), request_seed, reviews && builtin.declined.is_none()).await?
-                {
-                    // They are weak, but better than none.
-                    Verdict::Reject(_) if keep => {
-                        Verdict::Pass(GeneratedInputs { repairs_left: 0, declined: None, ..builtin })
-                    }
-                    written => written,
-                }
-            }
-            (Some(model), WriteTask::Write(function)) => model.write(function, request_seed, reviews).await?,
-            (Some(model), WriteTask::Repair(request)) => model.repair(*request, request_seed).await?,
+        let step = match task {
+            WriteTask::Write(function) => writing::begin(function, self.settings.rules(), seed),
+            WriteTask::Repair(request) => writing::repair(request, self.settings.rules()),
         };
-        let Verdict::Pass(mut written) = verdict else { return Ok(verdict) };
-        if let Some(declined) = written.declined.take() {
-            // With inputs of the builtin writer, `assemble --skip-filters` can still make something of it.
-            let Generation { prompt_tokens, completion_tokens, .. } = written.generation;
-            return Ok(builtin::write(&written.function, seed).map(|inputs| {
-                let generation = Generation { prompt_tokens, completion_tokens, ..inputs.generation };
-                GeneratedInputs { generation, declined: Some(declined), ..inputs }
-            }));
-        }
+        // If all of a model's list failed, the calls in it may be the cause.
+        let have_calls_failed = matches!(&step, WriteStep::Repair(request) if !request.keep);
+        let model = || self.model.as_ref().expect("without a model, rules write all inputs");
+        let verdict = match step {
+            WriteStep::Written(verdict) => *verdict,
+            WriteStep::Repair(request) => model().repair(*request, request_seed).await?,
+            WriteStep::Ask { function, may_decline, fallback } => {
+                let answer = model().write(*function, request_seed, reviews && may_decline).await?;
+                writing::take_answer(answer, fallback, seed)
+            }
+        };
+        let mut written = match verdict {
+            Verdict::Pass(written) if written.declined.is_none() => written,
+            other => return Ok(other),
+        };
         if !self.settings.ignores_calls
             && let Some((records, rest)) =
                 split_records(&written.examples, &written.examples, &written.function.program())

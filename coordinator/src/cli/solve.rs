@@ -21,9 +21,9 @@ use runtime::{
     error::Failure,
     manifest::{Identity, Manifest},
     output_folder::{Command, OutputFolder},
-    settings::share,
     shutdown::unless_stopped,
     telemetry::register,
+    usage::share,
 };
 use sandbox::settings::{ExecSettings, ImportsArg};
 use serde_json::json;

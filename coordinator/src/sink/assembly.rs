@@ -5,7 +5,7 @@ use std::{collections::BTreeMap, path::PathBuf};
 use assemble::Assembler;
 use dataset::{
     output::Layout,
-    shard::{ShardSummary, Target, write_parts},
+    shard::{ShardSummary, Target, write_screened_parts},
 };
 use records::message::ItemKey;
 
@@ -42,13 +42,16 @@ impl Assembly {
         let records = self.records.map(|record| {
             let record = record?;
             keys.push(item_keys::of_outcome(&record)?);
-            let Some((derived, first)) = &self.derived else { return Ok(record) };
-            derived.screened(first + keys.len() as u64 - 1, record, &mut kept)
+            Ok(record)
         });
+        let screen = |at: usize, program, is_accepted| match &self.derived {
+            Some((derived, first)) => derived.objection(first + at as u64, program, is_accepted, &mut kept),
+            None => Ok(None),
+        };
         let summary = ShardSummary {
             shard: self.shard,
             by_worker: self.by_worker,
-            ..write_parts(target, records, &self.assembler)?
+            ..write_screened_parts(target, records, &self.assembler, screen)?
         };
         self.derived.map_or(Ok(()), |(derived, _)| derived.save(self.shard, &kept))?;
         Ok(Assembled { summary, keys })

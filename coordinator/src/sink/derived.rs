@@ -7,10 +7,10 @@ use std::{
 
 use anyhow::Context as _;
 use collect::derived::Comparer;
-use records::{ItemOutcome, Rejection, reason::StageName};
+use records::reason::Reason;
 use runtime::{manifest::Identity, output_folder::OutputFolder, saved_state};
 
-/// The numbers and the code of a shard's functions that were not rejected here.
+/// The numbers and the programs of a shard's accepted functions.
 type Kept = Vec<(u64, String)>;
 
 /// The functions of the written shards. Clones share them.
@@ -30,23 +30,25 @@ impl Derived {
         for path in written.map(|shard| file(&state, shard)) {
             let kept: Kept =
                 saved_state::read_json(&path)?.with_context(|| format!("{} is missing", path.display()))?;
-            kept.iter().try_for_each(|(item, code)| comparer.objection(*item, code).map(drop))?;
+            kept.iter().try_for_each(|(item, code)| comparer.objection(*item, code, true).map(drop))?;
         }
         Ok(Self { comparer: Arc::new(Mutex::new(comparer)), state })
     }
 
-    /// The outcome of an item, or a rejection in its place.
-    pub fn screened(&self, item: u64, record: String, kept: &mut Kept) -> anyhow::Result<String> {
-        let ItemOutcome::Executed(executed) = ItemOutcome::read(&record)? else { return Ok(record) };
+    /// Why the function of an item is rejected after all. Otherwise an accepted one joins `kept`.
+    pub fn objection(
+        &self,
+        item: u64,
+        program: String,
+        is_accepted: bool,
+        kept: &mut Kept,
+    ) -> anyhow::Result<Option<(Reason, String)>> {
         let mut comparer = self.comparer.lock().unwrap_or_else(PoisonError::into_inner);
-        let Some((reason, detail)) = comparer.objection(item, &executed.function.code)? else {
-            kept.push((item, executed.function.code));
-            return Ok(record);
-        };
-        Ok(serde_json::to_string(&Rejection {
-            stage: StageName::Assemble,
-            ..Rejection::of(&*executed, reason, detail)
-        })?)
+        let objection = comparer.objection(item, &program, is_accepted)?;
+        if objection.is_none() && is_accepted {
+            kept.push((item, program));
+        }
+        Ok(objection)
     }
 
     pub fn save(&self, shard: u64, kept: &Kept) -> anyhow::Result<()> {

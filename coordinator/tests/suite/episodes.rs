@@ -124,7 +124,7 @@ fn a_table_of_all_known_calls_wins_nothing() {
 }
 
 #[test]
-fn a_right_answer_wins_despite_a_stale_example_or_a_huge_fresh_input() {
+fn a_right_answer_wins_despite_a_stale_example_but_must_finish_where_the_function_does() {
     let server = Server::start(&[]);
     let mut stale = row();
     stale["examples"][1]["output"] = "7".into();
@@ -137,7 +137,7 @@ fn a_right_answer_wins_despite_a_stale_example_or_a_huge_fresh_input() {
         let answer = format!("def func(n):\n    while n > {above}: pass\n    return 2 * n\n");
         Episode::begin(&server, &row).verify(&answer)["reward"].clone()
     };
-    assert_eq!([reward(9999), reward(6889)], [1.0, 0.0]);
+    assert_eq!([reward("10**99"), reward("9999")], [1.0, 0.0]);
 }
 
 #[test]
@@ -258,6 +258,10 @@ fn unsuitable_rows_are_refused() {
         (json!({ "code": "def func(n): return eval(n)" }), "`eval`"),
         (json!({ "code": "import not_installed\ndef func(n): return n" }), "--imports"),
         (json!({ "code": "def func(n): return T[n]", "given": "T = [0, 3]" }), "a whole program"),
+        (
+            json!({ "code": "def func(n): return not n", "examples": [{ "input": "n=True", "output": "False" }] }),
+            "an episode needs 10",
+        ),
         (json!({ "task": "deduction" }), "only an induction"),
         (json!({ "max_calls": -1 }), "max_calls"),
         (json!({ "max_checks": 21 }), "max_checks 20"),

@@ -33,7 +33,7 @@ fn origins(sample: &Sample, origin: Origin) -> usize {
 }
 
 /// The reward of an episode that ends at once.
-fn episode_reward(server: &Server, row: &Value, answer: &str) -> Value {
+pub fn episode_reward(server: &Server, row: &Value, answer: &str) -> Value {
     let mut cookie = String::new();
     assert_eq!(server.post_with_cookie("/seed_session", &row.to_string(), &mut cookie), (200, json!({})));
     server.post_with_cookie("/verify", &json!({ "completion": answer }).to_string(), &mut cookie).1["reward"].clone()
@@ -66,6 +66,11 @@ fn a_generator_gives_examples_and_decides_episodes() {
         right.replace("    return", "    assert all(1 <= it < 60 or it in (-4, -7) for it in arg1)\n    return");
     let rewards = [&right, &by_heart, &only_for_real_calls].map(|answer| episode_reward(&server, &row, answer));
     assert_eq!(json!(rewards), json!([1.0, 0.0, 1.0]));
+    for useless in ["dict(numbers=[rng.randrange(99)])", "dict(arg1=[3, 9, 4])", "dict(arg1='text')"] {
+        row["generator"] = format!("def generate(rng): return {useless}").into();
+        let rewards = [&right, &by_heart].map(|answer| episode_reward(&server, &row, answer));
+        assert_eq!(json!(rewards), json!([1.0, 0.0]), "{useless}");
+    }
     row["generator"] = "def generate(rng): return undefined".into();
     let (status, refusal) = server.post("/seed_session", &row.to_string());
     assert!(status == 400 && refusal.to_string().contains("`generator` makes no call"), "{refusal}");

@@ -25,6 +25,7 @@ mod machine;
 mod metrics_doc;
 mod mistakes;
 mod objects;
+mod own_completion;
 mod parts;
 mod review;
 mod rewards;

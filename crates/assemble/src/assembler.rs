@@ -1,6 +1,6 @@
+use basics::{profile::Profile, random::Random, usage::UsageError};
 use python::presentation::{hoisted, with_imports, without_unused_imports};
 use records::{ExecutedFunction, Rejection, Sample, reason::Reason};
-use runtime::{error::Failure, profile::Profile, random::Random};
 use serde_json::{Map, Value, json};
 
 use super::{
@@ -32,16 +32,16 @@ impl Assembler {
     /// Checks the settings and reads the wording of prompts. `seed` is the seed of the run.
     ///
     /// # Errors
-    /// [`Failure::Usage`] if a setting or the wording file is invalid.
-    pub fn new(settings: &AssembleSettings, seed: u64) -> Result<Self, Failure> {
+    /// [`UsageError`] if a setting or the wording file is invalid.
+    pub fn new(settings: &AssembleSettings, seed: u64) -> Result<Self, UsageError> {
         if settings.renderings == 0 || settings.task.is_empty() {
-            return Err(Failure::Usage("--task needs at least one task, and --renderings must be at least 1".into()));
+            return Err(UsageError("--task needs at least one task, and --renderings must be at least 1".into()));
         }
         if settings.chat && settings.format == Format::Reference {
-            return Err(Failure::Usage("--chat: `--format reference` has no messages".into()));
+            return Err(UsageError("--chat: `--format reference` has no messages".into()));
         }
         if (settings.keep_raw || settings.for_eval) && settings.format != Format::Reference {
-            return Err(Failure::Usage("--keep-raw and --for-eval need `--format reference`".into()));
+            return Err(UsageError("--keep-raw and --for-eval need `--format reference`".into()));
         }
         let skipped_rules = settings.skip_filters.iter().map(|name| parse_rule(name)).collect::<Result<_, _>>()?;
         let mut settings = settings.clone();
@@ -62,7 +62,7 @@ impl Assembler {
     }
 }
 
-fn parse_rule(name: &str) -> Result<Reason, Failure> {
+fn parse_rule(name: &str) -> Result<Reason, UsageError> {
     // The first release had this rule. Now only `collect` checks it, so there is nothing to switch off here.
     if name == Reason::ContextTooLong.as_str() {
         return Ok(Reason::ContextTooLong);
@@ -80,12 +80,12 @@ fn parse_rule(name: &str) -> Result<Reason, Failure> {
         .collect();
     all.iter().copied().find(|reason| reason.as_str() == name).ok_or_else(|| {
         let names = all.iter().map(|reason| reason.as_str()).collect::<Vec<_>>().join(", ");
-        Failure::Usage(format!("--skip-filters {name}: there is no such rule; the rules are {names}"))
+        UsageError(format!("--skip-filters {name}: there is no such rule; the rules are {names}"))
     })
 }
 
 /// A sample, and for each of its examples the index of the execution.
-pub type Assembled = (Sample, Vec<usize>);
+pub(crate) type Assembled = (Sample, Vec<usize>);
 
 /// Makes samples from one program, whose arguments are readable and need these imports.
 pub(crate) fn samples_of(

@@ -1,7 +1,7 @@
 //! Improves a sample whose shown examples fit another function as well.
 
+use basics::random::Random;
 use records::{ExecutedFunction, Origin, Sample};
-use runtime::random::Random;
 
 use super::{
     assembler::Assembler,

@@ -131,6 +131,14 @@ impl<'a> ExecutedExample<'a> {
         }
     }
 
+    /// Whether its result is an empty text or collection, or all texts and collections among its arguments are.
+    pub fn is_empty(&self) -> bool {
+        let is_empty = |source: &str| matches!(source, "''" | "b''" | "[]" | "()" | "{}" | "set()");
+        let sources = self.arguments.iter().map(|(_, source)| source.as_str());
+        let mut sized = sources.filter(|source| source.ends_with(['\'', '"', ']', ')', '}'])).peekable();
+        self.result.is_ok_and(is_empty) || sized.peek().is_some() && sized.all(is_empty)
+    }
+
     /// Whether `name` occurs as a word in the arguments or the outcome.
     pub fn mentions(&self, name: &str) -> bool {
         let is_separator = |c: char| !(c.is_alphanumeric() || c == '_');

@@ -2,9 +2,9 @@
 //!
 //! A plan that fails a check is mended first, with other examples and by giving the helpers.
 
+use basics::random::Random;
 use python::presentation::{Given, given, readable_imports, with_imports};
 use records::reason::Reason;
-use runtime::random::Random;
 
 use super::{
     candidate::Candidate,

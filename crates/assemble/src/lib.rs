@@ -37,7 +37,7 @@ mod settings;
 mod side_effects;
 mod wording;
 
-pub use assembler::{Assembled, Assembler};
+pub use assembler::Assembler;
 pub use counterexample::with_counterexample;
 pub use samples::assemble;
 pub use settings::{AnswerForm, AssembleSettings, Format, Names, ShownRange, Task};

@@ -1,12 +1,12 @@
 //! The program of a function: the function itself with the code of its module that it needs.
 
+use basics::profile::Profile;
 use python::{
     AllowedImports, CoveragePoints, RemovedParts,
     presentation::{Signature, signature, tidy, unshadowed},
     with_module,
 };
 use records::{ExecutedFunction, Mutant};
-use runtime::profile::Profile;
 
 use super::{
     examples::{ExecutedExample, code_in},

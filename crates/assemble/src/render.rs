@@ -13,7 +13,7 @@ use super::{
     program::Program,
     wording::{ExampleFormat, PromptPart, QuestionWording, Quoting, Wording},
 };
-use runtime::random::Random;
+use basics::random::Random;
 
 /// The columns `prompt` and `completion` of a sample.
 pub(crate) struct Rendered {

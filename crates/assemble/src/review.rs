@@ -1,5 +1,6 @@
 //! What the steps of a review need to know about a function before it is a sample.
 
+use basics::profile::Profile;
 use python::{
     RemovedParts, needs_python_2,
     presentation::{
@@ -7,11 +8,14 @@ use python::{
     },
     with_module,
 };
-use records::{ExecutedFunction, Execution, Function, Origin, Sample, Traits, reason::Reason, review::Listing};
-use runtime::profile::Profile;
+use records::{
+    ExecutedFunction, Execution, Function, Origin, Sample, Traits,
+    reason::Reason,
+    review::{Listing, PromptPlan},
+};
 
 use super::{
-    assembler::{Assembled, Assembler},
+    assembler::Assembler,
     candidate::Candidate,
     examples::{ExecutedExample, make_readable, useful_examples},
     not_inferable::MAX_STATEMENTS,
@@ -124,10 +128,30 @@ pub fn reference(executed: &ExecutedFunction, assembler: &Assembler) -> Sample {
     }
 }
 
-/// The first sample that asks for the function, if there is one. A blind reader gets its prompt.
-pub fn draft(executed: &ExecutedFunction, assembler: &Assembler) -> Option<Assembled> {
+/// The indices of the calls in use that a sample may have.
+pub fn useful_rows(executed: &ExecutedFunction, assembler: &Assembler) -> Vec<usize> {
+    let (indices, mut executed) = (executed.used_indices(), executed.clone().in_use());
+    let imports = make_readable(&mut executed);
+    let (examples, _) = useful_examples(&executed, &imports, assembler.settings.max_output_chars);
+    examples.iter().map(|example| indices[example.index]).collect()
+}
+
+/// The prompt of the first sample that asks for the function, if there is one, and its plan. A blind reader gets it.
+pub fn draft(executed: &ExecutedFunction, assembler: &Assembler) -> Option<(String, PromptPlan)> {
     let samples = assemble_calls(executed.clone().in_use(), assembler).ok()?;
     let (sample, executions) = samples.into_iter().find(|(sample, _)| sample.task == Task::Induction.as_str())?;
+    let Sample { prompt, function_name, code, given, shown, .. } = sample;
     let indices = executed.used_indices();
-    Some((sample, executions.into_iter().map(|at| indices[at]).collect()))
+    let rows = executions.into_iter().map(|at| indices[at]).collect();
+    Some((prompt, PromptPlan { function_name, code, given, rows, shown }))
+}
+
+/// The sample of a plan, as far as it is needed to score an answer.
+pub fn planned(executed: &ExecutedFunction, plan: &PromptPlan) -> Sample {
+    let mut executed = executed.clone();
+    make_readable(&mut executed);
+    let example = |row: &usize| Some(ExecutedExample::new((*row, executed.executions.get(*row)?))?.to_record());
+    let PromptPlan { function_name, code, given, shown, .. } = plan.clone();
+    let examples = plan.rows.iter().filter_map(example).collect();
+    Sample { task: Task::Induction.as_str().into(), function_name, code, given, examples, shown, ..Sample::default() }
 }

@@ -1,12 +1,12 @@
 //! The rules that reject functions which would make bad samples. If several apply, the first one is the reason.
 
+use basics::profile::Profile;
 use inputs::parameter_types;
 use python::{
     literals::{is_literal, repr},
     presentation::{has_stand_in, interpreter_detail, triviality, unused_parameters},
 };
 use records::{Outcome, reason::Reason};
-use runtime::profile::Profile;
 
 use super::{candidate::Candidate, program::Program, settings::MIN_EXAMPLES, side_effects::side_effects};
 

@@ -1,12 +1,11 @@
 //! Makes the samples of an executed function, with what its review has found.
 
+use basics::profile::Profile;
 use python::presentation::with_imports;
 use records::{ExecutedFunction, Mark, Rejection, Sample, Traits, review::Review};
-use runtime::profile::Profile;
 
 use super::{
     assembler::{Assembled, Assembler, samples_of},
-    counterexample::with_counterexample,
     examples::make_readable,
     program::mask_name,
     settings::{AnswerForm, Task},
@@ -27,6 +26,7 @@ pub(crate) fn assemble_calls(
     if original.review.as_ref().is_some_and(|it| it.shown != String::from(assembler.settings.shown)) {
         original.executions.iter_mut().for_each(|it| _ = it.mark.take_if(|mark| *mark == Mark::Shown));
     }
+    settle_format_4(&mut original);
     let rewritten = original.rewritten().filter(|_| assembler.settings.answer_form() == AnswerForm::Clean);
     // An empty review stays, which tells the rules that there was one.
     let review = original.review.as_mut().map(std::mem::take);
@@ -51,10 +51,10 @@ pub(crate) fn assemble_calls(
     }
     let imports = if is_strict { make_readable(&mut original) } else { String::new() };
     let samples = match rewritten {
-        None => improved_samples(original, &imports, assembler)?,
+        None => samples_of(&original, &imports, assembler)?,
         Some(mut rewritten) => {
             let own_imports = make_readable(&mut rewritten);
-            let samples = improved_samples(rewritten, &own_imports, assembler).map_err(|it| {
+            let samples = samples_of(&rewritten, &own_imports, assembler).map_err(|it| {
                 Rejection::of(&original, it.reason, format!("as the review has rewritten it: {}", it.detail))
             })?;
             let code = with_imports(&original.function.program(), &imports);
@@ -81,27 +81,13 @@ pub(crate) fn assemble_calls(
     Ok(samples.into_iter().map(with_traits).collect())
 }
 
-/// The samples. A record of format 4 does not say which calls to show against its blind attempt, so one is chosen here.
-fn improved_samples(
-    mut executed: ExecutedFunction,
-    imports: &str,
-    assembler: &Assembler,
-) -> Result<Vec<Assembled>, Box<Rejection>> {
-    if assembler.settings.profile != Profile::Strict {
-        return samples_of(&executed, imports, assembler);
+/// A record of format 4 only says on which calls its blind attempt differs. The prompt shows the shortest of them.
+fn settle_format_4(executed: &mut ExecutedFunction) {
+    let differing = executed.executions.iter_mut();
+    let mut differing: Vec<_> =
+        differing.filter(|it| matches!(it.mark, Some(Mark::Counterexample | Mark::FailedTest))).collect();
+    differing.sort_by_key(|it| it.input.len());
+    for (place, execution) in differing.into_iter().enumerate() {
+        execution.mark = Some(if place == 0 { Mark::Needed } else { Mark::Test });
     }
-    let first = executed.executions.iter().position(|it| it.mark == Some(Mark::Counterexample));
-    let further = executed.executions.split_off(first.unwrap_or(executed.executions.len()));
-    let has_failed = |index: usize| executed.executions[index].mark == Some(Mark::FailedTest);
-    let is_open = !further.is_empty() || (0..executed.executions.len()).any(has_failed);
-    let improve = |(sample, indices): &Assembled| {
-        let differing: Vec<usize> = (0..indices.len()).filter(|at| has_failed(indices[*at])).collect();
-        if !is_open || sample.task != Task::Induction.as_str() || differing.iter().any(|at| sample.shown.contains(at)) {
-            return None;
-        }
-        let own = indices.iter().map(|index| &executed.executions[*index]);
-        let measured = ExecutedFunction { executions: own.chain(&further).cloned().collect(), ..executed.clone() };
-        Some((with_counterexample(sample, &measured, &differing, assembler)?, Vec::new()))
-    };
-    Ok(samples_of(&executed, imports, assembler)?.into_iter().map(|it| improve(&it).unwrap_or(it)).collect())
 }

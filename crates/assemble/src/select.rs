@@ -1,7 +1,7 @@
 //! Chooses the examples that a prompt shows, and the held-out ones that test an answer.
 
+use basics::random::Random;
 use records::{Mark, Origin};
-use runtime::random::Random;
 
 use super::{candidate::Candidate, evidence::Evidence, examples::ExecutedExample, settings::ShownRange};
 
@@ -10,6 +10,8 @@ const MIN_HELD_OUT: usize = 4;
 const MAX_HELD_OUT: usize = 24;
 /// Few tests raise the same exception, so that they do not dominate a partial reward.
 const MAX_TESTS_PER_ERROR: usize = 3;
+/// Few tests have an empty input or result, because those say little and are often accidents.
+const MAX_EMPTY_TESTS: usize = 3;
 /// Two examples of each kind of behaviour are kept for tests where possible.
 const TESTS_PER_KIND: usize = 2;
 /// With more bytes than this, a prompt shows further examples only if they are necessary.
@@ -131,6 +133,10 @@ pub(crate) fn strict(candidate: &Candidate, evidence: &Evidence, range: ShownRan
         }
         shown.push(others.remove(place));
     }
+    if candidate.executed.review.is_some() && marked(Mark::Shown) == 0 {
+        // This is the order that they will have once they are marked, so the blind reader gets the final prompt.
+        shown.sort_unstable();
+    }
     random.shuffle(&mut shown);
 
     let revealed = evidence.of(&shown);
@@ -140,7 +146,7 @@ pub(crate) fn strict(candidate: &Candidate, evidence: &Evidence, range: ShownRan
         _ => evidence.facts[*index].is_subset(&revealed),
     });
     others.sort_by(|a, b| costs[*a].total_cmp(&costs[*b]));
-    let (mut tests, mut times_tested) = (Vec::new(), vec![0; fact_count]);
+    let (mut tests, mut times_tested) = (Vec::<usize>::new(), vec![0; fact_count]);
     for index in others {
         let facts = || evidence.facts[index].intersection(&evidence.essential);
         let max_of_kind = match examples[index].origin {
@@ -151,9 +157,12 @@ pub(crate) fn strict(candidate: &Candidate, evidence: &Evidence, range: ShownRan
             _ => MAX_HELD_OUT / 2,
         };
         let least_tested = facts().map(|fact| times_tested[fact]).min().unwrap_or(0);
+        let is_surplus = examples[index].is_empty()
+            && tests.iter().filter(|it| examples[**it].is_empty()).count() >= MAX_EMPTY_TESTS;
+        let has_room = tests.len() < MAX_HELD_OUT && !is_surplus;
         if least_tested == 0
             || examples[index].mark == Some(Mark::Test)
-            || tests.len() < MAX_HELD_OUT && (least_tested == 1 || of_kind(&tests, index) < max_of_kind)
+            || has_room && (least_tested == 1 || of_kind(&tests, index) < max_of_kind)
         {
             facts().for_each(|fact| times_tested[fact] += 1);
             tests.push(index);

@@ -1,7 +1,7 @@
 use std::path::PathBuf;
 
+use basics::profile::Profile;
 use clap::{Args as _, FromArgMatches as _};
-use runtime::profile::Profile;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};
 
@@ -174,7 +174,7 @@ pub struct AssembleSettings {
     #[arg(long, default_value = "7..12", value_name = "N")]
     pub shown: ShownRange,
     /// Reject a function if the shown examples kill a smaller share of its mutants, which are copies with one small change
-    #[arg(long, default_value_t = 0.7, value_name = "SHARE", value_parser = runtime::settings::share)]
+    #[arg(long, default_value_t = 0.7, value_name = "SHARE", value_parser = basics::usage::share)]
     pub min_mutation_score: f64,
     /// Drop examples whose output has a longer repr. The reference profile keeps them
     #[arg(long, default_value_t = 1_000, value_name = "CHARS")]

@@ -2,10 +2,10 @@
 
 use std::{borrow::Cow, path::Path};
 
-use runtime::{error::Failure, profile::Profile};
+use basics::{profile::Profile, usage::UsageError};
 use serde::{Deserialize, Deserializer, de::Error as _};
 
-use runtime::random::Random;
+use basics::random::Random;
 
 const STRICT: &str = include_str!("../../../prompts/samples.toml");
 const REFERENCE: &str = include_str!("../../../prompts/samples-reference.toml");
@@ -144,11 +144,11 @@ fn newline() -> String {
 }
 
 /// Reads the wording `file`. Without one, reads that of the profile.
-pub(crate) fn read_text(file: Option<&Path>, profile: Profile) -> Result<Cow<'static, str>, Failure> {
+pub(crate) fn read_text(file: Option<&Path>, profile: Profile) -> Result<Cow<'static, str>, UsageError> {
     match (file, profile) {
         (Some(path), _) => std::fs::read_to_string(path)
             .map(|text| text.trim_start_matches('\u{feff}').replace("\r\n", "\n").into())
-            .map_err(|error| Failure::Usage(format!("--wording {}: {error}", path.display()))),
+            .map_err(|error| UsageError(format!("--wording {}: {error}", path.display()))),
         (None, Profile::Strict) => Ok(Cow::Borrowed(STRICT)),
         (None, Profile::Reference) => Ok(Cow::Borrowed(REFERENCE)),
     }
@@ -158,11 +158,11 @@ impl Wording {
     /// Reads and checks the wording `file`. The keys that it lacks have the values of the profile.
     ///
     /// # Errors
-    /// [`Failure::Usage`] names the file and the mistake.
-    pub fn load(file: Option<&Path>, profile: Profile) -> Result<Self, Failure> {
+    /// [`UsageError`] names the file and the mistake.
+    pub fn load(file: Option<&Path>, profile: Profile) -> Result<Self, UsageError> {
         let invalid_file = |mistake: String| {
             let file = file.map_or("prompts/samples.toml".into(), Path::to_string_lossy);
-            Failure::Usage(format!("{file}: {mistake}"))
+            UsageError(format!("{file}: {mistake}"))
         };
         let source = |text: &str| config::File::from_str(text, config::FileFormat::Toml);
         let own = source(&read_text(file, profile)?);

@@ -7,8 +7,8 @@
 use std::{io::Seek as _, process::Command};
 
 use assemble::{AssembleSettings, Assembler, assemble};
+use basics::random::Random;
 use records::{ExecutedFunction, Execution, Function, Generation, SandboxInfo};
-use runtime::random::Random;
 use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 

@@ -2,7 +2,6 @@
 
 use std::path::PathBuf;
 
-use python::Module;
 use records::{Function, RawCode, Rejection, reason::Reason};
 use remote::hub::Commits;
 use runtime::{error::Failure, manifest::Identity};
@@ -18,28 +17,29 @@ use super::{
     secrets,
 };
 
-/// The function of a program that a model has written. If there are several, it is the one that needs most of the others.
+/// The function `name` of a program that a model has written.
 ///
 /// # Errors
 /// The reason why a collector would reject it, and a sentence.
-pub fn function_in(program: &str, imports: &[String]) -> Result<Function, (Reason, String)> {
+pub fn function_in(program: &str, name: &str, imports: &[String]) -> Result<Function, (Reason, String)> {
     let settings = CollectSettings { imports: imports.to_vec(), ..CollectSettings::default() };
     let raw = RawCode { content: program.to_owned(), ..RawCode::default() };
     let code = LocatedCode { location: SourceLocation::of_file("answer"), code: Ok(raw), repository: None };
     let candidates = candidates_of(code, &Benchmarks::default(), &settings);
-    let mut functions = Vec::new();
+    let mut problem = (Reason::NoFunction, "no function".to_owned());
     for candidate in candidates.map_err(|failure| (Reason::Unreadable, failure.to_string()))? {
         match secrets::screened(candidate, &settings) {
-            Ok(parsed) => functions.push(Function { calls: Vec::new(), ..parsed.function }),
-            Err(rejection) => {
+            Ok(parsed) if parsed.function.name == name => return Ok(Function { calls: Vec::new(), ..parsed.function }),
+            // A helper need not make a sample itself, but the fault of the function itself counts most.
+            Err(rejection) if problem.0 == Reason::NoFunction || rejection.record["name"] == name => {
                 let Rejection { reason, detail, .. } = *secrets::masked(rejection, &settings);
                 let sentence = detail.split_once(": ").map_or(&*detail, |(_, sentence)| sentence);
-                return Err((reason, sentence.split(Rejection::FLAG_HINT).next().unwrap_or_default().to_owned()));
+                problem = (reason, sentence.split(Rejection::FLAG_HINT).next().unwrap_or_default().to_owned());
             }
+            _ => {}
         }
     }
-    let longest = functions.into_iter().max_by_key(|function| function.program().len());
-    longest.ok_or_else(|| (Reason::NoFunction, "no function".into()))
+    Err(problem)
 }
 
 /// Compares derived functions with the benchmarks, and with those of earlier items.
@@ -71,15 +71,25 @@ impl Comparer {
         Ok(Self { settings, benchmarks, near_duplicates: MinHashIndex::new(index.clone()), index })
     }
 
-    /// Says why the function of an item is rejected, or else remembers it. Items must come in order, but may come again.
+    /// Says why the program of an item is rejected, or else remembers it. One that is not `is_accepted` otherwise is only
+    /// compared with the benchmarks. Items must come in order, but may come again.
     ///
     /// # Errors
     /// The index cannot be read.
-    pub fn objection(&mut self, item: u64, code: &str) -> anyhow::Result<Option<(Reason, String)>> {
-        let hashes = |module: &Module| Some(module.similarity_hashes(module.definitions().last()?, None));
-        let Some(hashes) = python::with_module(code, hashes).ok().flatten() else { return Ok(None) };
+    pub fn objection(
+        &mut self,
+        item: u64,
+        program: &str,
+        is_accepted: bool,
+    ) -> anyhow::Result<Option<(Reason, String)>> {
+        let Ok(hashes) = python::with_module(program, |module| module.similarity_hashes_of_all()) else {
+            return Ok(None);
+        };
         if let Some(message) = self.benchmarks.overlap(&hashes) {
             return Ok(Some((Reason::Contaminated, message)));
+        }
+        if !is_accepted {
+            return Ok(None);
         }
         if self.settings.is_enabled(Reason::Duplicate)
             && self.index.claim(Kind::Fingerprint, short(hashes.structure), item)?.is_some()

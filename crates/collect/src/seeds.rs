@@ -1,6 +1,6 @@
 //! With `--derive`, finds the seeds in raw code and in the rows of finished datasets.
 
-use std::sync::Arc;
+use std::sync::{Arc, Once};
 
 use python::{Module, SeedSource};
 use records::{
@@ -30,9 +30,17 @@ pub(super) fn ancestor_in(row: &Columns, location: &SourceLocation) -> Option<An
     let text = |name: &str| row.get(name).and_then(Value::as_str).filter(|text| !text.is_empty());
     let level = row.get("level").and_then(Value::as_f64).or_else(|| text("level")?.parse().ok());
     let mut names = location.file.rsplit('/').take(2).chain(text("split"));
-    text("task")?;
+    let is_sample = text("family").is_some() || text("task").and(text("function_name")).is_some();
+    if !is_sample {
+        static WARNING: Once = Once::new();
+        if level.is_some() || text("split").is_some_and(SampleFiles::is_held_out) {
+            let needs = "a row counts as a sample only with `family`, or with `function_name` and `task`";
+            WARNING.call_once(|| tracing::warn!(file = location.file, "`level` and `split` are ignored: {needs}"));
+        }
+        return None;
+    }
     Some(Ancestor {
-        name: text("function_name")?.to_owned(),
+        name: text("function_name").unwrap_or_default().to_owned(),
         level: level.unwrap_or_default() as u32,
         family: text("family").map(str::to_owned),
         validation: names.any(SampleFiles::is_held_out),
@@ -54,7 +62,11 @@ pub(super) fn seeds_of(source: &Arc<Source>, benchmarks: &Benchmarks, settings: 
         Err(error) => return reject_all(Reason::SyntaxError, location.syntax_error_detail(&error, 0)),
     };
     if let Some(ancestor) = &raw.ancestor {
-        seeds = seeds.into_iter().rfind(|seed| seed.name == ancestor.name).into_iter().collect();
+        seeds = seeds
+            .into_iter()
+            .rfind(|seed| ancestor.name.is_empty() || seed.name == ancestor.name)
+            .into_iter()
+            .collect();
     }
     if seeds.is_empty() {
         return reject_all(Reason::NoFunction, location.detail("no function and no method"));

@@ -84,7 +84,7 @@ pub struct CollectSettings {
     #[arg(long, default_value = "license", value_name = "NAME")]
     pub license_column: String,
     /// Read only this fraction of the rows and Python files, from 0 to 1. The same ones are read when the input grows
-    #[arg(long, value_name = "FRACTION", value_parser = runtime::settings::share)]
+    #[arg(long, value_name = "FRACTION", value_parser = runtime::usage::share)]
     pub sample: Option<f64>,
     /// Output folders of earlier runs, or tables of their samples. Everything that they accepted or rejected is skipped
     #[arg(long, value_delimiter = ',', value_name = "OUT,…")]
@@ -107,12 +107,12 @@ pub struct CollectSettings {
     pub decontaminate: Vec<PathBuf>,
     /// Reject functions whose similarity to an earlier one is at least this, from 0 to 1. Start with 0.85. Keeps an
     /// index on disk; docs/fleet.md has its size
-    #[arg(long, value_name = "SIMILARITY", value_parser = runtime::settings::share)]
+    #[arg(long, value_name = "SIMILARITY", value_parser = runtime::usage::share)]
     pub near_duplicates: Option<f64>,
     /// Put this share of the functions into a split of their own, `validation`. Similar functions are in the same split, and
     /// a function that is similar to functions of both is rejected. Keeps an index on disk, like
     /// --near-duplicates
-    #[arg(long, value_name = "SHARE", value_parser = runtime::settings::share)]
+    #[arg(long, value_name = "SHARE", value_parser = runtime::usage::share)]
     pub validation: Option<f64>,
     /// Stop after this many collected functions
     #[arg(long, value_name = "N")]

@@ -9,7 +9,7 @@ use std::{
 
 use anyhow::Context;
 use records::{
-    ExecutedFunction, Generation, ItemOutcome, Rejection, Sample, SkippedRows, UnreadFiles, WriteMethod,
+    ExecutedFunction, Function, Generation, ItemOutcome, Rejection, Sample, SkippedRows, UnreadFiles, WriteMethod,
     reason::{Reason, StageName},
 };
 use runtime::{failpoint, parallel};
@@ -128,6 +128,17 @@ pub fn write_parts(
     records: impl Iterator<Item = anyhow::Result<String>> + Send,
     assembler: &Assembler,
 ) -> anyhow::Result<ShardSummary> {
+    write_screened_parts(target, records, assembler, |_, _, _| Ok(None))
+}
+
+/// Like [`write_parts`], but `screen` may reject an executed function. It gets them in order, each with its index, its
+/// program, and whether it has become a sample.
+pub fn write_screened_parts(
+    target: Target<'_>,
+    records: impl Iterator<Item = anyhow::Result<String>> + Send,
+    assembler: &Assembler,
+    mut screen: impl FnMut(usize, String, bool) -> anyhow::Result<Option<(Reason, String)>>,
+) -> anyhow::Result<ShardSummary> {
     let Target { out, shard, layout, keep_stages } = target;
     let mut summary = ShardSummary { shard, ..ShardSummary::default() };
     let mut stages = keep_stages.then(|| StageWriter::new(out, shard)).transpose()?;
@@ -139,14 +150,23 @@ pub fn write_parts(
         let record = record?;
         let outcome = ItemOutcome::read(&record);
         let outcome = outcome.with_context(|| format!("shard {shard}: record {} is not an outcome", index + 1))?;
-        let is_for_validation = matches!(&outcome, ItemOutcome::Executed(executed) if executed.function.validation);
-        Ok((record, is_for_validation, assemble_item(outcome, assembler)))
+        let function = if let ItemOutcome::Executed(it) = &outcome { Some(it.function.clone()) } else { None };
+        anyhow::Ok((index, record, function, assemble_item(outcome, assembler)))
     };
     parallel::for_each_in_order(
         || records.next(),
         assemble_record,
-        |assembled: anyhow::Result<_>| {
-            let (record, is_for_validation, (item, result)) = assembled?;
+        |assembled| {
+            let (index, mut record, function, (mut item, mut result)) = assembled?;
+            let is_for_validation = function.as_ref().is_some_and(|it: &Function| it.validation);
+            if let Some(function) = function
+                && let Some((reason, detail)) = screen(index, function.program(), result.is_ok())?
+                && let ItemOutcome::Executed(executed) = ItemOutcome::read(&record)?
+            {
+                let rejection = Rejection { stage: StageName::Assemble, ..Rejection::of(&*executed, reason, detail) };
+                record = serde_json::to_string(&rejection)?;
+                (item, result) = assemble_item(ItemOutcome::Rejected(Box::new(rejection)), assembler);
+            }
             if let Some(stages) = &mut stages {
                 stages.add(&record).context("writing to stages/")?;
             }

@@ -86,7 +86,7 @@ impl Evaluation {
         });
         let mut work = std::pin::pin!(stream::iter(work).buffer_unordered(runner.concurrency(per_item)));
         while let Some(item) = unless_stopped(stop, work.try_next()).await? {
-            if item.has_failed_programs() {
+            if item.is_void {
                 tracing::warn!(
                     item = item.excluded.id,
                     "could not run all programs; run the same command to try again"

@@ -1,11 +1,8 @@
 //! The outcome that an answer must have, for rewards and for clean verdicts.
 
-use python::{equality::are_equal, literals::Value};
+use python::{equality::Equality, literals::Value};
 use records::{ExampleCall, Outcome};
 
-/// Starts the code of the examples if an answer is scored by value. The sandbox then passes the entry `*` as positional
-/// arguments, marks a [`WRONG_SIGNATURE`], and sets `literal` for all values without a `__repr__` or `__eq__` of the program.
-pub(super) const SCORED: &str = "# case2code: scored by value\n";
 /// Starts the message of a `TypeError` that the call raised, not the body of the function.
 pub(super) const WRONG_SIGNATURE: &str = "wrong signature: ";
 
@@ -34,6 +31,11 @@ impl Expected {
         Self::Error { class: without_module(class).to_owned(), is_wrong_call }
     }
 
+    /// The `repr`, if it is a value.
+    pub(super) fn repr(&self) -> Option<&str> {
+        if let Self::Value { repr, .. } = self { Some(repr) } else { None }
+    }
+
     /// Whether both outcomes are the same, with the same types.
     pub(super) fn is_same(&self, other: &Self, tolerance: f64) -> bool {
         match (self, other) {
@@ -45,8 +47,8 @@ impl Expected {
         }
     }
 
-    /// Whether a call of an answer has this outcome. `code` is the reference solution, which may declare named tuples.
-    pub fn matches(&self, call: &ExampleCall, code: &str, tolerance: f64) -> bool {
+    /// Whether a call of an answer has this outcome on the arguments `input`. `code` is the reference solution, which may declare named tuples.
+    pub fn matches(&self, call: &ExampleCall, input: &str, code: &str, equality: &Equality) -> bool {
         let is_tuple = |class: &str| {
             let starts = [format!("class {class}("), format!("{class} = "), format!("{class}=")];
             let mut lines = code.lines().filter(|line| starts.iter().any(|it| line.trim_start().starts_with(it)));
@@ -56,9 +58,9 @@ impl Expected {
             (Self::Value { repr, is_builtin }, Outcome::Return(got)) => {
                 // An object of the program gets no allowance for its type.
                 if call.literal {
-                    are_equal([repr, got], [&is_tuple, &|_| true], tolerance)
+                    equality.holds([repr, got], [&is_tuple, &|_| true], input)
                 } else {
-                    !is_builtin && are_equal([repr, got], [&|_| false, &|_| false], tolerance)
+                    !is_builtin && equality.holds([repr, got], [&|_| false, &|_| false], input)
                 }
             }
             (Self::Error { class, is_wrong_call }, Outcome::Error(error)) => {

@@ -109,7 +109,7 @@ fn hash_in_format_1(completions: &[Completion]) -> String {
 
 /// Adds what an older line of `items.jsonl` lacks. Format 1 has no verdicts on missing answers, and format 2 does not say
 /// which kinds of inputs are scoreable.
-pub(super) fn upgrade_item(JudgedItem { mut excluded, mut verdicts }: JudgedItem, answers: usize) -> JudgedItem {
+pub(super) fn upgrade_item(JudgedItem { mut excluded, mut verdicts, .. }: JudgedItem, answers: usize) -> JudgedItem {
     if let Some(first) = verdicts.first() {
         excluded.shown_scoreable = first.shown != CleanVerdict::Unscoreable;
         excluded.held_out_scoreable = first.held_out != CleanVerdict::Unscoreable;
@@ -118,6 +118,7 @@ pub(super) fn upgrade_item(JudgedItem { mut excluded, mut verdicts }: JudgedItem
     // With --max-items, fewer answers may count as missing than before.
     verdicts.truncate(answers);
     verdicts.extend((verdicts.len()..answers).map(|index| Verdict {
+        is_void: false,
         gen_answer_id: excluded.id.clone(),
         index,
         raw: RawVerdict::Missing,
@@ -128,5 +129,5 @@ pub(super) fn upgrade_item(JudgedItem { mut excluded, mut verdicts }: JudgedItem
         first_difference: None,
         problem: None,
     }));
-    JudgedItem { excluded, verdicts }
+    JudgedItem { excluded, verdicts, is_void: false }
 }

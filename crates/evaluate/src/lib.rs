@@ -13,12 +13,13 @@
 //! 5. `score` computes pass@k, and [`summary`] the totals. `html_report` shows them.
 //!
 //! [`compare`] compares two evaluations. [`make_test`] builds a test set from samples. [`serve`] is an HTTP server that
-//! gives a [`reward`] to each answer, for reinforcement learning. [`oracle`] looks for inputs on which an answer differs
-//! from the true function. In an [`episode`], a model may call that function first; [`make_episodes`] writes the rows for it.
+//! gives a [`reward`] to each answer, for reinforcement learning. A [`comparison`] tests an answer on fresh calls of the
+//! true function, which the [`oracle`] makes. In an [`episode`], a model may call that function first; [`make_episodes`] writes the rows for it.
 //! [`format`](mod@format) reads what earlier releases stored.
 
 pub mod answer_file;
 pub mod compare;
+pub mod comparison;
 pub mod completion;
 pub mod episode;
 pub mod evaluation;

@@ -15,7 +15,10 @@ use records::Sample;
 use runtime::error::Failure;
 use serde_json::{Value, json};
 
-use crate::episode::{DEFAULT_CALLS, DEFAULT_CHECKS, MAX_CALLS, MAX_CHECKS, Row};
+use crate::{
+    episode::{DEFAULT_CALLS, DEFAULT_CHECKS, MAX_CALLS, MAX_CHECKS, Row},
+    oracle::may_have_fresh_calls,
+};
 
 const TOOLS: &str = include_str!("../../../prompts/episode-tools.json");
 
@@ -77,6 +80,8 @@ pub fn make_episodes(settings: &EpisodeSettings, out: &mut impl Write) -> Result
             Some("without the columns `code` and `examples`, which --format parquet and jsonl have")
         } else if !is_callable(&sample) {
             Some("with inputs that are code, such as lambdas or objects")
+        } else if !may_have_fresh_calls(&sample) {
+            Some("with too few inputs beside their examples to test an answer")
         } else if !functions.insert(blake3::hash(format!("{}\0{}", sample.function_name, sample.code).as_bytes())) {
             Some("with the function of an earlier sample")
         } else {

@@ -13,7 +13,7 @@ use super::{
     expected::{Expected, has_own_classes},
     item::{ExpectedOutput, Item},
     published::EXCEPTION_MARK,
-    runner::ProgramRunner,
+    runner::{NotRun, ProgramRunner},
 };
 
 /// Names that the published script assigns itself. It cannot call a function with such a name.
@@ -45,6 +45,8 @@ pub enum Exclusion {
 /// One input of an item.
 #[derive(Clone, Debug)]
 pub struct Input {
+    /// The `repr` of its arguments. Empty if it is not known.
+    pub arguments: String,
     /// What an answer must do on it, or why it is excluded from scoring.
     pub expected: Result<Expected, Exclusion>,
     /// Whether the prompt shows it.
@@ -64,6 +66,8 @@ pub struct ReferenceOutcomes {
     pub cpu_limit_ms: Option<u64>,
     /// Why the reference solution does not run, if it does not.
     pub problem: Option<String>,
+    /// Whether the sandboxes failed on it.
+    pub is_void: bool,
 }
 
 impl ReferenceOutcomes {
@@ -71,20 +75,23 @@ impl ReferenceOutcomes {
     pub async fn compute(item: &Item, runner: &ProgramRunner, tolerance: f64) -> Result<Self, Failure> {
         let call_style =
             if SCRIPT_NAMES.contains(&item.func_name.as_str()) { CallStyle::Apart } else { CallStyle::Published };
-        Ok(match runner.run_twice(item, call_style).await? {
+        let run = runner.run_twice(item, call_style).await?;
+        let is_void = run == Err(NotRun::SandboxFailed);
+        Ok(match run.unwrap_or_else(|why| RepeatedRun::Failed(why.to_string())) {
             RepeatedRun::Called { first, second, cpu_ms } => Self {
                 inputs: inputs(item, &first, &second, tolerance),
                 call_style,
                 cpu_limit_ms: cpu_ms.map(|time| (time * ANSWER_TIME_FACTOR).max(MIN_ANSWER_TIME_MS)),
                 problem: None,
+                is_void,
             },
             RepeatedRun::Failed(problem) => {
                 let input = |at| {
                     let shown = item.choosed_example_idx.contains(&at);
-                    Input { expected: Err(Exclusion::CodeFails), shown, held_out: !shown }
+                    Input { arguments: String::new(), expected: Err(Exclusion::CodeFails), shown, held_out: !shown }
                 };
                 let inputs = (0..item.example_outputs.len()).map(input).collect();
-                Self { inputs, call_style, cpu_limit_ms: None, problem: Some(problem) }
+                Self { inputs, call_style, cpu_limit_ms: None, problem: Some(problem), is_void }
             }
         })
     }
@@ -108,6 +115,7 @@ fn inputs(item: &Item, first: &[ExampleCall], second: &[ExampleCall], tolerance:
             _ => false,
         };
         Input {
+            arguments: call.input.clone(),
             expected: expected_outcome(item, call, second_call, output, tolerance),
             shown,
             held_out: !shown && !shown_values.iter().any(equals),

@@ -6,21 +6,21 @@ use std::collections::HashSet;
 use python::{
     answer::{Arguments, Asked, Program, final_arguments, final_value},
     dict_of,
-    equality::is_library_value,
+    equality::{Equality, is_library_value},
     examples_code,
     literals::is_literal,
     with_module,
 };
-use records::{Comparison, Difference, Example, Outcome, Sample, SingleRun, Traits, Unknown};
+use records::{Difference, Example, Outcome, Sample, SingleRun, Traits};
 use runtime::error::Failure;
 use sandbox::protocol::MAX_EXAMPLES;
 use serde::{Deserialize, Serialize};
 
 use super::{
     completion::{MAX_ANSWER_BYTES, deserialize_answer, with_given},
-    expected::{Expected, SCORED, has_own_classes},
+    expected::{Expected, has_own_classes},
     reference::MIN_ANSWER_TIME_MS,
-    runner::{ALL_ATTEMPTS_FAILED, ProgramRunner, sandbox_failure},
+    runner::{NotRun, ProgramRunner},
     table::null_as_default,
 };
 
@@ -113,7 +113,7 @@ pub struct Judgement {
 impl Judgement {
     /// The same, unless the sandboxes failed.
     pub(crate) fn known(self) -> Result<Self, Failure> {
-        if self.is_void { Err(sandbox_failure()) } else { Ok(self) }
+        if self.is_void { Err(NotRun::SandboxFailed.into()) } else { Ok(self) }
     }
 
     /// The indices of the examples that are known to fail. After the first unfinished one, the answer was not called.
@@ -121,19 +121,15 @@ impl Judgement {
         self.wrong.iter().chain(self.unfinished.first()).copied()
     }
 
-    /// The reward, and what the examples alone say about the answer. The prompt shows those in `shown`.
-    pub fn comparison(self, shown: &[usize]) -> (Reward, Comparison) {
-        let comparison = match self.shown_failure.as_ref().or(self.reward.failure.as_ref()) {
-            _ if self.is_void => Comparison::Unknown(Unknown::SandboxFailed),
-            None => Comparison::Equal,
-            Some(failure) => Comparison::Differs(Difference {
-                fits_prompt: self.unfinished.is_empty() && !self.wrong.iter().any(|at| shown.contains(at)),
-                failure: failure.clone(),
-                failed: self.failed().collect(),
-                fresh: Vec::new(),
-            }),
-        };
-        (self.reward, comparison)
+    /// The reward, and where the answer fails the examples. The prompt shows those in `shown`.
+    pub fn difference(self, shown: &[usize]) -> (Reward, Option<Difference>) {
+        let difference = self.shown_failure.as_ref().or(self.reward.failure.as_ref()).map(|failure| Difference {
+            fits_prompt: self.unfinished.is_empty() && !self.wrong.iter().any(|at| shown.contains(at)),
+            failure: failure.clone(),
+            failed: self.failed().collect(),
+            ..Difference::default()
+        });
+        (self.reward, difference)
     }
 }
 
@@ -186,6 +182,12 @@ impl Task {
             level: sample.traits.level.into(),
             partial: false,
         }
+    }
+
+    /// The same answer with other tests.
+    pub fn with_examples<'e>(&self, examples: impl IntoIterator<Item = &'e Example>) -> Self {
+        let examples = examples.into_iter().take(MAX_EXAMPLES).map(Into::into).collect();
+        Self { examples, shown: Vec::new(), partial: false, ..self.clone() }
     }
 
     /// The function and its examples, without a prompt.
@@ -308,10 +310,12 @@ impl CheckedTask<'_> {
             }
         };
         let cpu_limit_ms = self.task.cpu_limit_ms();
-        let run = runner.run_tests(function_name, &program, &format!("{SCORED}{inputs}"), cpu_limit_ms).await?;
+        let run = runner.run_tests(function_name, &program, &inputs, cpu_limit_ms).await?;
+        let (code, results) = (&self.task.code, self.examples.iter().filter_map(|(_, expected)| expected.repr()));
+        let equality = Equality::new(code, &self.task.function_name, results, tolerance);
         let fails = |index: &usize| {
-            let expected = &self.examples[*index].1;
-            !run.call(*index).is_some_and(|call| expected.matches(call, &self.task.code, tolerance))
+            let (example, expected) = &self.examples[*index];
+            !run.call(*index).is_some_and(|call| expected.matches(call, &example.input, code, &equality))
         };
         let failed: Vec<usize> = (0..self.examples.len()).filter(fails).collect();
         let passed = self.test_count - failed.iter().filter(|index| **index < self.test_count).count();
@@ -327,13 +331,7 @@ impl CheckedTask<'_> {
         let has_result = |at: &usize| run.call(*at).is_some_and(|call| !matches!(call.outcome, Outcome::Limit(_)));
         let (wrong, unfinished): (Vec<usize>, Vec<usize>) = failed.into_iter().partition(has_result);
         let [wrong, unfinished] = [wrong, unfinished].map(|all| all.iter().map(|at| self.indices[*at]).collect());
-        Ok(Judgement {
-            reward,
-            wrong,
-            unfinished,
-            shown_failure,
-            is_void: run.problem.as_deref() == Some(ALL_ATTEMPTS_FAILED),
-        })
+        Ok(Judgement { reward, wrong, unfinished, shown_failure, is_void: run.is_void })
     }
 
     /// Reads the answer. The error says why there is nothing to run.

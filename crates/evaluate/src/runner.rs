@@ -1,8 +1,7 @@
 //! Runs the programs of an evaluation, either in sandboxes of this process or on the workers of a fleet.
 
-mod scripts;
-
 use std::{
+    fmt,
     ops::Range,
     sync::Arc,
     time::{Duration, Instant},
@@ -13,8 +12,8 @@ use queue::{
     rabbitmq::{BrokerSettings, RabbitQueue, caller::Caller},
 };
 use records::{
-    CallStyle, Draws, EvaluationAnswer, EvaluationRequest, ExecutedFunction, ExecutionEnvironment, Function, Meta,
-    RecordType, RepeatedRun, RunMode, RunResult, SingleRun, json_size,
+    CallStyle, Calls, Draws, EvaluationAnswer, EvaluationRequest, ExecutedFunction, ExecutionEnvironment, Function,
+    RecordType, RepeatedRun, RunResult, ScriptOptions, ScriptRun, SingleRun, Work, json_size,
 };
 use runtime::{
     attempt::{MAX_ATTEMPTS, StageError},
@@ -35,13 +34,28 @@ const MAX_REQUEST_BYTES: usize = 3 * json_size::MAX_BYTES;
 /// CPU time in which a generator makes one call.
 const DRAW_LIMIT_MS: u64 = 1_000;
 
-/// The problem recorded for a program that could not be run although others could. It is tried again when the
-/// evaluation is continued.
-pub const ALL_ATTEMPTS_FAILED: &str = "every attempt to run the program failed";
+/// Why one program has no result, although others run.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum NotRun {
+    /// The broker would refuse the request.
+    TooLong,
+    /// The sandboxes failed in every attempt. The program is neither right nor wrong.
+    SandboxFailed,
+}
 
-/// The error for a result that depends on such a program. It is neither right nor wrong.
-pub(crate) fn sandbox_failure() -> Failure {
-    Failure::Unavailable(ALL_ATTEMPTS_FAILED.into())
+impl fmt::Display for NotRun {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::TooLong => write!(f, "the program and its inputs are longer than {MAX_REQUEST_BYTES} bytes"),
+            Self::SandboxFailed => f.write_str("every attempt to run the program failed"),
+        }
+    }
+}
+
+impl From<NotRun> for Failure {
+    fn from(why: NotRun) -> Self {
+        Self::Unavailable(why.to_string())
+    }
 }
 
 /// Runs programs. All of them have the same sandbox and limits.
@@ -88,8 +102,8 @@ impl ProgramRunner {
         let queue = RabbitQueue::connect(broker, "eval").await?;
         register(&telemetry.registry, queue.metrics().collectors()).map_err(anyhow::Error::from)?;
         let caller = Caller::new(queue.clone(), QueueName::Inputs);
-        let test =
-            request("test", "test", "def test(n):\n    return n\n", "examples = [{'n': 1}]\n", RunMode::Once(None));
+        let calls = Calls { examples: "examples = [{'n': 1}]\n".into(), ..Calls::default() };
+        let test = request("test", "test", "def test(n):\n    return n\n", Work::Once(calls));
         let Some(answer) = call(&caller, &test).await? else {
             let message = "the workers of this run cannot run even a simple program; their logs say why";
             return Err(Failure::Unavailable(message.into()));
@@ -114,41 +128,42 @@ impl ProgramRunner {
         }
     }
 
-    /// Runs an answer in one process, on the examples with the given indices or on all of them. Each call may take
-    /// `cpu_limit_ms` of CPU time, or the usual limit if that is less.
+    /// Runs an answer to an item in one process. Each call may take `cpu_limit_ms` of CPU time, or the usual limit if that
+    /// is less.
     pub async fn run_once(
         &self,
         item: &Item,
         code: &str,
-        call_style: CallStyle,
-        examples: Option<Vec<usize>>,
+        calls: Calls,
         cpu_limit_ms: Option<u64>,
     ) -> Result<SingleRun, Failure> {
-        let code = with_given(&item.given, code);
-        let request = request(&item.id, &item.func_name, &code, &item.example_str, RunMode::Once(examples));
-        self.run_in_one_process(EvaluationRequest { manner: call_style, cpu_limit_ms, ..request }).await
+        let request = request(&item.id, &item.func_name, &with_given(&item.given, code), Work::Once(calls));
+        self.run_in_one_process(EvaluationRequest { cpu_limit_ms, ..request }).await
     }
 
     async fn run_in_one_process(&self, request: EvaluationRequest) -> Result<SingleRun, Failure> {
         match self.run(request).await? {
             Ok(RunResult::Once(once)) => Ok(once),
             Ok(_) => Err(wrong_reply()),
-            Err(problem) => Ok(SingleRun { problem: Some(problem), ..SingleRun::default() }),
+            Err(why) => Ok(SingleRun {
+                problem: Some(why.to_string()),
+                is_void: why == NotRun::SandboxFailed,
+                ..SingleRun::default()
+            }),
         }
     }
 
     /// Runs the reference solution twice, the second time with another hash seed, clock and order of examples.
-    pub async fn run_twice(&self, item: &Item, call_style: CallStyle) -> Result<RepeatedRun, Failure> {
-        let code = with_given(&item.given, &item.code);
-        let request = request(&item.id, &item.func_name, &code, &item.example_str, RunMode::Twice);
-        match self.run(EvaluationRequest { manner: call_style, ..request }).await? {
-            Ok(RunResult::Twice(twice)) => Ok(twice),
+    pub async fn run_twice(&self, item: &Item, style: CallStyle) -> Result<Result<RepeatedRun, NotRun>, Failure> {
+        let work = Work::Twice { examples: item.example_str.clone(), style };
+        match self.run(request(&item.id, &item.func_name, &with_given(&item.given, &item.code), work)).await? {
+            Ok(RunResult::Twice(twice)) => Ok(Ok(twice)),
             Ok(_) => Err(wrong_reply()),
-            Err(problem) => Ok(RepeatedRun::Failed(problem)),
+            Err(why) => Ok(Err(why)),
         }
     }
 
-    /// Runs an answer on the examples that the code `inputs` builds.
+    /// Runs a function on the examples that the code `inputs` builds, to score its results by value.
     pub async fn run_tests(
         &self,
         function_name: &str,
@@ -156,40 +171,53 @@ impl ProgramRunner {
         inputs: &str,
         cpu_limit_ms: u64,
     ) -> Result<SingleRun, Failure> {
-        let request = request("answer", function_name, code, inputs, RunMode::Once(None));
-        self.run_in_one_process(EvaluationRequest { cpu_limit_ms: Some(cpu_limit_ms), is_timed: true, ..request }).await
+        let calls = Calls { examples: inputs.to_owned(), is_timed: true, is_scored: true, ..Calls::default() };
+        let request = request("answer", function_name, code, Work::Once(calls));
+        self.run_in_one_process(EvaluationRequest { cpu_limit_ms: Some(cpu_limit_ms), ..request }).await
     }
 
     /// Runs a generator after `code`, once for each seed. No answer is in its process. The inner error says why it does not
-    /// run at all, or, if it `is_checked`, that some seeds give other calls in another process.
+    /// run at all, or, if it `is_checked`, that some seeds give other calls in another process. `None` if the sandboxes
+    /// failed on it, which is not its fault.
     pub async fn draw(
         &self,
         code: &str,
         generator: &str,
         seeds: Range<u64>,
         is_checked: bool,
-    ) -> Result<Result<Draws, String>, Failure> {
-        let request = request("generator", "", code, generator, RunMode::Draw { seeds, is_checked });
+    ) -> Result<Option<Result<Draws, String>>, Failure> {
+        let request = request("generator", "", code, Work::Draw { generator: generator.to_owned(), seeds, is_checked });
         match self.run(EvaluationRequest { cpu_limit_ms: Some(DRAW_LIMIT_MS), ..request }).await? {
-            Ok(RunResult::Drawn(draws)) => Ok(draws),
+            Ok(RunResult::Drawn(draws)) => Ok(Some(draws)),
             Ok(_) => Err(wrong_reply()),
-            Err(problem) => Ok(Err(problem)),
+            Err(NotRun::SandboxFailed) => Ok(None),
+            Err(why) => Ok(Some(Err(why.to_string()))),
         }
     }
 
     /// Executes a function as a run does, on the examples that the code `inputs` builds. `None` if it cannot be called.
-    /// `mode` is [`RunMode::Measured`] or [`RunMode::Screened`].
-    pub async fn measure(
-        &self,
-        function: &Function,
-        inputs: &str,
-        mode: RunMode,
-    ) -> Result<Option<ExecutedFunction>, Failure> {
-        let request = request("", "", "", inputs, mode);
-        match self.run(EvaluationRequest { function: function.clone(), ..request }).await? {
+    pub async fn measure(&self, function: &Function, inputs: &str) -> Result<Option<ExecutedFunction>, Failure> {
+        let work = Work::Measure { examples: inputs.to_owned() };
+        match self.run(EvaluationRequest { function: function.clone(), work, cpu_limit_ms: None }).await? {
             Ok(RunResult::Measured(executed)) => Ok(executed.map(|executed| *executed)),
             Ok(_) => Err(wrong_reply()),
             Err(_) => Ok(None),
+        }
+    }
+
+    /// Runs a script with text on its stdin.
+    pub async fn run_script(
+        &self,
+        script: &str,
+        stdin: &str,
+        cpu_limit_ms: u64,
+        options: ScriptOptions,
+    ) -> Result<Result<ScriptRun, NotRun>, Failure> {
+        let request = request("script", "", script, Work::Script { stdin: stdin.to_owned(), options });
+        match self.run(EvaluationRequest { cpu_limit_ms: Some(cpu_limit_ms), ..request }).await? {
+            Ok(RunResult::Script(script)) => Ok(Ok(script)),
+            Ok(_) => Err(wrong_reply()),
+            Err(why) => Ok(Err(why)),
         }
     }
 
@@ -202,10 +230,9 @@ impl ProgramRunner {
     }
 
     /// The inner error says why this one program cannot be run. The outer error ends the evaluation.
-    async fn run(&self, request: EvaluationRequest) -> Result<Result<RunResult, String>, Failure> {
-        if json_size::text_bytes(&request.function.code) + json_size::text_bytes(&request.examples) > MAX_REQUEST_BYTES
-        {
-            return Ok(Err(format!("the program and its examples are longer than {MAX_REQUEST_BYTES} bytes")));
+    async fn run(&self, request: EvaluationRequest) -> Result<Result<RunResult, NotRun>, Failure> {
+        if size_of_texts(&request) > MAX_REQUEST_BYTES {
+            return Ok(Err(NotRun::TooLong));
         }
         let answer = match &self.place {
             Place::Local(executor) => run_locally(executor, &request).await?,
@@ -215,7 +242,7 @@ impl ProgramRunner {
             }
         };
         match answer {
-            None => Ok(Err(ALL_ATTEMPTS_FAILED.to_owned())),
+            None => Ok(Err(NotRun::SandboxFailed)),
             Some(answer) if answer.place != self.environment => Err(Failure::Usage(format!(
                 "the workers of this run differ: one has {:?}, another {:?}; give all of them the same image and limits",
                 self.environment, answer.place
@@ -225,27 +252,25 @@ impl ProgramRunner {
     }
 }
 
-fn request(id: &str, function_name: &str, code: &str, examples: &str, runs: RunMode) -> EvaluationRequest {
-    let function = Function {
-        id: id.to_owned(),
-        name: function_name.to_owned(),
-        parameters: Vec::new(),
-        code: code.to_owned(),
-        context: String::new(),
-        validation: false,
-        lineage: None,
-        calls: Vec::new(),
-        meta: Meta::new(),
-    };
-    EvaluationRequest {
-        function,
-        examples: examples.to_owned(),
-        manner: CallStyle::Apart,
-        runs,
-        cpu_limit_ms: None,
-        is_timed: false,
-        script: None,
+fn request(id: &str, function_name: &str, code: &str, work: Work) -> EvaluationRequest {
+    let function = Function { id: id.into(), name: function_name.into(), code: code.into(), ..Function::default() };
+    EvaluationRequest { function, work, cpu_limit_ms: None }
+}
+
+/// The size of a request as JSON, nearly.
+fn size_of_texts(request: &EvaluationRequest) -> usize {
+    let mut texts = vec![&request.function.code];
+    match &request.work {
+        Work::Once(Calls { examples, .. }) | Work::Twice { examples, .. } | Work::Measure { examples } => {
+            texts.push(examples)
+        }
+        Work::Draw { generator, .. } => texts.push(generator),
+        Work::Script { stdin, options } => {
+            texts.push(stdin);
+            texts.extend(options.files.keys().chain(options.files.values()).chain(&options.fetch_files));
+        }
     }
+    texts.into_iter().map(|text| json_size::text_bytes(text)).sum()
 }
 
 fn wrong_reply() -> Failure {

@@ -5,20 +5,21 @@ use std::collections::{BTreeSet, HashMap};
 use futures_util::future;
 use python::{
     answer::Program,
+    equality::Equality,
     literals::{Value, strings::json_ascii, without_addresses},
 };
-use records::{CallStyle, Outcome, RaisedError, SingleRun};
+use records::{CallStyle, Calls, Outcome, RaisedError, SingleRun};
 use runtime::error::Failure;
 use serde::{Deserialize, Serialize};
 
 use super::{
     answer_file::TRUNCATED_MARK,
     completion::{MAX_ANSWER_BYTES, extract_program},
-    expected::{SCORED, without_module},
+    expected::without_module,
     item::Item,
     published::{self, EXCEPTION_MARK, RawVerdict},
     reference::{ExcludedInputs, Input, ReferenceOutcomes},
-    runner::{ALL_ATTEMPTS_FAILED, ProgramRunner},
+    runner::ProgramRunner,
 };
 
 /// The clean verdict on an answer.
@@ -72,6 +73,9 @@ pub struct Verdict {
     pub first_difference: Option<Difference>,
     /// Why the program did not run to its end, if it did not.
     pub problem: Option<String>,
+    /// Whether the sandboxes failed on it.
+    #[serde(skip)]
+    pub is_void: bool,
 }
 
 /// The verdicts on all answers to an item.
@@ -82,14 +86,9 @@ pub struct JudgedItem {
     pub excluded: ExcludedInputs,
     /// The verdicts, in the order of the answers.
     pub verdicts: Vec<Verdict>,
-}
-
-impl JudgedItem {
-    /// Whether every attempt to run one of the programs failed, so that it may help to judge the item again.
-    pub fn has_failed_programs(&self) -> bool {
-        let mut problems = self.verdicts.iter().map(|verdict| &verdict.problem).chain([&self.excluded.problem]);
-        problems.any(|problem| problem.as_deref() == Some(ALL_ATTEMPTS_FAILED))
-    }
+    /// Whether the sandboxes failed on one of the programs. Such an item is not stored, so that it is judged again.
+    #[serde(skip)]
+    pub is_void: bool,
 }
 
 /// Judges all answers to an item. `None` stands for a missing answer, which counts as wrong. `tolerance` is the largest
@@ -115,6 +114,7 @@ pub async fn judge(
     let verdict = |(index, program): (usize, &Option<Programs>)| Verdict { index, ..judged[&program.as_ref()].clone() };
     Ok(JudgedItem {
         excluded: ExcludedInputs::new(item, reference),
+        is_void: reference.is_void || judged.values().any(|verdict| verdict.is_void),
         verdicts: programs.iter().enumerate().map(verdict).collect(),
     })
 }
@@ -155,16 +155,19 @@ async fn judge_program(
     tolerance: f64,
 ) -> Result<Verdict, Failure> {
     let Some(program) = program else { return Ok(verdict(item, reference, RawVerdict::Missing, |_| false)) };
+    let calls = |style| Calls { examples: item.example_str.clone(), style, ..Calls::default() };
     let is_truncated = program.raw.contains(TRUNCATED_MARK);
     let raw_run = if is_truncated {
         SingleRun::default()
     } else {
-        runner.run_once(item, &program.raw, CallStyle::Published, None, reference.cpu_limit_ms).await?
+        runner.run_once(item, &program.raw, calls(CallStyle::Published), reference.cpu_limit_ms).await?
     };
     let code = format!("{}\n{}", item.given, item.code);
+    let results = reference.inputs.iter().filter_map(|input| input.expected.as_ref().ok()?.repr());
+    let equality = Equality::new(&code, &item.func_name, results, tolerance);
     let passes = |run: &SingleRun, at: usize| {
-        let expected = reference.inputs[at].expected.as_ref().ok();
-        run.call(at).zip(expected).is_some_and(|(call, expected)| expected.matches(call, &code, tolerance))
+        let Input { expected, arguments, .. } = &reference.inputs[at];
+        run.call(at).zip(expected.as_ref().ok()).is_some_and(|(call, it)| it.matches(call, arguments, &code, &equality))
     };
     // A second run of the same code would not change these results. Only it can recognise a wrong signature.
     let is_settled = |at: usize| match raw_run.call(at).map(|call| &call.outcome) {
@@ -173,10 +176,9 @@ async fn judge_program(
         Some(_) => passes(&raw_run, at),
         None => !raw_run.calls.is_empty(),
     };
-    let mut scored = item.clone();
-    scored.example_str.insert_str(0, SCORED);
     let source = program.clean.as_ref().map_or("", |clean| &clean.source);
-    let run = |examples| runner.run_once(&scored, source, reference.call_style, examples, reference.cpu_limit_ms);
+    let scored = |indices| Calls { indices, is_scored: true, ..calls(reference.call_style) };
+    let run = |indices| runner.run_once(item, source, scored(indices), reference.cpu_limit_ms);
     let is_same_run = reference.call_style == CallStyle::Published && program.are_same();
     let mut clean_run =
         if is_same_run && reference.scoreable().all(is_settled) { raw_run.clone() } else { run(None).await? };
@@ -191,6 +193,7 @@ async fn judge_program(
         let remaining: Vec<usize> = reference.scoreable().filter(|at| clean_run.call(*at).is_none()).collect();
         if !remaining.is_empty() {
             let rest = run(Some(remaining)).await?;
+            clean_run.is_void |= rest.is_void;
             clean_run.calls.extend(rest.calls);
         }
     }
@@ -215,6 +218,7 @@ async fn judge_program(
     Ok(Verdict {
         outcomes: (0..examples).map(outcome).collect(),
         first_difference: first_wrong.map(difference),
+        is_void: clean_run.is_void || raw_run.is_void,
         problem: clean_run.problem.clone().or(raw_run.problem),
         ..verdict
     })
@@ -242,6 +246,7 @@ fn verdict(item: &Item, reference: &ReferenceOutcomes, raw: RawVerdict, is_right
         outcomes: Vec::new(),
         first_difference: None,
         problem: None,
+        is_void: false,
     }
 }
 

@@ -5,9 +5,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use basics::random::Random;
 use python::{literals::Literal, with_module};
 use records::Function;
-use runtime::random::Random;
 
 use crate::{
     Input,

@@ -8,8 +8,8 @@ use std::{
     mem::{Discriminant, discriminant},
 };
 
+use basics::random::Random;
 use python::literals::Literal;
-use runtime::random::Random;
 
 use crate::{Input, Parameter, Type, facts::ProgramFacts, input::number, texts::tokens, values::ValueWriter};
 

@@ -4,13 +4,14 @@
 //! - [`parameter_types`] infers the types of the parameters, and [`random_arguments`] writes inputs of these types.
 //! - [`Variations`] changes inputs within their `domain`, and `shrink` makes them simpler.
 //! - [`search`] decides which changed inputs a sandbox tries, and how much work that may take.
-//! - [`generator`] draws inputs from code that a model has written.
+//! - [`generator`] checks the types in the calls of a model's generator, and [`fresh`] has the calls that test answers.
 //! - [`behaviour`] has the fixed inputs on which twins have the same results.
 
 pub mod behaviour;
 pub mod calls;
 mod domain;
 mod facts;
+pub mod fresh;
 pub mod generator;
 mod inference;
 mod input;

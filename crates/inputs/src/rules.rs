@@ -1,8 +1,8 @@
 //! Writes the first inputs of a function without a model. Calls that people wrote come first, and set the domain.
 
+use basics::random::Random;
 use python::literals::Literal;
 use records::{Function, Origin};
-use runtime::random::Random;
 
 use crate::{
     Input, Parameter, Type,

@@ -2,13 +2,11 @@
 //!
 //! The first round measures the written inputs. Later ones try changed inputs, and keep those that kill a mutant or show
 //! a behaviour that has too few examples. The last ones shrink what was found. No input is tried twice.
-//!
-//! The mutant can also be a model's answer ([`Search::against_answer`]).
 
 use std::{collections::BTreeMap, time::Duration};
 
+use basics::random::Random;
 use records::{Function, Origin};
-use runtime::random::Random;
 
 use crate::{
     Input, Variations,
@@ -21,19 +19,17 @@ use crate::{
 const WANTED_KILLS: u32 = 4;
 /// The same for [`Extent::Survivors`]: one to show, and one to test with.
 const WANTED_KILLS_OF_SURVIVORS: u32 = 2;
-/// With [`Extent::Screen`], a mutant stops running after this many kills.
+/// On the screened inputs of [`Extent::Table`], a mutant stops running after this many kills.
 const ENOUGH_KILLS: u32 = 6;
 /// Number of inputs in a round.
-const CANDIDATES: usize = 160;
+pub(crate) const CANDIDATES: usize = 160;
 /// Calls with data frames are far slower than others.
-const CANDIDATES_WITH_PANDAS: usize = 50;
+pub(crate) const CANDIDATES_WITH_PANDAS: usize = 50;
 const MAX_SEARCH_ROUNDS: usize = 6;
 /// Below this mutation score, the search goes on after one round without a find.
 const GOOD_SCORE_PERCENT: usize = 85;
 /// Beyond this number, an input is only added if it is the first to kill a mutant.
 const MAX_ADDED: usize = 48;
-/// So many inputs on which an answer differs are offered to a sample.
-pub const MAX_DIFFERENCES: usize = 16;
 const MAX_SHRINK_ROUNDS: usize = 4;
 /// Number of simpler inputs that a round tries for each find.
 const SHRINK_CANDIDATES: usize = 16;
@@ -52,7 +48,7 @@ pub const TRIAL_LIMIT: Duration = Duration::from_millis(100);
 /// A longer program is not measured. No sample contains one.
 pub const MAX_PROGRAM_BYTES: usize = 200_000;
 /// The search drops an input whose result has more characters than this.
-pub const MAX_RESULT_CHARS: usize = 300;
+const MAX_RESULT_CHARS: usize = 300;
 /// The search ends after its mutants or inputs have ended this many processes.
 pub const MAX_PROCESSES: usize = 6;
 
@@ -79,12 +75,19 @@ pub const VARIETY: [(&str, i64); 4] = [
 /// How much is done for a function. Each extent includes those before it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Extent {
-    /// Finds some written inputs that kill each mutant.
-    Screen,
+    /// Only calls the function. It makes no mutants.
+    Calls,
     /// Finds all mutants that each written input kills.
     Measure,
     /// Also takes the fingerprint of the function's [`crate::behaviour`].
     Fingerprint,
+    /// Does that for the first inputs. Among the next ones, it finds some that kill each mutant. The rest are only called.
+    Table {
+        /// The number of the first inputs.
+        measured: usize,
+        /// The number of the next ones.
+        screened: usize,
+    },
     /// Also searches for inputs that kill the mutants that survive all written ones. A reviewer adds the other inputs.
     Survivors,
     /// Searches until each mutant has enough kills, and each result and path has enough examples.
@@ -116,8 +119,10 @@ pub struct Round {
     pub goal: Goal,
     /// The inputs to try.
     pub candidates: Vec<Candidate>,
-    /// For each mutant, how many more inputs should kill it. If [`Goal::Measure`] has these, a mutant then stops running.
+    /// For each mutant, how many more inputs should kill it.
     pub wanted_kills: Vec<u32>,
+    /// For [`Goal::Measure`]: from this input on, a mutant stops running once it has its wanted kills.
+    pub first_screened: usize,
     /// Whether it also reports inputs that only show a rare result or path.
     pub wants_variety: bool,
     /// The result and the path of each example so far.
@@ -186,8 +191,6 @@ pub struct Search<'a> {
     written: Vec<Option<Input>>,
     /// Whether all inputs are guesses of rules, so that further guesses are as good.
     are_guessed: bool,
-    /// Whether the only mutant is an answer. It may differ anywhere, and may have learned the written inputs by heart.
-    is_answer: bool,
     extent: Extent,
     variations: Variations,
     /// What the written inputs do, by their index.
@@ -206,12 +209,15 @@ pub struct Search<'a> {
 impl<'a> Search<'a> {
     /// `examples` is the code that builds the written inputs. `by_rules` says whether the builtin writer wrote it.
     pub fn new(function: &'a Function, examples: &str, by_rules: bool, mutant_count: usize, extent: Extent) -> Self {
+        let mut written = written_inputs(&function.program(), examples);
+        if let Extent::Table { measured, screened } = extent {
+            written.truncate(measured + screened);
+        }
         Self {
             extent,
             function,
-            written: written_inputs(&function.program(), examples),
+            written,
             are_guessed: by_rules && function.calls.iter().all(|call| call.origin == Origin::Rules),
-            is_answer: false,
             variations: Variations::without_inputs(function, Random::of(examples)),
             measured: BTreeMap::new(),
             finds: Vec::new(),
@@ -221,28 +227,6 @@ impl<'a> Search<'a> {
             idle_rounds: 0,
             guesses: 0,
         }
-    }
-
-    /// A search whose only mutant is a model's answer. The caller reports the inputs on which it differs.
-    pub fn against_answer(function: &'a Function, examples: &str) -> Self {
-        Self { is_answer: true, ..Self::new(function, examples, false, 1, Extent::Full) }
-    }
-
-    /// Inputs on which to test any answer, the smallest first: changed copies of the written ones, and larger ones.
-    pub fn tests_of_answers(function: &Function, examples: &str, seed: u32) -> Vec<Input> {
-        let Some(mut variations) = Variations::new(function, examples, Random::new(seed.into(), examples)) else {
-            return Vec::new();
-        };
-        let (count, mut inputs) =
-            (if variations.facts.imports_pandas { CANDIDATES_WITH_PANDAS } else { CANDIDATES }, Vec::new());
-        for _ in 0..2 {
-            let changed = [variations.take(count), variations.take_shifted(count / 2)].concat();
-            variations.parents.extend(changed.iter().cloned());
-            inputs.extend(changed);
-        }
-        inputs.extend(variations.take_widened(count / 2));
-        inputs.sort_by_cached_key(Input::size);
-        inputs
     }
 
     /// The next round, or `None` if the search is over. [`Self::end_round`] takes its results.
@@ -265,22 +249,32 @@ impl<'a> Search<'a> {
         let seen = valid.map(|it| (it.result.clone(), it.path.clone())).collect();
         let (max_steps, steps_left) = match goal {
             Goal::Measure if self.are_guessed => (GUESSED_STEPS, MEASURE_STEPS),
+            Goal::Measure if matches!(self.extent, Extent::Table { .. }) => (WRITTEN_STEPS, 2 * MEASURE_STEPS),
             Goal::Measure => (WRITTEN_STEPS, MEASURE_STEPS),
             _ => (CANDIDATE_STEPS, self.steps_left),
         };
         let wanted_kills = match (goal, self.extent) {
-            (Goal::Measure, Extent::Screen) => vec![ENOUGH_KILLS; self.wanted_kills.len()],
+            (Goal::Measure, Extent::Table { .. }) => vec![ENOUGH_KILLS; self.wanted_kills.len()],
             (Goal::Measure, _) => Vec::new(),
             _ => self.wanted_kills.clone(),
         };
         let wants_variety = self.extent == Extent::Full;
-        Some(Round { goal, candidates, wanted_kills, wants_variety, seen, max_steps, steps_left })
+        let first_screened = self.fully_measured();
+        Some(Round { goal, candidates, wanted_kills, first_screened, wants_variety, seen, max_steps, steps_left })
+    }
+
+    /// So many of the written inputs run on all mutants.
+    fn fully_measured(&self) -> usize {
+        match self.extent {
+            Extent::Table { measured, .. } => measured,
+            _ => u32::MAX as usize,
+        }
     }
 
     /// The inputs that are known to return.
     pub fn returning_inputs(&self) -> Vec<Input> {
         let returns = |it: &Observation| it.status == Status::Returned;
-        let written = self.measured.iter().filter(|(_, it)| returns(it));
+        let written = self.measured.range(..self.fully_measured()).filter(|(_, it)| returns(it));
         let written = written.filter_map(|(index, _)| self.written.get(*index)?.clone());
         written.chain(self.finds.iter().filter(|it| returns(&it.observation)).map(|it| it.input.clone())).collect()
     }
@@ -320,12 +314,6 @@ impl<'a> Search<'a> {
         }
         self.guesses = inputs.len();
         inputs.extend(variations.take(count - inputs.len()));
-        if self.is_answer {
-            inputs.extend(variations.take_shifted(count / 2));
-            // Small inputs come first, because large ones may end the process.
-            inputs.sort_by_cached_key(Input::size);
-            variations.parents.extend(inputs.iter().cloned());
-        }
         Some(inputs)
     }
 
@@ -401,19 +389,14 @@ impl<'a> Search<'a> {
             // The first guess that works decides the types.
             self.variations.start_from(vec![input.clone()]);
         }
-        let max_finds = if self.is_answer { MAX_DIFFERENCES } else { MAX_ADDED };
         let is_alive = |mutant: &u32| self.wanted_kills[*mutant as usize] == self.extent.wanted_kills();
         let is_first = observation.killed.iter().any(is_alive);
-        if !is_first && self.finds.len() >= max_finds || !self.variations.domain.admits(&input) {
+        if !is_first && self.finds.len() >= MAX_ADDED || !self.variations.domain.admits(&input) {
             return;
         }
         let mut required = self.count_kills(&observation);
         if is_first {
             self.idle_rounds = 0;
-        }
-        if self.is_answer && is_first {
-            // Further differences are near the first one.
-            self.variations.parents.clear();
         }
         // Inputs that reach something new are changed more often.
         let copies = if is_first { 4 } else { usize::from(!required.is_empty()) };

@@ -1,7 +1,7 @@
 //! Writes and edits texts word by word, so that they stay such as people would write them.
 
+use basics::random::Random;
 use python::literals::Literal;
-use runtime::random::Random;
 
 use crate::topics::Topic;
 

@@ -2,8 +2,8 @@
 //!
 //! They use only builtins and the program's names, because an import is lost when an input is copied into a sample.
 
+use basics::random::Random;
 use python::literals::{Literal, strings::quote};
-use runtime::random::Random;
 
 use crate::{
     Input, Parameter, Type,

@@ -3,11 +3,11 @@
 mod change;
 mod widen;
 
+use basics::random::Random;
 use foldhash::HashSet;
 use python::{entries, literal_examples, literals::Literal, with_module};
 use records::{Call, Function};
 use ruff_text_size::Ranged;
-use runtime::random::Random;
 
 use self::change::ValueChanger;
 use crate::{Input, Parameter, domain::Domain, facts::ProgramFacts, parameter_types, values::ValueWriter};

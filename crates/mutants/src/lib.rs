@@ -18,6 +18,7 @@ mod texts;
 
 use std::collections::{HashMap, HashSet};
 
+use basics::random::Random;
 use python::{
     Module,
     presentation::syntax::{Nodes, function},
@@ -26,7 +27,6 @@ use python::{
 use records::{Mutant, MutantKind};
 use ruff_source_file::LineRanges;
 use ruff_text_size::{Ranged, TextRange};
-use runtime::random::Random;
 
 use self::{
     operators::find_sites,

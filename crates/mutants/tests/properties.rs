@@ -1,9 +1,9 @@
 //! The mutants of generated programs are valid Python.
 
+use basics::random::Random;
 use mutants::mutants_of;
 use proptest::{collection::vec, prelude::*, sample::select, test_runner::RngSeed};
 use python::with_module;
-use runtime::random::Random;
 
 const ATOMS: &[&str] = &["a", "b", "LIMIT", "0", "1", "-2", "0.5", "True", "None", "''", "'é'", "b'x'", "f'{a + 1}'"];
 // In these templates, X and Y stand for expressions, and B for an indented block.

@@ -62,16 +62,36 @@ impl Module<'_> {
 
     /// Hashes a function with its context.
     pub fn similarity_hashes(&self, definition: &Definition, dependencies: Option<&Dependencies>) -> SimilarityHashes {
+        let (code_words, docstring_words) = self.words_of(program_statements(definition, dependencies));
+        let [structure, shape] = [true, false].map(|with_literals| self.structure(definition.index, with_literals));
+        SimilarityHashes { code_words, docstring_words, structure, shape }
+    }
+
+    /// Hashes a whole program. Its helpers and tables count as much as its last function.
+    pub fn similarity_hashes_of_all(&self) -> SimilarityHashes {
+        let (code_words, docstring_words) = self.words_of(0..self.statements.len());
+        let mut parts = self.structure_of_all();
+        // One import more or less changes nothing.
+        let mut statements = self.statements.iter();
+        parts.retain(|_| statements.next().is_some_and(|it| !crate::statement::is_import(it.node)));
+        let structure = match parts[..] {
+            [_] => self.structure(self.statements.len() - 1, true),
+            _ => Fingerprint::of(&parts.iter().flat_map(|it| it.0).collect::<Vec<_>>()),
+        };
+        SimilarityHashes { code_words, docstring_words, structure, shape: structure }
+    }
+
+    /// The words of the code of these statements, and those of each docstring.
+    fn words_of(&self, indices: impl IntoIterator<Item = usize>) -> (Vec<u64>, Vec<Vec<u64>>) {
         let (mut code_words, mut docstring_words) = (Vec::new(), Vec::new());
-        for index in program_statements(definition, dependencies) {
+        for index in indices {
             for token in self.code_tokens(index) {
                 code_words.extend(each_word_hash(&self.source[token.range()]));
             }
             let docstrings = &self.statement(index).facts().docstrings;
             docstring_words.extend(docstrings.iter().map(|range| word_hashes(&self.source[*range])));
         }
-        let [structure, shape] = [true, false].map(|with_literals| self.structure(definition.index, with_literals));
-        SimilarityHashes { code_words, docstring_words, structure, shape }
+        (code_words, docstring_words)
     }
 
     /// Equal for modules that differ only in the names that they choose, comments, docstrings and layout.

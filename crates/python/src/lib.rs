@@ -47,8 +47,8 @@ pub use answer::without_reasoning;
 pub use code_blocks::closed_python_blocks;
 pub use dependencies::{Bindings, Dependencies};
 pub use examples::{
-    ExamplesBlock, dict_of, entries, examples_block, examples_code, follow_up_examples_block, generator_in,
-    keyword_arguments, literal_examples, marshalled_examples, merged, questions_in, sees_identity,
+    ExamplesBlock, dict_of, entries, examples_block, examples_code, follow_up_examples_block, keyword_arguments,
+    literal_examples, marshalled_examples, merged, questions_in, sees_identity,
 };
 pub use hashes::{Fingerprint, NGRAM_WORDS, SimilarityHashes, ngram_hashes, word_hashes};
 pub use imports::{AllowedImports, Import, imports_of};

@@ -1,11 +1,17 @@
 use crate::{Call, Example};
 
+/// An answer equals a function only if it has the same results on at least so many fresh inputs.
+pub const MIN_COMPARED: usize = 10;
+
 /// Whether an answer is the same function as that of a sample.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Comparison {
-    /// It has the same results on all examples and on fresh inputs.
-    Equal,
-    /// It has another result somewhere.
+    /// It has the same results on all examples, and on enough fresh inputs.
+    Equal {
+        /// The number of these inputs.
+        compared: usize,
+    },
+    /// It has another result somewhere, or does not finish.
     Differs(Difference),
     /// No difference is known, but the comparison is incomplete.
     Unknown(Unknown),
@@ -20,7 +26,9 @@ pub struct Difference {
     pub failure: String,
     /// The indices of the examples that it fails.
     pub failed: Vec<usize>,
-    /// Fresh inputs on which it differs, with the true results. The smallest is first.
+    /// The number of fresh inputs that it was called on. One that it does not finish is the last.
+    pub compared: usize,
+    /// Those of them on which it differs, with the true results, in the order of the calls.
     pub fresh: Vec<Example>,
 }
 
@@ -29,8 +37,11 @@ pub struct Difference {
 pub enum Unknown {
     /// The sandboxes failed on one of the two programs.
     SandboxFailed,
-    /// The answer passes all examples, but it has finished on no fresh input. Usually none could be made.
-    NoFreshInputs,
+    /// The answer passes all examples, but there are fewer than [`MIN_COMPARED`] fresh inputs.
+    TooFewInputs {
+        /// Their number.
+        compared: usize,
+    },
 }
 
 /// What a generator gives for each seed: a call, or what went wrong.

@@ -20,12 +20,15 @@ pub struct Lineage {
     pub seed: String,
     /// What the model meant the function to do. Only the reviewer sees it.
     pub intent: String,
+    /// Whether the reviewer has mended an accident in it. It may do so once.
+    #[serde(skip_serializing_if = "crate::function::is_false")]
+    pub is_mended: bool,
 }
 
 /// What a row of a finished dataset says about its function.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Ancestor {
-    /// The name of the function.
+    /// The name of the function. If it is empty, the last function is meant.
     pub name: String,
     /// See [`crate::Traits::level`].
     pub level: u32,

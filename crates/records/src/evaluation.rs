@@ -1,3 +1,5 @@
+mod wire;
+
 use std::{collections::BTreeMap, ops::Range};
 
 use serde::{Deserialize, Serialize};
@@ -7,23 +9,46 @@ use crate::{Draws, ExecutedFunction, Function, Outcome, SandboxInfo};
 /// Asks a worker to run a program for an evaluation: a model's answer, or the code of the test item itself. The
 /// expected outputs are not sent.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[serde(from = "wire::Request", into = "wire::Request")]
 pub struct EvaluationRequest {
-    /// The program. Its id is that of the test item. Only [`RunMode::Measured`] needs its context.
+    /// The program. Its id is that of the test item. Only [`Work::Measure`] needs its context.
     pub function: Function,
-    /// Python code that builds the list `examples`. For a script, the text on its stdin.
-    pub examples: String,
-    /// How the function is called.
-    pub manner: CallStyle,
-    /// How many times the program runs.
-    pub runs: RunMode,
+    /// What is done with it.
+    pub work: Work,
     /// CPU time that each call may take, in milliseconds, if that is less than the limit of the worker.
     pub cpu_limit_ms: Option<u64>,
-    /// Whether all calls together have only 15 s of wall time beyond the limit of one. Older workers ignore it.
-    #[serde(default, skip_serializing_if = "crate::function::is_false")]
+}
+
+/// What an evaluation does with a program. Each `examples` is Python code that builds the list of that name.
+#[derive(Clone, Debug, PartialEq)]
+#[expect(missing_docs, reason = "the variants explain their fields")]
+pub enum Work {
+    /// Calls the function in a single process.
+    Once(Calls),
+    /// Calls it twice on all examples, the second time under different conditions.
+    Twice { examples: String, style: CallStyle },
+    /// Executes it as a run does, with its lines and mutants, but without a search for further inputs.
+    Measure { examples: String },
+    /// Runs the program as a script. No function is called.
+    Script { stdin: String, options: ScriptOptions },
+    /// Runs a generator after the program, once for each seed. If it `is_checked`, some seeds run again.
+    Draw { generator: String, seeds: Range<u64>, is_checked: bool },
+}
+
+/// The calls of [`Work::Once`].
+#[derive(Clone, Debug, Default, PartialEq)]
+pub struct Calls {
+    /// Python code that builds the list `examples`.
+    pub examples: String,
+    /// The examples to call the function on. `None` means all of them.
+    pub indices: Option<Vec<usize>>,
+    /// How the function is called.
+    pub style: CallStyle,
+    /// Whether all calls together have only 15 s of wall time beyond the limit of one.
     pub is_timed: bool,
-    /// What a script needs besides its code and stdin. Older workers ignore it.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub script: Option<ScriptOptions>,
+    /// Whether the results are scored by value. The sandbox then passes the entry `*` as positional arguments, marks a
+    /// wrong signature, and sets `literal` for all values without a `__repr__` or `__eq__` of the program.
+    pub is_scored: bool,
 }
 
 /// The files and the memory of a script.
@@ -39,36 +64,14 @@ pub struct ScriptOptions {
 }
 
 /// How an evaluation calls a function.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum CallStyle {
     /// Like the published evaluation script, which has its own names in the same module as the program.
     Published,
     /// As in all other executions: nothing but the program can change the program's names.
+    #[default]
     Apart,
-}
-
-/// How many times a program of an evaluation runs, and on which examples.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "snake_case")]
-pub enum RunMode {
-    /// Once, in a single process, on all examples or on those with these indices.
-    Once(Option<Vec<usize>>),
-    /// Twice on all examples, the second time under different conditions.
-    Twice,
-    /// Once as a script. No function is called.
-    Script,
-    /// As a run executes a function, with its lines and mutants, but without a search for further inputs.
-    Measured,
-    /// The same, but a mutant stops running once several examples have killed it.
-    Screened,
-    /// `examples` is a generator, which runs after the program. The function is not called.
-    Draw {
-        /// One for each call.
-        seeds: Range<u64>,
-        /// Whether some seeds run again, to show that the generator is stable.
-        is_checked: bool,
-    },
 }
 
 /// The answer to an [`EvaluationRequest`].
@@ -84,15 +87,15 @@ pub struct EvaluationAnswer {
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum RunResult {
-    /// The result of [`RunMode::Once`].
+    /// The result of [`Work::Once`].
     Once(SingleRun),
-    /// The result of [`RunMode::Twice`].
+    /// The result of [`Work::Twice`].
     Twice(RepeatedRun),
-    /// The result of [`RunMode::Script`].
+    /// The result of [`Work::Script`].
     Script(ScriptRun),
-    /// The result of [`RunMode::Measured`]. Null if the function was never called.
+    /// The result of [`Work::Measure`]. Null if the function was never called.
     Measured(Option<Box<ExecutedFunction>>),
-    /// The result of [`RunMode::Draw`], or why the generator is of no use.
+    /// The result of [`Work::Draw`], or why the generator is of no use.
     Drawn(Result<Draws, String>),
 }
 
@@ -127,6 +130,9 @@ pub struct SingleRun {
     pub printed: Option<String>,
     /// Why the process did not finish.
     pub problem: Option<String>,
+    /// Whether the sandboxes failed, so that nothing is known about the program. No worker sends this.
+    #[serde(skip)]
+    pub is_void: bool,
 }
 
 /// What a program did in two executions.

@@ -24,10 +24,10 @@ mod sample;
 mod skipped_rows;
 mod unread;
 
-pub use comparison::{Comparison, Difference, Draws, Unknown};
+pub use comparison::{Comparison, Difference, Draws, MIN_COMPARED, Unknown};
 pub use evaluation::{
-    CallStyle, EvaluationAnswer, EvaluationRequest, ExampleCall, ExecutionEnvironment, RepeatedRun, RunMode, RunResult,
-    ScriptOptions, ScriptRun, SingleRun,
+    CallStyle, Calls, EvaluationAnswer, EvaluationRequest, ExampleCall, ExecutionEnvironment, RepeatedRun, RunResult,
+    ScriptOptions, ScriptRun, SingleRun, Work,
 };
 pub use execution::{
     Effects, ExecutedFunction, Execution, Limit, Mark, Mutant, MutantKind, Outcome, PROCESS_ENDED, RaisedError,

@@ -12,7 +12,8 @@ use crate::{
 };
 
 /// Version of the message format. It rises only if an older process would misread a message, because processes of two
-/// versions work together during an upgrade. Newer messages are moved to the queue `.dead`.
+/// versions work together during an upgrade. Newer messages are moved to the queue `.dead`. The next number stands for a
+/// compressed body.
 pub const SCHEMA: u32 = 1;
 
 macro_rules! message_bodies {

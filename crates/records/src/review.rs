@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::{ExecutedFunction, Execution, Function, Mark, Mutant, reason::Reason};
+use crate::{Call, Example, ExecutedFunction, Execution, Function, Mark, Mutant, reason::Reason};
 
 /// What a model has found, and what the interpreter has made of that.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -42,6 +42,9 @@ pub struct Review {
     /// The indices of the calls that the reviewer is being asked about.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub listed: Vec<usize>,
+    /// The rows of the table that only test answers, the smallest first. Null until they have run, and after the review.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub fresh: Option<Vec<Example>>,
     /// The value of `--shown` under which calls were marked as shown.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub shown: String,
@@ -160,6 +163,49 @@ pub struct ReviewRequest {
     pub executed: ExecutedFunction,
     /// What to ask.
     pub question: Question,
+    /// Where the review goes on. Messages of 0.4.0 and older do not say it.
+    #[serde(default)]
+    pub phase: Option<Asked>,
+}
+
+/// The phase of a review that waits for the model, with what is needed to go on.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Asked {
+    /// For the review itself.
+    Review,
+    /// For a better generator. The table is filled once that has come.
+    Generator(Additions),
+    /// Which finds of the search to keep.
+    Finds,
+    /// For a blind attempt at the prompt with this plan.
+    Attempt(Box<PromptPlan>),
+    /// Which of the reader's questions and counterexamples to keep.
+    Evidence,
+}
+
+/// What a reviewer has said about the table of calls, and is not in it yet.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct Additions {
+    /// Further calls.
+    pub calls: Vec<Call>,
+    /// See [`Opinion::invalid`].
+    pub invalid: Vec<usize>,
+}
+
+/// What a prompt asks for, and which rows of the table it shows and tests.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct PromptPlan {
+    /// See [`crate::Sample::function_name`].
+    pub function_name: String,
+    /// See [`crate::Sample::code`].
+    pub code: String,
+    /// See [`crate::Sample::given`].
+    pub given: String,
+    /// For each example, the index of its execution.
+    pub rows: Vec<usize>,
+    /// The places in `rows` that the prompt shows.
+    pub shown: Vec<usize>,
 }
 
 /// What a model is asked about an executed function.
@@ -202,6 +248,9 @@ pub struct ReviewReply {
     pub executed: ExecutedFunction,
     /// The answer.
     pub answer: ReviewAnswer,
+    /// That of the request.
+    #[serde(default)]
+    pub phase: Option<Asked>,
 }
 
 /// The answer to the [`Question`] of the same name.
@@ -212,7 +261,7 @@ pub enum ReviewAnswer {
     Review(Option<Opinion>),
     /// The source. Null if the answer has none.
     Generator(Option<String>),
-    /// Only the fault and the kept calls. Null if the answer is unusable.
+    /// Only the fault, a mended program and the kept calls. Null if the answer is unusable.
     Questions(Option<Opinion>),
     /// The text. Null if there is none, or if it was cut off.
     Attempt(Option<String>),
@@ -231,7 +280,7 @@ pub struct Opinion {
     pub invalid: Vec<usize>,
     /// Python code that builds a list `examples` of further inputs.
     pub examples: Option<String>,
-    /// A cleaner program.
+    /// A cleaner program. With a fault, it is the mended one.
     pub rewrite: Option<String>,
     /// Python code that defines `generate(rng)`.
     #[serde(default)]

@@ -2,11 +2,13 @@
 
 use std::collections::BTreeSet;
 
-use assemble::Assembled;
 use python::{answer::Arguments, questions_in};
-use records::{Comparison, ExecutedFunction, Execution, Mark, Origin, Sample, review::Attempt};
+use records::{
+    Comparison, ExecutedFunction, Execution, Mark, Origin,
+    review::{Attempt, PromptPlan},
+};
 
-use crate::calls::{self, NewCall};
+use crate::table::{self, NewCall};
 
 /// The reader gets a prompt again if its attempt has differed, up to this many times in all.
 const MAX_ATTEMPTS: u32 = 2;
@@ -20,8 +22,8 @@ const MAX_NEEDED: usize = 3;
 const MAX_DROPPED_GENERATED: usize = 3;
 
 /// Marks what the reader will see, so that later prompts keep it.
-pub fn mark_shown(executed: &mut ExecutedFunction, (sample, indices): &Assembled, range: String) {
-    let shown: Vec<usize> = sample.shown.iter().map(|at| indices[*at]).collect();
+pub fn mark_shown(executed: &mut ExecutedFunction, plan: &PromptPlan, range: String) {
+    let shown: Vec<usize> = plan.shown.iter().map(|at| plan.rows[*at]).collect();
     for (index, Execution { mark, .. }) in executed.executions.iter_mut().enumerate() {
         match mark {
             None | Some(Mark::Test | Mark::Unfair) if shown.contains(&index) => *mark = Some(Mark::Shown),
@@ -33,8 +35,8 @@ pub fn mark_shown(executed: &mut ExecutedFunction, (sample, indices): &Assembled
 }
 
 /// The calls that an answer asks about, each followed by a similar one for the tests. Also returns the answer without them.
-pub fn questions(answer: &str, sample: &Sample) -> (Vec<NewCall>, String) {
-    let (questions, answer) = questions_in(answer, &sample.function_name, &sample.measures.parameters);
+pub fn questions(answer: &str, name: &str, parameters: &[String]) -> (Vec<NewCall>, String) {
+    let (questions, answer) = questions_in(answer, name, parameters);
     let pairs =
         questions.into_iter().take(MAX_QUESTIONS).flat_map(|pair| pair.into_iter().zip([Mark::Question, Mark::Test]));
     (pairs.map(|(arguments, mark)| NewCall { arguments, origin: Origin::Question, mark: Some(mark) }).collect(), answer)
@@ -44,7 +46,7 @@ pub fn questions(answer: &str, sample: &Sample) -> (Vec<NewCall>, String) {
 /// execution of each example.
 pub fn note(executed: &mut ExecutedFunction, indices: &[usize], comparison: Comparison) -> Vec<NewCall> {
     let (attempt, difference) = match comparison {
-        Comparison::Equal => (Attempt::Passed, None),
+        Comparison::Equal { .. } => (Attempt::Passed, None),
         Comparison::Unknown(_) => (Attempt::Unknown, None),
         Comparison::Differs(difference) if difference.fits_prompt => (Attempt::Differed, Some(difference)),
         Comparison::Differs(_) => (Attempt::Failed, None),
@@ -91,11 +93,6 @@ pub fn is_unjudged(execution: &Execution) -> bool {
     }
 }
 
-/// Whether an attempt has calls on which it differs, and these are not settled yet.
-pub fn is_pending(executed: &ExecutedFunction) -> bool {
-    executed.executions.iter().any(|it| it.mark == Some(Mark::Counterexample))
-}
-
 /// Whether the reviewer sees a call along with the unjudged ones. `first` is the index of the first call that was added.
 pub fn is_listed(executed: &ExecutedFunction, index: usize, first: usize) -> bool {
     let execution = &executed.executions[index];
@@ -104,22 +101,22 @@ pub fn is_listed(executed: &ExecutedFunction, index: usize, first: usize) -> boo
     index >= first || is_unjudged(execution) || execution.origin == Some(Origin::Generator) && is_prominent
 }
 
-/// Drops the `listed` calls that the reviewer has not kept, and all others that needed its judgement. `kept` is `None` if it
-/// has given none.
-pub fn take_judgement(executed: &mut ExecutedFunction, listed: &[usize], kept: Option<&[usize]>) {
+/// Whether the reviewer has dropped most calls of the generator among the `listed` ones.
+pub fn refuses_generator(executed: &ExecutedFunction, listed: &[usize], kept: &[usize]) -> bool {
     let is_generated =
         |index: &&usize| executed.executions.get(**index).is_some_and(|it| it.origin == Some(Origin::Generator));
     let generated: Vec<&usize> = listed.iter().filter(is_generated).collect();
-    let dropped = generated.iter().filter(|index| kept.is_some_and(|kept| !kept.contains(index))).count();
-    if dropped >= MAX_DROPPED_GENERATED && 2 * dropped > generated.len() {
-        let review = executed.review.get_or_insert_default();
-        (review.generator, review.refused_generator) =
-            (None, Some("the reviewer has dropped most of its calls".into()));
-    }
-    calls::drop_where(executed, |index, execution| match kept {
+    let dropped = generated.iter().filter(|index| !kept.contains(index)).count();
+    dropped >= MAX_DROPPED_GENERATED && 2 * dropped > generated.len()
+}
+
+/// Drops the `listed` calls that the reviewer has not kept, and all others that needed its judgement. `kept` is `None` if it
+/// has given none.
+pub fn take_judgement(executed: &mut ExecutedFunction, listed: &[usize], kept: Option<&[usize]>) {
+    table::drop_where(executed, |index, execution| match kept {
         Some(kept) => {
             (listed.contains(&index) || is_unjudged(execution)) && !kept.contains(&index)
-                || !calls::is_intended(execution)
+                || !table::is_intended(execution)
         }
         None => is_unjudged(execution) || listed.contains(&index) && execution.origin == Some(Origin::Question),
     });

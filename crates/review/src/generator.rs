@@ -1,30 +1,26 @@
 //! Checks a generator, and chooses the calls of it that become examples. Each error says to the model what is wrong.
 
-use std::{collections::BTreeSet, ops::Range};
-
-use inputs::generator::Types;
-use python::{
-    keyword_arguments,
-    presentation::syntax::{Nodes, variable},
-    with_module,
-};
-use records::{Call, Draws, ExecutedFunction, Execution, Origin, Outcome};
-
-use crate::{
-    calls::{self, NewCall, is_intended},
-    rewrite::{allowed_imports, modules_of},
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    ops::Range,
 };
 
-/// The seeds of the calls that are checked. A comparison takes higher ones.
-pub const SEEDS: Range<u64> = 0..160;
-const MAX_SOURCE_BYTES: usize = 6_000;
+use inputs::{fresh, generator::Types};
+use python::keyword_arguments;
+use records::{Call, Draws, ExecutedFunction, Execution, MIN_COMPARED, Origin, Outcome};
+
+use crate::table::{self, NewCall, is_intended};
+
+/// The seeds of the calls in the table. Episodes take higher ones.
+pub const SEEDS: Range<u64> = 0..200;
 /// At most one in so many calls may fail, crash the function or have a new type.
 const CALLS_PER_FAULT: usize = 10;
 /// A generator makes so many different calls, unless the function has fewer reviewed ones.
 const MIN_DIFFERENT: usize = 10;
-/// So many of its calls run with the mutants. Nobody would read one that is longer than this.
-const MAX_TRIED: usize = 90;
-const MAX_CALL_BYTES: usize = 600;
+/// So many of its calls run with the mutants, if they are short enough to read. The others only test answers.
+const MAX_SCREENED: usize = 90;
+const MAX_READABLE_BYTES: usize = 600;
+const MAX_CALL_BYTES: usize = 4_000;
 /// So many of them join the record, and further ones only if they are the first to kill a mutant.
 const WANTED_CALLS: usize = 30;
 /// Each mutant should be killed by two examples to show, and by two to test an answer with.
@@ -32,31 +28,22 @@ const WANTED_KILLS: usize = 4;
 /// So many calls should take each way through the function, and at most so many raise the same exception.
 const WANTED_PER_PATH: usize = 3;
 
-/// What the syntax tree says against a generator.
-pub fn check_source(source: &str, executed: &ExecutedFunction) -> Result<(), String> {
-    let name = executed.function.name.as_str();
-    let uses_function =
-        |module: &python::Module| Nodes::of_module(module).expressions.into_iter().any(|it| variable(it) == Some(name));
-    if source.len() > MAX_SOURCE_BYTES {
-        Err("it is far too long".into())
-    } else if let Some(module) = modules_of(source, &allowed_imports(&executed.function)).first() {
-        Err(format!("it imports {module}, which is not allowed"))
-    } else if with_module(source, uses_function) != Ok(false) {
-        // `--names mask` would leave it without that name.
-        Err(format!("it uses `{name}` itself"))
-    } else {
-        Ok(())
-    }
-}
-
-/// The calls to try, if the generator is varied and keeps to the types of the reviewed calls.
-pub fn calls_to_try(draws: Draws, executed: &ExecutedFunction) -> Result<Vec<NewCall>, String> {
-    let reviewed = || executed.executions.iter().filter(|it| it.is_in_use()).map(|it| &it.arguments);
-    let (types, parameters, count) = (Types::of(reviewed()), &executed.function.parameters, draws.len());
+/// The calls to try, if the generator is varied and keeps to the types of the function and of the reviewed calls. Also
+/// returns how many of the first ones may become examples.
+pub fn calls_to_try(
+    draws: Draws,
+    executed: &ExecutedFunction,
+    added: &[Call],
+) -> Result<(Vec<NewCall>, usize), String> {
+    let reviewed = || executed.executions.iter().filter(|it| it.is_in_use()).map(|it| &it.arguments).chain(added);
+    let types = Types::new(&executed.function.program(), &executed.function.name, reviewed());
+    let (parameters, count) = (&executed.function.parameters, draws.len());
     let checked = |call: Result<Call, String>| {
         let mut call = call?;
         call.sort_by_key(|(name, _)| parameters.iter().position(|it| it == name).unwrap_or(usize::MAX));
-        types.mismatch(&call).map_or(Ok(call), |what| Err(format!("it passes {what}, which none of the calls does")))
+        types
+            .mismatch(&call)
+            .map_or(Ok(call), |what| Err(format!("it passes {what}, which neither a call nor an annotation allows")))
     };
     let (calls, faults): (Vec<_>, Vec<_>) = draws.into_iter().map(checked).partition(Result::is_ok);
     if let Some(Err(fault)) = faults.first().filter(|_| faults.len() * CALLS_PER_FAULT > count) {
@@ -64,38 +51,66 @@ pub fn calls_to_try(draws: Draws, executed: &ExecutedFunction) -> Result<Vec<New
     }
     let mut seen = BTreeSet::new();
     let calls = calls.into_iter().flatten().filter(|call| seen.insert(call.clone()));
-    let mut calls: Vec<Call> = calls.filter(|call| keyword_arguments(call).len() <= MAX_CALL_BYTES).collect();
-    if calls.len() < MIN_DIFFERENT.min(reviewed().count()).max(1) {
+    let length = |call: &Call| keyword_arguments(call).len();
+    let calls = calls.filter(|call| length(call) <= MAX_CALL_BYTES);
+    let (mut calls, long): (Vec<Call>, Vec<Call>) = calls.partition(|call| length(call) <= MAX_READABLE_BYTES);
+    if calls.len() < MIN_DIFFERENT.min(reviewed().collect::<BTreeSet<_>>().len()).max(1) {
         return Err(format!(
-            "{count} seeds give only {} different calls of at most {MAX_CALL_BYTES} characters",
+            "{count} seeds give only {} different calls of at most {MAX_READABLE_BYTES} characters",
             calls.len()
         ));
     }
     // The first ones are as they come, so that long inputs have a chance. The others are the shortest.
-    calls.get_mut(MAX_TRIED / 3..).unwrap_or_default().sort_by_cached_key(|call| keyword_arguments(call).len());
-    calls.truncate(MAX_TRIED);
-    Ok(calls.into_iter().map(|arguments| NewCall { arguments, origin: Origin::Generator, mark: None }).collect())
+    calls.get_mut(MAX_SCREENED / 3..).unwrap_or_default().sort_by_cached_key(length);
+    let screened = calls.len().min(MAX_SCREENED);
+    let new_call = |arguments| NewCall { arguments, origin: Origin::Generator, mark: None };
+    Ok((calls.into_iter().chain(long).map(new_call).collect(), screened))
 }
 
-/// Adds the most telling of the `tried` calls to the record, if the function takes nearly all of them.
-pub fn add_calls(
-    executed: &mut ExecutedFunction,
-    tried: &[NewCall],
-    measured: Option<Box<ExecutedFunction>>,
-) -> Result<(), String> {
-    let mut measured =
-        calls::results(executed, tried, measured).ok_or("its calls cannot be built from their source")?;
-    check_results(&measured.executions)?;
-    calls::renumber_kills(&mut measured, &mut executed.mutants);
-    let mut known: Vec<Execution> = executed.executions.iter().filter(|it| it.is_in_use()).cloned().collect();
-    measured.executions.retain(|it| is_intended(it) && known.iter().all(|known| known.input != it.input));
-    let first = known.len();
-    choose(&mut known, measured.executions);
-    calls::append(executed, ExecutedFunction { executions: known.split_off(first), ..measured });
-    Ok(())
+/// Adds a generator with the results of its calls to the table. The most telling of the first `screened` may become
+/// examples, and all others test answers.
+pub fn add(executed: &mut ExecutedFunction, source: String, mut results: Vec<Execution>, screened: usize) {
+    let known: BTreeSet<&str> = executed.executions.iter().map(|it| &*it.input).collect();
+    let dropped = table::dropped(executed).filter(|it| it.origin != Some(Origin::Search));
+    let dropped: BTreeSet<&str> = dropped.map(|it| &*it.input).collect();
+    let returned: Vec<Execution> = results.iter().filter(|it| dropped.contains(&*it.input)).cloned().collect();
+    let mut unscreened = results.split_off(screened.min(results.len()));
+    for rows in [&mut results, &mut unscreened] {
+        rows.retain(|it| is_intended(it) && !known.contains(&*it.input));
+    }
+    // If rules went first, there was a search.
+    table::drop_where(executed, |_, execution| execution.origin == Some(Origin::Search));
+    let chosen = choose(executed, &mut results);
+    table::append(executed, chosen.into_iter().chain(returned));
+    let example = |it: &Execution| fresh::example(&it.arguments, &it.outcome, Origin::Generator);
+    let mut fresh: Vec<_> = results.iter().chain(&unscreened).filter_map(example).collect();
+    if fresh.len() >= MIN_COMPARED {
+        fresh.sort_by_key(|it| it.input.len());
+        table::set_fresh(executed, fresh);
+    }
+    executed.review.get_or_insert_default().generator = Some(source);
 }
 
-fn check_results(results: &[Execution]) -> Result<(), String> {
+/// Leaves the generator out, with all its rows.
+pub fn remove(executed: &mut ExecutedFunction, why: &str) {
+    table::drop_where(executed, |_, execution| execution.origin == Some(Origin::Generator));
+    let review = executed.review.get_or_insert_default();
+    (review.generator, review.fresh, review.refused_generator) = (None, None, Some(why.to_owned()));
+}
+
+/// Changes the generator so that it makes none of its calls that were dropped. Otherwise episodes would test them.
+pub fn avoid_dropped_calls(executed: &mut ExecutedFunction) {
+    let dropped = table::dropped(executed).filter(|it| it.origin == Some(Origin::Generator) && is_intended(it));
+    let dropped: BTreeSet<Call> = dropped.map(|it| it.arguments.clone()).filter(table::has_only_literals).collect();
+    if let Some(source) = executed.review.as_mut().and_then(|review| review.generator.as_mut())
+        && !dropped.is_empty()
+    {
+        *source = fresh::without_calls(source, &Vec::from_iter(&dropped));
+    }
+}
+
+/// Whether the function takes nearly all calls of a generator.
+pub fn check_results(results: &[Execution]) -> Result<(), String> {
     let (crashes, count) = (results.iter().filter(|it| !is_intended(it)), results.len());
     let values =
         results.iter().filter_map(|it| if let Outcome::Return(value) = &it.outcome { Some(value) } else { None });
@@ -112,30 +127,48 @@ fn check_results(results: &[Execution]) -> Result<(), String> {
     }
 }
 
-/// Moves candidates to `calls`: those that kill mutants or take rare ways first, then those with new results. A call
-/// that is longer than most is less welcome.
-fn choose(calls: &mut Vec<Execution>, mut candidates: Vec<Execution>) {
+/// What the examples so far show.
+#[derive(Default)]
+struct Shown {
+    kills: BTreeMap<u32, usize>,
+    calls: Vec<Execution>,
+}
+
+impl Shown {
+    fn add(&mut self, call: Execution) {
+        call.killed.iter().for_each(|mutant| *self.kills.entry(*mutant).or_default() += 1);
+        self.calls.push(call);
+    }
+
+    /// How much a call adds. `None` if it is not wanted. Without room, only the first kill of a mutant is.
+    fn news(&self, call: &Execution, has_room: bool) -> Option<f64> {
+        let kills = || call.killed.iter().map(|mutant| self.kills.get(mutant).copied().unwrap_or(0));
+        let has_same_path = |it: &&Execution| (&it.lines, &it.context_lines) == (&call.lines, &call.context_lines);
+        let same_path = self.calls.iter().filter(has_same_path).count();
+        let same_result = self.calls.iter().filter(|it| it.outcome == call.outcome).count();
+        let is_surplus = matches!(call.outcome, Outcome::Error(_)) && same_path >= WANTED_PER_PATH;
+        let wanted = kills().filter(|count| *count < WANTED_KILLS).count() + WANTED_PER_PATH.saturating_sub(same_path);
+        let is_wanted = kills().any(|count| count == 0) || has_room && !is_surplus;
+        is_wanted.then(|| 4.0 * wanted as f64 + 1.0 / (1 + same_result) as f64)
+    }
+}
+
+/// Takes the examples out of the candidates: those that kill mutants or take rare ways first, then those with new
+/// results. A call that is longer than most is less welcome.
+fn choose(executed: &ExecutedFunction, candidates: &mut Vec<Execution>) -> Vec<Execution> {
     let mut lengths: Vec<usize> = candidates.iter().map(|it| it.input.len()).collect();
     lengths.sort_unstable();
     let usual_length = lengths.get(lengths.len() * 2 / 3).copied().unwrap_or(0);
-    for count in 0.. {
-        let kills = |mutant: &u32| calls.iter().filter(|it| it.killed.contains(mutant)).count();
-        let merit = |candidate: &Execution| {
-            let same_path = calls
-                .iter()
-                .filter(|it| (&it.lines, &it.context_lines) == (&candidate.lines, &candidate.context_lines));
-            let (same_path, same_result) =
-                (same_path.count(), calls.iter().filter(|it| it.outcome == candidate.outcome).count());
-            let is_first = candidate.killed.iter().any(|mutant| kills(mutant) == 0);
-            let is_surplus = matches!(candidate.outcome, Outcome::Error(_)) && same_path >= WANTED_PER_PATH;
-            let wanted = candidate.killed.iter().filter(|mutant| kills(mutant) < WANTED_KILLS).count();
-            let news =
-                (4 * wanted + 4 * WANTED_PER_PATH.saturating_sub(same_path)) as f64 + 1.0 / (1 + same_result) as f64;
-            (is_first || count < WANTED_CALLS && !is_surplus)
-                .then(|| news / (80 + candidate.input.len().max(usual_length)) as f64)
-        };
+    let mut shown = Shown::default();
+    executed.executions.iter().filter(|it| it.is_in_use()).for_each(|it| shown.add(it.clone()));
+    let first = shown.calls.len();
+    loop {
+        let has_room = shown.calls.len() - first < WANTED_CALLS;
+        let merit = |it: &Execution| Some(shown.news(it, has_room)? / (80 + it.input.len().max(usual_length)) as f64);
         let merits = candidates.iter().enumerate().rev().filter_map(|(at, it)| Some((merit(it)?, at)));
-        let Some((_, best)) = merits.max_by(|a, b| a.0.total_cmp(&b.0)) else { return };
-        calls.push(candidates.remove(best));
+        match merits.max_by(|a, b| a.0.total_cmp(&b.0)) {
+            Some((_, best)) => shown.add(candidates.remove(best)),
+            None => return shown.calls.split_off(first),
+        }
     }
 }

@@ -6,20 +6,29 @@
 //! `machine` has the order, and `step` its types. Each other module decides one thing, and returns data:
 //!
 //! - `derive`: whether an answer has a new function that can run
+//! - [`writing`]: whether the model or the [`builtin`] writer writes the inputs
 //! - `repair`: what is wrong with the written inputs
-//! - `calls`: which calls stay, and how further ones join the record
-//! - `generator`: whether a generator is good, and which of its calls become examples
+//! - `mend`: whether the reviewer has mended a derived function
+//! - `table`: which calls stay, and how further ones join them
+//! - `generator_source` and `generator`: whether a generator is good, and which of its calls become examples
 //! - `rewrite`: whether a model's clean version is the same function
 //! - `attempt`: what a blind reader shows about the prompt, and which calls the prompt gains
+//! - `older`: in which phase a message of an older release is
 
 mod attempt;
-mod calls;
+pub mod builtin;
 mod derive;
 mod generator;
+mod generator_source;
 mod machine;
+mod mend;
+mod older;
 mod repair;
 mod rewrite;
 mod step;
+mod table;
+pub mod writing;
 
+pub use derive::Collect;
 pub use machine::{Machine, extent_for};
 pub use step::{Event, Job, Phase, Record, Request, Step};

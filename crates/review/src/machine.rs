@@ -3,19 +3,20 @@
 use assemble::{Assembler, review};
 use inputs::search::Extent;
 use records::{
-    Draws, ExecutedFunction, Execution, Function, GeneratedInputs, ItemOutcome, Origin, Rejection, RepairRequest,
-    RunMode, Verdict, WriteMethod,
+    Comparison, Draws, ExecutedFunction, Execution, Function, GeneratedInputs, ItemOutcome, Origin, Rejection,
+    RepairRequest, Verdict, WriteMethod,
     derive::{Derivation, FailedAnswer, Seed},
     json_size,
     reason::{Reason, StageName},
-    review::{Opinion, Question, Review, ReviewAnswer, ReviewRequest, Rewrite},
+    review::{Additions, Asked, Opinion, PromptPlan, Question, Review, ReviewAnswer, ReviewRequest, Rewrite},
 };
 
 use crate::{
     attempt,
-    calls::{self, NewCall},
-    derive, generator, repair, rewrite,
-    step::{Event, Job, Phase, Record, Request, Step},
+    derive::{self, Collect},
+    generator, generator_source, mend, older, repair, rewrite,
+    step::{Answer, Event, Filling, Generator, Job, Phase, Record, Request, Step},
+    table::{self, Batch, NewCall},
 };
 
 /// A larger record is not reviewed. With a rewrite and further calls, it might not fit into a message.
@@ -30,12 +31,13 @@ type Executed = Box<ExecutedFunction>;
 #[derive(Clone, Debug)]
 pub struct Machine {
     assembler: Assembler,
+    collect: Collect,
 }
 
 impl Machine {
-    /// `assembler` makes the samples that the review is about.
-    pub fn new(assembler: Assembler) -> Self {
-        Self { assembler }
+    /// `assembler` makes the samples that the review is about, and `collect` checks a function that a model has written.
+    pub fn new(assembler: Assembler, collect: Collect) -> Self {
+        Self { assembler, collect }
     }
 
     /// The step that follows an event.
@@ -46,57 +48,68 @@ impl Machine {
             (Record::Written(inputs), _) => return self.execute(inputs),
             (Record::InReview(executed, phase), event) => (executed, phase, event),
         };
+        let measured = |verdict: Verdict<Executed>| verdict.into_result().ok();
         match (phase, event) {
-            (Phase::Asked, Event::Answered(answer)) => match answer {
-                ReviewAnswer::Review(opinion) => self.take_review(executed, opinion),
-                ReviewAnswer::Generator(source) => self.draw(executed, source),
-                ReviewAnswer::Attempt(answer) => self.compare_attempt(executed, answer),
-                ReviewAnswer::Questions(opinion) => self.take_second_review(executed, opinion),
-                ReviewAnswer::Calls(kept) if attempt::is_pending(&executed) => self.settle(executed, kept.as_deref()),
-                ReviewAnswer::Calls(kept) => self.take_finds(executed, &kept.unwrap_or_default()),
-            },
-            (Phase::AddingCalls(opinion, added), Event::Measured(measured)) => {
-                self.take_added_calls(executed, *opinion, added, measured)
+            (Phase::Asked(asked), Event::Answered(answer)) => {
+                match asked.or_else(|| older::phase_of(&executed, &answer, &self.assembler)) {
+                    Some(asked) => self.take_answer(executed, asked, answer),
+                    None => done(executed),
+                }
             }
-            (Phase::Drawing(source), Event::Drawn(draws)) => self.try_generator(executed, source, draws),
-            (Phase::TryingGenerator(source, tried), Event::Measured(measured)) => {
-                self.take_generator(executed, source, &tried, measured)
+            (Phase::Measuring(batch), Event::Executed(verdict)) => take_mutants(executed, &batch, measured(verdict)),
+            (Phase::Drawing(additions, generator), Event::Drawn(draws)) => {
+                self.take_draws(executed, additions, generator, draws)
             }
-            (Phase::Searching, Event::Executed(verdict)) => self.ask_about_finds(executed, verdict),
-            (Phase::RunningRewrite(function), Event::Measured(measured)) => {
-                self.compare_rewrite(executed, *function, measured)
+            (Phase::Filling(filling), Event::Executed(verdict)) => {
+                self.take_table(executed, *filling, measured(verdict))
             }
-            (Phase::ComparingRewrite(rewrite), Event::Compared(comparison)) => {
-                self.take_rewrite(executed, rewrite::verified(rewrite, comparison))
+            (Phase::Refreshing(answer), Event::Fresh(calls)) => {
+                table::set_fresh(&mut executed, calls);
+                self.compare(executed, answer)
             }
-            (Phase::ComparingAttempt(indices, mut added), Event::Compared(comparison)) => {
-                added.extend(attempt::note(&mut executed, &indices, comparison));
-                self.add_evidence(executed, added, Some(&[]))
+            (Phase::Comparing(Answer::Rewrite(function)), Event::Compared(comparison)) => {
+                self.measure_rewrite(executed, function, comparison)
             }
-            (Phase::AddingEvidence(added), Event::Measured(measured)) => self.take_evidence(executed, added, measured),
-            (Phase::ExtendingRewrite(first), Event::Measured(measured)) => {
-                rewrite::extend(&mut executed, first, measured);
+            (Phase::MeasuringRewrite(function), Event::Executed(verdict)) => {
+                let rewrite = rewrite::measured(&executed, *function, measured(verdict));
+                self.take_rewrite(executed, rewrite)
+            }
+            (Phase::Comparing(Answer::Attempt { plan, mut questions, .. }), Event::Compared(comparison)) => {
+                questions.extend(attempt::note(&mut executed, &plan.rows, comparison));
+                self.add_evidence(executed, questions)
+            }
+            (Phase::AddingEvidence(batch), Event::Executed(verdict)) => {
+                self.take_evidence(executed, &batch, measured(verdict))
+            }
+            (Phase::ExtendingRewrite(first), Event::Executed(verdict)) => {
+                rewrite::extend(&mut executed, first, measured(verdict));
                 self.ask_about_evidence(executed, first)
             }
-            (_, _) => {
-                let rejection = Rejection::of(&*executed, Reason::Poison, "a step of its review got a wrong event");
-                Step::Done(ItemOutcome::Rejected(Box::new(rejection)))
-            }
+            (_, _) => out_of_order(&executed),
         }
     }
 
-    /// Runs the job. Without one, all results are known already, and the next step follows at once.
-    fn measure(&self, executed: Executed, phase: Phase, job: Option<Job>) -> Step {
-        match job {
-            Some(job) => run(executed, phase, job),
-            None => self.next(Record::InReview(executed, phase), Event::Measured(None)),
+    fn take_answer(&self, executed: Executed, asked: Asked, answer: ReviewAnswer) -> Step {
+        match (asked, answer) {
+            (Asked::Review, ReviewAnswer::Review(opinion)) => self.take_review(executed, opinion),
+            (Asked::Generator(additions), ReviewAnswer::Generator(source)) => {
+                self.draw(executed, additions, source.map(|source| Generator { source, is_repaired: true }))
+            }
+            (Asked::Finds, ReviewAnswer::Calls(kept)) => self.take_finds(executed, &kept.unwrap_or_default()),
+            (Asked::Attempt(plan), ReviewAnswer::Attempt(text)) => self.take_attempt(executed, plan, text),
+            (Asked::Evidence, ReviewAnswer::Questions(opinion)) => self.take_second_review(executed, opinion),
+            (Asked::Evidence, ReviewAnswer::Calls(kept)) => self.settle(executed, kept.as_deref()),
+            (_, _) => out_of_order(&executed),
         }
     }
 
     // 0. With `--derive`, the function itself. The model has two tries.
 
     fn take_derivation(&self, derivation: Derivation) -> Step {
-        let (reason, problem) = match derive::inputs_of(&derivation) {
+        let (reason, problem) = match derive::inputs_of(&derivation, self.collect) {
+            Ok(inputs) if inputs.examples.is_empty() => {
+                return Step::Ask(Request::Repair(repair::missing_calls(inputs)));
+            }
             Ok(inputs) => return self.execute(Box::new(inputs)),
             Err(problem) => problem,
         };
@@ -112,7 +125,7 @@ impl Machine {
         Step::Ask(Request::Derive(Box::new(Seed { failed: Some(failed), ..seed })))
     }
 
-    // 1. The inputs.
+    // 1. The inputs. `writing` has decided who writes them.
 
     /// Runs the inputs. If the model has declined a function that the user wants anyway, it has to write them after all.
     fn execute(&self, inputs: Box<GeneratedInputs>) -> Step {
@@ -120,7 +133,8 @@ impl Machine {
             let request = RepairRequest { inputs: *inputs, problem: String::new(), keep: true };
             return Step::Ask(Request::Repair(Box::new(request)));
         }
-        let job = Job::Execute(inputs.clone(), extent_for(&inputs));
+        let extent = if mutants_wait(&inputs) { Extent::Calls } else { extent_for(&inputs) };
+        let job = Job::Execute(inputs.clone(), extent);
         Step::Run(Record::Written(inputs), job)
     }
 
@@ -137,157 +151,177 @@ impl Machine {
         if inputs.declined.is_some() {
             return self.take_review(executed, Some(Opinion { fault: inputs.declined.clone(), ..Opinion::default() }));
         }
-        if !inputs.wants_review || !review::is_worth_reviewing(&executed, &self.assembler) {
+        if !inputs.wants_review {
             return done(executed);
+        }
+        if !review::is_worth_reviewing(&executed, &self.assembler) {
+            return self.measure(executed, Extent::Fingerprint);
         }
         let is_small = serde_json::to_vec(&executed).is_ok_and(|json| json.len() <= MAX_RECORD_BYTES);
         let listing = review::listing(&executed, |_| true, &self.assembler);
         if is_small && !listing.calls.is_empty() && !listing.program.is_empty() {
-            return ask(executed, Question::Review(listing));
+            return ask(executed, Asked::Review, Question::Review(listing));
         }
-        self.search(executed)
+        self.measure(executed, Extent::Survivors)
     }
 
-    // 2. The review, and the calls that it adds.
-
-    fn take_review(&self, mut executed: Executed, opinion: Option<Opinion>) -> Step {
-        let Some(mut opinion) = opinion else { return self.search(executed) };
-        let (fault, proposed_rewrite) = (opinion.fault.clone(), opinion.rewrite.take());
-        executed.review = Some(Box::new(Review { fault, proposed_rewrite, ..Review::default() }));
-        if opinion.fault.is_some() {
+    /// Ends a function that gets no table. It still needs its mutants, because `--skip-filters` may make a sample of it.
+    fn measure(&self, executed: Executed, extent: Extent) -> Step {
+        let batch = Batch { rows: review::useful_rows(&executed, &self.assembler), new: Vec::new() };
+        if executed.mutants.is_some() || batch.rows.is_empty() {
             return done(executed);
         }
-        let added = calls::apply(&mut executed, &opinion);
-        self.add_calls(executed, opinion, added)
+        let job = Job::Execute(batch.inputs(&executed, &executed.function), extent);
+        run(executed, Phase::Measuring(batch), job)
     }
 
-    fn add_calls(&self, mut executed: Executed, opinion: Opinion, added: Vec<NewCall>) -> Step {
-        if added.is_empty() {
-            let first_added = executed.executions.len();
-            calls::thin_out(&mut executed, &opinion.invalid, first_added);
-            return self.draw(executed, opinion.generator);
+    // 2. The review. A derived function with an accident may be mended once, and then starts again.
+
+    fn take_review(&self, mut executed: Executed, opinion: Option<Opinion>) -> Step {
+        let Some(opinion) = opinion else { return self.measure(executed, Extent::Survivors) };
+        if let Some(inputs) = mend::inputs_of(&executed, &opinion, self.collect) {
+            return self.execute(inputs);
         }
-        let job = calls::job(&executed, &added, RunMode::Measured);
-        self.measure(executed, Phase::AddingCalls(Box::new(opinion), added), job)
+        executed.review = Some(Box::new(Review { fault: opinion.fault.clone(), ..Review::default() }));
+        if opinion.fault.is_some() {
+            return self.measure(executed, Extent::Fingerprint);
+        }
+        let additions = table::apply(&mut executed, &opinion);
+        executed.review.get_or_insert_default().proposed_rewrite = opinion.rewrite;
+        self.draw(executed, additions, opinion.generator.map(|source| Generator { source, is_repaired: false }))
     }
 
-    fn take_added_calls(
-        &self,
-        mut executed: Executed,
-        opinion: Opinion,
-        added: Vec<NewCall>,
-        measured: Option<Executed>,
-    ) -> Step {
-        let first_added = executed.executions.len();
-        let Some(measured) = calls::results(&executed, &added, measured) else {
-            return self.add_calls(executed, opinion, calls::second_try(added));
+    // 3. The table: the written and the added calls, with those of the generator or else of the search.
+
+    fn draw(&self, executed: Executed, additions: Additions, generator: Option<Generator>) -> Step {
+        let Some(generator) = generator else { return self.fill_without_generator(executed, additions) };
+        let source = match generator_source::checked(&generator.source, &executed.function) {
+            Ok(source) => source,
+            Err(problem) => return self.repair_generator(executed, additions, generator, problem),
         };
-        calls::append(&mut executed, measured);
-        calls::thin_out(&mut executed, &opinion.invalid, first_added);
-        self.draw(executed, opinion.generator)
-    }
-
-    // 3. Fresh inputs: from the generator, which may be repaired once, or else from the search.
-
-    fn draw(&self, executed: Executed, source: Option<String>) -> Step {
-        let Some(source) = source else { return self.search(executed) };
-        if let Err(problem) = generator::check_source(&source, &executed) {
-            return self.repair_generator(executed, source, problem);
-        }
         let code = review::reference(&executed, &self.assembler).code;
         let job = Job::Draw { code, generator: source.clone(), seeds: generator::SEEDS };
-        run(executed, Phase::Drawing(source), job)
+        run(executed, Phase::Drawing(additions, Generator { source, ..generator }), job)
     }
 
-    fn try_generator(&self, executed: Executed, source: String, draws: Result<Draws, String>) -> Step {
-        match draws.and_then(|draws| generator::calls_to_try(draws, &executed)) {
-            Err(problem) => self.repair_generator(executed, source, problem),
-            Ok(tried) => {
-                let job = calls::job(&executed, &tried, RunMode::Screened);
-                self.measure(executed, Phase::TryingGenerator(source, tried), job)
+    fn take_draws(
+        &self,
+        executed: Executed,
+        additions: Additions,
+        generator: Generator,
+        draws: Result<Draws, String>,
+    ) -> Step {
+        match draws.and_then(|draws| generator::calls_to_try(draws, &executed, &additions.calls)) {
+            Err(problem) => self.repair_generator(executed, additions, generator, problem),
+            Ok((drawn, screened)) => {
+                let batch =
+                    Batch { rows: executed.used_indices(), new: [table::added_calls(&additions), drawn].concat() };
+                fill(executed, Filling { additions, generator: Some(generator), batch, screened })
             }
         }
     }
 
-    fn take_generator(
+    fn repair_generator(
         &self,
         mut executed: Executed,
-        source: String,
-        tried: &[NewCall],
-        measured: Option<Executed>,
+        additions: Additions,
+        Generator { source, is_repaired }: Generator,
+        problem: String,
     ) -> Step {
-        if let Err(problem) = generator::add_calls(&mut executed, tried, measured) {
-            return self.repair_generator(executed, source, problem);
-        }
-        // If rules went first, there was a search.
-        calls::drop_where(&mut executed, |_, execution| execution.origin == Some(Origin::Search));
-        executed.review.get_or_insert_default().generator = Some(source);
-        self.run_rewrite(executed)
-    }
-
-    fn repair_generator(&self, mut executed: Executed, source: String, problem: String) -> Step {
-        if executed.review.get_or_insert_default().refused_generator.replace(problem.clone()).is_some() {
-            return self.search(executed);
+        executed.review.get_or_insert_default().refused_generator = Some(problem.clone());
+        if is_repaired {
+            return self.fill_without_generator(executed, additions);
         }
         let mut listing = review::listing(&executed, |_| true, &self.assembler);
         listing.calls.truncate(CALLS_FOR_REPAIR);
-        ask(executed, Question::Generator { listing, source, problem })
+        ask(executed, Asked::Generator(additions), Question::Generator { listing, source, problem })
     }
 
-    fn search(&self, executed: Executed) -> Step {
-        // The inputs of the builtin writer have had their search.
-        if executed.generation.method.write == WriteMethod::Builtin || executed.used_indices().is_empty() {
-            return self.run_rewrite(executed);
+    fn fill_without_generator(&self, executed: Executed, additions: Additions) -> Step {
+        let batch = Batch { rows: executed.used_indices(), new: table::added_calls(&additions) };
+        fill(executed, Filling { additions, generator: None, batch, screened: 0 })
+    }
+
+    fn take_table(&self, executed: Executed, filling: Filling, measured: Option<Executed>) -> Step {
+        // A refused generator must leave nothing behind.
+        let mut filled = executed.clone();
+        let results = measured.and_then(|measured| filling.batch.take(&mut filled, *measured));
+        if let (None, Some(batch)) = (&results, filling.batch.second_try()) {
+            return fill(executed, Filling { batch, ..filling });
         }
-        let job = calls::search(&executed);
-        run(executed, Phase::Searching, job)
+        let Filling { additions, generator, screened, .. } = filling;
+        let by_origin = |results: Vec<Execution>| results.into_iter().partition(|it| it.origin == Some(Origin::Model));
+        match (generator, results.map(by_origin)) {
+            (None, None) => take_mutants(executed, &Batch::default(), None),
+            (None, Some((added, finds))) => {
+                table::add_reviewed(&mut filled, added, &additions.invalid);
+                self.ask_about_finds(filled, finds)
+            }
+            (Some(generator), None) => {
+                let problem = "its calls cannot be built from their source".to_owned();
+                self.repair_generator(executed, additions, generator, problem)
+            }
+            (Some(generator), Some((added, generated))) => {
+                if let Err(problem) = generator::check_results(&generated) {
+                    return self.repair_generator(executed, additions, generator, problem);
+                }
+                table::add_reviewed(&mut filled, added, &additions.invalid);
+                generator::add(&mut filled, generator.source, generated, screened);
+                self.check_rewrite(filled)
+            }
+        }
     }
 
-    fn ask_about_finds(&self, mut executed: Executed, verdict: Verdict<Executed>) -> Step {
+    fn ask_about_finds(&self, mut executed: Executed, finds: Vec<Execution>) -> Step {
         let first = executed.executions.len();
-        verdict.map(|searched| calls::add_finds(&mut executed, searched));
-        if executed.review.is_none() {
-            return done(executed);
+        executed.generation.method.mutated |= !finds.is_empty();
+        table::append(&mut executed, finds);
+        let listing = review::listing(&executed, |at| at >= first, &self.assembler);
+        executed.review.get_or_insert_default().listed = (first..executed.executions.len()).collect();
+        if listing.calls.is_empty() {
+            return self.take_finds(executed, &[]);
         }
-        let (listing, finds) =
-            (review::listing(&executed, |at| at >= first, &self.assembler), first..executed.executions.len());
-        executed.review.get_or_insert_default().listed = finds.collect();
-        if listing.calls.is_empty() { self.take_finds(executed, &[]) } else { ask(executed, Question::Calls(listing)) }
+        ask(executed, Asked::Finds, Question::Calls(listing))
     }
 
     fn take_finds(&self, mut executed: Executed, kept: &[usize]) -> Step {
         let finds = std::mem::take(&mut executed.review.get_or_insert_default().listed);
-        calls::drop_where(&mut executed, |index, _| finds.contains(&index) && !kept.contains(&index));
-        self.run_rewrite(executed)
+        table::drop_where(&mut executed, |index, _| finds.contains(&index) && !kept.contains(&index));
+        self.check_rewrite(executed)
+    }
+
+    /// Compares a rewrite or a blind attempt with the table.
+    fn compare(&self, executed: Executed, answer: Answer) -> Step {
+        let reference = || Box::new(review::reference(&executed, &self.assembler));
+        let Some(fresh) = table::fresh(&executed) else {
+            let job = Job::Fresh(reference());
+            return run(executed, Phase::Refreshing(answer), job);
+        };
+        let (sample, text) = match &answer {
+            Answer::Rewrite(function) => (reference(), format!("```python\n{}```\n", function.program())),
+            Answer::Attempt { plan, text, .. } => (Box::new(review::planned(&executed, plan)), text.clone()),
+        };
+        run(executed, Phase::Comparing(answer), Job::Compare { sample, answer: text, fresh })
     }
 
     // 4. The rewrite.
 
-    fn run_rewrite(&self, mut executed: Executed) -> Step {
-        calls::release_for_tests(&mut executed);
-        let Some(review) = &mut executed.review else { return done(executed) };
-        match review.proposed_rewrite.take().map(|program| rewrite::function_of(&program, &executed)) {
+    fn check_rewrite(&self, mut executed: Executed) -> Step {
+        table::release_for_tests(&mut executed);
+        let proposed = executed.review.get_or_insert_default().proposed_rewrite.take();
+        match proposed.map(|program| rewrite::function_of(&program, &executed)) {
             None => self.ask_for_attempt(executed),
             Some(Err(problem)) => self.take_rewrite(executed, Err(problem)),
-            Some(Ok(function)) => {
-                let job = calls::job_for_rewrite(&executed, &function, 0);
-                run(executed, Phase::RunningRewrite(Box::new(function)), job)
-            }
+            Some(Ok(function)) => self.compare(executed, Answer::Rewrite(Box::new(function))),
         }
     }
 
-    fn compare_rewrite(&self, executed: Executed, function: Function, measured: Option<Executed>) -> Step {
-        let Function { context, code, .. } = function;
-        let rewrite = Rewrite { context, code, executions: Vec::new(), mutants: None };
-        let rewrite = rewrite::with_results(&executed, rewrite, measured);
-        match rewrite.and_then(|rewrite| rewrite::with_tested_numbers(rewrite, &executed.function)) {
-            Err(problem) => self.take_rewrite(executed, Err(problem)),
-            Ok(rewrite) => {
-                let reference = Box::new(review::reference(&executed, &self.assembler));
-                let job = Job::CompareFresh(reference, rewrite::as_answer(&rewrite));
-                run(executed, Phase::ComparingRewrite(rewrite), job)
-            }
+    fn measure_rewrite(&self, executed: Executed, function: Box<Function>, comparison: Comparison) -> Step {
+        if let Some(problem) = rewrite::objection(comparison) {
+            return self.take_rewrite(executed, Err(problem));
         }
+        let job = job_for_rewrite(&executed, &function, 0);
+        run(executed, Phase::MeasuringRewrite(function), job)
     }
 
     fn take_rewrite(&self, mut executed: Executed, rewrite: Result<Rewrite, String>) -> Step {
@@ -297,45 +331,53 @@ impl Machine {
 
     // 5. The blind reader. Its questions and the calls on which its attempt differs are the evidence.
 
-    fn ask_for_attempt(&self, mut executed: Executed) -> Step {
-        let Some(draft) = review::draft(&executed, &self.assembler) else { return done(executed) };
-        attempt::mark_shown(&mut executed, &draft, self.assembler.settings().shown.into());
+    fn ask_for_attempt(&self, executed: Executed) -> Step {
         match review::draft(&executed, &self.assembler) {
-            Some((sample, _)) => ask(executed, Question::Attempt(sample.prompt)),
+            Some(draft) => self.show(executed, draft),
             None => done(executed),
         }
     }
 
-    fn compare_attempt(&self, executed: Executed, answer: Option<String>) -> Step {
-        let Some((answer, (sample, indices))) = answer.zip(review::draft(&executed, &self.assembler)) else {
-            return done(executed);
-        };
-        let (questions, answer) = attempt::questions(&answer, &sample);
-        run(executed, Phase::ComparingAttempt(indices, questions), Job::Compare(Box::new(sample), answer))
+    fn show(&self, mut executed: Executed, (prompt, plan): (String, PromptPlan)) -> Step {
+        attempt::mark_shown(&mut executed, &plan, self.assembler.settings().shown.into());
+        ask(executed, Asked::Attempt(Box::new(plan)), Question::Attempt(prompt))
     }
 
-    /// `kept` is what [`Self::settle`] gets if there is nothing to add.
-    fn add_evidence(&self, executed: Executed, added: Vec<NewCall>, kept: Option<&[usize]>) -> Step {
-        if added.is_empty() {
-            return self.settle(executed, kept);
+    fn take_attempt(&self, executed: Executed, plan: Box<PromptPlan>, text: Option<String>) -> Step {
+        let Some(text) = text else { return done(executed) };
+        let (questions, text) = attempt::questions(&text, &plan.function_name, &executed.function.parameters);
+        self.compare(executed, Answer::Attempt { plan, text, questions })
+    }
+
+    fn add_evidence(&self, executed: Executed, new: Vec<NewCall>) -> Step {
+        if new.is_empty() {
+            return self.settle(executed, Some(&[]));
         }
-        let job = calls::job(&executed, &added, RunMode::Measured);
-        self.measure(executed, Phase::AddingEvidence(added), job)
+        self.run_evidence(executed, Batch { rows: Vec::new(), new })
     }
 
-    fn take_evidence(&self, mut executed: Executed, added: Vec<NewCall>, measured: Option<Executed>) -> Step {
+    fn run_evidence(&self, executed: Executed, batch: Batch) -> Step {
+        let job = Job::Execute(batch.inputs(&executed, &executed.function), Extent::Measure);
+        run(executed, Phase::AddingEvidence(batch), job)
+    }
+
+    fn take_evidence(&self, mut executed: Executed, batch: &Batch, measured: Option<Executed>) -> Step {
         let first = executed.executions.len();
-        let Some(measured) = calls::results(&executed, &added, measured).filter(|it| it.stable != Some(false)) else {
-            return self.add_evidence(executed, calls::second_try(added), None);
+        let stable = measured.filter(|it| it.stable != Some(false));
+        let Some(results) = stable.and_then(|measured| batch.take(&mut executed, *measured)) else {
+            return match batch.second_try().filter(|it| !it.new.is_empty()) {
+                Some(batch) => self.run_evidence(executed, batch),
+                None => self.settle(executed, None),
+            };
         };
-        calls::append(&mut executed, measured);
+        table::append(&mut executed, results);
         attempt::merge_repeats(&mut executed, first);
         // A rewrite need not crash as the original does.
-        calls::drop_where(&mut executed, |_, execution| !calls::is_intended(execution));
+        table::drop_where(&mut executed, |_, execution| !table::is_intended(execution));
         match executed.rewritten().filter(|_| executed.executions[first..].iter().any(Execution::is_in_use)) {
             None => self.ask_about_evidence(executed, first),
             Some(rewritten) => {
-                let job = calls::job_for_rewrite(&executed, &rewritten.function, first);
+                let job = job_for_rewrite(&executed, &rewritten.function, first);
                 run(executed, Phase::ExtendingRewrite(first), job)
             }
         }
@@ -351,10 +393,13 @@ impl Machine {
             (false, false) => return self.settle(executed, None),
         };
         executed.review.get_or_insert_default().listed = listed;
-        ask(executed, question)
+        ask(executed, Asked::Evidence, question)
     }
 
     fn take_second_review(&self, mut executed: Executed, opinion: Option<Opinion>) -> Step {
+        if let Some(inputs) = opinion.as_ref().and_then(|it| mend::inputs_of(&executed, it, self.collect)) {
+            return self.execute(inputs);
+        }
         let fault = opinion.as_ref().and_then(|it| it.fault.clone());
         // A user may keep the function in spite of its fault, and then gets it without these calls.
         let kept = opinion.filter(|_| fault.is_none()).map(|it| it.kept);
@@ -365,36 +410,91 @@ impl Machine {
     /// Changes the sample as the evidence says. `kept` is `None` if the reviewer has not judged it.
     fn settle(&self, mut executed: Executed, kept: Option<&[usize]>) -> Step {
         let listed = std::mem::take(&mut executed.review.get_or_insert_default().listed);
+        let before: Vec<_> = executed.executions.iter().map(|it| it.mark).collect();
         attempt::take_judgement(&mut executed, &listed, kept);
         let asks_again = attempt::settle(&mut executed, kept.is_some());
-        if review::draft(&executed, &self.assembler).is_some() {
-            return if asks_again { self.ask_for_attempt(executed) } else { done(executed) };
+        if kept.is_some_and(|kept| attempt::refuses_generator(&executed, &listed, kept)) {
+            generator::remove(&mut executed, "the reviewer has dropped most of its calls");
+            rewrite::propose_again(&mut executed);
+            return self.fill_without_generator(executed, Additions::default());
         }
-        let mut fallbacks = attempt::fallbacks(&executed).into_iter();
-        done(fallbacks.find(|it| review::draft(it, &self.assembler).is_some()).map_or(executed, Box::new))
+        if listed.is_empty() && executed.executions.iter().map(|it| it.mark).eq(before) {
+            return done(executed);
+        }
+        match review::draft(&executed, &self.assembler) {
+            Some(draft) if asks_again => self.show(executed, draft),
+            Some(_) => done(executed),
+            None => {
+                let mut fallbacks = attempt::fallbacks(&executed).into_iter();
+                done(fallbacks.find(|it| review::draft(it, &self.assembler).is_some()).map_or(executed, Box::new))
+            }
+        }
     }
 }
 
-/// How far the search goes when the written inputs run. With a review, it waits until it is known that there is no generator.
+/// How far the search goes when the written inputs run.
 pub fn extent_for(inputs: &GeneratedInputs) -> Extent {
-    let waits = inputs.wants_review && inputs.generation.method.write != WriteMethod::Builtin;
-    if waits || inputs.declined.is_some() || review::is_hopeless(&inputs.function) {
+    if mutants_wait(inputs) || inputs.declined.is_some() || review::is_hopeless(&inputs.function) {
         Extent::Fingerprint
     } else {
         Extent::Full
     }
 }
 
-fn ask(executed: Executed, question: Question) -> Step {
-    Step::Ask(Request::Review(Box::new(ReviewRequest { executed: *executed, question })))
+/// Whether a review follows a model's inputs. Their mutants then run with the rest of the table.
+fn mutants_wait(inputs: &GeneratedInputs) -> bool {
+    inputs.wants_review && inputs.generation.method.write != WriteMethod::Builtin
+}
+
+/// Runs all calls of the table, with one process for the mutants and one for the stability check.
+fn fill(executed: Executed, filling: Filling) -> Step {
+    let Filling { batch, generator, screened, .. } = &filling;
+    let measured = batch.rows.len() + batch.new.iter().filter(|it| it.origin == Origin::Model).count();
+    let extent = match generator {
+        Some(_) => Extent::Table { measured, screened: *screened },
+        // The inputs of the builtin writer have had their search.
+        None if executed.generation.method.write == WriteMethod::Builtin => Extent::Measure,
+        None => Extent::Survivors,
+    };
+    let job = Job::Execute(batch.inputs(&executed, &executed.function), extent);
+    run(executed, Phase::Filling(Box::new(filling)), job)
+}
+
+/// Ends a function with these measurements. If there are none, its record says that no mutant could run.
+fn take_mutants(mut executed: Executed, batch: &Batch, measured: Option<Executed>) -> Step {
+    match measured.and_then(|measured| batch.take(&mut executed, *measured)) {
+        Some(finds) => {
+            executed.generation.method.mutated |= !finds.is_empty();
+            table::append(&mut executed, finds);
+        }
+        None => _ = executed.mutants.get_or_insert_default(),
+    }
+    done(executed)
+}
+
+/// Runs a rewrite on the rows in use, from the index `first` on.
+fn job_for_rewrite(executed: &ExecutedFunction, rewrite: &Function, first: usize) -> Job {
+    let rows = executed.used_indices().into_iter().filter(|row| *row >= first).collect();
+    Job::Execute(Batch { rows, new: Vec::new() }.inputs(executed, rewrite), Extent::Measure)
+}
+
+fn ask(executed: Executed, phase: Asked, question: Question) -> Step {
+    Step::Ask(Request::Review(Box::new(ReviewRequest { executed: *executed, question, phase: Some(phase) })))
 }
 
 fn run(executed: Executed, phase: Phase, job: Job) -> Step {
     Step::Run(Record::InReview(executed, phase), job)
 }
 
-fn done(executed: Executed) -> Step {
+fn done(mut executed: Executed) -> Step {
+    generator::avoid_dropped_calls(&mut executed);
+    executed.review.iter_mut().for_each(|review| review.fresh = None);
     Step::Done(ItemOutcome::Executed(executed))
+}
+
+fn out_of_order(executed: &ExecutedFunction) -> Step {
+    let rejection = Rejection::of(executed, Reason::Poison, "a step of its review got a wrong event");
+    Step::Done(ItemOutcome::Rejected(Box::new(rejection)))
 }
 
 #[cfg(test)]

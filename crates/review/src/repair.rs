@@ -36,6 +36,12 @@ pub fn request_for(input: &GeneratedInputs, verdict: &Verdict<Box<ExecutedFuncti
     problem.filter(|_| input.repairs_left > 0).map(|problem| RepairRequest { inputs: input.clone(), problem, keep })
 }
 
+/// The request for the calls of a derived function whose answer had none. It does not count as one of its repairs.
+pub fn missing_calls(inputs: GeneratedInputs) -> Box<RepairRequest> {
+    let inputs = GeneratedInputs { repairs_left: inputs.repairs_left + 1, ..inputs };
+    Box::new(RepairRequest { inputs, problem: "There is no list `examples`.".into(), keep: false })
+}
+
 /// What is wrong with the inputs: all failed, too few of them are useful, or they do not determine the function. `None`
 /// if they are good enough, or if other inputs would not change anything. A review asks for further inputs
 /// itself, so surviving mutants need no request of their own then.

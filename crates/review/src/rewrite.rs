@@ -8,7 +8,7 @@ use python::{
 };
 use records::{Comparison, ExecutedFunction, Execution, Function, Outcome, review::Rewrite};
 
-use crate::calls;
+use crate::table;
 
 /// A rewrite may be this much longer than twice the original.
 const SPARE_BYTES: usize = 1_000;
@@ -19,22 +19,35 @@ pub fn store(executed: &mut ExecutedFunction, rewrite: Result<Rewrite, String>) 
     (review.rewrite, review.refused_rewrite) = rewrite.map_or_else(|why| (None, Some(why)), |it| (Some(it), None));
 }
 
-/// The rewrite as an answer that can be compared with the original.
-pub fn as_answer(rewrite: &Rewrite) -> String {
-    format!("```python\n{}\n\n{}```\n", rewrite.context, rewrite.code)
-}
-
-/// The rewrite if it equals the original on fresh inputs.
-pub fn verified(rewrite: Rewrite, comparison: Comparison) -> Result<Rewrite, String> {
-    match comparison {
-        Comparison::Equal => Ok(rewrite),
-        Comparison::Unknown(_) => Err("it could not be compared on fresh inputs".into()),
-        Comparison::Differs(difference) => Err(difference.failure),
+/// Takes a stored rewrite back, so that it is checked again.
+pub fn propose_again(executed: &mut ExecutedFunction) {
+    if let Some(rewritten) = executed.rewritten() {
+        let review = executed.review.get_or_insert_default();
+        (review.rewrite, review.proposed_rewrite) = (None, Some(rewritten.function.program()));
     }
 }
 
+/// Why a comparison does not show that a rewrite equals the original.
+pub fn objection(comparison: Comparison) -> Option<String> {
+    match comparison {
+        Comparison::Equal { .. } => None,
+        Comparison::Unknown(_) => Some("it could not be compared on enough fresh inputs".into()),
+        Comparison::Differs(difference) => Some(difference.failure),
+    }
+}
+
+/// A rewrite with its results on the rows of the table, or why it is refused.
+pub fn measured(
+    original: &ExecutedFunction,
+    Function { context, code, .. }: Function,
+    measured: Option<Box<ExecutedFunction>>,
+) -> Result<Rewrite, String> {
+    let rewrite = Rewrite { context, code, executions: Vec::new(), mutants: None };
+    with_tested_numbers(with_results(original, rewrite, measured)?, &original.function)
+}
+
 /// A number that the original lacks may be a limit that no fresh input reaches, as in `items[:12]`.
-pub fn with_tested_numbers(rewrite: Rewrite, original: &Function) -> Result<Rewrite, String> {
+fn with_tested_numbers(rewrite: Rewrite, original: &Function) -> Result<Rewrite, String> {
     let function = Function { context: rewrite.context.clone(), code: rewrite.code.clone(), ..Function::default() };
     let Some(mutants) = &rewrite.mutants else { return Ok(rewrite) };
     let kills = rewrite.executions.iter().flatten().flat_map(|it| &it.killed);
@@ -58,7 +71,7 @@ pub fn extend(executed: &mut ExecutedFunction, first: usize, measured: Option<Bo
 
 /// Adds a rewrite's results on the calls that it lacks. It must have exactly the outcomes of the original, and no further
 /// effects.
-pub fn with_results(
+fn with_results(
     original: &ExecutedFunction,
     mut rewrite: Rewrite,
     measured: Option<Box<ExecutedFunction>>,
@@ -66,7 +79,7 @@ pub fn with_results(
     let originals = &original.executions[rewrite.executions.len()..];
     let in_use = || originals.iter().filter(|it| it.is_in_use());
     let mut measured = measured.filter(|it| it.executions.len() == in_use().count()).ok_or("it cannot be called")?;
-    calls::renumber_kills(&mut measured, &mut rewrite.mutants);
+    table::renumber_kills(&mut measured, &mut rewrite.mutants);
     let differs = |(old, new): &(&Execution, &Execution)| match (&old.outcome, &new.outcome) {
         (Outcome::Return(old), Outcome::Return(new)) => canonical(old) != canonical(new),
         (old, new) => old != new,

@@ -4,13 +4,13 @@ use std::ops::Range;
 
 use inputs::search::Extent;
 use records::{
-    Comparison, Draws, ExecutedFunction, Function, GeneratedInputs, ItemOutcome, RepairRequest, RunMode, Sample,
+    Comparison, Draws, Example, ExecutedFunction, Function, GeneratedInputs, ItemOutcome, RepairRequest, Sample,
     Verdict,
     derive::{Derivation, Seed},
-    review::{Opinion, ReviewAnswer, ReviewRequest, Rewrite},
+    review::{Additions, Asked, PromptPlan, ReviewAnswer, ReviewRequest},
 };
 
-use crate::calls::NewCall;
+use crate::table::{Batch, NewCall};
 
 /// All that is known about a function.
 #[derive(Clone, Debug)]
@@ -28,43 +28,74 @@ impl Record {
     pub fn step(&self) -> &'static str {
         match self {
             Self::Derived(_) | Self::Written(_) => "inputs",
-            Self::InReview(_, Phase::Asked | Phase::AddingCalls(..)) => "review",
-            Self::InReview(_, Phase::Drawing(_) | Phase::TryingGenerator(..)) => "generator",
-            Self::InReview(_, Phase::Searching) => "calls",
-            Self::InReview(_, Phase::RunningRewrite(_) | Phase::ComparingRewrite(_) | Phase::ExtendingRewrite(_)) => {
+            Self::InReview(_, Phase::Asked(_) | Phase::Measuring(_)) => "review",
+            Self::InReview(_, Phase::Drawing(..) | Phase::Filling(_) | Phase::Refreshing(_)) => "table",
+            Self::InReview(_, Phase::Comparing(Answer::Attempt { .. })) => "attempt",
+            Self::InReview(_, Phase::Comparing(_) | Phase::MeasuringRewrite(_) | Phase::ExtendingRewrite(_)) => {
                 "rewrite"
             }
-            Self::InReview(_, Phase::ComparingAttempt(..)) => "attempt",
             Self::InReview(_, Phase::AddingEvidence(_)) => "questions",
         }
     }
 }
 
-/// What a function waits for, and what is needed to go on. Only [`Phase::Asked`] outlasts a worker's task, so a message
-/// holds no phase.
+/// What a function waits for, and what is needed to go on. Only [`Phase::Asked`] outlasts a worker's task.
 #[derive(Clone, Debug)]
 pub enum Phase {
-    /// The model's answer.
-    Asked,
-    /// The results of the calls that the reviewer has added.
-    AddingCalls(Box<Opinion>, Vec<NewCall>),
+    /// The model's answer. `None` in a message of 0.4.0 or older.
+    Asked(Option<Asked>),
+    /// The mutants of a function that ends without a usable review, or with a fault.
+    Measuring(Batch),
     /// The calls of this generator.
-    Drawing(String),
-    /// The results of these calls of the generator.
-    TryingGenerator(String, Vec<NewCall>),
-    /// The finds of the search, because there is no generator.
-    Searching,
-    /// The results of this rewrite on the calls.
-    RunningRewrite(Box<Function>),
-    /// The comparison of this rewrite with the original.
-    ComparingRewrite(Rewrite),
-    /// The comparison of the blind attempt. For each example of its sample, this has the index of the execution. It
-    /// also has the reader's questions.
-    ComparingAttempt(Vec<usize>, Vec<NewCall>),
-    /// The results of the questions, and of the calls on which the attempt differs.
-    AddingEvidence(Vec<NewCall>),
-    /// The results of the rewrite, with those calls. They begin at this index.
+    Drawing(Additions, Generator),
+    /// The results of all calls of the table.
+    Filling(Box<Filling>),
+    /// Fresh calls for this answer, because the table has too few.
+    Refreshing(Answer),
+    /// The comparison of this answer with the table.
+    Comparing(Answer),
+    /// The lines and mutants of this rewrite.
+    MeasuringRewrite(Box<Function>),
+    /// The results of the reader's questions, and of the calls on which its attempt differs.
+    AddingEvidence(Batch),
+    /// The results of the rewrite on those calls. They begin at this index.
     ExtendingRewrite(usize),
+}
+
+/// A generator that has not passed its checks yet.
+#[derive(Clone, Debug)]
+pub struct Generator {
+    pub(crate) source: String,
+    /// Whether it is the model's second one.
+    pub(crate) is_repaired: bool,
+}
+
+/// The job that fills the table.
+#[derive(Clone, Debug)]
+pub struct Filling {
+    pub(crate) additions: Additions,
+    /// Without one, a search adds calls.
+    pub(crate) generator: Option<Generator>,
+    /// The written calls, then the added ones, then those of the generator.
+    pub(crate) batch: Batch,
+    /// So many calls of the generator run with the mutants.
+    pub(crate) screened: usize,
+}
+
+/// A model's program that is compared with the function.
+#[derive(Clone, Debug)]
+pub enum Answer {
+    /// The reviewer's clean version.
+    Rewrite(Box<Function>),
+    /// That of the blind reader.
+    Attempt {
+        /// The plan of the prompt that it has seen.
+        plan: Box<PromptPlan>,
+        /// What it has written, without its questions.
+        text: String,
+        /// These questions.
+        questions: Vec<NewCall>,
+    },
 }
 
 /// What has happened.
@@ -76,11 +107,11 @@ pub enum Event {
     Answered(ReviewAnswer),
     /// The result of [`Job::Execute`].
     Executed(Verdict<Box<ExecutedFunction>>),
-    /// The result of [`Job::Measure`]. `None` if the function could not be called.
-    Measured(Option<Box<ExecutedFunction>>),
     /// The result of [`Job::Draw`], or why the generator does not run.
     Drawn(Result<Draws, String>),
-    /// The result of [`Job::Compare`] or [`Job::CompareFresh`].
+    /// The result of [`Job::Fresh`].
+    Fresh(Vec<Example>),
+    /// The result of [`Job::Compare`].
     Compared(Comparison),
 }
 
@@ -109,10 +140,8 @@ pub enum Request {
 /// Work for a sandbox.
 #[derive(Debug)]
 pub enum Job {
-    /// Run the function on its written inputs, and search so far for further ones.
+    /// Run a function on these inputs, with so much work on its mutants.
     Execute(Box<GeneratedInputs>, Extent),
-    /// Run a function with its lines and mutants, on the list `examples` that this code builds.
-    Measure(Box<Function>, String, RunMode),
     /// Run a generator for these seeds, and check that it is stable.
     Draw {
         /// The program that runs before it.
@@ -122,8 +151,15 @@ pub enum Job {
         /// One for each call.
         seeds: Range<u64>,
     },
-    /// Compare an answer with the function of a sample.
-    Compare(Box<Sample>, String),
-    /// The same on fresh inputs alone, because the answer has run on the examples already.
-    CompareFresh(Box<Sample>, String),
+    /// Make fresh calls for this sample.
+    Fresh(Box<Sample>),
+    /// Compare an answer with the function.
+    Compare {
+        /// The function with its examples.
+        sample: Box<Sample>,
+        /// The model's text.
+        answer: String,
+        /// The further calls.
+        fresh: Vec<Example>,
+    },
 }

@@ -6,7 +6,8 @@ use assemble::{AssembleSettings, Assembler};
 use records::{
     Call, Comparison, Difference, Example, ExecutedFunction, Function, GeneratedInputs, Generation, ItemOutcome, Mark,
     Origin, Sample, Unknown, Verdict,
-    review::{Attempt, Opinion, Question, ReviewAnswer, ReviewReply},
+    reason::Reason,
+    review::{Attempt, Fault, Opinion, Question, ReviewAnswer, ReviewReply},
 };
 use review::{Event, Job, Machine, Phase, Record, Request, Step};
 use serde_json::json;
@@ -15,6 +16,12 @@ const CODE: &str = "def f(x):\n    if x > 9:\n        return x - 9\n    return x
 const REWRITE: &str = "def f(x):\n    return x - 9 if x > 9 else 3 * x\n";
 
 const GENERATOR: &str = "def generate(rng):\n    return dict(x=rng.randrange(100))\n";
+
+const EQUAL: Comparison = Comparison::Equal { compared: 100 };
+
+fn machine(settings: &AssembleSettings) -> Machine {
+    Machine::new(Assembler::new(settings, 0).expect("valid settings"), |_, _, _| Ok(Function::default()))
+}
 
 type Generate = fn(u64) -> Result<String, String>;
 
@@ -31,8 +38,13 @@ struct Script {
     generators: Vec<Generate>,
     /// The rewrite returns something else for this argument.
     rewrite_is_wrong_for: Option<i64>,
-    /// The arguments of each job that measures.
-    measured: Rc<RefCell<Vec<Vec<String>>>>,
+    /// The arguments of each job that runs the function or compares an answer on fresh calls.
+    jobs: Rc<RefCell<Vec<Vec<String>>>>,
+    /// The second review drops the calls that contain this.
+    unwanted: &'static str,
+    is_derived: bool,
+    /// Its messages have no phase and no fresh calls.
+    is_of_0_4: bool,
 }
 
 impl Default for Script {
@@ -40,12 +52,15 @@ impl Default for Script {
         Self {
             settings: AssembleSettings::default(),
             opinion: Opinion { kept: (1..16).collect(), ..Opinion::default() },
-            comparisons: vec![Comparison::Equal; 4],
+            comparisons: vec![EQUAL; 4],
             keeps_further_calls: Some(true),
             questions: "",
             generators: Vec::new(),
             rewrite_is_wrong_for: None,
-            measured: Rc::default(),
+            jobs: Rc::default(),
+            unwanted: "x=-",
+            is_derived: false,
+            is_of_0_4: false,
         }
     }
 }
@@ -87,7 +102,7 @@ impl Script {
             Question::Generator { .. } => ReviewAnswer::Generator(Some(GENERATOR.into())),
             Question::Attempt(_) => ReviewAnswer::Attempt(Some(format!("```python\n{CODE}{}\n```", self.questions))),
             Question::Questions(listing) => {
-                let kept = listing.calls.iter().filter(|(_, call)| !call.contains("x=-")).map(|it| it.0);
+                let kept = listing.calls.iter().filter(|(_, call)| !call.contains(self.unwanted)).map(|it| it.0);
                 ReviewAnswer::Questions(Some(Opinion { kept: kept.collect(), ..Opinion::default() }))
             }
             Question::Calls(listing) => {
@@ -99,9 +114,14 @@ impl Script {
 
     /// Returns the outcome, and the names of the steps.
     fn play(mut self, arguments: impl Iterator<Item = i64>) -> (ExecutedFunction, String) {
-        let machine = Machine::new(Assembler::new(&self.settings, 0).expect("valid settings"));
-        let function =
-            Function { name: "f".into(), parameters: vec!["x".into()], code: CODE.into(), ..Function::default() };
+        let (machine, lineage) = (machine(&self.settings), self.is_derived.then(Box::default));
+        let function = Function {
+            name: "f".into(),
+            parameters: vec!["x".into()],
+            code: CODE.into(),
+            lineage,
+            ..Function::default()
+        };
         let examples = python::examples_code(arguments.map(|x| format!("dict(x={x})")));
         let inputs = GeneratedInputs {
             function,
@@ -116,18 +136,14 @@ impl Script {
             let (name, record, event) = match step {
                 Step::Done(ItemOutcome::Executed(executed)) => return (*executed, names.join(" ")),
                 step @ (Step::Done(_) | Step::Ask(Request::Derive(_))) => panic!("{step:?}"),
-                Step::Run(record, Job::Execute(inputs, _)) => (
-                    "execute",
-                    record,
-                    Event::Executed(Verdict::Pass(self.execute(&inputs.function, &inputs.examples))),
-                ),
-                Step::Run(record, Job::Measure(function, examples, _)) => {
-                    let measured = self.execute(&function, &examples);
-                    self.measured
+                Step::Run(record, Job::Execute(inputs, _)) => {
+                    let executed = self.execute(&inputs.function, &inputs.examples);
+                    self.jobs
                         .borrow_mut()
-                        .push(measured.executions.iter().map(|it| it.arguments[0].1.clone()).collect());
-                    ("measure", record, Event::Measured(Some(measured)))
+                        .push(executed.executions.iter().map(|it| it.arguments[0].1.clone()).collect());
+                    ("execute", record, Event::Executed(Verdict::Pass(executed)))
                 }
+                Step::Run(record, Job::Fresh(_)) => ("fresh", record, Event::Fresh((100..120).map(example).collect())),
                 Step::Run(record, Job::Draw { seeds, .. }) => {
                     let generate = self.generators.remove(0);
                     (
@@ -136,7 +152,8 @@ impl Script {
                         Event::Drawn(Ok(seeds.map(|seed| Ok(vec![("x".into(), generate(seed)?)])).collect())),
                     )
                 }
-                Step::Run(record, Job::Compare(..) | Job::CompareFresh(..)) => {
+                Step::Run(record, Job::Compare { fresh, .. }) => {
+                    self.jobs.borrow_mut().push(fresh.iter().map(|it| it.input["x=".len()..].to_owned()).collect());
                     ("compare", record, Event::Compared(self.comparisons.remove(0)))
                 }
                 Step::Ask(Request::Repair(request)) => {
@@ -152,10 +169,14 @@ impl Script {
                         Question::Calls(_) => "CALLS",
                     };
                     // As in a fleet, the record goes through a message.
-                    let reply =
-                        json!(ReviewReply { answer: self.answer(&request.question), executed: request.executed });
-                    let ReviewReply { executed, answer } = serde_json::from_value(reply).expect("a reply");
-                    (name, Record::InReview(Box::new(executed), Phase::Asked), Event::Answered(answer))
+                    let answer = self.answer(&request.question);
+                    let mut reply = json!(ReviewReply { answer, executed: request.executed, phase: request.phase });
+                    if self.is_of_0_4 {
+                        reply["review"].as_object_mut().map(|review| review.remove("fresh"));
+                        reply.as_object_mut().expect("an object").remove("phase");
+                    }
+                    let ReviewReply { executed, answer, phase } = serde_json::from_value(reply).expect("a reply");
+                    (name, Record::InReview(Box::new(executed), Phase::Asked(phase)), Event::Answered(answer))
                 }
             };
             names.push(name);
@@ -168,11 +189,14 @@ impl Script {
     }
 }
 
+fn example(x: i64) -> Example {
+    Example { input: format!("x={x}"), output: Some("0".into()), error: None, origin: None }
+}
+
 /// The answer fits the prompt, and differs for these fresh arguments.
 fn differs_for(arguments: &[i64]) -> Comparison {
-    let example = |x| Example { input: format!("x={x}"), output: Some("0".into()), error: None, origin: None };
-    let fresh = arguments.iter().map(example).collect();
-    Comparison::Differs(Difference { fits_prompt: true, failure: "it differs".into(), failed: Vec::new(), fresh })
+    let fresh = arguments.iter().copied().map(example).collect();
+    Comparison::Differs(Difference { fits_prompt: true, failure: "it differs".into(), fresh, ..Difference::default() })
 }
 
 fn sample_of(executed: ExecutedFunction) -> Sample {
@@ -191,13 +215,12 @@ fn review_of(executed: &ExecutedFunction) -> &records::review::Review {
 
 #[test]
 fn the_steps_have_this_order() {
-    let mut script =
-        Script { comparisons: vec![Comparison::Equal, differs_for(&[50, 60]), Comparison::Equal], ..Script::default() };
+    let mut script = Script { comparisons: vec![EQUAL, differs_for(&[50, 60]), EQUAL], ..Script::default() };
     script.opinion.examples = Some("examples = [dict(x=20), dict(x=2)]".into());
     let (executed, steps) = script.with_rewrite().run();
     assert_eq!(
         steps,
-        "execute REVIEW measure execute measure compare ATTEMPT compare measure measure CALLS ATTEMPT compare"
+        "execute REVIEW execute fresh compare execute ATTEMPT compare execute execute CALLS ATTEMPT compare"
     );
     let review = review_of(&executed);
     assert_eq!((review.attempt, review.dropped_calls, review.added_calls), (Attempt::Differed, 1, 1));
@@ -220,9 +243,9 @@ fn a_message_of_format_4_is_taken() {
     message["review"] = json!({ "attempt": "none", "differences": [1], "counterexamples": 2 });
     message["answer"] = json!({ "calls": [3] });
     assert_eq!(records::RecordType::from_name("review_reply"), Some(records::RecordType::ReviewReply));
-    let ReviewReply { executed, answer } = serde_json::from_value(message).expect("a reply");
-    let machine = Machine::new(Assembler::new(&AssembleSettings::default(), 0).expect("valid settings"));
-    let step = machine.next(Record::InReview(Box::new(executed), Phase::Asked), Event::Answered(answer));
+    let ReviewReply { executed, answer, phase } = serde_json::from_value(message).expect("a reply");
+    let record = Record::InReview(Box::new(executed), Phase::Asked(phase));
+    let step = machine(&AssembleSettings::default()).next(record, Event::Answered(answer));
     let Step::Done(ItemOutcome::Executed(executed)) = step else { panic!("{step:?}") };
     let marks: Vec<_> = executed.executions.iter().map(|it| it.mark).collect();
     assert_eq!(marks, [None, Some(Mark::Needed), Some(Mark::Dropped), Some(Mark::Test)]);
@@ -230,7 +253,7 @@ fn a_message_of_format_4_is_taken() {
 
 #[test]
 fn a_rewrite_that_a_later_call_refutes_is_refused() {
-    let comparisons = vec![Comparison::Equal, differs_for(&[666])];
+    let comparisons = vec![EQUAL, differs_for(&[666])];
     let (executed, _) =
         Script { comparisons, rewrite_is_wrong_for: Some(666), ..Script::default() }.with_rewrite().run();
     assert_eq!(review_of(&executed).refused_rewrite.as_deref(), Some("it has another result for {'x': 666}"));
@@ -238,7 +261,7 @@ fn a_rewrite_that_a_later_call_refutes_is_refused() {
 
 #[test]
 fn what_could_not_be_compared_has_not_passed() {
-    for why in [Unknown::SandboxFailed, Unknown::NoFreshInputs] {
+    for why in [Unknown::SandboxFailed, Unknown::TooFewInputs { compared: 9 }] {
         let (executed, _) =
             Script { comparisons: vec![Comparison::Unknown(why); 2], ..Script::default() }.with_rewrite().run();
         assert!(review_of(&executed).rewrite.is_none());
@@ -250,11 +273,8 @@ fn what_could_not_be_compared_has_not_passed() {
 fn an_attempt_that_differs_has_passed_only_if_the_reviewer_drops_the_calls() {
     let cases = [(Some(true), Attempt::Differed), (Some(false), Attempt::Passed), (None, Attempt::Unknown)];
     for (keeps_further_calls, expected) in cases {
-        let script = Script {
-            comparisons: vec![differs_for(&[50, 60]), Comparison::Equal],
-            keeps_further_calls,
-            ..Script::default()
-        };
+        let script =
+            Script { comparisons: vec![differs_for(&[50, 60]), EQUAL], keeps_further_calls, ..Script::default() };
         assert_eq!(review_of(&script.run().0).attempt, expected);
     }
 }
@@ -274,7 +294,7 @@ fn varied(seed: u64) -> Result<String, String> {
 #[test]
 fn a_generator_replaces_the_search_and_gives_tests() {
     let (executed, steps) = Script::default().with_generators(&[varied]).run();
-    assert_eq!(steps, "execute REVIEW draw measure ATTEMPT compare");
+    assert_eq!(steps, "execute REVIEW draw execute ATTEMPT compare");
     let sample = sample_of(executed);
     assert_eq!(sample.traits.generator.as_deref(), Some(GENERATOR));
     assert!(sample.examples.iter().any(|it| it.origin == Some(Origin::Generator)));
@@ -290,7 +310,7 @@ fn a_bad_generator_is_repaired_once_or_left_out() {
     ];
     for (bad, problem) in faults {
         let (executed, steps) = Script::default().with_generators(&[bad, bad]).run();
-        assert_eq!(steps, "execute REVIEW draw GENERATOR draw execute ATTEMPT compare");
+        assert_eq!(steps, "execute REVIEW draw GENERATOR draw execute ATTEMPT fresh compare");
         assert!(review_of(&executed).refused_generator.as_ref().is_some_and(|it| it.contains(problem)), "{problem}");
         assert_eq!(sample_of(executed).traits.generator, None);
         assert!(review_of(&Script::default().with_generators(&[bad, varied]).run().0).generator.is_some());
@@ -301,7 +321,7 @@ fn a_bad_generator_is_repaired_once_or_left_out() {
 fn a_kept_question_is_shown_and_its_twin_is_a_test() {
     let questions = "questions = [(dict(x=200), dict(x=300)), (dict(x=-5), dict(x=-6)), (f(400), f(400))]";
     let (executed, steps) = Script { questions, ..Script::default() }.with_generators(&[varied]).run();
-    assert_eq!(steps, "execute REVIEW draw measure ATTEMPT compare measure QUESTIONS");
+    assert_eq!(steps, "execute REVIEW draw execute ATTEMPT compare execute QUESTIONS");
     let sample = sample_of(executed);
     assert_eq!([200, 300, -5, -6, 400].map(|x| shows(&sample, x)), [Some(true), Some(false), None, None, Some(true)]);
     assert!(sample.shown.len() <= 12, "examples that repeat each other make room: {sample:?}");
@@ -314,7 +334,7 @@ fn a_test_that_a_fitting_attempt_fails_is_shown_or_goes() {
     let fails = |failed: &[usize]| {
         Comparison::Differs(Difference { fits_prompt: true, failed: failed.to_vec(), ..Difference::default() })
     };
-    let first = Script { comparisons: vec![fails(&tests), Comparison::Equal], ..Script::default() };
+    let first = Script { comparisons: vec![fails(&tests), EQUAL], ..Script::default() };
     let improved = sample_of(first.with_generators(&[varied]).run().0);
     let is_failed = |example: &Example| tests.iter().any(|at| draft.examples[*at] == *example);
     let left = |sample: &Sample| {
@@ -325,21 +345,70 @@ fn a_test_that_a_fitting_attempt_fails_is_shown_or_goes() {
     assert_eq!(left(&improved).len(), 3);
     let second = Script { comparisons: vec![fails(&tests), fails(&left(&improved))], ..Script::default() };
     let (executed, steps) = second.with_generators(&[varied]).run();
-    assert_eq!(steps, "execute REVIEW draw measure ATTEMPT compare ATTEMPT compare");
+    assert_eq!(steps, "execute REVIEW draw execute ATTEMPT compare ATTEMPT compare");
     assert_eq!(left(&sample_of(executed)), [0; 0]);
 }
 
 #[test]
-fn a_call_that_has_run_does_not_run_again() {
-    let mut script = Script { questions: "questions = [(f(12), f(x=20))]", ..Script::default() };
-    script.opinion.examples = Some("examples = [dict(x=20), dict(x=0x2), dict(x=20), dict(x=21)]".into());
-    let jobs = Rc::clone(&script.measured);
-    let (executed, steps) = script.with_generators(&[|seed| Ok((10 + seed % 13).to_string())]).run();
-    assert_eq!(steps, "execute REVIEW measure draw measure ATTEMPT compare");
-    assert_eq!(*jobs.borrow(), [vec!["20", "21"], vec!["17", "18", "19", "22"]]);
+fn the_calls_run_together_once_and_answers_are_compared_with_them() {
+    let mut script = Script::default().with_rewrite().with_generators(&[varied]);
+    script.opinion.examples = Some("examples = [dict(x=200)]".into());
+    let jobs = Rc::clone(&script.jobs);
+    let (executed, steps) = script.run();
+    assert_eq!(steps, "execute REVIEW draw execute compare execute ATTEMPT compare");
+    let [_, table, for_rewrite, _, for_attempt] = &jobs.borrow()[..] else { panic!("{jobs:?}") };
+    assert_eq!((table.len(), &*table[0], &*table[15]), (15 + 1 + 80, "2", "200"));
+    assert!(for_rewrite == for_attempt && for_rewrite.len() == 50 && for_rewrite.iter().all(|it| table.contains(it)));
+    assert_eq!(review_of(&executed).fresh, None);
+}
+
+#[test]
+fn a_refused_generator_leaves_no_call_behind() {
+    let script = Script { questions: "questions = [(f(300), f(400))]", unwanted: "f(x=", ..Script::default() };
+    let mut script = script.with_rewrite().with_generators(&[varied]);
+    script.comparisons[1] =
+        Comparison::Differs(Difference { fits_prompt: true, failed: (24..31).collect(), ..Difference::default() });
+    let (executed, steps) = script.run();
+    assert!(steps.contains("QUESTIONS execute fresh compare execute ATTEMPT"), "{steps}");
     let sample = sample_of(executed);
-    assert!(sample.traits.generator.is_some());
-    assert_eq!(shows(&sample, 12), Some(true));
+    assert!(sample.traits.generator.is_none() && sample.traits.rewritten, "{sample:?}");
+    assert!(sample.examples.iter().all(|it| it.origin != Some(Origin::Generator)), "{sample:?}");
+}
+
+#[test]
+fn a_dropped_call_never_comes_back() {
+    let script = Script { questions: "questions = [(f(1), f(300))]", ..Script::default() };
+    let script = script.with_generators(&[|seed| Ok((1 + seed % 80).to_string())]);
+    let jobs = Rc::clone(&script.jobs);
+    let sample = sample_of(script.run().0);
+    assert_eq!(shows(&sample, 1), None);
+    assert!(!jobs.borrow()[2].contains(&"1".to_owned()), "it tests the attempt");
+    assert!(sample.traits.generator.is_some_and(|it| it.contains("if call not in [{'x': 1}]")));
+}
+
+#[test]
+fn only_a_derived_function_is_mended_and_only_once() {
+    for (is_derived, expected_steps, code) in
+        [(true, "execute REVIEW execute REVIEW execute", REWRITE), (false, "execute REVIEW execute", CODE)]
+    {
+        let mut script = Script { is_derived, ..Script::default() }.with_rewrite();
+        script.opinion.fault = Some(Fault { reason: Reason::Buggy, sentence: "It is off by one.".into() });
+        let (executed, steps) = script.run();
+        assert_eq!((&*steps, &*executed.function.code), (expected_steps, code));
+        assert!(review_of(&executed).fault.is_some());
+    }
+}
+
+#[test]
+fn messages_of_0_4_go_on_in_every_phase() {
+    let comparisons = vec![differs_for(&[500, 600]), EQUAL];
+    let script = Script { is_of_0_4: true, comparisons, ..Script::default() };
+    let (executed, steps) = script.with_generators(&[|_| Err("it fails".into()), varied]).run();
+    let expected =
+        "execute REVIEW draw GENERATOR draw execute ATTEMPT fresh compare execute CALLS ATTEMPT fresh compare";
+    assert_eq!(steps, expected);
+    let sample = sample_of(executed);
+    assert!(sample.traits.generator.is_some() && shows(&sample, 500) == Some(true), "{sample:?}");
 }
 
 #[test]

@@ -2,6 +2,8 @@
 
 use std::process::ExitCode;
 
+use basics::usage::UsageError;
+
 /// Why a process ends before its work is done.
 #[derive(Debug, thiserror::Error)]
 pub enum Failure {
@@ -41,6 +43,12 @@ macro_rules! other_failures {
 
 other_failures!(std::io::Error, serde_json::Error, prometheus::Error, tokio::task::JoinError);
 
+impl From<UsageError> for Failure {
+    fn from(UsageError(message): UsageError) -> Self {
+        Self::Usage(message)
+    }
+}
+
 impl Failure {
     /// The exit code of the process.
     pub fn exit_code(&self) -> u8 {
@@ -49,6 +57,7 @@ impl Failure {
             Self::Unavailable(_) => 3,
             Self::Interrupted | Self::Stopped(_) | Self::InputCut => 130,
             Self::Limit(_) => 5,
+            Self::Other(error) if error.is::<UsageError>() => 2,
             Self::Other(error) => error.downcast_ref().map_or(1, Self::exit_code),
         }
     }

@@ -1,14 +1,12 @@
 //! What all programs of the project need to run as a process.
 //!
 //! - [`settings`]: flags, environment variables and settings file
-//! - [`profile`]: the setting `--profile`
 //! - [`error`]: failures that end a process, and their exit codes
 //! - [`attempt`]: failures that concern one record
 //! - [`shutdown`]: stopping by signal
 //! - [`telemetry`]: logs, metrics and health endpoints
 //! - [`log_throttle`]: logs a repeated warning at most every 30 seconds
 //! - [`repeated_errors`]: notices the errors that are logged again and again
-//! - [`parallel`]: runs jobs on all cores
 //! - [`descriptors`]: raises the limit of open files
 //! - [`lock_file`]: keeps a second process away from a folder
 //! - [`output_folder`]: opens, locks, resumes and finishes the output of a command
@@ -27,16 +25,15 @@ pub mod lock_file;
 pub mod log_throttle;
 pub mod manifest;
 pub mod output_folder;
-pub mod parallel;
-pub mod profile;
 pub mod progress;
-pub mod random;
 pub mod repeated_errors;
 pub mod saved_state;
 pub mod settings;
 pub mod shutdown;
 pub mod telemetry;
 pub mod tls;
+
+pub use basics::{parallel, profile, random, usage};
 
 /// Prints a line to stderr. Does nothing if nobody reads stderr any more, where `eprintln!` would panic.
 #[macro_export]

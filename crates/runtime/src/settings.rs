@@ -175,14 +175,6 @@ pub fn finite(text: &str) -> Result<f64, String> {
     text.parse().ok().filter(|number: &f64| number.is_finite()).ok_or_else(|| "not a finite number".to_owned())
 }
 
-/// Reads a number from 0 to 1 from the command line.
-pub fn share(text: &str) -> Result<f64, String> {
-    finite(text)
-        .ok()
-        .filter(|share| (0.0..=1.0).contains(share))
-        .ok_or_else(|| "must be a number from 0 to 1".to_owned())
-}
-
 /// Calls `start` again for up to `timeout_s`, as long as it returns [`Failure::Unavailable`]. Workers may start before
 /// the services that they need.
 pub async fn retry_while_unavailable<T, F>(timeout_s: u64, mut start: impl FnMut() -> F) -> Result<T, Failure>

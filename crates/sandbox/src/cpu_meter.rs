@@ -1,4 +1,4 @@
-//! Adds up the CPU time of the processes that run one function. `bench/runs/whole` reads the result from the log.
+//! Adds up the CPU time of the processes that run one function. `bench/runs/reviewed` reads the result from the log.
 
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 

@@ -4,8 +4,8 @@
 use std::time::Duration;
 
 use records::{
-    CallStyle, EvaluationAnswer, EvaluationRequest, ExampleCall, ExecutionEnvironment, GeneratedInputs, RepeatedRun,
-    RunMode, RunResult, SingleRun, json_size,
+    CallStyle, Calls, EvaluationAnswer, EvaluationRequest, ExampleCall, ExecutionEnvironment, GeneratedInputs,
+    RepeatedRun, RunResult, SingleRun, Work, json_size,
 };
 use runtime::attempt::StageError;
 
@@ -29,29 +29,34 @@ impl Executor {
     /// # Errors
     /// The sandbox failed. A program that fails is an answer.
     pub async fn evaluate(&self, request: &EvaluationRequest) -> Result<EvaluationAnswer, StageError> {
-        let EvaluationRequest { function, examples, manner, runs, cpu_limit_ms, .. } = request;
+        let EvaluationRequest { function, work, cpu_limit_ms } = request;
         if runtime::failpoint::breaks_sandbox(&function.code) {
             return Err(StageError::Failed("a test has broken the sandbox".into()));
         }
         let cpu_limit = cpu_limit_ms.map_or(self.cpu_limit, |limit| self.cpu_limit.min(Duration::from_millis(limit)));
         let meter = CpuMeter::default();
-        let job = Job {
-            meter: Some(&meter),
-            kind: if *manner == CallStyle::Published { JobKind::Evaluation } else { JobKind::Calls },
-            ..Job::new(&function.name, &function.code, examples, cpu_limit)
-        };
-        let ran = match runs {
-            RunMode::Once(example_indices) => {
-                let job = Job { example_indices: example_indices.clone(), is_timed: request.is_timed, ..job };
-                RunResult::Once(single_run(self.pool.run_once(&function.id, &job).await?, *manner))
+        let job = Job { meter: Some(&meter), ..Job::new(&function.name, &function.code, "", cpu_limit) };
+        let kind_of = |style| if style == CallStyle::Published { JobKind::Evaluation } else { JobKind::Calls };
+        let ran = match work {
+            &Work::Once(Calls { ref examples, ref indices, style, is_timed, is_scored }) => {
+                let job = Job {
+                    kind: kind_of(style),
+                    examples,
+                    example_indices: indices.clone(),
+                    is_timed,
+                    is_scored,
+                    ..job
+                };
+                RunResult::Once(single_run(self.pool.run_once(&function.id, &job).await?, style))
             }
-            RunMode::Draw { seeds, is_checked } => {
-                RunResult::Drawn(self.pool.draw(job, seeds.clone(), *is_checked).await?)
+            Work::Draw { generator, seeds, is_checked } => {
+                RunResult::Drawn(self.pool.draw(job, generator, seeds.clone(), *is_checked).await?)
             }
-            RunMode::Twice => RunResult::Twice(self.run_twice(&function.id, job).await?),
-            RunMode::Script => RunResult::Script(self.run_script(request).await?),
-            RunMode::Measured | RunMode::Screened => {
-                let extent = if *runs == RunMode::Screened { Extent::Screen } else { Extent::Measure };
+            Work::Twice { examples, style } => {
+                RunResult::Twice(self.run_twice(&function.id, Job { kind: kind_of(*style), examples, ..job }).await?)
+            }
+            Work::Script { stdin, options } => RunResult::Script(self.run_script(request, stdin, options).await?),
+            Work::Measure { examples } => {
                 let (function, examples) = (function.clone(), examples.clone());
                 let inputs = GeneratedInputs {
                     function,
@@ -61,7 +66,7 @@ impl Executor {
                     wants_review: false,
                     declined: None,
                 };
-                RunResult::Measured(self.execute(&inputs, extent).await?.into_result().ok().map(Box::new))
+                RunResult::Measured(self.execute(&inputs, Extent::Measure).await?.into_result().ok().map(Box::new))
             }
         };
         meter.log(&function.id, "evaluation");
@@ -121,7 +126,7 @@ fn single_run(report: ProcessReport, style: CallStyle) -> SingleRun {
     let calls_bytes: usize = report.calls.iter().map(Call::json_bytes).sum();
     let printed_bytes = printed.as_deref().map_or(0, json_size::text_bytes);
     let calls = report.calls.into_iter().map(example_call).collect();
-    let run = SingleRun { examples: report.example_count, calls, printed, problem };
+    let run = SingleRun { examples: report.example_count, calls, printed, problem, is_void: false };
     if calls_bytes + printed_bytes <= MAX_ANSWER_BYTES {
         return run;
     }

@@ -143,7 +143,8 @@ impl Executor {
             ..Job::new(&input.function.name, &program, &input.examples, self.cpu_limit)
         };
         let id = &input.function.id;
-        let mut findings = search(&self.pool, input, &job, self.max_mutants, extent).await?;
+        let max_mutants = if extent == Extent::Calls { 0 } else { self.max_mutants };
+        let mut findings = search(&self.pool, input, &job, max_mutants, extent).await?;
         meter.log(id, "search");
         let by_rules = input.generation.method.write == WriteMethod::Builtin;
         let origin_of = origins(&input.function, &input.examples, if by_rules { Origin::Rules } else { Origin::Model });
@@ -180,7 +181,8 @@ impl Executor {
                     false => None,
                 };
                 meter.log(id, "stability");
-                let executed = self.executed_function(input, first, second, findings, origin_of);
+                let mut executed = self.executed_function(input, first, second, findings, origin_of);
+                executed.mutants.take_if(|_| max_mutants == 0);
                 self.metrics().count_outcomes(&executed);
                 Verdict::Pass(executed)
             }
@@ -248,7 +250,7 @@ impl Executor {
             generation,
             executions: first.into_iter().map(execution).collect(),
             stable: is_stable,
-            mutants: (self.max_mutants > 0).then_some(findings.mutants),
+            mutants: Some(findings.mutants),
             sandbox: self.info(),
             behaviour: findings.behaviour,
             review: None,

@@ -92,7 +92,7 @@ impl Pool {
                 }
                 Ok(report) if job.is_urgent && report.exit.cause == ExitCause::WallLimit => return Ok(report),
                 // Such a script can kill itself, and must not make all others wait by that.
-                Ok(report) if job.script.is_some_and(|script| script.is_extended) => return Ok(report),
+                Ok(report) if job.script().is_some_and(|script| script.is_extended) => return Ok(report),
                 Ok(report) if sharing == Sharing::Machine && report.exit.may_be_machine_fault() => {
                     format!("the machine may have ended the program: {:?}", report.exit)
                 }

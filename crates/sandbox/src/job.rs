@@ -17,18 +17,36 @@ use crate::{
 const BUSY_FACTOR: u32 = 2;
 
 /// How a program runs.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum JobKind {
+#[derive(Clone, Copy, Debug)]
+pub enum JobKind<'a> {
     /// The function is called on its examples, which have a module of their own.
     Calls,
     /// As in the published evaluation, in one module with its examples. See the runner's `evaluation.py`.
     Evaluation,
-    /// As a script: `examples` is the text on its stdin, and no function is called. See the runner's `script.py`.
-    Script,
+    /// As a script. No function is called. See the runner's `script.py`.
+    Script(ScriptJob<'a>),
     /// A round of the search for inputs, which `mutants` describes. See the runner's `search.py`.
     Search,
-    /// `examples` is a generator, and `example_indices` has its seeds. See the runner's `draw.py`.
-    Draw,
+    /// A generator runs after the program. See the runner's `draw.py`.
+    Draw {
+        /// Its source.
+        generator: &'a str,
+        /// One for each call.
+        seeds: &'a [usize],
+    },
+}
+
+impl JobKind<'_> {
+    /// The number by which the runner knows it.
+    pub fn number(&self) -> u8 {
+        match self {
+            Self::Calls => 0,
+            Self::Evaluation => 1,
+            Self::Script(_) => 2,
+            Self::Search => 3,
+            Self::Draw { .. } => 4,
+        }
+    }
 }
 
 /// The place of a job in a stability check.
@@ -52,12 +70,12 @@ pub struct Job<'a> {
     pub function_name: &'a str,
     /// Source of the function and of everything that it needs.
     pub program: &'a str,
-    /// Python code that builds the list `examples`.
+    /// Python code that builds the list `examples`. Empty for a script and for a generator.
     pub examples: &'a str,
     /// Indices of the examples to call the function on, in this order. `None` means all of them.
     pub example_indices: Option<Vec<usize>>,
     /// How the program runs.
-    pub kind: JobKind,
+    pub kind: JobKind<'a>,
     /// The place of the job in a stability check.
     pub run: Run,
     /// Whether the process sends each result at once. The results of earlier calls are then known even if a later call
@@ -66,14 +84,14 @@ pub struct Job<'a> {
     /// Whether somebody waits for the answer. Then a program that sleeps for too long is not repeated while all others
     /// wait.
     pub is_urgent: bool,
-    /// See [`records::EvaluationRequest::is_timed`]. Its calls come without their inputs if these are plain literals.
+    /// See [`records::Calls::is_timed`]. Its calls come without their inputs if these are plain literals.
     pub is_timed: bool,
+    /// See [`records::Calls::is_scored`].
+    pub is_scored: bool,
     /// Whether the process stays after this job, to run rounds of a search.
     pub is_dialog: bool,
     /// The work of a job of the kind `Search`.
     pub mutants: Option<&'a MutantJob>,
-    /// The rest of a job of the kind `Script`.
-    pub script: Option<ScriptJob<'a>>,
     /// CPU time that each step may take on an idle machine. The definition, the examples and each call are one step
     /// each.
     pub cpu_limit: Duration,
@@ -84,6 +102,8 @@ pub struct Job<'a> {
 /// The part of a job that is about a script.
 #[derive(Clone, Copy, Debug)]
 pub struct ScriptJob<'a> {
+    /// The text on its stdin.
+    pub stdin: &'a str,
     /// Its files.
     pub options: &'a ScriptOptions,
     /// Its memory limit, at most that of the sandbox.
@@ -120,18 +140,23 @@ impl<'a> Job<'a> {
             is_unbuffered: false,
             is_urgent: false,
             is_timed: false,
+            is_scored: false,
             is_dialog: false,
             mutants: None,
-            script: None,
             cpu_limit,
             meter: None,
         }
     }
 
+    /// The rest of the job, if it is a script.
+    pub fn script(&self) -> Option<ScriptJob<'a>> {
+        if let JobKind::Script(script) = self.kind { Some(script) } else { None }
+    }
+
     /// The examples as data, which saves compiling them. Equal constants in source are one object, so a program that can
     /// see identities gets the source.
     fn literal_examples(&self) -> Option<Vec<Literal>> {
-        if self.kind != JobKind::Calls || sees_identity(self.program) {
+        if !matches!(self.kind, JobKind::Calls) || sees_identity(self.program) {
             return None;
         }
         let entries = marshalled_examples(self.examples).filter(|it| (1..=MAX_EXAMPLES).contains(&it.len()))?;
@@ -142,7 +167,7 @@ impl<'a> Job<'a> {
     /// in the format of Python's module `marshal`. Numbers are little-endian.
     pub fn message(&self) -> Vec<u8> {
         let mutants = self.mutants.map_or(Literal::None, |it| dict(it.fields(&it.program)));
-        let extended = self.script.filter(|script| script.is_extended);
+        let extended = self.script().filter(|script| script.is_extended);
         let script = extended.map_or(Literal::None, |ScriptJob { options, memory_limit_mib, .. }| {
             let files = options.files.iter().map(|(path, content)| Literal::Tuple(vec![text(path), text(content)]));
             dict(vec![
@@ -152,6 +177,8 @@ impl<'a> Job<'a> {
             ])
         });
         let literal_examples = self.literal_examples();
+        let (generator, seeds) =
+            if let JobKind::Draw { generator, seeds } = self.kind { (generator, seeds) } else { ("", &[][..]) };
         let attributes = [
             ("function_name", text(self.function_name)),
             ("program", text(self.program)),
@@ -159,19 +186,23 @@ impl<'a> Job<'a> {
             ("sends_inputs", Literal::Bool(!self.is_timed || literal_examples.is_none())),
             ("literal_examples", literal_examples.map_or(Literal::None, Literal::List)),
             ("example_indices", self.example_indices.as_deref().map_or(Literal::None, list)),
-            ("kind", Literal::Int(self.kind as i64)),
+            ("kind", Literal::Int(self.kind.number().into())),
+            ("is_scored", Literal::Bool(self.is_scored)),
             ("run", Literal::Int(self.run as i64)),
             ("is_unbuffered", Literal::Bool(self.is_unbuffered)),
             ("mutants", mutants),
             ("script", script),
+            ("stdin", text(self.script().map_or("", |script| script.stdin))),
+            ("generator", text(generator)),
+            ("seeds", list(seeds)),
         ];
         let payload = Literal::marshalled_dict(attributes.iter().map(|(name, value)| (*name, value)));
         // Programs that import modules run in an interpreter that has already loaded the common ones. The interpreter
         // for all others is smaller and starts processes faster. Only the speed depends on this guess.
-        let has_imports = matches!(self.kind, JobKind::Evaluation | JobKind::Draw)
+        let has_imports = matches!(self.kind, JobKind::Evaluation | JobKind::Draw { .. })
             || self.program.contains("import")
             || self.examples.contains("import");
-        let is_script = self.kind == JobKind::Script;
+        let is_script = self.script().is_some();
         let kind = usize::from(self.run == Run::Second) | usize::from(has_imports) << 1 | usize::from(is_script) << 2;
         let kind = kind | extended.map_or(0, |script| 1 << 3 | (script.memory_limit_mib as usize) << 8);
         let cpu_limit_ms = (self.cpu_limit * if is_script { 1 } else { BUSY_FACTOR }).as_millis() as usize;
@@ -202,6 +233,7 @@ impl MutantJob {
             ("candidates", Literal::List(self.round.candidates.iter().map(candidate).collect())),
             ("first_candidate", Literal::Int(self.first_candidate as i64)),
             ("wanted_kills", numbers(&self.round.wanted_kills)),
+            ("first_screened", Literal::Int(self.round.first_screened as i64)),
             ("seen", Literal::List(self.round.seen.iter().map(pair).collect())),
             ("max_steps", Literal::Int(self.round.max_steps as i64)),
             ("steps_left", Literal::Int(self.round.steps_left as i64)),

@@ -17,7 +17,7 @@ use tokio::{
 pub use self::dialog::Dialog;
 use crate::{
     backends::backend::Backend,
-    job::{Job, JobKind},
+    job::Job,
     metrics::ExecMetrics,
     protocol::ExitCause,
     report::ProcessReport,
@@ -120,11 +120,11 @@ impl Pool {
         let (reply, result) = oneshot::channel();
         let mut permit = None;
         // Slow programs must leave sandboxes for quick ones.
-        if (job.kind == JobKind::Script || job.is_timed) && sharing != Sharing::Sandbox {
+        if (job.script().is_some() || job.is_timed) && sharing != Sharing::Sandbox {
             permit = Some(self.shared.scripts.admit(job).await);
         }
         let request = Request { message: job.message(), sharing, ticket: permit, reply };
-        if sharing == Sharing::Sandbox || job.kind == JobKind::Script {
+        if sharing == Sharing::Sandbox || job.script().is_some() {
             lock(&self.shared.requests).push_back(request);
         } else {
             // Its function has already begun, so it goes first.

@@ -29,20 +29,19 @@ const EXTENDED_WORDS: &str = "/dev /proc __import__ exec( execl execv fork spawn
 
 impl Executor {
     /// Runs a script.
-    pub(crate) async fn run_script(&self, request: &EvaluationRequest) -> Result<ScriptRun, StageError> {
-        let (code, no_options) = (&request.function.code, ScriptOptions::default());
-        let options = request.script.as_ref().unwrap_or(&no_options);
+    pub(crate) async fn run_script(
+        &self,
+        request: &EvaluationRequest,
+        stdin: &str,
+        options: &ScriptOptions,
+    ) -> Result<ScriptRun, StageError> {
+        let code = &request.function.code;
         let memory_limit_mib = options.memory_limit_mib.unwrap_or(u64::MAX).min(self.memory_limit_mib);
         let has_files = !options.files.is_empty() || !options.fetch_files.is_empty();
         let is_extended = has_files || memory_limit_mib < self.memory_limit_mib || !is_plain(code);
-        let script = ScriptJob { options, memory_limit_mib, is_extended };
+        let script = ScriptJob { stdin, options, memory_limit_mib, is_extended };
         let limit = request.cpu_limit_ms.map_or(self.cpu_limit, |ms| Duration::from_millis(ms).min(MAX_SCRIPT_TIME));
-        let job = Job {
-            kind: JobKind::Script,
-            is_urgent: true,
-            script: Some(script),
-            ..Job::new("", code, &request.examples, limit)
-        };
+        let job = Job { kind: JobKind::Script(script), is_urgent: true, ..Job::new("", code, "", limit) };
         Ok(script_run(self.run_in_rounds(&request.function.id, &job).await?, script))
     }
 

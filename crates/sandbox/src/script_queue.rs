@@ -106,7 +106,7 @@ impl ScriptQueue {
     }
 
     fn key(&self, job: &Job<'_>) -> u64 {
-        self.hasher.hash_one((job.program, job.examples))
+        self.hasher.hash_one((job.program, job.examples, job.script().map(|script| script.stdin)))
     }
 
     /// Remembers that a script has used up its round. Its client may have stopped waiting, and will ask again.

@@ -71,7 +71,7 @@ pub fn assembler(identity: &Identity) -> Result<Assembler, Failure> {
     if let Some(missing) = settings.wording.take_if(|file| !file.exists()) {
         tracing::warn!(file = %missing.display(), "the run's wording is missing; changed prompts get the built-in one");
     }
-    Assembler::new(&settings, identity.seed)
+    Ok(Assembler::new(&settings, identity.seed)?)
 }
 
 pub(crate) fn hash_of(id: &str) -> u64 {

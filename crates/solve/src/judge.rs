@@ -2,15 +2,18 @@
 
 use dataset::output::answers::Verdict;
 use evaluate::{
-    DEFAULT_TOLERANCE,
-    oracle::{Oracle, Purpose},
-    reward::Task,
-    runner::ProgramRunner,
+    comparison::Referee,
+    oracle::fresh_calls,
+    reward::{Reward, Task},
 };
 use futures_util::future::try_join_all;
 use llm::Answer;
 use records::{Comparison, Difference, Example, Sample, Unknown};
 use runtime::error::Failure;
+use tokio::sync::OnceCell;
+
+/// So many inputs on which an answer differs are offered to a sample.
+const MAX_DIFFERENCES: usize = 16;
 
 #[derive(Clone)]
 pub struct Finding {
@@ -23,9 +26,14 @@ pub struct Finding {
 }
 
 impl Finding {
+    fn of(verdict: Verdict, Difference { failure, failed, mut fresh, .. }: Difference) -> Self {
+        fresh.truncate(MAX_DIFFERENCES);
+        Self { verdict, failure, failed_tests: failed, differences: fresh }
+    }
+
     /// Whether the answer earns the reward 1.
     pub fn passes(&self) -> bool {
-        matches!(self.verdict, Verdict::Right | Verdict::Exposed)
+        matches!(self.verdict, Verdict::Right | Verdict::Unknown | Verdict::Exposed)
     }
 
     pub fn shows_ambiguity(&self) -> bool {
@@ -35,9 +43,16 @@ impl Finding {
 
 /// Judges the answers to one sample and to its improved versions.
 pub struct Judge<'a> {
-    pub runner: &'a ProgramRunner,
-    /// `None` if answers are not compared with the true function.
-    pub oracle: Option<Oracle<'a>>,
+    pub referee: Referee<'a>,
+    /// The sample as it came. `None` if answers are not compared with its function.
+    pub original: Option<&'a Sample>,
+    /// Its fresh calls, once an answer has needed them.
+    pub fresh: OnceCell<Option<Vec<Example>>>,
+}
+
+/// An answer that fails most tests has only copied the prompt.
+fn is_plausible(reward: &Reward, difference: &Difference) -> bool {
+    difference.fits_prompt && difference.failed.len() <= reward.passed
 }
 
 impl Judge<'_> {
@@ -45,32 +60,36 @@ impl Judge<'_> {
     pub async fn judge(&self, sample: &Sample, answer: &Answer) -> Result<Option<Finding>, Failure> {
         if answer.is_unfinished() {
             let failure = "the answer is cut off".to_owned();
-            return Ok(Some(Finding {
-                verdict: Verdict::Wrong,
-                failure,
-                failed_tests: Vec::new(),
-                differences: Vec::new(),
-            }));
+            return Ok(Some(Finding::of(Verdict::Wrong, Difference { failure, ..Difference::default() })));
         }
         let task = Task::of(sample, &answer.text);
-        let (reward, comparison) = match &self.oracle {
-            Some(oracle) => oracle.compare(&task, Purpose::ExamplesIfPlausible).await?,
-            None => {
-                let checked = task.check().map_err(|problem| anyhow::anyhow!("{}: {problem}", sample.id))?;
-                checked.judge(self.runner, DEFAULT_TOLERANCE).await?.comparison(&task.shown)
-            }
-        };
-        let (verdict, Difference { failure, failed, fresh, .. }) = match comparison {
+        let Some(original) = self.original else { return self.by_tests(&task).await };
+        let draw = async || Ok(fresh_calls(self.referee.runner, original, 0).await?.map(|fresh| fresh.calls));
+        let fresh = async { self.fresh.get_or_try_init(draw).await.map(Option::as_deref) };
+        let (reward, comparison) = self.referee.compare(&task, is_plausible, fresh).await?;
+        let (verdict, mut difference) = match comparison {
             Comparison::Unknown(Unknown::SandboxFailed) => return Ok(None),
-            // Without fresh inputs, the tests decide, as they do with `--no-improve`.
-            Comparison::Equal | Comparison::Unknown(Unknown::NoFreshInputs) => (Verdict::Right, Difference::default()),
+            Comparison::Unknown(Unknown::TooFewInputs { .. }) => (Verdict::Unknown, Difference::default()),
+            Comparison::Equal { .. } => (Verdict::Right, Difference::default()),
             Comparison::Differs(it) if reward.failure.is_none() => (Verdict::Exposed, it),
-            Comparison::Differs(it) if self.oracle.is_some() && it.fits_prompt && it.failed.len() <= reward.passed => {
-                (Verdict::Ambiguous, it)
-            }
+            Comparison::Differs(it) if is_plausible(&reward, &it) => (Verdict::Ambiguous, it),
             Comparison::Differs(it) => (Verdict::Wrong, it),
         };
-        Ok(Some(Finding { verdict, failure, failed_tests: failed, differences: fresh }))
+        if let Some(example) = difference.fresh.first() {
+            difference.failure = self.referee.failure_on(&task, example).await?;
+        }
+        Ok(Some(Finding::of(verdict, difference)))
+    }
+
+    async fn by_tests(&self, task: &Task) -> Result<Option<Finding>, Failure> {
+        let judgement = self.referee.judge(task).await?;
+        if judgement.is_void {
+            return Ok(None);
+        }
+        Ok(Some(match judgement.difference(&task.shown).1 {
+            Some(difference) => Finding::of(Verdict::Wrong, difference),
+            None => Finding::of(Verdict::Right, Difference::default()),
+        }))
     }
 
     /// Judges all answers at once. Those with the same program run only once.

@@ -35,7 +35,7 @@ impl Conversation<'_> {
         let (mut turns, mut revisions) = (Vec::new(), Vec::<Revision>::new());
         for _ in 0..max_turns {
             let (answer, finding) = revisions.last().map_or((answer, finding), |it| (&it.answer, &it.finding));
-            if finding.verdict == Verdict::Right || answer.is_unfinished() {
+            if matches!(finding.verdict, Verdict::Right | Verdict::Unknown) || answer.is_unfinished() {
                 break;
             }
             // The failure of a deduction would give the answer away.

@@ -2,7 +2,13 @@
 
 use assemble::{Assembler, with_counterexample};
 use dataset::output::answers::{Demonstration, Message, Preference, ScoredAnswer, Verdict};
-use evaluate::{oracle::Oracle, reward::Task, runner::ProgramRunner};
+use evaluate::{
+    DEFAULT_TOLERANCE,
+    comparison::Referee,
+    oracle::{code_of, function_of},
+    reward::Task,
+    runner::ProgramRunner,
+};
 use futures_util::future::join_all;
 use llm::{Answer, store::AnswerStore};
 use python::answer::compiles_as_written;
@@ -84,8 +90,11 @@ impl Solver<'_> {
         if solved.problem.is_some() {
             return Ok(solved);
         }
-        let oracle = (self.improves && original.task == "induction").then(|| Oracle::new(self.runner, &original));
-        let judge = Judge { runner: self.runner, oracle };
+        let judge = Judge {
+            referee: Referee { runner: self.runner, float_tolerance: DEFAULT_TOLERANCE },
+            original: (self.improves && original.task == "induction").then_some(&original),
+            fresh: Default::default(),
+        };
         let last_round = if matches!(self.source, Source::Model(_)) { self.reattempts } else { 0 };
         // The round whose answers belong to the current prompt.
         let (mut attempts, mut current_round) = (Vec::new(), None);
@@ -159,7 +168,7 @@ impl Solver<'_> {
         attempts: &[Attempt],
         mut room: usize,
     ) -> Result<Option<Sample>, Failure> {
-        let Some(oracle) = &judge.oracle else { return Ok(None) };
+        let Some(function) = judge.original.and_then(function_of) else { return Ok(None) };
         let mut improved: Option<Sample> = None;
         for Attempt { answer, finding, .. } in attempts.iter().filter(|it| it.finding.shows_ambiguity()) {
             let finding = match &improved {
@@ -169,7 +178,8 @@ impl Solver<'_> {
             };
             let Some(Finding { failed_tests, differences, .. }) = finding else { continue };
             let current = improved.as_ref().unwrap_or(sample);
-            if let Some(executed) = oracle.measure(current, &differences).await?
+            let inputs = code_of(current.examples.iter().chain(&differences));
+            if let Some(executed) = self.runner.measure(&function, &inputs).await?
                 && let Some(better) = with_counterexample(current, &executed, &failed_tests, &self.assembler)
             {
                 (improved, room) = (Some(better), room - 1);

@@ -75,7 +75,7 @@ fn foreign_messages(context: &mut CaseContext) -> Result<CaseReport, String> {
     let report = context.finish(&mut fleet, &expected, "foreign messages", &[])?;
     let letters = read_dead_letters();
     let reasons: Vec<String> = letters.iter().map(|letter| letter["reason"].to_string()).collect();
-    let expected_reasons = ["schema 2", "belongs to run another", "unknown record type", "no header"];
+    let expected_reasons = ["schema 3", "belongs to run another", "unknown record type", "no header"];
     // One foreign function is valid, so a worker processes it. Its outcome may arrive after the sink has ended.
     let waiting = context.queue_status("outcomes", "ready").ok_or("the broker has no queue for outcomes")?;
     let missing = expected_reasons.iter().find(|text| !reasons.iter().any(|reason| reason.contains(**text)));
@@ -101,7 +101,7 @@ fn send_foreign_messages(context: &CaseContext, run_id: &str) -> usize {
     let typed = |kind: &str, headers| BasicProperties::default().with_type(kind.into()).with_headers(headers);
     let mut messages = Vec::new();
     for queue in ["functions", "inputs", "outcomes"] {
-        messages.push((queue, typed("function", headers(2, "another"))));
+        messages.push((queue, typed("function", headers(3, "another"))));
         messages.push((queue, typed("what is this", headers(1, "another"))));
         messages.push((queue, BasicProperties::default()));
     }

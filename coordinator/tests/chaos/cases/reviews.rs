@@ -74,7 +74,8 @@ fn kill_in_derive(context: &mut CaseContext) -> Result<CaseReport, String> {
     let work = Work { llm: Some(llm), ..Work::with_builtin_writer(input) };
     let expected = expected_output(&work.input, Some(true), &[&work.sandbox[..], &["--derive=2".into()]].concat());
     let counts = [expected.count_rejected("duplicate"), expected.count_rejected("not_derived")];
-    if counts != [SEEDS - 1, 2] || expected.count_with(r#""level":1"#) < SEEDS {
+    // The functions of one seed are not derived, and those of two are buggy. Only an accepted one has a duplicate.
+    if counts != [SEEDS - 3, 2] || expected.count_with(r#""level":1"#) < SEEDS {
         return Err(format!("other outcomes than the script gives: {counts:?}"));
     }
     let fleet = context.start_fleet(&work, |_| vec![("CASE2CODE_DERIVE".into(), "2".into())]);

@@ -14,6 +14,8 @@ use super::{
 pub enum Verdict {
     /// It passes the tests, and no difference from the true function was found.
     Right,
+    /// It passes the tests, but there are too few other inputs to compare it with the true function.
+    Unknown,
     /// It passes the tests, but differs from the true function on another input.
     Exposed,
     /// It fits the shown examples and most tests, but not all.
@@ -116,7 +118,7 @@ impl Row for ScoredAnswer {
     const FOLDERS: &'static [&'static str] = &["answers"];
 
     fn columns(_: Layout) -> Vec<Column> {
-        let verdicts = "`right`; `exposed`: passes the tests but differs from the true function; `ambiguous`: fits the \
+        let verdicts = "`right`; `unknown`: passes the tests, and too few other inputs exist to compare it; `exposed`: passes the tests but differs from the true function; `ambiguous`: fits the \
                         shown examples but fails a few tests; `wrong`";
         vec![
             ID,

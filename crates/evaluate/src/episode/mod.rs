@@ -9,7 +9,7 @@ mod row;
 use std::sync::Arc;
 
 use python::keyword_arguments;
-use records::Example;
+use records::{Comparison, Difference, Example, Unknown};
 use runtime::error::Failure;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
@@ -17,9 +17,9 @@ use serde_json::{Value, json};
 use self::call::{MAX_OUTPUT_CHARS, inputs_of, shortened, visible_result};
 pub use self::row::{COLUMNS, Row};
 use crate::{
-    oracle::Oracle,
+    comparison::Referee,
     reward::{Judgement, Reward, Task},
-    runner::ProgramRunner,
+    runner::NotRun,
 };
 
 /// The calls of an episode whose row has no `max_calls`.
@@ -35,22 +35,6 @@ const MAX_OWN_CALLS: usize = 100;
 /// The history of an episode keeps so many turns, and so many characters of each argument.
 const MAX_TURNS: usize = 100;
 const MAX_TURN_CHARS: usize = 8_000;
-
-/// Runs programs and compares their results.
-#[derive(Clone, Copy)]
-pub struct Referee<'a> {
-    /// Where programs run.
-    pub runner: &'a ProgramRunner,
-    /// How much floats may differ.
-    pub float_tolerance: f64,
-}
-
-impl Referee<'_> {
-    async fn judge(self, task: &Task) -> Result<Judgement, Failure> {
-        let task = task.check().map_err(|problem| anyhow::anyhow!(problem))?;
-        task.judge(self.runner, self.float_tolerance).await?.known()
-    }
-}
 
 /// What has happened in an episode. The model must not see it.
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -140,12 +124,12 @@ impl Episode {
             Some(draft) => match self.counterexample(referee, draft).await? {
                 None => json!({ "counterexample": null }),
                 Some(example) => {
-                    let failure = self.failure_on(referee, draft, &example).await?;
+                    let failure = referee.failure_on(&self.task_for(draft), &example).await?;
                     let (key, result) =
                         example.output.as_ref().map_or(("error", &example.error), |_| ("output", &example.output));
                     let response =
                         json!({ "counterexample": { "input": example.input, key: result }, "failure": failure });
-                    // The answer gets other fresh calls than the draft did.
+                    // The answer gets another selection of fresh calls than the draft did.
                     self.state.seed = self.state.seed.wrapping_add(1);
                     if self.tests().all(|it| it.input != example.input) {
                         self.state.counterexamples.push(example);
@@ -172,46 +156,39 @@ impl Episode {
         self.row.sample.examples.iter().chain(&self.state.counterexamples).take(sandbox::protocol::MAX_EXAMPLES)
     }
 
-    fn task_for<'e>(&self, answer: &str, examples: impl IntoIterator<Item = &'e Example>) -> Task {
-        let examples = examples.into_iter().map(Into::into).collect();
-        Task { completion: answer.to_owned(), examples, partial: false, ..self.row.task.clone() }
+    /// An answer with the tests so far.
+    fn task_for(&self, answer: &str) -> Task {
+        Task { completion: answer.to_owned(), ..self.row.task.with_examples(self.tests()) }
     }
 
     /// The shortest test that fails, or else a fresh call.
     async fn counterexample(&self, referee: Referee<'_>, draft: &str) -> Result<Option<Example>, Failure> {
-        let judgement = referee.judge(&self.task_for(draft, self.tests())).await?;
+        let task = self.task_for(draft);
+        let judgement = referee.judge(&task).await?.known()?;
         match judgement.failed().filter_map(|at| self.tests().nth(at)).min_by_key(|it| it.input.len()) {
             Some(test) => Ok(Some(test.clone())),
-            None => Ok(self.on_fresh_calls(referee, draft).await?.difference),
+            None => Ok(self.on_fresh_calls(referee, &task).await?.difference),
         }
     }
 
-    async fn failure_on(&self, referee: Referee<'_>, answer: &str, example: &Example) -> Result<String, Failure> {
-        let oracle = Oracle::new(referee.runner, &self.row.sample);
-        oracle.failure_on(&self.task_for(answer, []), example, referee.float_tolerance).await
-    }
-
-    /// An answer that hits a limit differs, or it could win by hanging wherever it does not know the result. But without a
-    /// generator, inputs may be unreasonably large, and a right answer slow on them.
-    async fn on_fresh_calls(&self, referee: Referee<'_>, answer: &str) -> Result<FreshResult, Failure> {
-        let own = &self.state.own_calls;
-        let mut fresh = self.row.fresh_calls(referee, self.state.seed).await?;
-        fresh.retain(|call| self.tests().chain(own).all(|known| known.input != call.input));
-        let calls: Vec<&Example> = own.iter().chain(&fresh).collect();
-        if calls.is_empty() {
-            return Ok(FreshResult { share: 0.0, difference: None });
-        }
-        let Judgement { wrong, unfinished, .. } = referee.judge(&self.task_for(answer, calls.iter().copied())).await?;
-        let longest = self.tests().map(|it| it.input.len()).max().unwrap_or(0);
-        let is_small =
-            |at: &&usize| **at <= own.len() + self.row.max_calls as usize || calls[**at].input.len() <= longest;
-        let hung = unfinished.first().filter(|at| self.row.sample.traits.generator.is_some() || is_small(at));
-        let missed = wrong.iter().chain(&unfinished).filter(|at| **at >= own.len()).count();
-        let first = wrong.iter().chain(hung).min_by_key(|at| (**at < own.len(), **at));
-        Ok(FreshResult {
-            share: (fresh.len() - missed) as f64 / (fresh.len() + 1) as f64,
-            difference: first.map(|at| calls[*at].clone()),
-        })
+    /// Compares an answer on the fresh calls, and then on those whose results the model has seen.
+    async fn on_fresh_calls(&self, referee: Referee<'_>, task: &Task) -> Result<FreshResult, Failure> {
+        let seen = || self.state.own_calls.iter().chain(&self.state.counterexamples);
+        let is_unseen = |call: &Example| seen().all(|it| it.input != call.input);
+        let mut calls = self.row.fresh_calls(referee, self.state.seed).await?;
+        calls.retain(is_unseen);
+        let unseen = calls.len();
+        calls.extend(seen().cloned());
+        let Difference { compared, fresh, .. } = match referee.on_fresh_calls(task, &calls).await? {
+            Comparison::Equal { compared } => Difference { compared, ..Difference::default() },
+            Comparison::Differs(difference) => difference,
+            Comparison::Unknown(Unknown::SandboxFailed) => return Err(NotRun::SandboxFailed.into()),
+            Comparison::Unknown(Unknown::TooFewInputs { compared }) => {
+                return Err(Failure::Unavailable(format!("the answer could be compared on only {compared} inputs")));
+            }
+        };
+        let right = compared.min(unseen).saturating_sub(fresh.iter().filter(|it| is_unseen(it)).count());
+        Ok(FreshResult { share: right as f64 / (unseen + 1) as f64, difference: fresh.into_iter().next() })
     }
 
     /// Whether it has had its answer.
@@ -236,12 +213,12 @@ impl Episode {
         if let Some((first, reward)) = &self.verdict {
             return Ok(if *first == hash { reward.clone() } else { refused("the episode has had its answer") });
         }
-        let Judgement { mut reward, unfinished, .. } = referee.judge(&self.task_for(answer, self.tests())).await?;
+        let task = self.task_for(answer);
+        let Judgement { mut reward, unfinished, .. } = referee.judge(&task).await?.known()?;
         if reward.failure.is_none() || self.row.task.partial && unfinished.is_empty() {
-            let FreshResult { share, difference } = self.on_fresh_calls(referee, answer).await?;
+            let FreshResult { share, difference } = self.on_fresh_calls(referee, &task).await?;
             if let Some(example) = difference.filter(|_| reward.failure.is_none()) {
-                (reward.tests, reward.failure) =
-                    (reward.tests + 1, Some(self.failure_on(referee, answer, &example).await?));
+                (reward.tests, reward.failure) = (reward.tests + 1, Some(referee.failure_on(&task, &example).await?));
             }
             if reward.failure.is_some() {
                 reward.reward = if self.row.task.partial { share } else { 0.0 };

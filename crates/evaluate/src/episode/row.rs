@@ -13,18 +13,18 @@ use python::{
     presentation::syntax::{Nodes, function, variable},
     with_module,
 };
-use records::{Call, Example, Sample, SingleRun};
+use records::{Call, Example, MIN_COMPARED, Origin, Sample, SingleRun};
 use runtime::{error::Failure, random::Random};
 use serde::Deserialize;
 use serde_json::Value;
 use tokio::sync::OnceCell;
 
-use super::{DEFAULT_CALLS, DEFAULT_CHECKS, MAX_CALLS, MAX_CHECKS, Referee, call::Signature};
+use super::{DEFAULT_CALLS, DEFAULT_CHECKS, MAX_CALLS, MAX_CHECKS, call::Signature};
 use crate::{
-    expected::SCORED,
-    oracle::{Oracle, code_of, function_of},
+    comparison::Referee,
+    oracle::{FreshCalls, code_of, fresh_calls, function_of},
     reward::Task,
-    runner::{ALL_ATTEMPTS_FAILED, sandbox_failure},
+    runner::NotRun,
 };
 
 /// The columns that say what the episodes of a row are like.
@@ -45,11 +45,8 @@ pub const COLUMNS: [&str; 12] = [
 
 /// Largest size of the code and the examples of a row.
 const MAX_BYTES: usize = 1 << 20;
-/// A generator must make a call for one of so many seeds.
-const TRIED_SEEDS: u64 = 8;
-/// So many seeds in a row share a pool of calls. A generator makes one of `POOL_CALLS`, and each seed draws its own from it.
+/// So many seeds in a row share a pool of calls, and each seed draws its own from it.
 const SEEDS_PER_POOL: u32 = 64;
-const POOL_CALLS: u64 = 300;
 const FRESH_CALLS: usize = 200;
 const KEPT_POOLS: usize = 3;
 
@@ -79,6 +76,8 @@ pub struct Row {
     pub(super) max_checks: u32,
     /// Knows the domain of the examples.
     variations: OnceLock<Option<Variations>>,
+    /// Fresh calls for a pool that has too few of its own.
+    reserve: Vec<Example>,
     next_seed: AtomicU32,
     /// The latest pools, by their numbers.
     pools: Mutex<VecDeque<(u32, Pool)>>,
@@ -110,6 +109,7 @@ impl Row {
             max_calls,
             max_checks,
             variations: OnceLock::new(),
+            reserve: Vec::new(),
             next_seed: (getrandom::u32().map_err(|error| error.to_string())? / SEEDS_PER_POOL * SEEDS_PER_POOL).into(),
             pools: Mutex::default(),
         };
@@ -146,7 +146,8 @@ impl Row {
         }
         let own = referee
             .judge(&Task { given: String::new(), completion: self.sample.code.clone(), ..self.task.clone() })
-            .await?;
+            .await?
+            .known()?;
         if let Some(failure) = &own.reward.failure {
             let mut failed: Vec<usize> = own.failed().collect();
             if 2 * failed.len() >= self.sample.examples.len() {
@@ -159,25 +160,35 @@ impl Row {
                 self.task.examples.remove(at);
             }
         }
-        self.try_generator(referee).await
+        self.fill_reserve(referee).await
     }
 
-    /// Without its generator, the episode would reward every answer that passes the tests.
-    async fn try_generator(&self, referee: Referee<'_>) -> Result<Result<(), String>, Failure> {
-        let Some(generator) = &self.sample.traits.generator else { return Ok(Ok(())) };
-        let problem = match referee.runner.draw(&self.sample.code, generator, 0..TRIED_SEEDS, false).await? {
-            Ok(draws) if draws.iter().any(Result::is_ok) => return Ok(Ok(())),
-            Ok(draws) => draws.into_iter().find_map(Result::err).unwrap_or_default(),
-            Err(problem) if problem == ALL_ATTEMPTS_FAILED => return Err(sandbox_failure()),
-            Err(problem) => problem,
-        };
-        Ok(Err(format!("`generator` makes no call: {problem}")))
+    /// Without fresh calls, an episode would reward every answer that passes the tests.
+    async fn fill_reserve(&mut self, referee: Referee<'_>) -> Result<Result<(), String>, Failure> {
+        let FreshCalls { mut calls, broken_generator } =
+            fresh_calls(referee.runner, &self.sample, 0).await?.ok_or(NotRun::SandboxFailed)?;
+        if let Some(problem) = broken_generator {
+            return Ok(Err(format!("`generator` makes no call: {problem}")));
+        }
+        if calls.len() < MIN_COMPARED {
+            return Ok(Err(format!(
+                "an answer could be tested on only {} inputs beside `examples`, and an episode needs {MIN_COMPARED}; \
+                 give the row a `generator` that makes more",
+                calls.len()
+            )));
+        }
+        if self.sample.traits.generator.is_some() && calls.iter().any(|it| it.origin != Some(Origin::Generator)) {
+            tracing::warn!(id = %self.id, "a generator gives too few usable calls, so episodes also test changed examples");
+        }
+        calls.truncate(4 * MIN_COMPARED);
+        self.reserve = calls;
+        Ok(Ok(()))
     }
 
     pub(super) async fn run(&self, referee: Referee<'_>, inputs: &str) -> Result<SingleRun, Failure> {
         let (Sample { function_name, code, .. }, limit_ms) = (&self.sample, self.task.cpu_limit_ms());
-        let run = referee.runner.run_tests(function_name, code, &format!("{SCORED}{inputs}"), limit_ms).await?;
-        if run.problem.as_deref() == Some(ALL_ATTEMPTS_FAILED) { Err(sandbox_failure()) } else { Ok(run) }
+        let run = referee.runner.run_tests(function_name, code, inputs, limit_ms).await?;
+        if run.is_void { Err(NotRun::SandboxFailed.into()) } else { Ok(run) }
     }
 
     /// The seed of a new episode. The one after it is free for the time after a counterexample.
@@ -187,9 +198,13 @@ impl Row {
 
     /// The calls on which answers are tested, the smallest first. A seed gives the same ones on every server.
     pub(super) async fn fresh_calls(&self, referee: Referee<'_>, seed: u32) -> Result<Vec<Example>, Failure> {
-        let (number, oracle) = (seed / SEEDS_PER_POOL, Oracle::new(referee.runner, &self.sample));
+        let number = seed / SEEDS_PER_POOL;
+        let fill = async || {
+            let calls = fresh_calls(referee.runner, &self.sample, number).await?.ok_or(NotRun::SandboxFailed)?.calls;
+            Ok::<_, Failure>(if calls.len() < MIN_COMPARED { self.reserve.clone() } else { calls })
+        };
         let pool = self.pool(number);
-        let pool = pool.get_or_try_init(|| oracle.fresh_calls(number, POOL_CALLS)).await?;
+        let pool = pool.get_or_try_init(fill).await?;
         let mut chosen: Vec<usize> = (0..pool.len()).collect();
         Random::new(seed.into(), "fresh calls").shuffle(&mut chosen);
         // Changed copies of the examples say less than the calls of a generator, so it takes more of them.

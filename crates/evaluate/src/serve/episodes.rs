@@ -20,7 +20,8 @@ use super::{
 };
 use crate::{
     answer_file::answer_text,
-    episode::{self, Episode, Referee},
+    comparison::Referee,
+    episode::{self, Episode},
     reward::Reward,
 };
 

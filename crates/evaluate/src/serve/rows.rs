@@ -9,7 +9,10 @@ use serde_json::{Map, Value};
 use tokio::sync::OnceCell;
 
 use super::Refusal;
-use crate::episode::{COLUMNS, Referee, Row};
+use crate::{
+    comparison::Referee,
+    episode::{COLUMNS, Row},
+};
 
 /// Largest size of all rows. Each counts as `POOL_BYTES` more, for its fresh calls.
 const MAX_BYTES: usize = 128 << 20;

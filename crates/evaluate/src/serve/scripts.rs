@@ -17,7 +17,7 @@ use serde_json::{Value, json};
 use tokio::time::timeout;
 
 use super::{Refusal, Server, sessions::SessionId};
-use crate::{runner::ALL_ATTEMPTS_FAILED, table::null_as_default};
+use crate::{runner::NotRun, table::null_as_default};
 
 /// A script gets a response within twice its limit plus this time. One second later, verl would give the reward 0.
 const SCRIPT_SPARE_TIME: Duration = Duration::from_secs(9);
@@ -135,13 +135,13 @@ pub(super) async fn run_code(State(server): State<Arc<Server>>, request: Request
         let max_time = Duration::from_millis(2 * request.cpu_limit_ms()) + SCRIPT_SPARE_TIME;
         match timeout(max_time.saturating_sub(started.elapsed()), run).await.map_err(|_| Refusal::busy())?? {
             // Others can be run, so the script itself breaks sandboxes.
-            Err(problem) if problem == ALL_ATTEMPTS_FAILED => {
-                Ok(script_response(ScriptRun { stderr: problem, return_code: Some(1), ..ScriptRun::default() }))
+            Err(why @ NotRun::SandboxFailed) => {
+                Ok(script_response(ScriptRun { stderr: why.to_string(), return_code: Some(1), ..ScriptRun::default() }))
             }
             Ok(ScriptRun { files: None, .. }) if !request.files.is_empty() || !request.fetch_files.is_empty() => {
                 Err(Refusal::invalid("a worker is too old for `files` and `fetch_files`; upgrade the workers"))
             }
-            run => run.map(script_response).map_err(Refusal::invalid),
+            run => run.map(script_response).map_err(|why| Refusal::invalid(why.to_string())),
         }
     });
     // verl repeats a request only after this status.

@@ -2,10 +2,10 @@
 
 use std::{collections::BTreeMap, iter::successors, sync::Arc};
 
+use basics::parallel;
 use foldhash::{HashMap, HashSet};
 use records::{Function, KnownCall, Origin};
 use ruff_python_ast::name::Name;
-use runtime::parallel;
 
 use super::{
     scan::{Call, FileCalls, Signature, module_of, parent},

@@ -4,7 +4,7 @@ use regex_syntax::hir::{Class, Hir, HirKind, Repetition};
 
 use crate::texts::WORDS;
 
-use runtime::random::Random;
+use basics::random::Random;
 
 const TEXTS_PER_PATTERN: usize = 12;
 /// Number of parts of a pattern that are visited for one text. Nested repetitions could need billions.

@@ -1,7 +1,7 @@
 //! Changes one argument of an input. Its type stays the same.
 
+use basics::random::Random;
 use python::literals::Literal;
-use runtime::random::Random;
 
 use crate::{
     Parameter, Type,

@@ -1,7 +1,7 @@
 //! Makes an argument larger than those of the first inputs. Nobody reads such inputs: they only test an answer.
 
+use basics::random::Random;
 use python::literals::Literal;
-use runtime::random::Random;
 
 use crate::{
     Type,

@@ -4,11 +4,13 @@
 //! 2. For induction, `statements` finds the Python in each block, and `program` chooses what runs.
 //! 3. For deduction and abduction, `finals` finds the last value or call that the model gives. It must be `data`, and may
 //!    stand in `equations` or in another `notation`.
+//! 4. `functions` reads in the same way what a model writes during a run: derived functions, rewrites and generators.
 
 mod blocks;
 mod data;
 mod equations;
 mod finals;
+mod functions;
 mod marks;
 mod notation;
 mod program;
@@ -18,6 +20,7 @@ pub use blocks::Parts;
 pub use data::Arguments;
 pub use equations::Asked;
 pub use finals::{final_arguments, final_value};
+pub use functions::{WrittenFunction, functions_in, generator_in, program_in};
 pub use program::Program;
 
 /// What a model has said, without its thoughts and its control tokens.

@@ -9,7 +9,7 @@ use super::{
 use crate::{literals::strings::quote, stdlib::is_builtin};
 
 /// Bounds the work for text that must be parsed again and again.
-const MAX_PARSED_BYTES: usize = 16 << 20;
+pub(super) const MAX_PARSED_BYTES: usize = 16 << 20;
 /// Calls that belong to a script, not to the setup of a function.
 const SCRIPT_CALLS: [&str; 13] = [
     "print",
@@ -41,12 +41,8 @@ pub struct Program {
 impl Program {
     /// Finds the final definition of `name`. The code `given` runs before it, and the code `inputs` after it.
     pub fn defining(name: &str, answer: &str, given: &str, inputs: &str) -> Option<Self> {
-        let (mut blocks, mut all, mut budget) = (blocks(answer), Vec::new(), MAX_PARSED_BYTES);
-        let quoted = blocks.iter().flat_map(quoted_code).collect::<Vec<_>>().join("\n");
-        blocks.insert(0, Block { text: quoted, kind: BlockKind::OtherLanguage, is_tagged: false });
-        for (block, Block { text, .. }) in blocks.iter().enumerate() {
-            all.extend(pieces(text, &mut budget)?.into_iter().map(|piece| Piece { block, ..piece }));
-        }
+        let mut budget = MAX_PARSED_BYTES;
+        let (blocks, all) = split(answer, &mut budget)?;
         let (given, inputs) = (pieces(given, &mut budget)?, pieces(inputs, &mut budget)?);
         let answer = Answer::new(name, &blocks, &all, &given)?;
         let required = answer.with_needs(vec![answer.definition], false);
@@ -75,6 +71,24 @@ impl Program {
             (false, _) => format!("try: {}except (Exception, SystemExit): pass\n", compiled()),
         };
     }
+}
+
+/// The blocks of an answer, and all their statements.
+pub(super) fn split(answer: &str, budget: &mut usize) -> Option<(Vec<Block>, Vec<Piece>)> {
+    let (mut blocks, mut all) = (blocks(answer), Vec::new());
+    let quoted = blocks.iter().flat_map(quoted_code).collect::<Vec<_>>().join("\n");
+    blocks.insert(0, Block { text: quoted, kind: BlockKind::OtherLanguage, is_tagged: false });
+    for (block, Block { text, .. }) in blocks.iter().enumerate() {
+        all.extend(pieces(text, budget)?.into_iter().map(|piece| Piece { block, ..piece }));
+    }
+    Some((blocks, all))
+}
+
+/// The final definition of `name` and the statements that it needs, in an order in which they can run.
+pub(super) fn needed_by<'a>(name: &'a str, blocks: &'a [Block], pieces: &'a [Piece]) -> Option<Vec<&'a Piece>> {
+    let answer = Answer::new(name, blocks, pieces, &[])?;
+    let kept = answer.ordered(answer.with_needs(vec![answer.definition], true));
+    Some(kept.into_iter().map(|at| &pieces[at]).collect())
 }
 
 /// The code in sentences and after the prompts of an interactive session. It counts only if there is no other.

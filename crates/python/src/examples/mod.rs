@@ -3,7 +3,6 @@
 
 mod block;
 mod entries;
-mod generator;
 mod marshalled;
 mod merge;
 mod questions;
@@ -11,7 +10,6 @@ mod write;
 
 pub use block::{ExamplesBlock, examples_block};
 pub use entries::entries;
-pub use generator::generator_in;
 pub use marshalled::{literal_examples, marshalled_examples, sees_identity};
 pub use merge::{follow_up_examples_block, merged};
 pub use questions::questions_in;

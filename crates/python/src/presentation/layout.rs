@@ -1,6 +1,7 @@
 //! Lays a program out as people do.
 
 use ruff_python_ast::Stmt;
+use ruff_python_ast::comparable::ComparableStmt;
 use ruff_text_size::Ranged;
 
 use super::{
@@ -15,6 +16,19 @@ pub fn tidy(program: &str) -> String {
     let program = rewritten(program, annotations::without_undefined);
     let program = rewritten(&program, imports::without_private_aliases);
     arranged(&program, &Names::new())
+}
+
+/// The source without the definitions and assignments that `other` has too.
+pub fn without_statements_of(source: &str, other: &str) -> String {
+    let without_copies = |other: &Module| {
+        let known: Vec<ComparableStmt> = other.statements.iter().map(|it| it.node.into()).collect();
+        rewritten(source, |module| {
+            let statements = module.statements.iter().map(|it| it.node);
+            let copies = statements.filter(|it| !is_import(it) && known.contains(&(*it).into()));
+            edited(source, copies.map(|it| (it.range(), String::new())).collect())
+        })
+    };
+    crate::with_module(other, without_copies).unwrap_or_else(|_| source.to_owned())
 }
 
 /// The program with `pass` in place of each text that stands alone, as a comment would.

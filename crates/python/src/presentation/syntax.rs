@@ -11,7 +11,8 @@ use ruff_text_size::{Ranged, TextRange};
 
 use crate::{Module, Statement, with_module};
 
-pub(super) type Names = BTreeSet<String>;
+/// Names of variables.
+pub type Names = BTreeSet<String>;
 
 /// The nodes of a tree. Each comes before those inside it.
 #[derive(Debug, Default)]
@@ -174,7 +175,7 @@ pub fn is_remark(statement: &Stmt) -> bool {
 }
 
 /// The global names that a statement reads.
-pub(super) fn reads(statement: &Statement) -> Names {
+pub fn reads(statement: &Statement) -> Names {
     let facts = statement.facts();
     facts.free_names.keys().chain(&facts.builtins).map(ToString::to_string).collect()
 }

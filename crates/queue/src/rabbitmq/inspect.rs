@@ -150,8 +150,10 @@ async fn read_and_close(channel: Channel, name: ShortString, limit: usize) -> Re
 }
 
 fn to_dead_letter(Delivery { properties, data, .. }: Delivery) -> DeadLetter {
-    let (bytes, body) = (data.len(), String::from_utf8_lossy(&data).chars().take(SHOWN_CHARS).collect());
-    let address = wire::message(&properties, data).ok().map(|Message { address, .. }| address);
+    let (bytes, message) = (data.len(), wire::message(&properties, data.clone()).ok());
+    let body =
+        String::from_utf8_lossy(message.as_ref().map_or(&data, |it| &it.body)).chars().take(SHOWN_CHARS).collect();
+    let address = message.map(|Message { address, .. }| address);
     DeadLetter {
         reason: wire::reason(&properties),
         record_type: properties.kind().as_ref().map(ToString::to_string),

@@ -10,13 +10,13 @@ impl Queue for RabbitQueue {
     type Consumer = RabbitConsumer;
 
     async fn publish(&self, to: QueueName, message: &Message) -> Result<(), QueueError> {
-        let properties = wire::properties(message);
+        let (properties, body) = wire::encode(message);
         match &message.address.reply_to {
             // If the queue for the reply does not exist, the caller has ended and nobody needs the reply.
             Some(caller) if to == QueueName::Outcomes && !message.record_type.is_control() => {
-                self.inner.publisher.publish(caller.as_str().into(), false, &message.body, properties).await
+                self.inner.publisher.publish(caller.as_str().into(), false, &body, properties).await
             }
-            _ => self.publish_bytes(to, &message.body, properties).await,
+            _ => self.publish_bytes(to, &body, properties).await,
         }
     }
 

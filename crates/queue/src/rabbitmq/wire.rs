@@ -1,6 +1,10 @@
 //! Converts messages to AMQP properties and back. The property `type` names the record, headers contain the rest.
 
-use std::time::{Duration, SystemTime, UNIX_EPOCH};
+use std::{
+    borrow::Cow,
+    io::Read as _,
+    time::{Duration, SystemTime, UNIX_EPOCH},
+};
 
 use lapin::{
     BasicProperties,
@@ -25,8 +29,37 @@ const MAX_WORKERS: usize = 8;
 /// The delivery mode of messages that survive a restart of the broker.
 pub const PERSISTENT: u8 = 2;
 
-/// Returns the properties for a message. They contain everything except its body.
-pub fn properties(message: &Message) -> BasicProperties {
+/// The schema of a message whose body is compressed with zstd. Releases up to 0.4.0 move it to the dead letters.
+const COMPRESSED_SCHEMA: u32 = SCHEMA + 1;
+/// A shorter body gains too little.
+const MIN_COMPRESSED_BYTES: usize = 2 << 10;
+/// No record is larger. A message that unpacks to more would only fill the memory.
+const MAX_BODY_BYTES: u64 = 128 << 20;
+
+/// Returns the properties and the body to publish.
+pub fn encode(message: &Message) -> (BasicProperties, Cow<'_, [u8]>) {
+    // Requests and their replies stay plain, so that `serve` and its workers need not be of one release.
+    let is_worth_it = message.body.len() >= MIN_COMPRESSED_BYTES && message.address.reply_to.is_none();
+    match is_worth_it.then(|| zstd::bulk::compress(&message.body, 1)) {
+        Some(Ok(compressed)) => {
+            (properties(message, COMPRESSED_SCHEMA).with_content_encoding("zstd".into()), compressed.into())
+        }
+        _ => (properties(message, SCHEMA), Cow::Borrowed(&message.body)),
+    }
+}
+
+fn unpacked(body: &[u8]) -> Result<Vec<u8>, String> {
+    let mut json = Vec::new();
+    let read = zstd::Decoder::with_buffer(body).and_then(|it| it.take(MAX_BODY_BYTES + 1).read_to_end(&mut json));
+    match read {
+        Ok(bytes) if bytes as u64 <= MAX_BODY_BYTES => Ok(json),
+        Ok(_) => Err(format!("the body unpacks to more than {MAX_BODY_BYTES} bytes")),
+        Err(error) => Err(format!("the body cannot be unpacked: {error}")),
+    }
+}
+
+/// The properties contain everything of a message except its body.
+fn properties(message: &Message, schema: u32) -> BasicProperties {
     let mut headers = FieldTable::default();
     let mut number = |name: &str, value: u64| {
         headers.insert(name.into(), AMQPValue::LongLongInt(i64::try_from(value).unwrap_or(i64::MAX)));
@@ -36,7 +69,7 @@ pub fn properties(message: &Message) -> BasicProperties {
     number("index", message.address.index);
     number("attempt", message.attempt.into());
     number("alone", 0); // workers of an earlier version need it, and may run during an upgrade
-    number("schema", SCHEMA.into());
+    number("schema", schema.into());
     let mut text = |name: &str, value: &str| _ = headers.insert(name.into(), AMQPValue::LongString(value.into()));
     text("run_id", &message.address.run_id.0);
     text("seed", &message.address.seed.to_string()); // as text, because AMQP has no unsigned 64-bit number
@@ -94,10 +127,13 @@ pub fn message(properties: &BasicProperties, body: Vec<u8>) -> Result<Message, S
     let headers = properties.headers().clone().unwrap_or_default();
     let number = |name: &str| number(&headers, name).ok_or_else(|| format!("no header `{name}`"));
     let text = |name: &str| text(&headers, name).ok_or_else(|| format!("no header `{name}`"));
-    let schema = number("schema")?;
-    if schema != u64::from(SCHEMA) {
-        return Err(format!("the message has schema {schema}, but this program reads schema {SCHEMA}"));
-    }
+    let body = match number("schema")? {
+        schema if schema == u64::from(SCHEMA) => body,
+        schema if schema == u64::from(COMPRESSED_SCHEMA) => unpacked(&body)?,
+        schema => {
+            return Err(format!("the message has schema {schema}, but this program reads up to {COMPRESSED_SCHEMA}"));
+        }
+    };
     let kind = properties.kind().as_ref().map(ShortString::as_str).unwrap_or_default();
     let address = Address {
         run_id: RunId(text("run_id")?),
@@ -137,4 +173,34 @@ fn number(headers: &FieldTable, name: &str) -> Option<u64> {
         _ => return None,
     };
     u64::try_from(number).ok()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn with_body(bytes: usize, reply_to: Option<String>) -> Message {
+        let address = Address { run_id: RunId("r".into()), seed: 1, shard: 2, index: 3, reply_to, workers: Vec::new() };
+        Message { record_type: RecordType::ReviewRequest, address, attempt: 0, body: vec![b'a'; bytes] }
+    }
+
+    #[test]
+    fn only_large_records_are_compressed_and_copies_stay_readable() {
+        for (bytes, reply_to, is_compressed) in
+            [(100, None, false), (9_000, None, true), (9_000, Some("q".into()), false)]
+        {
+            let original = with_body(bytes, reply_to);
+            let (properties, body) = encode(&original);
+            assert_eq!(body.len() < bytes, is_compressed);
+            assert_eq!(message(&copy_properties(&properties, None), body.to_vec()), Ok(original.clone()));
+        }
+    }
+
+    #[test]
+    fn a_damaged_or_endless_body_is_refused() {
+        let properties = encode(&with_body(9_000, None)).0;
+        let endless = zstd::bulk::compress(&vec![0; 1 << 20], 1).expect("it is compressed").repeat(129);
+        assert!(message(&properties, endless).is_err_and(|why| why.contains("more than")));
+        assert!(message(&properties, b"{}".to_vec()).is_err_and(|why| why.contains("cannot be unpacked")));
+    }
 }

@@ -9,7 +9,7 @@ use std::{
 use inputs::search::{Goal, Status};
 use proptest::{collection::vec, prelude::*, sample::select, test_runner::RngSeed};
 use sandbox::{
-    job::{Job, JobKind, MutantJob, Run},
+    job::{Job, JobKind, MutantJob, Run, ScriptJob},
     protocol::{frame_kind::*, result_kind::*, *},
     report::{ProcessExit, ProcessReport},
 };
@@ -50,8 +50,8 @@ fn rust_and_python_agree() {
         "CALL": CALL,
         "EFFECTS": EFFECTS,
         "RESULT": RESULT,
-        "SEARCH": JobKind::Search as u8,
-        "DRAW": JobKind::Draw as u8,
+        "SEARCH": JobKind::Search.number(),
+        "DRAW": JobKind::Draw { generator: "", seeds: &[] }.number(),
         "MEASURE": Goal::Measure as u8,
         "EXPLORE": Goal::Explore as u8,
         "SHRINK": Goal::Shrink as u8,
@@ -70,9 +70,9 @@ fn rust_and_python_agree() {
         "RETURNED": RETURNED,
         "RAISED": RAISED,
         "HIT_LIMIT": HIT_LIMIT,
-        "CALLS": JobKind::Calls as u8,
-        "EVALUATION": JobKind::Evaluation as u8,
-        "SCRIPT": JobKind::Script as u8,
+        "CALLS": JobKind::Calls.number(),
+        "EVALUATION": JobKind::Evaluation.number(),
+        "SCRIPT": JobKind::Script(ScriptJob { stdin: "", options: &Default::default(), memory_limit_mib: 0, is_extended: false }).number(),
         "ONLY_RUN": Run::Only as u8,
         "FIRST_RUN": Run::First as u8,
         "SECOND_RUN": Run::Second as u8,

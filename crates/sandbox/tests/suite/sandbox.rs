@@ -18,7 +18,7 @@ use nix::{
     sys::signal::{Signal, kill},
     unistd::Pid,
 };
-use records::{CallStyle, EvaluationRequest, GeneratedInputs, RunMode, RunResult};
+use records::{EvaluationRequest, GeneratedInputs, RunResult, Work};
 use sandbox::{ExecSettings, settings::SandboxChoice};
 use serde_json::{Value, json};
 
@@ -321,12 +321,8 @@ async fn attacks_as_scripts() {
     for case in attacks().into_iter().filter(is_suitable) {
         let script = format!("{}\nprint(repr(attack()))\n", case.program);
         let request = EvaluationRequest {
-            is_timed: false,
-            script: None,
             function: record(&case.name, "", script, String::new()).function,
-            examples: String::new(),
-            manner: CallStyle::Apart,
-            runs: RunMode::Script,
+            work: Work::Script { stdin: String::new(), options: Default::default() },
             cpu_limit_ms: None,
         };
         let answer = executor.evaluate(&request).await.expect("the sandbox works");

@@ -1,6 +1,6 @@
 //! What extended scripts may do beyond functions, and where that ends.
 
-use records::{CallStyle, EvaluationRequest, RunMode, RunResult, ScriptRun};
+use records::{EvaluationRequest, RunResult, ScriptRun, Work};
 use sandbox::{ExecSettings, Executor, settings::SandboxChoice};
 
 use crate::common::{record, run_record, settings, start};
@@ -18,13 +18,9 @@ def look():
 
 async fn run_script(executor: &Executor, code: &str, limit_ms: u64) -> ScriptRun {
     let request = EvaluationRequest {
-        is_timed: false,
         function: record("script", "", code.into(), String::new()).function,
-        examples: String::new(),
-        manner: CallStyle::Apart,
-        runs: RunMode::Script,
+        work: Work::Script { stdin: String::new(), options: Default::default() },
         cpu_limit_ms: Some(limit_ms),
-        script: None,
     };
     let answer = executor.evaluate(&request).await.expect("the sandbox works");
     let RunResult::Script(run) = answer.ran else { panic!("no result of a script") };

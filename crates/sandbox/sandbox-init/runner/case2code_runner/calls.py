@@ -22,8 +22,6 @@ if TYPE_CHECKING:
 # limit. There is no limit while this code takes a repr().
 set_digit_limit = getattr(sys, "set_int_max_str_digits", lambda _: None)
 DEFAULT_DIGIT_LIMIT = getattr(sys.int_info, "default_max_str_digits", 0)
-# Starts the examples of an answer that is scored by value. See `SCORED` in `crates/evaluate/src/expected.rs`.
-SCORED = "# case2code: scored by value\n"
 
 
 def send_input(example: dict[str, Any], index: int) -> bool:
@@ -51,7 +49,7 @@ def send_input(example: dict[str, Any], index: int) -> bool:
 def call(job: Job, function: Callable[..., object], example: dict[str, Any]) -> None:
     """Calls the function and sends the result."""
     restore = restore_names
-    is_scored = job.examples.startswith(SCORED)
+    is_scored = job.is_scored
     positional = example.pop("*", ()) if is_scored else ()
     try:
         before = before_call(example) if job.is_second_run else None

@@ -53,7 +53,7 @@ def run(job: Job, dialog_fd: int | None = None) -> None:
     set_buffering(not job.is_unbuffered)
     seed(job)
     if job.is_second_run:
-        shift_clock(job.program + job.examples)
+        shift_clock(job.program + (job.generator if job.kind == DRAW else job.examples))
         watch_stdout()
         # Gives later objects of every size other addresses, on which the order in a set of plain objects depends.
         _padding = [bytes(size) for _ in range(3) for size in range(0, 480, 16)]

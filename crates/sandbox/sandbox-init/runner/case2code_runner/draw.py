@@ -1,7 +1,6 @@
 """Runs a generator, and writes the arguments that it returns as source.
 
-A job of this kind has the generator as `examples`, and the seeds as `example_indices`. Its process has the usual modules
-loaded, so the imports in the functions here cost nothing.
+Its process has the usual modules loaded, so the imports in the functions here cost nothing.
 """
 
 from __future__ import annotations
@@ -113,12 +112,12 @@ def draw(job: Job) -> None:
     """Sends one call for each seed. It has the arguments, and an empty result."""
     from random import Random
 
-    restore, seeds = restore_names, job.example_indices or []
+    restore, seeds = restore_names, job.seeds
     try:
         program = new_module("program")
         execute("<program>", job.program, program)
         generator = dict(program)
-        execute("<generator>", job.examples, generator)
+        execute("<generator>", job.generator, generator)
         for name, value in program.items():
             if generator.get(name) is not value and not name.startswith("__"):
                 raise NameError(f"the generator gives `{name}` of the program another meaning")

@@ -9,7 +9,7 @@ import _io
 import builtins
 import sys
 
-from .calls import SCORED, send_input
+from .calls import send_input
 from .errors import fail, mark_wrong_signature, send_error
 from .frames import field, finish, flag, number, send, send_limit
 from .job import Job, example_order
@@ -81,7 +81,7 @@ def run_published_call(
     job: Job, call: CodeType, print_result: CodeType, print_error: CodeType, names: dict[str, Any]
 ) -> None:
     """Runs the body of the published loop for one example, and sends the result of the call."""
-    is_scored = job.examples.startswith(SCORED)
+    is_scored = job.is_scored
     try:
         exec(call, names)
         value = names.get("r")
@@ -115,7 +115,7 @@ def evaluate(job: Job) -> None:
         sys.setrecursionlimit(sys.getrecursionlimit() + stack_depth() + EXTRA_DEPTH)
         exec(program, names)
         send(DEFINED)
-        if job.examples.startswith(SCORED):
+        if job.is_scored:
             names = dict(names)  # the script's variables must not replace those of the answer
         exec(compile_step(PRINT_INPUTS), names)
         exec(compile_step(PRINT_OUTPUTS_START), names)

@@ -37,6 +37,7 @@ class MutantJob:
     candidates: list[tuple[bytes, int, list[int]]]
     first_candidate: int
     wanted_kills: list[int]
+    first_screened: int
     seen: list[tuple[str, str]]
     max_steps: int
     steps_left: int
@@ -59,7 +60,11 @@ class Job:
     example_indices: list[int] | None
     is_unbuffered: bool
     mutants: MutantJob | None
-    script: dict[str, Any]
+    is_scored: bool
+    script: dict[str, Any]  # with `stdin`, only for a script
+    stdin: str
+    generator: str  # with `seeds`, only for a generator
+    seeds: list[int]
 
     def __init__(self, fields: dict[str, Any]) -> None:
         self.__dict__ = fields

@@ -76,7 +76,7 @@ def run_script(job: Job, is_extended: bool) -> NoReturn:
     """Runs a script and ends the process with its exit status."""
     status = 1
     try:
-        own_streams = connect_stdio(job.examples)
+        own_streams = connect_stdio(job.stdin)
         folder, source = posix.getcwd(), job.program.encode()
         path = folder + "/script.py"
         # Most scripts cannot notice their file or the modules of the runner, and start faster without this work.

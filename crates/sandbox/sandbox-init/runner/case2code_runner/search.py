@@ -107,7 +107,7 @@ def observe(job: Job, plan: MutantJob, mutants: Mutants) -> Iterator[tuple[int, 
             if trial.result != TOO_SLOW and not trial.is_valid:
                 yield index, trial, None
             elif trial.is_valid:
-                yield index, trial, wanted.screen(trial) if plan.wanted_kills else trial.killed()
+                yield index, trial, wanted.screen(trial) if index >= plan.first_screened else trial.killed()
         elif not trial.is_valid or len(trial.result) > budget.max_result_chars:
             continue
         elif plan.goal == EXPLORE:

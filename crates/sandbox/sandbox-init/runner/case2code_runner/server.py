@@ -57,6 +57,7 @@ def warm_up() -> None:
     control_fd, null = posix.dup(CONTROL_FD), posix.open("/dev/null", posix.O_WRONLY)
     posix.dup2(null, RESULTS_FD)
     job = dict(kind=CALLS, function_name="f", example_indices=None, is_unbuffered=False, sends_inputs=True)
+    job["is_scored"] = False
     job.update(program="def f(x):\n    return [x]\n", examples="examples = [{'x': 1}, {'x': 2}, {}]")
     job.update(literal_examples=None)
     mutants = {
@@ -66,6 +67,7 @@ def warm_up() -> None:
         "candidates": [(dump_value({"x": 3}), 0, [])],
         "first_candidate": 0,
         "wanted_kills": [1, 1],
+        "first_screened": 0,
         "seen": [],
         "max_steps": 100,
         "steps_left": 1000,

@@ -20,6 +20,7 @@ def observe(goal, wanted_kills, steps_left=1000, max_idle_steps=100):
         "candidates": [(marshal.dumps({"x": x}, 2), 0, [1]) for x in (9, 3, 3.0)],
         "first_candidate": 0,
         "wanted_kills": wanted_kills,
+        "first_screened": 0,
         "seen": [],
         "max_steps": 100,
         "steps_left": steps_left,

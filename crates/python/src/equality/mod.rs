@@ -1,31 +1,50 @@
 //! Decides whether a result equals the expected one, given the `repr` of both.
 
-use crate::literals::repr::{MAX_DEPTH, canonical, is_near, next_token};
+mod numbers;
+mod sorted_dicts;
+
+use self::{numbers::Numbers, sorted_dicts::Place};
+use crate::literals::repr::{MAX_DEPTH, canonical, next_token};
 
 /// The relative difference that rounding may cause between two floats.
 pub const DEFAULT_TOLERANCE: f64 = 1e-9;
-/// What rounding leaves of a difference that should be 0, such as `0.1 + 0.2 - 0.3`.
-const RESIDUES: std::ops::Range<f64> = 1e-17..1e-15;
 /// The first parts of the names in the `repr` of builtin and library values.
 const LIBRARY_NAMES: &str =
     "True False None b set inf nan range deque Decimal Fraction datetime np pd array UUID PosixPath PurePosixPath";
 
-/// Whether both texts stand for equal values. `is_tuple` says for each which of its classes are named tuples.
-pub fn are_equal(reprs: [&str; 2], is_tuple: [&dyn Fn(&str) -> bool; 2], tolerance: f64) -> bool {
-    // As in Python, the order counts only between two ordered dicts.
-    let keeps_order = reprs[0].matches("OrderedDict(").count() == reprs[1].matches("OrderedDict(").count();
-    let are_equal_with = |is_tuple: [&dyn Fn(&str) -> bool; 2]| {
-        let [a, b] = [0, 1].map(|side| Simplifier { is_tuple: is_tuple[side], keeps_order }.text(reprs[side]));
-        let (mut a, mut b) = (a.as_str(), b.as_str());
-        while let (Some(x), Some(y)) = (next_token(a), next_token(b)) {
-            if x != y && !is_rounded(x, y, tolerance) {
-                return false;
-            }
-            (a, b) = (&a[x.len()..], &b[y.len()..]);
+/// Compares results with those of one function. What the function does on purpose counts, and accidents do not.
+#[derive(Clone, Debug, Default)]
+pub struct Equality {
+    tolerance: f64,
+    /// Where its result has a dict that it has sorted.
+    sorted_dicts: Vec<Place>,
+    /// Whether `min` or `max` decides between an int and an equal float.
+    has_ties: bool,
+}
+
+impl Equality {
+    /// For the function `name` of `code`, which may be empty. `results` has the `repr` of some of its results.
+    pub fn new<'a>(code: &str, name: &str, mut results: impl Iterator<Item = &'a str>, tolerance: f64) -> Self {
+        let has_ties = (code.contains("min(") || code.contains("max(")) && results.any(numbers::has_float);
+        Self { tolerance, sorted_dicts: sorted_dicts::places(code, name), has_ties }
+    }
+
+    /// Whether both texts stand for equal results of a call with the arguments `input`. `is_tuple` says for each which of
+    /// its classes are named tuples.
+    pub fn holds(&self, reprs: [&str; 2], is_tuple: [&dyn Fn(&str) -> bool; 2], input: &str) -> bool {
+        if reprs[0] == reprs[1] {
+            return true;
         }
-        a == b
-    };
-    reprs[0] == reprs[1] || are_equal_with([&|_| false, &|_| false]) || are_equal_with(is_tuple)
+        let numbers = Numbers::of(input, self.tolerance, self.has_ties);
+        // As in Python, the order counts between two ordered dicts.
+        let keeps_order = reprs[0].matches("OrderedDict(").count() == reprs[1].matches("OrderedDict(").count();
+        let holds_with = |is_tuple: [&dyn Fn(&str) -> bool; 2]| {
+            let [a, b] = [0, 1].map(|side| Simplifier { is_tuple: is_tuple[side], keeps_order }.text(reprs[side]));
+            numbers.are_equal_in(&canonical(&a), &canonical(&b))
+                && self.sorted_dicts.iter().all(|place| sorted_dicts::keys(&a, place) == sorted_dicts::keys(&b, place))
+        };
+        holds_with([&|_| false, &|_| false]) || holds_with(is_tuple)
+    }
 }
 
 /// Whether a `repr` names only builtin types and well-known ones of libraries.
@@ -42,14 +61,6 @@ pub fn is_library_value(repr: &str) -> bool {
     rest.is_empty()
 }
 
-fn is_rounded(a: &str, b: &str, tolerance: f64) -> bool {
-    let (a, b) = a.strip_suffix('j').zip(b.strip_suffix('j')).unwrap_or((a, b));
-    let (Ok(x), Ok(y)) = (a.parse::<f64>(), b.parse::<f64>()) else { return false };
-    let (difference, larger) = ((x - y).abs(), x.abs().max(y.abs()));
-    let is_residue = (x == 0.0 || y == 0.0) && RESIDUES.contains(&larger);
-    is_near(a, b, tolerance) && (tolerance > DEFAULT_TOLERANCE || difference <= tolerance * larger || is_residue)
-}
-
 /// Rewrites a `repr` with builtin types: `Counter({'a': np.int64(1)})` becomes `{'a': 1}`.
 struct Simplifier<'a> {
     is_tuple: &'a dyn Fn(&str) -> bool,
@@ -59,7 +70,7 @@ struct Simplifier<'a> {
 impl Simplifier<'_> {
     fn text(&self, repr: &str) -> String {
         let items = self.items(&mut { repr }, "", 0);
-        canonical(&items.map_or_else(|| repr.to_owned(), |items| items.join(", "))).into_owned()
+        items.map_or_else(|| repr.to_owned(), |items| items.join(", "))
     }
 
     /// Reads the items up to the bracket `close`. `None` if quotes or brackets do not match.
@@ -156,18 +167,56 @@ fn split(text: &str) -> Option<Vec<&str>> {
 
 #[cfg(test)]
 mod tests {
-    use super::are_equal;
+    use super::{DEFAULT_TOLERANCE, Equality};
+
+    fn holds(code: &str, input: &str, expected: &str, got: &str) -> bool {
+        let equality = Equality::new(code, "f", [expected, "1.5"].into_iter(), DEFAULT_TOLERANCE);
+        equality.holds([expected, got], [&|_| false, &|_| false], input)
+    }
 
     #[test]
     fn decimals_are_equal_as_in_python() {
-        let equal = |a: &str, b: &str| {
-            are_equal(
-                [&format!("{{1: Decimal('{a}')}}"), &format!("{{1: Decimal('{b}')}}")],
-                [&|_| false, &|_| false],
-                1e-9,
-            )
-        };
+        let equal =
+            |a: &str, b: &str| holds("", "", &format!("{{1: Decimal('{a}')}}"), &format!("{{1: Decimal('{b}')}}"));
         assert!(equal("1.50", "1.5") && equal("1E+2", "100.0") && equal("-0.00", "0") && equal("Infinity", "Infinity"));
         assert!(!equal("1.5", "15") && !equal("-1", "1") && !equal("1.00000000001", "1") && !equal("10", "1"));
+    }
+
+    #[test]
+    fn a_residue_is_as_large_as_the_numbers_of_its_call_allow() {
+        assert!(holds("", "a=[70.1, 55.35]", "1.4210854715202004e-14", "0.0"));
+        assert!(holds("", "a=[70.1, 55.35]", "[4.736951571734001e-15]", "[-7.105427357601002e-15]"));
+        assert!(holds("", "price=1999.99, count=700", "2.3283064365386963e-10", "0"));
+        assert!(!holds("", "a=0.5", "1.6e-19", "0.0") && !holds("", "a=70.1", "7.01e-11", "0.0"));
+        assert!(!holds("", "n=45", "2.842170943040401e-14", "1.4210854715202004e-14"));
+    }
+
+    #[test]
+    fn the_type_of_a_tie_is_an_accident() {
+        assert!(holds("", "x=0.0", "0", "0.0") && holds("", "x=0.0", "-0.0", "0"));
+        assert!(holds("def f(x): return min(x, 100)", "x=100.0", "100.0", "100"));
+        assert!(!holds("def f(x): return x / 1", "x=100.0", "100.0", "100") && !holds("", "", "False", "0"));
+    }
+
+    #[test]
+    fn the_order_of_a_dict_counts_only_where_the_function_sorts_it() {
+        let (sorted, other) = ("{'a': 2, 'b': 1}", "{'b': 1, 'a': 2}");
+        for (body, counts) in [
+            ("return dict(sorted(d.items()))", true),
+            ("pairs = Counter(d).most_common(3)\n    return {k: v for k, v in pairs[:2]}", true),
+            (
+                "keys = list(d)\n    keys.sort()\n    out = {}\n    for k in keys:\n        out[k] = d[k]\n    return out",
+                true,
+            ),
+            ("if not d:\n        return {}\n    return OrderedDict(sorted(d.items()))", true),
+            ("return {k: sorted(v) for k, v in d.items()}", false),
+            ("out = {}\n    for k in sorted(d):\n        d[k] -= 1\n        out[k] = len(out)\n    return out", false),
+        ] {
+            assert_eq!(holds(&format!("def f(d):\n    {body}\n"), "", sorted, other), !counts, "{body}");
+        }
+        let code = "def f(d):\n    return d, {'top': dict(sorted(d.items()))}\n";
+        let result = |first, second| format!("({first}, {{'top': {second}}})");
+        assert!(holds(code, "", &result(sorted, sorted), &result(other, sorted)));
+        assert!(!holds(code, "", &result(sorted, sorted), &result(sorted, other)));
     }
 }

@@ -1,16 +1,19 @@
 //! Reads a model's judgement: labelled values, a block of calls, and a block with a rewrite. An answer is read whole or
 //! not at all. If it can be understood in two ways, the model is asked again.
 
-use python::{closed_python_blocks, follow_up_examples_block, generator_in, merged, with_module};
+mod fields;
+mod numbers;
+
+use python::{
+    answer::{generator_in, program_in},
+    closed_python_blocks, follow_up_examples_block, merged,
+};
 use records::{
     reason::Reason,
     review::{Fault, Listing, Opinion},
 };
 
-use super::{
-    fields::{Field, fields},
-    numbers,
-};
+use self::fields::{Field, fields};
 
 /// Longest explanation in `rejected/`.
 const MAX_SENTENCE_CHARS: usize = 400;
@@ -66,16 +69,15 @@ pub fn declined(text: &str) -> Option<Fault> {
     Some(Fault { reason, sentence: sentence(find("reason")) })
 }
 
-/// Adds the code in the answer to an opinion that keeps the function `name`.
+/// Adds the code in the answer to an opinion about the function `name`.
 pub fn with_code(opinion: Opinion, text: &str, name: &str) -> Opinion {
-    let blocks = if opinion.fault.is_some() { Vec::new() } else { closed_python_blocks(text) };
-    let defines = |block: &&String| with_module(block, |it| it.definitions().iter().any(|it| it.name == name));
+    let blocks = closed_python_blocks(text);
     Opinion {
         examples: blocks
             .iter()
             .filter_map(|block| calls_in(block))
             .reduce(|all, more| merged(&all, &more).unwrap_or(all)),
-        rewrite: blocks.iter().rfind(|block| defines(block) == Ok(true)).cloned(),
+        rewrite: program_in(text, name),
         generator: generator_in(text, name).filter(|_| opinion.fault.is_none()),
         ..opinion
     }

@@ -6,7 +6,7 @@ use queue::stage::StageError;
 use records::review::{Listing, Opinion};
 use serde::{Deserialize, Serialize};
 
-use super::Conversation;
+use super::conversation::Conversation;
 use crate::{model::ModelWriter, prompt::PromptVariables};
 
 /// A model may overlook so many faults. It must keep every good function.

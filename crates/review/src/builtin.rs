@@ -3,11 +3,10 @@
 //! The crate `inputs` starts with the calls that people wrote, and adds inputs by rules.
 //! Some inputs will not suit the function. The sandbox finds out which ones, and they are left out of the sample.
 
+use basics::random::Random;
 use inputs::first_inputs;
 use python::{examples_code, keyword_arguments};
-use queue::stage::Verdict;
-use records::{Function, GeneratedInputs, Generation, Rejection, WriteMethod, reason::Reason};
-use runtime::random::Random;
+use records::{Function, GeneratedInputs, Generation, Rejection, Verdict, WriteMethod, reason::Reason};
 
 /// Writes inputs for a function, or rejects it if it has no parameter that can be passed by name. The same function and
 /// seed always give the same inputs.

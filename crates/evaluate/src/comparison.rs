@@ -1,0 +1,91 @@
+//! The one comparison of an answer with the true function. Reviews, `solve` and episodes use it.
+//!
+//! The answer runs in processes of its own, and never sees what the function returns.
+
+use records::{Comparison, Difference, Example, MIN_COMPARED, Unknown};
+use runtime::error::Failure;
+
+use crate::{
+    reward::{Judgement, Reward, Task},
+    runner::ProgramRunner,
+};
+
+/// Runs answers and compares their results.
+#[derive(Clone, Copy)]
+pub struct Referee<'a> {
+    /// Where programs run.
+    pub runner: &'a ProgramRunner,
+    /// How much floats may differ.
+    pub float_tolerance: f64,
+}
+
+impl Referee<'_> {
+    /// Runs the answer of `task` on its examples.
+    ///
+    /// # Errors
+    /// Fails if the task is invalid, or if no sandbox or worker can run the code. So do all other methods.
+    pub async fn judge(self, task: &Task) -> Result<Judgement, Failure> {
+        let task = task.check().map_err(|problem| anyhow::anyhow!(problem))?;
+        task.judge(self.runner, self.float_tolerance).await
+    }
+
+    /// Scores the answer of `task` on its examples. If it fits the prompt and `wants_fresh` says so, it is also compared on
+    /// the `fresh` calls, which are `None` if the sandboxes have failed to make them.
+    pub async fn compare<'f>(
+        self,
+        task: &Task,
+        wants_fresh: fn(&Reward, &Difference) -> bool,
+        fresh: impl Future<Output = Result<Option<&'f [Example]>, Failure>>,
+    ) -> Result<(Reward, Comparison), Failure> {
+        let judgement = self.judge(task).await?;
+        if judgement.is_void {
+            return Ok((judgement.reward, Comparison::Unknown(Unknown::SandboxFailed)));
+        }
+        let (reward, on_examples) = judgement.difference(&task.shown);
+        let on_fresh_calls = async || match fresh.await? {
+            Some(calls) => self.on_fresh_calls(task, calls).await,
+            None => Ok(Comparison::Unknown(Unknown::SandboxFailed)),
+        };
+        let comparison = match on_examples {
+            None => on_fresh_calls().await?,
+            Some(known) if !known.fits_prompt || !wants_fresh(&reward, &known) => Comparison::Differs(known),
+            Some(known) => match on_fresh_calls().await? {
+                Comparison::Differs(further) => Comparison::Differs(Difference { failed: known.failed, ..further }),
+                _ => Comparison::Differs(known),
+            },
+        };
+        Ok((reward, comparison))
+    }
+
+    /// Compares the answer of `task` on these calls alone. An answer that does not finish one differs, or it could win by
+    /// hanging wherever it does not know the result.
+    ///
+    /// The text of a failure may reveal other calls, because the answer can read them all. [`Self::failure_on`] does not.
+    pub async fn on_fresh_calls(self, task: &Task, calls: &[Example]) -> Result<Comparison, Failure> {
+        let compared = calls.len();
+        if calls.is_empty() {
+            return Ok(Comparison::Unknown(Unknown::TooFewInputs { compared }));
+        }
+        let judgement = self.judge(&task.with_examples(calls)).await?;
+        let mut differing: Vec<usize> = judgement.failed().collect();
+        differing.sort_unstable();
+        Ok(match judgement.reward.failure {
+            _ if judgement.is_void => Comparison::Unknown(Unknown::SandboxFailed),
+            Some(failure) => Comparison::Differs(Difference {
+                fits_prompt: true,
+                failure,
+                failed: Vec::new(),
+                compared: compared - judgement.unfinished.len().saturating_sub(1),
+                fresh: differing.into_iter().map(|at| calls[at].clone()).collect(),
+            }),
+            None if compared < MIN_COMPARED => Comparison::Unknown(Unknown::TooFewInputs { compared }),
+            None => Comparison::Equal { compared },
+        })
+    }
+
+    /// What the answer of `task` does on one input, in words for its author.
+    pub async fn failure_on(self, task: &Task, example: &Example) -> Result<String, Failure> {
+        let failure = self.judge(&task.with_examples([example])).await?.reward.failure;
+        Ok(failure.unwrap_or_else(|| "the result depends on earlier calls".into()))
+    }
+}

@@ -1,0 +1,63 @@
+//! Fresh calls: those on which an answer is compared with the true function. No prompt shows them.
+
+use basics::random::Random;
+use python::{dict_of, keyword_arguments};
+use records::{Call, Example, Function, Origin, Outcome, PROCESS_ENDED};
+
+use crate::{
+    Input, Variations,
+    search::{CANDIDATES, CANDIDATES_WITH_PANDAS},
+};
+
+/// A call is left out if its result is longer.
+const MAX_RESULT_CHARS: usize = 4_000;
+
+/// The fresh inputs of a function without a generator, the smallest first: changed copies of the list `examples`, and
+/// larger ones.
+pub fn changed_copies(function: &Function, examples: &str, seed: u32) -> Vec<Call> {
+    let Some(mut variations) = Variations::new(function, examples, Random::new(seed.into(), examples)) else {
+        return Vec::new();
+    };
+    let count = if variations.facts.imports_pandas { CANDIDATES_WITH_PANDAS } else { CANDIDATES };
+    let mut inputs = Vec::new();
+    for _ in 0..2 {
+        let changed = [variations.take(count), variations.take_shifted(count / 2)].concat();
+        variations.parents.extend(changed.iter().cloned());
+        inputs.extend(changed);
+    }
+    inputs.extend(variations.take_widened(count / 2));
+    inputs.sort_by_cached_key(Input::size);
+    inputs.iter().map(Input::to_call).collect()
+}
+
+/// A call with its result. `None` if it cannot test an answer, as when the function crashes.
+pub fn example(call: &Call, outcome: &Outcome, origin: Origin) -> Option<Example> {
+    let (output, error) = match outcome {
+        Outcome::Return(repr) if repr.len() <= MAX_RESULT_CHARS && !repr.contains(" at 0x") => {
+            (Some(repr.clone()), None)
+        }
+        Outcome::Error(error) if error.explicit && error.class != PROCESS_ENDED => (None, Some(error.text())),
+        _ => return None,
+    };
+    let input = Some(keyword_arguments(call)).filter(|it| !it.contains("__import__"))?;
+    Some(Example { input, output, error, origin: Some(origin) })
+}
+
+/// A generator that draws again whenever it has made one of these calls, whose arguments are literals.
+pub fn without_calls(generator: &str, calls: &[&Call]) -> String {
+    let calls: Vec<String> = calls.iter().map(|call| dict_of(call)).collect();
+    format!(
+        "{}
+
+
+def generate(rng, draw=generate):
+    for _ in range(100):
+        call = draw(rng)
+        if call not in [{}]:
+            return call
+    raise ValueError('the reviewer has dropped these calls')
+",
+        generator.trim_end(),
+        calls.join(", ")
+    )
+}

@@ -1,0 +1,128 @@
+//! Reads the functions that a model writes during a run. Each comes with what it needs from any block, and without tests
+//! and examples of use.
+
+use super::{
+    blocks::Block,
+    program::{MAX_PARSED_BYTES, needed_by, split},
+    statements::{Piece, Role},
+};
+use crate::{
+    presentation::{syntax::function, tidy},
+    with_module,
+};
+
+/// Models use these names in annotations without importing them.
+const TYPING_NAMES: &str =
+    "Any Callable DefaultDict Deque Dict FrozenSet Iterable List Literal Mapping Optional Sequence Set Tuple Union";
+
+/// No answer has so many functions that deserve a look.
+const MAX_FUNCTIONS: usize = 40;
+
+/// A top-level function of an answer.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct WrittenFunction {
+    /// The name after `def`.
+    pub name: String,
+    /// Its parameters. Empty if it has a syntax error.
+    pub parameters: Vec<String>,
+    /// Its source, with all that it needs.
+    pub program: String,
+    /// The other functions in that program.
+    pub helpers: Vec<String>,
+}
+
+/// The name, if the piece is a function.
+fn function_name(piece: &Piece) -> Option<&str> {
+    let is_def = piece.source.starts_with("def ") || piece.source.starts_with('@');
+    let name = piece.binds.first().filter(|_| is_def && matches!(piece.role, Role::Definition | Role::Broken));
+    name.map(String::as_str)
+}
+
+/// The functions of an answer, in the order of their last definitions.
+pub fn functions_in(answer: &str) -> Vec<WrittenFunction> {
+    let Some((blocks, pieces)) = split(answer, &mut { MAX_PARSED_BYTES }) else { return Vec::new() };
+    let mut names: Vec<&str> = Vec::new();
+    for name in pieces.iter().rev().filter_map(function_name) {
+        if !names.contains(&name) && names.len() < MAX_FUNCTIONS {
+            names.insert(0, name);
+        }
+    }
+    names.into_iter().filter_map(|name| written(name, &blocks, &pieces)).collect()
+}
+
+fn written(name: &str, blocks: &[Block], pieces: &[Piece]) -> Option<WrittenFunction> {
+    let needed = needed_by(name, blocks, pieces)?;
+    let is_bound = |name: &str| needed.iter().any(|piece| piece.binds.contains(name));
+    let is_annotation = |name: &str| needed.iter().any(|piece| piece.annotations.contains(name));
+    let missing = TYPING_NAMES.split(' ').filter(|name| is_annotation(name) && !is_bound(name));
+    let mut program: String = missing.map(|name| format!("from typing import {name}\n")).collect();
+    program.extend(needed.iter().flat_map(|piece| [piece.source.trim_end(), "\n"]));
+    let parameters = with_module(&program, |module| {
+        let parameters = function(module, name)?.parameters.iter_non_variadic_params();
+        Some(parameters.map(|it| it.name().to_string()).collect())
+    });
+    let helpers = needed.iter().filter_map(|piece| function_name(piece)).filter(|it| *it != name);
+    Some(WrittenFunction {
+        name: name.to_owned(),
+        parameters: parameters.ok().flatten().unwrap_or_default(),
+        program: tidy(&program),
+        helpers: helpers.map(str::to_owned).collect(),
+    })
+}
+
+/// The function `name` with what it needs. It may have a syntax error.
+pub fn program_in(answer: &str, name: &str) -> Option<String> {
+    functions_in(answer).into_iter().find(|it| it.name == name).map(|it| it.program)
+}
+
+/// Source that defines `generate`, a generator of calls for the function `name`. It may have a syntax error.
+pub fn generator_in(answer: &str, name: &str) -> Option<String> {
+    let mut functions = functions_in(answer);
+    functions.retain(|it| it.name != name);
+    let is_helper = |function: &WrittenFunction| functions.iter().any(|it| it.helpers.contains(&function.name));
+    let looks_like_one =
+        |it: &&WrittenFunction| (it.parameters == ["rng"] || it.name.contains("generat")) && !is_helper(it);
+    if let Some(generator) = functions.iter().find(|it| it.name == "generate") {
+        return Some(generator.program.clone());
+    }
+    let other = functions.iter().rfind(looks_like_one).filter(|_| name != "generate")?;
+    let is_helper_of_rewrite = program_in(answer, name).is_some_and(|it| it.contains(&format!("def {}(", other.name)));
+    (!is_helper_of_rewrite)
+        .then(|| format!("{}\n\ndef generate(rng):\n    return {}(rng)\n", other.program, other.name))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn fenced(blocks: &[&str]) -> String {
+        blocks.iter().map(|block| format!("Then:\n```python\n{block}\n```\n")).collect()
+    }
+
+    #[test]
+    fn a_function_comes_with_what_it_needs_and_nothing_else() {
+        let answer = fenced(&[
+            "from collections import deque\nimport os",
+            "def f(a: Literal['x']):\n    return deque(g(a))\n\nprint(f('x'))\nexamples = [dict(a='x')]",
+            "def g(a):\n    return a * 2\n\ndef test_f():\n    assert f('x')",
+        ]);
+        let program = program_in(&answer, "f").expect("a program");
+        for needed in ["import deque", "from typing import Literal", "def g(", "def f(a: Literal['x'])"] {
+            assert!(program.contains(needed), "{needed} in {program}");
+        }
+        assert!(!["os", "print", "examples", "test_f"].iter().any(|it| program.contains(it)), "{program}");
+    }
+
+    #[test]
+    fn a_generator_is_found_however_it_is_written() {
+        let body = "\n    return dict(a=rng.randint(0, 4))\n";
+        let found = |answer: String| generator_in(&answer, "f").unwrap_or_default();
+        assert_eq!(
+            found(format!("```python\ndef generate(rng: Random) -> dict:{body}")),
+            format!("def generate(rng) -> dict:{body}")
+        );
+        assert!(found(fenced(&[&format!("def make_inputs(rng):{body}")])).ends_with("return make_inputs(rng)\n"));
+        assert!(found(fenced(&["def generate(rng):\n    return dict(a=rng.random()"])).starts_with("def generate"));
+        assert_eq!(found(fenced(&["def generate_key(a):\n    return a\ndef f(a):\n    return generate_key(a)"])), "");
+    }
+}

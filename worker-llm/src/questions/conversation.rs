@@ -1,0 +1,112 @@
+//! Asks a model about one function, and asks once more if its decision is unclear.
+
+use llm::{CallError, Reply, Request};
+use python::without_reasoning;
+use queue::stage::StageError;
+use records::{
+    Function,
+    review::{Listing, Opinion},
+};
+use serde_json::{Map, Value, json};
+
+use crate::{
+    model::ModelWriter,
+    opinion,
+    prompt::{PromptTemplate, PromptVariables},
+};
+
+/// An answer holds calls and a whole program, so it may take this multiple of `--max-tokens`.
+pub const LIMIT_FACTOR: u64 = 2;
+/// Asks again after an unclear answer.
+const UNCLEAR: &str = include_str!("../../../prompts/unclear.txt");
+
+/// The question about a listing.
+pub fn prompt(
+    template: &PromptTemplate,
+    name: &str,
+    listing: &Listing,
+    variables: PromptVariables,
+) -> Result<String, StageError> {
+    let function = Function { name: name.to_owned(), code: listing.program.clone(), ..Function::default() };
+    let calls: Vec<String> =
+        listing.calls.iter().zip(1..).map(|((_, call), number)| format!("{number}. {call}")).collect();
+    let variables = PromptVariables { numbered_calls: &calls.join("\n"), ..variables };
+    let rendered = template.render(&function, variables);
+    rendered.map_err(|error| StageError::Failed(format!("prompt template {}: {error:#}", template.name)))
+}
+
+/// The questions about one function.
+pub struct Conversation<'a> {
+    model: &'a ModelWriter,
+    /// The name under which the tokens are counted.
+    step: &'static str,
+    /// The run's seed and the function's id decide the seed of each request.
+    seed: u64,
+    /// The prompt and completion tokens so far.
+    pub tokens: [u64; 2],
+    /// Whether the token limit has cut an answer off.
+    pub is_cut_off: bool,
+}
+
+impl<'a> Conversation<'a> {
+    pub fn new(model: &'a ModelWriter, step: &'static str, seed: u64) -> Self {
+        Self { model, step, seed, tokens: [0, 0], is_cut_off: false }
+    }
+
+    /// The text of a complete answer. A request that the server refuses or always fails on has none.
+    pub async fn ask(&mut self, prompt: &str, schema: Option<&Value>) -> Result<Option<String>, StageError> {
+        let request = Request { step: Some(self.step), ..self.model.client().request(prompt, self.seed) };
+        let reply = self.model.ask_at_length(&request, schema, LIMIT_FACTOR).await;
+        self.seed = (self.seed + 1) & 0x7fff_ffff;
+        let reply: Reply = match reply {
+            Ok(reply) => reply,
+            Err(CallError::Refused(_) | CallError::Service(StageError::Failed(_))) => return Ok(None),
+            Err(CallError::Service(unavailable)) => return Err(unavailable),
+        };
+        self.tokens = [self.tokens[0] + reply.prompt_tokens, self.tokens[1] + reply.completion_tokens];
+        self.is_cut_off |= reply.finish_reason == "length";
+        Ok(reply.is_complete().then(|| without_reasoning(&reply.text)))
+    }
+
+    /// Asks for a decision that `read` understands, and returns it with the first answer. If that is unclear, it asks
+    /// once for the values of `keys` alone.
+    pub async fn decide<T>(
+        &mut self,
+        prompt: &str,
+        keys: &[&str],
+        read: impl Fn(&str) -> Option<T>,
+    ) -> Result<Option<(T, String)>, StageError> {
+        let Some(answer) = self.ask(prompt, None).await? else { return Ok(None) };
+        if let Some(decision) = read(&answer) {
+            return Ok(Some((decision, answer)));
+        }
+        let request = UNCLEAR.trim_end().replace("{keys}", &keys.join(", "));
+        let (before, after) = request.split_once("{answer}").unwrap_or_default();
+        let request = [&before.replace("{question}", prompt), answer.trim(), after].concat();
+        let second = self.ask(&request, Some(&schema_of(keys))).await?;
+        Ok(second.and_then(|text| read(&text)).map(|decision| (decision, answer)))
+    }
+
+    pub async fn opinion(
+        &mut self,
+        name: &str,
+        listing: &Listing,
+        variables: PromptVariables<'_>,
+    ) -> Result<Option<Opinion>, StageError> {
+        let prompt = prompt(&self.model.prompts().review, name, listing, variables)?;
+        let keys = ["verdict", "reason", "drop", "invalid"];
+        let decided = self.decide(&prompt, &keys, |text| opinion::read(text, listing)).await?;
+        Ok(decided.map(|(opinion, answer)| opinion::with_code(opinion, &answer, name)))
+    }
+}
+
+/// The JSON schema of a decision with these keys.
+fn schema_of(keys: &[&str]) -> Value {
+    let property = |key: &&str| match *key {
+        "verdict" => json!({ "type": "string", "enum": opinion::VERDICTS.map(|(name, _)| name) }),
+        "reason" => json!({ "type": "string" }),
+        _ => json!({ "type": "array", "items": { "type": "integer" } }),
+    };
+    let properties: Map<String, Value> = keys.iter().map(|key| ((*key).to_owned(), property(key))).collect();
+    json!({ "type": "object", "properties": properties, "required": keys, "additionalProperties": false })
+}
