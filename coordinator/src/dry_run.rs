@@ -10,10 +10,16 @@ use worker_llm::{estimate::Estimate, settings::WriterSettings};
 const SHOWN_PROMPTS: u64 = 3;
 
 /// Collects the functions and describes the run: the first prompts, then the expected calls, tokens and cost.
-pub fn estimate(inputs: &[PathBuf], collect: &CollectSettings, writer: &WriterSettings) -> Result<String, Failure> {
+pub fn estimate(
+    inputs: &[PathBuf],
+    collect: &CollectSettings,
+    writer: &WriterSettings,
+    variants: u32,
+) -> Result<String, Failure> {
     writer.check()?;
     writer.budget(Usage::default())?;
     let mut estimate = Estimate::new(writer, collect.seed)?;
+    estimate.has_switches = variants > 0;
     let (mut functions, mut rejected) = (0u64, BTreeMap::<_, u64>::new());
     let (mut text, mut shown) = (String::new(), 0);
     let mut unread = records::UnreadFiles::default();
@@ -37,6 +43,10 @@ pub fn estimate(inputs: &[PathBuf], collect: &CollectSettings, writer: &WriterSe
     let items = functions + rejected.values().sum::<u64>();
     let kind = if collect.derive > 0 { "functions to derive from seeds" } else { "functions to write inputs for" };
     text += &format!("{items} items; {functions} of them are {kind}\n");
+    if variants > 0 {
+        text +=
+            &format!("they give up to {} variants, which cost no further tokens\n", functions * u64::from(variants));
+    }
     for (reason, count) in &rejected {
         text += &format!("  {count:>7}  {reason}\n");
     }

@@ -10,6 +10,7 @@ use records::{
     derive::Seed,
     message::{Address, Message, RunClosed, RunOpen, ShardClosed},
     review::Submitted,
+    variants::{SwitchQuestion, SwitchRequest},
 };
 use runtime::{error::Failure, manifest::Identity, shutdown::CancellationToken};
 use tokio::sync::mpsc;
@@ -60,6 +61,17 @@ pub async fn publish_chunk<Q: Queue>(
     let messages = chunk.into_iter().map(|item| {
         let address = address(run, item.index / run.shard_size, item.index);
         match item.outcome {
+            Ok(function) if identity.variants > 0 => {
+                let (imports, count) = (identity.imports.clone(), identity.variants);
+                let request = SwitchRequest {
+                    function,
+                    imports,
+                    count,
+                    generation: Default::default(),
+                    question: SwitchQuestion::Write,
+                };
+                (QueueName::Functions, Message::new(address, &request))
+            }
             Ok(function) if identity.derive > 0 => {
                 let seed = Seed { function, imports: identity.imports.clone(), failed: None };
                 (QueueName::Functions, Message::new(address, &seed))

@@ -25,12 +25,27 @@ pub struct SharedSettings {
     pub shard_size: NonZeroU64,
     /// Let the model derive harder functions from those of the input: N from each, or 1. A finished dataset as input gives
     /// the next level
-    #[arg(long, value_name = "N", num_args = 0..=1, default_value = "0", default_missing_value = "1", hide_default_value = true, value_parser = variants)]
+    #[arg(long, value_name = "N", num_args = 0..=1, default_value = "0", default_missing_value = "1", hide_default_value = true, value_parser = count_or_flag)]
     #[serde(default)]
     pub derive: u32,
+    /// With --derive: the model writes each function with switches, and setting them gives up to N variants. They cost no
+    /// further tokens
+    #[arg(long, value_name = "N", default_value_t = 0, hide_default_value = true, value_parser = clap::value_parser!(u32).range(..=100))]
+    #[serde(default)]
+    pub variants: u32,
 }
 
 impl SharedSettings {
+    /// Refuses flags that do not go together.
+    pub fn check(&self) -> Result<(), Failure> {
+        if self.variants > 0 && self.derive == 0 {
+            return Err(Failure::Usage(
+                "--variants needs --derive; `case2code vary` makes further variants of a dataset".into(),
+            ));
+        }
+        Ok(())
+    }
+
     /// Gives the collector the settings that it shares with other stages.
     pub fn for_collecting(&self, collect: CollectSettings) -> CollectSettings {
         CollectSettings { seed: self.seed, derive: self.derive, ..collect }
@@ -38,7 +53,7 @@ impl SharedSettings {
 }
 
 /// A settings file may also say `true`.
-fn variants(text: &str) -> Result<u32, &'static str> {
+fn count_or_flag(text: &str) -> Result<u32, &'static str> {
     let number = text.parse().ok().or_else(|| text.parse::<bool>().ok().map(u32::from));
     number.filter(|number| *number <= 1_000).ok_or("write a number up to 1000, and put the inputs before --derive")
 }
@@ -55,6 +70,7 @@ pub async fn list_inputs(
     saved: Option<Identity>,
     stop: &CancellationToken,
 ) -> Result<(Listing, Identity), Failure> {
+    shared.check()?;
     let (arguments, collect) = (arguments.to_owned(), settings.clone());
     let shard_size = shared.shard_size.get();
     let identity = Identity::new(json!({ "version": VERSION }))?.with(shared)?;

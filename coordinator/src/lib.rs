@@ -36,3 +36,4 @@ mod sink;
 mod status;
 mod submit;
 mod usage;
+mod vary;

@@ -87,8 +87,10 @@ impl RunArgs {
         if self.shared.derive > 0 && self.writer.writer == WriterKind::Builtin {
             return Err(Failure::Usage(NEEDS_MODEL.into()));
         }
+        self.shared.check()?;
         if self.dry_run {
-            let estimate = move || dry_run::estimate(&self.inputs.paths, &self.collect, &self.writer);
+            let estimate =
+                move || dry_run::estimate(&self.inputs.paths, &self.collect, &self.writer, self.shared.variants);
             let text = tokio::task::spawn_blocking(estimate).await.map_err(anyhow::Error::from)??;
             return print(&text);
         }

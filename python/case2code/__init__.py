@@ -15,7 +15,7 @@ from .inputs import Code, Row, Samples, as_arguments, code_of, samples_of
 if TYPE_CHECKING:
     from datasets import Dataset
 
-__all__ = ["load", "make_episodes", "program", "run", "select", "solve"]
+__all__ = ["load", "make_episodes", "program", "run", "select", "solve", "vary"]
 
 Option = Union[str, int, float, bool, "os.PathLike[str]", None]
 
@@ -44,6 +44,7 @@ def run(
     Each option has the name of a flag, with underscores: ``run("corpus", out="OUT", writer="builtin", max_functions=500)``.
     ``True`` sets a flag without a value. A list gives the flag several times. The same call continues a run that was
     stopped. With ``derive=True``, a model derives harder functions from the input, which may also be a dataset of samples.
+    With ``variants=20`` too, each of them gives 20 variants.
 
     Raises ``subprocess.CalledProcessError`` if the run fails. The program has printed the reason then.
     """
@@ -64,6 +65,22 @@ def select(
     if options.get("chat") is False:
         options["chat"] = "false"
     return _start("select", samples_of(inputs), out, options)
+
+
+def vary(
+    *inputs: Samples,
+    n: int,
+    out: Union[str, "os.PathLike[str]"],
+    **options: Union[Option, Sequence[Option]],
+) -> Path:
+    """Makes ``n`` variants of functions with switches, as ``case2code vary`` does, and returns the output folder.
+
+    It needs no model. Inputs, options and errors are as in ``select``: ``vary("OUT", n=1000, rules=(2, 4), out="MORE")``.
+    """
+    rules = options.get("rules")
+    if isinstance(rules, (list, tuple)):
+        options["rules"] = "-".join(map(str, rules))
+    return _start("vary", samples_of(inputs), out, {"n": n, **options})
 
 
 def solve(

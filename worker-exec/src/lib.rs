@@ -6,8 +6,10 @@
 //! - [`process`]: the program `worker-exec`
 //! - [`stage`]: the filter `execute`
 
+mod failures;
 pub mod metrics;
 pub mod process;
 pub mod samples;
 pub mod stage;
+mod switches;
 pub mod task;

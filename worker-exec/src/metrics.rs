@@ -17,13 +17,14 @@ impl CheckMetrics {
         let help = "Answers of the reviewing model that a sandbox has checked. A function of `derive` is `taken` or `refused`. A \
                     `rewrite` is `equal` or `refused`. A \
                     `generator` is `taken`, `repaired` or `refused`. The `questions` of a blind reader are `shown`. Its \
-                    `attempt` has `passed`, `differed` or `failed`, or is `unknown`. If most rewrites are refused, the model is too weak.";
+                    `attempt` has `passed`, `differed` or `failed`, or is `unknown`. `variants` are `made`. If most rewrites are refused, the model is too weak.";
         let checks = IntCounterVec::new(Opts::new("case2code_review_checks_total", help), &["check", "outcome"])?;
         for (check, outcomes) in [
             ("derive", "taken refused"),
             ("rewrite", "equal refused"),
             ("generator", "taken repaired refused"),
             ("questions", "shown"),
+            ("variants", "made"),
             ("attempt", "passed differed failed unknown"),
         ] {
             outcomes.split(' ').for_each(|outcome| drop(checks.with_label_values(&[check, outcome])));
@@ -38,6 +39,10 @@ impl CheckMetrics {
 
     pub(crate) fn count_derivation(&self, is_taken: bool) {
         self.0.with_label_values(&["derive", if is_taken { "taken" } else { "refused" }]).inc();
+    }
+
+    pub(crate) fn count_variants(&self, count: usize) {
+        self.0.with_label_values(&["variants", "made"]).inc_by(count as u64);
     }
 
     pub(crate) fn count(&self, review: &Review) {

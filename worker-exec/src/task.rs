@@ -3,13 +3,7 @@
 
 use std::sync::Arc;
 
-use evaluate::{
-    DEFAULT_TOLERANCE,
-    comparison::Referee,
-    oracle::fresh_calls,
-    reward::Task,
-    runner::{NotRun, ProgramRunner},
-};
+use evaluate::{DEFAULT_TOLERANCE, comparison::Referee, oracle::fresh_calls, reward::Task, runner::ProgramRunner};
 use queue::stage::{Input, Output, Stage, StageError, Verdict};
 use records::{
     Comparison, EvaluationAnswer, EvaluationRequest, ExecutedFunction, Function, GeneratedInputs, ItemOutcome,
@@ -18,15 +12,18 @@ use records::{
     message::{Address, Message},
     reason::StageName,
     review::ReviewReply,
+    variants::{SwitchQuestion, SwitchReply},
 };
-use review::{Event, Job, Phase, Record, Request, Step};
-use runtime::{error::Failure, telemetry::Collectors};
+use review::{Event, Job, Phase, Record, Request, Step, switched::Next};
+use runtime::telemetry::Collectors;
 use sandbox::Executor;
 use tracing::Instrument;
 
 use crate::{
+    failures::{known, stage_error},
     metrics::CheckMetrics,
     samples::{Machines, SampleSettings},
+    switches::SwitchJobs,
 };
 
 /// A task for a worker.
@@ -38,6 +35,8 @@ pub enum ExecTask {
     Derived(Box<Derivation>),
     /// Check what a model has said in a review.
     Check(Box<ReviewReply>),
+    /// Check what a model has said about a function with switches, and make its variants.
+    Switches(Box<SwitchReply>),
     /// Run a program for an evaluation.
     Evaluate(Box<EvaluationRequest>),
 }
@@ -110,6 +109,27 @@ impl ExecWorker {
         }
     }
 
+    async fn advance_switches(&self, reply: &SwitchReply, seed: u64) -> Result<Verdict<ExecResult>, StageError> {
+        let machine = self.machines.get(reply.wants_review, seed).await.map_err(stage_error)?;
+        let jobs = SwitchJobs { executor: &self.executor, runner: &self.runner, id: &reply.request.function.id, seed };
+        let next = machine.next_for_switches(reply, &jobs).await?;
+        if matches!(reply.request.question, SwitchQuestion::Write | SwitchQuestion::Repair { .. }) {
+            self.metrics.count_derivation(match &next {
+                Next::Ask(request) => !matches!(request.question, SwitchQuestion::Repair { .. }),
+                Next::Done(outcome) => matches!(outcome, ItemOutcome::Executed(_)),
+            });
+        }
+        Ok(match next {
+            Next::Ask(request) => Verdict::Pass(ExecResult::Ask(Request::Switches(request))),
+            Next::Done(ItemOutcome::Rejected(rejection)) => Verdict::Reject(rejection),
+            Next::Done(ItemOutcome::Executed(executed)) => {
+                executed.review.iter().for_each(|review| self.metrics.count(review));
+                executed.variants.iter().for_each(|variants| self.metrics.count_variants(variants.all.len()));
+                Verdict::Pass(ExecResult::Executed(executed))
+            }
+        })
+    }
+
     async fn run(&self, job: Job) -> Result<Event, StageError> {
         Ok(match job {
             Job::Execute(inputs, extent) => {
@@ -137,6 +157,7 @@ impl Input for ExecTask {
         match message.record_type {
             RecordType::EvaluationRequest => message.decode().map(Self::Evaluate),
             RecordType::Derivation => message.decode().map(Self::Derived),
+            RecordType::SwitchReply => message.decode().map(Self::Switches),
             RecordType::ReviewReply => message.decode().map(Self::Check),
             _ => message.decode().map(Self::Execute),
         }
@@ -146,6 +167,7 @@ impl Input for ExecTask {
         match self {
             Self::Execute(inputs) => &inputs.function,
             Self::Derived(derivation) => &derivation.seed.function,
+            Self::Switches(reply) => &reply.request.function,
             Self::Check(reply) => &reply.executed.function,
             Self::Evaluate(request) => &request.function,
         }
@@ -159,6 +181,7 @@ impl Output for ExecResult {
             Self::Ask(Request::Derive(seed)) => Message::new(address, seed),
             Self::Ask(Request::Repair(request)) => Message::new(address, request),
             Self::Ask(Request::Review(request)) => Message::new(address, request),
+            Self::Ask(Request::Switches(request)) => Message::new(address, request),
             Self::Evaluated(answer) => Message::new(address, answer),
         }
     }
@@ -170,7 +193,8 @@ impl Output for ExecResult {
     fn outcome(&self) -> &'static str {
         match self {
             Self::Ask(Request::Derive(_) | Request::Repair(_)) => "repair",
-            Self::Ask(Request::Review(_)) => "review",
+            Self::Ask(Request::Switches(it)) if matches!(it.question, SwitchQuestion::Repair { .. }) => "repair",
+            Self::Ask(Request::Review(_) | Request::Switches(_)) => "review",
             Self::Executed(_) | Self::Evaluated(_) => "pass",
         }
     }
@@ -191,21 +215,10 @@ impl Stage for ExecWorker {
                 let record = Record::InReview(Box::new(reply.executed), Phase::Asked(reply.phase));
                 self.advance(record, Event::Answered(reply.answer), seed).await
             }
+            ExecTask::Switches(reply) => self.advance_switches(&reply, seed).await,
             ExecTask::Evaluate(request) => {
                 Ok(Verdict::Pass(ExecResult::Evaluated(self.executor.evaluate(&request).await?)))
             }
         }
     }
-}
-
-fn stage_error(failure: Failure) -> StageError {
-    match failure {
-        Failure::Unavailable(reason) => StageError::Unavailable(reason),
-        other => StageError::Failed(other.to_string()),
-    }
-}
-
-/// If the sandboxes fail on this function alone, the attempt has failed. No model is blamed for that.
-fn known<T>(result: Result<Option<T>, Failure>) -> Result<T, StageError> {
-    result.map_err(stage_error)?.ok_or_else(|| StageError::Failed(NotRun::SandboxFailed.to_string()))
 }

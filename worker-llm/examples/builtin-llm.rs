@@ -82,6 +82,12 @@ async fn answer(State((arguments, first)): State<(Arguments, FirstFunctions)>, b
     }
     let text = match (prompt.unwrap_or_default(), program) {
         (prompt, Some(program)) if prompt.starts_with("You write a Python function") => Some(derive(program, prompt)),
+        (prompt, Some((_, name))) if prompt.starts_with("You write a family") => Some(with_switches(name, prompt)),
+        (prompt, _) if prompt.starts_with("You check a Python function with") => Some("verdict: keep".to_owned()),
+        (prompt, _) if prompt.contains("write `open:`") => Some("open: What if there is no order?".to_owned()),
+        (prompt, _) if prompt.starts_with("A learner has tried") => {
+            Some("```python\nRULES = {'ONCE': 'Each customer is served once.'}\n```".to_owned())
+        }
         (prompt, Some(program)) if prompt.starts_with("You review") => Some(review(program)),
         (prompt, _) if prompt.starts_with("Calls of a Python") => Some("drop: 1".to_owned()),
         (prompt, _) if prompt.starts_with("A Python function is in") => Some("verdict: keep\ndrop: 1".to_owned()),
@@ -112,6 +118,15 @@ fn derive((seed, name): (&str, &str), prompt: &str) -> String {
     let program = if seed.contains("x * x") { seed } else { &sum }.replace("x * x", "x * x - x");
     let inputs = write_inputs((&program, name)).unwrap_or_default();
     format!("intent: It subtracts.\n```python\n{program}\n```\n{inputs}")
+}
+
+/// A function with switches that differs from seed to seed. The answers for names that end with 2 or 9 fail as in [`derive`].
+fn with_switches(name: &str, prompt: &str) -> String {
+    if name.ends_with('9') || name.ends_with('2') && !prompt.contains("Your first answer") {
+        return "I cannot.".to_owned();
+    }
+    let source = include_str!("../../coordinator/tests/review/switched.py");
+    format!("```python\n{}```", source.replace("return sent", &format!("return [('{name}', 0), *sent]")))
 }
 
 /// Rejects a function whose name ends with 3. Of the others, it drops a call and renames the variable `total`. The last digit

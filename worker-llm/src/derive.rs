@@ -17,16 +17,20 @@ use crate::{
 /// Kinds of computations, one in each line. Without one, a model writes the same few kinds again and again.
 const HINTS: &str = include_str!("../../prompts/derive-hints.txt");
 
-/// The question about a seed. The variants of a seed get different hints. Later levels keep to their seed's kind.
-pub fn prompt(template: &PromptTemplate, seed: &Seed, run_seed: u64) -> Result<String, minijinja::Error> {
-    let lineage = seed.function.lineage.clone().unwrap_or_default();
+/// The question about a seed. The items of a seed get different hints. Later levels keep to their seed's kind.
+pub fn prompt(
+    template: &PromptTemplate,
+    seed: &Function,
+    variables: PromptVariables,
+    run_seed: u64,
+) -> Result<String, minijinja::Error> {
+    let lineage = seed.lineage.clone().unwrap_or_default();
     let position = request_seed(run_seed, &lineage.parent) as usize + lineage.variant as usize;
     let hint = HINTS.lines().nth(position % HINTS.lines().count());
     let variables = PromptVariables {
         level: lineage.level,
         hint: hint.filter(|_| lineage.level == 1 || lineage.variant > 1),
-        problem: seed.failed.as_ref().map(|failed| failed.problem.as_str()),
-        ..PromptVariables::default()
+        ..variables
     };
     template.render(&Function { code: lineage.seed, ..Function::default() }, variables)
 }
@@ -42,7 +46,8 @@ pub async fn derive(
     wants_review: bool,
 ) -> Result<Verdict<Derivation>, StageError> {
     let (client, template) = (model.client(), &model.prompts().derive);
-    let prompt = prompt(template, &seed, run_seed)
+    let problem = seed.failed.as_ref().map(|failed| failed.problem.as_str());
+    let prompt = prompt(template, &seed.function, PromptVariables { problem, ..PromptVariables::default() }, run_seed)
         .map_err(|error| StageError::Failed(format!("prompt template {}: {error:#}", template.name)))?;
     let own_seed = request_seed(run_seed, &seed.function.id);
     let plain = Request { step: Some("derive"), ..client.request(&prompt, own_seed) };

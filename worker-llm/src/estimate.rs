@@ -2,7 +2,7 @@
 
 use assemble::review::is_hopeless;
 use llm::budget::estimated_tokens;
-use records::{Function, derive::Seed, review::Listing};
+use records::{Function, review::Listing};
 use runtime::error::Failure;
 
 use crate::{
@@ -17,6 +17,9 @@ use crate::{
 /// The calls that the reviewer sees and the prompt of a blind attempt have about so many tokens together.
 const CALL_TOKENS: u64 = 1_200;
 
+/// A function with switches adds about so many to them, because each question shows its sentences.
+const SWITCH_TOKENS: u64 = 3_000;
+
 /// Adds up the prompts for all functions of a run.
 #[derive(Debug)]
 pub struct Estimate {
@@ -28,6 +31,8 @@ pub struct Estimate {
     /// Functions that may be reviewed, and the prompt tokens for that.
     reviews: u64,
     review_tokens: u64,
+    /// Whether the run has `--variants`.
+    pub has_switches: bool,
     /// The run's seed.
     seed: u64,
     /// Calls that derive a function. They are among `calls`.
@@ -51,6 +56,7 @@ impl Estimate {
             review_tokens: 0,
             seed,
             seeds: 0,
+            has_switches: false,
             calls: 0,
             prompt_tokens: 0,
         })
@@ -80,8 +86,11 @@ impl Estimate {
                 estimated_tokens(&second.unwrap_or_default()) + estimated_tokens(questions::QUESTIONS);
         }
         if is_seed {
-            let seed = Seed { function: function.clone(), imports: Vec::new(), failed: None };
-            let prompt = derive::prompt(&prompts.derive, &seed, self.seed)
+            let template = if self.has_switches { &prompts.switches } else { &prompts.derive };
+            if self.has_switches && self.settings.review != ReviewMode::Off {
+                self.review_tokens += SWITCH_TOKENS;
+            }
+            let prompt = derive::prompt(template, function, PromptVariables::default(), self.seed)
                 .map_err(|error| Failure::Usage(format!("prompt template derive: {error:#}")))?;
             (self.calls, self.seeds) = (self.calls + 1, self.seeds + 1);
             self.prompt_tokens += estimated_tokens(&prompt);

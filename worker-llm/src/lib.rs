@@ -34,6 +34,7 @@ pub mod published;
 mod questions;
 pub mod settings;
 pub mod structured;
+mod switches;
 pub mod task;
 pub mod trial;
 pub mod writer;

@@ -69,6 +69,12 @@ pub struct Prompts {
     pub repair_generator: PromptTemplate,
     /// Asks for a new function that grows out of a seed.
     pub derive: PromptTemplate,
+    /// Asks for such a function with switches.
+    pub switches: PromptTemplate,
+    /// Asks whether its sentences say all that it does.
+    pub review_switches: PromptTemplate,
+    /// Shows what a blind reader could not tell from them.
+    pub clarify_switches: PromptTemplate,
 }
 
 impl Prompts {
@@ -87,6 +93,9 @@ impl Prompts {
             review_questions: load("review-questions")?,
             repair_generator: load("repair-generator")?,
             derive: load("derive")?,
+            switches: load("switches")?,
+            review_switches: load("review-switches")?,
+            clarify_switches: load("clarify-switches")?,
         })
     }
 }

@@ -9,7 +9,10 @@ use runtime::error::Failure;
 use sha2::{Digest, Sha256};
 
 /// Name and text of the built-in templates.
-const BUILTIN_TEMPLATES: [(&str, &str); 9] = [
+const BUILTIN_TEMPLATES: [(&str, &str); 12] = [
+    ("switches", include_str!("../../prompts/switches.jinja")),
+    ("review-switches", include_str!("../../prompts/review-switches.jinja")),
+    ("clarify-switches", include_str!("../../prompts/clarify-switches.jinja")),
     ("derive", include_str!("../../prompts/derive.jinja")),
     ("review-questions", include_str!("../../prompts/review-questions.jinja")),
     ("repair-generator", include_str!("../../prompts/repair-generator.jinja")),

@@ -12,6 +12,7 @@ use records::{
     message::{Address, Message},
     reason::StageName,
     review::{ReviewReply, ReviewRequest, Submitted},
+    variants::{SwitchReply, SwitchRequest},
 };
 use runtime::{error::Failure, saved_state};
 use tokio::sync::OnceCell;
@@ -24,6 +25,7 @@ use crate::{
         exam::{self, Grade},
     },
     settings::ReviewMode,
+    switches,
     writer::{WriteTask, Writer},
 };
 
@@ -39,6 +41,8 @@ pub const NEEDS_MODEL: &str = "--derive needs a model, and --writer builtin has 
 pub enum LlmTask {
     /// Derive a function.
     Derive(Box<Seed>),
+    /// Ask about a function with switches.
+    Switches(Box<SwitchRequest>),
     /// Write or repair inputs. The flag says whether the run allows a review.
     Write(Box<WriteTask>, bool),
     /// Ask a question of a review.
@@ -49,6 +53,8 @@ pub enum LlmTask {
 pub enum LlmResult {
     /// A function to check.
     Derivation(Box<Derivation>),
+    /// An answer about a function with switches.
+    Switches(Box<SwitchReply>),
     /// Inputs to execute.
     Inputs(Box<GeneratedInputs>),
     /// An answer to check.
@@ -155,6 +161,7 @@ impl LlmWorker {
 impl Input for LlmTask {
     fn read(message: &Message) -> serde_json::Result<Self> {
         Ok(match message.record_type {
+            RecordType::SwitchRequest => Self::Switches(message.decode()?),
             RecordType::Seed => Self::Derive(message.decode()?),
             RecordType::ReviewRequest => Self::Review(message.decode()?),
             RecordType::Function => {
@@ -171,6 +178,7 @@ impl Input for LlmTask {
 
     fn function(&self) -> &Function {
         match self {
+            Self::Switches(request) => &request.function,
             Self::Derive(seed) => &seed.function,
             Self::Write(task, _) => task.function(),
             Self::Review(request) => &request.executed.function,
@@ -182,6 +190,7 @@ impl Output for LlmResult {
     fn message(&self, address: Address) -> Message {
         match self {
             Self::Derivation(derivation) => Message::new(address, derivation),
+            Self::Switches(reply) => Message::new(address, reply),
             Self::Inputs(inputs) => Message::new(address, inputs),
             Self::Reply(reply) => Message::new(address, reply),
         }
@@ -199,10 +208,15 @@ impl Stage for LlmWorker {
     const OUTCOMES: &[&str] = &["pass", "repair", "review"];
 
     async fn process(&self, task: LlmTask, seed: u64) -> Result<Verdict<LlmResult>, StageError> {
+        // The seeds wait for a worker that can take them.
+        let refuse = |problem| StageError::Unavailable(self.refusal.get_or_init(|| problem).clone());
         Ok(match task {
+            LlmTask::Switches(request) => {
+                let model = self.deriver().await?.map_err(refuse)?;
+                let reply = switches::answer(model, *request, seed, self.reviewer().await?.is_some()).await?;
+                Verdict::Pass(LlmResult::Switches(Box::new(reply)))
+            }
             LlmTask::Derive(request) => {
-                // The seeds wait for a worker that can take them.
-                let refuse = |problem| StageError::Unavailable(self.refusal.get_or_init(|| problem).clone());
                 let model = self.deriver().await?.map_err(refuse)?;
                 let verdict = derive(model, *request, seed, self.reviewer().await?.is_some()).await?;
                 verdict.map(|derivation| LlmResult::Derivation(Box::new(derivation)))

@@ -16,7 +16,7 @@ use std::{io::ErrorKind, path::PathBuf};
 use clap::{CommandFactory, FromArgMatches, Parser, Subcommand};
 use runtime::{error::Failure, settings, telemetry::Telemetry};
 
-use crate::{command::Context, doctor, run, show, sink::fleet, status, submit};
+use crate::{command::Context, doctor, run, show, sink::fleet, status, submit, vary};
 
 /// Turns raw Python code into Case2Code training data, and scores models on it.
 #[derive(Debug, Parser)]
@@ -40,6 +40,8 @@ enum Command {
     Solve(Box<solve::SolveArgs>),
     /// Filter, merge or convert datasets, without a model
     Select(datasets::SelectArgs),
+    /// Make further variants of functions with switches, without a model
+    Vary(Box<vary::VaryArgs>),
     /// Read and search samples, rejections and answers in a browser
     View(datasets::ViewArgs),
     /// Extract functions from raw code (JSON Lines)
@@ -114,6 +116,7 @@ pub fn main() -> Result<(), Failure> {
             Command::Run(args) => args.run(&context).await,
             Command::Solve(args) => args.run(&context).await,
             Command::Select(args) => args.run(&context).await,
+            Command::Vary(args) => args.run(&context).await,
             Command::View(args) => args.run(&context).await,
             Command::Collect(args) => args.run(&context).await,
             Command::WriteInputs(args) => args.run(&context).await,

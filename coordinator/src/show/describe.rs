@@ -11,6 +11,13 @@ pub fn describe_executed(executed: &ExecutedFunction) -> String {
     if let Some(Lineage { parent, level, seed, intent, .. }) = function.lineage.as_deref() {
         text += &format!("--- seed: {parent}\n{}\n\n--- derived at level {level}\n{intent}\n\n", seed.trim_end());
     }
+    if let Some(variants) = &executed.variants {
+        let (code, generator) = (variants.switched_code.trim_end(), variants.generator.trim_end());
+        return format!(
+            "{text}--- function with switches: {} variants\n{code}\n\n--- generator\n{generator}\n\n",
+            variants.all.len()
+        );
+    }
     text += &format!("--- function\n{}\n\n", program.trim_end());
     text += &format!("--- inputs: {method} by {model}, prompt {prompt}\n{answer}\n\n");
     let stable = match stable {
@@ -65,6 +72,10 @@ pub fn describe_sample(sample: &Sample) -> String {
     let counts = if examples > 0 { format!(": {examples} examples, {shown} shown") } else { String::new() };
     let Traits { parent, level, episodes_only, .. } = &sample.traits;
     let mut lineage = parent.as_ref().map(|it| format!(", level {level}, derived from {it}")).unwrap_or_default();
+    if let Some(switches) = &sample.traits.switches {
+        let on = switches.iter().filter(|(_, is_on)| **is_on == true).map(|(name, _)| name.as_str());
+        lineage += &format!(", the variant with {}", on.collect::<Vec<_>>().join(", "));
+    }
     lineage += if *episodes_only { ", fit only for episodes" } else { "" };
     format!(
         "{id}{counts}{lineage}{rate}\n\n{origins}--- prompt\n{}\n--- completion\n{}\n",

@@ -41,4 +41,5 @@ mod stores;
 mod tutorial;
 mod upgrade;
 mod uploads;
+mod variants;
 mod view;

@@ -13,10 +13,10 @@ use crate::{
     process::{Running, command, corpus, expect_exit},
 };
 
-struct Viewer(Running, String);
+pub struct Viewer(Running, String);
 
 impl Viewer {
-    fn start(folder: &Path, dataset: &str) -> Self {
+    pub fn start(folder: &Path, dataset: &str) -> Self {
         let mut command = command(folder, &format!("view {dataset} --port 0"));
         let mut process = Running(command.stdout(Stdio::piped()).spawn().expect("it starts"));
         let mut line = String::new();
@@ -32,7 +32,7 @@ impl Viewer {
         response
     }
 
-    fn expect(&self, path: &str, text: &str) -> String {
+    pub fn expect(&self, path: &str, text: &str) -> String {
         let page = self.get_as(&self.1, path);
         assert!(page.contains(text), "{path} lacks {text}: {page}");
         page

@@ -56,6 +56,11 @@ impl Assembler {
         self.skipped_rules.contains(&reason)
     }
 
+    /// The same with other tasks.
+    pub fn for_tasks(&self, task: Vec<Task>) -> Self {
+        Self { settings: AssembleSettings { task, ..self.settings.clone() }, ..self.clone() }
+    }
+
     /// The settings.
     pub fn settings(&self) -> &AssembleSettings {
         &self.settings
@@ -249,7 +254,7 @@ fn cleaned(candidate: &Candidate, plan: &mut Plan) -> String {
 }
 
 /// The content of the column `provenance`. Nothing in it may depend on the time or the machine.
-fn provenance(executed: &ExecutedFunction, run_seed: u64) -> Map<String, Value> {
+pub(crate) fn provenance(executed: &ExecutedFunction, run_seed: u64) -> Map<String, Value> {
     let (generation, sandbox) = (&executed.generation, &executed.sandbox);
     let licence = LICENCE_COLUMNS.iter().find_map(|column| executed.function.meta.get(*column));
     let entries = [

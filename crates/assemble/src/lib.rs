@@ -11,7 +11,7 @@
 //! 6. `finish` adds the examples and the measurements.
 //!
 //! [`with_counterexample`] improves a finished sample by the same rules. [`review`] prepares a function for a model.
-//! [`episode`] makes a task in which the model may call the function.
+//! [`episode`] makes a task in which the model may call the function. [`variants`] words the variants of a function with switches.
 
 mod assembler;
 mod candidate;
@@ -35,6 +35,7 @@ mod samples;
 mod select;
 mod settings;
 mod side_effects;
+pub mod variants;
 mod wording;
 
 pub use assembler::Assembler;

@@ -68,6 +68,17 @@ pub(crate) fn induction(
     Rendered { prompt, completion }
 }
 
+/// The examples alone, in one of the formats.
+pub(crate) fn examples(
+    program: &Program,
+    shown: &[&ExecutedExample],
+    wording: &Wording,
+    random: &mut Random,
+) -> String {
+    let writer = ExampleWriter { function_name: &program.function_name, positional: false, quoting: wording.quoting };
+    writer.examples(shown, choose_format(&wording.formats, shown, random))
+}
+
 fn allows_positional(
     function: &Function,
     signature: &Signature,

@@ -13,6 +13,9 @@ use super::{
 
 /// Makes samples from an executed function, or rejects it. The result depends only on the arguments.
 pub fn assemble(executed: ExecutedFunction, assembler: &Assembler) -> Result<Vec<Sample>, Box<Rejection>> {
+    if let Some(variants) = &executed.variants {
+        return super::variants::samples(&executed, variants, assembler);
+    }
     Ok(assemble_calls(executed.in_use(), assembler)?.into_iter().map(|(sample, _)| sample).collect())
 }
 
@@ -44,6 +47,7 @@ pub(crate) fn assemble_calls(
         rewritten: rewritten.is_some(),
         blind_attempt: review.as_ref().map(|it| it.attempt).unwrap_or_default(),
         generator: review.as_ref().and_then(|it| it.generator.clone()),
+        ..Traits::default()
     };
     let review = review.filter(|_| is_strict).unwrap_or_default();
     if let Some(fault) = review.fault.as_ref().filter(|it| !assembler.skipped_rules.contains(&it.reason)) {

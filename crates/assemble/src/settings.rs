@@ -173,6 +173,10 @@ pub struct AssembleSettings {
     /// Show up to N examples in a prompt, or N..M examples. The reference profile ignores this and shows 3 to 10
     #[arg(long, default_value = "7..12", value_name = "N")]
     pub shown: ShownRange,
+    /// In the prompt of a variant, list at most N rules that it does not follow. Fewer make it easier [default: all]
+    #[arg(long, value_name = "N")]
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub distractors: Option<usize>,
     /// Reject a function if the shown examples kill a smaller share of its mutants, which are copies with one small change
     #[arg(long, default_value_t = 0.7, value_name = "SHARE", value_parser = basics::usage::share)]
     pub min_mutation_score: f64,

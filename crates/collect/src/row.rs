@@ -119,6 +119,12 @@ fn raw_code(columns: &Columns, location: &SourceLocation, settings: &CollectSett
     {
         meta.extend(own.into_iter().filter(|(_, value)| depth(value) <= MAX_DEPTH));
     }
+    // The variants of a function are one seed. All but the first then count as duplicates.
+    let switched =
+        columns.get("switched_code").and_then(Value::as_str).filter(|it| ancestor.is_some() && !it.is_empty());
+    let content = switched.map_or(content, str::to_owned);
+    let ancestor = ancestor
+        .map(|it| if switched.is_some() { records::derive::Ancestor { name: String::new(), ..it } } else { it });
     let content = python::standalone(&content, &settings.allowed_imports()).unwrap_or(content);
     Ok(RawCode { id, content, import_code, meta, ancestor })
 }

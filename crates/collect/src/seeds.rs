@@ -20,7 +20,8 @@ use super::{
 };
 
 /// The columns of a sample that say more about its seed.
-pub(super) const SAMPLE_COLUMNS: [&str; 6] = ["function_name", "task", "level", "family", "meta", "split"];
+pub(super) const SAMPLE_COLUMNS: [&str; 7] =
+    ["switched_code", "function_name", "task", "level", "family", "meta", "split"];
 
 /// The model sees so much of a seed.
 const MAX_SEED_BYTES: usize = 4_000;

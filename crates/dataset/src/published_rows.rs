@@ -86,6 +86,7 @@ fn executed(row: PublishedRow, location: &str) -> Result<ExecutedFunction, Strin
         sandbox,
         behaviour: String::new(),
         review: None,
+        variants: None,
     })
 }
 

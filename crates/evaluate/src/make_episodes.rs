@@ -22,21 +22,26 @@ use crate::{
 
 const TOOLS: &str = include_str!("../../../prompts/episode-tools.json");
 
+/// A variant has rules that nobody would think of trying, so its episode gives more evidence.
+const EXAMPLES_OF_VARIANT: usize = 8;
+const CHECKS_OF_VARIANT: u32 = 3;
+const DEFAULT_EXAMPLES: usize = 2;
+
 /// What the rows are made from, and what they allow.
 #[derive(Clone, Debug, clap::Args)]
 pub struct EpisodeSettings {
     /// The samples: an output folder, one of its splits, or a table. A whole folder gives its training split
     #[arg(long, value_name = "DATASET")]
     pub from: PathBuf,
-    /// Number of examples that a prompt shows. At least one stays hidden
-    #[arg(long, value_name = "N", default_value_t = 2)]
-    pub examples: usize,
+    /// Number of examples that a prompt shows. At least one stays hidden [default: 2, and 8 for a variant]
+    #[arg(long, value_name = "N")]
+    pub examples: Option<usize>,
     /// How often the model may call the function
     #[arg(long, value_name = "N", default_value_t = DEFAULT_CALLS, value_parser = clap::value_parser!(u32).range(..=i64::from(MAX_CALLS)))]
     pub calls: u32,
-    /// How often the model may have a draft checked
-    #[arg(long, value_name = "N", default_value_t = DEFAULT_CHECKS, value_parser = clap::value_parser!(u32).range(..=i64::from(MAX_CHECKS)))]
-    pub checks: u32,
+    /// How often the model may have a draft checked [default: 1, and 3 for a variant]
+    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(..=i64::from(MAX_CHECKS)))]
+    pub checks: Option<u32>,
     /// Whether the function and its parameters keep their names
     #[arg(long, value_enum, default_value_t = Names::Mask)]
     pub names: Names,
@@ -62,8 +67,8 @@ pub fn make_episodes(settings: &EpisodeSettings, out: &mut impl Write) -> Result
     let has_training_split = dataset.files.iter().any(|file| !file.is_for_validation);
     let mut tools: Vec<Value> = serde_json::from_str(TOOLS).map_err(anyhow::Error::from)?;
     // A row without any tool would begin no episode.
-    let offers_call = settings.calls > 0 || settings.checks == 0;
-    tools.retain(|tool| if tool["name"] == "call" { offers_call } else { settings.checks > 0 });
+    let offers_call = settings.calls > 0 || settings.checks == Some(0);
+    tools.retain(|tool| if tool["name"] == "call" { offers_call } else { settings.checks != Some(0) });
     let (mut counts, mut functions) = (EpisodeCounts::default(), HashSet::new());
     for sample in dataset.samples() {
         let (sample, is_for_validation) = sample?;
@@ -110,14 +115,18 @@ pub fn make_episodes(settings: &EpisodeSettings, out: &mut impl Write) -> Result
 
 /// TRL reads `prompt`, and NeMo Gym `responses_create_params`. The error has the id of the sample and the problem.
 fn row_of(sample: Sample, settings: &EpisodeSettings, tools: &[Value]) -> Result<Value, (String, String)> {
-    let sample = Sample { shown: first_examples(&sample, settings.examples), ..sample };
-    let prompt = prompt(&sample, settings.calls, settings.checks).map_err(|it| (sample.id.clone(), it.to_string()))?;
+    let is_variant = sample.traits.switches.is_some();
+    let checks = settings.checks.unwrap_or(if is_variant { CHECKS_OF_VARIANT } else { DEFAULT_CHECKS });
+    let shown = match settings.examples {
+        // The first examples of a variant show each of its rules alone.
+        count if is_variant => (0..count.unwrap_or(EXAMPLES_OF_VARIANT).min(sample.examples.len() - 1)).collect(),
+        count => first_examples(&sample, count.unwrap_or(DEFAULT_EXAMPLES)),
+    };
+    let sample = Sample { shown, ..sample };
+    let prompt = prompt(&sample, settings.calls, checks).map_err(|it| (sample.id.clone(), it.to_string()))?;
     let request = json!({ "input": [{ "role": "user", "content": prompt }], "tools": tools });
-    let own = [
-        ("responses_create_params", request),
-        ("max_calls", settings.calls.into()),
-        ("max_checks", settings.checks.into()),
-    ];
+    let own =
+        [("responses_create_params", request), ("max_calls", settings.calls.into()), ("max_checks", checks.into())];
     let mut sample = Sample { prompt, ..sample };
     sample.published.extend(own.map(|(name, value)| (name.to_owned(), value)));
     let row = episode_row(&sample);

@@ -25,6 +25,26 @@ pub struct ExecutedFunction {
     /// Null if no model has reviewed the function.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub review: Option<Box<Review>>,
+    /// Only for a function with switches. Its variants have the calls, so it has no executions.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub variants: Option<Box<crate::variants::Variants>>,
+}
+
+impl ExecutedFunction {
+    /// The record of a function that has not been called.
+    pub fn without_calls(function: Function, generation: Generation, sandbox: SandboxInfo) -> Self {
+        Self {
+            function,
+            generation,
+            executions: Vec::new(),
+            stable: None,
+            mutants: None,
+            sandbox,
+            behaviour: String::new(),
+            review: None,
+            variants: None,
+        }
+    }
 }
 
 impl Serialize for ExecutedFunction {
@@ -212,7 +232,7 @@ pub enum Limit {
 }
 
 /// The environment that a function ran in.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SandboxInfo {
     /// `docker`, `namespace`, `process`, `socket` or `none`.
     pub backend: String,

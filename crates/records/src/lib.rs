@@ -23,6 +23,7 @@ pub mod review;
 mod sample;
 mod skipped_rows;
 mod unread;
+pub mod variants;
 
 pub use comparison::{Comparison, Difference, Draws, MIN_COMPARED, Unknown};
 pub use evaluation::{

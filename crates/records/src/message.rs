@@ -9,6 +9,7 @@ use crate::{
     Rejection, RepairRequest,
     derive::{Derivation, Seed},
     review::{ReviewReply, ReviewRequest, Submitted},
+    variants::{SwitchReply, SwitchRequest},
 };
 
 /// Version of the message format. It rises only if an older process would misread a message, because processes of two
@@ -25,7 +26,7 @@ macro_rules! message_bodies {
 }
 
 message_bodies!(Function, GeneratedInputs, RepairRequest, ReviewRequest, ReviewReply, ExecutedFunction, Rejection);
-message_bodies!(Seed, Derivation);
+message_bodies!(Seed, Derivation, SwitchRequest, SwitchReply);
 message_bodies!(EvaluationRequest, EvaluationAnswer, RunOpen, ShardClosed, RunClosed, InventoryRequest, Inventory);
 
 impl MessageBody for Submitted {

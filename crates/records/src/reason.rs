@@ -132,6 +132,9 @@ reasons! {
     WriteInputs NoInputsInferred "no_inputs_inferred",
     /// With `--derive`: neither of two answers had a new function with calls that can run alone.
     WriteInputs NotDerived "not_derived",
+    /// With `--variants`: neither of two answers had a function with usable switches and a generator, or no setting gives a
+    /// fair variant.
+    WriteInputs BadSwitches "bad_switches",
 
     /// Running the function's definition or its context raised an exception.
     Execute DefinitionFailed "definition_failed",

@@ -45,6 +45,10 @@ pub enum RecordType {
     Seed,
     /// The model's [`Derivation`](crate::derive::Derivation), which has to be checked.
     Derivation,
+    /// A [`SwitchRequest`](crate::variants::SwitchRequest) for the model.
+    SwitchRequest,
+    /// The model's [`SwitchReply`](crate::variants::SwitchReply), which has to be checked.
+    SwitchReply,
     /// [`GeneratedInputs`] that need to be executed.
     GeneratedInputs,
     /// A [`RepairRequest`] for inputs that all failed or show too little.

@@ -8,7 +8,8 @@ use super::{Meta, Origin, review::Attempt};
 /// Rows in the format of the published dataset have only `id`, `prompt` and `output`. Their other fields are empty.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct Sample {
-    /// The function's id. If one function gives several rows: `{function id}/{task}/{number}`.
+    /// The function's id. If one function gives several rows: `{function id}/{task}/{number}`. A variant has
+    /// `{function id}/variant-{setting}` in place of the first part.
     pub id: String,
     /// `induction`: find the function from examples. `deduction`: find the output from function and input. `abduction`:
     /// find an input from function and output.
@@ -82,7 +83,9 @@ impl Sample {
             k.parse::<u32>().ok()?;
             ["/induction", "/deduction", "/abduction"].iter().find_map(|task| rest.strip_suffix(task))
         });
-        function.unwrap_or(id)
+        let id = function.unwrap_or(id);
+        let variant = id.rsplit_once("/variant-").filter(|(_, setting)| setting.parse::<u32>().is_ok());
+        variant.map_or(id, |(function, _)| function)
     }
 }
 
@@ -178,6 +181,12 @@ pub struct Traits {
     pub family: Option<String>,
     /// Whether the prompt cannot hold the evidence for all rules, so that only an episode is a fair task.
     pub episodes_only: bool,
+    /// For a variant, the source that all variants of its function share: the sentences, and the code with its switches.
+    pub switched_code: Option<String>,
+    /// For a variant, whether each switch is on.
+    pub switches: Option<Map<String, Value>>,
+    /// For a variant, the number of rules that are on.
+    pub rules: Option<u32>,
 }
 
 /// One input and its result. Exactly one of `output` and `error` is set.

@@ -14,6 +14,8 @@
 //! - `rewrite`: whether a model's clean version is the same function
 //! - `attempt`: what a blind reader shows about the prompt, and which calls the prompt gains
 //! - `older`: in which phase a message of an older release is
+//!
+//! A function with switches takes other steps, which [`switched`] has.
 
 mod attempt;
 pub mod builtin;
@@ -26,6 +28,7 @@ mod older;
 mod repair;
 mod rewrite;
 mod step;
+pub mod switched;
 mod table;
 pub mod writing;
 

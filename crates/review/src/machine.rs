@@ -9,6 +9,7 @@ use records::{
     json_size,
     reason::{Reason, StageName},
     review::{Additions, Asked, Opinion, PromptPlan, Question, Review, ReviewAnswer, ReviewRequest, Rewrite},
+    variants::SwitchReply,
 };
 
 use crate::{
@@ -16,6 +17,7 @@ use crate::{
     derive::{self, Collect},
     generator, generator_source, mend, older, repair, rewrite,
     step::{Answer, Event, Filling, Generator, Job, Phase, Record, Request, Step},
+    switched::{Jobs, Next, Steps},
     table::{self, Batch, NewCall},
 };
 
@@ -87,6 +89,14 @@ impl Machine {
             }
             (_, _) => out_of_order(&executed),
         }
+    }
+
+    /// What follows an answer about a function with switches.
+    ///
+    /// # Errors
+    /// A job has failed.
+    pub async fn next_for_switches<J: Jobs>(&self, reply: &SwitchReply, jobs: &J) -> Result<Next, J::Error> {
+        Steps { assembler: &self.assembler, collect: self.collect, jobs, request: &reply.request }.take(reply).await
     }
 
     fn take_answer(&self, executed: Executed, asked: Asked, answer: ReviewAnswer) -> Step {

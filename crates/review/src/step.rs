@@ -133,6 +133,8 @@ pub enum Request {
     Derive(Box<Seed>),
     /// It writes better inputs, which come back as [`Event::Written`].
     Repair(Box<RepairRequest>),
+    /// It is about a function with switches.
+    Switches(Box<records::variants::SwitchRequest>),
     /// Its answer comes back as [`Event::Answered`].
     Review(Box<ReviewRequest>),
 }

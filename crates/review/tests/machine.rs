@@ -135,7 +135,7 @@ impl Script {
         loop {
             let (name, record, event) = match step {
                 Step::Done(ItemOutcome::Executed(executed)) => return (*executed, names.join(" ")),
-                step @ (Step::Done(_) | Step::Ask(Request::Derive(_))) => panic!("{step:?}"),
+                step @ (Step::Done(_) | Step::Ask(Request::Derive(_) | Request::Switches(_))) => panic!("{step:?}"),
                 Step::Run(record, Job::Execute(inputs, _)) => {
                     let executed = self.execute(&inputs.function, &inputs.examples);
                     self.jobs

@@ -73,6 +73,35 @@ impl Executor {
         Ok(EvaluationAnswer { ran, place: self.place() })
     }
 
+    /// Calls `step(index)` of a program that works on a function, for each index below `count`. Each call has `limit_factor`
+    /// times the usual time. Returns the texts that the calls return, and `None` for one that fails or hits a limit.
+    ///
+    /// # Errors
+    /// The sandbox failed.
+    pub async fn run_steps(
+        &self,
+        id: &str,
+        program: &str,
+        count: usize,
+        limit_factor: u32,
+        run: Run,
+    ) -> Result<Vec<Option<String>>, StageError> {
+        let examples = python::examples_code((0..count).map(|index| format!("dict(index={index})")));
+        let job = Job { run, ..Job::new("step", program, &examples, self.cpu_limit * limit_factor) };
+        let calls = self.pool.run_in_parts(id, job, 2).await?.unwrap_or_else(|(_, problem)| {
+            tracing::debug!(id, problem, "a program cannot take its first step");
+            Vec::new()
+        });
+        let text = |index: usize| match &calls.get(index)?.outcome {
+            records::Outcome::Return(repr) => python::literals::strings::value(repr),
+            outcome => {
+                tracing::debug!(id, ?outcome, "a step has failed");
+                None
+            }
+        };
+        Ok((0..count).map(text).collect())
+    }
+
     /// The sandbox and the limits under which programs run.
     pub fn place(&self) -> ExecutionEnvironment {
         ExecutionEnvironment {

@@ -254,6 +254,7 @@ impl Executor {
             sandbox: self.info(),
             behaviour: findings.behaviour,
             review: None,
+            variants: None,
         }
     }
 }

@@ -131,7 +131,12 @@ impl Pool {
 
     /// Runs a function on its inputs. When a process ends during a call, a new one goes on with the next input. After
     /// `max_timeouts` inputs in a row that hit the time limit, the remaining ones get the outcome `time` too.
-    async fn run_in_parts(&self, id: &str, mut job: Job<'_>, max_timeouts: u32) -> Result<Calls, StageError> {
+    pub(crate) async fn run_in_parts(
+        &self,
+        id: &str,
+        mut job: Job<'_>,
+        max_timeouts: u32,
+    ) -> Result<Calls, StageError> {
         let mut calls: Vec<Call> = Vec::new();
         let (mut fruitless_processes, mut timeouts, mut time) = (0, 0, Duration::ZERO);
         loop {

@@ -61,6 +61,8 @@ pub enum Run {
     /// `random` and the clock. Each call gets a fresh module, so that it does not see what earlier calls changed.
     /// Records which lines each call executes.
     Second,
+    /// Like the only run, but with the hash seed of the second.
+    OtherSeed,
 }
 
 /// The work of one process: define the function, build the list `examples`, call the function on some of them.
@@ -188,7 +190,7 @@ impl<'a> Job<'a> {
             ("example_indices", self.example_indices.as_deref().map_or(Literal::None, list)),
             ("kind", Literal::Int(self.kind.number().into())),
             ("is_scored", Literal::Bool(self.is_scored)),
-            ("run", Literal::Int(self.run as i64)),
+            ("run", Literal::Int(if self.run == Run::OtherSeed { Run::Only } else { self.run } as i64)),
             ("is_unbuffered", Literal::Bool(self.is_unbuffered)),
             ("mutants", mutants),
             ("script", script),
@@ -203,7 +205,9 @@ impl<'a> Job<'a> {
             || self.program.contains("import")
             || self.examples.contains("import");
         let is_script = self.script().is_some();
-        let kind = usize::from(self.run == Run::Second) | usize::from(has_imports) << 1 | usize::from(is_script) << 2;
+        let kind = usize::from(matches!(self.run, Run::Second | Run::OtherSeed))
+            | usize::from(has_imports) << 1
+            | usize::from(is_script) << 2;
         let kind = kind | extended.map_or(0, |script| 1 << 3 | (script.memory_limit_mib as usize) << 8);
         let cpu_limit_ms = (self.cpu_limit * if is_script { 1 } else { BUSY_FACTOR }).as_millis() as usize;
         let flags = if self.is_dialog { IS_DIALOG } else { 0 } | if self.is_unbuffered { IS_UNBUFFERED } else { 0 };

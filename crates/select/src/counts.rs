@@ -1,6 +1,6 @@
 //! The field `counts` of `run.json`.
 
-use std::fmt;
+use std::{collections::HashSet, fmt};
 
 use records::Sample;
 use serde::{Deserialize, Serialize};
@@ -25,6 +25,12 @@ pub struct Counts {
     pub renamed: u64,
     /// Those that a model has reviewed.
     pub reviewed: u64,
+    /// Those that are variants.
+    pub variants: u64,
+    /// The functions with switches that these belong to.
+    pub functions_with_switches: u64,
+    #[serde(skip)]
+    switched: HashSet<u64>,
     /// Rows of `sft/`.
     pub sft_rows: u64,
     /// Rows of `dpo/`.
@@ -45,7 +51,8 @@ pub struct Step {
 }
 
 impl Step {
-    pub(crate) fn new(condition: impl Into<String>) -> Self {
+    /// One that has removed nothing yet.
+    pub fn new(condition: impl Into<String>) -> Self {
         Self { condition: condition.into(), ..Self::default() }
     }
 
@@ -56,10 +63,15 @@ impl Step {
 }
 
 impl Counts {
-    pub(crate) fn add(&mut self, sample: &Sample, id: &str, is_for_validation: bool) {
+    /// Counts a sample that is kept under this id.
+    pub fn add(&mut self, sample: &Sample, id: &str, is_for_validation: bool) {
         self.samples += 1;
         self.validation += u64::from(is_for_validation);
         self.renamed += u64::from(sample.id != id);
+        if sample.traits.switched_code.is_some() {
+            self.variants += 1;
+            self.functions_with_switches += u64::from(self.switched.insert(crate::twins::function_of(sample)));
+        }
         self.reviewed += u64::from(sample.traits.reviewed);
     }
 }
@@ -73,6 +85,9 @@ impl fmt::Display for Counts {
             if *without_value > 0 {
                 write!(f, " ({without_value} have no value in a column that it names)")?;
             }
+        }
+        if self.variants > 0 {
+            write!(f, "\n{} samples are variants of {} functions", self.variants, self.functions_with_switches)?;
         }
         if self.repeated_with_answers > 0 {
             let count = self.repeated_with_answers;

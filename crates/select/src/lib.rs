@@ -9,16 +9,19 @@
 
 mod counts;
 mod ids;
-mod output;
+pub mod output;
 pub mod pages;
 mod pass_rates;
 mod screens;
 mod settings;
 mod twins;
 
-use std::path::{Path, PathBuf};
+use std::{
+    collections::HashMap,
+    path::{Path, PathBuf},
+};
 
-pub use counts::Counts;
+pub use counts::{Counts, Step};
 use dataset::{input::Dataset, output::Layout};
 use runtime::{
     error::Failure,
@@ -29,7 +32,7 @@ use runtime::{
 };
 pub use settings::SelectSettings;
 
-use crate::{counts::Step, ids::Ids, output::Output, pass_rates::PassRates, screens::Screens, twins::TwinLimit};
+use crate::{ids::Ids, output::Output, pass_rates::PassRates, screens::Screens, twins::TwinLimit};
 
 /// Writes the samples of `inputs` that meet the settings to `out`. Returns `None` if that is done already.
 ///
@@ -63,7 +66,8 @@ fn copy(
     layout: Layout,
     out: &Path,
 ) -> Result<Counts, Failure> {
-    let mut counts = Counts { removed: screens.steps(), ..Counts::default() };
+    let mut counts = Counts::default();
+    counts.removed = screens.steps();
     let (mut repeated, mut limit) =
         (Step::new("the same as an earlier sample"), TwinLimit::new(settings.max_per_behaviour));
     let (mut ids, mut output, mut progress) = (
@@ -71,6 +75,7 @@ fn copy(
         Output::new(out, layout, inputs.iter().any(Dataset::has_episodes))?,
         Progress::start("samples"),
     );
+    let (mut per_function, mut capped) = (HashMap::<u64, u32>::new(), Step::new("--max-per-function"));
     for (position, input) in inputs.iter().enumerate() {
         let (mut samples, before) = (input.samples(), counts.items);
         let screen = |sample: Result<_, Failure>| {
@@ -91,7 +96,11 @@ fn copy(
                 if let Some(objection) = objection {
                     counts.removed[objection.step].add(objection.is_for_empty_value);
                 } else if let Some(id) = ids.free_id(&sample) {
-                    if limit.admits(&sample) {
+                    let function = settings.max_per_function.map(|cap| (twins::function_of(&sample), cap.get()));
+                    if function.is_some_and(|(key, cap)| per_function.get(&key) >= Some(&cap)) {
+                        capped.add(false);
+                    } else if limit.admits(&sample) {
+                        function.inspect(|(key, _)| *per_function.entry(*key).or_default() += 1);
                         ids.take(&id, &sample);
                         counts.add(&sample, &id, is_for_validation);
                         output.add(sample, id, is_for_validation)?;
@@ -107,6 +116,6 @@ fn copy(
         counts.inputs.push((input.path.display().to_string(), counts.items - before));
     }
     output.finish()?;
-    counts.removed.extend(Some(repeated).filter(|step| step.rows > 0).into_iter().chain(limit.step()));
+    counts.removed.extend([repeated, capped].into_iter().filter(|step| step.rows > 0).chain(limit.step()));
     Ok(counts)
 }

@@ -57,7 +57,7 @@ impl<R: Row> Parts<R> {
 type KeptIds = HashMap<u64, Option<Box<str>>>;
 
 /// All tables of the output.
-pub(crate) struct Output {
+pub struct Output {
     layout: Layout,
     samples: Vec<Parts<Sample>>,
     demonstrations: Vec<Parts<Demonstration>>,
@@ -70,6 +70,7 @@ pub(crate) struct Output {
 }
 
 impl Output {
+    /// Begins the tables in the folder `out`.
     pub fn new(out: &Path, layout: Layout, has_episodes: bool) -> anyhow::Result<Self> {
         let plain = if layout.format == Format::Parquet { Format::Parquet } else { Format::Jsonl }.into();
         Ok(Self {
@@ -83,11 +84,12 @@ impl Output {
         })
     }
 
-    pub fn begin_input(&mut self, input: &Dataset) {
+    pub(crate) fn begin_input(&mut self, input: &Dataset) {
         let folder = input.folder.clone().filter(|folder| folder.join(ScoredAnswer::FOLDERS[0]).is_dir());
         self.solved = folder.map(|folder| (folder, KeptIds::new()));
     }
 
+    /// Writes a sample under this id.
     pub fn add(&mut self, mut sample: Sample, id: String, is_for_validation: bool) -> anyhow::Result<()> {
         if let Some((_, kept)) = &mut self.solved {
             kept.insert(hash(&[&sample.id]), (sample.id != id).then(|| id.as_str().into()));
@@ -109,7 +111,7 @@ impl Output {
     }
 
     /// Copies the rows of the current input that belong to its kept samples.
-    pub fn add_answers(&mut self, counts: &mut Counts) -> anyhow::Result<()> {
+    pub(crate) fn add_answers(&mut self, counts: &mut Counts) -> anyhow::Result<()> {
         let Some((folder, kept)) = self.solved.take() else { return Ok(()) };
         counts.sft_rows += copy(&folder, &kept, &mut self.demonstrations, |row| &mut row.id)?;
         counts.dpo_rows += copy(&folder, &kept, &mut self.preferences, |row| &mut row.id)?;
@@ -117,6 +119,7 @@ impl Output {
         Ok(())
     }
 
+    /// Completes the last files.
     pub fn finish(mut self) -> anyhow::Result<()> {
         self.episodes.take().map(|file| file.into_inner()?.sync_all()).transpose()?;
         self.samples.iter_mut().try_for_each(Parts::finish)?;

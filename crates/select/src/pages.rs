@@ -8,7 +8,11 @@ use serde_json::json;
 
 use crate::Counts;
 
-pub(crate) fn card(run: &Manifest<Counts>, layout: Layout, out: &Path) -> anyhow::Result<String> {
+/// Returns the dataset card.
+///
+/// # Errors
+/// The folder cannot be read.
+pub fn card(run: &Manifest<Counts>, layout: Layout, out: &Path) -> anyhow::Result<String> {
     let Counts { samples, reviewed, sft_rows, .. } = run.counts;
     let answers = match sft_rows {
         0 => String::new(),
@@ -25,6 +29,9 @@ pub(crate) fn card(run: &Manifest<Counts>, layout: Layout, out: &Path) -> anyhow
         run.counts,
         recipe("sft"),
     );
+    let text = text.trim_end().to_owned()
+        + &card::about_variants(run.counts.functions_with_switches, run.counts.variants)
+        + "\n";
     card::of_tables(run, layout, out, "Case2Code samples", &text)
 }
 

@@ -32,6 +32,9 @@ pub struct SelectSettings {
     /// Keep at most this many samples with the same `behaviour`: the first ones
     #[arg(long, value_name = "N")]
     pub max_per_behaviour: Option<NonZeroU32>,
+    /// Keep at most this many samples of each function, such as its variants: the first ones
+    #[arg(long, value_name = "N")]
+    pub max_per_function: Option<NonZeroU32>,
     /// Format of the output
     #[arg(long, value_enum, default_value_t = Format::Parquet)]
     pub format: Format,
@@ -86,6 +89,7 @@ impl SelectSettings {
             "imports": imports,
             "derive": inputs.iter().map(|input| input.identity.derive).max(),
         }))?;
-        Ok(identity.with(inherited)?)
+        let cap = Map::from_iter(self.max_per_function.map(|cap| ("max_per_function".to_owned(), json!(cap))));
+        Ok(identity.with(inherited)?.with(cap)?)
     }
 }

@@ -19,6 +19,11 @@ pub(crate) fn hash(texts: &[&str]) -> u64 {
     u64::from_le_bytes(*hasher.finalize().as_bytes().first_chunk().expect("a hash has 32 bytes"))
 }
 
+/// A hash of the function of a sample. It is the same for all its variants.
+pub(crate) fn function_of(sample: &Sample) -> u64 {
+    hash(&[sample.traits.switched_code.as_ref().unwrap_or(&sample.code)])
+}
+
 /// What a sample is recognised by. A row may lack any of them.
 pub(crate) struct Keys {
     /// The program without names, comments and layout.

@@ -11,8 +11,7 @@ use records::{
     review::{Opinion, Question, ReviewAnswer, ReviewReply, ReviewRequest},
 };
 
-use self::conversation::Conversation;
-pub use self::conversation::{LIMIT_FACTOR, prompt};
+pub use self::conversation::{Conversation, LIMIT_FACTOR, prompt};
 use crate::{metrics::Metrics, model::ModelWriter, opinion, prompt::PromptVariables};
 
 /// Follows the prompt of a blind attempt.

@@ -14,6 +14,7 @@ use crate::{
 pub const CASES: &[Case] = &[
     Case { name: "kill-in-review", is_quick: true, broker: BrokerNeeds::Any, run: kill_in_review },
     Case { name: "kill-in-derive", is_quick: true, broker: BrokerNeeds::Any, run: kill_in_derive },
+    Case { name: "kill-in-variants", is_quick: true, broker: BrokerNeeds::Any, run: kill_in_variants },
     Case {
         name: "die-in-review-llm",
         is_quick: false,
@@ -79,6 +80,23 @@ fn kill_in_derive(context: &mut CaseContext) -> Result<CaseReport, String> {
         return Err(format!("other outcomes than the script gives: {counts:?}"));
     }
     let fleet = context.start_fleet(&work, |_| vec![("CASE2CODE_DERIVE".into(), "2".into())]);
+    kill_each(context, fleet, &work, &expected)
+}
+
+/// A seed is one item, however many variants it gives.
+fn kill_in_variants(context: &mut CaseContext) -> Result<CaseReport, String> {
+    let input = context.folder.join("seeds.py");
+    fs::write(&input, (1..=SEEDS).map(function).collect::<String>()).map_err(|error| error.to_string())?;
+    let llm = Llm::start(0.4, 0.9, Some(SEEDS - 2)).with_reviews(true);
+    let work = Work { llm: Some(llm), ..Work::with_builtin_writer(input) };
+    let flags = [&work.sandbox[..], &["--derive=1".into(), "--variants=3".into()]].concat();
+    let expected = expected_output(&work.input, Some(true), &flags);
+    let counts = [expected.count_rejected("bad_switches"), expected.count_with("/variant-")];
+    if counts != [1, 3 * (SEEDS - 1)] {
+        return Err(format!("other outcomes than the script gives: {counts:?}"));
+    }
+    let variables = [("CASE2CODE_DERIVE", "1"), ("CASE2CODE_VARIANTS", "3")];
+    let fleet = context.start_fleet(&work, |_| variables.map(|(name, value)| (name.into(), value.into())).into());
     kill_each(context, fleet, &work, &expected)
 }
 

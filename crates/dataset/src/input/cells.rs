@@ -156,12 +156,12 @@ fn typed(cell: Value, column: &Column) -> Result<Value, String> {
         ColumnType::Text if matches!(column.name, "prompt" | "completion") && is_messages(&cell) => {
             return Ok(nested(cell));
         }
-        ColumnType::OptionalText if cell == "" => return Ok(Value::Null),
+        ColumnType::OptionalText | ColumnType::OptionalJson if cell == "" => return Ok(Value::Null),
         ColumnType::Text | ColumnType::OptionalText => return Ok(text_cell(cell)),
         ColumnType::Flag => {
             (plain_value(&cell).as_bool().or(number.map(|it| it != 0.0)).map(Value::from), "true or false")
         }
-        ColumnType::Count => {
+        ColumnType::Count | ColumnType::OptionalCount => {
             let is_count = |number: &f64| number.fract() == 0.0 && (0.0..=f64::from(i32::MAX)).contains(number);
             (number.filter(is_count).map(|number| json!(number as i64)), "a count")
         }

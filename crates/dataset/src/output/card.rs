@@ -24,6 +24,17 @@ const DERIVED: &str = "
 A model wrote the functions whose `level` is above 0. Each is derived from the code that `parent` names, and has its licence.
 No trained model has shown their effect yet. Unless you train with episodes, leave out the rows with `episodes_only`.";
 
+/// A paragraph that counts functions and variants apart. Empty without variants.
+pub fn about_variants(functions: u64, samples: u64) -> String {
+    if functions == 0 {
+        return String::new();
+    }
+    format!(
+        "\n\n{samples} samples are variants of {functions} functions with switches. The variants of a function share most of their \
+         code, so they are no substitute for more functions. `select --max-per-function N` keeps at most N of each."
+    )
+}
+
 /// The patterns in the header also work during a run, because they do not match the names of unfinished parts, which
 /// start with a dot.
 const SAMPLES_CONFIG: &str = "\
@@ -77,6 +88,9 @@ pub fn render(run: Option<&RunManifest>, folders: &[&str]) -> anyhow::Result<Str
     let rejected = described(rejected, &REJECTIONS, matches!(format, Some("jsonl" | "reference")));
     let mut review = run.map(|run| format!(" {}", run.counts.review)).unwrap_or_default();
     review.extend(run.filter(|run| run.identity.derive > 0).map(|_| DERIVED));
+    review.extend(
+        run.filter(|run| run.identity.variants > 0).map(|run| about_variants(run.counts.accepted, run.counts.samples)),
+    );
     let mut card = format!(
         "---\npretty_name: Case2Code samples\n{TAGS}configs:\n{samples}{splits}{rejected}---
 

@@ -47,12 +47,16 @@ pub enum ColumnType {
     Flag,
     /// A 32-bit integer.
     Count,
+    /// A 32-bit integer, or null.
+    OptionalCount,
     /// A number from 0 to 1.
     Share,
     /// A number from 0 to 1, or null.
     OptionalShare,
     /// Any JSON value, as a string. No other type would fit, because the fields differ between rows.
     Json,
+    /// The same, or null.
+    OptionalJson,
 }
 
 /// A column, in one line.
@@ -61,10 +65,10 @@ pub const fn column(name: &'static str, column_type: ColumnType, description: &'
 }
 
 /// The columns of `data/`. They are the fields of [`records::Sample`].
-pub const SAMPLES: [Column; 32] = samples(ColumnType::Text, ColumnType::Text);
+pub const SAMPLES: [Column; 35] = samples(ColumnType::Text, ColumnType::Text);
 
 /// The columns of `data/` with `--chat`.
-pub const CHAT_SAMPLES: [Column; 32] = samples(ColumnType::Message("user"), ColumnType::Message("assistant"));
+pub const CHAT_SAMPLES: [Column; 35] = samples(ColumnType::Message("user"), ColumnType::Message("assistant"));
 
 /// The oldest format version whose samples have all the columns of today's that `has` accepts.
 pub fn format_of(has: impl Fn(&str) -> bool) -> u64 {
@@ -84,7 +88,7 @@ pub const DIFFICULTY: [Column; 3] = [
     column("model", ColumnType::Text, "name of the model that answered"),
 ];
 
-const fn samples(prompt: ColumnType, completion: ColumnType) -> [Column; 32] {
+const fn samples(prompt: ColumnType, completion: ColumnType) -> [Column; 35] {
     [
         column(
             "id",
@@ -181,6 +185,9 @@ const fn samples(prompt: ColumnType, completion: ColumnType) -> [Column; 32] {
             ColumnType::Flag,
             "whether the prompt cannot show all rules of a derived function, so that only an episode is a fair task",
         ).since(5),
+        column("switched_code", ColumnType::OptionalText, "for a variant, the source that all variants of its function share, with the switches and their sentences; else null").since(6),
+        column("switches", ColumnType::OptionalJson, "for a variant, whether each switch is on; else null").since(6),
+        column("rules", ColumnType::OptionalCount, "for a variant, the number of rules that are on; else null").since(6),
         column(
             "meta",
             ColumnType::Json,
@@ -223,6 +230,8 @@ impl ColumnType {
             Self::Names => (list(DataType::Utf8), "list of string"),
             Self::Flag => (DataType::Boolean, "bool"),
             Self::Count => (DataType::Int32, "int32"),
+            Self::OptionalCount => (DataType::Int32, "int32 or null"),
+            Self::OptionalJson => (DataType::Utf8, "JSON in a string, or null"),
             Self::Share => (DataType::Float64, "float64"),
             Self::OptionalShare => (DataType::Float64, "float64 or null"),
             Self::Json => (DataType::Utf8, "JSON in a string"),
@@ -241,7 +250,13 @@ pub fn schema(columns: &[Column]) -> Arc<Schema> {
         Field::new(
             *name,
             column_type.arrow_type().0,
-            matches!(column_type, ColumnType::OptionalShare | ColumnType::OptionalText),
+            matches!(
+                column_type,
+                ColumnType::OptionalShare
+                    | ColumnType::OptionalText
+                    | ColumnType::OptionalCount
+                    | ColumnType::OptionalJson
+            ),
         )
     };
     Arc::new(Schema::new(columns.iter().map(field).collect::<Vec<_>>()))

@@ -13,12 +13,13 @@ pub const FILE: &str = "episodes.jsonl";
 pub fn episode_row(sample: &Sample) -> Value {
     let mut row = json!(sample);
     row["prompt"] = json!([{ "role": "user", "content": sample.prompt.trim_end() }]);
-    for name in ["generator", "parent", "family"] {
+    for name in ["generator", "parent", "family", "switched_code"] {
         row[name] = row[name].as_str().unwrap_or_default().into();
     }
     for name in ["meta", "provenance"] {
         row[name] = row[name].to_string().into();
     }
+    row["switches"] = sample.traits.switches.as_ref().map(|it| json!(it).to_string()).unwrap_or_default().into();
     for name in COLUMNS {
         row[name] = sample.published.get(name).cloned().unwrap_or_default();
     }

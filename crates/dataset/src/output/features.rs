@@ -9,7 +9,7 @@ use super::columns::{Column, ColumnType};
 /// The line `features` of a configuration in the dataset card. JSON is valid YAML.
 pub fn declaration(columns: &[Column]) -> String {
     let feature = |Column { name, column_type, .. }: &Column| match column_type {
-        ColumnType::Json => json!({"name": name, "dtype": "json"}),
+        ColumnType::Json | ColumnType::OptionalJson => json!({"name": name, "dtype": "json"}),
         _ => field(name, &column_type.arrow_type().0),
     };
     format!("  features: {}\n", columns.iter().map(feature).collect::<Value>())

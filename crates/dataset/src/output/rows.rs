@@ -125,8 +125,8 @@ fn with_messages<R: Row>(row: &R, columns: &[Column]) -> serde_json::Result<Valu
 pub(super) fn encode<R: Row>(rows: &[R], layout: Layout) -> anyhow::Result<RecordBatch> {
     let columns = &R::columns(layout);
     let mut values = rows.iter().map(|row| with_messages(row, columns)).collect::<Result<Vec<Value>, _>>()?;
-    for column in json_columns::<R>() {
-        for row in &mut values {
+    for (column, is_optional) in json_columns::<R>() {
+        for row in values.iter_mut().filter(|row| !is_optional || !row[column].is_null()) {
             row[column] = Value::String(row[column].to_string());
         }
     }
@@ -144,7 +144,10 @@ pub(super) fn decode<R: Row>(batch: &RecordBatch) -> anyhow::Result<Vec<R>> {
     let rows = serde_json::Deserializer::from_slice(&lines).into_iter::<Map<String, Value>>();
     rows.map(|row| {
         let mut row = row?;
-        for column in json_columns::<R>() {
+        for (column, is_optional) in json_columns::<R>() {
+            if is_optional && !row.contains_key(column) {
+                continue;
+            }
             let text =
                 row.get(column).and_then(Value::as_str).with_context(|| format!("there is no column {column}"))?;
             let value = serde_json::from_str(text).with_context(|| format!("column {column}"))?;
@@ -155,9 +158,10 @@ pub(super) fn decode<R: Row>(batch: &RecordBatch) -> anyhow::Result<Vec<R>> {
     .collect()
 }
 
-fn json_columns<R: Row>() -> impl Iterator<Item = &'static str> {
+/// Their names, and whether they may be null.
+fn json_columns<R: Row>() -> impl Iterator<Item = (&'static str, bool)> {
     R::columns(Layout::default())
         .into_iter()
-        .filter(|column| column.column_type == ColumnType::Json)
-        .map(|column| column.name)
+        .filter(|column| matches!(column.column_type, ColumnType::Json | ColumnType::OptionalJson))
+        .map(|column| (column.name, column.column_type == ColumnType::OptionalJson))
 }

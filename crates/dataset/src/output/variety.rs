@@ -15,6 +15,10 @@ const ALIKE: f64 = 0.6;
 pub struct Variety {
     by_level: BTreeMap<u32, u64>,
     episodes_only: u64,
+    /// The samples of variants, by their numbers of rules.
+    by_rules: BTreeMap<u32, u64>,
+    /// The ids of their functions.
+    switched: BTreeSet<String>,
     /// By the function's id: its name and its sequences of tokens.
     compared: BTreeMap<String, (String, HashSet<u64>)>,
 }
@@ -27,7 +31,11 @@ impl Variety {
         }
         *self.by_level.entry(sample.traits.level).or_default() += 1;
         self.episodes_only += u64::from(sample.traits.episodes_only);
-        if self.compared.len() < MAX_COMPARED {
+        if let Some(rules) = sample.traits.rules {
+            *self.by_rules.entry(rules).or_default() += 1;
+            self.switched.insert(sample.function_id().to_owned());
+        }
+        if self.compared.len() < MAX_COMPARED && !self.compared.contains_key(sample.function_id()) {
             let sequences = python::with_module(&sample.code, |module| module.token_sequences()).unwrap_or_default();
             self.compared.insert(sample.function_id().to_owned(), (sample.function_name.clone(), sequences));
         }
@@ -50,6 +58,9 @@ impl Variety {
         json!({
             "samples_by_level": self.by_level,
             "episodes_only": self.episodes_only,
+            "functions_with_switches": self.switched.len(),
+            "variants": self.by_rules.values().sum::<u64>(),
+            "variants_by_rules": self.by_rules,
             "compared": similarities.len(),
             "names": names.len(),
             "median_similarity": (median * 100.0).round() / 100.0,

@@ -7,7 +7,11 @@ use super::{
     statements::{Piece, Role},
 };
 use crate::{
-    presentation::{syntax::function, tidy},
+    literals::Literal,
+    presentation::{
+        syntax::{assignment, function},
+        tidy,
+    },
     with_module,
 };
 
@@ -73,6 +77,13 @@ fn written(name: &str, blocks: &[Block], pieces: &[Piece]) -> Option<WrittenFunc
 /// The function `name` with what it needs. It may have a syntax error.
 pub fn program_in(answer: &str, name: &str) -> Option<String> {
     functions_in(answer).into_iter().find(|it| it.name == name).map(|it| it.program)
+}
+
+/// The literal that the answer last assigns to the variable `name`.
+pub fn value_in(answer: &str, name: &str) -> Option<Literal> {
+    let (_, pieces) = split(answer, &mut { MAX_PARSED_BYTES })?;
+    let piece = pieces.iter().rfind(|piece| piece.binds.contains(name))?;
+    with_module(&piece.source, |module| Literal::of(assignment(module.statements.first()?.node)?.1)).ok()?
 }
 
 /// Source that defines `generate`, a generator of calls for the function `name`. It may have a syntax error.

@@ -20,7 +20,7 @@ pub use blocks::Parts;
 pub use data::Arguments;
 pub use equations::Asked;
 pub use finals::{final_arguments, final_value};
-pub use functions::{WrittenFunction, functions_in, generator_in, program_in};
+pub use functions::{WrittenFunction, functions_in, generator_in, program_in, value_in};
 pub use program::Program;
 
 /// What a model has said, without its thoughts and its control tokens.

@@ -61,6 +61,8 @@ pub struct IdentityFields {
     pub imports: Vec<String>,
     /// The value of `--derive`. 0 without it.
     pub derive: u32,
+    /// The value of `--variants`. 0 without it.
+    pub variants: u32,
     /// The name of the model.
     pub model: Option<String>,
     /// The value of `--format`.
@@ -111,9 +113,9 @@ impl Identity {
         self.command.as_deref() == Some("solve")
     }
 
-    /// Whether it belongs to the output of `select`.
+    /// Whether it belongs to the output of `select`, or of `vary`, which writes the same files.
     pub fn is_selection(&self) -> bool {
-        self.command.as_deref() == Some("select")
+        matches!(self.command.as_deref(), Some("select" | "vary"))
     }
 
     /// The name of the release that has stored it, if that release stored no version.

@@ -51,6 +51,7 @@ impl Format {
             (Self::V2, "keep_raw", json!(false)),
             (Self::V2, "for_eval", json!(false)),
             (Self::V4, "derive", json!(0)),
+            (Self::V4, "variants", json!(0)),
         ];
         let has_model = stored.get("writer").is_some_and(|writer| writer != "builtin");
         let added = added.into_iter().chain(has_model.then(|| (Self::V3, "review", json!("off"))));

@@ -1,0 +1,185 @@
+//! `run --derive --variants` and `vary`, with a model whose answers the tests prescribe.
+
+use std::{collections::HashSet, fs};
+
+use dataset::output::{read_rejections, read_samples};
+use records::{Sample, reason::Reason, review::Attempt};
+use serde_json::{Value, json};
+
+use crate::{
+    generators::episode_reward,
+    process::{command, counts, expect_exit, parts},
+    review::{Scene, fenced},
+    serve::Server,
+    view::Viewer,
+};
+
+const SEED: &str = "def gap(numbers):
+    largest = 0
+    for a, b in zip(numbers, numbers[1:]):
+        largest = max(largest, b - a)
+    return largest
+";
+const SWITCHED: &str = include_str!("../review/switched.py");
+const SWITCHES: [&str; 6] = ["PARTIAL", "ONCE", "MERGE", "RESTOCK", "FROM_END", "KEEP_ONE"];
+
+fn scene() -> Scene {
+    Scene::new(SEED, |_, _| fenced(SWITCHED))
+}
+
+fn samples(scene: &Scene, out: &str) -> Vec<Sample> {
+    read_samples(&scene.path().join(out)).expect("samples")
+}
+
+fn vary(scene: &Scene, arguments: &str, out: &str) -> Vec<Sample> {
+    expect_exit(0, scene.path(), &format!("vary {arguments} --sandbox namespace --out {out}"));
+    samples(scene, out)
+}
+
+fn setting_of(sample: &Sample) -> u32 {
+    let values = sample.traits.switches.as_ref().expect("switches");
+    SWITCHES.iter().enumerate().map(|(bit, name)| u32::from(values[*name] == true) << bit).sum()
+}
+
+/// The function with its switches, and their values.
+fn answer_with(setting: u32) -> String {
+    let value = |bit: usize| if setting >> bit & 1 == 1 { "True" } else { "False" };
+    let values = SWITCHES.iter().enumerate().map(|(bit, name)| format!("{name} = {}\n", value(bit)));
+    let function = &SWITCHED[SWITCHED.find("def ship").expect("it")..SWITCHED.find("def generate").expect("it")];
+    fenced(&(values.collect::<String>() + function))
+}
+
+#[test]
+fn a_seed_is_paid_once_and_gives_clean_variants() {
+    let scene = Scene::new(SEED, |step, _| match step {
+        "switches" => fenced(SWITCHED),
+        "sentences" => format!("verdict: keep\n{}", fenced("RULES = {'ONCE': 'Reviewed.'}\n")),
+        "attempt" => format!("{}\nopen: Does the stock grow at the end?", answer_with(0)),
+        _ => fenced("RULES = {'RESTOCK': 'Clarified.'}\n"),
+    });
+    let flags = "--derive --variants 12 --review on --cache cache";
+    let made = scene.run("out", flags);
+    assert_eq!(["switches", "sentences", "attempt", "clarify"].map(|step| scene.asked(step).len()), [1; 4]);
+    assert!(!scene.asked("attempt")[0].contains("served.add") && scene.asked("clarify")[0].contains("at the end?"));
+    assert_eq!(made.iter().map(|it| &it.code).collect::<HashSet<_>>().len(), 12);
+    for sample in &made {
+        let Sample { prompt, completion, traits, .. } = sample;
+        assert!(prompt.contains("- Reviewed.") && prompt.contains("- Clarified."), "{prompt}");
+        assert!(SWITCHES.iter().all(|name| !prompt.contains(name) && !completion.contains(name)), "{sample:?}");
+        assert!(!completion.contains("queue = orders\n") && !completion.contains("free = stock\n"), "{completion}");
+        assert_eq!(completion.contains("served"), setting_of(sample) & 2 > 0, "{completion}");
+        assert_eq!(traits.rules, Some((setting_of(sample) & 15).count_ones()));
+        assert_eq!((&traits.family, traits.blind_attempt), (&made[0].traits.family, Attempt::Failed));
+    }
+    let counts = counts(&scene.path().join("out"));
+    assert_eq!(json!([counts["items"], counts["accepted"], counts["samples"]]), json!([1, 1, 12]));
+    for page in ["out/README.md", "out/report.html"] {
+        let text = fs::read_to_string(scene.path().join(page)).expect("a page");
+        assert!(text.contains("12 samples are variants of 1 function"), "{page}");
+    }
+    let shown = command(scene.path(), "show out ship").output().expect("it starts").stdout;
+    assert!(String::from_utf8_lossy(&shown).contains("--- function with switches: 12 variants"));
+    let page = Viewer::start(scene.path(), "out").expect("/samples?where=rules+%3D%3D+2", "variant, rules on: 2");
+    assert!(page.contains("if RESTOCK:") && !page.contains("rules on: 1"));
+
+    scene.run("again", &format!("{flags} --slots 1"));
+    assert_eq!(parts(&scene.path().join("again")), parts(&scene.path().join("out")));
+    expect_exit(0, scene.path(), "select out --max-per-function 5 --out capped");
+    assert_eq!(samples(&scene, "capped").len(), 5);
+    // All variants are one seed of the next level.
+    expect_exit(0, scene.path(), &scene.line("next", "--derive --variants 2 --review off").replace("code.py", "out"));
+    assert_eq!(scene.asked("switches").len(), 2);
+}
+
+#[test]
+fn no_other_variant_earns_the_reward() {
+    let scene = scene();
+    let made = scene.run("out", "--derive --variants 3 --review off");
+    expect_exit(0, scene.path(), "make-episodes episodes.jsonl --from out --names keep");
+    let rows = fs::read_to_string(scene.path().join("episodes.jsonl")).expect("a file");
+    assert_eq!((made.len(), rows.lines().count()), (3, 3));
+    let server = Server::start(&[]);
+    for (sample, row) in made.iter().zip(rows.lines()) {
+        let row: Value = serde_json::from_str(row).expect("a row");
+        let prompt = row["prompt"][0]["content"].as_str().expect("a prompt");
+        assert!(prompt.contains("3 checks") && !prompt.contains("customer who"), "{prompt}");
+        let own = setting_of(sample);
+        for setting in 0..1 << SWITCHES.len() {
+            // If each customer is served once, there is nothing to merge.
+            let behaves_the_same = setting == own || setting ^ own == 4 && own & 2 > 0;
+            let (answer, mut request) = (answer_with(setting), json!(sample));
+            request["completion"] = answer.clone().into();
+            let rewards = [server.verify(&request)["reward"].clone(), episode_reward(&server, &row, &answer)];
+            assert_eq!(rewards, [f64::from(u8::from(behaves_the_same)); 2], "{setting} for {own}");
+        }
+    }
+}
+
+#[test]
+fn vary_never_repeats_a_variant_and_needs_no_model() {
+    let scene = scene();
+    let first = scene.run("out", "--derive --variants 4 --review off --validation 1");
+    let more = vary(&scene, "out --n 6 --rules 2-3 --seed 1", "more");
+    assert!(more.len() == 6 && more.iter().all(|it| matches!(it.traits.rules, Some(2 | 3))));
+    assert!(more.iter().all(|it| it.traits.family == first[0].traits.family));
+    assert!(scene.path().join("more/validation/part-00000.parquet").exists());
+    vary(&scene, "out --n 6 --rules 2-3 --seed 1 --slots 1", "again");
+    assert_eq!(parts(&scene.path().join("again")), parts(&scene.path().join("more")));
+
+    let rest = vary(&scene, "out more --n 1000", "rest");
+    let all = Vec::from_iter(first.iter().chain(&more).chain(&rest).map(|it| &it.traits.behaviour));
+    assert!(rest.len() > 20 && all.iter().collect::<HashSet<_>>().len() == all.len());
+    // A rule that cannot act is never on.
+    assert!(rest.iter().all(|it| setting_of(it) & 6 != 6));
+    assert_eq!(scene.asked("switches").len(), 1);
+
+    let easy = vary(&scene, "out --n 2 --rules 1 --distractors 1 --task induction,deduction,abduction", "easy");
+    assert_eq!(Vec::from_iter(easy.iter().map(|it| &it.task[..3])), ["ind", "ded", "abd"].repeat(2));
+    assert_eq!(easy[0].prompt.lines().filter(|it| it.starts_with("- ") && !it.contains("Either")).count(), 2);
+    let server = Server::start(&[]);
+    assert!(easy.iter().all(|sample| server.verify(&json!(sample))["reward"] == 1.0));
+}
+
+#[test]
+fn bad_switches_get_one_repair_and_then_a_reason() {
+    for (old, new, problem) in [
+        ("if RESTOCK:", "if RESTOCK and stock > 99:", "fewer than 3 results in 100 calls of `generate`: RESTOCK"),
+        ("MERGE and sent and", "MERGE and", "raises IndexError"),
+        ("orders[::-1]", "(orders.reverse() or orders)", "changes an argument"),
+        ("stock += 2", "stock += 2 * RESTOCK", "used as a value"),
+        ("def generate(", "def other(", "generate"),
+    ] {
+        let scene = Scene::new(SEED, move |_, _| fenced(&SWITCHED.replace(old, new)));
+        assert_eq!(scene.run("out", "--derive --variants 2 --review off").len(), 0);
+        let rejection = read_rejections(&scene.path().join("out")).expect("rejections").remove(0);
+        assert!(rejection.reason == Reason::BadSwitches && rejection.detail.contains(problem), "{rejection:?}");
+        assert!(matches!(&scene.asked("switches")[..], [_, second] if second.contains(problem)));
+    }
+}
+
+#[test]
+fn the_reviewer_fixes_a_switch_or_rejects_the_function() {
+    let with_review = |review: String| {
+        Scene::new(SEED, move |step, _| if step == "switches" { fenced(SWITCHED) } else { review.clone() })
+    };
+    let scene = with_review(format!("verdict: keep\n{}", fenced("FIXED = {'FROM_END': True}\n")));
+    for sample in scene.run("out", "--derive --variants 5 --review on") {
+        assert!(sample.code.contains("[::-1]") && sample.prompt.contains("enough. The orders are taken from the last"));
+        assert!(!sample.traits.switches.expect("switches").contains_key("FROM_END"));
+    }
+    let scene = with_review("verdict: buggy\nreason: It loses orders.".into());
+    assert_eq!(scene.run("out", "--derive --variants 5 --review on").len(), 0);
+    assert_eq!(read_rejections(&scene.path().join("out")).expect("rejections")[0].reason, Reason::Buggy);
+}
+
+#[test]
+fn a_dry_run_counts_variants_and_mistakes_are_named() {
+    let scene = scene();
+    let dry =
+        command(scene.path(), &scene.line("out", "--derive --variants 20 --dry-run")).output().expect("it starts");
+    let text = String::from_utf8_lossy(&dry.stdout);
+    assert!(text.contains("You write a family") && text.contains("up to 20 variants"), "{text}");
+    assert!(expect_exit(2, scene.path(), &scene.line("out", "--variants 20")).contains("needs --derive"));
+    expect_exit(0, scene.path(), "run code.py --writer builtin --sandbox namespace --out plain");
+    assert!(expect_exit(2, scene.path(), "vary plain --n 5 --out more").contains("switched_code"));
+}

@@ -1,0 +1,333 @@
+//! The order of the steps for a function with switches. Whatever the model is asked serves all its variants.
+//!
+//! 1. The model writes it. The syntax tree, the generator's calls and a survey of its settings check it. It has one repair.
+//! 2. The reviewer checks the sentences. It may fix a switch, or mend the function once.
+//! 3. The blind reader tries the variant with most rules, and the reviewer adds what it could not tell to the sentences.
+//! 4. The variants are made.
+
+use std::{collections::BTreeSet, ops::Range};
+
+use assemble::{
+    Assembler, Task,
+    variants::{of_variant, shared_columns},
+};
+use python::{
+    answer::{functions_in, generator_in, program_in},
+    dict_of, examples_code, keyword_arguments, marshalled_examples,
+    switches::Switched,
+};
+use records::{
+    Call, Comparison, Draws, ExecutedFunction, Function, ItemOutcome, Rejection, Sample, SandboxInfo, json_size,
+    reason::{Reason, StageName},
+    review::{Attempt, Fault, Review},
+    variants::{Draft, Effect, SwitchQuestion, SwitchReply, SwitchRequest, Variant, Variants},
+};
+
+use crate::{derive::Collect, generator_source};
+
+/// The seeds of the calls from which all variants take their examples and tests. Episodes take higher ones.
+pub const SEEDS: Range<u64> = 0..280;
+const MIN_CALLS: usize = 100;
+const MAX_CALL_BYTES: usize = 1_000;
+/// The numbers of entries that a generator is asked for. Tiny calls show one rule alone. In long ones, state ends and
+/// begins again.
+const SIZES: &str = "1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20";
+const MAX_NOTES_CHARS: usize = 2_000;
+
+/// What the steps need from a sandbox. Each method is one job.
+#[expect(async_fn_in_trait, reason = "its implementations are known where a future must be sent")]
+pub trait Jobs {
+    /// The sandboxes failed.
+    type Error;
+    /// What the programs run in.
+    fn sandbox(&self) -> SandboxInfo;
+    /// Runs a generator after `code` for [`SEEDS`], and checks that it is stable.
+    async fn draw(&self, code: &str, generator: &str) -> Result<Result<Draws, String>, Self::Error>;
+    /// Tries the function with many settings. The inner error tells the model what is wrong.
+    async fn survey(&self, switched: &Switched, calls: &[Call]) -> Result<Result<Vec<Effect>, String>, Self::Error>;
+    /// Makes up to `count` variants, or with `None` the one with most rules. The inner error says why there is none.
+    async fn vary(
+        &self,
+        switched: &Switched,
+        calls: &[Call],
+        count: Option<usize>,
+    ) -> Result<Result<Vec<Variant>, String>, Self::Error>;
+    /// Compares an answer with the function of a sample.
+    async fn compare(&self, sample: &Sample, answer: &str) -> Result<Comparison, Self::Error>;
+}
+
+/// What follows an answer of the model.
+#[derive(Debug)]
+pub enum Next {
+    /// Another question.
+    Ask(Box<SwitchRequest>),
+    /// The outcome for the sink.
+    Done(ItemOutcome),
+}
+
+/// A function that has passed its checks.
+struct Checked {
+    switched: Switched,
+    generator: String,
+    calls: Vec<Call>,
+    effects: Vec<Effect>,
+}
+
+/// The steps for one answer of the model.
+pub(crate) struct Steps<'a, J> {
+    pub(crate) assembler: &'a Assembler,
+    pub(crate) collect: Collect,
+    pub(crate) jobs: &'a J,
+    pub(crate) request: &'a SwitchRequest,
+}
+
+impl<J: Jobs> Steps<'_, J> {
+    pub(crate) async fn take(&self, reply: &SwitchReply) -> Result<Next, J::Error> {
+        let answer = reply.answer.as_deref().unwrap_or_default();
+        match &self.request.question {
+            SwitchQuestion::Write | SwitchQuestion::Repair { .. } => self.take_function(reply).await,
+            SwitchQuestion::Review { draft, .. } => match &reply.opinion {
+                Some(opinion) => self.take_review(draft, opinion.fault.clone(), answer).await,
+                None => self.finish(draft.clone()).await,
+            },
+            SwitchQuestion::Attempt { draft, variant, .. } if reply.answer.is_some() => {
+                self.take_attempt(draft.clone(), variant, answer).await
+            }
+            SwitchQuestion::Attempt { draft, .. } => self.finish(draft.clone()).await,
+            SwitchQuestion::Clarify { draft, .. } => {
+                let mut switched = switched_of(draft);
+                switched.amend(answer);
+                self.finish(Draft { switched_code: switched.source(), ..draft.clone() }).await
+            }
+        }
+    }
+
+    async fn take_function(&self, reply: &SwitchReply) -> Result<Next, J::Error> {
+        let answer = reply.answer.clone().unwrap_or_default();
+        let checked = match Switched::read(&answer) {
+            _ if reply.answer.is_none() => Err("it was refused, or cut off (--max-tokens)".into()),
+            Ok(switched) => self.check(generator_of(&answer, &switched.name), switched).await?,
+            Err(problem) => Err(problem),
+        };
+        match checked {
+            Ok(checked) if reply.wants_review => Ok(self.ask_for_review(&checked, false)),
+            Ok(checked) => self.finish(checked.draft()).await,
+            Err(problem) if self.request.question == SwitchQuestion::Write => {
+                Ok(self.ask(SwitchQuestion::Repair { answer, problem }))
+            }
+            Err(problem) => Ok(self.reject(&format!("the model's answer: {problem}"))),
+        }
+    }
+
+    /// The inner error tells the model what is wrong.
+    async fn check(&self, generator: Option<String>, switched: Switched) -> Result<Result<Checked, String>, J::Error> {
+        let function = (self.collect)(&switched.with_all_on(), &switched.name, &self.request.imports);
+        let generator = function.map_err(|(reason, problem)| format!("{reason}: {problem}")).and_then(|function| {
+            let source = generator.ok_or("it has no function `generate`")?;
+            // Variants have neither the switches nor, perhaps, the imports of the function.
+            generator_source::checked(&source, &Function { context: String::new(), ..function })
+                .map_err(about_generator)
+        });
+        let generator = match generator {
+            Ok(generator) => generator,
+            Err(problem) => return Ok(Err(problem)),
+        };
+        let calls = match self.jobs.draw("", &generator).await?.and_then(|draws| calls_of(draws, &switched)) {
+            Ok(calls) => calls,
+            Err(problem) => return Ok(Err(about_generator(problem))),
+        };
+        let effects = self.jobs.survey(&switched, &calls).await?;
+        Ok(effects.map(|effects| Checked { switched, generator, calls, effects }))
+    }
+
+    fn ask_for_review(&self, checked: &Checked, is_mended: bool) -> Next {
+        let Checked { switched, calls, effects, .. } = checked;
+        let line = |Effect { switch, base, call, off, on }: &Effect| {
+            let others = switched.switches.iter().enumerate().filter(|(at, _)| base >> at & 1 == 1);
+            let others: Vec<&str> = others.map(|(_, it)| &*it.name).collect();
+            let beside = if others.is_empty() { String::new() } else { format!(" (with {})", others.join(", ")) };
+            let (name, arguments) = (&switched.switches.get(*switch)?.name, keyword_arguments(calls.get(*call)?));
+            Some(format!("{name}{beside}: {arguments} gives {on}, and without it {off}"))
+        };
+        let evidence = effects.iter().filter_map(line).collect::<Vec<_>>().join("\n");
+        self.ask(SwitchQuestion::Review { draft: Draft { is_mended, ..checked.draft() }, evidence })
+    }
+
+    async fn take_review(&self, draft: &Draft, fault: Option<Fault>, answer: &str) -> Result<Next, J::Error> {
+        let (mut switched, mut draft) = (switched_of(draft), Draft { is_reviewed: true, ..draft.clone() });
+        switched.amend(answer);
+        if let Some(fault) = fault {
+            let may_mend =
+                fault.reason == Reason::Buggy && !draft.is_mended && program_in(answer, &switched.name).is_some();
+            if may_mend
+                && let Ok(mended) = switched.with_function_of(answer)
+                && let Ok(checked) = self.check(Some(draft.generator.clone()), mended).await?
+            {
+                return Ok(self.ask_for_review(&checked, true));
+            }
+            return Ok(done(self.executed(&draft, Vec::new(), Some(fault))));
+        }
+        draft.switched_code = switched.source();
+        let variant = match self.vary(&draft, None).await? {
+            Ok(mut variants) => Box::new(variants.remove(0)),
+            Err(problem) => return Ok(self.reject(&problem)),
+        };
+        match self.sample(&draft, &variant) {
+            Some(Sample { prompt, .. }) => Ok(self.ask(SwitchQuestion::Attempt { draft, variant, prompt })),
+            None => self.finish(draft).await,
+        }
+    }
+
+    async fn take_attempt(&self, mut draft: Draft, variant: &Variant, answer: &str) -> Result<Next, J::Error> {
+        let Some(sample) = self.sample(&draft, variant) else { return self.finish(draft).await };
+        let mut evidence = open_points(answer);
+        draft.attempt = match self.jobs.compare(&sample, answer).await? {
+            Comparison::Equal { .. } => Attempt::Passed,
+            Comparison::Unknown(_) => Attempt::Unknown,
+            Comparison::Differs(difference) if !difference.fits_prompt => Attempt::Failed,
+            Comparison::Differs(difference) => {
+                let code = program_in(answer, &sample.function_name).unwrap_or_default();
+                let on = sample.traits.switches.iter().flatten().filter(|(_, is_on)| **is_on == true);
+                let on = on.map(|(name, _)| name.as_str()).collect::<Vec<_>>().join(", ");
+                evidence += &format!(
+                    "\n\nThe switches that were on: {on}. Its answer fits all examples, but {}:\n\n```python\n{code:.4000}```",
+                    difference.failure
+                );
+                Attempt::Differed
+            }
+        };
+        if evidence.is_empty() {
+            return self.finish(draft).await;
+        }
+        Ok(self.ask(SwitchQuestion::Clarify { draft, evidence: evidence.trim().to_owned() }))
+    }
+
+    async fn finish(&self, draft: Draft) -> Result<Next, J::Error> {
+        let mut variants = match self.vary(&draft, Some(self.request.count as usize)).await? {
+            Ok(variants) => variants,
+            Err(problem) => return Ok(self.reject(&problem)),
+        };
+        let mut bytes = 0;
+        variants.retain(|variant| {
+            bytes += serde_json::to_vec(variant).map_or(0, |json| json.len());
+            bytes <= json_size::MAX_BYTES
+        });
+        Ok(done(self.executed(&draft, variants, None)))
+    }
+
+    async fn vary(&self, draft: &Draft, count: Option<usize>) -> Result<Result<Vec<Variant>, String>, J::Error> {
+        let switched = switched_of(draft);
+        match self.jobs.draw("", &draft.generator).await?.and_then(|draws| calls_of(draws, &switched)) {
+            Ok(calls) => self.jobs.vary(&switched, &calls, count).await,
+            Err(problem) => Ok(Err(about_generator(problem))),
+        }
+    }
+
+    /// The sample that asks for this variant.
+    fn sample(&self, draft: &Draft, variant: &Variant) -> Option<Sample> {
+        let executed = self.executed(draft, Vec::new(), None);
+        let shared = shared_columns(&executed, executed.variants.as_ref()?, 0);
+        of_variant(&shared, &switched_of(draft), variant, &self.assembler.for_tasks(vec![Task::Induction]))
+            .into_iter()
+            .next()
+    }
+
+    fn executed(&self, draft: &Draft, all: Vec<Variant>, fault: Option<Fault>) -> ExecutedFunction {
+        let (Switched { name, program, summary, .. }, Draft { switched_code, generator, attempt, .. }) =
+            (switched_of(draft), draft.clone());
+        let mut function = Function { name, code: program, ..self.request.function.clone() };
+        function.lineage.get_or_insert_default().intent = summary;
+        let review = Review { fault, attempt, generator: Some(generator.clone()), ..Review::default() };
+        ExecutedFunction {
+            stable: Some(true),
+            review: draft.is_reviewed.then(|| Box::new(review)),
+            variants: Some(Box::new(Variants { switched_code, generator, all })),
+            ..ExecutedFunction::without_calls(function, self.request.generation.clone(), self.jobs.sandbox())
+        }
+    }
+
+    fn ask(&self, question: SwitchQuestion) -> Next {
+        Next::Ask(Box::new(SwitchRequest { question, ..self.request.clone() }))
+    }
+
+    fn reject(&self, detail: &str) -> Next {
+        let rejection = Rejection::of(&self.request.function, Reason::BadSwitches, detail);
+        Next::Done(ItemOutcome::Rejected(Box::new(Rejection { stage: StageName::WriteInputs, ..rejection })))
+    }
+}
+
+impl Checked {
+    fn draft(&self) -> Draft {
+        Draft { switched_code: self.switched.source(), generator: self.generator.clone(), ..Draft::default() }
+    }
+}
+
+fn done(executed: ExecutedFunction) -> Next {
+    Next::Done(ItemOutcome::Executed(Box::new(executed)))
+}
+
+/// A draft has passed its checks, so it can be read.
+fn switched_of(draft: &Draft) -> Switched {
+    Switched::read(&draft.switched_code).unwrap_or_default()
+}
+
+fn about_generator(problem: String) -> String {
+    format!("`generate` is of no use: {problem}")
+}
+
+/// The generator of an answer. If it takes a size, a second function chooses that.
+fn generator_of(answer: &str, name: &str) -> Option<String> {
+    let source = generator_in(answer, name)?;
+    if !functions_in(&source).iter().any(|it| it.name == "generate" && it.parameters.len() == 2) {
+        return Some(source);
+    }
+    let source = source.replacen("def generate(", "def call_of_size(", 1);
+    Some(format!("{source}\n\ndef generate(rng):\n    return call_of_size(rng, rng.choice([{SIZES}]))\n"))
+}
+
+/// The different calls among the draws, the shortest first.
+///
+/// # Errors
+/// There are too few. The text tells the model why.
+pub fn calls_of(draws: Draws, switched: &Switched) -> Result<Vec<Call>, String> {
+    let parameters = functions_in(&switched.program)
+        .into_iter()
+        .rfind(|it| it.name == switched.name)
+        .map(|it| it.parameters)
+        .unwrap_or_default();
+    let (mut calls, mut fault) = (BTreeSet::new(), None);
+    for draw in draws {
+        let mut call = match draw {
+            Ok(call) => call,
+            Err(problem) => {
+                fault.get_or_insert(problem);
+                continue;
+            }
+        };
+        call.sort_by_key(|(name, _)| parameters.iter().position(|it| it == name));
+        match keyword_arguments(&call).len() {
+            length if length > MAX_CALL_BYTES => {}
+            _ if marshalled_examples(&examples_code([dict_of(&call)])).is_none() => {
+                _ = fault.get_or_insert("it passes more than plain data".into())
+            }
+            length => _ = calls.insert((length, call)),
+        }
+    }
+    if calls.len() < MIN_CALLS {
+        let why = fault.map(|fault| format!("; for some seeds, {fault}")).unwrap_or_default();
+        return Err(format!(
+            "{} seeds give only {} different calls of at most {MAX_CALL_BYTES} characters{why}",
+            SEEDS.end,
+            calls.len()
+        ));
+    }
+    Ok(calls.into_iter().map(|(_, call)| call).collect())
+}
+
+/// What the blind reader has listed after `open:`. Empty if that is nothing.
+fn open_points(answer: &str) -> String {
+    let after_code = answer.rsplit("```").next().unwrap_or_default();
+    let start = after_code.to_ascii_lowercase().find("open").map(|at| &after_code[at + "open".len()..]);
+    let points = start.unwrap_or_default().trim_matches(|it: char| it.is_whitespace() || ":*-.".contains(it));
+    if points.eq_ignore_ascii_case("none") { String::new() } else { points.chars().take(MAX_NOTES_CHARS).collect() }
+}

@@ -1,0 +1,98 @@
+//! Runs the Python package `variants_lab` on one function, inside a sandbox.
+
+use std::fmt::Write as _;
+
+use python::{dict_of, examples_code, literals::strings::quote, marshalled_examples, switches::Switched};
+use records::{Call, variants::Skip};
+use runtime::attempt::StageError;
+use sandbox::{Executor, job::Run};
+use serde::de::DeserializeOwned;
+use serde_json::{Map, Value, json};
+
+macro_rules! modules {
+    ($($name:literal),+) => { &[$(include_str!(concat!("../variants_lab/", $name, ".py"))),+] };
+}
+
+/// A function of the lab, and the modules that it needs.
+pub struct Work {
+    call: &'static str,
+    modules: &'static [&'static str],
+    run: Run,
+}
+
+pub const SURVEY: Work = Work { call: "survey(MEMBERS)", modules: modules!("members", "survey"), run: Run::Only };
+pub const PREPARE: Work = Work {
+    call: "prepare(MEMBERS, TASK['steps'][index])",
+    modules: modules!("members", "trees", "fold", "branches", "variables", "prepare"),
+    run: Run::Only,
+};
+/// It has another hash seed, which shows whether a variant depends on the order of a set.
+pub const CHOOSE: Work =
+    Work { call: "choose(MEMBERS, TASK['steps'][index])", modules: modules!("members", "choose"), run: Run::OtherSeed };
+
+/// A step calls the function some thousand times. It gets this multiple of `--timeout`, and more beyond 10 switches.
+const LIMIT_FACTOR: u32 = 3;
+
+/// One function with the calls of its generator.
+pub struct Lab<'a> {
+    executor: &'a Executor,
+    id: &'a str,
+    task: Value,
+    limit_factor: u32,
+}
+
+impl<'a> Lab<'a> {
+    /// The arguments of `calls` must be literals.
+    pub fn new(executor: &'a Executor, id: &'a str, switched: &Switched, calls: &[Call]) -> Self {
+        let hexadecimal = |bytes: Vec<u8>| {
+            let mut text = String::with_capacity(2 * bytes.len());
+            bytes.iter().for_each(|byte| _ = write!(text, "{byte:02x}"));
+            text
+        };
+        let marshalled =
+            marshalled_examples(&examples_code(calls.iter().map(|call| dict_of(call)))).unwrap_or_default();
+        let task = json!({
+            "name": switched.name,
+            "program": switched.program,
+            "switches": Vec::from_iter(switched.switches.iter().map(|it| &it.name)),
+            "rule_count": switched.rule_count(),
+            "fixed": Map::from_iter(switched.fixed.iter().map(|(name, is_on)| (name.clone(), json!(is_on)))),
+            "calls": Vec::from_iter(marshalled.into_iter().map(hexadecimal)),
+        });
+        Self { executor, id, task, limit_factor: LIMIT_FACTOR + (1 << switched.switches.len()) / 8192 }
+    }
+
+    /// Does the work once for each of `steps`.
+    pub async fn run<T: DeserializeOwned>(
+        &self,
+        work: &Work,
+        steps: Vec<Value>,
+    ) -> Result<Vec<Result<T, Skip>>, StageError> {
+        if steps.is_empty() {
+            return Ok(Vec::new());
+        }
+        let (count, mut task) = (steps.len(), self.task.clone());
+        task["steps"] = steps.into();
+        let lines = work.modules.iter().flat_map(|module| module.split_inclusive('\n'));
+        let library: String =
+            lines.filter(|line| !line.starts_with("from .") && !line.starts_with("from __future__")).collect();
+        let (task, call) = (quote(&task.to_string()), work.call);
+        let program = format!(
+            "from __future__ import annotations
+import json
+{library}
+TASK = json.loads({task})
+MEMBERS = Members(TASK)
+
+def step(index):
+    try:
+        return json.dumps({{'Ok': {call}}})
+    except Skip as skip:
+        return json.dumps({{'Err': str(skip)}})
+"
+        );
+        let texts = self.executor.run_steps(self.id, &program, count, self.limit_factor, work.run).await?;
+        let read = |text: Option<String>| serde_json::from_str(&text?).ok();
+        Ok(texts.into_iter().map(|text| read(text).unwrap_or(Err(Skip::Limit))).collect())
+    }
+}

@@ -1,0 +1,113 @@
+"""Questions about syntax trees."""
+
+from __future__ import annotations
+
+import ast
+
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from collections.abc import Iterator
+
+JUMPS = (ast.Return, ast.Raise, ast.Break, ast.Continue)
+LOOPS = (ast.For, ast.While)
+COMPREHENSIONS = (ast.ListComp, ast.SetComp, ast.DictComp, ast.GeneratorExp)
+CHANGING_METHODS = frozenset(
+    """add append appendleft clear difference_update discard extend extendleft insert intersection_update
+    move_to_end pop popitem popleft remove reverse rotate setdefault sort subtract update""".split()
+)
+CHANGING_FUNCTIONS = frozenset("heapify heappop heappush heappushpop heapreplace insort next".split())
+
+
+def walk_all(nodes: list[ast.stmt]) -> Iterator[ast.AST]:
+    for node in nodes:
+        yield from ast.walk(node)
+
+
+def names_in(node: ast.AST) -> set[str]:
+    return {it.id for it in ast.walk(node) if isinstance(it, ast.Name)}
+
+
+def root_name(node: ast.AST) -> str | None:
+    """The `a` of `a`, `a[0].b` and `a.get(c)`."""
+    while isinstance(node, (ast.Attribute, ast.Subscript, ast.Call)):
+        node = node.func if isinstance(node, ast.Call) else node.value
+    return node.id if isinstance(node, ast.Name) else None
+
+
+def changed_by(node: ast.AST) -> str | None:
+    """The name whose value this one node changes in place."""
+    if isinstance(node, (ast.Subscript, ast.Attribute)) and not isinstance(node.ctx, ast.Load):
+        return root_name(node)
+    if not isinstance(node, ast.Call):
+        return None
+    called = getattr(node.func, "attr", None) or getattr(node.func, "id", None)
+    if called in CHANGING_FUNCTIONS and node.args:
+        return root_name(node.args[0])
+    return root_name(node.func) if called in CHANGING_METHODS and isinstance(node.func, ast.Attribute) else None
+
+
+def stored_by(node: ast.AST) -> str | None:
+    """The name that this one node binds."""
+    return node.id if isinstance(node, ast.Name) and not isinstance(node.ctx, ast.Load) else None
+
+
+def is_pure(node: ast.AST) -> bool:
+    return not any(changed_by(it) or isinstance(it, ast.NamedExpr) for it in ast.walk(node))
+
+
+def are_same(first: list[ast.stmt], second: list[ast.stmt]) -> bool:
+    if [*map(type, first)] != [*map(type, second)]:
+        return False
+    return all(ast.dump(one) == ast.dump(second[at]) for at, one in enumerate(first))
+
+
+def assigned(statement: ast.stmt) -> tuple[str, ast.expr] | None:
+    """The name and the value, if the statement assigns to one variable."""
+    if isinstance(statement, ast.Assign) and len(statement.targets) == 1:
+        target, value = statement.targets[0], statement.value
+    elif isinstance(statement, ast.AnnAssign) and statement.value:
+        target, value = statement.target, statement.value
+    else:
+        return None
+    return (target.id, value) if isinstance(target, ast.Name) else None
+
+
+def blocks_of(statement: ast.stmt) -> list[list[ast.stmt]]:
+    """The lists of statements directly inside it."""
+    parts = [statement, *getattr(statement, "handlers", ()), *getattr(statement, "cases", ())]
+    blocks = (getattr(part, field, None) for part in parts for field in ("body", "orelse", "finalbody"))
+    return [block for block in blocks if isinstance(block, list)]
+
+
+def leaves_loop(block: list[ast.stmt]) -> bool:
+    """Whether the block has a `break` or `continue` that belongs to the loop around it."""
+    for statement in block:
+        inner = [statement.orelse] if isinstance(statement, LOOPS) else blocks_of(statement)
+        if isinstance(statement, (ast.Break, ast.Continue)) or any(map(leaves_loop, inner)):
+            return True
+    return False
+
+
+OPPOSITES: dict[type[ast.cmpop], type[ast.cmpop]] = {
+    ast.Eq: ast.NotEq,
+    ast.In: ast.NotIn,
+    ast.Is: ast.IsNot,
+    ast.NotEq: ast.Eq,
+    ast.NotIn: ast.In,
+    ast.IsNot: ast.Is,
+}
+
+
+def negated(test: ast.expr) -> ast.expr:
+    if isinstance(test, ast.UnaryOp) and isinstance(test.op, ast.Not):
+        return test.operand
+    if isinstance(test, ast.Compare) and len(test.ops) == 1 and type(test.ops[0]) in OPPOSITES:
+        return ast.Compare(test.left, [OPPOSITES[type(test.ops[0])]()], test.comparators)
+    return ast.UnaryOp(ast.Not(), test)
+
+
+def joined(operator: ast.boolop, *tests: ast.expr) -> ast.expr:
+    values: list[ast.expr] = []
+    for test in tests:
+        values += test.values if isinstance(test, ast.BoolOp) and type(test.op) is type(operator) else [test]
+    return ast.BoolOp(operator, values)

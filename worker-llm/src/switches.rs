@@ -1,0 +1,84 @@
+//! Asks the model about a function with switches. `worker-exec` says what to ask, and checks the answers.
+
+use llm::request_seed;
+use queue::stage::StageError;
+use records::{
+    Function, Generation,
+    review::Listing,
+    variants::{SwitchQuestion, SwitchReply, SwitchRequest},
+};
+
+use crate::{
+    derive,
+    model::{ModelWriter, Prompts},
+    opinion,
+    prompt::PromptVariables,
+    questions::Conversation,
+};
+
+/// Follows the prompt of a blind attempt.
+const OPEN_POINTS: &str = include_str!("../../prompts/open-points.txt");
+
+/// The name of the step, under which its tokens are counted, and the text of the question.
+pub fn question(
+    prompts: &Prompts,
+    seed: &Function,
+    question: &SwitchQuestion,
+    run_seed: u64,
+) -> Result<(&'static str, String), minijinja::Error> {
+    let (plain, of_code) =
+        (PromptVariables::default(), |code: &str| Function { code: code.into(), ..Function::default() });
+    Ok(match question {
+        SwitchQuestion::Write => ("derive", derive::prompt(&prompts.switches, seed, plain, run_seed)?),
+        SwitchQuestion::Repair { answer, problem } => {
+            let variables = PromptVariables { answer: Some(answer), problem: Some(problem), ..plain };
+            ("repair", derive::prompt(&prompts.switches, seed, variables, run_seed)?)
+        }
+        SwitchQuestion::Review { draft, evidence } => {
+            let variables = PromptVariables { numbered_calls: evidence, may_mend: !draft.is_mended, ..plain };
+            ("review", prompts.review_switches.render(&of_code(&draft.switched_code), variables)?)
+        }
+        SwitchQuestion::Attempt { prompt, .. } => ("attempt", format!("{prompt}\n{}", OPEN_POINTS.trim_end())),
+        SwitchQuestion::Clarify { draft, evidence } => {
+            let variables = PromptVariables { numbered_calls: evidence, ..plain };
+            ("questions", prompts.clarify_switches.render(&of_code(&draft.switched_code), variables)?)
+        }
+    })
+}
+
+/// The model's answer, whatever it is.
+///
+/// # Errors
+/// A server fails.
+pub async fn answer(
+    model: &ModelWriter,
+    mut request: SwitchRequest,
+    run_seed: u64,
+    wants_review: bool,
+) -> Result<SwitchReply, StageError> {
+    let (step, prompt) = question(model.prompts(), &request.function, &request.question, run_seed)
+        .map_err(|error| StageError::Failed(format!("a prompt template for switches: {error:#}")))?;
+    let seed = request_seed(run_seed, &format!("{}/{step}", request.function.id));
+    let mut conversation = Conversation::new(model, step, seed);
+    let (opinion, answer) = match request.question {
+        SwitchQuestion::Review { .. } => {
+            // This review has no calls to drop.
+            let read = |text: &str| opinion::read(&format!("{text}\n\ndrop: none"), &Listing::default());
+            conversation.decide(&prompt, &["verdict", "reason"], read).await?.unzip()
+        }
+        _ => (None, conversation.ask(&prompt, None).await?),
+    };
+    let Generation { prompt_tokens, completion_tokens, .. } = request.generation;
+    if matches!(request.question, SwitchQuestion::Write | SwitchQuestion::Repair { .. }) {
+        let template = &model.prompts().switches;
+        request.generation = Generation {
+            prompt: template.name.clone(),
+            prompt_sha256: template.sha256.clone(),
+            completion: answer.clone().unwrap_or_default(),
+            ..model.empty_generation(seed)
+        };
+    }
+    request.generation.prompt_tokens = prompt_tokens + conversation.tokens[0];
+    request.generation.completion_tokens = completion_tokens + conversation.tokens[1];
+    Ok(SwitchReply { request, answer, opinion, wants_review })
+}
