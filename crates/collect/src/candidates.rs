@@ -119,7 +119,14 @@ impl Source {
         let RawCode { id, content, import_code, meta, .. } = &self.raw;
         let content = if function.id == *id { content } else { &function.code };
         let (import_code, meta) = (import_code.clone(), meta.clone());
-        let record = RawCode { id: function.id.clone(), content: content.clone(), import_code, meta, ancestor: None };
+        let record = RawCode {
+            id: function.id.clone(),
+            content: content.clone(),
+            import_code,
+            meta,
+            ancestor: None,
+            is_subject: false,
+        };
         Box::new(Rejection::new(&function.id, reason, detail, &record))
     }
 }
@@ -138,6 +145,9 @@ pub(super) fn candidates_of(
         Ok(raw) => Arc::new(Source { raw, location }),
         Err(rejection) => return Ok(vec![Err(rejection)]),
     };
+    if source.raw.is_subject {
+        return Ok(vec![super::subjects::seed_of(&source)]);
+    }
     if settings.derive > 0 {
         return Ok(seeds::seeds_of(&source, benchmarks, settings));
     }

@@ -12,7 +12,13 @@ use runtime::{
     output_folder::{SampleFile, SampleFiles, UNFINISHED, is_unfinished, is_written_by_us},
 };
 
-use super::{CollectSettings, Input, folder, input::name, objects, probe, skipped::Skipped};
+use super::{
+    CollectSettings, Input, folder,
+    input::{InputKind, name},
+    objects, probe,
+    skipped::Skipped,
+    subjects,
+};
 
 /// The files that the arguments of a command name.
 #[derive(Debug, Default)]
@@ -96,7 +102,12 @@ fn inputs_of(argument: &Path, settings: &CollectSettings, skipped: &mut Skipped)
         let message = format!("input {}: not a file; give - for a table on stdin", argument.display());
         return Err(Failure::Usage(message));
     }
-    Ok(vec![Input::local(argument.to_owned(), name(argument.file_name().map_or(argument, Path::new)), Some(&metadata))])
+    let own_name = name(argument.file_name().map_or(argument, Path::new));
+    let mut input = Input::local(argument.to_owned(), own_name, Some(&metadata));
+    if subjects::is_list(&input, settings) {
+        input.kind = InputKind::Subjects;
+    }
+    Ok(vec![input])
 }
 
 /// The tables of a finished dataset. Their names tell their split.

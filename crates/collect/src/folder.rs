@@ -130,7 +130,7 @@ pub(super) fn choose(
             Some(Skip::NoCode)
         }
         InputKind::Rows => None,
-        InputKind::Data | InputKind::Other => {
+        InputKind::Data | InputKind::Subjects | InputKind::Other => {
             (has_python || !probe::has_code(input, settings)).then(|| Skip::of_other(&input.name))
         }
     };

@@ -40,6 +40,8 @@ pub(super) enum InputKind {
     Rows,
     /// JSON or CSV, which may hold anything.
     Data,
+    /// Text with one subject in each line.
+    Subjects,
     Other,
 }
 

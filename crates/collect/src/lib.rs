@@ -57,6 +57,7 @@ mod size_limit;
 mod skipped;
 mod source_file;
 mod splits;
+mod subjects;
 mod table_rows;
 mod unique_ids;
 

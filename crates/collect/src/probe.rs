@@ -60,8 +60,9 @@ pub(super) fn has_code(input: &Input, settings: &CollectSettings) -> bool {
 /// # Errors
 /// A table lacks the column with the source code, or no file has anything readable.
 pub(super) fn check(inputs: &[Input], settings: &CollectSettings, skipped: &mut Skipped) -> Result<(), Failure> {
-    let (mut is_readable, mut first_failure) = (inputs.iter().any(Input::is_stdin), None);
-    let tables = inputs.iter().filter(|input| !input.kind.is_source() && !input.is_stdin());
+    let needs_no_probe = |input: &Input| input.is_stdin() || input.kind == InputKind::Subjects;
+    let (mut is_readable, mut first_failure) = (inputs.iter().any(needs_no_probe), None);
+    let tables = inputs.iter().filter(|input| !input.kind.is_source() && !needs_no_probe(input));
     let (on_hub, others): (Vec<_>, Vec<_>) = tables.partition(|input| input.is_on_hub());
     let mut tables = on_hub.into_iter().filter(|input| input.size_bytes() > 0).take(1).chain(others);
     let probe = |input| (input, probe_table(input, settings));

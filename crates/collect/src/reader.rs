@@ -13,10 +13,11 @@ use super::{
     columns::origin,
     entry::{Entry, LocatedCode, is_sampled},
     index::Index,
+    input::InputKind,
     location::{Position, SourceLocation},
     repository::{Repository, RepositoryPath, path_of},
     settings::Files,
-    source_file,
+    source_file, subjects,
     table_rows::TableRows,
     unique_ids::make_unique,
 };
@@ -89,6 +90,10 @@ fn read(
     start: Position,
 ) -> Result<Groups, Failure> {
     input.check()?;
+    if input.kind == InputKind::Subjects {
+        let rows = subjects::read(&input)?.into_iter().skip(start.rows_before_group);
+        return Ok(Box::new(rows.map(|subject| vec![Ok(vec![Entry::Code(Box::new(subject))])])));
+    }
     if input.kind.is_source() {
         let repository = repository.map(|it| RepositoryPath { repository: Arc::clone(it), path: path_of(&input) });
         let location = SourceLocation::of_file(&input.name);

@@ -29,7 +29,7 @@ pub(super) fn parse_python_file(bytes: &[u8], location: &SourceLocation, setting
 /// The raw code of a whole file. Rejects it if a licence is required.
 pub(super) fn of_module(content: String, location: &SourceLocation, settings: &CollectSettings) -> Code {
     let meta = Meta::from_iter([("path".to_owned(), location.file.as_str().into())]);
-    let raw = RawCode { id: location.id(), content, import_code: Vec::new(), meta, ancestor: None };
+    let raw = RawCode { id: location.id(), content, meta, ..RawCode::default() };
     with_license(raw, None, location, settings)
 }
 
@@ -126,7 +126,7 @@ fn raw_code(columns: &Columns, location: &SourceLocation, settings: &CollectSett
     let ancestor = ancestor
         .map(|it| if switched.is_some() { records::derive::Ancestor { name: String::new(), ..it } } else { it });
     let content = python::standalone(&content, &settings.allowed_imports()).unwrap_or(content);
-    Ok(RawCode { id, content, import_code, meta, ancestor })
+    Ok(RawCode { id, content, import_code, meta, ancestor, is_subject: false })
 }
 
 /// In StarCoder data, the first line of a file may hold repository, path and stars, each after a tag.

@@ -27,6 +27,9 @@ pub struct RawCode {
     /// With `--derive`, if the row is a sample.
     #[serde(skip)]
     pub ancestor: Option<Ancestor>,
+    /// With `--derive`: whether `content` is a subject in words, and no code.
+    #[serde(skip)]
+    pub is_subject: bool,
 }
 
 /// One top-level function and the statements of its module that it needs.
