@@ -16,12 +16,9 @@ wheel: cargo ## the Python package, in dist/
 	target/maturin/bin/pip install --quiet 'maturin>=1.8,<2'
 	target/maturin/bin/maturin build --release --locked --out dist
 
-demo: cargo ## samples from examples/: needs no model and no server
+demo: cargo ## samples from the starter set: needs no model and no server
 	cargo build --locked -p coordinator
-	target/debug/case2code run examples/*.py examples/functions.jsonl --writer builtin --out $(OUT)
-	@echo
-	@echo "one sample:"
-	@target/debug/case2code show $(OUT)
+	target/debug/case2code vary --n 20 --out $(OUT)
 
 test: cargo ## the tests, in a few minutes; installs what is missing, such as RabbitMQ and Docker
 	./deploy/tests/services

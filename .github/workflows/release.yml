@@ -1,10 +1,12 @@
-# Builds the Python package for each release, and attaches the wheels to it.
+# Publishes a release: the wheels to PyPI and to the release's page, and the images to the repository's container registry.
+# PyPI must name this workflow and the environment `pypi` as a trusted publisher. The variable REGISTRY names the registry's
+# host, which must accept the workflow's token.
 name: release
 on:
   release:
     types: [published]
 permissions:
-  contents: write
+  contents: read
 jobs:
   wheel:
     strategy:
@@ -21,6 +23,47 @@ jobs:
           manylinux: "2_28"
           before-script-linux: dnf install -y --enablerepo=powertools glibc-static # sandbox-init is linked statically
           args: --release --locked --out dist
-      - run: gh release upload "$GITHUB_REF_NAME" dist/*.whl
+      - name: Install the wheel in a clean environment, and use it
+        run: deploy/tests/wheel dist/*.whl "${GITHUB_REF_NAME#v}"
+      - uses: actions/upload-artifact@v4
+        with:
+          name: wheel-${{ matrix.target }}
+          path: dist/*.whl
+
+  publish-wheels:
+    needs: wheel
+    runs-on: ubuntu-24.04
+    environment: pypi
+    permissions:
+      contents: write
+      id-token: write
+    steps:
+      - uses: actions/download-artifact@v4
+        with:
+          pattern: wheel-*
+          merge-multiple: true
+          path: dist
+      - run: gh release upload --clobber --repo "$GITHUB_REPOSITORY" "$GITHUB_REF_NAME" dist/*.whl
         env:
           GH_TOKEN: ${{ github.token }}
+      - uses: pypa/gh-action-pypi-publish@release/v1
+
+  publish-images:
+    needs: wheel
+    runs-on: ubuntu-24.04
+    permissions:
+      contents: read
+      packages: write
+    env:
+      REGISTRY: ${{ vars.REGISTRY }}
+    steps:
+      - uses: actions/checkout@v4
+      - run: docker login "${REGISTRY:?set the variable REGISTRY}" --username "$GITHUB_ACTOR" --password-stdin <<<"$TOKEN"
+        env:
+          TOKEN: ${{ github.token }}
+      - run: |
+          for target in coordinator worker-llm worker-exec; do
+            image="$REGISTRY/${GITHUB_REPOSITORY,,}/$target:${GITHUB_REF_NAME#v}"
+            docker build --file deploy/Dockerfile --target "$target" --tag "$image" .
+            docker push "$image"
+          done

@@ -1,39 +1,33 @@
-//! `case2code vary`: further variants of the functions with switches in some datasets, without a model.
+//! `case2code vary`: variants of functions with switches, without a model.
 
-use std::{
-    collections::{BTreeMap, HashMap, HashSet},
-    ops::RangeInclusive,
-    path::PathBuf,
-    sync::Arc,
-};
+use std::{collections::BTreeMap, ops::RangeInclusive, path::PathBuf};
 
-use assemble::{AssembleSettings, Assembler, variants::of_variant};
+use assemble::{AssembleSettings, Assembler};
 use clap::Args;
 use collect::InputIdentity;
 use dataset::{input::Dataset, output::Layout};
-use evaluate::runner::{NotRun, ProgramRunner};
+use evaluate::runner::ProgramRunner;
 use futures_util::{StreamExt, stream};
-use python::switches::Switched;
-use records::{
-    Sample,
-    variants::{Setting, Variant},
-};
-use review::switched::{SEEDS, calls_of};
 use runtime::{
     error::Failure,
+    format::VERSION,
     manifest::{Identity, Manifest},
     output_folder::{Command, OutputFolder},
     print_note,
     random::Random,
     shutdown::unless_stopped,
 };
-use sandbox::{ExecSettings, Executor};
+use sandbox::ExecSettings;
 use select::{Counts, Step, output::Output, pages};
 use serde_json::json;
-use variants::{Progress, Varier, order};
+use variants::{
+    Progress,
+    source::{Source, Workshop},
+    starter,
+};
 
 use crate::{
-    command::{Context, download},
+    command::{Context, download, print},
     identity,
 };
 
@@ -42,9 +36,13 @@ const VARIANTS_PER_TURN: usize = 32;
 
 #[derive(Debug, Args)]
 pub(crate) struct VaryArgs {
-    /// Samples from `run --derive --variants`. No variant that one of them has is made again
-    #[arg(id = "datasets", value_name = "DATASET", required = true)]
+    /// Samples from `run --derive --variants`. No variant that one of them has is made again [default: the starter
+    /// set, which is built in]
+    #[arg(id = "datasets", value_name = "DATASET")]
     inputs: Vec<PathBuf>,
+    /// Take the 40 functions that the starter set holds out for `benchmark`, in place of the other 160
+    #[arg(long, conflicts_with = "datasets")]
+    from_held_out: bool,
     /// Output folder
     #[arg(long, value_name = "DIR")]
     out: PathBuf,
@@ -52,7 +50,7 @@ pub(crate) struct VaryArgs {
     #[arg(id = "variant_count", long = "n", value_name = "N", value_parser = clap::value_parser!(u64).range(1..))]
     count: u64,
     /// How many rules are on in each variant: a number, or a range such as 2-4. More make it harder
-    #[arg(long, value_name = "N|A-B", default_value = "1-16", value_parser = range)]
+    #[arg(long, value_name = "N|A-B", default_value = "1-16", value_parser = rule_range)]
     rules: RangeInclusive<u32>,
     /// Seed for the choice of variants, their examples and their wording
     #[arg(long, default_value_t = 0)]
@@ -63,76 +61,17 @@ pub(crate) struct VaryArgs {
     exec: ExecSettings,
 }
 
-fn range(text: &str) -> Result<RangeInclusive<u32>, &'static str> {
+pub(crate) fn rule_range(text: &str) -> Result<RangeInclusive<u32>, &'static str> {
     let (first, last) = text.split_once("..").or_else(|| text.split_once('-')).unwrap_or((text, text));
     let range = first.trim().parse().ok().zip(last.trim().parse().ok()).map(|(first, last)| first..=last);
     range.filter(|it: &RangeInclusive<u32>| !it.is_empty()).ok_or("write a number such as 3, or a range such as 2-4")
 }
 
-/// A function with switches.
-struct Source {
-    /// One of its samples, without prompt and examples.
-    shared: Sample,
-    switched: Switched,
-    is_for_validation: bool,
-    /// The settings that the inputs have.
-    taken: HashSet<Setting>,
+/// A function, and how far it has got.
+struct Turns {
+    source: Source,
     progress: Progress,
     is_exhausted: bool,
-}
-
-/// The functions of the datasets, in the order of their first samples.
-fn sources_of(datasets: &[Dataset]) -> Result<Vec<Source>, Failure> {
-    let (mut sources, mut places, mut ids, mut others) = (Vec::<Source>::new(), HashMap::new(), HashSet::new(), 0);
-    for sample in datasets.iter().flat_map(Dataset::samples) {
-        let (sample, is_for_validation) = sample?;
-        let (Some(code), Some(_)) = (&sample.traits.switched_code, &sample.traits.generator) else {
-            others += 1;
-            continue;
-        };
-        let place = *places.entry(blake3::hash(code.as_bytes())).or_insert(sources.len());
-        if place == sources.len() {
-            let switched = Switched::read(code)
-                .map_err(|problem| Failure::Usage(format!("{}: `switched_code`: {problem}", sample.id)))?;
-            // Two runs may have given one id to different functions.
-            let id = sample.function_id();
-            let id = if ids.insert(id.to_owned()) { id.to_owned() } else { format!("{id}@{place}") };
-            let shared = Sample {
-                id,
-                traits: sample.traits.clone(),
-                meta: sample.meta.clone(),
-                provenance: sample.provenance.clone(),
-                ..Sample::default()
-            };
-            sources.push(Source {
-                shared,
-                switched,
-                is_for_validation,
-                taken: HashSet::new(),
-                progress: Progress::default(),
-                is_exhausted: false,
-            });
-        }
-        let Source { switched, taken, .. } = &mut sources[place];
-        let values = sample
-            .traits
-            .switches
-            .as_ref()
-            .ok_or_else(|| Failure::Usage(format!("{}: the column `switches` is empty", sample.id)))?;
-        let on = switched
-            .switches
-            .iter()
-            .enumerate()
-            .filter(|(_, it)| values.get(&it.name).is_some_and(|is_on| *is_on == true));
-        taken.insert(on.map(|(bit, _)| 1 << bit).sum());
-    }
-    if sources.is_empty() {
-        return Err(Failure::Usage("no sample has `switched_code` and `generator`; `case2code run INPUT --derive --variants N` makes such samples".into()));
-    }
-    if others > 0 {
-        print_note!("{others} samples are no variants, and are not used");
-    }
-    Ok(sources)
 }
 
 impl VaryArgs {
@@ -141,109 +80,89 @@ impl VaryArgs {
         let assembler = Assembler::new(&self.assemble, self.seed)?;
         let datasets: Vec<Dataset> =
             self.inputs.iter().map(|path| Dataset::open_finished(path)).collect::<Result<_, _>>()?;
-        let mut sources = tokio::task::block_in_place(|| sources_of(&datasets))?;
-        let imports = Vec::from_iter(datasets.iter().flat_map(|it| it.identity.imports.clone()));
         let files = Vec::from_iter(datasets.iter().flat_map(|it| &it.files).map(|file| file.path.clone()));
+        let (sources, inputs) = match (datasets.is_empty(), self.from_held_out) {
+            (true, true) => (starter::held_out(), json!({ "held_out": VERSION })),
+            (true, false) => (starter::for_training(), json!({ "starter_set": VERSION })),
+            _ => (tokio::task::block_in_place(|| Source::all_in(&datasets))?, json!(InputIdentity::of_files(&files)?)),
+        };
+        let imports = Vec::from_iter(datasets.iter().flat_map(|it| it.identity.imports.clone()));
         let layout = Layout::of(&self.assemble);
         let identity = Identity::new(json!({
-            "command": "vary", "inputs": InputIdentity::of_files(&files)?, "n": self.count, "rules": self.rules,
+            "command": "vary", "functions": inputs, "n": self.count, "rules": self.rules,
             "seed": self.seed, "derive": 1, "imports": imports, "first_format": layout.first_format,
         }))?;
         let identity = identity.with(identity::of_samples(&self.assemble)?)?;
         let Some(folder) = OutputFolder::open(&self.out, Command::Select)?.resume(&identity)? else { return Ok(()) };
-        let executor = Arc::new(Executor::start(&self.exec.clone().with_imports(&imports)).await?);
+        let runner = ProgramRunner::start_local(&self.exec.clone().with_imports(&imports), &context.telemetry).await?;
         folder.begin(&identity)?;
+        let workshop = Workshop { runner: &runner, assembler: &assembler, seed: self.seed };
         let output = Output::new(&self.out, layout, false)?;
-        let counts = unless_stopped(&context.stop, self.write(&mut sources, &executor, &assembler, output)).await;
-        executor.shutdown().await;
+        let counts = unless_stopped(&context.stop, self.write(sources, workshop, output)).await;
+        runner.shutdown().await;
         let run = Manifest::new(identity, counts?);
+        if run.counts.samples == 0 {
+            return Err(Failure::Usage(format!(
+                "no function has a further variant with these --rules: {}",
+                run.counts
+            )));
+        }
         folder.finish(&run, &pages::report(&run, &self.out)?, &pages::card(&run, layout, &self.out)?)?;
-        print_note!("{}\nreport: {}", run.counts, self.out.join("report.html").display());
+        let (out, report) = (self.out.display(), self.out.join("report.html"));
+        print_note!("{}\nreport: {}\nto read them: case2code view {out}", run.counts, report.display());
         Ok(())
     }
 
-    async fn write(
-        &self,
-        sources: &mut [Source],
-        executor: &Arc<Executor>,
-        assembler: &Assembler,
-        mut output: Output,
-    ) -> Result<Counts, Failure> {
-        let (runner, mut counts) = (ProgramRunner::local(Arc::clone(executor)), Counts::default());
-        let (mut left, mut bar) = (self.count as usize, runtime::progress::Progress::start("variants"));
-        while left > 0 && sources.iter().any(|it| !it.is_exhausted) {
-            let mut active: Vec<&mut Source> = sources.iter_mut().filter(|it| !it.is_exhausted).collect();
-            Random::new(self.seed, "turns").shuffle(&mut active);
-            let (share, extra) = (left / active.len(), left % active.len());
-            let turns = active
-                .into_iter()
-                .enumerate()
-                .map(|(at, source)| (source, (share + usize::from(at < extra)).min(VARIANTS_PER_TURN)));
-            let turns = turns
-                .filter(|(_, count)| *count > 0)
-                .map(|(source, count)| self.take_turn(source, count, executor, &runner));
-            let mut turns = stream::iter(turns).buffered(2 * executor.slots());
+    async fn write(&self, sources: Vec<Source>, workshop: Workshop<'_>, mut output: Output) -> Result<Counts, Failure> {
+        let with_progress = |source| Turns { source, progress: Progress::default(), is_exhausted: false };
+        let mut functions: Vec<Turns> = sources.into_iter().map(with_progress).collect();
+        Random::new(self.seed, "turns").shuffle(&mut functions);
+        let (mut counts, mut made) = (Counts::default(), 0);
+        let mut bar = runtime::progress::Progress::start("variants");
+        while made < self.count && functions.iter().any(|it| !it.is_exhausted) {
+            let active: Vec<&mut Turns> = functions.iter_mut().filter(|it| !it.is_exhausted).collect();
+            // The first variant is made alone, so that the user sees it at once.
+            let (wanted, count) = (if made == 0 { 1 } else { (self.count - made) as usize }, active.len());
+            let share =
+                |at: usize| (wanted / count + usize::from(count - 1 - at < wanted % count)).min(VARIANTS_PER_TURN);
+            let take_turn = async |(at, turns): (usize, &mut Turns)| {
+                let variants = turns.source.vary(workshop, &self.rules, share(at), &mut turns.progress).await?;
+                turns.is_exhausted = variants.len() < share(at);
+                Ok::<_, Failure>((variants, turns.source.is_for_validation))
+            };
+            let turns = active.into_iter().enumerate().filter(|(at, _)| share(*at) > 0).map(take_turn);
+            let mut turns = stream::iter(turns).buffered(2 * self.exec.slots());
             while let Some(turn) = turns.next().await {
-                let (source, variants) = turn?;
-                left -= variants.len();
-                for mut sample in
-                    variants.iter().flat_map(|it| of_variant(&source.shared, &source.switched, it, assembler))
-                {
-                    sample.provenance.extend([
-                        ("run_seed".to_owned(), json!(self.seed)),
-                        ("python".to_owned(), json!(executor.info().python)),
-                    ]);
+                let (variants, is_for_validation) = turn?;
+                made += variants.len() as u64;
+                for sample in variants.into_iter().flatten() {
+                    if counts.samples == 0 {
+                        print(&format!(
+                            "The first sample:\n\n{}\n{}\n\n",
+                            sample.prompt,
+                            sample.completion.trim_end()
+                        ))?;
+                    }
                     let id = sample.id.clone();
-                    counts.add(&sample, &id, source.is_for_validation);
-                    output.add(sample, id, source.is_for_validation)?;
+                    counts.add(&sample, &id, is_for_validation);
+                    output.add(sample, id, is_for_validation)?;
                 }
-                bar.update(self.count - left as u64, self.count, String::new());
+                bar.update(made, self.count, String::new());
             }
+            drop(turns);
+            // Whoever has had the smaller share gets the larger one next.
+            functions.rotate_right(wanted % count);
         }
         output.finish()?;
         let mut skipped = BTreeMap::new();
-        for (skip, count) in sources.iter().flat_map(|it| &it.progress.skipped) {
+        for (skip, count) in functions.iter().flat_map(|it| &it.progress.skipped) {
             *skipped.entry(skip.describe()).or_default() += count;
         }
         counts.items = counts.samples + skipped.values().sum::<u64>();
         counts.removed = skipped.into_iter().map(|(why, rows)| Step { rows, ..Step::new(why) }).collect();
-        if left > 0 {
-            tracing::warn!(
-                "the functions have only {} further variants with these --rules, and --n asks for {}",
-                self.count - left as u64,
-                self.count
-            );
+        if (1..self.count).contains(&made) {
+            tracing::warn!("the functions have only {made} further variants with these --rules, not {}", self.count);
         }
         Ok(counts)
-    }
-
-    async fn take_turn<'s>(
-        &self,
-        source: &'s mut Source,
-        count: usize,
-        executor: &Executor,
-        runner: &ProgramRunner,
-    ) -> Result<(&'s Source, Vec<Variant>), Failure> {
-        let Source { shared, switched, taken, progress, .. } = source;
-        let generator = shared.traits.generator.as_deref().unwrap_or_default();
-        let draws = runner.draw("", generator, SEEDS, false).await?.ok_or(NotRun::SandboxFailed)?;
-        let variants = match draws.and_then(|draws| calls_of(draws, switched)) {
-            Ok(calls) => {
-                let mut order = order::in_turns(switched, &self.rules, &mut Random::new(self.seed, &shared.id));
-                order.retain(|setting| !taken.contains(setting));
-                let made =
-                    Varier::new(executor, &shared.id, switched, &calls).make(&order, count, self.seed, progress).await;
-                made.map_err(|error| Failure::Unavailable(error.to_string()))?
-            }
-            Err(problem) => {
-                tracing::warn!(
-                    id = shared.id,
-                    "a function gives no variants, because its generator is of no use: {problem}"
-                );
-                Vec::new()
-            }
-        };
-        source.is_exhausted = variants.len() < count;
-        Ok((source, variants))
     }
 }

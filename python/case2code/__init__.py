@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import contextlib
 import os
 import shutil
 import subprocess
@@ -75,12 +76,13 @@ def vary(
 ) -> Path:
     """Makes ``n`` variants of functions with switches, as ``case2code vary`` does, and returns the output folder.
 
-    It needs no model. Inputs, options and errors are as in ``select``: ``vary("OUT", n=1000, rules=(2, 4), out="MORE")``.
+    It needs no model. Without an input, it takes the starter set: ``vary(n=1000, rules=(2, 4), out="OUT")``.
+    Inputs, options and errors are as in ``select``.
     """
     rules = options.get("rules")
     if isinstance(rules, (list, tuple)):
         options["rules"] = "-".join(map(str, rules))
-    return _start("vary", samples_of(inputs), out, {"n": n, **options})
+    return _start("vary", samples_of(inputs) if inputs else None, out, {"n": n, **options})
 
 
 def solve(
@@ -118,7 +120,7 @@ def make_episodes(
 
 def _start(
     command: str,
-    inputs: Iterable[Union[str, Row]],
+    inputs: Union[Iterable[Union[str, Row]], None],
     out: Union[str, "os.PathLike[str]"],
     options: dict[str, Union[Option, Sequence[Option]]],
 ) -> Path:
@@ -134,7 +136,7 @@ def _start(
                 flags.append(flag)
             elif each is not None and each is not False:
                 flags.append(f"{flag}={each}")
-    with as_arguments(inputs) as (arguments, table):
+    with contextlib.nullcontext(([], None)) if inputs is None else as_arguments(inputs) as (arguments, table):
         subprocess.run([*start, *arguments, *flags], stdin=table, check=True)
     return Path(out)
 

@@ -12,6 +12,7 @@ import threading
 import time
 import urllib.error
 import urllib.request
+from collections.abc import Sequence
 from typing import Any
 
 from . import program
@@ -29,6 +30,8 @@ MAX_BODY_BYTES = 32 << 20
 
 _server: subprocess.Popen[str] | None = None
 _url = ""
+# The further flags that this server was started with.
+_flags: list[str] = []
 # When the first request failed after the last one that worked.
 _failing_since: float | None = None
 # Trainers call reward functions from several threads.
@@ -48,8 +51,10 @@ class Unavailable(RuntimeError):
     """No server has given a result. That is no fault of the model, so its reward is unknown."""
 
 
-def post(path: str, body: bytes) -> Any:
+def post(path: str, body: bytes, flags: Sequence[str] = ()) -> Any:
     """Returns the response. Every request may be repeated, also at another server.
+
+    ``flags`` are those that a server needs for this request, if this process starts one.
 
     Raises ``Unavailable`` if that does not help, and ``RuntimeError`` if the request is wrong.
     """
@@ -61,7 +66,7 @@ def post(path: str, body: bytes) -> Any:
     opener = urllib.request.build_opener(urllib.request.ProxyHandler(None if os.environ.get("CASE2CODE_URL") else {}))
     started, pause_s, broken_sandboxes = time.monotonic(), 0.05, 0
     while True:
-        address = _address()
+        address = _address(flags)
         try:
             with opener.open(urllib.request.Request(address + path, body, headers), timeout=TIMEOUT_S) as response:
                 result = json.load(response)
@@ -88,15 +93,20 @@ def post(path: str, body: bytes) -> Any:
         pause_s = min(2 * pause_s, 2.0)
 
 
-def _address() -> str:
+def _address(flags: Sequence[str]) -> str:
     """The URL of the server. Starts one if there is none."""
-    global _server, _url
+    global _server, _url, _flags
     if os.environ.get("CASE2CODE_URL"):
         return os.environ["CASE2CODE_URL"].rstrip("/")
     with _starting:
+        if flags and list(flags) != _flags:
+            _flags = list(flags)
+            if _server is not None:
+                _server.terminate()
+                _server.wait()
         if _server is None or _server.poll() is not None:
             # The server ends when its stdin is closed, so it does not outlive this process.
-            command = [program(), "serve", "--address", "127.0.0.1:0", "--until-eof"]
+            command = [program(), "serve", "--address", "127.0.0.1:0", "--until-eof", *_flags]
             _server = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
             atexit.register(_server.terminate)
             line = _server.stdout.readline()  # type: ignore[union-attr]

@@ -9,14 +9,12 @@ use records::{
 };
 use review::switched::{Jobs, SEEDS};
 use runtime::random::Random;
-use sandbox::Executor;
 use variants::{Progress, Varier, order};
 
 use crate::failures::{known, stage_error};
 
 /// The sandboxes, for one function.
 pub struct SwitchJobs<'a> {
-    pub executor: &'a Executor,
     pub runner: &'a ProgramRunner,
     pub id: &'a str,
     /// That of the run.
@@ -27,7 +25,7 @@ impl Jobs for SwitchJobs<'_> {
     type Error = StageError;
 
     fn sandbox(&self) -> SandboxInfo {
-        self.executor.info()
+        self.runner.environment().sandbox.clone()
     }
 
     async fn draw(&self, code: &str, generator: &str) -> Result<Result<Draws, String>, StageError> {
@@ -35,7 +33,7 @@ impl Jobs for SwitchJobs<'_> {
     }
 
     async fn survey(&self, switched: &Switched, calls: &[Call]) -> Result<Result<Vec<Effect>, String>, StageError> {
-        Varier::new(self.executor, self.id, switched, calls).survey().await
+        Varier::new(self.runner, self.id, switched, calls).survey().await.map_err(stage_error)
     }
 
     async fn vary(
@@ -48,8 +46,8 @@ impl Jobs for SwitchJobs<'_> {
         if count.is_none() {
             order.sort_by_key(|setting| std::cmp::Reverse(switched.rules_on(*setting)));
         }
-        let (varier, mut progress) = (Varier::new(self.executor, self.id, switched, calls), Progress::default());
-        let variants = varier.make(&order, count.unwrap_or(1), self.seed, &mut progress).await?;
+        let (varier, mut progress) = (Varier::new(self.runner, self.id, switched, calls), Progress::default());
+        let variants = varier.make(&order, count.unwrap_or(1), self.seed, &mut progress).await.map_err(stage_error)?;
         if variants.is_empty() {
             let reasons =
                 Vec::from_iter(progress.skipped.iter().map(|(skip, count)| format!("in {count}, {}", skip.describe())));

@@ -111,7 +111,7 @@ impl ExecWorker {
 
     async fn advance_switches(&self, reply: &SwitchReply, seed: u64) -> Result<Verdict<ExecResult>, StageError> {
         let machine = self.machines.get(reply.wants_review, seed).await.map_err(stage_error)?;
-        let jobs = SwitchJobs { executor: &self.executor, runner: &self.runner, id: &reply.request.function.id, seed };
+        let jobs = SwitchJobs { runner: &self.runner, id: &reply.request.function.id, seed };
         let next = machine.next_for_switches(reply, &jobs).await?;
         if matches!(reply.request.question, SwitchQuestion::Write | SwitchQuestion::Repair { .. }) {
             self.metrics.count_derivation(match &next {

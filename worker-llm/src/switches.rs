@@ -1,9 +1,10 @@
 //! Asks the model about a function with switches. `worker-exec` says what to ask, and checks the answers.
 
-use llm::request_seed;
-use queue::stage::StageError;
+use llm::{CallError, request_seed};
+use queue::stage::{StageError, Verdict};
 use records::{
-    Function, Generation,
+    Function, Generation, Rejection,
+    reason::Reason,
     review::Listing,
     variants::{SwitchQuestion, SwitchReply, SwitchRequest},
 };
@@ -55,7 +56,7 @@ pub async fn answer(
     mut request: SwitchRequest,
     run_seed: u64,
     wants_review: bool,
-) -> Result<SwitchReply, StageError> {
+) -> Result<Verdict<SwitchReply>, StageError> {
     let (step, prompt) = question(model.prompts(), &request.function, &request.question, run_seed)
         .map_err(|error| StageError::Failed(format!("a prompt template for switches: {error:#}")))?;
     let seed = request_seed(run_seed, &format!("{}/{step}", request.function.id));
@@ -70,6 +71,14 @@ pub async fn answer(
     };
     let Generation { prompt_tokens, completion_tokens, .. } = request.generation;
     if matches!(request.question, SwitchQuestion::Write | SwitchQuestion::Repair { .. }) {
+        // The model is not to blame for these, so they cost no repair.
+        match conversation.failure {
+            Some(CallError::Refused(detail)) => {
+                return Ok(Rejection::of(&request.function, Reason::RequestRefused, detail).into());
+            }
+            Some(CallError::Service(error)) => return Err(error),
+            None => {}
+        }
         let template = &model.prompts().switches;
         request.generation = Generation {
             prompt: template.name.clone(),
@@ -80,5 +89,5 @@ pub async fn answer(
     }
     request.generation.prompt_tokens = prompt_tokens + conversation.tokens[0];
     request.generation.completion_tokens = completion_tokens + conversation.tokens[1];
-    Ok(SwitchReply { request, answer, opinion, wants_review })
+    Ok(Verdict::Pass(SwitchReply { request, answer, opinion, wants_review }))
 }

@@ -214,7 +214,7 @@ impl Stage for LlmWorker {
             LlmTask::Switches(request) => {
                 let model = self.deriver().await?.map_err(refuse)?;
                 let reply = switches::answer(model, *request, seed, self.reviewer().await?.is_some()).await?;
-                Verdict::Pass(LlmResult::Switches(Box::new(reply)))
+                reply.map(|reply| LlmResult::Switches(Box::new(reply)))
             }
             LlmTask::Derive(request) => {
                 let model = self.deriver().await?.map_err(refuse)?;

@@ -25,7 +25,10 @@ const COMMON: [(&str, &str); 18] = [
 ];
 
 /// Options that `-h` also shows, with their whole text, except for `run`.
-const COMMON_ELSEWHERE: [&str; 12] = [
+const COMMON_ELSEWHERE: [&str; 15] = [
+    "episodes",
+    "rules",
+    "distractors",
     "address",
     "amqp_url",
     "attempts",
@@ -66,6 +69,7 @@ pub(super) fn shorten(command: Command) -> Command {
     // A trial costs money, so OPENAI_BASE_URL, which may be meant for other programs, does not start one.
     let command = command.mut_subcommand("doctor", |doctor| doctor.mut_arg("llm_url", |url| url.env(None::<&str>)));
     let command = command.mut_args(group).mut_args(shorten_option).mut_subcommands(shorten_command);
+    let command = command.mut_subcommand("benchmark", |it| it.mut_arg("max_tokens", for_answers));
     command.mut_subcommand("solve", adapt_solve).mut_subcommand("eval", |eval| {
         eval.mut_arg("prompt", |arg| arg.default_value(evaluate::prompt::DEFAULT).help(prompt)).mut_args(group_for_eval)
     })
@@ -78,10 +82,14 @@ fn adapt_solve(solve: Command) -> Command {
     solve
         .mut_arg("prompt", |arg| arg.default_value("plain").help(prompt))
         .mut_arg("temperature", |arg| arg.default_value("0.8"))
-        .mut_arg("max_tokens", |arg| arg.default_value("4096").help("Maximum number of tokens in one answer"))
+        .mut_arg("max_tokens", for_answers)
         .mut_args(group_for_eval)
         .mut_arg("n", without_effect)
         .mut_arg("frugal", without_effect)
+}
+
+fn for_answers(max_tokens: Arg) -> Arg {
+    max_tokens.default_value("4096").help("Maximum number of tokens in one answer")
 }
 
 fn shorten_command(command: Command) -> Command {

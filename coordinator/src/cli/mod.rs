@@ -1,5 +1,6 @@
 //! The command line. Each command has a struct with its flags and a method `run`.
 
+mod benchmark;
 mod datasets;
 mod episodes;
 mod evaluation;
@@ -34,14 +35,14 @@ struct Cli {
 
 #[derive(Debug, Subcommand)]
 enum Command {
+    /// Make samples without a corpus or a model: variants of built-in functions, or of your own
+    Vary(Box<vary::VaryArgs>),
     /// Turn raw code into training samples, with all stages in one process
     Run(Box<run::RunArgs>),
     /// Let a model answer the samples of a run: pass rates, better tests, and data for SFT and DPO
     Solve(Box<solve::SolveArgs>),
     /// Filter, merge or convert datasets, without a model
     Select(datasets::SelectArgs),
-    /// Make further variants of functions with switches, without a model
-    Vary(Box<vary::VaryArgs>),
     /// Read and search samples, rejections and answers in a browser
     View(datasets::ViewArgs),
     /// Extract functions from raw code (JSON Lines)
@@ -62,6 +63,8 @@ enum Command {
     Dead(status::DeadArgs),
     /// Fleet: delete the queues of a run and all messages in them
     Purge(status::PurgeArgs),
+    /// Score a model on the held-out functions of the starter set
+    Benchmark(Box<benchmark::BenchmarkArgs>),
     /// Score a model's answers to a Case2Code test set with pass@k
     Eval(Box<evaluation::EvalArgs>),
     /// Serve rewards and episodes for reinforcement learning over HTTP, and run scripts as SandboxFusion does
@@ -127,6 +130,7 @@ pub fn main() -> Result<(), Failure> {
             Command::Status(args) => args.run(&context).await,
             Command::Dead(args) => args.run().await,
             Command::Purge(args) => args.run().await,
+            Command::Benchmark(args) => args.run(&context).await,
             Command::Eval(args) => args.run(&context).await,
             Command::Serve(args) => args.run(&context).await,
             Command::Compare(args) => args.run(),

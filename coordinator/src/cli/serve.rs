@@ -3,10 +3,8 @@
 use std::{io::Read, net::SocketAddr, path::PathBuf};
 
 use clap::Args;
-use evaluate::{
-    runner::ProgramRunner,
-    serve::{EpisodeLog, ServeMetrics, Server},
-};
+use dataset::input::Dataset;
+use evaluate::runner::ProgramRunner;
 use queue::rabbitmq::BrokerSettings;
 use runtime::{
     error::Failure,
@@ -15,7 +13,9 @@ use runtime::{
     telemetry::register,
 };
 use sandbox::settings::{ExecSettings, ImportsArg};
+use serve::{EpisodeLog, ServeMetrics, Server, Tasks};
 use tokio::net::TcpListener;
+use variants::{source::Source, starter};
 
 use crate::command::{Context, print};
 
@@ -41,6 +41,12 @@ pub(crate) struct ServeArgs {
     /// Append a line of JSON for each finished episode to this file. `view` shows it, and `select --pass-rates` reads it
     #[arg(long, value_name = "FILE")]
     episode_log: Option<PathBuf>,
+    /// Give new tasks whose difficulty follows the trainee. This file keeps the level of each function
+    #[arg(long, value_name = "FILE")]
+    curriculum: Option<PathBuf>,
+    /// Take the functions for these tasks from the output of `run --derive --variants` [default: the starter set]
+    #[arg(long, value_name = "DATASET", requires = "curriculum")]
+    curriculum_from: Option<PathBuf>,
     /// End when stdin is closed, which also happens when the process that started the server ends
     #[arg(long)]
     until_eof: bool,
@@ -65,6 +71,7 @@ impl ServeArgs {
         let listener = TcpListener::bind(self.address).await;
         let listener = listener.map_err(|error| Failure::Usage(format!("--address {}: {error}", self.address)))?;
         let log = self.episode_log.as_deref().map(EpisodeLog::open).transpose()?;
+        let tasks = self.curriculum.as_deref().map(|file| Tasks::open(file, self.sources()?)).transpose()?;
         let (telemetry, stop) = (&context.telemetry, &context.stop);
         let metrics = ServeMetrics::unregistered()?;
         register(&telemetry.registry, metrics.collectors())?;
@@ -91,8 +98,15 @@ impl ServeArgs {
             });
         }
         print(&format!("listening on http://{}\n", listener.local_addr()?))?;
-        let server = Server::new(runner, self.queue, token, self.float_tolerance, metrics, log);
+        let server = Server::new(runner, self.queue, token, self.float_tolerance, metrics, log, tasks);
         Ok(server.run(listener, stop.clone()).await?)
+    }
+
+    fn sources(&self) -> Result<Vec<Source>, Failure> {
+        match &self.curriculum_from {
+            Some(dataset) => Source::all_in(&[Dataset::open_finished(dataset)?]),
+            None => Ok(starter::for_training()),
+        }
     }
 }
 

@@ -173,20 +173,9 @@ impl SolveArgs {
                 register(&context.telemetry.registry, metrics.collectors())?;
                 let (settings, template, seed) = (&self.model.llm, self.template()?, self.seed.seed.unwrap_or(0));
                 let model = llm::store::Model::connect(settings, &metrics, budget.clone(), seed);
-                let model = unless_stopped(&context.stop, model).await?;
-                let asking = json!({
-                    "model": model.name(),
-                    "seed": seed,
-                    "prompt_blake3": template.hash,
-                    "temperature": settings.temperature,
-                    "top_p": settings.top_p,
-                    "max_tokens": settings.max_tokens,
-                    "api": settings.api,
-                    "stop": settings.stop,
-                    "extra_body": settings.extra_body,
-                });
-                identity = identity.with(asking)?;
-                Source::Model(Box::new(Model { model, template }))
+                let model = Model { model: unless_stopped(&context.stop, model).await?, template };
+                identity = identity.with(model.identity(settings, seed))?;
+                Source::Model(Box::new(model))
             }
         };
         let Some(folder) = folder.resume(&identity)? else { return Ok(()) };

@@ -20,7 +20,7 @@ fn collectors() -> prometheus::Result<Collectors> {
         worker_llm::metrics::Metrics::unregistered()?.collectors(),
         sandbox::metrics::ExecMetrics::unregistered()?.collectors(),
         worker_exec::metrics::CheckMetrics::unregistered()?.collectors(),
-        evaluate::serve::ServeMetrics::unregistered()?.collectors(),
+        ::serve::ServeMetrics::unregistered()?.collectors(),
         coordinator.submit_collectors(),
         coordinator.sink_collectors(),
     ];

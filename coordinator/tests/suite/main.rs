@@ -37,6 +37,7 @@ mod serve;
 mod solve;
 mod spending;
 mod stages;
+mod starter;
 mod stores;
 mod tutorial;
 mod upgrade;

@@ -3,8 +3,8 @@
 
 use std::fmt::Write;
 
+use ::serve::ServeMetrics;
 use coordinator::metrics::CoordinatorMetrics;
-use evaluate::serve::ServeMetrics;
 use prometheus::process_collector::ProcessCollector;
 use queue::{
     consume::StageMetrics,

@@ -66,6 +66,14 @@ pub(super) fn save(out: &Path, file: &str, before: Option<Value>, identity: &Val
     Ok(saved_state::replace(&out.join(file), identity.to_string().as_bytes())?)
 }
 
+/// Saves what a model is asked with.
+///
+/// # Errors
+/// The folder has answers that were given with other settings, or to other tasks.
+pub fn begin_generation(out: &Path, identity: &Value) -> Result<(), Failure> {
+    save(out, GENERATION_FILE, read_generation(out)?, identity)
+}
+
 /// Reads [`GENERATION_FILE`]. Format 2 has the sampling settings under `asking`, and knows only built-in templates.
 pub(super) fn read_generation(out: &Path) -> Result<Option<Value>, Failure> {
     let Some(mut saved) = read(out, GENERATION_FILE)? else { return Ok(None) };

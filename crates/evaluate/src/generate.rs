@@ -54,7 +54,7 @@ pub async fn generate(
         "stop": settings.stop,
         "extra_body": settings.extra_body,
     });
-    format::save(out, format::GENERATION_FILE, format::read_generation(out)?, &identity)?;
+    format::begin_generation(out, &identity)?;
     let store = AnswerStore::open(&out.join(".state/completions.jsonl"))?;
     let wanted = items.iter().flat_map(|item| (0..n).map(move |index| (item, format!("{}/{index}", item.id))));
     for (_, key) in wanted.clone().take(format::items_asked_in_format_1(out)?.saturating_mul(n as usize)) {

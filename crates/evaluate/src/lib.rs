@@ -12,8 +12,8 @@
 //! 4. [`evaluation`] does this for every item and writes the results.
 //! 5. `score` computes pass@k, and [`summary`] the totals. `html_report` shows them.
 //!
-//! [`compare`] compares two evaluations. [`make_test`] builds a test set from samples. [`serve`] is an HTTP server that
-//! gives a [`reward`] to each answer, for reinforcement learning. A [`comparison`] tests an answer on fresh calls of the
+//! [`compare`] compares two evaluations. [`make_test`] builds a test set from samples. Each answer gets a
+//! [`reward`] for reinforcement learning. A [`comparison`] tests an answer on fresh calls of the
 //! true function, which the [`oracle`] makes. In an [`episode`], a model may call that function first; [`make_episodes`] writes the rows for it.
 //! [`format`](mod@format) reads what earlier releases stored.
 
@@ -28,7 +28,7 @@ pub mod format;
 pub mod generate;
 mod html_report;
 pub mod item;
-mod json_lines;
+pub mod json_lines;
 pub mod make_episodes;
 pub mod make_test;
 pub mod oracle;
@@ -38,7 +38,6 @@ pub mod reference;
 pub mod reward;
 pub mod runner;
 pub mod score;
-pub mod serve;
 mod similarity;
 pub mod summary;
 pub mod table;

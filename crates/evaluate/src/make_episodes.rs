@@ -65,10 +65,6 @@ pub struct EpisodeCounts {
 pub fn make_episodes(settings: &EpisodeSettings, out: &mut impl Write) -> Result<EpisodeCounts, Failure> {
     let dataset = Dataset::open_finished(&settings.from)?;
     let has_training_split = dataset.files.iter().any(|file| !file.is_for_validation);
-    let mut tools: Vec<Value> = serde_json::from_str(TOOLS).map_err(anyhow::Error::from)?;
-    // A row without any tool would begin no episode.
-    let offers_call = settings.calls > 0 || settings.checks == Some(0);
-    tools.retain(|tool| if tool["name"] == "call" { offers_call } else { settings.checks != Some(0) });
     let (mut counts, mut functions) = (EpisodeCounts::default(), HashSet::new());
     for sample in dataset.samples() {
         let (sample, is_for_validation) = sample?;
@@ -98,7 +94,7 @@ pub fn make_episodes(settings: &EpisodeSettings, out: &mut impl Write) -> Result
         }
         let masked = (settings.names == Names::Mask).then(|| masked(&sample));
         let is_unmasked = masked == Some(None);
-        match row_of(masked.flatten().unwrap_or(sample), settings, &tools) {
+        match row_of(masked.flatten().unwrap_or(sample), settings.examples, settings.calls, settings.checks) {
             Ok(row) => {
                 writeln!(out, "{row}")?;
                 counts.rows += 1;
@@ -113,20 +109,36 @@ pub fn make_episodes(settings: &EpisodeSettings, out: &mut impl Write) -> Result
     Ok(counts)
 }
 
+/// The row of a sample, as `make-episodes` writes it without flags.
+///
+/// # Errors
+/// The text says why the sample can be no episode.
+pub fn default_row(sample: Sample) -> Result<Value, String> {
+    row_of(masked(&sample).unwrap_or(sample), None, DEFAULT_CALLS, None)
+        .map_err(|(id, problem)| format!("{id}: {problem}"))
+}
+
+/// The tools of an episode with this budget, in the form of OpenAI's Responses API.
+pub fn tools(calls: u32, checks: u32) -> Vec<Value> {
+    let mut tools: Vec<Value> = serde_json::from_str(TOOLS).expect("the file is a list");
+    // A row without any tool would begin no episode.
+    tools.retain(|tool| if tool["name"] == "call" { calls > 0 || checks == 0 } else { checks > 0 });
+    tools
+}
+
 /// TRL reads `prompt`, and NeMo Gym `responses_create_params`. The error has the id of the sample and the problem.
-fn row_of(sample: Sample, settings: &EpisodeSettings, tools: &[Value]) -> Result<Value, (String, String)> {
+fn row_of(sample: Sample, examples: Option<usize>, calls: u32, checks: Option<u32>) -> Result<Value, (String, String)> {
     let is_variant = sample.traits.switches.is_some();
-    let checks = settings.checks.unwrap_or(if is_variant { CHECKS_OF_VARIANT } else { DEFAULT_CHECKS });
-    let shown = match settings.examples {
+    let checks = checks.unwrap_or(if is_variant { CHECKS_OF_VARIANT } else { DEFAULT_CHECKS });
+    let shown = match examples {
         // The first examples of a variant show each of its rules alone.
         count if is_variant => (0..count.unwrap_or(EXAMPLES_OF_VARIANT).min(sample.examples.len() - 1)).collect(),
         count => first_examples(&sample, count.unwrap_or(DEFAULT_EXAMPLES)),
     };
     let sample = Sample { shown, ..sample };
-    let prompt = prompt(&sample, settings.calls, checks).map_err(|it| (sample.id.clone(), it.to_string()))?;
-    let request = json!({ "input": [{ "role": "user", "content": prompt }], "tools": tools });
-    let own =
-        [("responses_create_params", request), ("max_calls", settings.calls.into()), ("max_checks", checks.into())];
+    let prompt = prompt(&sample, calls, checks).map_err(|it| (sample.id.clone(), it.to_string()))?;
+    let request = json!({ "input": [{ "role": "user", "content": prompt }], "tools": tools(calls, checks) });
+    let own = [("responses_create_params", request), ("max_calls", calls.into()), ("max_checks", checks.into())];
     let mut sample = Sample { prompt, ..sample };
     sample.published.extend(own.map(|(name, value)| (name.to_owned(), value)));
     let row = episode_row(&sample);

@@ -32,7 +32,7 @@ const MAX_TIMEOUT_S: f64 = 60.0;
 const MAX_IMPORT_MS: u64 = 30_000;
 
 /// Whether the text of a failure says that something cannot be imported.
-pub(crate) fn is_about_import(failure: &str) -> bool {
+pub fn is_about_import(failure: &str) -> bool {
     ["ModuleNotFoundError", "ImportError"].iter().any(|class| failure.contains(class))
 }
 

@@ -205,6 +205,16 @@ impl ProgramRunner {
         }
     }
 
+    /// Does [`Work::Steps`] with a program. A program that cannot be sent has no results.
+    pub async fn run_steps(&self, id: &str, program: &str, steps: Work) -> Result<Vec<Option<String>>, Failure> {
+        match self.run(request(id, "step", program, steps)).await? {
+            Ok(RunResult::Steps(texts)) => Ok(texts),
+            Ok(_) => Err(wrong_reply()),
+            Err(NotRun::SandboxFailed) => Err(Failure::Other(anyhow::anyhow!("{id}: {}", NotRun::SandboxFailed))),
+            Err(_) => Ok(Vec::new()),
+        }
+    }
+
     /// Runs a script with text on its stdin.
     pub async fn run_script(
         &self,
@@ -265,6 +275,7 @@ fn size_of_texts(request: &EvaluationRequest) -> usize {
             texts.push(examples)
         }
         Work::Draw { generator, .. } => texts.push(generator),
+        Work::Steps { .. } => {}
         Work::Script { stdin, options } => {
             texts.push(stdin);
             texts.extend(options.files.keys().chain(options.files.values()).chain(&options.fetch_files));

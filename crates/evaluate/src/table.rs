@@ -95,7 +95,7 @@ fn hashed(path: &Path) -> io::Result<(File, String)> {
 }
 
 /// For `deserialize_with`: reads `null` like a missing field.
-pub(super) fn null_as_default<'de, D: serde::Deserializer<'de>, T: Default + serde::Deserialize<'de>>(
+pub fn null_as_default<'de, D: serde::Deserializer<'de>, T: Default + serde::Deserialize<'de>>(
     from: D,
 ) -> Result<T, D::Error> {
     <Option<T> as serde::Deserialize>::deserialize(from).map(Option::unwrap_or_default)

@@ -15,6 +15,12 @@ pub struct Answer {
     /// Whether the provider cut it off for another reason than the token limit, such as a content filter.
     #[serde(default)]
     pub is_filtered: bool,
+    /// Whether the server has refused the request, as it does if the context is full. Such an answer counts as filtered too.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_refused: bool,
+    /// The tools that it calls, in the form of OpenAI's chat API.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub tool_calls: Vec<serde_json::Value>,
 }
 
 impl Answer {

@@ -116,6 +116,18 @@ impl Request {
         }
     }
 
+    /// Offers tools to a chat model.
+    pub fn set_tools(&mut self, tools: &[Value]) {
+        self.body.insert("tools".into(), tools.into());
+    }
+
+    /// Adds a message to the conversation with a chat model.
+    pub fn add_message(&mut self, message: Value) {
+        if let Some(Value::Array(messages)) = self.body.get_mut("messages") {
+            messages.push(message);
+        }
+    }
+
     /// Asks for this number of answers.
     pub fn set_answer_count(&mut self, count: usize) {
         if count > 1 {
@@ -165,6 +177,9 @@ pub struct Reply {
     /// The answers after the first one, if the request asked for several.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub further: Vec<Choice>,
+    /// The tools that the first answer calls, as the server has sent them.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub tool_calls: Vec<Value>,
 }
 
 /// One of several answers to a request.
@@ -225,7 +240,7 @@ impl Reply {
 
     /// Whether the model itself ended the first answer. Servers have several names for that.
     pub fn is_complete(&self) -> bool {
-        let names = ["", "stop", "eos", "eos_token", "end_turn", "stop_sequence", "complete"];
+        let names = ["", "stop", "eos", "eos_token", "end_turn", "stop_sequence", "complete", "tool_calls", "tool_use"];
         names.iter().any(|name| self.finish_reason.eq_ignore_ascii_case(name))
     }
 
@@ -275,6 +290,7 @@ impl Reply {
         let hidden = if reported > 0 { completion_tokens - reported } else { 0 };
         let thoughts: Vec<String> = choices.iter().map(|choice| reasoning_of(&choice["message"])).collect();
         Some(Self {
+            tool_calls: choices.first()?["message"]["tool_calls"].as_array().cloned().unwrap_or_default(),
             reasoning: thoughts.first().cloned().unwrap_or_default(),
             prompt_tokens,
             reasoning_tokens: reasoning.max(hidden).max(thoughts.iter().map(|it| estimated_tokens(it)).sum()),
@@ -286,7 +302,8 @@ impl Reply {
 
     /// Whether a chat model seems to have said nothing. Some servers answer like this while they start or are overloaded.
     pub(crate) fn is_empty(&self, request: &Request) -> bool {
-        request.api == Api::Chat && self.finish_reason != "length" && self.texts().all(|text| text.trim().is_empty())
+        let is_blank = self.tool_calls.is_empty() && self.texts().all(|text| text.trim().is_empty());
+        request.api == Api::Chat && self.finish_reason != "length" && is_blank
     }
 
     /// The token counts. If the server does not report them, they are estimated, so that limits still work.

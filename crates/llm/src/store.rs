@@ -24,7 +24,7 @@ use crate::{
     client::Client,
     http::CallError,
     metrics::Metrics,
-    protocol::{Request, request_seed},
+    protocol::{Reply, Request, request_seed},
     settings::LlmSettings,
 };
 
@@ -70,8 +70,8 @@ impl Model {
         self.client.request(prompt, request_seed(self.seed, attempt))
     }
 
-    /// The answer that is stored under `key`, or else a new one. `None` if the server refuses this request or always
-    /// fails on it. That is stored too, so the model is not asked again.
+    /// The answer that is stored under `key`, or else a new one. `None` if the server always fails on this
+    /// request. That is stored too, so the model is not asked again.
     ///
     /// # Errors
     /// No server works, the budget is spent, or the answer cannot be stored.
@@ -109,7 +109,16 @@ impl Model {
                     return Err(self.budget.failure().unwrap_or(Failure::Unavailable(reason)));
                 }
                 Err(CallError::Service(StageError::Failed(_))) if attempt < MAX_ATTEMPTS => attempt += 1,
-                Err(CallError::Refused(reason) | CallError::Service(StageError::Failed(reason))) => {
+                Err(CallError::Refused(reason)) => {
+                    tracing::warn!(reason, "the server refuses a request");
+                    return Ok(Some(Answer {
+                        is_cut_off: true,
+                        is_filtered: true,
+                        is_refused: true,
+                        ..Answer::default()
+                    }));
+                }
+                Err(CallError::Service(StageError::Failed(reason))) => {
                     tracing::warn!(reason, "got no answer from the model; it counts as missing");
                     return Ok(None);
                 }
@@ -123,7 +132,8 @@ impl Model {
         }
         let is_cut_off = !reply.is_complete();
         let is_filtered = is_cut_off && reply.finish_reason != "length";
-        Ok(Some(Answer { text: reply.text, reasoning: reply.reasoning, is_cut_off, is_filtered }))
+        let Reply { text, reasoning, tool_calls, .. } = reply;
+        Ok(Some(Answer { text, reasoning, is_cut_off, is_filtered, is_refused: false, tool_calls }))
     }
 }
 

@@ -33,6 +33,9 @@ pub enum Work {
     Script { stdin: String, options: ScriptOptions },
     /// Runs a generator after the program, once for each seed. If it `is_checked`, some seeds run again.
     Draw { generator: String, seeds: Range<u64>, is_checked: bool },
+    /// Calls `step(index)` for each index below `count`, with `limit_factor` times the usual time for each. The hash seed may
+    /// be that of a second execution.
+    Steps { count: usize, limit_factor: u8, has_other_seed: bool },
 }
 
 /// The calls of [`Work::Once`].
@@ -97,6 +100,8 @@ pub enum RunResult {
     Measured(Option<Box<ExecutedFunction>>),
     /// The result of [`Work::Draw`], or why the generator is of no use.
     Drawn(Result<Draws, String>),
+    /// The texts that the calls of [`Work::Steps`] return. Null for one that fails or hits a limit.
+    Steps(Vec<Option<String>>),
 }
 
 /// What a script did.

@@ -105,7 +105,7 @@ impl<J: Jobs> Steps<'_, J> {
     async fn take_function(&self, reply: &SwitchReply) -> Result<Next, J::Error> {
         let answer = reply.answer.clone().unwrap_or_default();
         let checked = match Switched::read(&answer) {
-            _ if reply.answer.is_none() => Err("it was refused, or cut off (--max-tokens)".into()),
+            _ if reply.answer.is_none() => Err("it was cut off at the token limit (--max-tokens)".into()),
             Ok(switched) => self.check(generator_of(&answer, &switched.name), switched).await?,
             Err(problem) => Err(problem),
         };

@@ -52,6 +52,10 @@ impl Executor {
             Work::Draw { generator, seeds, is_checked } => {
                 RunResult::Drawn(self.pool.draw(job, generator, seeds.clone(), *is_checked).await?)
             }
+            &Work::Steps { count, limit_factor, has_other_seed } => {
+                let run = if has_other_seed { Run::OtherSeed } else { Run::Only };
+                RunResult::Steps(self.run_steps(&function.id, &function.code, count, limit_factor.into(), run).await?)
+            }
             Work::Twice { examples, style } => {
                 RunResult::Twice(self.run_twice(&function.id, Job { kind: kind_of(*style), examples, ..job }).await?)
             }
@@ -73,12 +77,8 @@ impl Executor {
         Ok(EvaluationAnswer { ran, place: self.place() })
     }
 
-    /// Calls `step(index)` of a program that works on a function, for each index below `count`. Each call has `limit_factor`
-    /// times the usual time. Returns the texts that the calls return, and `None` for one that fails or hits a limit.
-    ///
-    /// # Errors
-    /// The sandbox failed.
-    pub async fn run_steps(
+    /// Does [`Work::Steps`].
+    async fn run_steps(
         &self,
         id: &str,
         program: &str,

@@ -8,6 +8,7 @@
 //! 4. [`output`] writes the rows that result part by part, and [`counts`] adds them up.
 //! 5. [`pages`] writes the report and the dataset card.
 //!
+//! A row of `make-episodes` is played with tools (`play`). [`scorecard`] only scores a model on fixed tasks.
 //! [`estimate`] says beforehand what the answers would cost, and [`batch`] writes the requests for another program to send.
 
 pub mod batch;
@@ -19,5 +20,7 @@ mod judge;
 pub mod model;
 pub mod output;
 pub mod pages;
+mod play;
 mod revise;
+pub mod scorecard;
 pub mod solver;

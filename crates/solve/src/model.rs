@@ -1,9 +1,10 @@
 //! Asks a model about samples.
 
 use evaluate::prompt::QuestionTemplate;
-use llm::{Answer, Request, store::AnswerStore};
+use llm::{Answer, Request, settings::LlmSettings, store::AnswerStore};
 use records::Sample;
 use runtime::error::Failure;
+use serde_json::{Value, json};
 
 /// A model, and how it is asked.
 pub struct Model {
@@ -14,6 +15,21 @@ pub struct Model {
 }
 
 impl Model {
+    /// All that its answers depend on.
+    pub fn identity(&self, settings: &LlmSettings, seed: u64) -> Value {
+        json!({
+            "model": self.model.name(),
+            "seed": seed,
+            "prompt_blake3": self.template.hash,
+            "temperature": settings.temperature,
+            "top_p": settings.top_p,
+            "max_tokens": settings.max_tokens,
+            "api": settings.api,
+            "stop": settings.stop,
+            "extra_body": settings.extra_body,
+        })
+    }
+
     /// The first message about a sample.
     pub(crate) fn question(&self, sample: &Sample) -> Result<String, Failure> {
         self.template.render(&sample.prompt, &sample.function_name)

@@ -168,7 +168,9 @@ impl Solver<'_> {
         attempts: &[Attempt],
         mut room: usize,
     ) -> Result<Option<Sample>, Failure> {
-        let Some(function) = judge.original.and_then(function_of) else { return Ok(None) };
+        // The examples of a variant rule out all other settings already, and its prompt has a form of its own.
+        let function = judge.original.filter(|it| it.traits.switches.is_none()).and_then(function_of);
+        let Some(function) = function else { return Ok(None) };
         let mut improved: Option<Sample> = None;
         for Attempt { answer, finding, .. } in attempts.iter().filter(|it| it.finding.shows_ambiguity()) {
             let finding = match &improved {

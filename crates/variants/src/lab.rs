@@ -2,10 +2,10 @@
 
 use std::fmt::Write as _;
 
+use evaluate::runner::ProgramRunner;
 use python::{dict_of, examples_code, literals::strings::quote, marshalled_examples, switches::Switched};
 use records::{Call, variants::Skip};
-use runtime::attempt::StageError;
-use sandbox::{Executor, job::Run};
+use runtime::error::Failure;
 use serde::de::DeserializeOwned;
 use serde_json::{Map, Value, json};
 
@@ -17,33 +17,37 @@ macro_rules! modules {
 pub struct Work {
     call: &'static str,
     modules: &'static [&'static str],
-    run: Run,
+    has_other_seed: bool,
 }
 
-pub const SURVEY: Work = Work { call: "survey(MEMBERS)", modules: modules!("members", "survey"), run: Run::Only };
+pub const SURVEY: Work =
+    Work { call: "survey(MEMBERS)", modules: modules!("members", "survey"), has_other_seed: false };
 pub const PREPARE: Work = Work {
     call: "prepare(MEMBERS, TASK['steps'][index])",
-    modules: modules!("members", "trees", "fold", "branches", "variables", "prepare"),
-    run: Run::Only,
+    modules: modules!("members", "trees", "fold", "branches", "variables", "detours", "prepare"),
+    has_other_seed: false,
 };
 /// It has another hash seed, which shows whether a variant depends on the order of a set.
-pub const CHOOSE: Work =
-    Work { call: "choose(MEMBERS, TASK['steps'][index])", modules: modules!("members", "choose"), run: Run::OtherSeed };
+pub const CHOOSE: Work = Work {
+    call: "choose(MEMBERS, TASK['steps'][index])",
+    modules: modules!("members", "choose"),
+    has_other_seed: true,
+};
 
 /// A step calls the function some thousand times. It gets this multiple of `--timeout`, and more beyond 10 switches.
-const LIMIT_FACTOR: u32 = 3;
+const LIMIT_FACTOR: u8 = 3;
 
 /// One function with the calls of its generator.
 pub struct Lab<'a> {
-    executor: &'a Executor,
+    runner: &'a ProgramRunner,
     id: &'a str,
     task: Value,
-    limit_factor: u32,
+    limit_factor: u8,
 }
 
 impl<'a> Lab<'a> {
     /// The arguments of `calls` must be literals.
-    pub fn new(executor: &'a Executor, id: &'a str, switched: &Switched, calls: &[Call]) -> Self {
+    pub fn new(runner: &'a ProgramRunner, id: &'a str, switched: &Switched, calls: &[Call]) -> Self {
         let hexadecimal = |bytes: Vec<u8>| {
             let mut text = String::with_capacity(2 * bytes.len());
             bytes.iter().for_each(|byte| _ = write!(text, "{byte:02x}"));
@@ -59,7 +63,7 @@ impl<'a> Lab<'a> {
             "fixed": Map::from_iter(switched.fixed.iter().map(|(name, is_on)| (name.clone(), json!(is_on)))),
             "calls": Vec::from_iter(marshalled.into_iter().map(hexadecimal)),
         });
-        Self { executor, id, task, limit_factor: LIMIT_FACTOR + (1 << switched.switches.len()) / 8192 }
+        Self { runner, id, task, limit_factor: LIMIT_FACTOR + ((1_u32 << switched.switches.len()) / 8192) as u8 }
     }
 
     /// Does the work once for each of `steps`.
@@ -67,7 +71,7 @@ impl<'a> Lab<'a> {
         &self,
         work: &Work,
         steps: Vec<Value>,
-    ) -> Result<Vec<Result<T, Skip>>, StageError> {
+    ) -> Result<Vec<Result<T, Skip>>, Failure> {
         if steps.is_empty() {
             return Ok(Vec::new());
         }
@@ -91,7 +95,10 @@ def step(index):
         return json.dumps({{'Err': str(skip)}})
 "
         );
-        let texts = self.executor.run_steps(self.id, &program, count, self.limit_factor, work.run).await?;
+        let steps =
+            records::Work::Steps { count, limit_factor: self.limit_factor, has_other_seed: work.has_other_seed };
+        let mut texts = self.runner.run_steps(self.id, &program, steps).await?;
+        texts.resize(count, None);
         let read = |text: Option<String>| serde_json::from_str(&text?).ok();
         Ok(texts.into_iter().map(|text| read(text).unwrap_or(Err(Skip::Limit))).collect())
     }

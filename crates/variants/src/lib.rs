@@ -4,26 +4,33 @@
 //!
 //! 1. `prepare` writes and cleans the code of each variant. This crate then lays it out, and makes its mutants.
 //! 2. `choose` runs that code, and picks the calls that rule out all other settings and the mutants.
+//!
+//! A [`source`] of variants is a function from a dataset or from the [`starter`] set. A [`curriculum`] chooses among them.
 
+pub mod curriculum;
 mod lab;
 pub mod order;
+pub mod source;
+pub mod starter;
 
 use std::collections::{BTreeMap, HashSet};
 
+use evaluate::runner::ProgramRunner;
 use mutants::{Mutants, mutants_of};
 use python::{presentation::tidy, reformatted, switches::Switched};
 use records::{
     Call, MutantKind,
     variants::{Effect, Setting, Skip, Variant},
 };
-use runtime::{attempt::StageError, random::Random};
-use sandbox::Executor;
+use runtime::{error::Failure, random::Random};
 use serde::Deserialize;
 use serde_json::json;
 
 use crate::lab::{CHOOSE, Lab, PREPARE, SURVEY};
 
 const MAX_MUTANTS: usize = 60;
+/// A line of this length is recognised in other variants by its text alone.
+const MIN_TELLING_CHARS: usize = 16;
 /// The settings of one job. Several show which of their statements can act at all.
 const BATCH: std::ops::RangeInclusive<usize> = 6..=32;
 /// A function is given up after so many settings in a row without a variant.
@@ -71,15 +78,15 @@ pub struct Varier<'a> {
 
 impl<'a> Varier<'a> {
     /// `calls` are those of the function's generator, the shortest first. Their arguments are literals.
-    pub fn new(executor: &'a Executor, id: &'a str, switched: &'a Switched, calls: &'a [Call]) -> Self {
-        Self { lab: Lab::new(executor, id, switched, calls), id, switched, calls }
+    pub fn new(runner: &'a ProgramRunner, id: &'a str, switched: &'a Switched, calls: &'a [Call]) -> Self {
+        Self { lab: Lab::new(runner, id, switched, calls), id, switched, calls }
     }
 
     /// Tries a new function with many settings. Returns a call for each switch, or a sentence about a fault.
     ///
     /// # Errors
     /// The sandboxes failed. So it is for all methods.
-    pub async fn survey(&self) -> Result<Result<Vec<Effect>, String>, StageError> {
+    pub async fn survey(&self) -> Result<Result<Vec<Effect>, String>, Failure> {
         #[derive(Deserialize)]
         #[serde(rename_all = "snake_case")]
         enum Survey {
@@ -100,7 +107,7 @@ impl<'a> Varier<'a> {
         count: usize,
         seed: u64,
         progress: &mut Progress,
-    ) -> Result<Vec<Variant>, StageError> {
+    ) -> Result<Vec<Variant>, Failure> {
         let mut variants = Vec::new();
         while variants.len() < count && progress.tried < order.len() && progress.skipped_in_a_row < MAX_SKIPPED_IN_A_ROW
         {
@@ -131,7 +138,7 @@ impl<'a> Varier<'a> {
         Ok(variants)
     }
 
-    async fn try_settings(&self, settings: &[Setting], seed: u64) -> Result<Vec<Result<Measured, Skip>>, StageError> {
+    async fn try_settings(&self, settings: &[Setting], seed: u64) -> Result<Vec<Result<Measured, Skip>>, Failure> {
         let prepared = self.lab.run::<Prepared>(&PREPARE, settings.iter().map(|it| json!(it)).collect()).await?;
         let (mut programs, mut plans) = (Vec::new(), Vec::new());
         for (setting, prepared) in settings.iter().zip(prepared) {
@@ -156,9 +163,12 @@ impl<'a> Varier<'a> {
         let mut parts = Vec::new();
         for (at, mutant) in mutants.changes.iter().enumerate() {
             if matches!(mutant.kind, MutantKind::Statement | MutantKind::Condition) {
-                // A line such as `continue` says too little, so the one before it counts too.
-                let own = lines.iter().take(mutant.line as usize).rev().take(2).map(|line| line.trim());
-                let text: String = own.chain([mutant.code.trim()]).collect();
+                let mut own = Vec::from_iter(lines.iter().take(mutant.line as usize).rev().take(2).map(|it| it.trim()));
+                // A line such as `continue` says too little, so then the one before it counts too.
+                if own.first().is_some_and(|line| line.len() >= MIN_TELLING_CHARS) {
+                    own.truncate(1);
+                }
+                let text: String = own.into_iter().chain([mutant.code.trim()]).collect();
                 parts.push((Random::of(&text).below(usize::MAX) as u64, !chosen.survivors.contains(&at)));
             }
         }

@@ -6,6 +6,7 @@ import ast
 from collections.abc import Iterable, Iterator, Sized
 
 from .branches import has_short_loop, simplify_block
+from .detours import join_steps, remove_empty
 from .fold import Fold
 from .members import Members, Skip, digest
 from .trees import are_same, changed_by, is_pure, names_in, stored_by, walk_all
@@ -41,11 +42,13 @@ def clean(function: ast.FunctionDef) -> None:
     simplify_block(function.body)
     for _ in range(MAX_ROUNDS):
         before = size_of(function)
+        remove_empty(function)
         remove_unread(function)
         if not captured(function):
             remove_dead_stores(function.body, set(), set())
             while remove_alias(function):
                 pass
+            join_steps(function)
         for block in all_blocks(function.body):
             merge_neighbours(block)
         simplify_block(function.body)

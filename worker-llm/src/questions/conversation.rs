@@ -46,11 +46,13 @@ pub struct Conversation<'a> {
     pub tokens: [u64; 2],
     /// Whether the token limit has cut an answer off.
     pub is_cut_off: bool,
+    /// Why the server has given no answer to the last request that had none.
+    pub failure: Option<CallError>,
 }
 
 impl<'a> Conversation<'a> {
     pub fn new(model: &'a ModelWriter, step: &'static str, seed: u64) -> Self {
-        Self { model, step, seed, tokens: [0, 0], is_cut_off: false }
+        Self { model, step, seed, tokens: [0, 0], is_cut_off: false, failure: None }
     }
 
     /// The text of a complete answer. A request that the server refuses or always fails on has none.
@@ -60,7 +62,10 @@ impl<'a> Conversation<'a> {
         self.seed = (self.seed + 1) & 0x7fff_ffff;
         let reply: Reply = match reply {
             Ok(reply) => reply,
-            Err(CallError::Refused(_) | CallError::Service(StageError::Failed(_))) => return Ok(None),
+            Err(failure @ (CallError::Refused(_) | CallError::Service(StageError::Failed(_)))) => {
+                self.failure = Some(failure);
+                return Ok(None);
+            }
             Err(CallError::Service(unavailable)) => return Err(unavailable),
         };
         self.tokens = [self.tokens[0] + reply.prompt_tokens, self.tokens[1] + reply.completion_tokens];

@@ -164,6 +164,15 @@ pub fn samples(file: &SampleFile) -> impl Iterator<Item = Result<Sample, Failure
     })
 }
 
+/// The sample in a row of JSON.
+///
+/// # Errors
+/// The row is no sample.
+pub fn sample_of(row: Value) -> anyhow::Result<Sample> {
+    let Value::Object(columns) = row else { anyhow::bail!("the row is no object") };
+    cells::sample(columns).map_err(anyhow::Error::msg)
+}
+
 /// The rows of a file in its split. See [`rows`].
 pub fn rows_of(file: &SampleFile, only: Option<&[&str]>) -> impl Iterator<Item = NumberedRow> + Send + use<> {
     let SampleFile { is_for_validation, has_both_splits, .. } = *file;

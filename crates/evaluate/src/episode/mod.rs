@@ -83,6 +83,13 @@ impl Episode {
         Self { row, state, verdict: None }
     }
 
+    /// Begins an episode whose fresh calls depend on `number` alone, so that it can be repeated.
+    pub fn numbered(row: Arc<Row>, number: u32) -> Self {
+        let mut episode = Self::new(row, None);
+        episode.state.seed = number.wrapping_mul(2);
+        episode
+    }
+
     /// Calls the function. `message` is what the model has given to the tool. Returns what the model reads.
     ///
     /// # Errors
@@ -189,6 +196,11 @@ impl Episode {
         };
         let right = compared.min(unseen).saturating_sub(fresh.iter().filter(|it| is_unseen(it)).count());
         Ok(FreshResult { share: right as f64 / (unseen + 1) as f64, difference: fresh.into_iter().next() })
+    }
+
+    /// The calls and the checks that are left.
+    pub fn left(&self) -> (u32, u32) {
+        (self.state.calls_left, self.state.checks_left)
     }
 
     /// Whether it has had its answer.

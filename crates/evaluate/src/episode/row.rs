@@ -72,8 +72,10 @@ pub struct Row {
     /// The same as a task, without an answer.
     pub(super) task: Task,
     pub(super) signature: Signature,
-    pub(super) max_calls: u32,
-    pub(super) max_checks: u32,
+    /// The calls that an episode has.
+    pub max_calls: u32,
+    /// The checks that it has.
+    pub max_checks: u32,
     /// Knows the domain of the examples.
     variations: OnceLock<Option<Variations>>,
     /// Fresh calls for a pool that has too few of its own.

@@ -36,6 +36,11 @@ enum Runs {
         seeds: Range<u64>,
         is_checked: bool,
     },
+    Steps {
+        count: usize,
+        limit_factor: u8,
+        has_other_seed: bool,
+    },
 }
 
 impl From<Request> for EvaluationRequest {
@@ -50,6 +55,7 @@ impl From<Request> for EvaluationRequest {
             Runs::Script => Work::Script { stdin: examples, options: script.unwrap_or_default() },
             Runs::Measured => Work::Measure { examples },
             Runs::Draw { seeds, is_checked } => Work::Draw { generator: examples, seeds, is_checked },
+            Runs::Steps { count, limit_factor, has_other_seed } => Work::Steps { count, limit_factor, has_other_seed },
         };
         Self { function, work, cpu_limit_ms }
     }
@@ -75,6 +81,9 @@ impl From<EvaluationRequest> for Request {
             Work::Script { stdin, options } => Self { script: Some(options), ..plain(stdin, Runs::Script) },
             Work::Measure { examples } => plain(examples, Runs::Measured),
             Work::Draw { generator, seeds, is_checked } => plain(generator, Runs::Draw { seeds, is_checked }),
+            Work::Steps { count, limit_factor, has_other_seed } => {
+                plain(String::new(), Runs::Steps { count, limit_factor, has_other_seed })
+            }
         }
     }
 }

@@ -1,0 +1,113 @@
+//! The starter set: `vary` without an input, `benchmark`, and the curriculum of `serve`.
+
+use std::{collections::HashSet, fs, path::Path};
+
+use axum::{Router, routing};
+use dataset::output::read_samples;
+use records::Sample;
+use serde_json::{Value, json};
+
+use crate::{
+    objects::serve_app,
+    process::{command, expect_exit, parts},
+    review::{Scene, fenced},
+    serve::Server,
+};
+
+fn vary(folder: &Path, flags: &str, out: &str) -> Vec<Sample> {
+    expect_exit(0, folder, &format!("vary {flags} --sandbox namespace --out {out}"));
+    read_samples(&folder.join(out)).expect("samples")
+}
+
+#[test]
+fn vary_needs_no_input_and_keeps_the_held_out_functions_apart() {
+    let folder = tempfile::tempdir().expect("a folder");
+    let output = command(folder.path(), "vary --n 4 --sandbox namespace --out out").output().expect("it starts");
+    let samples = read_samples(&folder.path().join("out")).expect("samples");
+    assert!(String::from_utf8_lossy(&output.stdout).contains(&samples[0].prompt));
+    assert_eq!(samples.iter().map(|it| &it.traits.family).collect::<HashSet<_>>().len(), 4);
+    assert!(!folder.path().join("out/validation").exists());
+    vary(folder.path(), "--n 4 --slots 1", "again");
+    assert_eq!(parts(&folder.path().join("again")), parts(&folder.path().join("out")));
+    assert_ne!(vary(folder.path(), "--n 1 --seed 1", "other")[0].id, samples[0].id);
+
+    let held_out = vary(folder.path(), "--n 1 --from-held-out", "held").remove(0);
+    let file = crate::process::repository().join(format!("starter/held-out/{}.py", held_out.function_name));
+    assert!(file.exists() && folder.path().join("held/validation").exists());
+    let server = Server::start(&[]);
+    assert!(samples.iter().all(|sample| server.verify(&json!(sample))["reward"] == 1.0));
+}
+
+#[test]
+fn each_line_of_a_text_file_is_a_subject() {
+    let scene = Scene::new("", |_, _| fenced(include_str!("../review/switched.py")));
+    let lines = b"\xef\xbb\xbf# trades\r\nA ferry, with \"lanes\"\r\n\r\na FERRY,  with \"lanes\"\r\ncaf\xe9\r\n";
+    fs::write(scene.path().join("subjects.txt"), lines).expect("a file");
+    let line = scene.line("out", "--derive --variants 1 --review off").replace("code.py", "subjects.txt");
+    expect_exit(0, scene.path(), &line);
+    assert!(matches!(&scene.asked("switches")[..], [only] if only.contains("The subject: A ferry, with \"lanes\"\n")));
+    let counts = crate::process::counts(&scene.path().join("out"));
+    assert_eq!(counts["rejected_by_reason"], json!({ "duplicate": 1, "unreadable": 1 }));
+    assert_eq!(
+        read_samples(&scene.path().join("out")).expect("samples")[0].traits.parent.as_deref(),
+        Some("subjects.txt:2")
+    );
+}
+
+#[test]
+fn servers_share_a_curriculum_that_follows_the_rewards() {
+    let folder = tempfile::tempdir().expect("a folder");
+    let flag = format!("--curriculum={}", folder.path().join("state/levels.json").display());
+    let (first, second) = (Server::start(&[&flag]), Server::start(&[&flag]));
+    let post = |server: &Server, path: &str, body: Value| {
+        let (status, response) = server.post(path, &body.to_string());
+        assert_eq!(status, 200, "{response}");
+        response
+    };
+    let task = post(&first, "/task", json!({ "key": "a" }));
+    assert_eq!(post(&second, "/task", json!({ "key": "a" })), task);
+    assert_eq!((&task["rules"], &first.verify(&task)["reward"]), (&json!(0), &json!(1.0)));
+    for _ in 0..6 {
+        assert_eq!(post(&second, "/task_rewards", json!({ "key": "a", "rewards": [1, 1, null] }))["learned"], true);
+    }
+    assert_eq!(post(&first, "/task_rewards", json!({ "key": "other", "rewards": [1] }))["learned"], false);
+    assert_eq!(first.post("/task_rewards", &json!({ "key": "a", "rewards": [2] }).to_string()).0, 400);
+    drop((first, second));
+
+    let restarted = Server::start(&[&flag]);
+    let state = post(&restarted, "/curriculum", json!({}));
+    assert_eq!((&state["scored"], &state["functions_by_level"][2]), (&json!(6), &json!(1)), "{state}");
+    let episode = post(&restarted, "/task", json!({ "key": "b", "episodes": true }));
+    assert!(episode["max_checks"] == 3 && episode["family"] != task["family"]);
+    assert_eq!(Server::start(&[]).post("/task", r#"{"key": "a"}"#).0, 400);
+}
+
+#[test]
+#[ignore = "it makes all 200 tasks twice"]
+fn the_benchmark_scores_a_model_and_the_baselines_by_rules() {
+    let folder = tempfile::tempdir().expect("a folder");
+    let read = |name: &str| fs::read_to_string(folder.path().join(name)).expect("a file");
+    expect_exit(0, folder.path(), "benchmark --sandbox namespace --out alone");
+    let tasks: Vec<Value> =
+        read("alone/tasks.jsonl").lines().map(|it| serde_json::from_str(it).expect("a row")).collect();
+    assert_eq!(tasks.len(), 200);
+    // This model knows the tasks with up to 2 rules.
+    let complete = move |body: String| {
+        let request: Value = serde_json::from_str(&body).expect("JSON");
+        let asked = request["messages"][0]["content"].as_str().expect("a prompt").trim_end();
+        let task = tasks.iter().find(|it| it["prompt"].as_str().expect("a text").trim_end() == asked);
+        let text =
+            task.filter(|it| it["rules"].as_u64() <= Some(2)).map_or(json!("No."), |it| it["completion"].clone());
+        std::future::ready(json!({ "choices": [{ "message": { "content": text } }] }).to_string())
+    };
+    let url = serve_app(Router::new().route("/v1/chat/completions", routing::post(complete)));
+    expect_exit(0, folder.path(), &format!("benchmark --sandbox namespace --llm-url {url}/v1 --model m --out scored"));
+    let [alone, scored] = ["alone", "scored"]
+        .map(|it| serde_json::from_str::<Value>(&read(&format!("{it}/summary.json"))).expect("JSON"));
+    assert_eq!(alone["title"], scored["title"]);
+    let [model, table, no_rules] = &scored["players"].as_array().expect("a list")[..] else { panic!("{scored}") };
+    assert_eq!(json!([model["by_rules"]["2"]["score"], model["by_rules"]["3"]["score"]]), json!([1.0, 0.0]));
+    assert_eq!(json!([model["all"]["functions"], model["all"]["answers"]]), json!([40, 200]));
+    assert_eq!(json!([table["all"]["score"], no_rules["all"]["score"]]), json!([0.0, 0.0]));
+    assert!(read("scored/report.html").contains("100% on 40 functions"));
+}

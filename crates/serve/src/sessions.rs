@@ -1,0 +1,197 @@
+//! The episodes that a server keeps, and the cookie that names one of them.
+
+use std::{
+    collections::HashMap,
+    sync::{Arc, Mutex, MutexGuard, PoisonError},
+    time::{Duration, Instant},
+};
+
+use axum::{
+    extract::Request,
+    http::{HeaderMap, HeaderValue, header},
+    middleware::Next,
+    response::Response,
+};
+use prometheus::IntGauge;
+use serde_json::Value;
+
+use evaluate::episode::Episode;
+
+const COOKIE: &str = "case2code_episode";
+const MAX_EPISODES: usize = 10_000;
+/// Largest size of the code and the examples of all episodes.
+const MAX_TOTAL_BYTES: usize = 256 << 20;
+/// An episode is forgotten this long after its start.
+pub(super) const MAX_AGE: Duration = Duration::from_secs(2 * 60 * 60);
+
+/// The secret name of an episode.
+#[derive(Clone, Copy, PartialEq, Eq, Hash)]
+pub(super) struct SessionId(u128);
+
+impl SessionId {
+    pub fn random() -> anyhow::Result<Self> {
+        let mut bytes = [0; 16];
+        getrandom::fill(&mut bytes).map_err(|error| anyhow::anyhow!("no random numbers: {error}"))?;
+        Ok(Self(u128::from_le_bytes(bytes)))
+    }
+
+    /// The id in the cookie of a request. A damaged cookie gives an id that no episode has.
+    pub fn of(headers: &HeaderMap) -> Option<Self> {
+        let lists = headers.get_all(header::COOKIE).into_iter().filter_map(|value| value.to_str().ok());
+        let mut cookies = lists.flat_map(|list| list.split(';')).filter_map(|cookie| cookie.trim().split_once('='));
+        let (_, value) = cookies.rfind(|(name, _)| *name == COOKIE)?;
+        Some(Self(u128::from_str_radix(value, 16).unwrap_or(0)))
+    }
+
+    /// Sets the cookie, unless the response has one.
+    pub fn set_in(self, response: &mut Response) {
+        let cookie = HeaderValue::from_str(&format!("{COOKIE}={:032x}; Path=/; HttpOnly", self.0));
+        response.headers_mut().entry(header::SET_COOKIE).or_insert(cookie.expect("it is ASCII"));
+    }
+}
+
+/// NeMo Gym keeps only the cookies of the last response. So each one repeats the cookie, even that for an unknown path.
+pub(super) async fn repeat_cookie(request: Request, next: Next) -> Response {
+    let id = SessionId::of(request.headers());
+    let mut response = next.run(request).await;
+    if let Some(id) = id {
+        id.set_in(&mut response);
+    }
+    response
+}
+
+/// The requests of one episode take turns.
+pub(super) type SharedEpisode = Arc<tokio::sync::Mutex<Episode>>;
+
+/// Who sends the requests of an episode.
+pub(super) enum Owner {
+    Trainer,
+    /// An agent that posts any tool name of its model as a path. It may have an id of its own for the session.
+    Agent(Option<Value>),
+}
+
+struct Session {
+    owner: Owner,
+    episode: SharedEpisode,
+    begun: Instant,
+    size_bytes: usize,
+    /// Whether it has had its answer. It then stays for a repeated request, until its room is needed.
+    is_over: bool,
+}
+
+pub(super) struct Sessions {
+    all: Mutex<HashMap<SessionId, Session>>,
+    open: IntGauge,
+}
+
+impl Sessions {
+    /// `open` counts the episodes that have had no answer.
+    pub fn new(open: IntGauge) -> Self {
+        Self { all: Mutex::default(), open }
+    }
+
+    fn lock(&self) -> MutexGuard<'_, HashMap<SessionId, Session>> {
+        self.all.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Returns false if there is no room.
+    pub fn insert(&self, id: SessionId, episode: Episode, owner: Owner, now: Instant) -> bool {
+        let (mut all, size_bytes) = (self.lock(), episode.row.size_bytes());
+        let has_room = |all: &HashMap<_, Session>| {
+            all.len() < MAX_EPISODES
+                && all.values().map(|it| it.size_bytes).sum::<usize>() + size_bytes <= MAX_TOTAL_BYTES
+        };
+        all.retain(|_, session| now - session.begun < MAX_AGE);
+        while !has_room(&all)
+            && let Some((&oldest, _)) = all.iter().filter(|(_, it)| it.is_over).min_by_key(|(_, it)| it.begun)
+        {
+            all.remove(&oldest);
+        }
+        let fits = has_room(&all);
+        if fits {
+            all.insert(
+                id,
+                Session { owner, episode: Arc::new(episode.into()), begun: now, size_bytes, is_over: false },
+            );
+        }
+        self.open.set(all.values().filter(|it| !it.is_over).count() as i64);
+        fits
+    }
+
+    pub fn get(&self, id: SessionId, now: Instant) -> Option<SharedEpisode> {
+        self.lock().get(&id).filter(|it| now - it.begun < MAX_AGE).map(|it| Arc::clone(&it.episode))
+    }
+
+    /// Whether the model may still be playing, so that it may have sent a request. Only the agent knows its `agent_id`.
+    pub fn is_guarded(&self, id: SessionId, agent_id: Option<&Value>) -> bool {
+        let is_guarded =
+            |it: &Session| matches!(&it.owner, Owner::Agent(own) if own.is_none() || own.as_ref() != agent_id);
+        self.lock().get(&id).is_some_and(|session| !session.is_over && is_guarded(session))
+    }
+
+    /// Marks an episode as finished, so that a new one may replace it when the server is full.
+    pub fn end(&self, id: SessionId) {
+        if self.lock().get_mut(&id).is_some_and(|it| !std::mem::replace(&mut it.is_over, true)) {
+            self.open.dec();
+        }
+    }
+
+    pub fn remove(&self, id: SessionId) {
+        self.end(id);
+        self.lock().remove(&id);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    fn episode(output_bytes: usize) -> Episode {
+        let examples = json!([{ "input": "n=1", "output": "x".repeat(output_bytes) }]);
+        let row = json!({ "function_name": "f", "code": "def f(n): return n", "examples": examples });
+        Episode::new(Arc::new(evaluate::episode::Row::read(row).expect("a valid row")), None)
+    }
+
+    #[test]
+    fn room_comes_from_episodes_that_are_over_or_too_old() {
+        let sessions = Sessions::new(IntGauge::new("open", "open").expect("a valid name"));
+        let now = Instant::now();
+        for id in 1..MAX_EPISODES as u128 {
+            let session = Session {
+                owner: Owner::Trainer,
+                episode: Arc::new(episode(1).into()),
+                begun: now,
+                size_bytes: 1,
+                is_over: false,
+            };
+            sessions.lock().insert(SessionId(id), session);
+        }
+        let insert = |id, at| sessions.insert(SessionId(id), episode(1), Owner::Trainer, at);
+        assert!(insert(20_001, now) && !insert(20_002, now));
+        sessions.end(SessionId(7));
+        assert!(sessions.get(SessionId(7), now).is_some());
+        assert!(insert(20_002, now) && sessions.get(SessionId(7), now).is_none());
+        assert_eq!(sessions.open.get(), MAX_EPISODES as i64);
+        assert!(sessions.get(SessionId(8), now + MAX_AGE).is_none());
+        assert!(insert(20_003, now + MAX_AGE));
+        assert_eq!(sessions.open.get(), 1);
+    }
+
+    #[test]
+    fn large_episodes_fill_the_room_sooner() {
+        let sessions = Sessions::new(IntGauge::new("open", "open").expect("a valid name"));
+        let (now, size_bytes) = (Instant::now(), MAX_TOTAL_BYTES - 100);
+        let large = Session {
+            owner: Owner::Trainer,
+            episode: Arc::new(episode(1).into()),
+            begun: now,
+            size_bytes,
+            is_over: false,
+        };
+        sessions.lock().insert(SessionId(1), large);
+        assert!(!sessions.insert(SessionId(2), episode(100), Owner::Trainer, now));
+        assert!(sessions.insert(SessionId(2), episode(1), Owner::Trainer, now));
+    }
+}

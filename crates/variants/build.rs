@@ -1,0 +1,20 @@
+//! Builds the files of `starter/` into the program.
+
+use std::{env, fmt::Write as _, fs, io, path::Path};
+
+fn main() -> io::Result<()> {
+    let (root, mut source) = (Path::new(env!("CARGO_MANIFEST_DIR")).join("../../starter"), String::new());
+    for (constant, folder) in [("TRAIN", "train"), ("HELD_OUT", "held-out")] {
+        let folder = root.join(folder);
+        println!("cargo::rerun-if-changed={}", folder.display());
+        let mut files = fs::read_dir(&folder)?.map(|entry| Ok(entry?.path())).collect::<io::Result<Vec<_>>>()?;
+        files.retain(|file| file.extension().is_some_and(|it| it == "py"));
+        files.sort();
+        source += &format!("const {constant}: &[(&str, &str)] = &[\n");
+        for file in files {
+            let _ = writeln!(source, "({:?}, include_str!({file:?})),", file.file_stem().unwrap_or_default());
+        }
+        source += "];\n";
+    }
+    fs::write(Path::new(&env::var_os("OUT_DIR").expect("cargo sets it")).join("starter.rs"), source)
+}

@@ -1,0 +1,110 @@
+# A model wrote this function with switches, from examples/subjects.txt:227.
+SUMMARY = (
+    'Charges trips on a toll road. passes lists (car, gate number) in time order; the position in the '
+    'list is the time slot. A car with no open trip opens one at its gate, and its next pass closes the '
+    'trip. A trip covers the sections between its two gates, section n lying between gates n and n + 1. '
+    'Its toll is the number of sections charged, by default all covered, with any additions, and is '
+    'finally cut to cap. Returns (car, entry gate, exit gate, toll) for each trip in closing order.'
+)
+RULES = {
+    'PAID_BEFORE': 'Sections covered by the same car\'s previous trip are not charged.',
+    'CONGESTION': (
+        'A trip costs 1 more if, when it closes, another car has an open trip whose entry gate lies between '
+        'its two gates, ends included.'
+    ),
+    'REREAD': (
+        "A pass at the entry gate of the car's open trip is ignored, though it still takes up its time "
+        'slot.'
+    ),
+    'THROUGH': (
+        'A trip that closes in the slot directly after the one that opened it at once opens a new trip at '
+        'its exit gate, in this slot; such a trip is never listed if it is still open at the end.'
+    ),
+    'CARRY': 'What the cap cuts off a toll is added to the same car\'s next toll before that is cut.',
+    'CONVOY': (
+        'A trip costs 1 less, not below 0, after all additions and before the cut, if the trip closed just '
+        "before it was another car's and had the same exit gate."
+    ),
+}
+CHOICES = {
+    'MINIMUM': (
+        'On: A trip with no section charged counts as 1 section. Off: A trip with no section charged counts '
+        'as 0 sections.'
+    ),
+    'CLOSE_OPEN': (
+        'On: Trips still open at the end are added, in opening order, with their entry gate as exit and a '
+        'toll of cap. Off: Trips still open at the end are left out.'
+    ),
+    'LOW_FIRST': (
+        "On: A trip's two gates are shown with the lower first. Off: A trip's gates are shown as entry, "
+        'then exit.'
+    ),
+    'IGNORE_CASE': (
+        'On: Cars are put in upper case before anything else. Off: Cars keep their case, and case matters.'
+    ),
+}
+
+def charge_toll_trips(passes: list[tuple[str, int]], cap: int) -> list[tuple[str, int, int, int]]:
+    entered = {}
+    trips = []
+    if PAID_BEFORE:
+        previous = {}
+    if THROUGH:
+        slot = 0
+        opened = {}
+        automatic = set()
+    if CARRY:
+        owed = {}
+    for car, gate in passes:
+        if IGNORE_CASE:
+            car = car.upper()
+        if THROUGH:
+            slot += 1
+        if car not in entered:
+            entered[car] = gate
+            if THROUGH:
+                opened[car] = slot
+                automatic.discard(car)
+            continue
+        if REREAD:
+            if entered[car] == gate:
+                continue
+        entry = entered.pop(car)
+        low, high = sorted((entry, gate))
+        sections = set(range(low, high))
+        if PAID_BEFORE:
+            sections -= set(previous.get(car, ()))
+            previous[car] = range(low, high)
+        toll = max(1, len(sections)) if MINIMUM else len(sections)
+        if CONGESTION:
+            if any(low <= other <= high for other in entered.values()):
+                toll += 1
+        if CARRY:
+            toll += owed.get(car, 0)
+        if CONVOY:
+            if trips and trips[-1][0] != car and trips[-1][2] == gate:
+                toll = max(0, toll - 1)
+        if CARRY:
+            owed[car] = max(0, toll - cap)
+        trips.append((car, entry, gate, min(toll, cap)))
+        if THROUGH:
+            if opened[car] == slot - 1:
+                entered[car] = gate
+                opened[car] = slot
+                automatic.add(car)
+    if CLOSE_OPEN:
+        if THROUGH:
+            entered = {car: gate for car, gate in entered.items() if car not in automatic}
+        trips += [(car, gate, gate, cap) for car, gate in entered.items()]
+    return [(car, min(a, b), max(a, b), toll) for car, a, b, toll in trips] if LOW_FIRST else trips
+
+
+# The generator of its calls.
+def call_of_size(rng, size):
+    cars = ["A", "B", "C"][:rng.choice([2, 2, 3])]
+    passes = [(rng.choice(cars), rng.choice([1, 2, 3, 3, 6, 6])) for _ in range(size)]
+    return {"passes": [(car.lower() if rng.random() < 0.05 else car, gate) for car, gate in passes], "cap": rng.randint(3, 4)}
+
+
+def generate(rng):
+    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

@@ -1,0 +1,114 @@
+# A model wrote this function with switches, from examples/subjects.txt:62.
+SUMMARY = (
+    'Compares the pages of an index entry with those of the old edition. The distinct pages are gone '
+    'through from lowest to highest; a page extends the current range if it directly follows it and the '
+    'range stays within the limit longest, and otherwise starts a new one. Then the ranges are handled '
+    'one by one, and each claims the still unclaimed distinct old pages that lie in it. Returns (first '
+    'page, last page, claimed pages in rising order) for each range in the order handled, and the '
+    'distinct old pages left unclaimed.'
+)
+RULES = {
+    'BRIDGE': (
+        'A page may also extend a range across exactly one missing page, if the missing page is an old '
+        'page; the limit still holds.'
+    ),
+    'REPEAT_STARTS': 'A page that is listed more than once in pages always starts a new range.',
+    'SPLIT_PAIR': (
+        'After joining and before the ranges are put in handling order, a range of exactly two pages is '
+        'split into two single pages, unless both are old pages.'
+    ),
+    'NEIGHBOUR': (
+        'A range that finds no unclaimed old page inside it claims the pages 1 below its first and 1 above '
+        'its last instead, where these are unclaimed old pages, even if they lie in another range.'
+    ),
+    'CATCH_UP': (
+        'If the range handled directly before claimed nothing, a range also claims every unclaimed old page '
+        'strictly between the two, even inside other ranges; these are added after its other claims have '
+        'been found and before any cap on claims.'
+    ),
+    'AT_MOST_TWO': (
+        'Of all the pages that a range would finally claim, it takes only the 2 lowest; the others stay '
+        'unclaimed.'
+    ),
+}
+CHOICES = {
+    'COUNT_PAGES': (
+        "On: A range may cover at most longest pages, both ends included. Off: A range's last page may be "
+        'at most longest above its first.'
+    ),
+    'WIDE_FIRST': (
+        'On: Wider ranges are handled first, and position decides only among equally wide ones. Off: '
+        'Position alone decides the order of handling.'
+    ),
+    'FROM_BACK': (
+        'On: By position, higher ranges are handled before lower ones. Off: By position, lower ranges are '
+        'handled before higher ones.'
+    ),
+    'SORT_REST': (
+        'On: The unclaimed old pages are returned in rising order. Off: The unclaimed old pages are '
+        'returned in order of first appearance.'
+    ),
+}
+
+def compare_index_pages(pages: list[int], old_pages: list[int], longest: int) -> tuple[list[tuple[int, int, list[int]]], list[int]]:
+    ranges = []
+    for page in sorted(set(pages)):
+        joins = False
+        if ranges:
+            first, last = ranges[-1]
+            joins = page == last + 1
+            if BRIDGE:
+                if page == last + 2 and last + 1 in old_pages:
+                    joins = True
+            if REPEAT_STARTS:
+                if pages.count(page) > 1:
+                    joins = False
+            if (page - first + 1 if COUNT_PAGES else page - first) > longest:
+                joins = False
+        if joins:
+            ranges[-1] = (first, page)
+        else:
+            ranges.append((page, page))
+    if SPLIT_PAIR:
+        for first, last in list(ranges):
+            if last == first + 1 and not (first in old_pages and last in old_pages):
+                at = ranges.index((first, last))
+                ranges[at:at + 1] = [(first, first), (last, last)]
+    if FROM_BACK:
+        ranges.reverse()
+    if WIDE_FIRST:
+        ranges.sort(key=lambda span: span[0] - span[1])
+    rest = list(dict.fromkeys(old_pages))
+    report = []
+    for first, last in ranges:
+        claimed = [page for page in rest if first <= page <= last]
+        if NEIGHBOUR:
+            if not claimed:
+                claimed = [page for page in rest if page in (first - 1, last + 1)]
+        if CATCH_UP:
+            if report and not report[-1][2]:
+                low, high = min(last, report[-1][1]), max(first, report[-1][0])
+                claimed += [page for page in rest if low < page < high and page not in claimed]
+        claimed.sort()
+        if AT_MOST_TWO:
+            claimed = claimed[:2]
+        rest = [page for page in rest if page not in claimed]
+        report.append((first, last, claimed))
+    return report, sorted(rest) if SORT_REST else rest
+
+
+# The generator of its calls.
+def call_of_size(rng, size):
+    top = size + rng.randint(3, 7)
+    pages = [rng.randint(1, top) for _ in range(size)]
+    if rng.random() < 0.6:
+        run = min(size, rng.randint(3, 5))
+        start = rng.randint(1, top - run)
+        pages[:run] = range(start, start + run)
+        rng.shuffle(pages)
+    old_pages = [rng.randint(1, top) for _ in range(rng.randint(2, min(top, 12)))]
+    return {"pages": pages, "old_pages": old_pages, "longest": rng.randint(2, 4)}
+
+
+def generate(rng):
+    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

@@ -1,0 +1,110 @@
+# A model wrote this function with switches, from examples/subjects.txt:92.
+SUMMARY = (
+    'Plays the cues named in presses on a lighting desk. cues maps a name to (channel, level, name of '
+    'the follow-on cue). Each press plays its cue and then follows the links, until it meets an unknown '
+    'name or a cue already reached in this press. All channels start at 0. Playing a cue moves its '
+    "channel towards the cue's level by at most step. Returns (cue name, level of its channel) for each "
+    'cue played.'
+)
+RULES = {
+    'SNAP': 'A cue whose level is 0 takes its channel to 0 at once, whatever the step.',
+    'RESUME': 'A cue that has been played in an earlier press moves its channel by up to twice the step.',
+    'SKIP_DONE': (
+        'A cue whose channel is already at its level is not played and not listed, but counts as reached, '
+        'and its link is followed.'
+    ),
+    'WAIT': (
+        'A press ends after any cue reached by a link is played and leaves its channel at a level other '
+        "than the cue's."
+    ),
+    'CROSSFADE': (
+        'When a cue is played on another channel than the most recently played cue, in any press, that '
+        'earlier channel drops by 1, but not below 0; skipped cues play no part.'
+    ),
+    'YIELD': 'A press ends before it follows a link to the cue named by the next press.',
+}
+CHOICES = {
+    'SLOW_DOWN': (
+        'On: The step for moving down is 1 less than the given one, but at least 1, before any doubling. '
+        'Off: The step is the same in both directions.'
+    ),
+    'SHOW_BEFORE': (
+        "On: An entry shows the channel's level before the cue moves it. Off: An entry shows the channel's "
+        'level after the cue has moved it.'
+    ),
+    'CLOSE_LOOP': (
+        'On: Only cues reached by a link count as reached, so a link back to the pressed cue is followed '
+        'once. Off: The pressed cue counts as reached from the start.'
+    ),
+    'UNKNOWN_CLEARS': (
+        'On: Pressing an unknown name puts all channels back to 0. Off: Pressing an unknown name leaves the '
+        'channels as they are.'
+    ),
+}
+
+def play_cues(presses: list[str], cues: dict[str, tuple[int, int, str]], step: int) -> list[tuple[str, int]]:
+    levels = {}
+    log = []
+    if YIELD:
+        to_come = list(presses)
+    for name in presses:
+        if YIELD:
+            to_come.pop(0)
+        if UNKNOWN_CLEARS:
+            if name not in cues:
+                levels = {}
+        chain = []
+        while name in cues and name not in (chain[1:] if CLOSE_LOOP else chain):
+            if YIELD:
+                if chain and to_come[:1] == [name]:
+                    break
+            chain.append(name)
+            name = cues[name][2]
+        if RESUME:
+            played = {cue for cue, _ in log}
+        if WAIT:
+            position = 0
+        for cue in chain:
+            if WAIT:
+                position += 1
+            channel, target, _ = cues[cue]
+            before = levels.get(channel, 0)
+            if SKIP_DONE:
+                if before == target:
+                    continue
+            if CROSSFADE:
+                if log and cues[log[-1][0]][0] != channel:
+                    other = cues[log[-1][0]][0]
+                    levels[other] = max(0, levels.get(other, 0) - 1)
+            reach = step
+            if SLOW_DOWN:
+                if target < before:
+                    reach = max(1, step - 1)
+            if RESUME:
+                if cue in played:
+                    reach *= 2
+            levels[channel] = max(before - reach, min(before + reach, target))
+            if SNAP:
+                if target == 0:
+                    levels[channel] = 0
+            log.append((cue, before if SHOW_BEFORE else levels[channel]))
+            if WAIT:
+                if position > 1 and levels[channel] != target:
+                    break
+    return log
+
+
+# The generator of its calls.
+def call_of_size(rng, size):
+    names = ["a", "b", "c", "d", "e"][:rng.randint(4, 5)]
+    targets = rng.sample([0, 1, 2, 5, 8, 9], len(names))
+    cues = {}
+    for name, target in zip(names, targets):
+        link = "" if rng.random() < 0.3 else rng.choice([other for other in names if other != name])
+        cues[name] = (rng.choice([1, 1, 2]), target, link)
+    presses = ["x" if rng.random() < 0.15 else rng.choice(names) for _ in range(size)]
+    return {"presses": presses, "cues": cues, "step": rng.randint(2, 3)}
+
+
+def generate(rng):
+    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

@@ -1,0 +1,124 @@
+# A model wrote this function with switches, from examples/subjects.txt:66.
+SUMMARY = (
+    "Applies a proofreader's marks (action, position) in order to a list of words. Positions count from "
+    "0, and a mark that points at no present word is ignored. 'delete' removes the word, 'capital' puts "
+    "it in capitals, 'swap' exchanges it with its neighbour, and 'join' makes one word of it and its "
+    'neighbour, in their order on the line; the last two are ignored without a neighbour. Returns the '
+    'words.'
+)
+RULES = {
+    'DITTO': (
+        'A mark identical, as written, to the mark directly before it in the list points 1 position further '
+        'than that one did, even if that one was ignored.'
+    ),
+    'TOGGLE': (
+        "A 'capital' mark on a word that it would leave unchanged puts the word in lower case instead."
+    ),
+    'KEEP_STOP': (
+        "When a deleted word ends in ',' or '.', that sign is added to the word before it, if there is one "
+        'that does not end in such a sign.'
+    ),
+    'PASS_CAPITAL': (
+        'When a deleted word begins with a capital, the word after it, if any, gets a capital first letter.'
+    ),
+    'HYPHEN': 'A join puts \'-\' between the two words if both are longer than 2 characters.',
+    'PROTECT': (
+        "A 'delete' mark is ignored if its word has ever been changed by a 'capital' mark, been either word "
+        'of a swap or been made by a join.'
+    ),
+}
+CHOICES = {
+    'ORIGINAL': (
+        'On: Positions refer to the original list and follow their words; a joined word answers only to the '
+        'position of the marked word. Off: Positions refer to the list as it is when the mark is applied.'
+    ),
+    'NEXT': (
+        "On: A word's neighbour is the word now after it. Off: A word's neighbour is the word now before "
+        'it.'
+    ),
+    'WHOLE': (
+        "On: 'capital' puts the whole word in upper case. Off: 'capital' puts only the first character in "
+        'upper case.'
+    ),
+    'RING': (
+        'On: For a swap, the first and last words are also neighbours, as in a ring, if there are several '
+        'words. Off: A swap does not reach round the ends of the line.'
+    ),
+}
+
+from typing import Literal
+
+
+def apply_proof_marks(words: list[str], marks: list[tuple[Literal["delete", "capital", "swap", "join"], int]]) -> list[str]:
+    line = [[place, word] for place, word in enumerate(words)]
+    if DITTO:
+        previous, shift = None, 0
+    if PROTECT:
+        touched = set()
+    for action, position in marks:
+        if DITTO:
+            shift = shift + 1 if (action, position) == previous else 0
+            previous = (action, position)
+            position += shift
+        places = [place for place, _ in line] if ORIGINAL else range(len(line))
+        if position not in places:
+            continue
+        index = places.index(position)
+        place, word = line[index]
+        if action == "delete":
+            if PROTECT:
+                if place in touched:
+                    continue
+            del line[index]
+            if KEEP_STOP:
+                if index and word.endswith((",", ".")) and not line[index - 1][1].endswith((",", ".")):
+                    line[index - 1][1] += word[-1]
+            if PASS_CAPITAL:
+                if word[:1].isupper() and index < len(line):
+                    line[index][1] = line[index][1][:1].upper() + line[index][1][1:]
+        elif action == "capital":
+            changed = word.upper() if WHOLE else word[:1].upper() + word[1:]
+            if TOGGLE:
+                if changed == word:
+                    changed = word.lower()
+            line[index][1] = changed
+            if PROTECT:
+                if changed != word:
+                    touched.add(place)
+        else:
+            other = index + 1 if NEXT else index - 1
+            if RING:
+                if action == "swap" and len(line) > 1:
+                    other %= len(line)
+            if not 0 <= other < len(line):
+                continue
+            if PROTECT:
+                touched.update((place, line[other][0]))
+            if action == "swap":
+                line[index], line[other] = line[other], line[index]
+            else:
+                first, second = line[min(index, other)][1], line[max(index, other)][1]
+                if HYPHEN:
+                    if len(first) > 2 and len(second) > 2:
+                        first += "-"
+                line[index][1] = first + second
+                del line[other]
+    return [word for _, word in line]
+
+
+# The generator of its calls.
+def call_of_size(rng, size):
+    pool = ["The", "old", "sea", "to", "a", "Ann", "ran,", "day.", "well", "in", "OK", "US", "so,", "Now", "red"]
+    words = [rng.choice(pool) for _ in range(size)]
+    spots = [0, size - 1, rng.randrange(size), rng.randrange(size), rng.randint(0, size)]
+    marks = []
+    for _ in range(rng.randint(2, 6)):
+        if marks and rng.random() < 0.15:
+            marks.append(marks[-1])
+        else:
+            marks.append((rng.choice(["delete", "delete", "capital", "swap", "join"]), rng.choice(spots)))
+    return dict(words=words, marks=marks)
+
+
+def generate(rng):
+    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

@@ -1,0 +1,112 @@
+# A model wrote this function with switches, from examples/subjects.txt:44.
+SUMMARY = (
+    "Runs a kitchen's ticket rail through events (action, table). An order puts a ticket for the "
+    "table's next course, counted from 1 per table, at the end of the rail; if the rail then holds more "
+    'than limit tickets, its front ticket is fired. A call fires one waiting ticket of that table, if '
+    'any, and a cancel removes one. Returns the fired tickets and those still on the rail, each as '
+    '(table, course).'
+)
+RULES = {
+    'STARTER': 'A ticket for course 1 goes to the front of the rail instead of the end.',
+    'REMEMBER': (
+        "A call that finds no ticket is remembered, once per table and despite any cancel; the table's next "
+        'order uses it up and is fired at once, without touching the rail or firing anything else.'
+    ),
+    'TOGETHER': (
+        'After a call fires a ticket from the rail, the frontmost waiting ticket with the same course '
+        'number, if any, is fired too; this sets off nothing further.'
+    ),
+    'PACE': (
+        'Each ticket that an overflow fires is the frontmost one not of the table fired most recently by '
+        'any means, or the front ticket if there is none or nothing has been fired yet.'
+    ),
+    'REUSE': (
+        "When a cancel removes the ticket with the table's current course count, that count goes back by 1."
+    ),
+    'CHASE': (
+        "After a call fires a ticket, the table's other waiting tickets move to the front of the rail, "
+        'keeping their order, before anything else is fired.'
+    ),
+}
+CHOICES = {
+    'CALL_FRONT': (
+        "On: A call fires the table's ticket nearest the front. Off: A call fires the table's ticket "
+        'nearest the end.'
+    ),
+    'CANCEL_LAST': (
+        "On: A cancel removes the table's ticket nearest the end. Off: A cancel removes the table's ticket "
+        'nearest the front.'
+    ),
+    'DOUBLE': (
+        'On: An overflow fires two tickets, one after the other, if there are that many. Off: An overflow '
+        'fires one ticket.'
+    ),
+    'BY_TABLE': (
+        'On: The tickets still on the rail are returned sorted by table and course. Off: The tickets still '
+        'on the rail are returned from front to end.'
+    ),
+}
+
+from typing import Literal
+
+
+def fire_table_courses(events: list[tuple[Literal["order", "call", "cancel"], str]], limit: int) -> tuple[list[tuple[str, int]], list[tuple[str, int]]]:
+    counts = {}
+    rail = []
+    fired = []
+    if REMEMBER:
+        called = set()
+    for action, table in events:
+        own = [ticket for ticket in rail if ticket[0] == table]
+        if action == "order":
+            counts[table] = counts.get(table, 0) + 1
+            if REMEMBER:
+                if table in called:
+                    called.remove(table)
+                    fired.append((table, counts[table]))
+                    continue
+            rail.append((table, counts[table]))
+            if STARTER:
+                if counts[table] == 1:
+                    rail.insert(0, rail.pop())
+            if len(rail) > limit:
+                for _ in range(min(2, len(rail)) if DOUBLE else 1):
+                    place = 0
+                    if PACE:
+                        if fired:
+                            place = next((index for index, ticket in enumerate(rail) if ticket[0] != fired[-1][0]), 0)
+                    fired.append(rail.pop(place))
+        elif action == "call":
+            if REMEMBER:
+                if not own:
+                    called.add(table)
+            if own:
+                fired.append(own[0] if CALL_FRONT else own[-1])
+                rail.remove(fired[-1])
+                if CHASE:
+                    rail.sort(key=lambda ticket: ticket[0] != table)
+                if TOGETHER:
+                    for ticket in rail:
+                        if ticket[1] == fired[-1][1]:
+                            rail.remove(ticket)
+                            fired.append(ticket)
+                            break
+        elif own:
+            removed = own[-1] if CANCEL_LAST else own[0]
+            rail.remove(removed)
+            if REUSE:
+                if removed[1] == counts[table]:
+                    counts[table] -= 1
+    return fired, sorted(rail) if BY_TABLE else rail
+
+
+# The generator of its calls.
+def call_of_size(rng, size):
+    tables = rng.sample(["A", "B", "C", "D"], rng.choice([2, 2, 3]))
+    actions = ["order"] * 6 + ["call"] * 2 + ["cancel"] * 2
+    events = [("order" if index < 2 else rng.choice(actions), rng.choice(tables)) for index in range(size)]
+    return dict(events=events, limit=rng.randint(2, 4))
+
+
+def generate(rng):
+    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

@@ -1,0 +1,101 @@
+# A model wrote this function with switches, from examples/subjects.txt:204.
+SUMMARY = (
+    'Labels each day of a habit tracker with its streak. amounts gives what was done on each day, '
+    'counted from 0, and days_off lists day numbers. A day whose amount meets the goal raises the '
+    'streak, which starts at 0, by 1. A day that does not meet it leaves the streak alone if it is a '
+    'day off, and otherwise is a miss that breaks the streak. Returns the streak after each day.'
+)
+RULES = {
+    'CARRY': (
+        "Half of what a day's own amount exceeds the plain goal by, rounded down, is added to the next "
+        "day's amount."
+    ),
+    'EASY_START': 'The goal is 1 lower on a day that begins with a streak of 0.',
+    'FREEZE': (
+        'A day whose raise, with any bonus or restoring, ends on an even streak above 2 earns a freeze, of '
+        'which at most one is held; a day that would be a miss uses it up, is no miss and leaves the streak '
+        'alone.'
+    ),
+    'LONG_BREAK': (
+        'A listed day off counts as an ordinary day for all purposes, also for how it is shown, if the day '
+        'before was listed as off too and did not meet the goal.'
+    ),
+    'BONUS': (
+        'A day whose own amount is at least twice the plain goal raises the streak by 1 more, if it meets '
+        'the goal.'
+    ),
+    'REPAIR': (
+        'Once per call, a day that raises the streak directly after a miss first restores the streak to '
+        'what it was just before that miss; this is used up even if that was 0.'
+    ),
+}
+CHOICES = {
+    'INCLUSIVE': 'On: An amount equal to the goal meets it. Off: Only an amount above the goal meets it.',
+    'HALVE': 'On: A miss halves the streak, rounding down. Off: A miss sets the streak to 0.',
+    'OFF_COUNTS': (
+        'On: A day off that meets the goal raises the streak like any day. Off: A day off that meets the '
+        'goal leaves the streak alone and earns or restores nothing.'
+    ),
+    'SHOW_OFF': 'On: A day off shows the streak like any day. Off: A day off is shown as None.',
+}
+
+from typing import Optional
+
+
+def label_habit_streaks(amounts: list[int], days_off: list[int], goal: int) -> list[Optional[int]]:
+    streak = 0
+    labels = []
+    if FREEZE:
+        freeze = False
+    if LONG_BREAK:
+        rested = False
+    if REPAIR:
+        before_miss, repaired = None, False
+    for day, amount in enumerate(amounts):
+        if CARRY:
+            if day:
+                amount += max(0, amounts[day - 1] - goal) // 2
+        needed = goal
+        if EASY_START:
+            if streak == 0:
+                needed -= 1
+        met = amount >= needed if INCLUSIVE else amount > needed
+        off = day in days_off
+        if LONG_BREAK:
+            off, rested = off and not rested, off and not met
+        missed = not met and not off
+        if FREEZE:
+            if missed and freeze:
+                missed = freeze = False
+        if (met if OFF_COUNTS else met and not off):
+            if REPAIR:
+                if before_miss is not None and not repaired:
+                    streak, repaired = before_miss, True
+            streak += 1
+            if BONUS:
+                if amounts[day] >= 2 * goal:
+                    streak += 1
+            if FREEZE:
+                if streak > 2 and streak % 2 == 0:
+                    freeze = True
+        if REPAIR:
+            before_miss = streak if missed else None
+        if missed:
+            streak = streak // 2 if HALVE else 0
+        labels.append(streak if SHOW_OFF else None if off else streak)
+    return labels
+
+
+# The generator of its calls.
+def call_of_size(rng, size):
+    goal = rng.randint(3, 5)
+    amounts = [rng.choice([0, 0, goal - 1, goal, goal + 1, goal + 1, goal + 2, 2 * goal]) for _ in range(size)]
+    days_off = set()
+    for _ in range(1 + size // 7):
+        day = rng.randrange(size)
+        days_off.update(range(day, day + rng.choice([1, 2, 2])))
+    return dict(amounts=amounts, days_off=sorted(days_off), goal=goal)
+
+
+def generate(rng):
+    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

@@ -1,0 +1,112 @@
+# A model wrote this function with switches, from examples/subjects.txt:158.
+SUMMARY = (
+    "Matches requests (file, blocks) with a disk's holes (start, length), which do not overlap. A "
+    'request with blocks above 0 takes that many from one hole that is long enough; one with 0 blocks '
+    'frees an extent that its file holds, if any, which becomes a hole. Returns (file, start, length) '
+    'for each request, giving the extent taken or freed, or -1 and 0 if there is none.'
+)
+RULES = {
+    'COALESCE': (
+        'A freed extent is joined with the holes that directly touch it on either side; the result shows '
+        'the extent alone, and holes are joined at no other time.'
+    ),
+    'NO_SLIVER': 'A request that would leave exactly 1 block of its hole takes that block too.',
+    'NEAR': (
+        'Of the holes long enough, only those that touch an extent the file holds are considered, if there '
+        'are any; this comes before any other preference.'
+    ),
+    'PARTIAL': (
+        'A request for which no hole is long enough asks for half its blocks, rounded up, instead; this '
+        'happens only once, before all other rules.'
+    ),
+    'COOL_DOWN': (
+        'Just before the pick, the hole that now contains the first block of the extent most recently freed '
+        'by any file is set aside if another is still considered; this lasts until the next extent is '
+        'freed.'
+    ),
+    'EXTEND': (
+        'A new extent that touches, on either side, the newest of the extents its file still holds is '
+        'joined with it for later freeing; the result still shows only the new blocks.'
+    ),
+}
+CHOICES = {
+    'TIGHTEST': 'On: The shortest considered hole is picked. Off: The longest considered hole is picked.',
+    'LOWEST': (
+        'On: Of equally long holes the one with the lowest start is picked. Off: Of equally long holes the '
+        'one with the highest start is picked.'
+    ),
+    'FROM_START': (
+        'On: Blocks are taken from the start of the hole. Off: Blocks are taken from the end of the hole.'
+    ),
+    'FREE_NEWEST': (
+        'On: A file frees the newest extent it holds. Off: A file frees the oldest extent it holds.'
+    ),
+}
+
+def match_requests_to_holes(requests: list[tuple[str, int]], holes: list[tuple[int, int]]) -> list[tuple[str, int, int]]:
+    free = [(start, start + length) for start, length in holes if length > 0]
+    owned = {}
+    log = []
+    if COOL_DOWN:
+        freed = -1
+    for name, blocks in requests:
+        extents = owned.setdefault(name, [])
+        if blocks == 0:
+            if not extents:
+                log.append((name, -1, 0))
+                continue
+            start, end = extents.pop() if FREE_NEWEST else extents.pop(0)
+            log.append((name, start, end - start))
+            if COOL_DOWN:
+                freed = start
+            if COALESCE:
+                touching = [hole for hole in free if hole[1] == start or hole[0] == end]
+                free = [hole for hole in free if hole not in touching]
+                for low, high in touching:
+                    start, end = min(start, low), max(end, high)
+            free.append((start, end))
+            continue
+        if PARTIAL:
+            if all(high - low < blocks for low, high in free):
+                blocks = (blocks + 1) // 2
+        options = [(low, high) for low, high in free if high - low >= blocks]
+        if not options:
+            log.append((name, -1, 0))
+            continue
+        if NEAR:
+            options = [hole for hole in options if any(hole[0] == high or hole[1] == low for low, high in extents)] or options
+        if COOL_DOWN:
+            options = [hole for hole in options if not hole[0] <= freed < hole[1]] or options
+        low, high = min(options, key=lambda hole: (hole[1] - hole[0] if TIGHTEST else hole[0] - hole[1], hole[0] if LOWEST else -hole[0]))
+        free.remove((low, high))
+        if NO_SLIVER:
+            if high - low == blocks + 1:
+                blocks += 1
+        start = low if FROM_START else high - blocks
+        end = start + blocks
+        if blocks < high - low:
+            free.append((end, high) if FROM_START else (low, start))
+        log.append((name, start, blocks))
+        if EXTEND:
+            if extents and (extents[-1][1] == start or extents[-1][0] == end):
+                low, high = extents.pop()
+                start, end = min(start, low), max(end, high)
+        extents.append((start, end))
+    return log
+
+
+# The generator of its calls.
+def call_of_size(rng, size):
+    lengths = [rng.choice([4, 6, 6, 8]) for _ in range(rng.randint(2, 3))]
+    names = rng.sample(["log", "db", "tmp", "img"], rng.choice([2, 2, 3]))
+    requests = []
+    for _ in range(size):
+        if requests and rng.random() < 0.33:
+            requests.append((rng.choice(requests)[0], 0))
+        else:
+            requests.append((rng.choice(names), rng.choice([1, 2, 2, 2, 3, 3, 4, 5, 7])))
+    return dict(requests=requests, holes=[(10 * i, length) for i, length in enumerate(lengths)])
+
+
+def generate(rng):
+    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

@@ -1,0 +1,105 @@
+# A model wrote this function with switches, from examples/subjects.txt:128.
+SUMMARY = (
+    'Keeps a chain of approvers (name, limit), from junior to senior, through instructions (action, '
+    "name, amount); of repeated starting names the last limit counts at the first place. 'set' gives "
+    "name that limit, adding an unlisted name to the chain. 'leave' removes a listed name. 'claim' is "
+    'an expense of name, approved by the first other person in the chain whose limit covers it. Returns '
+    "each claim's approver or an empty text, and the final chain."
+)
+RULES = {
+    'ONLY_ABOVE': 'A claimant who is in the chain can only be approved by someone later in it.',
+    'SPEND': (
+        "An approval, also an escalated one, lowers the approver's limit by half the amount, rounded down."
+    ),
+    'HAND_OVER': (
+        "The person after one who leaves, if any, takes the leaver's limit if it is higher than their own."
+    ),
+    'FOUR_EYES': (
+        'The person who most recently approved a claim of this claimant, also by escalation, is passed over '
+        'if another person who may approve it has a covering limit.'
+    ),
+    'ESCALATE': (
+        'A claim that nobody can approve goes to the last person in the chain, unless that is the claimant, '
+        "if its amount is at most twice that person's limit."
+    ),
+    'ROTATE': (
+        'After an approval, also an escalated one, the approver changes places with the next person in the '
+        'chain, if any; both keep their limits.'
+    ),
+}
+CHOICES = {
+    'AT_LIMIT': 'On: A limit covers an amount equal to it. Off: A limit covers only amounts below it.',
+    'NEW_JUNIOR': (
+        "On: 'set' adds an unlisted name at the front. Off: 'set' adds an unlisted name at the end."
+    ),
+    'SET_ADDS': (
+        "On: For a listed name, 'set' keeps the higher of the old and new limit. Off: For a listed name, "
+        "'set' replaces the limit."
+    ),
+    'SORT_START': (
+        'On: The starting chain is sorted by rising limit, keeping its order on ties. Off: The starting '
+        'chain keeps its order.'
+    ),
+}
+
+from typing import Literal
+
+
+def run_approval_chain(chain: list[tuple[str, int]], instructions: list[tuple[Literal["set", "leave", "claim"], str, int]]) -> tuple[list[str], list[tuple[str, int]]]:
+    limits = dict(chain)
+    order = sorted(limits, key=limits.get) if SORT_START else list(limits)
+    approvals = []
+    if FOUR_EYES:
+        latest = {}
+    for action, name, amount in instructions:
+        if action == "set":
+            if name in order:
+                limits[name] = max(limits[name], amount) if SET_ADDS else amount
+            else:
+                limits[name] = amount
+                order.insert(0 if NEW_JUNIOR else len(order), name)
+        elif action == "leave":
+            if name in order:
+                if HAND_OVER:
+                    if name != order[-1]:
+                        successor = order[order.index(name) + 1]
+                        limits[successor] = max(limits[successor], limits[name])
+                order.remove(name)
+        else:
+            options = [other for other in order if other != name and (limits[other] >= amount if AT_LIMIT else limits[other] > amount)]
+            if ONLY_ABOVE:
+                if name in order:
+                    options = [other for other in options if order.index(other) > order.index(name)]
+            if FOUR_EYES:
+                options = [other for other in options if other != latest.get(name)] or options
+            if ESCALATE:
+                options = options or [other for other in order[-1:] if other != name and amount <= 2 * limits[other]]
+            approvals.append(options[0] if options else "")
+            if SPEND:
+                if options:
+                    limits[options[0]] -= amount // 2
+            if FOUR_EYES:
+                if options:
+                    latest[name] = options[0]
+            if ROTATE:
+                if options:
+                    place = order.index(options[0])
+                    order.insert(place + 1, order.pop(place))
+    return approvals, [(name, limits[name]) for name in order]
+
+
+# The generator of its calls.
+def call_of_size(rng, size):
+    names = rng.sample(["Ann", "Bo", "Cy", "Dee", "Eli", "Fay"], 5)
+    chain = [(name, rng.choice([4, 6, 8, 10, 12])) for name in names[:rng.randint(3, 4)]]
+    claimants = rng.sample(names, 2)
+    instructions = []
+    for _ in range(size):
+        action = rng.choice(["claim", "claim", "claim", "claim", "set", "set", "leave"])
+        amount = 0 if action == "leave" else rng.choice([2, 4, 4, 6, 8, 10, 14])
+        instructions.append((action, rng.choice(claimants if action == "claim" else names), amount))
+    return dict(chain=chain, instructions=instructions)
+
+
+def generate(rng):
+    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

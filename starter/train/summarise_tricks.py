@@ -1,0 +1,102 @@
+# A model wrote this function with switches, from examples/subjects.txt:70.
+SUMMARY = (
+    'Groups plays (player, suit, rank) into consecutive tricks of trick_size plays, which is at least '
+    '1. A trick is won by its best trump, or without one by its best card of the suit led, and is worth '
+    'the sum of its ranks. Returns for each player, in order of first play, the worths of the tricks '
+    'taken.'
+)
+RULES = {
+    'UNBROKEN': (
+        'Until the end of the first trick that holds a card of the trump suit, trumps count as an ordinary '
+        'suit; after that they always count, even if the trump suit changes.'
+    ),
+    'CANCEL': (
+        'A card cannot win if its trick holds any card of the same rank and another suit, unless that '
+        'leaves no trump that counts as such and no card of the suit led, in which case nothing is '
+        'cancelled.'
+    ),
+    'STREAK': 'A trick is worth 2 more if its winner also took the trick before.',
+    'TIRED': 'The cards of the previous trick\'s winner are 1 step worse when the best card is chosen.',
+    'POT': (
+        'A trick won by its first card is recorded as 0 for its winner, and its whole worth, with all '
+        'bonuses and anything carried to it, is added to the next trick; what is still carried at the end '
+        'goes to nobody.'
+    ),
+    'SHIFT_TRUMP': 'After a trick is won by a trump that counts as such, the suit led in it becomes trump.',
+}
+CHOICES = {
+    'HIGH_WINS': 'On: A higher rank is better. Off: A lower rank is better.',
+    'FIRST_TIE': (
+        'On: Of equally good cards the first played wins. Off: Of equally good cards the last played wins.'
+    ),
+    'SHORT_TRICK': (
+        'On: An incomplete last trick is decided like any other. Off: An incomplete last trick goes to '
+        'nobody.'
+    ),
+    'OWN_CARD': (
+        "On: The winning card's rank counts towards the worth. Off: The winning card's rank is left out of "
+        'the worth.'
+    ),
+}
+
+def summarise_tricks(plays: list[tuple[str, str, int]], trick_size: int, trump: str) -> dict[str, list[int]]:
+    taken = {player: [] for player, _, _ in plays}
+    if STREAK or TIRED:
+        previous = None
+    if UNBROKEN:
+        broken = False
+    if POT:
+        pot = 0
+    for start in range(0, len(plays), trick_size):
+        trick = plays[start:start + trick_size]
+        if not SHORT_TRICK:
+            if len(trick) < trick_size:
+                break
+        led = trick[0][1]
+        ruling = trump
+        if UNBROKEN:
+            if not broken:
+                ruling = None
+            broken = broken or any(suit == trump for _, suit, _ in trick)
+        options = [i for i, card in enumerate(trick) if card[1] in (led, ruling)]
+        if CANCEL:
+            options = [i for i in options if not any(rank == trick[i][2] and suit != trick[i][1] for _, suit, rank in trick)] or options
+        options = [i for i in options if trick[i][1] == ruling] or options
+        strength = {i: trick[i][2] if HIGH_WINS else -trick[i][2] for i in (options if FIRST_TIE else reversed(options))}
+        if TIRED:
+            for i in strength:
+                if trick[i][0] == previous:
+                    strength[i] -= 1
+        best = max(strength, key=strength.get)
+        winner = trick[best][0]
+        worth = sum(rank for _, _, rank in trick)
+        if not OWN_CARD:
+            worth -= trick[best][2]
+        if STREAK:
+            if winner == previous:
+                worth += 2
+        if POT:
+            worth, pot = (0, worth + pot) if best == 0 else (worth + pot, 0)
+        if SHIFT_TRUMP:
+            if trick[best][1] == ruling:
+                trump = led
+        if STREAK or TIRED:
+            previous = winner
+        taken[winner].append(worth)
+    return taken
+
+
+# The generator of its calls.
+def call_of_size(rng, size):
+    players = rng.sample(["Ann", "Bo", "Cy", "Dee"], rng.choice([2, 3, 3]))
+    suits = rng.sample("CDHS", rng.choice([2, 2, 3]))
+    plays = []
+    while len(plays) < size:
+        lead, led = rng.randrange(len(players)), rng.choice(suits)
+        for player in players[lead:] + players[:lead]:
+            plays.append((player, led if rng.random() < 0.45 else rng.choice(suits), rng.randint(2, 5)))
+    return dict(plays=plays[:size], trick_size=len(players), trump=suits[0])
+
+
+def generate(rng):
+    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))
