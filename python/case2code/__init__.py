@@ -145,7 +145,7 @@ def load(out: Union[str, "os.PathLike[str]"], split: Union[str, None] = None, ta
     """Loads the samples of an output folder. This needs the package ``datasets``.
 
     ``split`` can be ``"validation"`` if the run had the option ``validation``. The default is ``"train"``, or
-    ``"validation"`` if there is no other. In the output of ``solve``, ``table`` can be ``"sft"``, ``"dpo"`` or ``"answers"``.
+    ``"validation"`` if there is no other. In the output of ``solve``, ``table`` can be ``"sft"``, ``"dpo"``, ``"transcripts"`` or ``"answers"``.
     """
     from datasets import load_dataset
 

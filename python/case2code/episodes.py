@@ -38,6 +38,17 @@ class HiddenFunction:
         with contextlib.suppress(Unavailable):
             self._post("/seed_session", {})
 
+    @classmethod
+    def _resumed(cls, row: dict[str, Any], saved: str | None) -> HiddenFunction:
+        """The episode that ``_saved`` has returned, or a new one."""
+        episode = cls()
+        episode._row = {name: row[name] for name in COLUMNS if row.get(name) is not None}
+        episode._state, episode._has_lost_tools = json.loads(saved) if saved else (None, False)
+        return episode
+
+    def _saved(self) -> str:
+        return json.dumps([self._state, self._has_lost_tools])
+
     def call(self, input: str) -> str:
         """Calls the hidden function and returns its result.
 
@@ -87,7 +98,8 @@ class HiddenFunction:
 def episode_reward(completions: Sequence[Any], environments: Sequence[HiddenFunction], **_: Any) -> list[float | None]:
     """Ends the episodes. Returns 1.0 for each completion whose last definition equals the hidden function, else 0.0.
 
-    The reward is ``None`` if it is unknown, because no server has answered. TRL leaves such a reward out.
+    The reward is ``None`` if it is unknown, because no server has answered. TRL leaves it out only if all reward
+    functions return ``None``; ``case2code.rewards.with_bonus`` sees to that.
     """
     if len(completions) != len(environments):
         raise ValueError(f"{len(completions)} completions for {len(environments)} environments")

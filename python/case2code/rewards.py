@@ -3,12 +3,13 @@
 from __future__ import annotations
 
 import json
+from collections.abc import Callable, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
 from ._server import THREADS, Unavailable, post, sendable
 
-__all__ = ["held_out_tests"]
+__all__ = ["held_out_tests", "with_bonus"]
 
 # The columns of a sample that the server needs.
 COLUMNS = ("function_name", "examples", "shown", "code", "given", "task", "timeout", "partial", "level")
@@ -24,6 +25,7 @@ def held_out_tests(prompts: Any = None, completions: Any = (), **columns: Any) -
 
     Programs run in the sandboxes of ``case2code serve`` at the address ``CASE2CODE_URL``. Without that variable, this
     process starts a server for itself. A reward is ``None`` if it is unknown, because no server has answered.
+    TRL leaves it out only if all reward functions return ``None``; ``with_bonus`` sees to that.
     """
     known = {name: columns[name] for name in COLUMNS if columns.get(name) is not None}
     answers = [
@@ -32,6 +34,22 @@ def held_out_tests(prompts: Any = None, completions: Any = (), **columns: Any) -
     ]
     with ThreadPoolExecutor(THREADS) as pool:
         return list(pool.map(_reward, answers))
+
+
+def with_bonus(
+    reward: Callable[..., Sequence[float | None]], bonus: Callable[..., Sequence[float | None]], weight: float = 1.0
+) -> Callable[..., list[float | None]]:
+    """One reward function for TRL: ``reward`` plus ``weight`` times ``bonus``. It is unknown wherever ``reward`` is.
+
+    In a list of several reward functions, TRL would count an unknown reward as 0.
+    """
+
+    def total(**columns: Any) -> list[float | None]:
+        pairs = zip(reward(**columns), bonus(**columns))
+        return [None if own is None else own + weight * (extra or 0.0) for own, extra in pairs]
+
+    total.__name__ = getattr(reward, "__name__", "reward") + "_with_bonus"
+    return total
 
 
 def _reward(answer: dict[str, Any]) -> float | None:

@@ -30,12 +30,17 @@ use sandbox::settings::{ExecSettings, ImportsArg, SandboxChoice};
 use serde::{Deserialize, Serialize};
 use worker_llm::settings::WriterSettings;
 
-use super::filters::SeedArg;
+use super::{
+    benchmark::{Asking, score},
+    filters::SeedArg,
+};
 use crate::command::{Context, download, print, shell_word};
+use dataset::input::Dataset;
 
 #[derive(Debug, Args)]
 pub(crate) struct EvalArgs {
-    /// Test set in the published form (a table: id, prompt, func_name, example_str, example_outputs, code)
+    /// Test set in the published form (a table: id, prompt, func_name, example_str, example_outputs, code), or rows of
+    /// `make-episodes`
     #[arg(long, value_name = "TEST")]
     data: PathBuf,
     /// Output folder for verdicts.jsonl, summary.json and report.html. To continue a stopped evaluation, run the same
@@ -84,6 +89,27 @@ struct ScoreSettings {
 }
 
 impl EvalArgs {
+    /// Lets the model play the rows of `make-episodes`.
+    async fn play(self, title: String, context: &Context) -> Result<(), Failure> {
+        let (llm, seed) = (&self.model.llm, self.seed.seed.unwrap_or(0));
+        if self.completions.is_some() || llm.llm_url.is_empty() || !self.k.is_empty() {
+            return Err(Failure::Usage("episodes need --llm-url, and take neither --completions nor --k".into()));
+        }
+        let dataset = Dataset::open(&self.data)?;
+        let tasks = dataset.samples().take(self.max_items.map_or(usize::MAX, usize::from));
+        let tasks = tasks.map(|task| Ok(task?.0)).collect::<Result<Vec<_>, Failure>>()?;
+        let folder = OutputFolder::open(&self.out, Command::Eval)?;
+        let model = Asking { llm, template: QuestionTemplate::load("plain", None)?, seed }.connect(context).await?;
+        let runner = match &self.broker.run {
+            Some(_) => unless_stopped(&context.stop, ProgramRunner::connect(&self.broker, &context.telemetry)).await?,
+            None => ProgramRunner::start_local(&self.exec, &context.telemetry).await?,
+        };
+        let work = score(&folder, title, &tasks, (llm, model.as_ref(), seed), self.score.n.get(), &runner);
+        let result = unless_stopped(&context.stop, work).await;
+        runner.shutdown().await;
+        result
+    }
+
     pub(crate) async fn run(mut self, context: &Context) -> Result<(), Failure> {
         let name = |file: &PathBuf| match file.to_str() {
             Some(url) if remote::is_url(url) => url.to_owned(),
@@ -91,6 +117,11 @@ impl EvalArgs {
         };
         let test_set = name(&self.data);
         download([&mut self.data].into_iter().chain(&mut self.completions), remote::Needed::All, context).await?;
+        if self.data.is_file()
+            && dataset::input::rows(&self.data, None).flatten().take(1).any(|(_, row)| row.contains_key("max_calls"))
+        {
+            return self.play(test_set, context).await;
+        }
         let ScoreSettings { float_tolerance, n } = self.score;
         let saved_tolerance = evaluate::format::float_tolerance(&self.out)?;
         let float_tolerance = float_tolerance.or(saved_tolerance).unwrap_or(evaluate::DEFAULT_TOLERANCE);

@@ -4,6 +4,7 @@ mod benchmark;
 mod datasets;
 mod episodes;
 mod evaluation;
+mod export;
 mod filters;
 mod help;
 #[cfg(test)]
@@ -75,6 +76,8 @@ enum Command {
     MakeTest(evaluation::MakeTestArgs),
     /// Make prompts from samples for a model that may call the function before it answers
     MakeEpisodes(episodes::MakeEpisodesArgs),
+    /// Write the files with which verl or slime train on samples or episodes
+    Export(export::ExportArgs),
     /// Write report.html of a finished run again
     Report(datasets::ReportArgs),
     /// Print what became of one function or one file, by default the first sample
@@ -136,6 +139,7 @@ pub fn main() -> Result<(), Failure> {
             Command::Compare(args) => args.run(),
             Command::MakeTest(args) => args.run(&context).await,
             Command::MakeEpisodes(args) => args.run(&context).await,
+            Command::Export(args) => args.run(&context).await,
             Command::Report(args) => args.run(),
             Command::Show(args) => args.run(&context).await,
             Command::Doctor(args) => args.run().await,

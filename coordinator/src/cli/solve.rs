@@ -14,7 +14,7 @@ use dataset::{
     output::{Format, Layout},
 };
 use evaluate::{prompt::QuestionTemplate, runner::ProgramRunner};
-use llm::{Metrics, budget::Budget};
+use llm::{Metrics, budget::Budget, settings::Api};
 use queue::rabbitmq::BrokerSettings;
 use records::ExecutionEnvironment;
 use runtime::{
@@ -53,7 +53,7 @@ const UNKNOWN_IDS: &str = "unknown_ids.txt";
 
 #[derive(Debug, Args)]
 pub(crate) struct SolveArgs {
-    /// The samples: an output folder, one of its splits, or a table
+    /// The samples: an output folder, one of its splits, or a table. Rows of `make-episodes` are played with tools
     #[arg(value_name = "DATASET")]
     dataset: PathBuf,
     /// Output folder. To continue after a stop, run the same command again
@@ -124,10 +124,19 @@ impl SolveArgs {
         self.imports.imports.extend_from_slice(&run.identity.imports);
         let problem = match &self.completions {
             _ if self.chat && self.format == Format::Reference => "--chat: `--format reference` has no messages",
+            _ if run.has_episodes() && (self.revise > 0 || self.requests.is_some()) => {
+                "an episode has turns of its own, so it takes neither --revise nor --requests"
+            }
+            None if run.has_episodes() && self.model.llm.api != Api::Chat => "an episode needs --api chat, with tools",
             Some(_) if self.revise > 0 => "--revise needs a model, not --completions",
             Some(_) if self.requests.is_some() => "give --requests first, and --completions in a second command",
             None if self.requests.is_some() && self.revise > 0 => "--revise needs a server, not --requests",
             None if self.dry_run => {
+                if run.has_episodes() {
+                    runtime::print_note!(
+                        "this counts only first turns; an episode may take one for each call and check"
+                    );
+                }
                 return print(&estimate::describe(
                     &parts,
                     self.attempts.unwrap_or(DEFAULT_ATTEMPTS),

@@ -118,8 +118,18 @@ pub fn default_row(sample: Sample) -> Result<Value, String> {
         .map_err(|(id, problem)| format!("{id}: {problem}"))
 }
 
-/// The tools of an episode with this budget, in the form of OpenAI's Responses API.
-pub fn tools(calls: u32, checks: u32) -> Vec<Value> {
+/// The tools of an episode with this budget, in the form of OpenAI's chat API.
+pub fn chat_tools(calls: u32, checks: u32) -> Vec<Value> {
+    let for_chat = |tool: Value| {
+        let function: Value =
+            ["name", "description", "parameters"].map(|name| (name, tool[name].clone())).into_iter().collect();
+        json!({ "type": "function", "function": function })
+    };
+    tools(calls, checks).into_iter().map(for_chat).collect()
+}
+
+/// The same in the form of its Responses API.
+fn tools(calls: u32, checks: u32) -> Vec<Value> {
     let mut tools: Vec<Value> = serde_json::from_str(TOOLS).expect("the file is a list");
     // A row without any tool would begin no episode.
     tools.retain(|tool| if tool["name"] == "call" { calls > 0 || checks == 0 } else { checks > 0 });

@@ -83,7 +83,7 @@ pub struct TestCase {
 }
 
 /// The reward for an answer.
-#[derive(Clone, Debug, PartialEq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Reward {
     /// From 0 to 1.
     pub reward: f64,

@@ -72,6 +72,11 @@ pub struct Difficulty {
 }
 
 impl Sample {
+    /// Whether it is a row of `make-episodes`.
+    pub fn is_episode(&self) -> bool {
+        self.published.get("max_calls").is_some_and(|calls| !calls.is_null())
+    }
+
     /// The id of the function.
     pub fn function_id(&self) -> &str {
         Self::function_id_of(&self.id)

@@ -33,6 +33,8 @@ pub struct Counts {
     switched: HashSet<u64>,
     /// Rows of `sft/`.
     pub sft_rows: u64,
+    /// Rows of `transcripts/`.
+    pub transcripts: u64,
     /// Rows of `dpo/`.
     pub dpo_rows: u64,
     /// Rows of `answers/`.

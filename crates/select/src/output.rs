@@ -11,7 +11,7 @@ use dataset::{
     input::Dataset,
     output::{
         Format, Layout, PartWriter,
-        answers::{Demonstration, Preference, ScoredAnswer},
+        answers::{Demonstration, Preference, ScoredAnswer, Transcript},
         episodes, read,
         rows::Row,
     },
@@ -62,6 +62,7 @@ pub struct Output {
     samples: Vec<Parts<Sample>>,
     demonstrations: Vec<Parts<Demonstration>>,
     preferences: Vec<Parts<Preference>>,
+    transcripts: Vec<Parts<Transcript>>,
     answers: Vec<Parts<ScoredAnswer>>,
     /// The rows of episodes go into one file, in place of `samples`.
     episodes: Option<BufWriter<File>>,
@@ -79,6 +80,7 @@ impl Output {
             samples: Parts::of_splits(out, layout),
             demonstrations: Parts::of_splits(out, plain),
             preferences: Parts::of_splits(out, plain),
+            transcripts: Parts::of_splits(out, plain),
             answers: Parts::of_splits(out, plain),
             solved: None,
         })
@@ -115,6 +117,7 @@ impl Output {
         let Some((folder, kept)) = self.solved.take() else { return Ok(()) };
         counts.sft_rows += copy(&folder, &kept, &mut self.demonstrations, |row| &mut row.id)?;
         counts.dpo_rows += copy(&folder, &kept, &mut self.preferences, |row| &mut row.id)?;
+        counts.transcripts += copy(&folder, &kept, &mut self.transcripts, |row| &mut row.id)?;
         counts.answers += copy(&folder, &kept, &mut self.answers, |row| &mut row.id)?;
         Ok(())
     }
@@ -125,6 +128,7 @@ impl Output {
         self.samples.iter_mut().try_for_each(Parts::finish)?;
         self.demonstrations.iter_mut().try_for_each(Parts::finish)?;
         self.preferences.iter_mut().try_for_each(Parts::finish)?;
+        self.transcripts.iter_mut().try_for_each(Parts::finish)?;
         self.answers.iter_mut().try_for_each(Parts::finish)
     }
 }

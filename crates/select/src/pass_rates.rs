@@ -1,8 +1,11 @@
-//! Pass rates from the logs of `serve --episode-log`.
+//! Pass rates from the logs of `serve --episode-log`, and from outputs of `solve`.
 
-use std::{collections::HashMap, path::PathBuf};
+use std::{
+    collections::{HashMap, HashSet},
+    path::PathBuf,
+};
 
-use dataset::input;
+use dataset::input::{self, Dataset};
 use records::{Difficulty, Sample};
 use runtime::error::Failure;
 
@@ -15,8 +18,24 @@ impl PassRates {
     /// `None` without a log.
     pub fn read(logs: &[PathBuf]) -> Result<Option<Self>, Failure> {
         let mut counts = HashMap::<u64, (u32, u32)>::new();
-        for log in logs {
+        let mut seen = HashSet::new();
+        for solved in logs.iter().filter(|it| it.is_dir()) {
+            for sample in Dataset::open_finished(solved)?.samples() {
+                let Sample { id, difficulty, .. } = sample?.0;
+                let no_rates =
+                    || Failure::Usage(format!("--pass-rates {}: it is no output of `solve`", solved.display()));
+                let Difficulty { attempts, pass_rate, .. } = difficulty.ok_or_else(no_rates)?;
+                let (episodes, won) = counts.entry(hash(&[&id])).or_default();
+                *episodes += attempts;
+                *won += (pass_rate.unwrap_or_default() * f64::from(attempts)).round() as u32;
+            }
+        }
+        for log in logs.iter().filter(|it| !it.is_dir()) {
             for (number, row) in input::episode_log(log)? {
+                // A request that was sent again may have reached two servers.
+                if row.get("episode").and_then(|it| it.as_str()).is_some_and(|it| !seen.insert(hash(&[it]))) {
+                    continue;
+                }
                 let (Some(id), Some(reward)) = (row.get("id"), row.get("reward").and_then(|it| it.as_f64())) else {
                     return Err(Failure::Usage(format!(
                         "--pass-rates {}:{number}: the row has no `id` or no `reward`",

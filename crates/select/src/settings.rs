@@ -26,7 +26,7 @@ pub struct SelectSettings {
     /// Leave out functions that occur in these benchmarks, as `run` does
     #[arg(long, value_delimiter = ',', value_name = "FILE,…")]
     pub decontaminate: Vec<PathBuf>,
-    /// Take `attempts` and `pass_rate` from these files of `serve --episode-log`, by the ids of the samples
+    /// Take `attempts` and `pass_rate` from these files of `serve --episode-log` or outputs of `solve`, by the ids of the samples
     #[arg(long, value_delimiter = ',', value_name = "LOG,…")]
     pub pass_rates: Vec<PathBuf>,
     /// Keep at most this many samples with the same `behaviour`: the first ones
@@ -80,7 +80,7 @@ impl SelectSettings {
             "where": self.conditions,
             "exclude": InputIdentity::of_benchmarks(&self.exclude, &Default::default())?,
             "decontaminate": InputIdentity::of_benchmarks(&self.decontaminate, &Default::default())?,
-            "pass_rates": InputIdentity::of_files(&self.pass_rates)?,
+            "pass_rates": InputIdentity::of_files(&Vec::from_iter(self.pass_rates.iter().map(with_manifest)))?,
             "max_per_behaviour": self.max_per_behaviour,
             "format": layout.format,
             "chat": layout.chat,
@@ -92,4 +92,9 @@ impl SelectSettings {
         let cap = Map::from_iter(self.max_per_function.map(|cap| ("max_per_function".to_owned(), json!(cap))));
         Ok(identity.with(inherited)?.with(cap)?)
     }
+}
+
+/// The file that stands for a log or an output folder.
+fn with_manifest(path: &PathBuf) -> PathBuf {
+    if path.is_dir() { path.join("run.json") } else { path.clone() }
 }

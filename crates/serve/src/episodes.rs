@@ -11,10 +11,11 @@ use axum::{
 };
 use serde::Deserialize;
 use serde_json::{Map, Value, json};
+use tokio::sync::SemaphorePermit;
 
 use super::{
     Refusal, Server,
-    messages::{read_json, with_metadata, with_reward, without_reward},
+    messages::{with_metadata, with_reward, without_reward},
     respond,
     sessions::{MAX_AGE, Owner, SessionId},
 };
@@ -105,7 +106,8 @@ impl Server {
     async fn reward(&self, episode: &mut Episode, answer: &str, code: Option<&str>) -> Result<Reward, Refusal> {
         let (started, was_over) = (Instant::now(), episode.is_over());
         let reward = episode.verify(self.referee(), answer, code).await;
-        if !was_over {
+        // A client that has got no response sends the same state and the same answer again.
+        if !was_over && (reward.is_err() || self.finished.is_new(episode, answer)) {
             self.metrics.count_answer(episode.row.level, reward.as_ref().ok().map(|it| it.reward), started.elapsed());
             self.log.iter().zip(&reward).for_each(|(log, reward)| log.add(episode, answer, reward, started.elapsed()));
         }
@@ -134,10 +136,13 @@ fn wants_episode(row: &Map<String, Value>) -> bool {
 }
 
 /// The fields of a request, and the response to it. That repeats NeMo Gym's own id of the session, if there is one.
-fn read_session(body: &[u8]) -> (Map<String, Value>, Value) {
-    let fields = if let Ok(Value::Object(fields)) = read_json(body) { fields } else { Map::new() };
+async fn read_session(server: &Server, body: Bytes) -> (Map<String, Value>, Value, Option<SemaphorePermit<'_>>) {
+    let (fields, memory) = match server.parse(body).await {
+        Ok((Value::Object(fields), _, memory)) => (fields, Some(memory)),
+        _ => (Map::new(), None),
+    };
     let id = fields.get_key_value(GYM_ID).map(|(name, id)| (name.clone(), id.clone()));
-    (with_metadata(fields), Map::from_iter(id).into())
+    (with_metadata(fields), Map::from_iter(id).into(), memory)
 }
 
 /// Begins an episode. The response has its cookie, or its state if the client carries it.
@@ -147,10 +152,10 @@ pub(super) async fn seed_session(
     headers: HeaderMap,
     body: Bytes,
 ) -> Response {
-    let (started, (row, confirmation), mut id) = (Instant::now(), read_session(&body), None);
+    let (started, (row, confirmation, _memory), mut id) = (Instant::now(), read_session(&server, body).await, None);
     let message = json!({ "episode": row.get("episode") });
     if !wants_episode(&row) && !is_carried(&message) {
-        return respond(StatusCode::OK, &confirmation);
+        return respond(StatusCode::OK, confirmation);
     }
     let begun = async {
         server.check_password(&uri, &headers)?;
@@ -178,7 +183,7 @@ pub(super) async fn close_session(
     headers: HeaderMap,
     body: Bytes,
 ) -> Response {
-    let (started, confirmation) = (Instant::now(), read_session(&body).1);
+    let (started, confirmation) = (Instant::now(), read_session(&server, body).await.1);
     let close = |id| {
         server.check_password(&uri, &headers)?;
         if !server.sessions.is_guarded(id, confirmation.get(GYM_ID)) {

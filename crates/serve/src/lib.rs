@@ -3,6 +3,7 @@
 //! Its only state in memory are the episodes of clients that use cookies. Requests wait for their turn. Only beyond `--queue` are clients told
 //! to try again, and no answer ever gets the reward 0 because of that.
 
+mod body;
 mod episodes;
 mod log;
 mod messages;
@@ -10,6 +11,7 @@ mod metrics;
 mod rows;
 mod scripts;
 mod sessions;
+mod slime;
 mod tasks;
 
 use std::{
@@ -19,7 +21,7 @@ use std::{
 
 use axum::{
     Router,
-    body::{Body, to_bytes},
+    body::{Body, Bytes, to_bytes},
     extract::{Request, State},
     http::{HeaderMap, HeaderValue, StatusCode, Uri, header},
     middleware,
@@ -29,14 +31,20 @@ use axum::{
 use futures_util::{StreamExt, TryStreamExt, stream};
 use runtime::{error::Failure, log_throttle::LogThrottle, shutdown::CancellationToken};
 use serde_json::{Value, json};
-use tokio::{net::TcpListener, sync::Semaphore, time::timeout};
+use tokio::{
+    net::TcpListener,
+    sync::{OwnedSemaphorePermit, Semaphore, SemaphorePermit},
+    time::timeout,
+};
 
-pub use self::{log::EpisodeLog, metrics::ServeMetrics, tasks::Tasks};
 use self::{
-    messages::{Answers, read_json, without_reward},
+    body::Lists,
+    log::Finished,
+    messages::{Answers, without_reward},
     rows::Rows,
     sessions::{SessionId, Sessions},
 };
+pub use self::{log::EpisodeLog, metrics::ServeMetrics, tasks::Tasks};
 use evaluate::{
     reward::{CheckedTask, Reward, Task, is_about_import},
     runner::ProgramRunner,
@@ -45,7 +53,9 @@ use evaluate::{
 /// Largest body of a request.
 const MAX_BODY_BYTES: usize = 32 << 20;
 /// Largest size of all bodies together, in KiB. Requests beyond it wait before they are read.
-const MAX_BODIES_KIB: usize = 1 << 20;
+const MAX_BODIES_KIB: usize = 256 << 10;
+/// The same for the memory that they take once they are parsed. A single request that needs more is refused.
+const MAX_PARSED_KIB: usize = 384 << 10;
 /// Time for a client to send its request.
 const BODY_TIMEOUT: Duration = Duration::from_secs(30);
 /// Work that takes longer gives its turn to the next request, and goes on without one.
@@ -62,15 +72,31 @@ pub struct Server {
     /// One permit for each request that may be here, waiting or not.
     places: Semaphore,
     /// One permit for each KiB of their bodies.
-    memory: Semaphore,
+    memory: Arc<Semaphore>,
+    /// One permit for each KiB that they take once they are parsed.
+    parsed: Semaphore,
     /// One permit for each answer or use of a tool that has its turn.
     permits: Semaphore,
     rows: Rows,
+    finished: Finished,
     log: Option<EpisodeLog>,
     tasks: Option<Tasks>,
     throttle: LogThrottle,
     sessions: Sessions,
     metrics: ServeMetrics,
+}
+
+/// The JSON of a response.
+struct Reply {
+    value: Value,
+    /// Those of the request, and the memory that they hold until they are sent.
+    lists: Option<(Lists, OwnedSemaphorePermit)>,
+}
+
+impl From<Value> for Reply {
+    fn from(value: Value) -> Self {
+        Self { value, lists: None }
+    }
 }
 
 /// Why a request gets no result.
@@ -115,7 +141,9 @@ impl Server {
     ) -> Self {
         Self {
             places: Semaphore::new(queue),
-            memory: Semaphore::new(MAX_BODIES_KIB),
+            memory: Arc::new(Semaphore::new(MAX_BODIES_KIB)),
+            parsed: Semaphore::new(MAX_PARSED_KIB),
+            finished: Finished::default(),
             permits: Semaphore::new(runner.concurrency(1)),
             token: token.map(|token| blake3::hash(token.as_bytes())),
             sessions: Sessions::new(metrics.episodes.clone()),
@@ -137,6 +165,7 @@ impl Server {
         let app = Router::new()
             .route("/run_code", post(scripts::run_code))
             .route("/verify", post(verify))
+            .route("/slime", post(slime::reward))
             .route("/seed_session", post(episodes::seed_session))
             .route("/call", post(episodes::call))
             .route("/check", post(episodes::check))
@@ -161,12 +190,13 @@ impl Server {
         &self,
         request: Request,
         work: impl AsyncFnOnce(Value) -> Result<Value, Refusal>,
-    ) -> Result<Value, Refusal> {
+    ) -> Result<Reply, Refusal> {
         self.check_password(request.uri(), request.headers())?;
         let _place = self.places.try_acquire().map_err(|_| Refusal::busy())?;
         let length = request.headers().get(header::CONTENT_LENGTH).and_then(|value| value.to_str().ok()?.parse().ok());
         let body_kib = 1 + length.unwrap_or(MAX_BODY_BYTES).min(MAX_BODY_BYTES) / 1024;
-        let _memory = self.memory.acquire_many(body_kib as u32).await;
+        let memory = Arc::clone(&self.memory).acquire_many_owned(body_kib as u32).await;
+        let mut memory = memory.map_err(|_| Refusal::busy())?;
         let body = timeout(BODY_TIMEOUT, to_bytes(request.into_body(), MAX_BODY_BYTES)).await;
         let body =
             body.map_err(|_| Refusal::Invalid(StatusCode::REQUEST_TIMEOUT, "the request is incomplete".into()))?;
@@ -174,9 +204,24 @@ impl Server {
             let message = format!("the request is longer than {MAX_BODY_BYTES} bytes, or it was cut off");
             Refusal::Invalid(StatusCode::PAYLOAD_TOO_LARGE, message)
         })?;
-        let message = read_json(&body).map_err(|error| Refusal::invalid(format!("no JSON: {error}")))?;
-        drop(body);
-        work(message).await
+        // A request that names no length has reserved the largest.
+        drop(memory.split(body_kib.saturating_sub(1 + body.len() / 1024)));
+        let (message, lists, _parsed) = self.parse(body).await?;
+        Ok(Reply { value: work(message).await?, lists: Some((lists, memory)) })
+    }
+
+    /// Parses a body once there is memory for it. The permit stands for that memory.
+    async fn parse(&self, bytes: Bytes) -> Result<(Value, Lists, SemaphorePermit<'_>), Refusal> {
+        let body = body::Body::of(&bytes);
+        drop(bytes);
+        let kib = 1 + body.cost_bytes() / 1024;
+        if kib > MAX_PARSED_KIB {
+            let message = "the request has too many values; send its answers in several";
+            return Err(Refusal::Invalid(StatusCode::PAYLOAD_TOO_LARGE, message.into()));
+        }
+        let permit = self.parsed.acquire_many(kib as u32).await.map_err(|_| Refusal::busy())?;
+        let (message, lists) = body.parse().map_err(|error| Refusal::invalid(format!("no JSON: {error}")))?;
+        Ok((message, lists, permit))
     }
 
     /// Does some work when it is its turn. Turns come in the order of arrival, so the first of a burst get their rewards early.
@@ -219,19 +264,26 @@ impl Server {
     }
 
     /// Makes the response and counts it. Clients of this path repeat a request after the status `try_again`.
-    fn respond(&self, path: &str, started: Instant, try_again: StatusCode, result: Result<Value, Refusal>) -> Response {
+    fn respond(
+        &self,
+        path: &str,
+        started: Instant,
+        try_again: StatusCode,
+        result: Result<impl Into<Reply>, Refusal>,
+    ) -> Response {
         let (status, body) = match result {
-            Ok(body) => (StatusCode::OK, body),
-            Err(Refusal::Invalid(status, error)) => (status, json!({ "error": error })),
-            Err(Refusal::TryAgain(error)) => (try_again, json!({ "error": error })),
+            Ok(body) => (StatusCode::OK, body.into()),
+            Err(Refusal::Invalid(status, error)) => (status, json!({ "error": error }).into()),
+            Err(Refusal::TryAgain(error)) => (try_again, Reply::from(json!({ "error": error }))),
         };
-        if let Some(error) = body["error"].as_str().filter(|_| !status.is_success() && self.throttle.allows("refusal"))
+        if let Some(error) =
+            body.value["error"].as_str().filter(|_| !status.is_success() && self.throttle.allows("refusal"))
         {
             tracing::warn!(path, status = status.as_u16(), error, "a request gets no result");
         }
         self.metrics.requests.with_label_values(&[path, status.as_str()]).inc();
         self.metrics.seconds.with_label_values(&[path]).observe(started.elapsed().as_secs_f64());
-        let mut response = respond(status, &body);
+        let mut response = respond(status, body);
         if status == try_again {
             response.headers_mut().insert(header::RETRY_AFTER, HeaderValue::from_static("1"));
         }
@@ -239,8 +291,17 @@ impl Server {
     }
 }
 
-fn respond(status: StatusCode, body: &Value) -> Response {
-    let mut response = Response::new(Body::from(body.to_string()));
+fn respond(status: StatusCode, reply: impl Into<Reply>) -> Response {
+    let Reply { value, lists } = reply.into();
+    let (lists, memory) = lists.unzip();
+    let pieces = lists.unwrap_or_default().restore(value.to_string());
+    let length: usize = pieces.iter().map(Bytes::len).sum();
+    let send = move |piece| {
+        let _until_the_end = &memory;
+        Ok::<_, std::convert::Infallible>(piece)
+    };
+    let mut response = Response::new(Body::from_stream(stream::iter(pieces).map(send)));
+    response.headers_mut().insert(header::CONTENT_LENGTH, length.into());
     *response.status_mut() = status;
     response.headers_mut().insert(header::CONTENT_TYPE, HeaderValue::from_static("application/json"));
     response
@@ -249,7 +310,7 @@ fn respond(status: StatusCode, body: &Value) -> Response {
 /// Reads the whole request, because a client that is still sending would get an error instead of the response.
 async fn aggregate_metrics(body: Body) -> Response {
     let _ = timeout(BODY_TIMEOUT, body.into_data_stream().try_for_each(async |_| Ok(()))).await;
-    respond(StatusCode::OK, &json!({}))
+    respond(StatusCode::OK, json!({}))
 }
 
 /// Scores one answer or several.

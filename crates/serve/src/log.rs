@@ -1,10 +1,11 @@
 //! What a trainer sees of the rewards: the log of episodes, and a line in the server's own log each minute.
 
 use std::{
-    fs::{File, OpenOptions},
-    io::Write,
-    os::unix::fs::FileExt,
-    path::Path,
+    collections::{HashSet, VecDeque},
+    fs::{self, File, OpenOptions},
+    io::{self, Write},
+    os::unix::fs::{FileExt, MetadataExt},
+    path::{Path, PathBuf},
     sync::{Mutex, PoisonError},
     time::Duration,
 };
@@ -19,8 +20,46 @@ const SUMMARY_INTERVAL: Duration = Duration::from_secs(60);
 /// More of an answer is not logged.
 const MAX_ANSWER_BYTES: usize = 64 << 10;
 
-/// A file with one line of JSON for each finished episode. Several servers may append to it.
+/// So many finished episodes are remembered.
+const REMEMBERED: usize = 50_000;
+
+/// The latest episodes that have had an answer.
+#[derive(Default)]
+pub(super) struct Finished(Mutex<(HashSet<u64>, VecDeque<u64>)>);
+
+impl Finished {
+    /// Whether this is the first time that the episode gets this answer.
+    pub fn is_new(&self, episode: &Episode, answer: &str) -> bool {
+        let (key, mut latest) = (key_of(episode, answer), self.0.lock().unwrap_or_else(PoisonError::into_inner));
+        let (keys, order) = &mut *latest;
+        if episode.state.id != 0 && !keys.insert(key) {
+            return false;
+        }
+        order.push_back(key);
+        order.drain(..order.len().saturating_sub(REMEMBERED)).for_each(|oldest| _ = keys.remove(&oldest));
+        true
+    }
+}
+
+fn key_of(episode: &Episode, answer: &str) -> u64 {
+    let hash = blake3::Hasher::new().update(&episode.state.id.to_le_bytes()).update(answer.as_bytes()).finalize();
+    u64::from_le_bytes(*hash.as_bytes().first_chunk().expect("a hash has 32 bytes"))
+}
+
+fn open_to_append(path: &Path) -> io::Result<File> {
+    let mut file = OpenOptions::new().create(true).read(true).append(true).open(path)?;
+    // A crash may have cut off the last line.
+    let (length, mut last) = (file.metadata()?.len(), [0]);
+    if length > 0 && file.read_at(&mut last, length - 1)? == 1 && last != *b"\n" {
+        file.write_all(b"\n")?;
+    }
+    Ok(file)
+}
+
+/// A file with one line of JSON for each finished episode. Several servers may append to it. If it is renamed or deleted,
+/// the next line begins a new one.
 pub struct EpisodeLog {
+    path: PathBuf,
     file: Mutex<File>,
     throttle: LogThrottle,
 }
@@ -31,21 +70,24 @@ impl EpisodeLog {
     /// # Errors
     /// It cannot be written.
     pub fn open(path: &Path) -> Result<Self, Failure> {
-        let file = OpenOptions::new().create(true).read(true).append(true).open(path).and_then(|mut file| {
-            // A crash may have cut off the last line.
-            let (length, mut last) = (file.metadata()?.len(), [0]);
-            if length > 0 && file.read_at(&mut last, length - 1)? == 1 && last != *b"\n" {
-                file.write_all(b"\n")?;
-            }
-            Ok(file)
-        });
+        let file = open_to_append(path);
         let file = file.map_err(|error| Failure::Usage(format!("--episode-log {}: {error}", path.display())))?;
-        Ok(Self { file: file.into(), throttle: LogThrottle::default() })
+        Ok(Self { path: path.to_owned(), file: file.into(), throttle: LogThrottle::default() })
     }
 
-    pub(super) fn add(&self, Episode { row, state, .. }: &Episode, answer: &str, reward: &Reward, time: Duration) {
+    fn append(&self, line: &str) -> io::Result<()> {
+        let mut file = self.file.lock().unwrap_or_else(PoisonError::into_inner);
+        if fs::metadata(&self.path).map(|it| it.ino()).ok() != Some(file.metadata()?.ino()) {
+            *file = open_to_append(&self.path)?;
+        }
+        file.write_all(line.as_bytes())
+    }
+
+    pub(super) fn add(&self, episode: &Episode, answer: &str, reward: &Reward, time: Duration) {
+        let Episode { row, state } = episode;
         let line = json!({
             "id": row.id,
+            "episode": (state.id != 0).then(|| format!("{:016x}", key_of(episode, answer))),
             "level": row.level,
             "reward": reward.reward,
             "failure": reward.failure,
@@ -53,8 +95,7 @@ impl EpisodeLog {
             "answer": answer[answer.ceil_char_boundary(answer.len().saturating_sub(MAX_ANSWER_BYTES))..],
             "scoring_ms": time.as_millis() as u64,
         });
-        let written =
-            self.file.lock().unwrap_or_else(PoisonError::into_inner).write_all(format!("{line}\n").as_bytes());
+        let written = self.append(&format!("{line}\n"));
         if let Some(error) = written.err().filter(|_| self.throttle.allows("write")) {
             tracing::error!(%error, "cannot write to --episode-log; rewards go on without it");
         }
@@ -86,5 +127,14 @@ mod tests {
             EpisodeLog::open(file.path()).expect("an open log");
         }
         assert_eq!(std::fs::read_to_string(&file).expect("a log"), "{}\n{\"id\n");
+    }
+
+    #[test]
+    fn a_log_that_is_moved_away_begins_again() {
+        let folder = tempfile::tempdir().expect("a folder");
+        let (path, old) = (folder.path().join("log"), folder.path().join("log.1"));
+        let log = EpisodeLog::open(&path).expect("an open log");
+        log.append("1\n").and_then(|()| std::fs::rename(&path, &old)).and_then(|()| log.append("2\n")).expect("lines");
+        assert_eq!([old, path].map(|it| std::fs::read_to_string(it).expect("a log")), ["1\n", "2\n"]);
     }
 }

@@ -10,12 +10,6 @@ pub(super) fn read<T: DeserializeOwned>(value: Value) -> Result<T, String> {
     serde_path_to_error::deserialize(value).map_err(|error| error.to_string())
 }
 
-/// Reads the body of a request.
-pub(super) fn read_json(body: &[u8]) -> serde_json::Result<Value> {
-    serde_json::from_slice(body)
-        .or_else(|error| serde_json::from_slice(&tables::replace_lone_surrogates(body).ok_or(error)?))
-}
-
 /// NeMo Gym may keep the columns of a row in `verifier_metadata`.
 pub(super) fn with_metadata(mut row: Map<String, Value>) -> Map<String, Value> {
     if let Some(Value::Object(metadata)) = row.remove("verifier_metadata") {

@@ -53,6 +53,10 @@ pub struct Counts {
     pub sft_rows: u64,
     /// Rows of `dpo/`.
     pub dpo_rows: u64,
+    /// Rows of `transcripts/`.
+    pub transcripts: u64,
+    /// The episodes, by their `finish_reason`.
+    pub episodes: BTreeMap<String, u64>,
     /// For each task, the number of samples in each of the [`BINS`].
     pub pass_rates: BTreeMap<String, [u64; BINS.len()]>,
 }
@@ -76,6 +80,10 @@ impl Counts {
         self.revisions_right += other.revisions_right;
         self.sft_rows += other.sft_rows;
         self.dpo_rows += other.dpo_rows;
+        self.transcripts += other.transcripts;
+        for (ending, count) in &other.episodes {
+            *self.episodes.entry(ending.clone()).or_default() += count;
+        }
         for (task, bins) in &other.pass_rates {
             self.pass_rates
                 .entry(task.clone())
@@ -127,7 +135,7 @@ impl Counts {
         let warnings = [
             (CUT_OFF_SHARE * cut_off > *answers, format!("{cut_off} of {answers} answers are cut off and count as failed: raise --max-tokens, or the limit of the program that wrote them")),
             (self.samples == 0, format!("no sample is kept, so there is nothing for reinforcement learning: {step}")),
-            (self.sft_rows == 0, "no answer is right, so there is no `sft` or `dpo` to train on: read the failures in report.html, take a stronger model, or fine-tune on the run's own samples".to_owned()),
+            (self.sft_rows == 0 && self.episodes.is_empty(), "no answer is right, so there is no `sft` or `dpo` to train on: read the failures in report.html, take a stronger model, or fine-tune on the run's own samples".to_owned()),
         ];
         warnings.into_iter().filter(|it| it.0).map(|it| it.1).collect()
     }
@@ -158,6 +166,15 @@ impl fmt::Display for Counts {
                 "attempts that do not count, because they have no answer or could not be run: {}",
                 self.unanswered
             )?;
+        }
+        if !self.episodes.is_empty() {
+            let endings = Vec::from_iter(self.episodes.iter().map(|(ending, count)| format!("{count} {ending}")));
+            return write!(
+                f,
+                "episodes by how they ended: {}\ntranscripts for SFT: {}",
+                endings.join(", "),
+                self.transcripts
+            );
         }
         write!(f, "rows for SFT: {sft_rows}; pairs for DPO: {dpo_rows}")
     }

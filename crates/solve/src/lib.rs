@@ -13,6 +13,7 @@
 
 pub mod batch;
 pub mod counts;
+mod episodes;
 pub mod estimate;
 pub mod file;
 pub mod input;

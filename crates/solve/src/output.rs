@@ -9,7 +9,7 @@ use std::{
     rc::Rc,
 };
 
-use dataset::output::answers::{Demonstration, Preference, ScoredAnswer};
+use dataset::output::answers::{Demonstration, Preference, ScoredAnswer, Transcript};
 use dataset::{
     input::{SPLIT, split_name},
     output::{Format, Layout, PartWriter, rows::Row},
@@ -61,6 +61,9 @@ impl Output<'_> {
             parts.iter().skip(done.len()).flat_map(|part| self.steps_of(part)).take_while(|_| !has_failed.get());
         let solve = async |step: anyhow::Result<_>| -> Result<_, Failure> {
             Ok(match step? {
+                Step::Sample(part, (sample, log)) if Sample::is_episode(&sample) => {
+                    Step::Sample(part, solver.play(&sample, Rc::as_ref(&log)).await?)
+                }
                 Step::Sample(part, (sample, log)) => Step::Sample(part, solver.solve(sample, Rc::as_ref(&log)).await?),
                 Step::End(part) => Step::End(part),
             })
@@ -140,6 +143,7 @@ struct Writers {
     answers: PartWriter<ScoredAnswer>,
     demonstrations: PartWriter<Demonstration>,
     preferences: PartWriter<Preference>,
+    transcripts: PartWriter<Transcript>,
     counts: Counts,
 }
 
@@ -164,18 +168,21 @@ impl Writers {
             answers: writer(folder, part, plain)?,
             demonstrations: writer(folder, part, plain)?,
             preferences: writer(folder, part, plain)?,
+            transcripts: writer(folder, part, plain)?,
             counts: Counts::default(),
         })
     }
 
     fn add(&mut self, solved: Solved, rejection: Option<Rejection>) -> anyhow::Result<()> {
-        let Solved { sample, answers, demonstrations, preferences, counts, .. } = solved;
+        let Solved { sample, answers, demonstrations, preferences, transcripts, mut counts, .. } = solved;
+        counts.transcripts = transcripts.len() as u64;
         let (sft_rows, dpo_rows) = (demonstrations.len() as u64, preferences.len() as u64);
         let rejected = u64::from(rejection.is_some());
         self.counts.add(&Counts { items: 1, samples: 1 - rejected, rejected, sft_rows, dpo_rows, ..counts });
         answers.into_iter().try_for_each(|row| self.answers.add(row))?;
         demonstrations.into_iter().try_for_each(|row| self.demonstrations.add(row))?;
         preferences.into_iter().try_for_each(|row| self.preferences.add(row))?;
+        transcripts.into_iter().try_for_each(|row| self.transcripts.add(row))?;
         match rejection {
             Some(rejection) => self.rejections.add(rejection),
             None => self.samples.add(sample),
@@ -188,6 +195,7 @@ impl Writers {
         self.answers.finish()?;
         self.demonstrations.finish()?;
         self.preferences.finish()?;
+        self.transcripts.finish()?;
         Ok(self.counts)
     }
 }

@@ -23,7 +23,7 @@ const CARD: &str = r#"
 # Case2Code samples with a model's answers
 
 `samples` has the tasks with their pass rates, for reinforcement learning. `sft` has the answers that were verified by
-running them, and `dpo` pairs of a right and a wrong answer. A configuration without rows is left out.
+running them, and `dpo` pairs of a right and a wrong answer. `transcripts` has episodes that were won. A configuration without rows is left out.
 
 RECIPE
 `PATH` is this folder. `run.json` contains the settings and counts, and `report.html` explains them.

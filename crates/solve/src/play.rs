@@ -6,7 +6,7 @@ use dataset::output::episodes::episode_row;
 use evaluate::{
     comparison::Referee,
     episode::{Episode, Row},
-    make_episodes::tools,
+    make_episodes::chat_tools,
 };
 use llm::{Answer, store::AnswerStore};
 use records::Sample;
@@ -60,11 +60,8 @@ pub(crate) struct Played {
     pub failure: Option<String>,
     /// All turns, in the form that chat templates take.
     pub messages: Vec<Value>,
-}
-
-/// Whether a sample is a row of `make-episodes`.
-pub(crate) fn is_episode(sample: &Sample) -> bool {
-    sample.published.get("max_calls").is_some_and(|calls| !calls.is_null())
+    /// Whether a tool call was garbled, or beyond the budget.
+    pub has_mistakes: bool,
 }
 
 /// The episodes of one row.
@@ -90,12 +87,7 @@ impl<'a> Game<'a> {
             Ok(row) => row,
             Err(problem) => return Ok(Err(problem)),
         };
-        let for_chat = |tool: Value| {
-            let function =
-                json!({ "name": tool["name"], "description": tool["description"], "parameters": tool["parameters"] });
-            json!({ "type": "function", "function": function })
-        };
-        let tools = tools(row.max_calls, row.max_checks).into_iter().map(for_chat).collect();
+        let tools = chat_tools(row.max_calls, row.max_checks);
         Ok(row.prepare(referee).await?.map(|()| Self { referee, sample, row: Arc::new(row), tools }))
     }
 
@@ -124,7 +116,8 @@ impl<'a> Game<'a> {
             if answer.is_unfinished() || answer.tool_calls.is_empty() {
                 messages.push(said);
                 let ending = if answer.is_unfinished() { Ending::CutOff } else { Ending::Answer };
-                return self.end(episode, ending, answer, messages).await.map(Some);
+                let has_mistakes = mistakes.garbled + mistakes.beyond_budget > 0;
+                return Ok(Some(Played { has_mistakes, ..self.end(episode, ending, answer, messages).await? }));
             }
             let calls = Vec::from_iter(answer.tool_calls.iter().map(ToolCall::read));
             said["tool_calls"] = calls.iter().map(ToolCall::for_template).collect();
@@ -180,7 +173,7 @@ impl<'a> Game<'a> {
             Ending::Answer => episode.verify(self.referee, &answer.text, None).await?.failure,
             other => Some(other.describe().to_owned()),
         };
-        Ok(Played { ending, answer, failure, messages })
+        Ok(Played { ending, answer, failure, messages, has_mistakes: false })
     }
 }
 

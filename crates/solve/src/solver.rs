@@ -1,7 +1,7 @@
 //! The work on one sample: get answers, judge them, improve the sample, and ask again if its prompt has changed.
 
 use assemble::{Assembler, with_counterexample};
-use dataset::output::answers::{Demonstration, Message, Preference, ScoredAnswer, Verdict};
+use dataset::output::answers::{Demonstration, Message, Preference, ScoredAnswer, Transcript, Verdict};
 use evaluate::{
     DEFAULT_TOLERANCE,
     comparison::Referee,
@@ -65,6 +65,7 @@ pub(crate) struct Solved {
     pub answers: Vec<ScoredAnswer>,
     pub demonstrations: Vec<Demonstration>,
     pub preferences: Vec<Preference>,
+    pub transcripts: Vec<Transcript>,
     pub counts: Counts,
 }
 
@@ -79,14 +80,7 @@ struct Attempt {
 
 impl Solver<'_> {
     pub(crate) async fn solve(&self, original: Sample, log: &AnswerStore) -> Result<Solved, Failure> {
-        let mut solved = Solved {
-            sample: original.clone(),
-            problem: Task::of(&original, "").check().err(),
-            answers: Vec::new(),
-            demonstrations: Vec::new(),
-            preferences: Vec::new(),
-            counts: Counts::default(),
-        };
+        let mut solved = Solved::new(original.clone(), Task::of(&original, "").check().err());
         if solved.problem.is_some() {
             return Ok(solved);
         }
@@ -264,6 +258,11 @@ fn for_training(sample: &Sample, answer: &Answer, verdict: Verdict) -> Option<Ve
 }
 
 impl Solved {
+    pub fn new(sample: Sample, problem: Option<String>) -> Self {
+        let (answers, demonstrations, preferences, transcripts, counts) = Default::default();
+        Self { sample, problem, answers, demonstrations, preferences, transcripts, counts }
+    }
+
     fn note(&mut self, attempt: &Attempt, turn: u32, answer: &Answer, finding: &Finding) {
         self.counts.add_answer(turn, answer, finding);
         self.answers.push(ScoredAnswer {

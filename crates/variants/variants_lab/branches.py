@@ -5,7 +5,7 @@ from __future__ import annotations
 import ast
 
 from .fold import is_number
-from .trees import JUMPS, LOOPS, are_same, blocks_of, is_pure, joined, leaves_loop, negated
+from .trees import JUMPS, LOOPS, are_same, blocks_of, is_pure, joined, leaves_loop, negated, walk
 
 
 def simplify_block(block: list[ast.stmt], ends_loop: bool = False) -> None:
@@ -76,7 +76,7 @@ def only_element(items: ast.expr) -> ast.expr | None:
 
 def has_short_loop(function: ast.FunctionDef) -> bool:
     """Whether a loop is left that can have only one turn."""
-    for node in ast.walk(function):
+    for node in walk(function):
         if isinstance(node, LOOPS) and isinstance(node.body[-1], ast.Break) and not leaves_loop(node.body[:-1]):
             return True
         if isinstance(node, ast.For) and ast.unparse(node.iter).endswith(("[:1]", "[-1:]")):

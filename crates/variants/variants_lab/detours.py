@@ -3,24 +3,26 @@
 from __future__ import annotations
 
 import ast
+from collections import Counter
 
-from .fold import Fold
-from .trees import assigned, is_pure, names_in, walk_all
+from .fold import Fold, only_argument
+from .trees import assigned, changed_by, is_pure, joined, names_in, negated, stored_by, walk, walk_all
 from .variables import all_blocks
 
+LISTS = (ast.List, ast.ListComp)
 EMPTY_VALUES = ("[]", "{}", "set()", "()")
 # A longer statement reads better in two steps.
 MAX_JOINED_CHARS = 100
 
 
-def runs_once(name: str, value: ast.expr) -> bool:
+def runs_once(name: str, value: ast.AST) -> bool:
     """Whether `value` reads the name exactly once, and not in each turn of a comprehension."""
-    uses = [it for it in ast.walk(value) if isinstance(it, ast.Name) and it.id == name]
+    uses = [it for it in walk(value) if isinstance(it, ast.Name) and it.id == name]
     repeated: set[ast.AST] = set()
-    for node in ast.walk(value):
+    for node in walk(value):
         loops = getattr(node, "generators", None)
         if loops or isinstance(node, ast.Lambda):
-            repeated |= set(ast.walk(node)) - set(ast.walk(loops[0].iter) if loops else ())
+            repeated |= set(walk(node)) - set(walk(loops[0].iter) if loops else ())
     return len(uses) == 1 and uses[0] not in repeated
 
 
@@ -29,9 +31,10 @@ def in_one_step(first: ast.stmt, second: ast.stmt) -> ast.stmt | None:
     name, value = assigned(first) or ("", ast.Constant(None))
     if isinstance(second, ast.AugAssign) and isinstance(second.target, ast.Name):
         # `+=` on a list may change another variable too, and takes values that `+` refuses.
-        is_number = isinstance(value, ast.BinOp) and isinstance(value.op, ast.Sub) or isinstance(second.op, ast.Sub)
+        is_plain = isinstance(second.op, ast.Sub) or isinstance(value, (ast.BinOp, ast.Constant, ast.JoinedStr))
+        is_plain |= isinstance(value, LISTS) and isinstance(second.value, LISTS)
         target, following = second.target.id, ast.BinOp(ast.Name(name, ast.Load()), second.op, second.value)
-        store: tuple[str, ast.expr] | None = (target, following) if is_number else None
+        store: tuple[str, ast.expr] | None = (target, following) if is_plain else None
     else:
         store = assigned(second)
     if not store or store[0] != name or not is_pure(value) or not is_pure(store[1]) or not runs_once(name, store[1]):
@@ -41,11 +44,70 @@ def in_one_step(first: ast.stmt, second: ast.stmt) -> ast.stmt | None:
     return ast.Assign([ast.Name(name, ast.Store())], Fold({name: value}).visit(store[1]), lineno=0)
 
 
+def with_override(first: ast.stmt, second: ast.stmt) -> ast.stmt | None:
+    """Turns `a = x > 0` and then `if y > 0: a = True` into one statement."""
+    name, value = assigned(first) or ("", None)
+    if not isinstance(second, ast.If) or second.orelse or len(second.body) != 1:
+        return None
+    other, truth = assigned(second.body[0]) or (None, None)
+    is_bool = isinstance(truth, ast.Constant) and isinstance(truth.value, bool)
+    if other != name or not is_bool or not isinstance(value, ast.Compare) or name in names_in(second.test):
+        return None
+    if getattr(truth, "value", None):
+        test = joined(ast.Or(), value, second.test) if isinstance(second.test, ast.Compare) else None
+    else:
+        test = joined(ast.And(), value, negated(second.test))
+    return ast.Assign([ast.Name(name, ast.Store())], test, lineno=0) if test and is_pure(test) else None
+
+
+def sorted_at_once(first: ast.stmt, second: ast.stmt) -> ast.stmt | None:
+    """Turns `a = list(x)` and then `a.sort()` into `a = sorted(x)`."""
+    name, value = assigned(first) or ("", None)
+    items, call = only_argument(value, "list"), second.value if isinstance(second, ast.Expr) else None
+    if not items or not isinstance(call, ast.Call) or ast.unparse(call.func) != f"{name}.sort":
+        return None
+    if any(name in names_in(it) for it in call.keywords):
+        return None
+    value = ast.Call(ast.Name("sorted", ast.Load()), [items], call.keywords)
+    return ast.Assign([ast.Name(name, ast.Store())], value, lineno=0)
+
+
 def join_steps(function: ast.FunctionDef) -> None:
     for block in all_blocks(function.body):
         for at in range(len(block) - 1, 0, -1):
-            if statement := in_one_step(block[at - 1], block[at]):
+            pair = block[at - 1], block[at]
+            if statement := in_one_step(*pair) or with_override(*pair) or sorted_at_once(*pair):
                 block[at - 1 : at + 1] = [statement]
+
+
+def updates_in(function: ast.FunctionDef) -> Counter[str]:
+    """For each variable, the number of places that set or change it."""
+    return Counter(name for node in walk_all(function.body) if (name := stored_by(node) or changed_by(node)))
+
+
+def remove_needless_variables(function: ast.FunctionDef, updates_with_switches: Counter[str]) -> None:
+    """Finds variables that only other settings update. If the next statement is the only one that reads such a variable,
+    it gets the value itself. If the variable is a copy of a parameter, it becomes an alias."""
+    updates = updates_in(function)
+    uses = Counter(it.id for it in walk_all(function.body) if isinstance(it, ast.Name))
+    types = {it.arg: ast.unparse(it.annotation).split("[")[0] for it in function.args.args if it.annotation}
+    returned = {getattr(it.value, "id", "") for it in walk_all(function.body) if isinstance(it, ast.Return)}
+    for block in all_blocks(function.body):
+        for at in range(len(block) - 2, -1, -1):
+            name, value = assigned(block[at]) or ("", ast.Constant(None))
+            if updates[name] != 1 or updates_with_switches[name] < 2 or not is_pure(value):
+                continue
+            following = block[at + 1]
+            field = {ast.If: "test", ast.For: "iter"}.get(type(following), "value")
+            reader = getattr(following, field, None)
+            copied = next((it for it in types if getattr(only_argument(value, types[it]), "id", "") == it), None)
+            if copied and not updates[copied] and name not in returned:
+                block[at] = ast.Assign([ast.Name(name, ast.Store())], ast.Name(copied, ast.Load()), lineno=0)
+            elif reader and uses[name] == 2 and runs_once(name, reader):
+                own = ast.unparse(reader if field != "value" else following)
+                if len(own + ast.unparse(value)) - len(name) <= MAX_JOINED_CHARS:
+                    setattr(following, field, Fold({name: value}).visit(reader))
+                    del block[at]
 
 
 class DropEmpty(ast.NodeTransformer):

@@ -13,6 +13,24 @@ def is_number(node: ast.expr, number: int) -> bool:
     return isinstance(node, ast.Constant) and type(node.value) is int and node.value == number
 
 
+def is_empty(node: ast.expr) -> bool:
+    return isinstance(node, ast.Constant) and node.value == "" or isinstance(node, (ast.List, ast.Tuple)) and not node.elts
+
+
+def only_argument(node: ast.AST | None, function: str) -> ast.expr | None:
+    """The `x` of `function(x)`."""
+    if isinstance(node, ast.Call) and getattr(node.func, "id", None) == function and not node.keywords:
+        return node.args[0] if len(node.args) == 1 else None
+    return None
+
+
+def flattened(part: ast.expr) -> list[ast.expr]:
+    """The parts of an f-string that stands in a field of another."""
+    is_plain = isinstance(part, ast.FormattedValue) and part.conversion == -1 and not part.format_spec
+    inner = getattr(part, "value", None)
+    return inner.values if is_plain and isinstance(inner, ast.JoinedStr) else [part]
+
+
 class Fold(ast.NodeTransformer):
     def __init__(self, values: dict[str, ast.expr]) -> None:
         self.values = values
@@ -54,7 +72,44 @@ class Fold(ast.NodeTransformer):
             return node.left
         if isinstance(node.op, (ast.Add, ast.Mult)) and is_number(node.left, neutral):
             return node.right
+        if isinstance(node.op, ast.Add) and (is_empty(node.left) or is_empty(node.right)):
+            other = node.right if is_empty(node.left) else node.left
+            # Adding an empty list to a variable makes a copy.
+            is_copy = isinstance(other, (ast.Name, ast.Subscript)) and ast.List in (type(node.left), type(node.right))
+            return ast.Call(ast.Name("list", ast.Load()), [other], []) if is_copy else other
+        if isinstance(node.op, ast.Add) and isinstance(node.left, ast.List) and isinstance(node.right, ast.List):
+            return ast.List(node.left.elts + node.right.elts, ast.Load())
         return node
+
+    def visit_Call(self, node: ast.Call) -> ast.expr:
+        self.generic_visit(node)
+        if isinstance(node.func, ast.Attribute) and node.func.attr == "insert" and node.args:
+            if ast.unparse(node.args[0]) == f"len({ast.unparse(node.func.value)})":
+                node.func.attr, node.args = "append", node.args[1:]
+        name, inner = getattr(node.func, "id", ""), node.args[0] if len(node.args) == 1 else None
+        copied = only_argument(inner, "list") or only_argument(inner, name)
+        if name in ("list", "set", "dict", "sorted", "tuple") and copied and not (name == "sorted" and node.keywords):
+            node.args = [copied]
+        return inner if name == "list" and isinstance(inner, (ast.List, ast.ListComp)) else node
+
+    def visit_Subscript(self, node: ast.Subscript) -> ast.expr:
+        self.generic_visit(node)
+        count = only_argument(only_argument(node.value, "list") or node.value, "range")
+        if count and ast.unparse(node.slice) == "-1":
+            return ast.BinOp(count, ast.Sub(), ast.Constant(1))
+        return node.slice if count and is_number(node.slice, 0) else node
+
+    def visit_JoinedStr(self, node: ast.JoinedStr) -> ast.expr:
+        self.generic_visit(node)
+        parts: list[ast.expr] = []
+        for part in (inner for outer in node.values for inner in flattened(outer)):
+            if isinstance(part, ast.FormattedValue) and part.conversion == -1 and not part.format_spec:
+                is_plain = isinstance(part.value, ast.Constant) and isinstance(part.value.value, (str, int))
+                part = ast.Constant(str(ast.literal_eval(part.value))) if is_plain else part
+            if isinstance(part, ast.Constant) and parts and isinstance(parts[-1], ast.Constant):
+                part = ast.Constant(ast.literal_eval(parts.pop()) + part.value)
+            parts += [] if is_empty(part) else [part]
+        return ast.JoinedStr(parts)
 
     def visit_Compare(self, node: ast.Compare) -> ast.expr:
         was_name = isinstance(node.left, ast.Name)
@@ -65,6 +120,7 @@ class Fold(ast.NodeTransformer):
 
     def visit_comprehension(self, node: ast.comprehension) -> ast.comprehension:
         self.generic_visit(node)
+        node.iter = only_argument(node.iter, "list") or node.iter
         node.ifs = [test for test in node.ifs if not (isinstance(test, ast.Constant) and test.value)]
         return node
 

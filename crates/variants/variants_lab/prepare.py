@@ -3,13 +3,14 @@
 from __future__ import annotations
 
 import ast
+from collections import Counter
 from collections.abc import Iterable, Iterator, Sized
 
 from .branches import has_short_loop, simplify_block
-from .detours import join_steps, remove_empty
+from .detours import join_steps, remove_empty, remove_needless_variables, updates_in
 from .fold import Fold
 from .members import Members, Skip, digest
-from .trees import are_same, changed_by, is_pure, names_in, stored_by, walk_all
+from .trees import are_same, changed_by, is_pure, names_in, negated, stored_by, walk_all
 from .variables import all_blocks, captured, remove_alias, remove_dead_stores, remove_unread, remove_unread_targets
 
 TYPE_CHECKING = False
@@ -21,24 +22,36 @@ MAX_ROUNDS = 12
 
 
 def merge_neighbours(block: list[ast.stmt]) -> None:
-    """Joins two `if` statements in a row that have the same test."""
+    """Joins two `if` statements in a row that have the same test, or opposite ones."""
     for at in range(len(block) - 1, 0, -1):
         first, second = block[at - 1], block[at]
         if not isinstance(first, ast.If) or not isinstance(second, ast.If) or not is_pure(first.test):
             continue
-        if are_same([ast.Expr(first.test)], [ast.Expr(second.test)]):
+        is_opposite = are_same([ast.Expr(negated(first.test))], [ast.Expr(second.test)])
+        if is_opposite or are_same([ast.Expr(first.test)], [ast.Expr(second.test)]):
             touched = {stored_by(it) or changed_by(it) for it in walk_all(first.body + first.orelse)}
             if not touched & names_in(first.test):
-                first.body += second.body
-                first.orelse += second.orelse
+                first.body += second.orelse if is_opposite else second.body
+                first.orelse += second.body if is_opposite else second.orelse
                 del block[at]
+
+
+def take_imports(function: ast.FunctionDef) -> list[ast.stmt]:
+    """A model may import under a switch. A person would do so at the top."""
+    imports: list[ast.stmt] = []
+    for block in [*all_blocks(function.body)]:
+        own = [it for it in block if isinstance(it, (ast.Import, ast.ImportFrom))]
+        if len(own) < len(block):
+            imports += own
+            block[:] = [it for it in block if it not in own]
+    return imports
 
 
 def size_of(function: ast.FunctionDef) -> int:
     return sum(map(len, all_blocks(function.body)))
 
 
-def clean(function: ast.FunctionDef) -> None:
+def clean(function: ast.FunctionDef, updates_with_switches: Counter[str]) -> None:
     simplify_block(function.body)
     for _ in range(MAX_ROUNDS):
         before = size_of(function)
@@ -46,6 +59,7 @@ def clean(function: ast.FunctionDef) -> None:
         remove_unread(function)
         if not captured(function):
             remove_dead_stores(function.body, set(), set())
+            remove_needless_variables(function, updates_with_switches)
             while remove_alias(function):
                 pass
             join_steps(function)
@@ -84,10 +98,12 @@ def has_loop_without_second_turn(members: Members, code: str) -> bool:
 def code_of(members: Members, setting: int) -> str:
     """Raises `Skip` if the variant would not read well."""
     values = {**members.fixed, **members.values_of(setting)}
-    module = Fold({name: ast.Constant(value) for name, value in values.items()}).visit(ast.parse(members.program))
-    functions = [it for it in module.body if isinstance(it, ast.FunctionDef)]
-    for function in functions:
-        clean(function)
+    module = ast.parse(members.program)
+    functions = {it: updates_in(it) for it in module.body if isinstance(it, ast.FunctionDef)}
+    Fold({name: ast.Constant(value) for name, value in values.items()}).visit(module)
+    for function, updates in functions.items():
+        clean(function, updates)
+        module.body[:0] = take_imports(function)
         unread = {it.arg for it in function.args.args}.difference(*map(names_in, function.body))
         if unread or has_short_loop(function):
             raise Skip("leftover")

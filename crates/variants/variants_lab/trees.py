@@ -6,7 +6,7 @@ import ast
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
-    from collections.abc import Iterator
+    from collections.abc import Sequence
 
 JUMPS = (ast.Return, ast.Raise, ast.Break, ast.Continue)
 LOOPS = (ast.For, ast.While)
@@ -18,13 +18,26 @@ CHANGING_METHODS = frozenset(
 CHANGING_FUNCTIONS = frozenset("heapify heappop heappush heappushpop heapreplace insort next".split())
 
 
-def walk_all(nodes: list[ast.stmt]) -> Iterator[ast.AST]:
+def walk_all(roots: Sequence[ast.AST]) -> list[ast.AST]:
+    """All nodes, without those that only say whether a name is read. It is several times as fast as `ast.walk`."""
+    nodes = list(roots)
     for node in nodes:
-        yield from ast.walk(node)
+        if type(node) is ast.Name or type(node) is ast.Constant:
+            continue
+        for value in node.__dict__.values():
+            if type(value) is list:
+                nodes += [it for it in value if isinstance(it, ast.AST)]
+            elif isinstance(value, ast.AST):
+                nodes.append(value)
+    return nodes
+
+
+def walk(root: ast.AST) -> list[ast.AST]:
+    return walk_all([root])
 
 
 def names_in(node: ast.AST) -> set[str]:
-    return {it.id for it in ast.walk(node) if isinstance(it, ast.Name)}
+    return {it.id for it in walk(node) if isinstance(it, ast.Name)}
 
 
 def root_name(node: ast.AST) -> str | None:
@@ -52,7 +65,7 @@ def stored_by(node: ast.AST) -> str | None:
 
 
 def is_pure(node: ast.AST) -> bool:
-    return not any(changed_by(it) or isinstance(it, ast.NamedExpr) for it in ast.walk(node))
+    return not any(changed_by(it) or isinstance(it, ast.NamedExpr) for it in walk(node))
 
 
 def are_same(first: list[ast.stmt], second: list[ast.stmt]) -> bool:

@@ -6,7 +6,7 @@ import ast
 
 from .branches import only_element
 from .fold import Fold
-from .trees import JUMPS, LOOPS, assigned, blocks_of, changed_by, is_pure, names_in, root_name, stored_by, walk_all
+from .trees import JUMPS, LOOPS, assigned, blocks_of, changed_by, is_pure, names_in, root_name, stored_by, walk, walk_all
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -34,7 +34,7 @@ def updated_by(statement: ast.stmt) -> str | None:
     else:
         return None
     name = changed_by(target) or root_name(target)
-    others = (changed_by(it) for it in ast.walk(statement))
+    others = (changed_by(it) for it in walk(statement))
     return name if all(other in (None, name) for other in others) else None
 
 
@@ -138,7 +138,7 @@ def reads_stale(block: list[ast.stmt], alias: str, source: str, is_stale: bool =
                 return True, True
             is_stale = any(ends_stale for _, ends_stale in branches)
             continue
-        stores = source in map(stored_by, ast.walk(statement))
+        stores = source in map(stored_by, walk(statement))
         # An assignment reads before it stores. Other statements, such as loops, may do so in any order.
         reads_first = isinstance(statement, (ast.Assign, ast.AugAssign))
         if alias in names_in(statement) and (is_stale or stores and not reads_first):
@@ -198,7 +198,7 @@ def remove_unread_targets(function: ast.FunctionDef) -> None:
     for loop in nodes:
         if not isinstance(loop, (ast.For, ast.comprehension)):
             continue
-        for target in ast.walk(loop.target):
+        for target in walk(loop.target):
             if isinstance(target, ast.Name) and target.id not in read:
                 target.id = "_"
         if not isinstance(loop.target, ast.Tuple) or len(loop.target.elts) != 2 or not isinstance(loop.iter, ast.Call):

@@ -74,6 +74,30 @@ impl Row for Demonstration {
     }
 }
 
+/// An episode that was won, for supervised fine-tuning.
+#[derive(Serialize, Deserialize)]
+#[expect(missing_docs, reason = "its columns describe the fields")]
+pub struct Transcript {
+    pub id: String,
+    pub messages: Vec<serde_json::Value>,
+    pub tools: Vec<serde_json::Value>,
+    pub model: String,
+}
+
+impl Row for Transcript {
+    const FOLDERS: &'static [&'static str] = &["transcripts/train", "transcripts/validation"];
+
+    fn columns(_: Layout) -> Vec<Column> {
+        let messages = "all turns of an episode that was won, with `tool_calls` and the results of the tools";
+        vec![
+            ID,
+            column("messages", ColumnType::Json, messages),
+            column("tools", ColumnType::Json, "their schemas"),
+            MODEL,
+        ]
+    }
+}
+
 /// A right and a wrong answer to the same question.
 #[derive(Serialize, Deserialize)]
 #[expect(missing_docs, reason = "its columns describe the fields")]
@@ -127,7 +151,11 @@ impl Row for ScoredAnswer {
             column("turn", ColumnType::Count, "0 for a first answer, and one more for each revision"),
             column("prompt", ColumnType::Text, "the prompt of the sample in this round"),
             column("answer", ColumnType::Text, "the answer with its reasoning"),
-            column("finish_reason", ColumnType::Text, "`length` if the token limit cut it off, else `stop`"),
+            column(
+                "finish_reason",
+                ColumnType::Text,
+                "`length` if the token limit cut it off, else `stop`. An episode may also end with `garbled_calls`, `too_many_calls` or `context_full`",
+            ),
             column("verdict", ColumnType::Text, verdicts),
             column("failure", ColumnType::Text, "what goes wrong first; empty for a right answer"),
         ]

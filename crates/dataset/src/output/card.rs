@@ -9,7 +9,7 @@ use serde::Serialize;
 
 use super::{
     Layout,
-    answers::{Demonstration, Preference, ScoredAnswer},
+    answers::{Demonstration, Preference, ScoredAnswer, Transcript},
     columns::{Column, REJECTIONS},
     counts::RunManifest,
     features,
@@ -68,10 +68,9 @@ pub fn render(run: Option<&RunManifest>, folders: &[&str]) -> anyhow::Result<Str
     let (chat, legacy_columns) = run.map_or((false, false), |run| (run.identity.chat, run.identity.legacy_columns));
     let layout = Layout { chat, legacy_columns, ..Layout::default() };
     let layout = run.map_or(layout, |run| layout.for_run(&run.identity));
-    let [sft, tasks, reward] = ["sft", "verl tasks", "verl reward"].map(super::recipes::recipe);
     let mut trainers = format!(
-        "\n## Training\n\nTRL takes the samples as they are:\n\n{sft}\nverl reads a Parquet file of tasks:\n\n{tasks}\n\
-         Its reward function needs the Python package of Case2Code Fleet:\n\n{reward}"
+        "\n## Training\n\nTRL takes the samples as they are:\n\n{}\n`case2code export PATH --for verl --out VERL` writes the files for verl.\n",
+        super::recipes::recipe("sft")
     );
     if layout.legacy_columns {
         trainers = trainers
@@ -138,6 +137,7 @@ pub fn of_tables(
         ("samples", Sample::FOLDERS, Sample::columns(layout)),
         ("sft", Demonstration::FOLDERS, Demonstration::columns(layout)),
         ("dpo", Preference::FOLDERS, Preference::columns(layout)),
+        ("transcripts", Transcript::FOLDERS, Transcript::columns(layout)),
         ("answers", ScoredAnswer::FOLDERS, ScoredAnswer::columns(layout)),
         ("rejected", Rejection::FOLDERS, Rejection::columns(layout)),
     ];
@@ -154,7 +154,7 @@ pub fn of_tables(
             }
         }
         let format = &run.identity.format;
-        let needs_features = format == "jsonl" || format == "reference" && name != "samples";
+        let needs_features = format == "jsonl" || format == "reference" && name != "samples" || name == "transcripts";
         let features = if needs_features { features::declaration(&columns) } else { String::new() };
         let default = if name == "samples" { "  default: true\n" } else { "" };
         if !files.is_empty() {

@@ -27,6 +27,7 @@ pub mod recipes;
 pub mod report;
 pub mod review_counts;
 pub mod rows;
+pub mod trainers;
 mod upgrade;
 mod variety;
 

@@ -1,6 +1,7 @@
 //! Reads the answers in one cell: texts, messages, choices and whole responses of an API.
 
 use llm::Answer;
+use python::answer::BETWEEN_TURNS;
 use serde_json::Value;
 
 /// Stands at the end of an answer that the model did not finish.
@@ -51,12 +52,21 @@ const TEXT_FIELDS: [&str; 7] = ["message", "content", "parts", "output", "text",
 pub fn answer_text(value: &Value) -> String {
     match value {
         Value::String(text) => text.clone(),
-        Value::Array(items) => items.iter().map(answer_text).collect(),
+        Value::Array(items) => items.iter().fold(String::new(), |all, item| {
+            let next = if ends_turn(item) && !all.is_empty() { BETWEEN_TURNS.to_owned() } else { answer_text(item) };
+            all + &next
+        }),
         _ if !matches!(value["role"].as_str(), None | Some("assistant" | "model")) => String::new(),
         _ if !matches!(value["type"].as_str(), None | Some("text" | "output_text" | "message")) => String::new(),
         Value::Object(fields) if fields.contains_key("content") => answer_text(&value["content"]) + "\n",
         _ => value["text"].as_str().unwrap_or_default().to_owned(),
     }
+}
+
+/// Whether an item of a conversation comes from a tool or from the user.
+fn ends_turn(item: &Value) -> bool {
+    let has_other_role = item["role"].as_str().is_some_and(|role| !["assistant", "model"].contains(&role));
+    has_other_role || item["type"] == "function_call_output"
 }
 
 /// One entry for each attempt. `None` stands for null. A request that has failed gives an answer that `is_filtered`.
@@ -107,8 +117,10 @@ pub(super) fn message(value: &Value) -> Answer {
             || matches!(value["channel"].as_str(), Some("analysis" | "commentary"))
             || value["thought"] == true;
     let mut answer = match value {
-        Value::Array(items) => items.iter().map(message).fold(Answer::default(), |all, next| {
+        Value::Array(items) => items.iter().fold(Answer::default(), |all, item| {
             let gap = if items.iter().any(|it| it["role"].is_string()) && !all.text.is_empty() { "\n" } else { "" };
+            let (gap, next) =
+                (if ends_turn(item) && !all.text.is_empty() { BETWEEN_TURNS } else { gap }, message(item));
             Answer { text: all.text + gap + &next.text, reasoning: all.reasoning + &next.reasoning, ..all }
         }),
         Value::Object(_) if !matches!(value["role"].as_str(), None | Some("assistant" | "model")) => {

@@ -39,6 +39,9 @@ const MAX_TURN_CHARS: usize = 8_000;
 /// What has happened in an episode. The model must not see it.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct State {
+    /// Tells the episode from all others. 0 if an older server has begun it.
+    #[serde(default)]
+    pub id: u64,
     /// Chooses the fresh calls.
     seed: u32,
     calls_left: u32,
@@ -49,6 +52,9 @@ pub struct State {
     own_calls: Vec<Example>,
     /// Each use of a tool, for the log.
     pub turns: Vec<Value>,
+    /// The hash of the final answer, and its reward.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    verdict: Option<(String, Reward)>,
 }
 
 /// An episode. A method that fails changes nothing.
@@ -57,8 +63,6 @@ pub struct Episode {
     pub row: Arc<Row>,
     /// What has happened.
     pub state: State,
-    /// The hash of the final answer, and its reward.
-    verdict: Option<(blake3::Hash, Reward)>,
 }
 
 /// How an answer does on fresh calls.
@@ -73,14 +77,17 @@ impl Episode {
     /// Goes on from `state`, or begins.
     pub fn new(row: Arc<Row>, state: Option<State>) -> Self {
         let state = state.unwrap_or_else(|| State {
+            // Some clients keep numbers as floats, which have 53 bits.
+            id: getrandom::u64().unwrap_or_default() >> 11,
             seed: row.new_seed(),
             calls_left: row.max_calls,
             checks_left: row.max_checks,
             counterexamples: Vec::new(),
             own_calls: Vec::new(),
             turns: Vec::new(),
+            verdict: None,
         });
-        Self { row, state, verdict: None }
+        Self { row, state }
     }
 
     /// Begins an episode whose fresh calls depend on `number` alone, so that it can be repeated.
@@ -205,7 +212,7 @@ impl Episode {
 
     /// Whether it has had its answer.
     pub fn is_over(&self) -> bool {
-        self.verdict.is_some()
+        self.state.verdict.is_some()
     }
 
     /// Ends the episode. The reward is 1 if the answer passes the tests and equals the function on fresh calls. Otherwise it is
@@ -216,13 +223,13 @@ impl Episode {
     /// # Errors
     /// Fails if no sandbox or worker can run the code.
     pub async fn verify(&mut self, referee: Referee<'_>, answer: &str, code: Option<&str>) -> Result<Reward, Failure> {
-        let hash = blake3::hash(answer.as_bytes());
+        let hash = blake3::hash(answer.as_bytes()).to_string();
         let refused = |failure: &str| Reward { reward: 0.0, passed: 0, tests: 0, failure: Some(failure.into()) };
         // NeMo Gym lets a model post to any path, so it could have begun an episode with a function of its own.
         if code.is_some_and(|code| code != self.row.sample.code) {
             return Ok(refused("the cookie belongs to the episode of another row"));
         }
-        if let Some((first, reward)) = &self.verdict {
+        if let Some((first, reward)) = &self.state.verdict {
             return Ok(if *first == hash { reward.clone() } else { refused("the episode has had its answer") });
         }
         let task = self.task_for(answer);
@@ -236,7 +243,7 @@ impl Episode {
                 reward.reward = if self.row.task.partial { share } else { 0.0 };
             }
         }
-        (self.state.calls_left, self.state.checks_left, self.verdict) = (0, 0, Some((hash, reward.clone())));
+        (self.state.calls_left, self.state.checks_left, self.state.verdict) = (0, 0, Some((hash, reward.clone())));
         Ok(reward)
     }
 }

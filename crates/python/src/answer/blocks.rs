@@ -1,6 +1,7 @@
 //! Splits an answer at fences, tags and end tokens. Such marks mean nothing inside strings and comments.
 
 use super::marks::{Mark, has_closing_mark, is_end, is_thought_tag, mark_at, without_last_tokens};
+use super::turns::after_tool;
 use crate::{code_blocks::PYTHON_LANGUAGES, normalize};
 
 const ANSWER_TAGS: [&str; 4] = ["answer", "final_answer", "final", "solution"];
@@ -20,12 +21,14 @@ pub(super) enum BlockKind {
 }
 
 /// The text between two marks.
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub(super) struct Block {
     pub text: String,
     pub kind: BlockKind,
     /// Whether it is inside a tag such as `<answer>`.
     pub is_tagged: bool,
+    /// The number of the model's turn. The output of a tool ends one.
+    pub turn: usize,
 }
 
 /// An answer without control tokens, in two parts.
@@ -65,12 +68,27 @@ pub(super) fn blocks(answer: &str) -> Vec<Block> {
 
 fn split(answer: &str) -> Splitter {
     let text = normalize(without_last_tokens(answer));
+    let (mut all, mut rest) = split_turn(&text);
+    for turn in 1.. {
+        let Some((next, after)) = rest.map(split_turn) else { break };
+        all.blocks.extend(next.blocks.into_iter().map(|block| Block { turn, ..block }));
+        all.parts.thoughts += &next.parts.thoughts;
+        all.parts.text += &next.parts.text;
+        (all.is_reasoning, rest) = (next.is_reasoning, after);
+    }
+    all
+}
+
+/// Splits the first turn. Also returns the text of the later ones.
+fn split_turn(text: &str) -> (Splitter, Option<&str>) {
+    let mut later = None;
     let (mut splitter, mut at, mut line_start, mut is_blank) = (Splitter::default(), 0, 0, true);
     while let Some(first) = text[at..].chars().next() {
         let (line, rest) = (&text[line_start..at], &text[at..]);
         let is_code = splitter.current.kind == BlockKind::Code
             || ["  ", "\t", "def "].iter().any(|start| line.starts_with(start));
-        if is_end(&text, rest) && !(splitter.blocks.is_empty() && splitter.current.text.is_empty()) {
+        later = after_tool(rest, splitter.is_reasoning);
+        if later.is_some() || is_end(text, rest) && !(splitter.blocks.is_empty() && splitter.current.text.is_empty()) {
             break;
         }
         let fence = splitter.fence(line, rest).inspect(|length| splitter.note(&rest[..*length]));
@@ -98,7 +116,7 @@ fn split(answer: &str) -> Splitter {
         }
     }
     splitter.start(BlockKind::Prose);
-    splitter
+    (splitter, later)
 }
 
 impl Splitter {
@@ -108,7 +126,7 @@ impl Splitter {
 
     /// Ends the current block and starts the next.
     fn start(&mut self, kind: BlockKind) {
-        let next = Block { text: String::new(), kind, is_tagged: self.current.is_tagged };
+        let next = Block { text: String::new(), kind, is_tagged: self.current.is_tagged, turn: 0 };
         let mut block = std::mem::replace(&mut self.current, next);
         if std::mem::take(&mut self.is_quoted) {
             let lines = block.text.split_inclusive('\n');

@@ -33,10 +33,15 @@ const CORRECTIONS: [&str; 5] = ["wait", "actually", "correction", "wrong", "mist
 /// Bounds the places in a block at which a value or a call is looked for.
 const MAX_STARTS: usize = 16;
 
-/// Reads the last block that holds an answer. Tagged blocks come first, then code and prose that announces an answer.
+/// Reads the last turn that holds an answer.
 fn last_answer(answer: &str, read: impl Fn(&str) -> Option<Arguments>) -> Option<Arguments> {
     let mut blocks = blocks(answer);
     blocks.iter_mut().for_each(|block| block.text = with_plain_boxes(&block.text));
+    blocks.chunk_by(|a, b| a.turn == b.turn).rev().find_map(|turn| answer_in_turn(turn.to_vec(), &read))
+}
+
+/// Reads the last block that holds an answer. Tagged blocks come first, then code and prose that announces an answer.
+fn answer_in_turn(mut blocks: Vec<Block>, read: impl Fn(&str) -> Option<Arguments>) -> Option<Arguments> {
     if blocks.iter().any(|block| block.is_tagged) {
         blocks.retain(|block| block.is_tagged);
     }

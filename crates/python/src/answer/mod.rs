@@ -15,6 +15,7 @@ mod marks;
 mod notation;
 mod program;
 mod statements;
+mod turns;
 
 pub use blocks::Parts;
 pub use data::Arguments;
@@ -22,6 +23,7 @@ pub use equations::Asked;
 pub use finals::{final_arguments, final_value};
 pub use functions::{WrittenFunction, functions_in, generator_in, program_in, value_in};
 pub use program::Program;
+pub use turns::BETWEEN_TURNS;
 
 /// What a model has said, without its thoughts and its control tokens.
 pub fn without_reasoning(answer: &str) -> String {

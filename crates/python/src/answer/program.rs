@@ -77,7 +77,7 @@ impl Program {
 pub(super) fn split(answer: &str, budget: &mut usize) -> Option<(Vec<Block>, Vec<Piece>)> {
     let (mut blocks, mut all) = (blocks(answer), Vec::new());
     let quoted = blocks.iter().flat_map(quoted_code).collect::<Vec<_>>().join("\n");
-    blocks.insert(0, Block { text: quoted, kind: BlockKind::OtherLanguage, is_tagged: false });
+    blocks.insert(0, Block { text: quoted, kind: BlockKind::OtherLanguage, ..Block::default() });
     for (block, Block { text, .. }) in blocks.iter().enumerate() {
         all.extend(pieces(text, budget)?.into_iter().map(|piece| Piece { block, ..piece }));
     }
@@ -148,7 +148,7 @@ impl<'a> Answer<'a> {
                 Role::Import => 1,
                 _ => 0,
             };
-            (rank, block.is_tagged)
+            (rank, block.turn, block.is_tagged)
         })?;
         let (readers, mut callers, mut waiting) = (index(pieces, |it| &it.reads), BTreeSet::new(), vec![name]);
         while let Some(name) = waiting.pop() {

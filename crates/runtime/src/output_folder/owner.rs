@@ -18,8 +18,16 @@ use crate::{
     saved_state::{self, lock_folder},
 };
 
-const OTHER_PART_FOLDERS: [&str; 6] =
-    ["stages/outcomes", "answers", "sft/train", "sft/validation", "dpo/train", "dpo/validation"];
+const OTHER_PART_FOLDERS: [&str; 8] = [
+    "stages/outcomes",
+    "transcripts/train",
+    "transcripts/validation",
+    "answers",
+    "sft/train",
+    "sft/validation",
+    "dpo/train",
+    "dpo/validation",
+];
 
 /// A command that writes an output folder.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

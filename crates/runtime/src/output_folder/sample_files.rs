@@ -10,7 +10,7 @@ use crate::error::Failure;
 
 const TABLE_EXTENSIONS: [&str; 8] = ["parquet", "jsonl", "ndjson", "json", "arrow", "feather", "csv", "tsv"];
 /// What `datasets` and our commands write beside the samples.
-const NO_SAMPLES: [&str; 10] = [
+const NO_SAMPLES: [&str; 11] = [
     "answers",
     "dataset_dict.json",
     "dataset_info.json",
@@ -21,6 +21,7 @@ const NO_SAMPLES: [&str; 10] = [
     "sft",
     "stages",
     "state.json",
+    "transcripts",
 ];
 /// In a folder of another program, files and subfolders whose names begin with these words are not for training.
 const HELD_OUT_SPLITS: [&str; 8] = ["validation", "valid", "val", "dev", "test", "eval", "holdout", "heldout"];

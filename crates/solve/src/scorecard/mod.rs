@@ -15,7 +15,7 @@ pub use self::summary::Summary;
 use crate::{
     judge::Judge,
     model::Model,
-    play::{Ending, Game, Played, is_episode},
+    play::{Ending, Game, Played},
 };
 
 /// Tasks, and who answers them.
@@ -90,7 +90,7 @@ impl<'a> Scorecard<'a> {
 
     async fn score(&self, task: &'a Sample, store: &AnswerStore) -> Result<Vec<Scored<'a>>, Failure> {
         let referee = Referee { runner: self.runner, float_tolerance: DEFAULT_TOLERANCE };
-        let game = match if is_episode(task) { Some(Game::prepare(referee, task).await?) } else { None } {
+        let game = match if task.is_episode() { Some(Game::prepare(referee, task).await?) } else { None } {
             Some(Err(problem)) => {
                 tracing::warn!(id = task.id, "an episode cannot be played: {problem}");
                 return Ok(Vec::from_iter(self.model.map(|it| Scored::new(task, it.model.name(), None))));
@@ -104,7 +104,7 @@ impl<'a> Scorecard<'a> {
             let finding = Judge { referee, original: None, fresh: Default::default() }.judge(task, &answer).await?;
             let ending = if answer.is_unfinished() { Ending::CutOff } else { Ending::Answer };
             let failure = finding.map(|it| (!it.passes()).then_some(it.failure));
-            Ok(failure.map(|failure| Played { ending, answer, failure, messages: Vec::new() }))
+            Ok(failure.map(|failure| Played { ending, answer, failure, messages: Vec::new(), has_mistakes: false }))
         };
         let mut scored = Vec::new();
         if let Some(model) = self.model {

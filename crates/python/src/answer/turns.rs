@@ -1,0 +1,82 @@
+//! Finds where one turn of the model ends and the next begins, in a text that has a whole conversation.
+
+/// Stands between the model's turns where a list of messages is joined to one text.
+pub const BETWEEN_TURNS: &str = "\n<tool_response></tool_response>\n";
+
+/// What begins and what ends the output of a tool.
+const TOOL_OUTPUTS: [(&str, &str); 11] = [
+    // Qwen and GLM. They keep these tags if they are decoded without special tokens.
+    ("<tool_response>", "</tool_response>"),
+    ("<|im_start|>user\n<tool_response>", "</tool_response>"),
+    ("<|im_start|>tool", "<|im_end|>"),
+    ("<|observation|>", "<|assistant|>"),
+    // Llama
+    ("<|start_header_id|>ipython", "<|eot_id|>"),
+    ("<|start_header_id|>tool", "<|eot_id|>"),
+    // gpt-oss, DeepSeek, Mistral, Gemma, Kimi
+    ("<|start|>functions.", "<|end|>"),
+    ("<｜tool▁output▁begin｜>", "<｜tool▁output▁end｜>"),
+    ("[TOOL_RESULTS]", "[/TOOL_RESULTS]"),
+    ("<|tool_response>", "<tool_response|>"),
+    ("<|im_system|>tool", "<|im_end|>"),
+];
+
+/// The same for what the model gives to a tool, such as a draft.
+const TOOL_CALL: (&str, &str) = ("<tool_call>", "</tool_call>");
+/// The same for Llama's outputs without special tokens.
+const DECODED_OUTPUT: (&str, &str) = ("ipython\n\n", "assistant\n\n");
+
+/// If `rest` begins with something that is no part of an answer, the text after that. An output that is cut off takes all.
+pub(super) fn after_tool(rest: &str, is_in_thoughts: bool) -> Option<&str> {
+    rest.starts_with(['<', '[', 'i']).then_some(())?;
+    let after = |(open, close): (&str, &str)| Some(rest.strip_prefix(open)?.split_once(close).map(|(_, after)| after));
+    let after = match TOOL_OUTPUTS.into_iter().find_map(after) {
+        Some(after) => after.unwrap_or_default(),
+        // Thoughts may speak of a call, and prose may have these words.
+        None if is_in_thoughts => return None,
+        None => after(TOOL_CALL).or_else(|| after(DECODED_OUTPUT))??,
+    };
+    Some(after.trim_start().strip_prefix("assistant\n").unwrap_or(after))
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::answer::{Asked, Parts, final_value, program_in};
+
+    const ROLLOUTS: [&str; 7] = [
+        "FIRST<tool_call>{}</tool_call>\nuser\n<tool_response>\nOUTPUT\n</tool_response>\nassistant\nLAST",
+        "FIRST<|im_end|>\n<|im_start|>user\n<tool_response>\nOUTPUT\n</tool_response><|im_end|>\n<|im_start|>assistant\nLAST<|im_end|>",
+        "FIRST\n<tool_call>\n<parameter=draft>\nOUTPUT\n</parameter>\n</tool_call><|observation|>ok<|assistant|>LAST",
+        "FIRST<|eot_id|><|start_header_id|>ipython<|end_header_id|>\n\nOUTPUT<|eot_id|><|start_header_id|>assistant<|end_header_id|>\n\nLAST",
+        "FIRST\n{}ipython\n\nOUTPUTassistant\n\nLAST",
+        "FIRST[TOOL_RESULTS]OUTPUT[/TOOL_RESULTS]LAST</s>",
+        "FIRST<｜tool▁output▁begin｜>OUTPUT<｜tool▁output▁end｜>LAST",
+    ];
+
+    #[test]
+    fn the_last_turn_with_an_answer_counts_and_a_tool_never_does() {
+        let code = |number: u8| format!("```python\ndef f(x):\n    return {number}\n```\n");
+        let tagged = format!("<answer>{}</answer>", code(1));
+        for rollout in ROLLOUTS {
+            let text = |first: &str, output: &str, last: &str| {
+                rollout.replace("FIRST", first).replace("OUTPUT", output).replace("LAST", last)
+            };
+            let returned = |text: String| program_in(&text, "f").and_then(|it| it.trim_end().chars().last());
+            assert_eq!(returned(text(&tagged, &code(2), &code(3))), Some('3'), "{rollout}");
+            assert_eq!(returned(text(&tagged, &code(2), "That is my answer.")), Some('1'), "{rollout}");
+            assert_eq!(returned(text("Let me see.", &code(2), "I cannot tell.")), None, "{rollout}");
+            let value =
+                |text: String| final_value(&Asked { name: "f", input: "x=1", output: "3" }, &text).map(|it| it.entry());
+            assert_eq!(value(text("<answer>1</answer>", "Answer: 2", "3")), value("3".into()), "{rollout}");
+            assert_eq!(value(text("Let me see.", "Answer: 2\n", "I cannot tell.")), None, "{rollout}");
+        }
+    }
+
+    #[test]
+    fn open_thoughts_end_with_their_turn_and_code_may_have_the_marks() {
+        let Parts { text, is_unfinished, .. } = Parts::of("<think>Try 7.\n<tool_response>21</tool_response>Done.");
+        assert_eq!((&*text, is_unfinished), ("Done.", false));
+        let code = "def f(x):\n    return '<tool_response>' + x\n";
+        assert_eq!(program_in(code, "f").as_deref().map(str::trim), Some(code.trim()));
+    }
+}

@@ -1,0 +1,137 @@
+//! Reads the JSON of a request within a known amount of memory.
+//!
+//! A parsed value takes about 100 bytes, however short its text is. Trainers send lists of token ids with each turn, which a
+//! response has to repeat. So these lists are never parsed: a placeholder stands for each, until the response is sent.
+
+use axum::body::Bytes;
+use serde_json::Value;
+
+/// The ends of the names of such lists.
+const UNPARSED: [&str; 4] = ["token_ids", "log_probs", "logprobs", "routed_experts"];
+/// What a value and a byte of text take, with the copies that are made while a request is answered.
+const BYTES_PER_VALUE: usize = 300;
+const BYTES_PER_BYTE: usize = 3;
+
+/// The body of a request.
+pub(crate) struct Body {
+    /// The JSON with placeholders.
+    text: Vec<u8>,
+    values: usize,
+    pub lists: Lists,
+}
+
+/// The lists that are not parsed.
+#[derive(Default)]
+pub(crate) struct Lists {
+    /// A placeholder is this text and the index of its list. No client can guess it.
+    mark: String,
+    texts: Vec<Bytes>,
+}
+
+impl Body {
+    pub fn of(bytes: &Bytes) -> Self {
+        let mark = format!("list-{:016x}-", getrandom::u64().unwrap_or_default());
+        let (mut text, mut values, mut lists, mut at) = (Vec::new(), 1, Lists { mark, texts: Vec::new() }, 0);
+        while let Some(&first) = bytes.get(at) {
+            let length = if first == b'"' { string_length(&bytes[at..]) } else { 1 };
+            let token = &bytes[at..at + length];
+            text.extend_from_slice(token);
+            values += usize::from(matches!(first, b',' | b':' | b'[' | b'{'));
+            at += length;
+            let name = token.strip_suffix(b"\"").unwrap_or_default();
+            if UNPARSED.iter().any(|it| name.ends_with(it.as_bytes()))
+                && let Some((start, end)) = numbers_after_colon(&bytes[at..])
+            {
+                text.extend_from_slice(format!(":\"{}{}\"", lists.mark, lists.texts.len()).as_bytes());
+                lists.texts.push(bytes.slice(at + start..at + end));
+                at += end;
+            }
+        }
+        Self { text, values, lists }
+    }
+
+    /// The memory that the parsed request takes at most.
+    pub fn cost_bytes(&self) -> usize {
+        self.values * BYTES_PER_VALUE + self.text.len() * BYTES_PER_BYTE
+    }
+
+    pub fn parse(self) -> serde_json::Result<(Value, Lists)> {
+        let value = serde_json::from_slice(&self.text)
+            .or_else(|error| serde_json::from_slice(&tables::replace_lone_surrogates(&self.text).ok_or(error)?))?;
+        Ok((value, self.lists))
+    }
+}
+
+impl Lists {
+    /// The pieces of a response, with the lists in the places of their placeholders.
+    pub fn restore(&self, response: String) -> Vec<Bytes> {
+        if self.texts.is_empty() {
+            return vec![response.into()];
+        }
+        let (start, mut pieces, mut rest) = (format!("\"{}", self.mark), Vec::new(), response.as_str());
+        while let Some((before, after)) = rest.split_once(&start) {
+            let list = after
+                .split_once('"')
+                .and_then(|(index, after)| Some((self.texts.get(index.parse::<usize>().ok()?)?, after)));
+            pieces.push(Bytes::copy_from_slice(before.as_bytes()));
+            // Inside a text, such as the message of an error, the placeholder stays.
+            let (piece, after) = list.map_or((start.clone().into(), after), |(list, after)| (list.clone(), after));
+            pieces.push(piece);
+            rest = after;
+        }
+        pieces.push(Bytes::copy_from_slice(rest.as_bytes()));
+        pieces
+    }
+}
+
+/// The length of the string at the start of `text`, with its quotes. One that is not closed takes all.
+fn string_length(text: &[u8]) -> usize {
+    let mut at = 1;
+    while let Some(&byte) = text.get(at) {
+        at += if byte == b'\\' { 2 } else { 1 };
+        if byte == b'"' {
+            break;
+        }
+    }
+    at.min(text.len())
+}
+
+/// The start and the end of a list of numbers, or of such lists, that follows a colon.
+fn numbers_after_colon(text: &[u8]) -> Option<(usize, usize)> {
+    let list = text.trim_ascii_start().strip_prefix(b":")?.trim_ascii_start();
+    let (start, mut depth) = (text.len() - list.len(), 0_usize);
+    for (at, byte) in list.iter().enumerate() {
+        match byte {
+            b'[' => depth += 1,
+            b']' if depth == 1 => return Some((start, start + at + 1)),
+            b']' => depth = depth.checked_sub(1)?,
+            _ if depth > 0 && (byte.is_ascii_digit() || byte.is_ascii_whitespace() || b",.+-eE".contains(byte)) => {}
+            _ => return None,
+        }
+    }
+    None
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn token_ids_cost_nothing_and_come_back_as_they_were() {
+        let ids = Vec::from_iter(0..10_000);
+        let turn = json!({ "prompt_token_ids": ids, "generation_log_probs": [-1.5e-7], "routed_experts": [[1], [2]] });
+        let others = json!({ "text": "\"token_ids\": [1]", "token_ids": ["a"], "x_token_ids": null, "shown": [0] });
+        let request = json!({ "output": [turn, others] });
+        let body = Body::of(&format!("{request:#}").into());
+        assert!(body.cost_bytes() < 20_000 && Body::of(&json!(ids).to_string().into()).cost_bytes() > 1_000_000);
+        let (parsed, lists) = body.parse().expect("JSON");
+        assert_eq!((&parsed["output"][1], lists.texts.len()), (&others, 3));
+        let response: Value = serde_json::from_slice(&lists.restore(parsed.to_string()).concat()).expect("JSON");
+        assert_eq!(response, request);
+        for broken in ["{\"token_ids\": [1", "\"a\\", "{\"token_ids\": ]}"] {
+            assert!(Body::of(&Bytes::from_static(broken.as_bytes())).parse().is_err());
+        }
+    }
+}

@@ -1,0 +1,34 @@
+//! `/slime`: the remote reward of slime. It posts `prompt`, `response` and `label`, and takes the whole reply as the reward.
+
+use std::{sync::Arc, time::Instant};
+
+use axum::{
+    extract::{Request, State},
+    http::StatusCode,
+    response::Response,
+};
+use serde_json::{Value, json};
+
+use crate::{Refusal, Server, episodes, sessions::SessionId, verify_answers};
+
+pub(crate) async fn reward(State(server): State<Arc<Server>>, request: Request) -> Response {
+    let (started, session) = (Instant::now(), SessionId::of(request.headers()));
+    let result = server.handle(request, async |message| {
+        if session.is_some() {
+            return Err(Refusal::no_tool());
+        }
+        let label = message["label"].as_str().and_then(|text| serde_json::from_str(text).ok());
+        let Value::Object(mut row) = label.unwrap_or_else(|| message["label"].clone()) else {
+            return Err(Refusal::invalid("label: it must hold a sample, as `case2code export --for slime` writes it"));
+        };
+        let reward = if row.contains_key("max_calls") {
+            let message = json!({ "episode": { "row": row }, "completion": message["response"] });
+            episodes::verify(&server, None, message).await?
+        } else {
+            row.insert("completion".into(), message["response"].clone());
+            verify_answers(&server, row.into()).await?
+        };
+        Ok(reward["reward"].clone())
+    });
+    server.respond("/slime", started, StatusCode::SERVICE_UNAVAILABLE, result.await)
+}

@@ -1,0 +1,38 @@
+"""The code of a variant has no leftovers of the rules that are off."""
+
+import sys
+import textwrap
+import unittest
+from pathlib import Path
+
+sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "crates" / "variants"))
+from variants_lab.members import Members
+from variants_lab.prepare import code_of
+
+# The body of `f(items: list[int], n: int)` with the switch A, and what is left of it when A is off.
+CASES = {
+    "alias": ("m = n + 1 if A else n\nreturn items[:m] + items[m:]", "return items[:n] + items[n:]"),
+    "dead store": ("m = n\nif not A:\n m = len(items) + n\nreturn m * m", "m = len(items) + n\nreturn m * m"),
+    "one turn": ("for x in (items if A else [n]):\n items = items + [x]\nreturn items",
+                 "items = items + [n]\nreturn items"),
+    "doubled if": ("if n:\n if A or items:\n  return 1\nreturn 0", "if n and items:\n    return 1\nreturn 0"),
+    "equal branches": ("if n:\n return n if A else items[:n]\nelse:\n return items[:n]", "return items[:n]"),
+    "empty list": ("seen = items if A else []\nreturn [x for x in items if x not in seen and x > n]",
+                   "return [x for x in items if x > n]"),
+    "two steps": ("m = n - 1\nif A:\n m *= 2\nm += items[0]\nreturn m * m", "m = n - 1 + items[0]\nreturn m * m"),
+    "text in a text": ("return f\"{n}{'-' if A else ''}{items}\"", "return f'{n}{items}'"),
+    "needless copy": ("own = list(items)\nif A:\n own.pop()\nreturn own[n] + own[0]", "return items[n] + items[0]"),
+    "sorting": ("own = list(items)\nif A:\n own.pop()\nown.sort()\nreturn own[n] + own[0]",
+                "own = sorted(items)\nreturn own[n] + own[0]"),
+    "no alias if the original changes": ("m = n + 1 if A else n\nn += items[0]\nreturn m * n * n",
+                                         "m = n\nn += items[0]\nreturn m * n * n"),
+}  # fmt: skip
+
+
+class Cleaning(unittest.TestCase):
+    def test_leftovers_are_removed(self):
+        for name, (body, expected) in CASES.items():
+            with self.subTest(name):
+                program = "def f(items: list[int], n: int):\n" + textwrap.indent(body, " ")
+                task = {"name": "f", "program": program, "switches": ["A"], "rule_count": 1, "fixed": {}, "calls": []}
+                self.assertEqual(textwrap.dedent(code_of(Members(task), 0).split("\n", 1)[1]), expected)
