@@ -285,18 +285,18 @@ fn a_batch_gives_the_same_result_as_a_server() {
     assert!(card.contains(r#"load_dataset("PATH", "dpo""#) && card.contains("max_length=None"), "{card}");
 }
 
-/// Runs the card's `task` and `compute_score` on the samples' own answers.
+/// Runs verl's reward on the samples' own answers, with the labels that `export` writes.
 const VERL: &str = r#"
-import json, re, sys
-blocks = re.findall(r"```python\n(.*?)```", open("out/README.md").read(), re.S)
-exec(re.search(r"^def task\(.*?\n(?=\S)", next(it for it in blocks if "def task" in it), re.S | re.M)[0])
-exec(next(it for it in blocks if "def compute_score" in it))
-print([compute_score("", it["completion"], task(it)["reward_model"]["ground_truth"]) for it in json.loads(sys.argv[1])])
+import json, sys
+from case2code.verl_reward import compute_score
+pairs = zip(json.loads(sys.argv[1]), open("exported/train.jsonl"))
+print([compute_score("", sample["completion"], json.loads(line)["label"])["score"] for sample, line in pairs])
 "#;
 
 #[test]
-fn the_cards_recipe_for_verl_rewards_every_task() {
+fn the_reward_for_verl_scores_every_task() {
     let (folder, samples) = dataset("induction,deduction,abduction");
+    expect_exit(0, folder.path(), "export out --for slime --out exported");
     let programs = Path::new(env!("CARGO_BIN_EXE_case2code")).parent().expect("a folder").display().to_string();
     let mut python = Command::new("python3");
     python.args(["-B", "-c", VERL, &json!(samples).to_string()]).current_dir(&folder);

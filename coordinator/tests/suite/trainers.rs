@@ -10,7 +10,7 @@ const CODE: &str = "def fold(n: int):\n    return n * 3 if n > 4 else -n\n";
 
 fn row() -> Value {
     let example = |n: i32| json!({ "input": format!("n={n}"), "output": (if n > 4 { n * 3 } else { -n }).to_string() });
-    json!({ "id": "fold", "function_name": "fold", "code": CODE, "examples": [9, 1, 4, 5].map(example) })
+    json!({ "id": "fold", "function_name": "fold", "code": CODE, "examples": ([9, 1, 4, 5].map(example)) })
 }
 
 #[test]

@@ -48,7 +48,7 @@ mod tests {
         "FIRST<|im_end|>\n<|im_start|>user\n<tool_response>\nOUTPUT\n</tool_response><|im_end|>\n<|im_start|>assistant\nLAST<|im_end|>",
         "FIRST\n<tool_call>\n<parameter=draft>\nOUTPUT\n</parameter>\n</tool_call><|observation|>ok<|assistant|>LAST",
         "FIRST<|eot_id|><|start_header_id|>ipython<|end_header_id|>\n\nOUTPUT<|eot_id|><|start_header_id|>assistant<|end_header_id|>\n\nLAST",
-        "FIRST\n{}ipython\n\nOUTPUTassistant\n\nLAST",
+        "FIRST\nipython\n\nOUTPUTassistant\n\nLAST",
         "FIRST[TOOL_RESULTS]OUTPUT[/TOOL_RESULTS]LAST</s>",
         "FIRST<｜tool▁output▁begin｜>OUTPUT<｜tool▁output▁end｜>LAST",
     ];
