@@ -16,9 +16,9 @@ tasks, seen = AdaptiveTasks("curriculum.json"), []
 before = json.loads(Path("curriculum.json").read_text())["scored"]
 
 
-def knows_all(completions, completion, **columns):
+def knows_all(completions, **columns):
     seen.append([columns["task_key"], columns["id"]])
-    return tasks.reward(completion, **columns)
+    return tasks.reward(columns["code"], **columns)
 
 
 def unknown(completions, **_):

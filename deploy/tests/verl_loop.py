@@ -23,7 +23,7 @@ from verl.utils.dataset.rl_dataset import RLHFDataset
 from verl.workers.rollout.replica import TokenOutput
 
 LOOPS = {"tool_agent": ToolAgentLoop, "single_turn_agent": SingleTurnAgentLoop}
-WRONG = "def func(*args, **kwargs):\n    return None\n"
+WRONG = "def func(*args, **kwargs):\n    return 'x' * 300\n"
 
 
 def tool_call(name, **arguments):

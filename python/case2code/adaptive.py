@@ -27,11 +27,11 @@ CACHED_TASKS = 512
 class AdaptiveTasks:
     """Gives new variants of functions with switches, as hard as the trainee can just manage.
 
-    ``state`` is the file that keeps the level of each function. All processes of a training must name the same one, and a
-    restarted training goes on from it. ``functions`` is the output of ``run(…, variants=N)``; the default is the starter set.
-    If ``CASE2CODE_URL`` names a server, its flags ``--curriculum`` and ``--curriculum-from`` count instead.
+    ``state`` is the file that keeps the level of each function. All processes of a training must name the same one,
+    and a restarted training goes on from it. ``functions`` is the output of ``run(…, variants=N)``; the default is the
+    starter set. If ``CASE2CODE_URL`` names a server, its flags ``--curriculum`` and ``--curriculum-from`` count.
 
-    With ``episodes``, the tasks are rows for ``case2code.episodes.HiddenFunction``. Without ``chat``, a prompt is a text.
+    With ``episodes``, the tasks are rows for ``case2code.episodes.HiddenFunction``. Without ``chat``, prompts are text.
     """
 
     def __init__(

@@ -2,8 +2,8 @@
 
     python -m case2code.recipe --model Qwen/Qwen2.5-Coder-1.5B-Instruct --out TRIAL
 
-It first fine-tunes on the answers of some variants, so that a small model earns rewards at all. Then it trains with GRPO
-on tasks whose difficulty follows the model. The same command goes on after the last finished stage. This needs ``trl``.
+It first fine-tunes on the answers of some variants, so that a small model earns rewards at all. Then it trains with
+GRPO on tasks whose difficulty follows the model. The same command goes on after the last finished stage. It needs TRL.
 """
 
 from __future__ import annotations
@@ -42,11 +42,10 @@ def benchmark_tasks(out: Path, count: int) -> list[Row]:
     return [tasks[at] for at in order[:count]]
 
 
-@torch.no_grad()  # type: ignore[misc]
 def score(name: str, tasks: list[Row], max_tokens: int) -> Row:
     """The number of solved tasks, and the loss on the true answers, which shows smaller changes."""
     tokenizer, model = AutoTokenizer.from_pretrained(name), AutoModelForCausalLM.from_pretrained(name)
-    model = model.to("cuda") if HAS_GPU else model.float()
+    model = (model.to("cuda") if HAS_GPU else model.float()).requires_grad_(False)
     answers, losses = [], []
     for task in tasks:
         question = [{"role": "user", "content": task["prompt"].rstrip()}]
@@ -105,7 +104,7 @@ def main() -> None:
     options = parse_options()
     options.out.mkdir(parents=True, exist_ok=True)
     file, settings = options.out / "scores.json", {**vars(options), "out": None}
-    saved = json.loads(file.read_text()) if file.exists() else {"settings": settings, "scores": {}}
+    saved: Row = json.loads(file.read_text()) if file.exists() else {"settings": settings, "scores": {}}
     if saved["settings"] != settings:
         raise SystemExit(f"{options.out} was begun with other options; choose another folder")
     tasks, model = benchmark_tasks(options.out, options.tasks), options.model

@@ -24,6 +24,11 @@ CASES = {
     "needless copy": ("own = list(items)\nif A:\n own.pop()\nreturn own[n] + own[0]", "return items[n] + items[0]"),
     "sorting": ("own = list(items)\nif A:\n own.pop()\nown.sort()\nreturn own[n] + own[0]",
                 "own = sorted(items)\nreturn own[n] + own[0]"),
+    "one name, two values": ("if n:\n at = n if A else 0\n return items[at] * at\nat = n if A else 1\nreturn items[at]",
+                             "if n:\n    return items[0] * 0\nreturn items[1]"),
+    "double negative": ("if not (not n or A or items[0] <= 0):\n return 1", "if n and items[0] > 0:\n    return 1"),
+    "two filters": ("own = [x for x in items if x]\nif A:\n own.pop()\nreturn [x for x in own if x > n]",
+                    "return [x for x in items if x and x > n]"),
     "no alias if the original changes": ("m = n + 1 if A else n\nn += items[0]\nreturn m * n * n",
                                          "m = n\nn += items[0]\nreturn m * n * n"),
 }  # fmt: skip

@@ -24,7 +24,7 @@ pub const SURVEY: Work =
     Work { call: "survey(MEMBERS)", modules: modules!("members", "survey"), has_other_seed: false };
 pub const PREPARE: Work = Work {
     call: "prepare(MEMBERS, TASK['steps'][index])",
-    modules: modules!("members", "trees", "fold", "branches", "variables", "detours", "prepare"),
+    modules: modules!("members", "trees", "fold", "branches", "variables", "detours", "conditions", "prepare"),
     has_other_seed: false,
 };
 /// It has another hash seed, which shows whether a variant depends on the order of a set.

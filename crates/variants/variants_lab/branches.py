@@ -77,8 +77,9 @@ def only_element(items: ast.expr) -> ast.expr | None:
 def has_short_loop(function: ast.FunctionDef) -> bool:
     """Whether a loop is left that can have only one turn."""
     for node in walk(function):
-        if isinstance(node, LOOPS) and isinstance(node.body[-1], ast.Break) and not leaves_loop(node.body[:-1]):
-            return True
+        if isinstance(node, LOOPS) and isinstance(node.body[-1], ast.Break):
+            if not leaves_loop(node.body, (ast.Continue,)):
+                return True
         if isinstance(node, ast.For) and ast.unparse(node.iter).endswith(("[:1]", "[-1:]")):
             return True
         if isinstance(node, (ast.For, ast.comprehension)) and only_element(node.iter):

@@ -1,4 +1,4 @@
-"""Removes the detours that are left where a rule was: values that are built in two steps, and collections that stay empty."""
+"""Removes the detours that are left where a rule was, such as values that are built in two steps."""
 
 from __future__ import annotations
 
@@ -10,6 +10,8 @@ from .trees import assigned, changed_by, is_pure, joined, names_in, negated, sto
 from .variables import all_blocks
 
 LISTS = (ast.List, ast.ListComp)
+# Stands between a name and a number while one name is split into several.
+MARK = "\N{MIDDLE DOT}"
 EMPTY_VALUES = ("[]", "{}", "set()", "()")
 # A longer statement reads better in two steps.
 MAX_JOINED_CHARS = 100
@@ -76,8 +78,37 @@ def join_steps(function: ast.FunctionDef) -> None:
     for block in all_blocks(function.body):
         for at in range(len(block) - 1, 0, -1):
             pair = block[at - 1], block[at]
+            name, value = assigned(pair[0]) or ("", None)
+            if isinstance(value, ast.Constant) and (store := assigned(pair[1])) and store[0] != name:
+                is_flag = isinstance(value.value, bool) and not isinstance(store[1], (ast.Name, ast.Lambda))
+                block[at] = Fold({name: value}).visit(pair[1]) if is_flag else pair[1]
             if statement := in_one_step(*pair) or with_override(*pair) or sorted_at_once(*pair):
                 block[at - 1 : at + 1] = [statement]
+
+
+def split_names(function: ast.FunctionDef) -> None:
+    """If a name is used for unrelated values in several blocks, gives each its own name until `join_names`."""
+    uses = Counter(it.id for it in walk_all(function.body) if isinstance(it, ast.Name))
+    stores = Counter(filter(None, map(stored_by, walk_all(function.body))))
+    spans: dict[str, list[list[ast.Name]]] = {}
+    for block in all_blocks(function.body):
+        for at, statement in enumerate(block):
+            name, value = assigned(statement) or ("", statement)
+            if stores[name] > 1 and name not in names_in(value):
+                span = [it for it in walk_all(block[at:]) if isinstance(it, ast.Name) and it.id == name]
+                spans.setdefault(name, []).append(span)
+    for name, own in spans.items():
+        is_parameter = any(it.arg == name for it in function.args.args)
+        if not is_parameter and len(own) == stores[name] and sum(map(len, own)) == len({*sum(own, [])}) == uses[name]:
+            for number, span in enumerate(own):
+                for use in span:
+                    use.id = f"{name}{MARK}{number}"
+
+
+def join_names(function: ast.FunctionDef) -> None:
+    for node in walk_all(function.body):
+        if isinstance(node, ast.Name):
+            node.id = node.id.partition(MARK)[0]
 
 
 def updates_in(function: ast.FunctionDef) -> Counter[str]:
@@ -86,8 +117,8 @@ def updates_in(function: ast.FunctionDef) -> Counter[str]:
 
 
 def remove_needless_variables(function: ast.FunctionDef, updates_with_switches: Counter[str]) -> None:
-    """Finds variables that only other settings update. If the next statement is the only one that reads such a variable,
-    it gets the value itself. If the variable is a copy of a parameter, it becomes an alias."""
+    """Finds variables that only other settings update. If only one statement of its block reads such a variable, it
+    gets the value itself. If the variable is a copy of a parameter, it becomes an alias."""
     updates = updates_in(function)
     uses = Counter(it.id for it in walk_all(function.body) if isinstance(it, ast.Name))
     types = {it.arg: ast.unparse(it.annotation).split("[")[0] for it in function.args.args if it.annotation}
@@ -95,9 +126,14 @@ def remove_needless_variables(function: ast.FunctionDef, updates_with_switches: 
     for block in all_blocks(function.body):
         for at in range(len(block) - 2, -1, -1):
             name, value = assigned(block[at]) or ("", ast.Constant(None))
-            if updates[name] != 1 or updates_with_switches[name] < 2 or not is_pure(value):
+            if updates[name] != 1 or updates_with_switches[name.partition(MARK)[0]] < 2 or not is_pure(value):
                 continue
-            following = block[at + 1]
+            following = next((it for it in block[at + 1 :] if name in names_in(it)), block[at])
+            between = block[at + 1 : block.index(following)]
+            touched = {stored_by(it) or changed_by(it) for it in walk_all(between)}
+            # An element may change through another name.
+            if touched & names_in(value) or between and any(isinstance(it, ast.Subscript) for it in walk(value)):
+                continue
             field = {ast.If: "test", ast.For: "iter"}.get(type(following), "value")
             reader = getattr(following, field, None)
             copied = next((it for it in types if getattr(only_argument(value, types[it]), "id", "") == it), None)

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import ast
 
-from .trees import is_pure, joined, negated
+from .trees import is_pure, joined, names_in, negated
 
 MIRRORED: dict[type[ast.cmpop], type[ast.cmpop]] = {ast.Lt: ast.Gt, ast.LtE: ast.GtE, ast.Gt: ast.Lt, ast.GtE: ast.LtE}
 
@@ -14,7 +14,9 @@ def is_number(node: ast.expr, number: int) -> bool:
 
 
 def is_empty(node: ast.expr) -> bool:
-    return isinstance(node, ast.Constant) and node.value == "" or isinstance(node, (ast.List, ast.Tuple)) and not node.elts
+    if isinstance(node, ast.Constant):
+        return node.value == ""
+    return isinstance(node, (ast.List, ast.Tuple)) and not node.elts
 
 
 def only_argument(node: ast.AST | None, function: str) -> ast.expr | None:
@@ -44,7 +46,7 @@ class Fold(ast.NodeTransformer):
             return node
         if isinstance(node.operand, ast.Constant):
             return ast.Constant(not node.operand.value)
-        return negated(node.operand) if isinstance(node.operand, ast.Compare) else node
+        return negated(node.operand) if isinstance(node.operand, (ast.Compare, ast.BoolOp)) else node
 
     def visit_BoolOp(self, node: ast.BoolOp) -> ast.expr:
         self.generic_visit(node)
@@ -81,12 +83,29 @@ class Fold(ast.NodeTransformer):
             return ast.List(node.left.elts + node.right.elts, ast.Load())
         return node
 
+    def visit_AugAssign(self, node: ast.AugAssign) -> ast.stmt:
+        self.generic_visit(node)
+        if not isinstance(node.op, ast.Add):
+            return node
+        if isinstance(node.value, ast.UnaryOp) and isinstance(node.value.op, ast.USub):
+            return ast.AugAssign(node.target, ast.Sub(), node.value.operand)
+        items = node.value.elts if isinstance(node.value, ast.List) else []
+        if len(items) == 1 and not isinstance(items[0], ast.Starred) and isinstance(node.target, ast.Name):
+            append = ast.Attribute(ast.Name(node.target.id, ast.Load()), "append", ast.Load())
+            return ast.Expr(ast.Call(append, items, []))
+        return node
+
     def visit_Call(self, node: ast.Call) -> ast.expr:
         self.generic_visit(node)
         if isinstance(node.func, ast.Attribute) and node.func.attr == "insert" and node.args:
             if ast.unparse(node.args[0]) == f"len({ast.unparse(node.func.value)})":
                 node.func.attr, node.args = "append", node.args[1:]
         name, inner = getattr(node.func, "id", ""), node.args[0] if len(node.args) == 1 else None
+        if name == "enumerate" and len(node.args) == 2 and is_number(node.args[1], 0):
+            node.args.pop()
+        pairs = only_argument(getattr(node.func, "value", None), "dict")
+        if pairs and getattr(node.func, "attr", "") == "items" and only_argument(pairs, "enumerate"):
+            return ast.Call(ast.Name("list", ast.Load()), [pairs], [])
         copied = only_argument(inner, "list") or only_argument(inner, name)
         if name in ("list", "set", "dict", "sorted", "tuple") and copied and not (name == "sorted" and node.keywords):
             node.args = [copied]
@@ -118,6 +137,13 @@ class Fold(ast.NodeTransformer):
             return ast.Compare(node.comparators[0], [MIRRORED[type(node.ops[0])]()], [node.left])
         return node
 
+    def visit_For(self, node: ast.For) -> ast.For:
+        self.generic_visit(node)
+        pairs = only_argument(node.iter, "list")
+        if pairs and isinstance(only_argument(pairs, "enumerate"), ast.Call):
+            node.iter = pairs
+        return node
+
     def visit_comprehension(self, node: ast.comprehension) -> ast.comprehension:
         self.generic_visit(node)
         node.iter = only_argument(node.iter, "list") or node.iter
@@ -126,7 +152,16 @@ class Fold(ast.NodeTransformer):
 
     def visit_ListComp(self, node: ast.ListComp) -> ast.expr:
         self.generic_visit(node)
-        loop = node.generators[0]
+        loop, inner = node.generators[0], node.generators[0].iter
+        if isinstance(inner, ast.ListComp) and len(inner.generators) == len(node.generators) == 1:
+            first = inner.generators[0]
+            hidden = names_in(first.target) - names_in(loop.target)
+            is_filter = ast.unparse(inner.elt) == ast.unparse(loop.target)
+            is_filter &= names_in(inner.elt) <= names_in(first.target)
+            if is_filter and not hidden.intersection(names_in(node.elt).union(*map(names_in, loop.ifs))):
+                tests = first.ifs + loop.ifs
+                first.ifs = [joined(ast.And(), *tests)] if tests[1:] else tests
+                node.generators[0] = loop = first
         is_copy = isinstance(node.elt, ast.Name) and isinstance(loop.target, ast.Name) and node.elt.id == loop.target.id
         if is_copy and len(node.generators) == 1 and not loop.ifs:
             return ast.Call(ast.Name("list", ast.Load()), [loop.iter], [])

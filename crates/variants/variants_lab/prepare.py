@@ -5,9 +5,11 @@ from __future__ import annotations
 import ast
 from collections import Counter
 from collections.abc import Iterable, Iterator, Sized
+from functools import cache
 
 from .branches import has_short_loop, simplify_block
-from .detours import join_steps, remove_empty, remove_needless_variables, updates_in
+from .conditions import Conditions
+from .detours import join_names, join_steps, remove_empty, remove_needless_variables, split_names, updates_in
 from .fold import Fold
 from .members import Members, Skip, digest
 from .trees import are_same, changed_by, is_pure, names_in, negated, stored_by, walk_all
@@ -53,6 +55,7 @@ def size_of(function: ast.FunctionDef) -> int:
 
 def clean(function: ast.FunctionDef, updates_with_switches: Counter[str]) -> None:
     simplify_block(function.body)
+    split_names(function)
     for _ in range(MAX_ROUNDS):
         before = size_of(function)
         remove_empty(function)
@@ -69,6 +72,7 @@ def clean(function: ast.FunctionDef, updates_with_switches: Counter[str]) -> Non
         remove_unread_targets(function)
         if size_of(function) == before:
             break
+    join_names(function)
 
 
 class CountTurns(ast.NodeTransformer):
@@ -110,6 +114,11 @@ def code_of(members: Members, setting: int) -> str:
     return ast.unparse(ast.fix_missing_locations(module))
 
 
+@cache
+def conditions_of(members: Members) -> Conditions:
+    return Conditions(members)
+
+
 def prepare(members: Members, setting: int) -> dict[str, Any]:
     """Returns a `Prepared` of `src/lib.rs`."""
     members.forget()
@@ -117,6 +126,6 @@ def prepare(members: Members, setting: int) -> dict[str, Any]:
     if not all(members.acts_often(setting, bit) for bit in members.rules_on(setting)):
         raise Skip("idle_rule")
     results = members.results_of(code, members.repeated_calls())
-    if has_loop_without_second_turn(members, code):
+    if has_loop_without_second_turn(members, code) or conditions_of(members).has_decided_one(setting):
         raise Skip("leftover")
     return {"code": code, "digest": digest(results)}

@@ -92,11 +92,11 @@ def blocks_of(statement: ast.stmt) -> list[list[ast.stmt]]:
     return [block for block in blocks if isinstance(block, list)]
 
 
-def leaves_loop(block: list[ast.stmt]) -> bool:
-    """Whether the block has a `break` or `continue` that belongs to the loop around it."""
+def leaves_loop(block: list[ast.stmt], jumps: tuple[type[ast.stmt], ...] = (ast.Break, ast.Continue)) -> bool:
+    """Whether the block has one of these `jumps` that belongs to the loop around it."""
     for statement in block:
         inner = [statement.orelse] if isinstance(statement, LOOPS) else blocks_of(statement)
-        if isinstance(statement, (ast.Break, ast.Continue)) or any(map(leaves_loop, inner)):
+        if isinstance(statement, jumps) or any(leaves_loop(it, jumps) for it in inner):
             return True
     return False
 
@@ -108,14 +108,21 @@ OPPOSITES: dict[type[ast.cmpop], type[ast.cmpop]] = {
     ast.NotEq: ast.Eq,
     ast.NotIn: ast.In,
     ast.IsNot: ast.Is,
+    ast.Lt: ast.GtE,
+    ast.LtE: ast.Gt,
+    ast.Gt: ast.LtE,
+    ast.GtE: ast.Lt,
 }
 
 
 def negated(test: ast.expr) -> ast.expr:
     if isinstance(test, ast.UnaryOp) and isinstance(test.op, ast.Not):
         return test.operand
-    if isinstance(test, ast.Compare) and len(test.ops) == 1 and type(test.ops[0]) in OPPOSITES:
+    # Of two sets, neither need be the smaller one.
+    if isinstance(test, ast.Compare) and len(test.ops) == 1 and "set" not in names_in(test):
         return ast.Compare(test.left, [OPPOSITES[type(test.ops[0])]()], test.comparators)
+    if isinstance(test, ast.BoolOp) and any(isinstance(getattr(it, "op", None), ast.Not) for it in test.values):
+        return joined(ast.And() if isinstance(test.op, ast.Or) else ast.Or(), *map(negated, test.values))
     return ast.UnaryOp(ast.Not(), test)
 
 

@@ -6,7 +6,19 @@ import ast
 
 from .branches import only_element
 from .fold import Fold
-from .trees import JUMPS, LOOPS, assigned, blocks_of, changed_by, is_pure, names_in, root_name, stored_by, walk, walk_all
+from .trees import (
+    JUMPS,
+    LOOPS,
+    assigned,
+    blocks_of,
+    changed_by,
+    is_pure,
+    names_in,
+    root_name,
+    stored_by,
+    walk,
+    walk_all,
+)
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
