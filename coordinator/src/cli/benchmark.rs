@@ -82,7 +82,7 @@ impl BenchmarkArgs {
         let (mut tasks, mut progress) = (Vec::new(), Progress::start("tasks made"));
         while let Some(samples) = made.try_next().await? {
             if samples.len() < RULES.count() {
-                return Err(Failure::Usage("a task cannot be made; is --timeout too low?".into()));
+                tracing::warn!("a task cannot be made with this Python or --timeout, so the version is another one");
             }
             for task in samples {
                 tasks.push(if self.episodes {

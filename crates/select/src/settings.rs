@@ -1,6 +1,10 @@
 //! The settings of `select`, and what its output inherits from its inputs.
 
-use std::{collections::BTreeSet, num::NonZeroU32, path::PathBuf};
+use std::{
+    collections::BTreeSet,
+    num::NonZeroU32,
+    path::{Path, PathBuf},
+};
 
 use collect::InputIdentity;
 use dataset::{
@@ -80,7 +84,7 @@ impl SelectSettings {
             "where": self.conditions,
             "exclude": InputIdentity::of_benchmarks(&self.exclude, &Default::default())?,
             "decontaminate": InputIdentity::of_benchmarks(&self.decontaminate, &Default::default())?,
-            "pass_rates": InputIdentity::of_files(&Vec::from_iter(self.pass_rates.iter().map(with_manifest)))?,
+            "pass_rates": InputIdentity::of_files(&Vec::from_iter(self.pass_rates.iter().map(|path| with_manifest(path))))?,
             "max_per_behaviour": self.max_per_behaviour,
             "format": layout.format,
             "chat": layout.chat,
@@ -95,6 +99,6 @@ impl SelectSettings {
 }
 
 /// The file that stands for a log or an output folder.
-fn with_manifest(path: &PathBuf) -> PathBuf {
-    if path.is_dir() { path.join("run.json") } else { path.clone() }
+fn with_manifest(path: &Path) -> PathBuf {
+    if path.is_dir() { path.join("run.json") } else { path.to_path_buf() }
 }
