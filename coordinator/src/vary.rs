@@ -102,10 +102,9 @@ impl VaryArgs {
         runner.shutdown().await;
         let run = Manifest::new(identity, counts?);
         if run.counts.samples == 0 {
-            return Err(Failure::Usage(format!(
-                "no function has a further variant with these --rules: {}",
-                run.counts
-            )));
+            let skipped = if run.counts.items > 0 { format!(": {}", run.counts) } else { String::new() };
+            let problem = "no function has a further variant with these --rules (most functions have 6 rules)";
+            return Err(Failure::Usage(format!("{problem}{skipped}")));
         }
         folder.finish(&run, &pages::report(&run, &self.out)?, &pages::card(&run, layout, &self.out)?)?;
         let (out, report) = (self.out.display(), self.out.join("report.html"));

@@ -23,6 +23,9 @@ def compute_score(
     verl needs a number, so an unknown reward counts as 0. ``unknown`` is then 1, and verl logs it beside the score.
     """
     row = json.loads(ground_truth)
+    # The snippet of the dataset card has each value in a list.
+    if isinstance(row.get("function_name"), list):
+        row = {name: values[0] for name, values in row.items()}
     if "max_calls" in row:
         [reward] = episode_reward([solution_str], [HiddenFunction._resumed(row, (extra_info or {}).get(STATE))])
     else:

@@ -90,7 +90,7 @@ def apply_proof_marks(words: list[str], marks: list[tuple[Literal["delete", "cap
             if RING:
                 if action == "swap" and len(line) > 1:
                     other %= len(line)
-            if not 0 <= other < len(line):
+            if other not in range(len(line)):
                 continue
             if PROTECT:
                 touched.update((place, line[other][0]))

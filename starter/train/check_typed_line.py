@@ -84,7 +84,7 @@ def check_typed_line(keys: str, target: str) -> tuple[str, str]:
             cursor += 1
     wanted = dict(enumerate(target, len(line) - len(target) if ALIGN_END else 0))
     marks = ["=" if wanted.get(i) == char else "x" for i, char in enumerate(line)]
-    spare = [i for i in wanted if not (0 <= i < len(line) and marks[i] == "=")]
+    spare = [i for i in wanted if i not in range(len(line)) or marks[i] != "="]
     for i in (reversed(range(len(line))) if FROM_RIGHT else range(len(line))):
         options = [j for j in spare if wanted[j] == line[i]]
         if NEAR_ONLY:

@@ -76,7 +76,8 @@ async fn answer(State((arguments, first)): State<(Arguments, FirstFunctions)>, b
     let latency_s = arguments.latency_s * (1.0 + arguments.jitter * (2.0 * random - 1.0));
     tokio::time::sleep(Duration::from_secs_f64(latency_s.max(0.0))).await;
     if let (Some((_, name)), Some(max), Some(rest)) = (program, arguments.first, &arguments.rest) {
-        while !is_among_first(max, &first, name) && !rest.exists() {
+        // All seeds give a function with switches of this name.
+        while name != "ship" && !is_among_first(max, &first, name) && !rest.exists() {
             tokio::time::sleep(Duration::from_millis(20)).await;
         }
     }

@@ -173,7 +173,7 @@ pub struct AssembleSettings {
     /// Show up to N examples in a prompt, or N..M examples. The reference profile ignores this and shows 3 to 10
     #[arg(long, default_value = "7..12", value_name = "N")]
     pub shown: ShownRange,
-    /// In the prompt of a variant, list at most N rules that it does not follow. Fewer make it easier [default: all]
+    /// In the prompt of a variant, list at most N rules that it does not follow. Fewer make it easier. Without this flag, all are listed
     #[arg(long, value_name = "N")]
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub distractors: Option<usize>,

@@ -11,7 +11,8 @@ use crate::rewrite::{allowed_imports, modules_of};
 
 const MAX_SOURCE_BYTES: usize = 6_000;
 
-/// The generator without its copies of the program's tables and helpers. The error says to the model what is wrong.
+/// The generator without its copies of the program's tables and helpers. The error says to the model what is wrong: a
+/// syntax error, a forbidden import, a use of the function, or a name of the program that is defined again.
 pub fn checked(source: &str, function: &Function) -> Result<String, String> {
     let (source, name) = (without_statements_of(source, &function.program()), &function.name);
     let uses_function = |module: &Module| {

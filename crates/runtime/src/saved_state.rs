@@ -38,7 +38,8 @@ pub fn read_json<T: DeserializeOwned>(path: &Path) -> anyhow::Result<Option<T>> 
 
 /// Makes the names of new files in the folder survive a power cut.
 fn sync_folder_of(path: &Path) -> io::Result<()> {
-    path.parent().map_or(Ok(()), |folder| File::open(folder).and_then(|folder| folder.sync_all()))
+    // The parent of a bare file name is the empty path.
+    path.parent().map_or(Ok(()), |folder| File::open(Path::new(".").join(folder))?.sync_all())
 }
 
 /// A file to which lines are appended.
@@ -170,5 +171,13 @@ pub fn differences(name: &str, before: &Value, now: &Value) -> Vec<String> {
         }
         (Value::Array(_), _) => vec![name.to_owned()],
         _ => vec![format!("{name} (was {before}, is {now})")],
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn a_bare_file_name_has_a_folder() {
+        assert!(super::sync_folder_of(std::path::Path::new("state.json")).is_ok());
     }
 }

@@ -1,5 +1,6 @@
 //! Runs the scripts of `/run_code`. A plain script runs with the rights of a function, which is fastest. An extended
-//! one gets files, packages, timers, threads and child processes. See `docs/server.md`.
+//! one gets files, packages, timers, threads and child processes. Neither has user names, or can execute its own files.
+//! See `docs/server.md`.
 
 use std::{collections::BTreeMap, time::Duration};
 

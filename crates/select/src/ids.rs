@@ -4,7 +4,7 @@ use std::collections::HashMap;
 
 use records::Sample;
 
-use crate::twins::hash;
+use crate::twins::{function_of, hash};
 
 /// For the hash of each id that is taken, a hash of its content. A function with several samples has an entry of its own.
 #[derive(Default)]
@@ -38,7 +38,7 @@ impl Ids {
 /// The entries of the function and of the sample. They have the same key if the function has only this sample.
 fn entries(id: &str, sample: &Sample) -> [(u64, u64); 2] {
     let content = hash(&[&sample.code, sample.prompt.trim_end(), sample.completion.trim_end()]);
-    [(hash(&[Sample::function_id_of(id)]), hash(&[&sample.code])), (hash(&[id]), content)]
+    [(hash(&[Sample::function_id_of(id)]), function_of(sample)), (hash(&[id]), content)]
 }
 
 /// A hash that stays the same if a merge changes the id.

@@ -109,21 +109,25 @@ impl Server {
         Ok((result, functions))
     }
 
-    /// Every server makes the same sample from an assignment. A function that lacks the level gets the nearest one.
+    /// Every server makes the same sample from an assignment. A function that lacks the level gets the nearest one. If it gives
+    /// no variant at all, the next function takes its place, so that the training goes on.
     async fn sample_for(&self, tasks: &Tasks, assignment: &Assignment) -> Result<Sample, Failure> {
         let &Assignment { seed, level, ref function, .. } = assignment;
         let mut levels: Vec<usize> = (0..LEVELS.len()).collect();
         levels.sort_by_key(|other| other.abs_diff(level));
-        for (rules, distractors) in levels.into_iter().map(|level| LEVELS[level]) {
-            let settings = AssembleSettings { distractors: Some(distractors), ..AssembleSettings::default() };
-            let workshop = Workshop { runner: &self.runner, assembler: &Assembler::new(&settings, seed)?, seed };
-            if let Some(source) = tasks.sources.iter().find(|it| it.shared.id == *function)
-                && let Some(sample) = source.one_of_each(workshop, &(rules..=rules)).await?.pop()
-            {
-                return Ok(sample);
+        let (before, after) =
+            tasks.sources.split_at(tasks.sources.iter().position(|it| it.shared.id == *function).unwrap_or(0));
+        for source in after.iter().chain(before) {
+            for (rules, distractors) in levels.iter().map(|level| LEVELS[*level]) {
+                let settings = AssembleSettings { distractors: Some(distractors), ..AssembleSettings::default() };
+                let workshop = Workshop { runner: &self.runner, assembler: &Assembler::new(&settings, seed)?, seed };
+                if let Some(sample) = source.one_of_each(workshop, &(rules..=rules)).await?.pop() {
+                    return Ok(sample);
+                }
             }
+            tracing::warn!(function = source.shared.id, "a function gives no variant, so another one takes its turn");
         }
-        Err(Failure::Unavailable(format!("the function {function} gives no variant")))
+        Err(Failure::Unavailable("no function gives a variant".into()))
     }
 
     async fn task(&self, tasks: &Tasks, message: Value) -> Result<Value, Refusal> {

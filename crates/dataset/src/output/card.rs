@@ -69,8 +69,9 @@ pub fn render(run: Option<&RunManifest>, folders: &[&str]) -> anyhow::Result<Str
     let layout = Layout { chat, legacy_columns, ..Layout::default() };
     let layout = run.map_or(layout, |run| layout.for_run(&run.identity));
     let mut trainers = format!(
-        "\n## Training\n\nTRL takes the samples as they are:\n\n{}\n`case2code export PATH --for verl --out VERL` writes the files for verl.\n",
-        super::recipes::recipe("sft")
+        "\n## Training\n\nTRL takes the samples as they are:\n\n{}\n`case2code export PATH --for verl --out VERL` writes the files for verl. This makes only the rows, which `case2code.verl_reward.compute_score` scores:\n\n{}",
+        super::recipes::recipe("sft"),
+        super::recipes::recipe("verl tasks")
     );
     if layout.legacy_columns {
         trainers = trainers

@@ -218,7 +218,8 @@ impl Episode {
     /// Ends the episode. The reward is 1 if the answer passes the tests and equals the function on fresh calls. Otherwise it is
     /// 0, or with `partial` the share of the fresh calls that it gets right.
     ///
-    /// Only the first answer counts, because its reward tells what fails. A repeated request gets the same reward.
+    /// An ended episode takes no other answer, because its reward tells what fails. A repeated request gets the same reward. A
+    /// client that carries the state can still go back to an earlier one.
     ///
     /// # Errors
     /// Fails if no sandbox or worker can run the code.

@@ -1,4 +1,5 @@
-//! Which differences between two numbers are accidents of the computation.
+//! Which differences between two numbers are accidents of the computation. A float that is rounded at a tie is not covered,
+//! so an equivalent formula can lose there.
 
 use super::DEFAULT_TOLERANCE;
 use crate::literals::repr::{is_near, next_token};
