@@ -282,3 +282,48 @@ fn the_card_names_the_tables_and_the_last_copy_serves_offline() {
     assert!(hub.requests().is_empty());
     assert!(parts(&hub.path("online")) == parts(&hub.path("offline")));
 }
+
+#[test]
+fn a_cache_serves_only_if_it_is_whole_and_also_while_the_hub_is_down() {
+    let hub = Hub::start();
+    let cache = |name: &str| hub.path(&format!(".cache/huggingface/hub/datasets--a--b/{name}"));
+    write(&cache("refs/main"), "one");
+    write(
+        &cache("trees/one.json"),
+        json!({"files": {"README.md": {}, "x/0.parquet": {}, "y/1.parquet": {}}}).to_string(),
+    );
+    write(&cache("snapshots/one/x/0.parquet"), stack(0, 1));
+    let offline = [("HF_HUB_OFFLINE", "1")];
+    for path in ["", "/*", "/*/*.parquet"] {
+        assert!(hub.expect(3, &format!("collect hf://datasets/a/b{path}"), &offline).1.contains("y/1.parquet"));
+    }
+    let (whole, _) = hub.expect(0, "collect hf://datasets/a/b/x", &offline);
+
+    hub.expect(0, &format!("run .cache/huggingface/hub/datasets--a--b/snapshots/one/x {RUN} --out c/d/one"), &[]);
+    write(&hub.path("c/d/refs.json"), json!({"main": "one"}).to_string());
+    hub.expect(0, "select hf://datasets/c/d --out online", &[]);
+    let url = crate::objects::serve_app(axum::Router::new().fallback(axum::http::StatusCode::SERVICE_UNAVAILABLE));
+    let down = [("HF_ENDPOINT", url.as_str())];
+    let (functions, said) = hub.expect(0, "collect hf://datasets/a/b/x", &down);
+    assert!(functions == whole && said.contains("read from the cache"), "{said}");
+    hub.expect(0, "select hf://datasets/c/d --out down", &down);
+    assert!(parts(&hub.path("online")) == parts(&hub.path("down")));
+}
+
+#[test]
+fn a_pattern_takes_the_folders_that_it_matches_without_their_stale_shards() {
+    let hub = Hub::start();
+    let state = json!({"_data_files": [{"filename": "data-00000-of-00001.arrow"}]}).to_string().into_bytes();
+    // The content of a table decides how it is read.
+    let files = [
+        ("data/0.parquet", stack(0, 1)),
+        ("data/saved/data-00000-of-00001.arrow", stack(1, 1)),
+        ("data/saved/data-00001-of-00002.arrow", stack(2, 1)),
+        ("data/saved/state.json", state),
+    ];
+    hub.commit("a/b", "one", &files);
+    for pattern in ["a/b/one/data/*", "hf://datasets/a/b/data/*"] {
+        let (functions, said) = hub.expect(0, &format!("collect {pattern}"), &[]);
+        assert!(functions.lines().count() == 4 && said.contains("earlier save_to_disk"), "{pattern}: {said}");
+    }
+}

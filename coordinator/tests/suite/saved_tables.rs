@@ -144,3 +144,22 @@ fn a_batch_has_short_ids_and_names_the_error_if_every_request_has_failed() {
     let difficulty = samples(folder, "solved").remove(0).difficulty.expect("it is solved");
     assert_eq!((difficulty.attempts, difficulty.pass_rate), (1, Some(1.0)));
 }
+
+#[test]
+fn a_version_in_a_csv_cell_stays_a_text_and_stale_shards_stay_out() {
+    let folder = tempfile::tempdir().expect("a folder");
+    let (folder, rows) = (folder.path(), three_rows(folder.path()));
+    let added = rows
+        .iter()
+        .zip(["1.10", "1.2", "2.0"])
+        .map(|(row, it)| with(&with(row, "release", json!(it)), "score", json!(1.0)));
+    write(&folder.join("saved/data-0.arrow"), csv(&added.collect::<Vec<_>>(), str::to_owned, ","));
+    write(&folder.join("saved/data-1.arrow"), "left from the last time");
+    write(&folder.join("saved/state.json"), json!({"_data_files": [{"filename": "data-0.arrow"}]}).to_string());
+    expect_exit(0, folder, "select saved --format jsonl --out selected");
+    let selected = lines(&folder.join("selected/data/part-00000.jsonl"));
+    assert_eq!(
+        json!([selected.len(), selected[0]["meta"]["release"], selected[0]["meta"]["score"]]),
+        json!([3, "1.10", 1.0])
+    );
+}

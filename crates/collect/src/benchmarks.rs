@@ -116,7 +116,7 @@ pub(super) fn tables_of(arguments: &[PathBuf], commits: &Commits) -> Result<Vec<
     for argument in arguments {
         if let Some(url) = argument.to_str().filter(|text| remote::is_url(text)) {
             let (found, before) = (remote::find(url, commits)?, tables.len());
-            for object in found.objects {
+            for object in found.objects.into_iter().chain(found.subfolders.into_iter().flat_map(|it| it.objects)) {
                 let (kind, name) = (InputKind::of_name(&object.key), object.key.clone());
                 let below = &name[found.folder.len()..];
                 let is_other = !SampleFiles::may_hold_samples(below) || below.ends_with(".md");

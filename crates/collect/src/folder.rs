@@ -1,13 +1,20 @@
 //! Chooses the files of a folder, as ripgrep and ruff do.
 
 use std::{
-    collections::HashSet,
+    collections::{HashMap, HashSet},
     fs,
     path::{Path, PathBuf},
 };
 
 use ignore::WalkBuilder;
-use runtime::{error::Failure, output_folder::is_written_by_us, parallel};
+use runtime::{
+    error::Failure,
+    output_folder::{
+        is_written_by_us,
+        saved_dataset::{STATE_FILE, SavedShards},
+    },
+    parallel,
+};
 
 use super::{
     CollectSettings, Input,
@@ -108,6 +115,17 @@ fn walk(root: &Path, files: Files, uses_ignore_files: bool, skipped: &mut Skippe
     Ok(inputs)
 }
 
+/// Removes the files that an earlier `save_to_disk` has left beside those of the last one.
+pub(super) fn remove_stale_shards(found: &mut Vec<Input>, skipped: &mut Skipped) {
+    let states = found.iter().filter(|input| input.file_name() == STATE_FILE);
+    let read = |state: &Input| Some((state.path.parent()?.to_owned(), SavedShards::read(state.open().ok()?)?));
+    let shards: HashMap<PathBuf, SavedShards> = states.filter_map(read).collect();
+    let is_stale = |input: &mut Input| {
+        input.path.parent().and_then(|folder| shards.get(folder)).is_some_and(|it| it.is_stale(input.file_name()))
+    };
+    found.extract_if(.., is_stale).for_each(|input| skipped.add(Skip::Stale, input.display_path()));
+}
+
 /// Takes the notebooks among the files of a folder, and its Python files or else its tables.
 pub(super) fn choose(
     mut found: Vec<Input>,
@@ -115,6 +133,7 @@ pub(super) fn choose(
     skipped: &mut Skipped,
 ) -> Result<Vec<Input>, Failure> {
     found.sort_by(|one, other| one.path.cmp(&other.path));
+    remove_stale_shards(&mut found, skipped);
     let is_unknown = |input: &Input| settings.files == Files::Legacy && !input.has_legacy_name();
     // A dataset on the Hub may have a script at its top that loads its tables.
     let is_below_top = |input: &Input| input.object.as_ref().is_some_and(|object| object.key.contains('/'));

@@ -18,7 +18,28 @@ use super::{
 /// # Errors
 /// As for [`remote::find`], or a folder has nothing to read.
 pub(super) fn discover(url: &str, settings: &CollectSettings, skipped: &mut Skipped) -> Result<Vec<Input>, Failure> {
-    let Found { named, folder, objects } = remote::find(url, &settings.commits)?;
+    let mut found = remote::find(url, &settings.commits)?;
+    let mut inputs = Vec::new();
+    for subfolder in std::mem::take(&mut found.subfolders) {
+        let own_url = subfolder.objects[0].url.strip_suffix(&subfolder.objects[0].key).unwrap_or_default();
+        let own_url = format!("{own_url}{}", subfolder.folder);
+        inputs.extend(inputs_of(subfolder, &own_url, settings, skipped)?);
+    }
+    inputs.extend(inputs_of(found, url, settings, skipped)?);
+    if inputs.is_empty() {
+        return Err(folder::nothing_in(url, skipped));
+    }
+    inputs.sort_by(|one, other| one.path.cmp(&other.path));
+    Ok(inputs)
+}
+
+fn inputs_of(
+    found: Found,
+    url: &str,
+    settings: &CollectSettings,
+    skipped: &mut Skipped,
+) -> Result<Vec<Input>, Failure> {
+    let Found { named, folder, objects, .. } = found;
     let input_of = |object: Object| {
         // As with local files, each match of a pattern counts as an argument of its own.
         let start = if named == Named::Folder { folder.len() } else { object.key.rfind('/').map_or(0, |at| at + 1) };
@@ -43,6 +64,7 @@ pub(super) fn discover(url: &str, settings: &CollectSettings, skipped: &mut Skip
         }
         inputs = folder::choose(without_skipped(inputs, &url, settings.files, skipped), settings, skipped)?;
     } else if named == Named::Pattern {
+        folder::remove_stale_shards(&mut inputs, skipped);
         // A pattern such as `corpus/*` also matches a README.
         let is_unknown = |input: &mut Input| match settings.files {
             Files::Legacy => !input.has_legacy_name(),
@@ -53,10 +75,6 @@ pub(super) fn discover(url: &str, settings: &CollectSettings, skipped: &mut Skip
             skipped.add(Skip::of_other(&input.name), input.display_path());
         }
     }
-    if inputs.is_empty() {
-        return Err(folder::nothing_in(url, skipped));
-    }
-    inputs.sort_by(|one, other| one.path.cmp(&other.path));
     Ok(inputs)
 }
 

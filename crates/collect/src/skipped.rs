@@ -16,6 +16,7 @@ pub(super) enum Skip {
     Archive,
     LoadingScript,
     NotInCard,
+    Stale,
     NoCode,
     Empty,
 }
@@ -41,6 +42,7 @@ impl Skip {
             Self::NotInCard => {
                 "not among the tables that the dataset's card names by default (name their folder to read them)"
             }
+            Self::Stale => "left from an earlier save_to_disk",
             Self::Empty => "tables without rows",
             Self::Link => "links to folders, pipes and devices",
             Self::NoCode => "neither Python, nor notebooks, nor tables with source code (see --content-column)",

@@ -13,9 +13,6 @@ use crate::{
     is_url,
 };
 
-/// The client's words for a server that does not answer.
-const UNREACHABLE: &str = "error sending request";
-
 /// Which files of an output folder a command reads.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Needed {
@@ -37,7 +34,7 @@ pub fn local_path(argument: &Path, needed: Needed) -> Result<PathBuf, Failure> {
     let link =
         |needed| cache.join(format!("last-{}", &blake3::hash(format!("{needed:?} {url}").as_bytes()).to_hex()[..16]));
     let found = match find(url, &Commits::new()) {
-        Err(failure) if hub::is_url(url) && (hub::is_offline() || failure.to_string().contains(UNREACHABLE)) => {
+        Err(failure) if hub::is_url(url) && hub::is_out_of_reach() => {
             let last = [needed, Needed::All].into_iter().find_map(|it| link(it).canonicalize().ok());
             last.iter().for_each(|_| tracing::warn!("the Hub cannot be asked, so the last copy of {url} is used"));
             return last.ok_or(failure);

@@ -49,6 +49,11 @@ impl Retries {
         Self { left: 14, ..Self::few() }
     }
 
+    /// Whether the server has failed every time.
+    pub fn are_used_up(&self) -> bool {
+        self.left == 0
+    }
+
     /// Waits before the next attempt, or returns the problem if there is none left.
     pub async fn after(&mut self, problem: String) -> Outcome<()> {
         if self.left == 0 {

@@ -1,6 +1,6 @@
 //! Finds the objects that a URL names.
 
-use std::sync::Arc;
+use std::{collections::BTreeMap, sync::Arc};
 
 use futures_util::TryStreamExt as _;
 use object_store::{ObjectMeta, ObjectStoreExt as _, path::Path as Key};
@@ -41,19 +41,38 @@ pub struct Found {
     pub folder: String,
     /// It may be empty for a folder.
     pub objects: Vec<Object>,
+    /// The folders that a pattern matches. Their objects are in no order.
+    pub subfolders: Vec<Self>,
 }
 
 impl Found {
     /// Of the objects in the folder of `key`, keeps those that it names. As with local files, an object of exactly this
     /// name comes before a pattern.
     pub(crate) fn among(mut objects: Vec<Object>, key: &str) -> Result<Self, String> {
+        let mut matched_folders = BTreeMap::<String, Vec<Object>>::new();
         let named = if objects.iter().any(|object| object.key == key) {
             objects.retain(|object| object.key == key);
             Named::File
         } else if key.contains(WILDCARDS) {
             let pattern = glob::Pattern::new(key).map_err(|error| error.to_string())?;
             let options = glob::MatchOptions { require_literal_separator: true, ..glob::MatchOptions::new() };
-            objects.retain(|object| pattern.matches_with(&object.key, options));
+            objects.retain(|object| {
+                if pattern.matches_with(&object.key, options) {
+                    return true;
+                }
+                let is_match =
+                    |at: &usize| [*at, at + 1].iter().any(|end| pattern.matches_with(&object.key[..*end], options));
+                let ends = object
+                    .key
+                    .match_indices('/')
+                    .map(|(at, _)| at)
+                    .filter(|at| *at >= key.find(WILDCARDS).unwrap_or(0));
+                let end = ends.into_iter().find(is_match);
+                end.inspect(|end| {
+                    matched_folders.entry(object.key[..=*end].to_owned()).or_default().push(object.clone())
+                });
+                false
+            });
             Named::Pattern
         } else {
             Named::Folder
@@ -66,7 +85,9 @@ impl Found {
             Named::Folder => format!("{key}/"),
         };
         objects.retain(|object| object.key.starts_with(&folder));
-        Ok(Self { named, folder, objects })
+        let subfolder =
+            |(key, objects): (String, _)| Self { named: Named::Folder, folder: key, objects, subfolders: Vec::new() };
+        Ok(Self { named, folder, objects, subfolders: matched_folders.into_iter().map(subfolder).collect() })
     }
 }
 
@@ -89,10 +110,13 @@ pub fn find(url: &str, commits: &Commits) -> Result<Found, Failure> {
     let unavailable = |message: String| Failure::Unavailable(format!("input {url}: {message}"));
     let (objects, key) = if hub::is_url(url) {
         let place = hub::HubUrl::parse(url).map_err(usage)?;
-        if hub::is_offline() {
+        if place.is_read_from_cache() {
             return find(&place.in_cache(commits).map_err(unavailable)?, commits);
         }
-        (wait(place.list(commits)).map_err(unavailable)?, place.path)
+        match wait(place.list(commits)) {
+            Err(problem) if place.falls_back(&problem, commits.get(&place.name())) => return find(url, commits),
+            objects => (objects.map_err(unavailable)?, place.path),
+        }
     } else {
         let place = ObjectUrl::parse(url).map_err(usage)?;
         let listed = folder_of_pattern(&place.key).unwrap_or(&place.key);
@@ -104,7 +128,7 @@ pub fn find(url: &str, commits: &Commits) -> Result<Found, Failure> {
         )
     };
     match Found::among(objects, &key).map_err(usage)? {
-        found if found.named == Named::Pattern && found.objects.is_empty() => {
+        found if found.named == Named::Pattern && found.objects.is_empty() && found.subfolders.is_empty() => {
             Err(unavailable("no object matches".into()))
         }
         found => Ok(found),

@@ -53,10 +53,9 @@ impl AddedTypes {
     pub fn of(rows: impl Iterator<Item = Columns>) -> Self {
         let mut kinds = BTreeMap::<String, BTreeSet<&str>>::new();
         for (name, cell) in rows.flatten().filter(|(name, _)| COLUMNS.iter().all(|column| column.name != name)) {
-            kinds
-                .entry(name)
-                .or_default()
-                .extend(Some(plain_value(&cell)).filter(|it| !it.is_null()).map(|it| type_name(&it)));
+            let value = plain_value(&cell);
+            let kind = if has_trailing_zero(&cell) { "a string" } else { type_name(&value) };
+            kinds.entry(name).or_default().extend((!value.is_null()).then_some(kind));
         }
         Self(
             kinds
@@ -70,6 +69,12 @@ impl AddedTypes {
     pub fn apply(&self, row: &mut Columns) {
         row.iter_mut().filter(|(name, _)| self.0.contains(*name)).for_each(|(_, cell)| *cell = plain_value(cell));
     }
+}
+
+/// Whether a cell such as `1.10` would lose a digit as a number. Programs write floats as `1.1` or `1.0`.
+fn has_trailing_zero(cell: &Value) -> bool {
+    let decimals = cell.as_str().and_then(|text| text.trim().split_once('.')).map(|(_, decimals)| decimals);
+    decimals.is_some_and(|it| it.len() > 1 && it.ends_with('0') && it.bytes().all(|byte| byte.is_ascii_digit()))
 }
 
 /// A text as a number, a truth value or null, if it is one. `007` is a text.

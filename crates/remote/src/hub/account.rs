@@ -37,7 +37,7 @@ fn home() -> Option<PathBuf> {
     path_in("HF_HOME").or_else(|| Some(cache()?.join("huggingface")))
 }
 
-pub(crate) fn is_offline() -> bool {
+pub(super) fn is_offline() -> bool {
     is_set("HF_HUB_OFFLINE")
 }
 

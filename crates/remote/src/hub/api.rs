@@ -8,7 +8,8 @@ use url::Url;
 
 use super::{
     Commits, HubFile, HubUrl,
-    account::{Account, error_code, is_offline, snapshot},
+    account::{Account, error_code, snapshot},
+    cached,
 };
 use crate::{
     Object, Outcome,
@@ -39,7 +40,9 @@ impl HubUrl {
     async fn get<T: DeserializeOwned>(&self, url: &Url) -> Outcome<Page<T>> {
         let (account, mut retries) = (Account::get()?, Retries::few());
         loop {
-            let response = account.request(url, None, &mut retries).await?;
+            let response = account.request(url, None, &mut retries).await;
+            cached::note_outage(response.is_err() && retries.are_used_up());
+            let response = response?;
             if !response.status().is_success() {
                 let is_missing = response.status() == StatusCode::NOT_FOUND && error_code(&response) != "RepoNotFound";
                 let message = account.refusal(&response, &self.repository);
@@ -66,9 +69,16 @@ impl HubUrl {
 
     /// The commit that the revision stands for, unless an earlier one is `pinned`.
     pub(super) async fn commit(&self, pinned: Option<&String>) -> Outcome<String> {
-        if is_offline() {
-            return Ok(snapshot(&self.repository, pinned.unwrap_or(&self.revision))?.0);
+        if !self.is_read_from_cache() {
+            match self.commit_on_hub(pinned).await {
+                Err(problem) if self.falls_back(&problem, pinned) => {}
+                commit => return commit,
+            }
         }
+        Ok(snapshot(&self.repository, pinned.unwrap_or(&self.revision))?.0)
+    }
+
+    async fn commit_on_hub(&self, pinned: Option<&String>) -> Outcome<String> {
         if let Some(pinned) = pinned {
             if self.get::<Revision>(&self.api("revision", pinned, "")?).await?.is_ok() {
                 return Ok(pinned.clone());
@@ -81,13 +91,6 @@ impl HubUrl {
         Ok(self.get::<Revision>(&self.api("revision", &self.revision, "")?).await??.0.sha)
     }
 
-    /// The same files in the cache of the Hub's client, as a `file://` URL.
-    pub(crate) fn in_cache(&self, commits: &Commits) -> Outcome<String> {
-        let path = snapshot(&self.repository, commits.get(&self.name()).unwrap_or(&self.revision))?.1.join(&self.path);
-        let url = if path.is_dir() { Url::from_directory_path(path) } else { Url::from_file_path(path) };
-        Ok(url.map_err(|()| "the cache has no absolute path")?.into())
-    }
-
     /// The files that the URL may name. The caller picks those that match.
     pub(crate) async fn list(&self, commits: &Commits) -> Outcome<Vec<Object>> {
         let commit = match commits.get(&self.name()) {
@@ -96,7 +99,14 @@ impl HubUrl {
         };
         let folder = folder_of_pattern(&self.path).unwrap_or(&self.path);
         let is_deep = folder == self.path || self.path[folder.len()..].contains('/') || self.path.contains("**");
-        let entries = match self.entries(&commit, folder, is_deep).await? {
+        let mut entries = self.entries(&commit, folder, is_deep).await?;
+        let pattern = glob::Pattern::new(&self.path).ok().filter(|_| !is_deep);
+        let is_matched_folder =
+            |it: &Entry| it.r#type != "file" && pattern.as_ref().is_some_and(|own| own.matches(&it.path));
+        if entries.iter().flatten().any(is_matched_folder) {
+            entries = self.entries(&commit, folder, true).await?;
+        }
+        let entries = match entries {
             Ok(entries) if !entries.is_empty() || folder.is_empty() => entries,
             // The Hub lists only folders, so this may be a file.
             _ => {

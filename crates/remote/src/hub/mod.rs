@@ -1,17 +1,18 @@
 //! Datasets on the Hugging Face Hub: `hf://datasets/OWNER/NAME[@REVISION]/PATH`.
 //!
 //! `address` reads such a URL, and `account` finds the server and the token. `api` finds commits and lists files, and
-//! `file` reads them.
+//! `file` reads them. `cached` stands in for both if the Hub is not asked, or fails.
 
 mod account;
 mod address;
 mod api;
+mod cached;
 mod file;
 
 use std::collections::{BTreeMap, btree_map::Entry};
 
-pub(crate) use account::is_offline;
 pub(crate) use address::HubUrl;
+pub(crate) use cached::is_out_of_reach;
 pub(crate) use file::HubFile;
 use runtime::error::Failure;
 

@@ -7,6 +7,7 @@
 mod contents;
 mod owner;
 mod sample_files;
+pub mod saved_dataset;
 
 pub use contents::{
     PART_FOLDERS, RUN_EVENTS, UNFINISHED, is_evaluation, is_unfinished, is_written_by_us, numbered_files,

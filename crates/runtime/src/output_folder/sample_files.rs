@@ -5,7 +5,10 @@ use std::{
     path::{Path, PathBuf},
 };
 
-use super::contents::{Contents, is_evaluation, is_written_by_us};
+use super::{
+    contents::{Contents, is_evaluation, is_written_by_us},
+    saved_dataset::{STATE_FILE, SavedShards},
+};
 use crate::error::Failure;
 
 const TABLE_EXTENSIONS: [&str; 8] = ["parquet", "jsonl", "ndjson", "json", "arrow", "feather", "csv", "tsv"];
@@ -117,10 +120,15 @@ impl SampleFiles {
 type Found = (bool, Option<u64>, PathBuf);
 
 fn add_tables(folder: &Path, is_validation: bool, depth: usize, files: &mut Vec<Found>) -> io::Result<()> {
+    let shards = std::fs::File::open(folder.join(STATE_FILE)).ok().and_then(SavedShards::read);
     for entry in folder.read_dir()? {
         let path = entry?.path();
         let name = path.file_name().unwrap_or_default().to_string_lossy().to_ascii_lowercase();
         if !SampleFiles::may_hold_samples(&name) {
+            continue;
+        }
+        if shards.as_ref().is_some_and(|shards| shards.is_stale(&name)) {
+            crate::print_note!("skipped, left from an earlier save_to_disk: {}", path.display());
             continue;
         }
         let is_validation = is_validation || SampleFiles::is_held_out(&name);
