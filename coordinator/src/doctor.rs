@@ -8,7 +8,7 @@ use sandbox::{
     settings::{ExecSettings, SandboxChoice},
     survey::{self, State},
 };
-use worker_llm::{settings::WriterSettings, trial::try_server};
+use worker_llm::{roles::RoleArgs, settings::WriterSettings, trial::try_server};
 
 use crate::command::print;
 
@@ -20,12 +20,14 @@ pub(crate) struct DoctorArgs {
     broker: BrokerSettings,
     #[command(flatten)]
     writer: Box<WriterSettings>,
+    #[command(flatten)]
+    roles: RoleArgs,
 }
 
 impl DoctorArgs {
     /// Prints a line for each requirement of each backend: `backend subject ok|weak|missing explanation`.
     pub(crate) async fn run(self) -> Result<(), Failure> {
-        let exec = self.exec;
+        let (exec, writer) = (self.exec, self.writer.with_roles(&self.roles)?);
         let print_line = |backend: &str, subject: &str, state: State, explanation: &str| {
             let state = match state {
                 State::Fine => "ok",
@@ -49,16 +51,18 @@ impl DoctorArgs {
             }
         }
         let mut llm_result = Ok(());
-        for url in &self.writer.llm.llm_url {
-            match try_server(&self.writer, url).await {
+        let servers = writer.models().into_iter().flat_map(|llm| llm.llm_url.iter().map(move |url| (llm, url)));
+        for (llm, url) in servers {
+            let role = llm.role_name().unwrap_or("llm");
+            match try_server(&writer, llm, url).await {
                 Ok(findings) => {
                     for finding in findings {
                         let state = if finding.is_fine { State::Fine } else { State::Weak };
-                        print_line("llm", finding.subject, state, &finding.explanation)?;
+                        print_line(role, finding.subject, state, &finding.explanation)?;
                     }
                 }
                 Err(failure) => {
-                    print_line("llm", "server", State::Missing, &failure.to_string())?;
+                    print_line(role, "server", State::Missing, &failure.to_string())?;
                     llm_result = Err(failure);
                 }
             }

@@ -18,8 +18,7 @@ pub fn estimate(
 ) -> Result<String, Failure> {
     writer.check()?;
     writer.budget(Usage::default())?;
-    let mut estimate = Estimate::new(writer, collect.seed)?;
-    estimate.has_switches = variants > 0;
+    let mut estimate = Estimate::new(writer, collect.seed, variants)?;
     let (mut functions, mut rejected) = (0u64, BTreeMap::<_, u64>::new());
     let (mut text, mut shown) = (String::new(), 0);
     let mut unread = records::UnreadFiles::default();

@@ -1,6 +1,6 @@
 //! The end of a run: writes `run.json`, the report and the dataset card, and prints a summary.
 
-use std::path::Path;
+use std::{collections::BTreeSet, path::Path};
 
 use dataset::{
     output::{
@@ -71,8 +71,10 @@ impl FinishedRun {
                 print_note!("{without_model} functions have their inputs from the builtin writer alone");
             }
         }
-        for program in ["worker-llm", "worker-exec"] {
-            let sets = run.workers.iter().filter(|it| it.worker.get("program").is_some_and(|name| name == program));
+        let role_of = |it: &WorkerCount| it.worker.get("settings").map(|settings| settings["role"].to_string());
+        let kinds: BTreeSet<_> = run.workers.iter().map(|it| (program_of(it), role_of(it))).collect();
+        for (program, role) in kinds {
+            let sets = run.workers.iter().filter(|it| program_of(it) == program && role_of(it) == role);
             if let counts @ [_, _, ..] = &sets.map(|it| it.functions.to_string()).collect::<Vec<_>>()[..] {
                 print_note!(
                     "{program} had different settings or versions, for {} functions; see `workers` in run.json",
@@ -93,4 +95,8 @@ impl FinishedRun {
         }
         Ok(())
     }
+}
+
+fn program_of(count: &WorkerCount) -> &str {
+    count.worker.get("program").and_then(Value::as_str).unwrap_or_default()
 }

@@ -29,6 +29,7 @@ pub mod metrics;
 mod part;
 mod reassemble;
 mod resume;
+mod rounds;
 mod run;
 mod run_status;
 mod show;

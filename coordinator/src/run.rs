@@ -5,7 +5,7 @@ use std::{path::PathBuf, sync::Arc};
 use assemble::{AssembleSettings, Assembler};
 use clap::Args;
 use collect::{CollectSettings, Listing, content_identity};
-use llm::budget::Budget;
+use llm::{batch::BatchArgs, budget::Budget};
 use queue::{
     Queue, QueueName,
     consume::{Route, StageMetrics, consume},
@@ -23,6 +23,7 @@ use serde_json::json;
 use worker_exec::{samples::SampleSettings, task::ExecWorker};
 use worker_llm::{
     Writer,
+    roles::RoleArgs,
     settings::{WriterKind, WriterSettings},
     task::{LlmWorker, NEEDS_MODEL},
 };
@@ -35,6 +36,7 @@ use crate::{
     identity::{self, SharedSettings},
     part::Part,
     resume::Corpus,
+    rounds::Rounds,
     sink::{
         BATCH_SIZE, drain,
         monitor::RunMonitor,
@@ -56,7 +58,7 @@ pub(crate) struct RunArgs {
     /// With a URL as --out, each shard is written to DIR/run and uploaded from there [default: ./.case2code-sink/URL]
     #[arg(long, value_name = "DIR")]
     work_dir: Option<PathBuf>,
-    /// Only extract the functions, then print three prompts and an upper estimate of calls, tokens and cost. No model
+    /// Only extract the functions, then print three prompts and an estimate of calls, tokens and cost. No model
     /// is called and nothing is written
     #[arg(long)]
     dry_run: bool,
@@ -66,6 +68,10 @@ pub(crate) struct RunArgs {
     collect: CollectSettings,
     #[command(flatten)]
     writer: WriterSettings,
+    #[command(flatten)]
+    roles: RoleArgs,
+    #[command(flatten)]
+    batch: BatchArgs,
     #[command(flatten)]
     exec: ExecSettings,
     #[command(flatten)]
@@ -82,7 +88,8 @@ impl RunArgs {
         if self.assemble.skip_filters.contains(&moved) && !self.collect.without_screens.contains(&moved) {
             self.collect.without_screens.push(moved);
         }
-        self.writer = self.writer.under(self.assemble.profile);
+        self.writer.llm.batch = self.batch.mode();
+        self.writer = self.writer.under(self.assemble.profile).with_roles(&self.roles)?;
         self.exec = self.exec.under(self.assemble.profile).with_imports(&self.collect.imports);
         if self.shared.derive > 0 && self.writer.writer == WriterKind::Builtin {
             return Err(Failure::Usage(NEEDS_MODEL.into()));
@@ -126,8 +133,14 @@ impl RunArgs {
             return Err(budget_spent(&budget));
         }
         let registry = &context.telemetry.registry;
+        let state = shards.folder().state_file("");
+        self.writer.set_state(&state);
         let writer = unless_stopped(stop, Writer::start(&self.writer, budget.clone())).await?;
-        let llm_worker = Arc::new(LlmWorker::resume(Arc::clone(&writer), &shards.folder().state_file(""))?);
+        let llm_worker = Arc::new(LlmWorker::resume(Arc::clone(&writer), &state)?);
+        let rounds = Rounds::new(&writer, &state);
+        let prepared = unless_stopped(stop, rounds.prepare(&llm_worker)).await;
+        usage::save(out, &budget);
+        prepared?;
         if self.shared.derive > 0 && has_budget {
             let tested = unless_stopped(&budget.stops(stop), llm_worker.ensure_derives()).await;
             usage::save(out, &budget);
@@ -156,7 +169,8 @@ impl RunArgs {
         let corpus = Corpus::open(inputs, self.collect.clone(), &identity, &shards.folder().state_file("index"))?;
         let index = corpus.index.clone();
         let result = tokio::select! {
-            result = process_items(&queue, &run, corpus, shards, &monitor, &stop_or_limit) => result,
+            result = process_items(&queue, (&run, &rounds), corpus, shards, &monitor, &stop_or_limit) => result,
+            Err(error) = rounds.keep_deferred(&queue) => Err(error.context("saving a record for the next batch").into()),
             never = monitor.watch(out, Some((&budget, &writer.metrics().client))) => match never {},
             never = destination.keep_uploading() => match never {},
         };
@@ -216,7 +230,7 @@ impl RunArgs {
 /// stopped before the run was finished.
 async fn process_items(
     queue: &MemoryQueue,
-    run: &RunOpen,
+    (run, rounds): (&RunOpen, &Rounds<'_>),
     corpus: Corpus,
     mut shards: Shards,
     monitor: &RunMonitor,
@@ -241,6 +255,13 @@ async fn process_items(
         }
         feed::close_run(queue, run, end, stop).await
     };
+    let feed = async {
+        let fed = feed.await;
+        fed.inspect_err(
+            |failure| tracing::error!(%failure, "cannot read the rest of the input; finishing what is in flight"),
+        )?;
+        rounds.play(queue, run).await
+    };
     let fed = tokio::select! {
         fed = feed => fed,
         () = stop.cancelled() => Ok(()),
@@ -250,8 +271,7 @@ async fn process_items(
             return if shards.is_run_finished() { Ok(shards) } else { Err(Failure::Interrupted) };
         }
     };
-    if let Err(failure) = &fed {
-        tracing::error!(%failure, "cannot read the rest of the input; finishing what is in flight");
+    if fed.is_err() {
         stop.cancel();
     }
     let shards = sink.await.map_err(anyhow::Error::from)??;

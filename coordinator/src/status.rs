@@ -196,7 +196,15 @@ impl FleetStatus {
         for (name, worker) in [(QueueName::Functions, "worker-llm"), (QueueName::Inputs, "worker-exec")] {
             let has_consumers = |queue: &QueueStatus| queue.queue != name.as_str() || queue.depth.consumers > 0;
             if ready(name) && !self.queues.iter().all(has_consumers) {
-                problems.push(format!("no {worker} takes messages from `{name}`: its log says why"));
+                let role = if name == QueueName::Functions { ", so nobody serves the role `writer`" } else { "" };
+                problems.push(format!("no {worker} takes messages from `{name}`{role}: its log says why"));
+            }
+        }
+        for (name, role) in [(QueueName::Reviews, "reviewer"), (QueueName::Attempts, "reader")] {
+            if ready(name) && self.queues.iter().any(|it| it.queue == name.as_str() && it.depth.consumers == 0) {
+                problems.push(format!(
+                    "nobody serves the role `{role}`: start `worker-llm --role {role}`, or read its log"
+                ));
             }
         }
         problems

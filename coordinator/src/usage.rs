@@ -1,8 +1,8 @@
 //! What a run has spent on its model. It is saved, so that limits apply to all processes of a run together.
 
-use std::path::Path;
+use std::{collections::BTreeMap, path::Path};
 
-use llm::budget::{Budget, StepUsage, Usage};
+use llm::budget::{Account, Budget, StepUsage, Usage};
 use runtime::{output_folder::state_file, saved_state};
 use serde::{Deserialize, Serialize};
 
@@ -66,7 +66,15 @@ pub fn describe(total: &Usage, cost: Option<f64>) -> String {
              completion tokens"
         )
     };
-    let steps: String = steps.iter().map(step).collect();
+    let mut steps: String = steps.iter().map(step).collect();
+    let mut of_roles = BTreeMap::<&str, u64>::new();
+    for Account { role, tokens, .. } in total.accounts.values() {
+        role.iter()
+            .for_each(|role| *of_roles.entry(role).or_default() += tokens.prompt_tokens + tokens.completion_tokens);
+    }
+    steps.extend(
+        of_roles.iter().map(|(role, tokens)| format!("\n  the model of --{role} used {tokens} of these tokens")),
+    );
     format!(
         "{calls} calls, {cache_hits} answers from the cache, {prompt_tokens} prompt and {completion_tokens} completion \
          tokens{cost}{steps}"

@@ -45,12 +45,8 @@ def whole(parts: str, combine: str = "sum") -> str:
 
 
 def cost(function: str, window: str) -> str:
-    """Applies `rate` or `increase` to the tokens of each worker, and multiplies them with that worker's prices."""
-    prompt, completion = (
-        f"sum by (run, instance) ({function}(case2code_llm_{kind}_tokens_total{{{I}}}[{window}]))"
-        f' * max by (run, instance) (last_over_time(case2code_llm_price{{{I}, kind="{kind}"}}[{window}]))'
-        for kind in ("prompt", "completion"))
-    return f"sum by (run) ({prompt} + {completion}) / 1e6"
+    """Applies `rate` or `increase` to the cost of each worker."""
+    return f"sum by (run) ({function}(case2code_llm_cost_total{{{I}}}[{window}]))"
 
 
 def colours(base: str, *steps: tuple[float, str]) -> dict[str, object]:
@@ -63,7 +59,7 @@ def finished_at(value: int) -> dict[str, object]:
     return {"mappings": [{"type": "value", "options": {str(value): {"text": "finished", "color": "green", "index": 0}}}]}
 
 
-QUEUES = queues("functions|inputs|outcomes|repairs")
+QUEUES = queues("functions|inputs|outcomes|repairs|reviews|attempts")
 OUTCOMES = last("case2code_sink_outcomes_total")
 # The sink knows the number of items only when submit has ended. Until then, submit has an estimate.
 ITEMS = f"({last('case2code_sink_items')} > 0 or {last('case2code_submit_expected_items')} > 0)"
@@ -151,7 +147,7 @@ LLM = [
      [(f"histogram_quantile(0.5, sum by (endpoint, le) (rate(case2code_llm_answer_seconds_bucket{{{I}}}[$__rate_interval])))", "{{endpoint}} 50 %"),
       (f"histogram_quantile(0.9, sum by (endpoint, le) (rate(case2code_llm_answer_seconds_bucket{{{I}}}[$__rate_interval])))", "{{endpoint}} 90 %")]),
     ("Functions that wait", "short", "timeseries", "The messages that wait for worker-llm or are being processed there.",
-     [(f"sum by (queue) (rabbitmq_detailed_queue_messages{{{queues('functions|functions[.]retry|repairs')}}})", "{{queue}}")]),
+     [(f"sum by (queue) (rabbitmq_detailed_queue_messages{{{queues('functions|functions[.]retry|repairs|reviews|attempts')}}})", "{{queue}}")]),
     ("Requests that wait for a server", "short", "timeseries", "Requests that wait on average. More workers only make this longer once the servers are full.",
      [(f"sum by (model) (rate(case2code_llm_waiting_seconds_total{{{I}}}[$__rate_interval]))", "{{model}}")]),
     ("Calls and retries", "ops", "timeseries", "Retries that go on: look at that server's log.",

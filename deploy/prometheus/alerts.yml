@@ -74,7 +74,7 @@ groups:
         expr: |
           (time() - max by (run) (case2code_sink_last_progress_timestamp_seconds) > 600)
           and on (run) (max by (run) (case2code_sink_items) == 0 or max by (run) (case2code_sink_items) > max by (run) (case2code_sink_outcomes_total))
-          and on (run) sum by (run) (label_replace(rabbitmq_detailed_queue_messages{queue=~".+\\.(functions|inputs|outcomes|repairs)"}, "run", "$1", "queue", "(.+)\\.[^.]+")) > 0
+          and on (run) sum by (run) (label_replace(rabbitmq_detailed_queue_messages{queue=~".+\\.(functions|inputs|outcomes|repairs|reviews|attempts)"}, "run", "$1", "queue", "(.+)\\.[^.]+")) > 0
         labels: {severity: page}
         annotations:
           summary: "Run {{ $labels.run }}: no outcome reached the disk for 10 minutes, with work in the queues"
@@ -86,7 +86,7 @@ groups:
           max by (run, queue) (
             label_replace(
               label_replace(
-                (sum by (queue) (rabbitmq_detailed_queue_messages_ready{queue=~".+\\.(functions|inputs|outcomes|repairs)"}) > 0)
+                (sum by (queue) (rabbitmq_detailed_queue_messages_ready{queue=~".+\\.(functions|inputs|outcomes|repairs|reviews|attempts)"}) > 0)
                 unless on (queue) (sum by (queue) (rabbitmq_detailed_queue_consumers) > 0)
                 unless on (queue) label_replace(rabbitmq_detailed_queue_messages{queue=~".+\\.run"} == 0, "queue", "$1.outcomes", "queue", "(.+)\\.run"),
                 "run", "$1", "queue", "(.+)\\.[^.]+"),

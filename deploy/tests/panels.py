@@ -46,8 +46,7 @@ SERIES = {
     'case2code_sink_samples_total{run="bigger"}': "7x30",
     f"case2code_llm_prompt_tokens_total{{{WORKER}}}": "0+1000000x30",
     f"case2code_llm_completion_tokens_total{{{WORKER}}}": "0+500000x30",
-    f'case2code_llm_price{{{WORKER}, kind="prompt"}}': "1x30",
-    f'case2code_llm_price{{{WORKER}, kind="completion"}}': "4x30",
+    f"case2code_llm_cost_total{{{WORKER}}}": "0+3x30",
     'rabbitmq_detailed_queue_messages{queue="big.part-1-of-2.functions.retry"}': "5x30",
     'rabbitmq_detailed_queue_messages{queue="bigger.functions.retry"}': "6x30",
 }

@@ -1,7 +1,7 @@
 //! Estimates how many calls and tokens a model would need, and what they would cost, without sending a request.
 
 use assemble::review::is_hopeless;
-use llm::budget::estimated_tokens;
+use llm::{budget::estimated_tokens, price::Tokens};
 use records::{Function, review::Listing};
 use runtime::error::Failure;
 
@@ -10,35 +10,63 @@ use crate::{
     model::Prompts,
     prompt::{PromptVariables, RELEASES},
     questions,
+    roles::Role,
     settings::{ReviewMode, Structured, WriterKind, WriterSettings},
     structured::InputsSchema,
 };
 
-/// The calls that the reviewer sees and the prompt of a blind attempt have about so many tokens together.
-const CALL_TOKENS: u64 = 1_200;
+/// The calls that the reviewer sees have about so many tokens, and so has the prompt of a blind attempt.
+const CALL_TOKENS: u64 = 600;
 
-/// A function with switches adds about so many to them, because each question shows its sentences.
-const SWITCH_TOKENS: u64 = 3_000;
+/// A function with switches adds about so many to each of its three questions, which all show its sentences.
+const SWITCH_TOKENS: u64 = 500;
 
-/// Adds up the prompts for all functions of a run.
+/// What runs with a strong model have shown, for one kind of function.
+struct Experience {
+    /// The usual lengths of the first answer, of a review, of a blind attempt, and of a look at the reader's questions.
+    answer_tokens: [u64; 4],
+    /// The shares of the functions that reach a review, a blind attempt, and such a look.
+    shares: [f64; 3],
+    /// The share of the functions that give a sample.
+    accepted: f64,
+}
+
+/// Scripts and small applications. Many of their functions are rejected on the way.
+const COLLECTED: Experience =
+    Experience { answer_tokens: [200, 350, 150, 40], shares: [0.7, 0.5, 0.25], accepted: 0.45 };
+const DERIVED: Experience = Experience { answer_tokens: [450, 400, 250, 40], shares: [1.0, 0.95, 0.6], accepted: 0.9 };
+const SWITCHED: Experience = Experience { answer_tokens: [900, 50, 350, 100], shares: [1.0, 1.0, 0.3], accepted: 0.95 };
+
+/// The requests to the model of one role.
+#[derive(Clone, Copy, Debug, Default)]
+struct Requests {
+    calls: f64,
+    prompt_tokens: f64,
+    completion_tokens: f64,
+}
+
+impl Requests {
+    fn add(&mut self, calls: f64, prompt_tokens: u64, completion_tokens: u64) {
+        self.calls += calls;
+        self.prompt_tokens += calls * prompt_tokens as f64;
+        self.completion_tokens += calls * completion_tokens as f64;
+    }
+}
+
+/// Adds up the requests for all functions of a run.
 #[derive(Debug)]
 pub struct Estimate {
     /// `None` for the builtin writer, which has no prompts.
     prompts: Option<Prompts>,
     settings: WriterSettings,
-    /// Functions for which rules go first.
-    left_to_rules: u64,
-    /// Functions that may be reviewed, and the prompt tokens for that.
-    reviews: u64,
-    review_tokens: u64,
-    /// Whether the run has `--variants`.
-    pub has_switches: bool,
+    /// The value of `--variants`.
+    variants: u32,
     /// The run's seed.
     seed: u64,
-    /// Calls that derive a function. They are among `calls`.
-    seeds: u64,
-    calls: u64,
-    prompt_tokens: u64,
+    /// For each role: the likely requests, and those if every function takes every step with the longest answer.
+    likely: [Requests; 3],
+    at_most: [Requests; 3],
+    likely_samples: f64,
 }
 
 impl Estimate {
@@ -46,20 +74,10 @@ impl Estimate {
     ///
     /// # Errors
     /// [`Failure::Usage`] for a wrong template.
-    pub fn new(settings: &WriterSettings, seed: u64) -> Result<Self, Failure> {
+    pub fn new(settings: &WriterSettings, seed: u64, variants: u32) -> Result<Self, Failure> {
         let prompts = (settings.writer != WriterKind::Builtin).then(|| Prompts::load(settings)).transpose()?;
-        Ok(Self {
-            prompts,
-            settings: settings.clone(),
-            left_to_rules: 0,
-            reviews: 0,
-            review_tokens: 0,
-            seed,
-            seeds: 0,
-            has_switches: false,
-            calls: 0,
-            prompt_tokens: 0,
-        })
+        let (likely, at_most) = Default::default();
+        Ok(Self { prompts, settings: settings.clone(), variants, seed, likely, at_most, likely_samples: 0.0 })
     }
 
     /// Adds a function. Returns the first prompt about it, or `None` if rules write its inputs.
@@ -74,34 +92,59 @@ impl Estimate {
         if !is_seed && self.settings.rules().spare_model(function) {
             return Ok(None);
         }
+        let experience = match (is_seed, self.variants) {
+            (false, _) => COLLECTED,
+            (true, 0) => DERIVED,
+            (true, _) => SWITCHED,
+        };
+        let prompt = self.first_prompt(prompts, function)?;
+        let [first_answer, review, attempt, look] = experience.answer_tokens;
+        // The role, the number of calls at most, the likely share of them, and the usual tokens of one.
+        let mut steps = Vec::new();
+        if let Some(prompt) = &prompt {
+            let calls = if is_seed { 1 } else { self.settings.rounds };
+            steps.push((Role::Writer, calls, 1.0, estimated_tokens(prompt), first_answer));
+        }
         if self.settings.review != ReviewMode::Off && (is_seed || !is_hopeless(function)) {
             let listing = Listing { program: function.program(), calls: Vec::new() };
-            let prompt = questions::prompt(&prompts.review, &function.name, &listing, PromptVariables::default());
-            self.reviews += 1;
-            self.review_tokens +=
-                estimated_tokens(&prompt.map_err(|error| Failure::Usage(error.to_string()))?) + CALL_TOKENS;
-            let second =
-                questions::prompt(&prompts.review_questions, &function.name, &listing, PromptVariables::default());
-            self.review_tokens +=
-                estimated_tokens(&second.unwrap_or_default()) + estimated_tokens(questions::QUESTIONS);
+            let shown = CALL_TOKENS + if self.variants > 0 { SWITCH_TOKENS } else { 0 };
+            let tokens_of = |template| {
+                let prompt = questions::prompt(template, &function.name, &listing, PromptVariables::default());
+                prompt
+                    .map(|prompt| estimated_tokens(&prompt) + shown)
+                    .map_err(|error| Failure::Usage(error.to_string()))
+            };
+            let (first, second) = match self.variants {
+                0 => (&prompts.review, &prompts.review_questions),
+                _ => (&prompts.review_switches, &prompts.clarify_switches),
+            };
+            let [reviewed, attempted, looked_at] = experience.shares;
+            steps.push((Role::Reviewer, 1, reviewed, tokens_of(first)?, review));
+            steps.push((Role::Reader, 1, attempted, shown + estimated_tokens(questions::QUESTIONS), attempt));
+            steps.push((Role::Reviewer, 1, looked_at, tokens_of(second)?, look));
         }
-        if is_seed {
-            let template = if self.has_switches { &prompts.switches } else { &prompts.derive };
-            if self.has_switches && self.settings.review != ReviewMode::Off {
-                self.review_tokens += SWITCH_TOKENS;
-            }
-            let prompt = derive::prompt(template, function, PromptVariables::default(), self.seed)
-                .map_err(|error| Failure::Usage(format!("prompt template derive: {error:#}")))?;
-            (self.calls, self.seeds) = (self.calls + 1, self.seeds + 1);
-            self.prompt_tokens += estimated_tokens(&prompt);
-            return Ok(Some(prompt));
+        for (role, calls, share, prompt_tokens, answer_tokens) in steps {
+            let llm = self.settings.llm_of(role);
+            let (answers, limit) = match role {
+                Role::Writer if !is_seed => (u64::from(llm.n.0), u64::from(llm.max_tokens)),
+                _ => (1, questions::LIMIT_FACTOR * u64::from(llm.max_tokens)),
+            };
+            self.likely[role as usize].add(f64::from(calls) * share, prompt_tokens, answers * answer_tokens.min(limit));
+            self.at_most[role as usize].add(f64::from(calls), prompt_tokens, answers * limit);
         }
-        if self.settings.rules().go_first(function) {
-            self.left_to_rules += 1;
-            // With `--frugal`, only the sandbox can tell which functions need the model, so all are counted.
-            if !self.settings.frugal {
-                return Ok(None);
-            }
+        self.likely_samples += experience.accepted * f64::from(self.variants.max(1));
+        Ok(prompt)
+    }
+
+    fn first_prompt(&self, prompts: &Prompts, function: &Function) -> Result<Option<String>, Failure> {
+        if function.lineage.is_some() {
+            let template = if self.variants > 0 { &prompts.switches } else { &prompts.derive };
+            let prompt = derive::prompt(template, function, PromptVariables::default(), self.seed);
+            return prompt.map(Some).map_err(|error| Failure::Usage(format!("prompt template derive: {error:#}")));
+        }
+        // With `--frugal`, only the sandbox can tell which functions need the model, so all are counted.
+        if self.settings.rules().go_first(function) && !self.settings.frugal {
+            return Ok(None);
         }
         let structured = self.settings.structured == Structured::Json && InputsSchema::of_function(function).is_some();
         let template = if structured { &prompts.json } else { &prompts.python };
@@ -111,13 +154,19 @@ impl Estimate {
             may_decline: self.settings.review != ReviewMode::Off,
             ..PromptVariables::default()
         };
-        let prompt = template.render(function, variables).map_err(|error| {
+        template.render(function, variables).map(Some).map_err(|error| {
             Failure::Usage(format!("prompt template {}: {error:#} (function {})", template.name, function.id))
-        })?;
-        let rounds = u64::from(self.settings.rounds);
-        self.calls += rounds;
-        self.prompt_tokens += rounds * estimated_tokens(&prompt);
-        Ok(Some(prompt))
+        })
+    }
+
+    /// `None` if a model has no price.
+    fn cost_of(&self, requests: &[Requests; 3]) -> Result<Option<f64>, Failure> {
+        let mut cost = 0.0;
+        for (role, requests) in Role::ALL.into_iter().zip(requests) {
+            let Some(price) = self.settings.llm_of(role).billed_price()? else { return Ok(None) };
+            cost += price.of(Tokens::new(requests.prompt_tokens as u64, requests.completion_tokens as u64));
+        }
+        Ok(Some(cost))
     }
 
     /// The estimate as text for the user, with what it leaves out.
@@ -128,47 +177,26 @@ impl Estimate {
         if self.prompts.is_none() {
             return Ok("the builtin writer uses no model: no prompts, no calls, no tokens\n".to_owned());
         }
-        let Self { calls, prompt_tokens, .. } = self;
-        let answers = (calls - self.seeds) * u64::from(self.settings.llm.n.0) + self.seeds * questions::LIMIT_FACTOR;
-        let completion_tokens = answers * u64::from(self.settings.llm.max_tokens);
-        // Each function gets a review with its generator, a blind attempt, and a look at the reader's questions.
-        let review_calls = 3 * self.reviews;
-        let review_completions = review_calls * questions::LIMIT_FACTOR * u64::from(self.settings.llm.max_tokens);
-        let reviews = match review_calls {
-            0 => String::new(),
-            _ => format!(
-                "for reviews        also {review_calls} calls, about {} prompt and at most {review_completions} \
-                 completion tokens, if all functions get that far\n",
-                self.review_tokens
-            ),
+        let row = |name: &str, count: fn(&Requests) -> f64| {
+            let [likely, at_most] = [self.likely, self.at_most].map(|all| all.iter().map(count).sum::<f64>());
+            format!("{name:<19}{likely:>12.0}{at_most:>14.0}\n")
         };
-        let cost = match self.settings.llm.price()? {
-            Some(price) => {
-                let cost = price.of(prompt_tokens + self.review_tokens, completion_tokens + review_completions);
-                format!("cost               about {cost:.4}, if every answer has the maximum length\n")
-            }
-            None => String::new(),
-        };
-        let auto = match self.settings.writer {
-            _ if self.seeds > 0 => "An answer with a derived function may take twice --max-tokens.\n".to_owned(),
-            WriterKind::Auto if self.settings.frugal => {
-                "With --frugal, many functions need no call, so a run costs less.\n".to_owned()
-            }
-            WriterKind::Auto => format!(
-                "Rules go first for {} functions. These need a call only if their inputs are too weak.\n",
-                self.left_to_rules
-            ),
-            _ => String::new(),
-        };
-        Ok(format!(
-            "calls              {calls}\n\
-             prompt tokens      about {prompt_tokens} (characters of the prompts / 4)\n\
-             completion tokens  at most {completion_tokens} (--max-tokens for every answer)\n\
-             {reviews}{cost}\
-             The estimate does not include retries and repairs, the test of --review auto, second blind attempts, \
-             questions about finds of the search, the inputs that prompts of further rounds show, or the \
-             text that a chat template adds, or a higher limit for a model that thinks. \
-             It does not subtract answers in --cache or the work of earlier processes.\n{auto}"
-        ))
+        let mut text = format!("{:<19}{:>12}{:>14}\n", "", "likely", "at most");
+        text += &row("calls", |it| it.calls);
+        text += &row("prompt tokens", |it| it.prompt_tokens);
+        text += &row("completion tokens", |it| it.completion_tokens);
+        let costs = self.cost_of(&self.likely)?.zip(self.cost_of(&self.at_most)?);
+        text.extend(costs.map(|(likely, at_most)| format!("{:<19}{likely:>12.4}{at_most:>14.4}\n", "cost")));
+        text += &format!("{:<19}{:>12.0}\n", "samples", self.likely_samples);
+        if let Some((likely, _)) = costs.filter(|_| self.likely_samples > 0.0) {
+            text += &format!("{:<19}{:>12.6}\n", "cost for a sample", likely / self.likely_samples);
+        }
+        if costs.is_none() && self.settings.models().iter().any(|model| model.price.is_some()) {
+            text += "The cost is unknown, because one of the models has no --price.\n";
+        }
+        Ok(text
+            + "`likely` is from runs of a strong model on scripts and small applications. `at most` is reached if every \
+               function takes every step, and every answer has the maximum length. Both leave out thinking, retries, \
+               repairs and the test of --review auto, and subtract nothing for caches or earlier work.\n")
     }
 }

@@ -3,6 +3,7 @@
 //! Modules, in the order in which a function passes through them:
 //!
 //! - [`settings`]: the flags that a user can set
+//! - [`roles`]: which model does which step
 //! - [`task`]: the records that a worker receives, and its answers
 //! - [`writer`]: carries out the steps of [`review::writing`]
 //! - [`model`]: asks a model about one function, and asks again when an answer is unusable
@@ -32,6 +33,7 @@ pub mod process;
 pub mod prompt;
 pub mod published;
 mod questions;
+pub mod roles;
 pub mod settings;
 pub mod structured;
 mod switches;

@@ -147,6 +147,11 @@ impl ModelWriter {
         &self.client.model
     }
 
+    /// The name of its role, unless it is the main model.
+    pub(crate) fn role_name(&self) -> Option<&'static str> {
+        self.settings.llm.role_name()
+    }
+
     /// See [`Client::adaptations`].
     pub fn adaptations(&self) -> Vec<String> {
         let schema = (self.accepts_schemas.get() == Some(&false)).then(|| "response_format is left out".to_owned());
@@ -474,6 +479,7 @@ impl ModelWriter {
             finish_reason: String::new(),
             completion: String::new(),
             method: WriteMethod::Plain.into(),
+            ..Generation::default()
         }
     }
 }

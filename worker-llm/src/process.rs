@@ -6,17 +6,33 @@ use clap::{Args, Command};
 use llm::budget::Usage;
 use queue::{consume::Route, worker_process::WorkerProcess};
 use runtime::{error::Failure, profile::ProfileArg};
+use serde_json::json;
 
-use crate::{Writer, metrics::Metrics, settings::WriterSettings, task::LlmWorker};
+use crate::{
+    Writer,
+    metrics::Metrics,
+    roles::{Role, RoleArgs},
+    settings::WriterSettings,
+    task::LlmWorker,
+};
 
 /// The settings of the writer that `-h` shows. `--help` shows all.
-const COMMON: [&str; 7] = ["writer", "review", "llm_url", "model", "cache", "price", "max_cost"];
+const COMMON: [&str; 8] = ["role", "writer", "review", "llm_url", "model", "cache", "price", "max_cost"];
+
+/// Which tasks a worker takes.
+#[derive(Args)]
+struct OnlyRole {
+    /// Serve only this role. Other workers must serve the others [default: all roles]
+    #[arg(long, value_enum)]
+    role: Option<Role>,
+}
 
 /// The `main` function of the program `worker-llm`.
 #[tokio::main]
 pub async fn main() -> ExitCode {
     let command = Command::new("worker-llm").about("Fleet worker: writes example inputs and reviews with an LLM");
-    let command = WriterSettings::augment_args(ProfileArg::augment_args(command)).mut_args(|option| {
+    let command = WriterSettings::augment_args(ProfileArg::augment_args(command));
+    let command = OnlyRole::augment_args(RoleArgs::augment_args(command)).mut_args(|option| {
         let is_common = COMMON.contains(&option.get_id().as_str());
         option.hide_short_help(!is_common)
     });
@@ -26,18 +42,24 @@ pub async fn main() -> ExitCode {
 async fn work(worker: WorkerProcess) -> Result<(), Failure> {
     let mut settings = worker.settings::<WriterSettings>()?.under(worker.settings::<ProfileArg>()?.profile);
     settings.llm.waits_for_quota = true;
+    settings.only_role = worker.settings::<OnlyRole>()?.role;
+    let settings = settings.with_roles(&worker.settings()?)?;
+    if settings.models().iter().any(|model| model.batch.is_some()) {
+        return Err(Failure::Usage("batches work only in `case2code run`".into()));
+    }
     let budget = settings.budget(Usage::default())?;
     // They show from the start whether the servers work.
     let metrics = Metrics::unregistered()?;
     worker.register(metrics.collectors())?;
     let writer = worker.start(|| Writer::start_with_metrics(&settings, budget.clone(), metrics.clone())).await?;
-    let identity = vec![settings.identity(), writer.identity()];
+    let mut identity = vec![settings.identity(), writer.identity()];
+    identity.extend(settings.only_role.map(|role| json!({ "role": role.name() })));
     let stop = budget.stops(&worker.stop);
     worker
         .consume(
             (Arc::new(LlmWorker::new(writer)), identity),
             Vec::new(),
-            Route::WRITE_INPUTS,
+            settings.only_role.map_or(Route::WRITE_INPUTS, Role::route),
             settings.concurrency(),
             stop,
             || budget.why(),

@@ -72,6 +72,7 @@ pub fn read_inputs(source: &str, number: u64, line: &[u8]) -> Result<GeneratedIn
         finish_reason: String::new(),
         completion,
         method: method.into(),
+        ..Generation::default()
     };
     Ok(GeneratedInputs { function, examples, generation, repairs_left: 0, wants_review: false, declined: None })
 }

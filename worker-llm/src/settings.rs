@@ -1,16 +1,19 @@
 //! The flags and settings that control how inputs are written.
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use clap::{Args, ValueEnum};
 use llm::{
     budget::{Budget, Usage},
+    price::Prices,
     settings::{LlmSettings, check_range},
 };
 use review::writing::Rules;
 use runtime::{error::Failure, profile::Profile};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
+
+use crate::roles::{Role, RoleArgs};
 
 /// Number of functions that the builtin writer receives at once. It still uses only one core.
 const BUILTIN_CONCURRENCY: usize = 32;
@@ -76,6 +79,14 @@ pub struct WriterSettings {
     #[command(flatten)]
     #[serde(flatten)]
     pub llm: LlmSettings,
+    /// The roles that have their own model. See [`Self::with_roles`].
+    #[arg(skip)]
+    #[serde(skip)]
+    pub own_models: Vec<(Role, LlmSettings)>,
+    /// Set in a worker that serves only one role.
+    #[arg(skip)]
+    #[serde(skip)]
+    pub only_role: Option<Role>,
     /// Name of the prompt template
     #[arg(long, value_name = "NAME", default_value = "write-inputs")]
     pub prompt: String,
@@ -118,9 +129,52 @@ impl WriterSettings {
         check_range("inputs", self.inputs, 0..=1_000)
     }
 
+    /// Adds the models of `--reviewer` and `--reader`. They inherit from [`Self::llm`] as it is now.
+    ///
+    /// # Errors
+    /// [`Failure::Usage`] for wrong flags, and for a role that would have nothing to do.
+    pub fn with_roles(self, roles: &RoleArgs) -> Result<Self, Failure> {
+        let own_models = roles.models(&self.llm)?;
+        match own_models.first() {
+            Some((role, _)) if self.writer == WriterKind::Builtin => Err(Failure::Usage(format!(
+                "--{}: --writer builtin has no reviews; with --frugal, rules write most inputs",
+                role.name()
+            ))),
+            _ if self.review == ReviewMode::Off => Ok(self),
+            _ => Ok(Self { own_models, ..self }),
+        }
+    }
+
+    /// The settings of the model that has this role.
+    pub fn llm_of(&self, role: Role) -> &LlmSettings {
+        self.own_models.iter().rfind(|(own, _)| *own <= role).map_or(&self.llm, |(_, settings)| settings)
+    }
+
+    /// Whether this process does the tasks of a role.
+    pub fn serves(&self, role: Role) -> bool {
+        self.only_role.is_none_or(|only| only == role)
+    }
+
+    /// The settings of each model that this process asks. The first one is that of its first role.
+    pub fn models(&self) -> Vec<&LlmSettings> {
+        let served = Role::ALL.into_iter().filter(|role| self.serves(*role));
+        let mut models: Vec<_> = served.map(|role| self.llm_of(role)).collect();
+        models.dedup_by_key(|settings| settings.role_name());
+        models
+    }
+
+    /// Lets all models remember their batches in this folder.
+    pub fn set_state(&mut self, folder: &Path) {
+        let models = self.own_models.iter_mut().map(|(_, settings)| settings).chain([&mut self.llm]);
+        models.for_each(|settings| settings.state = Some(folder.to_owned()));
+    }
+
     /// How many functions to process at once, so that no server is idle.
     pub fn concurrency(&self) -> usize {
-        if self.writer == WriterKind::Builtin { BUILTIN_CONCURRENCY } else { self.llm.max_in_flight() }
+        match self.writer {
+            WriterKind::Builtin => BUILTIN_CONCURRENCY,
+            _ => self.models().into_iter().map(LlmSettings::max_in_flight).sum(),
+        }
     }
 
     /// See [`LlmSettings::budget`]. The builtin writer has no limits, because it uses no tokens.
@@ -128,8 +182,13 @@ impl WriterSettings {
     /// # Errors
     /// [`Failure::Usage`] for an invalid price or limit.
     pub fn budget(&self, before: Usage) -> Result<Budget, Failure> {
-        let budget = self.llm.budget(before.clone())?;
-        Ok(if self.writer == WriterKind::Builtin { Budget::new(self.llm.price()?, None, None, before) } else { budget })
+        let models = self.models();
+        let mut prices = Prices::from(models[0].price()?);
+        for model in models {
+            prices.of_roles.extend(model.role_name().zip(Some(model.price()?)));
+        }
+        let budget = self.llm.budget_at(prices.clone(), before.clone())?;
+        Ok(if self.writer == WriterKind::Builtin { Budget::new(prices, None, None, before) } else { budget })
     }
 
     /// Adapts the settings to a profile. The published data was made without repairs and added inputs, so the reference
@@ -158,6 +217,19 @@ impl WriterSettings {
         }
     }
 
+    /// The settings that change the answers of a role's own model. Null if it has none.
+    fn identity_of(&self, role: Role) -> Value {
+        let Some((_, llm)) = self.own_models.iter().find(|(own, _)| *own == role) else { return Value::Null };
+        json!({
+            "temperature": llm.temperature,
+            "top_p": llm.top_p,
+            "max_tokens": llm.max_tokens,
+            "api": llm.api,
+            "stop": llm.stop,
+            "extra_body": llm.extra_body,
+        })
+    }
+
     /// The settings that determine which inputs are written, as a JSON object.
     pub fn identity(&self) -> Value {
         match self.writer {
@@ -180,6 +252,8 @@ impl WriterSettings {
                 "api": self.llm.api,
                 "stop": self.llm.stop,
                 "extra_body": self.llm.extra_body,
+                "reviewer": self.identity_of(Role::Reviewer),
+                "reader": self.identity_of(Role::Reader),
             }),
         }
     }

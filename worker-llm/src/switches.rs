@@ -84,8 +84,14 @@ pub async fn answer(
             prompt: template.name.clone(),
             prompt_sha256: template.sha256.clone(),
             completion: answer.clone().unwrap_or_default(),
+            reviewer: request.generation.reviewer,
+            reader: request.generation.reader,
             ..model.empty_generation(seed)
         };
+    } else if matches!(request.question, SwitchQuestion::Attempt { .. }) {
+        request.generation.reader = Some(model.model().to_owned());
+    } else {
+        request.generation.reviewer = Some(model.model().to_owned());
     }
     request.generation.prompt_tokens = prompt_tokens + conversation.tokens[0];
     request.generation.completion_tokens = completion_tokens + conversation.tokens[1];

@@ -5,14 +5,17 @@ use std::{
     sync::{Arc, OnceLock},
 };
 
-use queue::stage::{Input, Output, Stage, StageError, Verdict};
+use queue::{
+    QueueName,
+    stage::{Input, Output, Stage, StageError, Verdict},
+};
 use records::{
     Function, GeneratedInputs, RecordType,
     derive::{Derivation, Seed},
     message::{Address, Message},
     reason::StageName,
-    review::{ReviewReply, ReviewRequest, Submitted},
-    variants::{SwitchReply, SwitchRequest},
+    review::{Question, ReviewReply, ReviewRequest, Submitted},
+    variants::{SwitchQuestion, SwitchReply, SwitchRequest},
 };
 use runtime::{error::Failure, saved_state};
 use tokio::sync::OnceCell;
@@ -24,14 +27,14 @@ use crate::{
         self,
         exam::{self, Grade},
     },
+    roles::Role,
     settings::ReviewMode,
     switches,
     writer::{WriteTask, Writer},
 };
 
-/// The files in which a run keeps how its model has done in the test, and the answers for unfinished functions.
+/// The file in which a run keeps how its reviewer has done in the test.
 const GRADE_FILE: &str = "review.json";
-const REPLIES_FILE: &str = "replies.json";
 
 /// Why the builtin writer takes no seeds.
 pub const NEEDS_MODEL: &str = "--derive needs a model, and --writer builtin has none";
@@ -83,8 +86,8 @@ impl LlmWorker {
     /// # Errors
     /// The files cannot be read.
     pub fn resume(writer: Arc<Writer>, state: &Path) -> Result<Self, Failure> {
-        if let Some(model) = &writer.model {
-            model.client().recent().load(&state.join(REPLIES_FILE))?;
+        for model in &writer.models {
+            model.client().recent().load(&replies_file(state, model))?;
         }
         let grade = OnceCell::new_with(saved_state::read_json(&state.join(GRADE_FILE))?);
         Ok(Self { writer, state: Some(state.to_owned()), grade, refusal: OnceLock::new() })
@@ -92,11 +95,17 @@ impl LlmWorker {
 
     /// Saves the latest answers. A function that is between two steps starts again later, and gets them for free.
     pub fn save_replies(&self) {
-        if let (Some(model), Some(state)) = (&self.writer.model, &self.state)
-            && let Err(error) = model.client().recent().save(&state.join(REPLIES_FILE))
-        {
-            tracing::warn!(%error, "cannot save the answers for unfinished functions; they will be asked for again");
+        let Some(state) = &self.state else { return };
+        for model in &self.writer.models {
+            if let Err(error) = model.client().recent().save(&replies_file(state, model)) {
+                tracing::warn!(%error, "cannot save the answers for unfinished functions; they will be asked for again");
+            }
         }
+    }
+
+    /// Whether `--review auto` can go on without a further batch. Otherwise its requests are deferred now.
+    pub async fn is_tested(&self) -> bool {
+        !matches!(self.reviews().await, Err(StageError::Deferred))
     }
 
     /// Says why if `--review auto` has switched reviews off.
@@ -110,35 +119,37 @@ impl LlmWorker {
     /// # Errors
     /// [`Failure::Usage`] if it may not.
     pub async fn ensure_derives(&self) -> Result<(), Failure> {
-        let model = self.deriver().await.map_err(|error| Failure::Unavailable(error.to_string()))?;
+        let model = self.deriver(Role::Writer).await.map_err(|error| Failure::Unavailable(error.to_string()))?;
         if let (Err(_), Some(state)) = (&model, &self.state) {
             _ = std::fs::remove_file(state.join(GRADE_FILE));
         }
         model.map(drop).map_err(Failure::Usage)
     }
 
-    /// The model, or why it must not derive functions.
-    async fn deriver(&self) -> Result<Result<&ModelWriter, String>, StageError> {
-        let Some(model) = &self.writer.model else { return Ok(Err(NEEDS_MODEL.into())) };
-        self.reviewer().await?;
+    /// The model that has this role, or why no functions may be derived.
+    async fn deriver(&self, role: Role) -> Result<Result<&ModelWriter, String>, StageError> {
+        let Some(model) = self.writer.model(role) else { return Ok(Err(NEEDS_MODEL.into())) };
+        self.reviews().await?;
         let failed = self.grade.get().filter(|it| !it.has_passed && self.writer.settings.review == ReviewMode::Auto);
         Ok(failed.map_or(Ok(model), |Grade { explanation, .. }| {
             Err(format!(
                 "--derive needs a strong model, and this one has failed the test of --review auto: {explanation}. No seed was \
-                 sent. Take another model, or choose --review on or --review off to go on with this one"
+                 sent. Take another model or another --reviewer, or choose --review on or --review off to go on with this one"
             ))
         }))
     }
 
-    /// The model, if it reviews.
-    async fn reviewer(&self) -> Result<Option<&ModelWriter>, StageError> {
-        let Some(model) = &self.writer.model else { return Ok(None) };
+    /// Whether functions are reviewed. A worker without the reviewer leaves the test to the one that has it.
+    async fn reviews(&self) -> Result<bool, StageError> {
+        let Some(model) = self.writer.model(Role::Reviewer) else {
+            return Ok(!self.writer.models.is_empty() && self.writer.settings.review != ReviewMode::Off);
+        };
         let reviews = match self.writer.settings.review {
             ReviewMode::Auto => self.grade.get_or_try_init(|| self.test(model)).await?.has_passed,
             mode => mode == ReviewMode::On,
         };
         self.writer.metrics().review_enabled.with_label_values(&[model.model()]).set(reviews.into());
-        Ok(reviews.then_some(model))
+        Ok(reviews)
     }
 
     async fn test(&self, model: &ModelWriter) -> Result<Grade, StageError> {
@@ -155,6 +166,26 @@ impl LlmWorker {
             ),
         }
         Ok(grade)
+    }
+}
+
+/// The file in which a run keeps a model's answers for unfinished functions.
+fn replies_file(state: &Path, model: &ModelWriter) -> PathBuf {
+    state.join(model.role_name().map_or("replies.json".to_owned(), |role| format!("replies-{role}.json")))
+}
+
+impl LlmTask {
+    fn role(&self) -> Role {
+        match self {
+            Self::Derive(_) | Self::Write(..) => Role::Writer,
+            Self::Review(request) if matches!(request.question, Question::Attempt(_)) => Role::Reader,
+            Self::Review(_) => Role::Reviewer,
+            Self::Switches(request) => match request.question {
+                SwitchQuestion::Write | SwitchQuestion::Repair { .. } => Role::Writer,
+                SwitchQuestion::Review { .. } | SwitchQuestion::Clarify { .. } => Role::Reviewer,
+                SwitchQuestion::Attempt { .. } => Role::Reader,
+            },
+        }
     }
 }
 
@@ -210,27 +241,35 @@ impl Stage for LlmWorker {
     async fn process(&self, task: LlmTask, seed: u64) -> Result<Verdict<LlmResult>, StageError> {
         // The seeds wait for a worker that can take them.
         let refuse = |problem| StageError::Unavailable(self.refusal.get_or_init(|| problem).clone());
+        let role = task.role();
         Ok(match task {
             LlmTask::Switches(request) => {
-                let model = self.deriver().await?.map_err(refuse)?;
-                let reply = switches::answer(model, *request, seed, self.reviewer().await?.is_some()).await?;
+                let model = self.deriver(role).await?.map_err(refuse)?;
+                let reply = switches::answer(model, *request, seed, self.reviews().await?).await?;
                 reply.map(|reply| LlmResult::Switches(Box::new(reply)))
             }
             LlmTask::Derive(request) => {
-                let model = self.deriver().await?.map_err(refuse)?;
-                let verdict = derive(model, *request, seed, self.reviewer().await?.is_some()).await?;
+                let model = self.deriver(role).await?.map_err(refuse)?;
+                let verdict = derive(model, *request, seed, self.reviews().await?).await?;
                 verdict.map(|derivation| LlmResult::Derivation(Box::new(derivation)))
             }
             LlmTask::Write(task, reviewable) => {
-                let wants_review = reviewable && self.reviewer().await?.is_some();
+                let wants_review = reviewable && self.reviews().await?;
                 let verdict = self.writer.write(*task, seed, wants_review).await?;
                 verdict.map(|inputs| LlmResult::Inputs(Box::new(GeneratedInputs { wants_review, ..inputs })))
             }
-            LlmTask::Review(request) => Verdict::Pass(LlmResult::Reply(Box::new(match self.reviewer().await? {
-                Some(model) => questions::answer(model, self.writer.metrics(), *request, seed).await?,
-                None => questions::unanswered(*request),
-            }))),
+            LlmTask::Review(request) => {
+                let reply = match (self.writer.model(role), self.reviews().await?) {
+                    (Some(model), true) => questions::answer(model, self.writer.metrics(), *request, seed).await?,
+                    _ => questions::unanswered(*request),
+                };
+                Verdict::Pass(LlmResult::Reply(Box::new(reply)))
+            }
         })
+    }
+
+    fn belongs_in(&self, task: &LlmTask) -> Option<QueueName> {
+        Some(task.role()).filter(|role| !self.writer.settings.serves(*role)).map(Role::queue)
     }
 
     fn capacity(&self) -> usize {

@@ -1,7 +1,7 @@
 //! Tries a server with one small function and with the test for reviews, for `case2code doctor`.
 
 use llm::{budget::Usage, settings::LlmSettings};
-use queue::stage::{StageError, Verdict};
+use queue::stage::Verdict;
 use records::WriteMethod;
 use runtime::error::Failure;
 
@@ -27,19 +27,15 @@ pub struct Finding {
     pub explanation: String,
 }
 
-/// Asks the server at `url` for the inputs of a function, in JSON if it can.
+/// Asks the server at `url`, which is one of `llm`, for the inputs of a function, in JSON if it can.
 ///
 /// # Errors
 /// A run with this server would fail or wait.
-pub async fn try_server(settings: &WriterSettings, url: &str) -> Result<Vec<Finding>, Failure> {
+pub async fn try_server(settings: &WriterSettings, llm: &LlmSettings, url: &str) -> Result<Vec<Finding>, Failure> {
     let settings = WriterSettings {
         writer: WriterKind::Openai,
-        llm: LlmSettings {
-            llm_url: vec![url.to_owned()],
-            cache: None,
-            max_wait: Some(MAX_WAIT),
-            ..settings.llm.clone()
-        },
+        llm: LlmSettings { llm_url: vec![url.to_owned()], cache: None, max_wait: Some(MAX_WAIT), ..llm.clone() },
+        own_models: Vec::new(),
         structured: Structured::Json,
         rounds: 1,
         repair: 0,
@@ -55,7 +51,7 @@ pub async fn try_server(settings: &WriterSettings, url: &str) -> Result<Vec<Find
             _ => (false, "written as Python code: the server refuses or ignores JSON schemas".to_owned()),
         },
         Ok(Verdict::Reject(rejection)) => (false, format!("none for a small function: {}", rejection.detail)),
-        Err(StageError::Unavailable(reason) | StageError::Failed(reason)) => return Err(Failure::Unavailable(reason)),
+        Err(error) => return Err(Failure::Unavailable(error.to_string())),
     };
     let grade = exam::take(&writer).await.map_err(|error| Failure::Unavailable(error.to_string()))?;
     let review = format!("--review auto is {}: {}", if grade.has_passed { "on" } else { "off" }, grade.explanation);

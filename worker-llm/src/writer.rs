@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use llm::{budget::Budget, request_seed};
+use llm::{Client, budget::Budget, request_seed};
 use python::presentation::split_records;
 use queue::stage::{Input, Stage, StageError, Verdict};
 use records::{Function, GeneratedInputs, RecordType, RepairRequest, WriteMethod, message::Message, reason::StageName};
@@ -15,6 +15,7 @@ use crate::{
     known_calls,
     metrics::Metrics,
     model::ModelWriter,
+    roles::Role,
     settings::{WriterKind, WriterSettings},
 };
 
@@ -47,8 +48,8 @@ impl Input for WriteTask {
 /// Writes example inputs for functions.
 #[derive(Debug)]
 pub struct Writer {
-    /// `None` for the builtin writer.
-    pub(crate) model: Option<ModelWriter>,
+    /// One for each of [`WriterSettings::models`]. Empty for the builtin writer.
+    pub(crate) models: Vec<ModelWriter>,
     pub(crate) settings: WriterSettings,
     /// The value of `--inputs`.
     min_inputs: usize,
@@ -75,11 +76,24 @@ impl Writer {
         metrics: Metrics,
     ) -> Result<Arc<Self>, Failure> {
         settings.check()?;
-        let model = match settings.writer {
-            WriterKind::Builtin => None,
-            WriterKind::Openai | WriterKind::Auto => Some(ModelWriter::start(settings, &metrics, &budget).await?),
-        };
-        Ok(Arc::new(Self { model, settings: settings.clone(), min_inputs: settings.inputs as usize, metrics, budget }))
+        let mut models = Vec::new();
+        for llm in settings.models().into_iter().filter(|_| settings.writer != WriterKind::Builtin) {
+            let own = WriterSettings { llm: llm.clone(), ..settings.clone() };
+            let model = ModelWriter::start(&own, &metrics, &budget).await;
+            models.push(model.map_err(|failure| of_role(llm.role_name(), failure))?);
+        }
+        Ok(Arc::new(Self { models, settings: settings.clone(), min_inputs: settings.inputs as usize, metrics, budget }))
+    }
+
+    /// The model that has a role. `None` for the builtin writer, and if this process does not serve the role.
+    pub(crate) fn model(&self, role: Role) -> Option<&ModelWriter> {
+        let name = self.settings.llm_of(role).role_name();
+        self.models.iter().find(|model| model.role_name() == name).filter(|_| self.settings.serves(role))
+    }
+
+    /// The clients of all models, with that of the last step first.
+    pub fn clients(&self) -> impl Iterator<Item = &Client> {
+        self.models.iter().rev().map(ModelWriter::client)
     }
 
     /// The usage so far and its limits.
@@ -89,7 +103,11 @@ impl Writer {
 
     /// How the requests differ from what the settings say, in words.
     pub fn adaptations(&self) -> Vec<String> {
-        self.model.as_ref().map(ModelWriter::adaptations).unwrap_or_default()
+        let of_model = |model: &ModelWriter| {
+            let role = model.role_name().map(|role| format!("--{role}: ")).unwrap_or_default();
+            model.adaptations().into_iter().map(move |change| format!("{role}{change}"))
+        };
+        self.models.iter().flat_map(of_model).collect()
     }
 
     /// The metrics of the writer. The caller has to register them.
@@ -99,7 +117,7 @@ impl Writer {
 
     /// The part of the run's identity that is known only after the start: the model and the hashes of the prompts.
     pub fn identity(&self) -> Value {
-        let Some(model) = &self.model else { return json!({ "model": "builtin" }) };
+        let Some(model) = self.models.first() else { return json!({ "model": "builtin" }) };
         let prompts = model.prompts();
         json!({
             "prompt_sha256": prompts.python.sha256,
@@ -109,6 +127,8 @@ impl Writer {
             "further_prompt_sha256": [&prompts.review_questions.sha256, &prompts.repair_generator.sha256],
             "derive_prompt_sha256": prompts.derive.sha256,
             "model": model.model(),
+            "reviewer_model": self.model(Role::Reviewer).map(ModelWriter::model),
+            "reader_model": self.model(Role::Reader).map(ModelWriter::model),
         })
     }
 }
@@ -136,7 +156,7 @@ impl Writer {
         };
         // If all of a model's list failed, the calls in it may be the cause.
         let have_calls_failed = matches!(&step, WriteStep::Repair(request) if !request.keep);
-        let model = || self.model.as_ref().expect("without a model, rules write all inputs");
+        let model = || self.model(Role::Writer).expect("without a model, rules write all inputs");
         let verdict = match step {
             WriteStep::Written(verdict) => *verdict,
             WriteStep::Repair(request) => model().repair(*request, request_seed).await?,
@@ -177,10 +197,19 @@ impl Stage for Writer {
     }
 
     fn capacity(&self) -> usize {
-        self.model.as_ref().map_or(usize::MAX, ModelWriter::capacity)
+        self.models.iter().map(ModelWriter::capacity).reduce(usize::saturating_add).unwrap_or(usize::MAX)
     }
 
     fn outage(&self) -> Option<String> {
-        self.model.as_ref()?.outage()
+        self.models.iter().find_map(ModelWriter::outage)
+    }
+}
+
+/// Says which role's model has failed.
+fn of_role(role: Option<&str>, failure: Failure) -> Failure {
+    match (role, failure) {
+        (Some(role), Failure::Usage(problem)) => Failure::Usage(format!("--{role}: {problem}")),
+        (Some(role), Failure::Unavailable(problem)) => Failure::Unavailable(format!("--{role}: {problem}")),
+        (_, failure) => failure,
     }
 }

@@ -81,6 +81,9 @@ impl BenchmarkArgs {
         let mut made = made.buffered(2 * self.exec.slots());
         let (mut tasks, mut progress) = (Vec::new(), Progress::start("tasks made"));
         while let Some(samples) = made.try_next().await? {
+            if samples.is_empty() {
+                return Err(Failure::Usage("no task can be made for a function; is --timeout too low?".into()));
+            }
             if samples.len() < RULES.count() {
                 tracing::warn!("a task cannot be made with this Python or --timeout, so the version is another one");
             }

@@ -3,7 +3,7 @@
 use clap::{Arg, Command};
 
 /// Options that `-h` shows, with a text that fits on a line.
-const COMMON: [(&str, &str); 18] = [
+const COMMON: [(&str, &str); 20] = [
     ("raw", "Python files, notebooks or tables, or folders of them; also hf://, s3:// and gs://"),
     ("config", "Settings file (TOML)"),
     ("out", "Output folder; the same command continues a stopped run"),
@@ -14,6 +14,8 @@ const COMMON: [(&str, &str); 18] = [
     ("review", "Whether the model reviews the samples"),
     ("llm_url", "URL of the LLM server"),
     ("model", "Name of the model"),
+    ("reviewer", "Flags of another model for reviews"),
+    ("batch", "Use the batch API, at half the price"),
     ("cache", "Folder that keeps the model's answers"),
     ("price", "Price of a million prompt and completion tokens"),
     ("max_cost", "Stop at this cost"),
@@ -69,6 +71,8 @@ pub(super) fn shorten(command: Command) -> Command {
     // A trial costs money, so OPENAI_BASE_URL, which may be meant for other programs, does not start one.
     let command = command.mut_subcommand("doctor", |doctor| doctor.mut_arg("llm_url", |url| url.env(None::<&str>)));
     let command = command.mut_args(group).mut_args(shorten_option).mut_subcommands(shorten_command);
+    // A variant shows as many examples as it takes to rule out the others.
+    let command = command.mut_subcommand("vary", |it| it.mut_arg("shown", |shown| shown.help_heading(WITHOUT_EFFECT)));
     let command = command.mut_subcommand("benchmark", |it| it.mut_arg("max_tokens", for_answers));
     command.mut_subcommand("solve", adapt_solve).mut_subcommand("eval", |eval| {
         eval.mut_arg("prompt", |arg| arg.default_value(evaluate::prompt::DEFAULT).help(prompt)).mut_args(group_for_eval)

@@ -164,5 +164,5 @@ fn is_broken_pipe(error: &anyhow::Error) -> bool {
 fn known_keys() -> Vec<String> {
     let command = Cli::command();
     let flags = command.get_subcommands().chain([&command]).flat_map(clap::Command::get_arguments);
-    flags.map(|flag| flag.get_id().to_string()).chain(["same_settings".to_owned()]).collect()
+    flags.map(|flag| flag.get_id().to_string()).chain(["same_settings", "role"].map(str::to_owned)).collect()
 }

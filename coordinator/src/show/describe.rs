@@ -11,6 +11,10 @@ pub fn describe_executed(executed: &ExecutedFunction) -> String {
     if let Some(Lineage { parent, level, seed, intent, .. }) = function.lineage.as_deref() {
         text += &format!("--- seed: {parent}\n{}\n\n--- derived at level {level}\n{intent}\n\n", seed.trim_end());
     }
+    if let Some(reviewer) = &generation.reviewer {
+        let reader = generation.reader.as_ref().map(|name| format!(", blind reader {name}")).unwrap_or_default();
+        text += &format!("--- models: writer {model}, reviewer {reviewer}{reader}\n\n");
+    }
     if let Some(variants) = &executed.variants {
         let (code, generator) = (variants.switched_code.trim_end(), variants.generator.trim_end());
         return format!(

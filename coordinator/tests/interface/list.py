@@ -71,6 +71,7 @@ def in_source() -> Iterator[str]:
         for route, method in re.findall(r'\.route\(\s*"([^"]+)",\s*(\w+)', text):
             yield f"route {method.upper()} {route}"
         yield from (f"variable {name}" for name in re.findall(r'\bvar(?:_os)?\("(\w+)"', text))
+        yield from (f"variable {name}" for name in re.findall(r'"(\w+_API_KEY)"[,;]$', text, re.MULTILINE))
     for file in ["compose.yaml", "init"]:
         for path in SOURCE.glob(f"deploy/{file}"):
             for name in re.findall(r"(?:\$\{|\$\(saved )([A-Z_]+)", path.read_text()):

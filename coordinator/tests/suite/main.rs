@@ -9,6 +9,8 @@ mod broker;
 mod process;
 
 mod answer_files;
+mod batch_provider;
+mod batches;
 mod corpora;
 mod datasets;
 mod derive;
@@ -30,6 +32,7 @@ mod parts;
 mod playing;
 mod review;
 mod rewards;
+mod roles;
 mod run;
 mod samples;
 mod saved_tables;

@@ -40,7 +40,7 @@ fn examples(lists: &str) -> String {
     format!("```python\nexamples = [{entries}]\n```")
 }
 
-fn review(drop: &str, rewrite: &str) -> String {
+pub fn review(drop: &str, rewrite: &str) -> String {
     format!("verdict: keep\nreason: Fine.\ndrop: {drop}\ninvalid: none\n{}\n```python\n{rewrite}```", examples(ADDED))
 }
 
@@ -65,7 +65,9 @@ fn step_of(prompt: &str) -> &'static str {
 /// A folder with a corpus, and a model.
 pub struct Scene {
     folder: tempfile::TempDir,
-    url: String,
+    pub url: String,
+    /// Gives the body of the response for that of a request.
+    pub complete: Arc<dyn Fn(String) -> String + Send + Sync>,
     prompts: Arc<Mutex<Vec<String>>>,
 }
 
@@ -88,10 +90,12 @@ impl Scene {
                 json!({ "prompt_tokens": 100, "completion_tokens": if prompt == "Say yes." { 0 } else { 900 } });
             let finish_reason = if text.ends_with('…') { "length" } else { "stop" };
             let choice = json!({ "message": { "content": text }, "finish_reason": finish_reason });
-            std::future::ready(json!({ "choices": [choice], "usage": usage }).to_string())
+            json!({ "choices": [choice], "usage": usage }).to_string()
         };
-        let url = serve_app(Router::new().route("/v1/chat/completions", routing::post(complete))) + "/v1";
-        Self { folder, url, prompts }
+        let own = complete.clone();
+        let route = routing::post(move |body: String| std::future::ready(own(body)));
+        let url = serve_app(Router::new().route("/v1/chat/completions", route)) + "/v1";
+        Self { folder, url, complete: Arc::new(complete), prompts }
     }
 
     pub fn path(&self) -> &Path {
@@ -263,13 +267,13 @@ fn a_run_that_an_older_release_began_gets_no_reviews() {
     expect_exit(5, scene.path(), &scene.line("out", flags));
     let state = scene.path().join("out/.state/run.jsonl");
     let events = fs::read_to_string(&state).expect("a state");
-    assert!(events.contains(r#""review":"off","#) && events.contains(r#""schema":5"#), "{events}");
+    assert!(events.contains(r#""review":"off","#) && events.contains(r#""schema":6"#), "{events}");
     fs::write(
         &state,
         events
             .replace(r#""review":"off","#, "")
-            .replace(r#""first_format":5,"#, "")
-            .replace(r#""schema":5"#, r#""schema":3"#),
+            .replace(r#""first_format":6,"#, "")
+            .replace(r#""schema":6"#, r#""schema":3"#),
     )
     .expect("a file");
     let log = expect_exit(0, scene.path(), &scene.line("out", ""));

@@ -198,3 +198,23 @@ fn a_worker_of_a_fleet_stays_when_it_has_reached_its_limit() {
     worker.terminate();
     assert_eq!(worker.wait(DEADLINE), Some(0));
 }
+
+#[test]
+fn a_run_waits_for_a_server_that_refuses_connections_while_it_loads() {
+    let (scene, runtime) = (crate::batches::scene(), tokio::runtime::Runtime::new().expect("a runtime"));
+    let socket = tokio::net::TcpSocket::new_v4().expect("a socket");
+    socket.bind(([127, 0, 0, 1], 0).into()).expect("a free port");
+    let url = format!("http://{}/v1", socket.local_addr().expect("it is bound"));
+    let mut command =
+        crate::process::command(scene.path(), &scene.line("out", "--review off").replace(&scene.url, &url));
+    let mut run = Running(command.stderr(std::process::Stdio::piped()).spawn().expect("it starts"));
+    let mut said = BufReader::new(run.0.stderr.take().expect("a pipe")).lines().map_while(Result::ok);
+    assert!(said.any(|line| line.contains("refuses connections") && line.contains("1800 s")));
+    let complete = Arc::clone(&scene.complete);
+    let route = axum::routing::post(move |body: String| std::future::ready(complete(body)));
+    let app = axum::Router::new().route("/v1/chat/completions", route);
+    runtime.spawn(async { axum::serve(socket.listen(16).expect("it listens"), app).await });
+    assert!(said.any(|line| line.contains("accepted")));
+    said.for_each(drop);
+    assert_eq!(run.wait(Duration::from_secs(600)), Some(0));
+}

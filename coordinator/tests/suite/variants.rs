@@ -23,7 +23,7 @@ const SEED: &str = "def gap(numbers):
 const SWITCHED: &str = include_str!("../review/switched.py");
 const SWITCHES: [&str; 6] = ["PARTIAL", "ONCE", "MERGE", "RESTOCK", "FROM_END", "KEEP_ONE"];
 
-fn scene() -> Scene {
+pub fn scene() -> Scene {
     Scene::new(SEED, |_, _| fenced(SWITCHED))
 }
 
@@ -182,4 +182,13 @@ fn a_dry_run_counts_variants_and_mistakes_are_named() {
     assert!(expect_exit(2, scene.path(), &scene.line("out", "--variants 20")).contains("needs --derive"));
     expect_exit(0, scene.path(), "run code.py --writer builtin --sandbox namespace --out plain");
     assert!(expect_exit(2, scene.path(), "vary plain --n 5 --out more").contains("switched_code"));
+}
+
+#[test]
+fn select_keeps_the_ids_of_variants() {
+    let scene = scene();
+    let ids = |samples: Vec<Sample>| Vec::from_iter(samples.into_iter().map(|it| it.id));
+    let made = ids(scene.run("out", "--derive --variants 3 --review off"));
+    expect_exit(0, scene.path(), "select out --out selected");
+    assert_eq!((made.len(), ids(samples(&scene, "selected"))), (3, made));
 }

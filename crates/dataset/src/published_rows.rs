@@ -75,6 +75,7 @@ fn executed(row: PublishedRow, location: &str) -> Result<ExecutedFunction, Strin
         finish_reason: "unknown".into(),
         completion: row.example_str,
         method: WriteMethod::Plain.into(),
+        ..Generation::default()
     };
     let sandbox = SandboxInfo { backend: "published".into(), python: "unknown".into(), image_digest: None };
     Ok(ExecutedFunction {

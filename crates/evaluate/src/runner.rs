@@ -310,7 +310,8 @@ async fn run_locally(executor: &Executor, request: &EvaluationRequest) -> Result
                 tracing::warn!(id = request.function.id, reason, "an attempt to run a program failed");
                 failed_attempts += 1;
             }
-            Err(StageError::Unavailable(reason)) => {
+            Err(error) => {
+                let reason = error.to_string();
                 if outage_start.get_or_insert_with(Instant::now).elapsed() > OUTAGE_TIMEOUT {
                     return Err(Failure::Unavailable(reason));
                 }

@@ -2,13 +2,14 @@
 
 use std::{
     collections::BTreeMap,
-    str::FromStr,
     sync::{Arc, Mutex, OnceLock, PoisonError},
     time::Duration,
 };
 
 use runtime::{error::Failure, shutdown::CancellationToken};
 use serde::{Deserialize, Serialize};
+
+use crate::price::{Price, Prices, Tokens};
 
 /// Estimates the tokens of a text, with a rule of thumb for English and Python.
 pub fn estimated_tokens(text: &str) -> u64 {
@@ -31,11 +32,28 @@ pub struct Usage {
     pub completion_tokens: u64,
     /// Prompt tokens that a server took from its own prefix cache. They are part of `prompt_tokens`.
     pub cached_tokens: u64,
+    /// Prompt tokens that a server wrote to that cache. They are part of `prompt_tokens`.
+    pub cache_write_tokens: u64,
     /// Total time that requests waited for a free server or a retry.
     pub waiting_ms: u64,
     /// The part of the tokens that each step of the work has used. Requests that test a server belong to no step.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub steps: BTreeMap<String, StepUsage>,
+    /// The parts of the tokens that have their own price: one for each role with its own model, and one for each batch.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub accounts: BTreeMap<String, Account>,
+}
+
+/// Tokens that have one price.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Account {
+    /// The role, if it has its own model.
+    pub role: Option<String>,
+    /// Whether they went through a provider's batch API.
+    pub is_half_price: bool,
+    /// How many they are.
+    #[serde(flatten)]
+    pub tokens: Tokens,
 }
 
 /// What the requests of one step have used.
@@ -57,19 +75,49 @@ impl Usage {
         self.prompt_tokens + self.completion_tokens
     }
 
+    /// The tokens, by their price.
+    pub fn by_price(&self) -> Tokens {
+        let Self { prompt_tokens, cached_tokens, cache_write_tokens, completion_tokens, .. } = *self;
+        Tokens { prompt_tokens, cached_tokens, cache_write_tokens, completion_tokens }
+    }
+
+    /// The same usage, with all its tokens on the account `name`.
+    pub(crate) fn booked(mut self, name: &str, role: Option<&str>, is_half_price: bool) -> Self {
+        let account = Account { role: role.map(str::to_owned), is_half_price, tokens: self.by_price() };
+        self.accounts = [(name.to_owned(), account)].into();
+        self
+    }
+
+    /// The cost, or `None` if a price is missing.
+    pub fn cost(&self, prices: &Prices) -> Option<f64> {
+        let (mut rest, mut cost) = (self.by_price(), 0.0);
+        for account in self.accounts.values() {
+            let price = prices.of(account.role.as_deref())?;
+            cost += if account.is_half_price { price.halved() } else { price }.of(account.tokens);
+            rest = rest.combine(account.tokens, u64::saturating_sub);
+        }
+        Some(cost + prices.main?.of(rest))
+    }
+
     /// The usage of a request that only waited.
     pub fn waited(time: Duration) -> Self {
         Self { waiting_ms: u64::try_from(time.as_millis()).unwrap_or(u64::MAX), ..Self::default() }
     }
 
-    fn add(&mut self, other: &Self) {
+    pub(crate) fn add(&mut self, other: &Self) {
         self.calls += other.calls;
         self.retries += other.retries;
         self.cache_hits += other.cache_hits;
         self.prompt_tokens += other.prompt_tokens;
         self.completion_tokens += other.completion_tokens;
         self.cached_tokens += other.cached_tokens;
+        self.cache_write_tokens += other.cache_write_tokens;
         self.waiting_ms += other.waiting_ms;
+        for (name, other) in &other.accounts {
+            let before = self.accounts.get(name).map(|own| own.tokens).unwrap_or_default();
+            let tokens = before.combine(other.tokens, u64::saturating_add);
+            self.accounts.insert(name.clone(), Account { tokens, ..other.clone() });
+        }
         for (step, other) in &other.steps {
             let own = self.steps.entry(step.clone()).or_default();
             own.answers += other.answers;
@@ -80,49 +128,30 @@ impl Usage {
     }
 }
 
-/// Prices in any currency. Cached prompt tokens cost as much as the others.
-#[derive(Clone, Copy, Debug, PartialEq)]
-pub struct Price {
-    /// Price of a million prompt tokens.
-    pub prompt: f64,
-    /// Price of a million completion tokens.
-    pub completion: f64,
+/// What the limits leave for requests that are not sent yet.
+#[derive(Clone, Copy, Debug)]
+pub struct Allowance {
+    tokens: u64,
+    cost: f64,
 }
 
-impl Price {
-    /// The cost of these numbers of tokens.
-    pub fn of(&self, prompt_tokens: u64, completion_tokens: u64) -> f64 {
-        (prompt_tokens as f64 * self.prompt + completion_tokens as f64 * self.completion) / 1e6
-    }
-}
-
-impl FromStr for Price {
-    type Err = Failure;
-
-    /// Parses `IN,OUT`.
-    ///
-    /// # Errors
-    /// [`Failure::Usage`] unless the text is two numbers that are not negative.
-    fn from_str(text: &str) -> Result<Self, Failure> {
-        let prices: Option<Vec<f64>> = text.split(',').map(|price| price.trim().parse().ok()).collect();
-        match prices.as_deref() {
-            Some([prompt, completion])
-                if [prompt, completion].iter().all(|price| (0.0..f64::INFINITY).contains(price)) =>
-            {
-                Ok(Self { prompt: *prompt, completion: *completion })
-            }
-            _ => Err(Failure::Usage(format!(
-                "--price {text}: must be IN,OUT, the price of a million prompt tokens and of a million completion \
-                 tokens, e.g. 0.15,0.6"
-            ))),
+impl Allowance {
+    /// Takes these tokens from it. Returns false, and takes nothing, if they are more than is left.
+    pub(crate) fn take(&mut self, tokens: Tokens, price: Option<Price>) -> bool {
+        let count = tokens.prompt_tokens.saturating_add(tokens.completion_tokens);
+        let cost = price.map_or(0.0, |price| price.of(tokens));
+        let fits = count <= self.tokens && cost <= self.cost;
+        if fits {
+            (self.tokens, self.cost) = (self.tokens - count, self.cost - cost);
         }
+        fits
     }
 }
 
 /// The usage of a run and its limits. Clones share one count.
 #[derive(Clone, Debug)]
 pub struct Budget {
-    price: Option<Price>,
+    prices: Prices,
     max_tokens_total: Option<u64>,
     max_cost: Option<f64>,
     usage: Arc<Mutex<Usage>>,
@@ -132,9 +161,9 @@ pub struct Budget {
 
 impl Budget {
     /// A budget that starts with the usage of earlier processes. `max_cost` has an effect only with a price.
-    pub fn new(price: Option<Price>, max_tokens_total: Option<u64>, max_cost: Option<f64>, before: Usage) -> Self {
+    pub fn new(prices: Prices, max_tokens_total: Option<u64>, max_cost: Option<f64>, before: Usage) -> Self {
         let (usage, exhausted) = (Arc::default(), CancellationToken::new());
-        let budget = Self { price, max_tokens_total, max_cost, usage, exhausted, halted: Arc::default() };
+        let budget = Self { prices, max_tokens_total, max_cost, usage, exhausted, halted: Arc::default() };
         budget.spend(&before);
         if budget.why().is_some() {
             budget.exhausted.cancel(); // a limit of 0 is reached without any usage
@@ -172,8 +201,20 @@ impl Budget {
 
     /// The total cost, or `None` without a price.
     pub fn cost(&self) -> Option<f64> {
-        let total = self.total();
-        self.price.map(|price| price.of(total.prompt_tokens, total.completion_tokens))
+        self.usage.lock().unwrap_or_else(PoisonError::into_inner).cost(&self.prices)
+    }
+
+    /// The prices of all models.
+    pub fn prices(&self) -> &Prices {
+        &self.prices
+    }
+
+    /// What the limits leave now.
+    pub fn allowance(&self) -> Allowance {
+        Allowance {
+            tokens: self.max_tokens_total.map_or(u64::MAX, |limit| limit.saturating_sub(self.total().tokens())),
+            cost: self.max_cost.map_or(f64::INFINITY, |limit| limit - self.cost().unwrap_or_default()),
+        }
     }
 
     /// A token that is cancelled when a limit is reached.

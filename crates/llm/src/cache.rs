@@ -80,10 +80,14 @@ impl Cache {
     }
 
     fn path(&self, hash: blake3::Hash) -> PathBuf {
-        let name = hash.to_hex();
-        // Subfolders keep the number of files per folder small.
-        self.folder.join(&name[..2]).join(format!("{name}.json"))
+        entry_path(&self.folder, hash)
     }
+}
+
+/// The file for the request with this hash. Subfolders keep the number of files per folder small.
+pub(crate) fn entry_path(folder: &Path, hash: blake3::Hash) -> PathBuf {
+    let name = hash.to_hex();
+    folder.join(&name[..2]).join(format!("{name}.json"))
 }
 
 /// Checks the format of the folder before anything is written to it.
@@ -128,7 +132,7 @@ fn format_1_hashes(request: &Request) -> Vec<blake3::Hash> {
     if request.body.contains_key("stop") { vec![hash(false), hash(true)] } else { vec![hash(false)] }
 }
 
-async fn read<T: DeserializeOwned>(path: &Path) -> Option<T> {
+pub(crate) async fn read<T: DeserializeOwned>(path: &Path) -> Option<T> {
     let entry = match tokio::fs::read(path).await {
         Err(error) if error.kind() == ErrorKind::NotFound => return None,
         text => text.and_then(|text| Ok(serde_json::from_slice(&text)?)),
@@ -141,14 +145,14 @@ async fn read<T: DeserializeOwned>(path: &Path) -> Option<T> {
 }
 
 /// A temporary file with the permissions that the umask allows, so that other users of the cache can read it.
-fn shared_file_in(folder: &Path) -> std::io::Result<tempfile::NamedTempFile> {
+pub(crate) fn shared_file_in(folder: &Path) -> std::io::Result<tempfile::NamedTempFile> {
     std::fs::create_dir_all(folder)?;
     tempfile::Builder::new().make_in(folder, |path| std::fs::File::create_new(path))
 }
 
-fn write(path: &Path, reply: &Reply) -> std::io::Result<()> {
+pub(crate) fn write(path: &Path, entry: &impl Serialize) -> std::io::Result<()> {
     let mut file = shared_file_in(path.parent().unwrap_or(path))?;
-    file.write_all(&serde_json::to_vec(reply)?)?;
+    file.write_all(&serde_json::to_vec(entry)?)?;
     file.persist(path)?;
     Ok(())
 }

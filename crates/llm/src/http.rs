@@ -1,6 +1,7 @@
 //! Sends one request to one server and classifies its failure.
 
 use std::{
+    io::ErrorKind,
     sync::{Mutex, PoisonError, atomic::AtomicBool},
     time::{Duration, Instant, SystemTime},
 };
@@ -17,6 +18,7 @@ use serde_json::Value;
 use crate::{
     dialect::Dialect,
     protocol::{Reply, Request},
+    settings::KEY_VARIABLE,
 };
 
 /// Timeout for the list of models and for the server's metrics.
@@ -71,6 +73,8 @@ pub(crate) struct Endpoint {
     pub is_out_of_quota: AtomicBool,
     pub has_limited_rate: AtomicBool,
     api_key: Option<String>,
+    /// The environment variable that the key comes from.
+    pub key_variable: &'static str,
     http: reqwest::Client,
     first_byte_timeout: Duration,
 }
@@ -107,6 +111,10 @@ pub(crate) struct RequestError {
     pub is_out_of_quota: bool,
     /// Whether no connection was made.
     pub is_unreachable: bool,
+    /// Whether the host exists, but has refused or reset the connection.
+    pub is_port_closed: bool,
+    /// The variable that a message tells the user to check. `None` stands for the usual one.
+    key_variable: Option<&'static str>,
 }
 
 impl RequestError {
@@ -115,8 +123,27 @@ impl RequestError {
         self.status == 503
     }
 
+    /// Whether the status is 501.
+    pub fn is_unimplemented(&self) -> bool {
+        self.status == 501
+    }
+
     pub fn new(description: impl Into<String>) -> Self {
         Self { description: description.into(), ..Self::default() }
+    }
+
+    /// The error for a response with this status and this body.
+    pub fn of_response(status: u16, body: &str, retry_after: Option<Duration>) -> Self {
+        // A quota that returns within minutes is a rate limit.
+        let is_out_of_quota =
+            (status == 402 || reports_used_up_quota(body)) && retry_after.is_none_or(|pause| pause == MAX_RETRY_AFTER);
+        let what = match status {
+            _ if is_out_of_quota => "says that the quota is used up",
+            429 => "limits the rate of requests",
+            400..500 => "refused the request",
+            _ => "failed",
+        };
+        Self { status, retry_after, is_out_of_quota, ..Self::new(format!("the LLM server {what} (HTTP {status})")) }
     }
 
     /// Whether the client sends too many requests.
@@ -165,11 +192,13 @@ impl std::fmt::Display for RequestError {
         if !self.server_message.is_empty() {
             write!(f, " ({})", self.server_message)?;
         }
+        let key = self.key_variable.unwrap_or(KEY_VARIABLE);
         match self.status {
-            _ if self.is_out_of_quota => f.write_str(": add credit or change OPENAI_API_KEY, then run the same command again"),
-            401..=403 => f.write_str(": check OPENAI_API_KEY"),
-            _ if self.is_refusal() => f.write_str(
-                ": check --llm-url, --model, --api, OPENAI_API_KEY, --max-tokens, --temperature, --top-p and --extra-body",
+            _ if self.is_out_of_quota => write!(f, ": add credit or change {key}, then run the same command again"),
+            401..=403 => write!(f, ": check {key}"),
+            _ if self.is_refusal() => write!(
+                f,
+                ": check --llm-url, --model, --api, {key}, --max-tokens, --temperature, --top-p and --extra-body",
             ),
             _ => Ok(()),
         }
@@ -184,7 +213,11 @@ impl From<reqwest::Error> for RequestError {
             _ if error.is_connect() => "connection failed",
             _ => "connection broken off",
         };
-        Self { is_unreachable: error.is_connect(), ..Self::new(description) }
+        let causes = std::iter::successors(Some(&error as &dyn std::error::Error), |cause| cause.source());
+        let mut kinds = causes.filter_map(|cause| cause.downcast_ref::<std::io::Error>()).map(std::io::Error::kind);
+        let is_port_closed =
+            kinds.any(|kind| matches!(kind, ErrorKind::ConnectionRefused | ErrorKind::ConnectionReset));
+        Self { is_unreachable: error.is_connect(), is_port_closed, ..Self::new(description) }
     }
 }
 
@@ -234,6 +267,7 @@ impl Endpoint {
             is_out_of_quota: false.into(),
             has_limited_rate: false.into(),
             api_key,
+            key_variable: KEY_VARIABLE,
             http: http.default_headers(headers).build().map_err(anyhow::Error::from)?,
             first_byte_timeout: timeouts.first_byte,
         })
@@ -308,7 +342,8 @@ impl Endpoint {
         Ok(lengths.reduce(|sum: f64, length| sum + length).map(|sum| sum as usize))
     }
 
-    fn request(&self, method: Method, path: &str) -> RequestBuilder {
+    /// A request for a path below the base URL, with the key.
+    pub fn request(&self, method: Method, path: &str) -> RequestBuilder {
         let request = self.http.request(method, format!("{}{path}{}", self.url_with_login, self.query));
         match &self.api_key {
             Some(key) => request.bearer_auth(key),
@@ -317,34 +352,23 @@ impl Endpoint {
     }
 
     /// Reads a response, which must be JSON.
-    async fn read_json(&self, response: Response) -> Result<Value, RequestError> {
-        let status = response.status().as_u16();
-        let retry_after = retry_after(&response);
-        if response.status().is_success() {
-            let body = read_body(response).await?;
-            return serde_json::from_str(&body).map_err(|_| self.invalid_answer(&body));
+    pub async fn read_json(&self, response: Response) -> Result<Value, RequestError> {
+        if !response.status().is_success() {
+            return Err(self.failure(response).await);
         }
+        let body = read_body(response).await?;
+        serde_json::from_str(&body).map_err(|_| self.invalid_answer(&body))
+    }
+
+    /// The error for a response whose status is no success.
+    pub async fn failure(&self, response: Response) -> RequestError {
+        let (status, retry_after) = (response.status().as_u16(), retry_after(&response));
         let body = read_body(response).await.unwrap_or_default();
-        // A quota that returns within minutes is a rate limit.
-        let is_out_of_quota =
-            (status == 402 || reports_used_up_quota(&body)) && retry_after.is_none_or(|pause| pause == MAX_RETRY_AFTER);
-        let what = match status {
-            _ if is_out_of_quota => "says that the quota is used up",
-            429 => "limits the rate of requests",
-            400..500 => "refused the request",
-            _ => "failed",
-        };
-        if let Some(pause) = retry_after.filter(|_| !is_out_of_quota) {
+        let error = RequestError::of_response(status, &body, retry_after);
+        if let Some(pause) = retry_after.filter(|_| !error.is_out_of_quota) {
             self.pause(pause);
         }
-        Err(RequestError {
-            status,
-            description: format!("the LLM server {what} (HTTP {status})"),
-            server_message: self.printable(&body),
-            retry_after,
-            is_out_of_quota,
-            is_unreachable: false,
-        })
+        RequestError { server_message: self.printable(&body), key_variable: Some(self.key_variable), ..error }
     }
 
     fn invalid_answer(&self, body: &str) -> RequestError {
@@ -355,7 +379,7 @@ impl Endpoint {
     }
 
     /// The start of a server's message, on one line and without secrets, which some servers repeat.
-    fn printable(&self, message: &str) -> String {
+    pub fn printable(&self, message: &str) -> String {
         // JSON can escape a character in several ways. This leaves one.
         let message =
             serde_json::from_str::<Value>(message).map_or_else(|_| message.to_owned(), |json| json.to_string());

@@ -4,10 +4,12 @@
 //! - `pool` chooses the server for a request, and `concurrency` decides how many it gets at once.
 //! - `http` and `protocol` send one request to one server. `dialect` and `schema` adapt it to that server.
 //! - `cache` keeps replies on disk, and `recent` in memory.
-//! - [`budget`] counts tokens and cost, and stops the work at a limit.
+//! - [`batch`] collects requests, and has them answered in batches.
+//! - [`budget`] counts tokens and cost, and stops the work at a limit. [`price`] says what tokens cost.
 //! - [`store`] keeps the answers of `eval` and `solve` in their output folders.
 
 mod answer;
+pub mod batch;
 pub mod budget;
 mod cache;
 mod client;
@@ -16,6 +18,7 @@ mod dialect;
 mod http;
 mod metrics;
 mod pool;
+pub mod price;
 mod protocol;
 mod recent;
 mod schema;

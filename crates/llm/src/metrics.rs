@@ -3,7 +3,7 @@
 use prometheus::{CounterVec, GaugeVec, HistogramOpts, HistogramVec, IntCounterVec, IntGaugeVec, Opts};
 use runtime::telemetry::Collectors;
 
-use crate::budget::{Price, Usage};
+use crate::{budget::Usage, price::Price};
 
 /// Bucket limits for the times of requests, in seconds.
 const BUCKETS: [f64; 8] = [0.1, 0.3, 1.0, 3.0, 10.0, 30.0, 100.0, 300.0];
@@ -22,6 +22,7 @@ pub struct Metrics {
     pub(crate) first_byte_s: HistogramVec,
     pub(crate) cache: IntCounterVec,
     price: GaugeVec,
+    pub(crate) cost: CounterVec,
     pub(crate) in_flight: IntGaugeVec,
     pub(crate) limit: IntGaugeVec,
     pub(crate) resting: IntGaugeVec,
@@ -105,9 +106,18 @@ impl Metrics {
             price: GaugeVec::new(
                 Opts::new(
                     "case2code_llm_price",
-                    "Price of a million tokens, by kind: `prompt` or `completion`. It is absent without --price.",
+                    "Price of a million tokens of the main model, by kind: `prompt` or `completion`. It is absent \
+                     without --price.",
                 ),
                 &["kind"],
+            )?,
+            cost: CounterVec::new(
+                Opts::new(
+                    "case2code_llm_cost_total",
+                    "What the tokens have cost, with cached tokens and batches at their prices. It is absent without \
+                     --price.",
+                ),
+                &["model"],
             )?,
             in_flight: gauge(
                 "case2code_llm_in_flight",
@@ -147,6 +157,7 @@ impl Metrics {
             Box::new(self.first_byte_s.clone()),
             Box::new(self.cache.clone()),
             Box::new(self.price.clone()),
+            Box::new(self.cost.clone()),
             Box::new(self.in_flight.clone()),
             Box::new(self.limit.clone()),
             Box::new(self.resting.clone()),

@@ -84,6 +84,11 @@ impl Request {
         blake3::hash(key.as_bytes())
     }
 
+    /// About how many tokens the prompt has.
+    pub(crate) fn estimated_tokens(&self) -> u64 {
+        estimated_tokens(&json!(self.body).to_string())
+    }
+
     /// The token limit, unless the user has removed it.
     pub(crate) fn limit(&self) -> Option<u64> {
         LIMIT_FIELDS.iter().find_map(|name| self.body.get(*name)?.as_u64())
@@ -166,6 +171,9 @@ pub struct Reply {
     pub prompt_tokens: u64,
     /// Prompt tokens that the server took from its own prefix cache.
     pub cached_tokens: u64,
+    /// Prompt tokens that the server wrote to that cache.
+    #[serde(skip)]
+    pub cache_write_tokens: u64,
     /// Tokens in all answers together, with those for thinking.
     pub completion_tokens: u64,
     /// The part of them that went into thinking outside the text. It may be an estimate.
@@ -294,7 +302,11 @@ impl Reply {
             reasoning: thoughts.first().cloned().unwrap_or_default(),
             prompt_tokens,
             reasoning_tokens: reasoning.max(hidden).max(thoughts.iter().map(|it| estimated_tokens(it)).sum()),
-            cached_tokens: tokens("/usage/prompt_tokens_details/cached_tokens"),
+            // DeepSeek and gateways to Claude have names of their own.
+            cached_tokens: tokens("/usage/prompt_tokens_details/cached_tokens")
+                .max(tokens("/usage/prompt_cache_hit_tokens")),
+            cache_write_tokens: tokens("/usage/prompt_tokens_details/cache_write_tokens")
+                .max(tokens("/usage/cache_creation_input_tokens")),
             completion_tokens,
             ..Self::of(choices.into_iter().filter_map(Choice::read))?
         })
@@ -307,18 +319,19 @@ impl Reply {
     }
 
     /// The token counts. If the server does not report them, they are estimated, so that limits still work.
-    pub(crate) fn usage(&self, request: &Request) -> Usage {
+    pub(crate) fn usage(&self, step: Option<&str>, estimate_prompt: impl FnOnce() -> u64) -> Usage {
         let mut usage = Usage {
             prompt_tokens: self.prompt_tokens,
             completion_tokens: self.completion_tokens,
             cached_tokens: self.cached_tokens,
+            cache_write_tokens: self.cache_write_tokens,
             ..Usage::default()
         };
         if usage.tokens() == 0 {
-            usage.prompt_tokens = estimated_tokens(&json!(request.body).to_string());
+            usage.prompt_tokens = estimate_prompt();
             usage.completion_tokens = self.reasoning_tokens + self.texts().map(estimated_tokens).sum::<u64>();
         }
-        if let Some(step) = request.step {
+        if let Some(step) = step {
             let Usage { prompt_tokens, cached_tokens, completion_tokens, .. } = usage;
             usage.steps.insert(step.into(), StepUsage { answers: 1, prompt_tokens, cached_tokens, completion_tokens });
         }

@@ -8,7 +8,11 @@ use runtime::{error::Failure, settings::finite};
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 
-use crate::budget::{Budget, Price, Usage};
+use crate::{
+    batch::BatchMode,
+    budget::{Budget, Usage},
+    price::{Price, Prices},
+};
 
 /// The highest number of concurrent requests to a server, unless the user sets another.
 pub const MAX_CONCURRENCY: usize = 512;
@@ -71,7 +75,7 @@ impl std::fmt::Debug for Header {
 
 /// Settings of the client.
 ///
-/// The API key is not one of them. It comes only from `OPENAI_API_KEY`, so that it never appears in a process list or
+/// The API key is not one of them. It comes only from the environment, so that it never appears in a process list or
 /// in run.json.
 #[derive(Clone, Debug, Serialize, Deserialize, Args)]
 #[command(next_help_heading = "Writing inputs")]
@@ -131,8 +135,8 @@ pub struct LlmSettings {
     /// Folder that keeps every answer, so that the same request is never paid for twice. Several processes can share it
     #[arg(long, value_name = "DIR")]
     pub cache: Option<PathBuf>,
-    /// Price of a million prompt tokens and of a million completion tokens, e.g. 0.15,0.6. Cached tokens count at the
-    /// full price
+    /// Price of a million prompt tokens and of a million completion tokens, e.g. 0.15,0.6. Two more prices may follow:
+    /// for cached prompt tokens [default: IN], and for those that are written to the cache [default: 1.25 times IN]
     #[arg(long, value_name = "IN,OUT", allow_hyphen_values = true)]
     pub price: Option<String>,
     /// Stop after this number of prompt and completion tokens. Answers to requests that are already sent are still
@@ -146,7 +150,31 @@ pub struct LlmSettings {
     #[arg(skip)]
     #[serde(skip)]
     pub max_wait: Option<Duration>,
+    /// Set if this is not the main model.
+    #[arg(skip)]
+    #[serde(skip)]
+    pub role: Option<RoleOfModel>,
+    /// Where the requests go, if they are sent in batches. Only `run` sets it.
+    #[arg(skip)]
+    #[serde(skip)]
+    pub batch: Option<BatchMode>,
+    /// The folder in which a run remembers its batches.
+    #[arg(skip)]
+    #[serde(skip)]
+    pub state: Option<PathBuf>,
 }
+
+/// What a model does that is not the main one.
+#[derive(Clone, Debug)]
+pub struct RoleOfModel {
+    /// Its tokens are counted under this name.
+    pub name: &'static str,
+    /// The environment variable with the key for its servers.
+    pub key_variable: &'static str,
+}
+
+/// The environment variable with the key for the main model's servers.
+pub const KEY_VARIABLE: &str = "OPENAI_API_KEY";
 
 impl LlmSettings {
     /// Checks what clap does not check.
@@ -170,6 +198,16 @@ impl LlmSettings {
         Ok(())
     }
 
+    /// The name of the role, unless this is the main model.
+    pub fn role_name(&self) -> Option<&'static str> {
+        self.role.as_ref().map(|role| role.name)
+    }
+
+    /// The environment variable with the key for these servers.
+    pub fn key_variable(&self) -> &'static str {
+        self.role.as_ref().map_or(KEY_VARIABLE, |role| role.key_variable)
+    }
+
     /// The number given with `--concurrency`, or `None` for `auto`.
     pub(crate) fn fixed_concurrency(&self) -> Result<Option<usize>, Failure> {
         match (self.concurrency.as_str(), self.concurrency.parse::<usize>()) {
@@ -190,15 +228,27 @@ impl LlmSettings {
     /// # Errors
     /// [`Failure::Usage`] for an invalid price or limit, and for a cost limit without a price.
     pub fn budget(&self, before: Usage) -> Result<Budget, Failure> {
-        let price = self.price()?;
+        self.budget_at(self.price()?.into(), before)
+    }
+
+    /// Like [`Self::budget`], for several models.
+    ///
+    /// # Errors
+    /// See there.
+    pub fn budget_at(&self, prices: Prices, before: Usage) -> Result<Budget, Failure> {
+        if let (Some(_), Some((role, _))) = (self.max_cost, prices.of_roles.iter().find(|(_, price)| price.is_none())) {
+            return Err(Failure::Usage(format!(
+                "--max-cost needs a price for each model: add --price IN,OUT to --{role}"
+            )));
+        }
         match self.max_cost {
             Some(limit) if !(limit.is_finite() && limit > 0.0) => {
                 Err(Failure::Usage(format!("--max-cost {limit}: must be a number above 0")))
             }
-            Some(_) if price.is_none() => {
+            Some(_) if prices.main.is_none() => {
                 Err(Failure::Usage("--max-cost needs --price IN,OUT, the price of a million tokens".into()))
             }
-            _ => Ok(Budget::new(price, self.max_tokens_total, self.max_cost, before)),
+            _ => Ok(Budget::new(prices, self.max_tokens_total, self.max_cost, before)),
         }
     }
 
@@ -208,6 +258,14 @@ impl LlmSettings {
     /// [`Failure::Usage`] for an invalid price.
     pub fn price(&self) -> Result<Option<Price>, Failure> {
         self.price.as_deref().map(str::parse).transpose()
+    }
+
+    /// The price at which most requests are billed.
+    ///
+    /// # Errors
+    /// See [`Self::price`].
+    pub fn billed_price(&self) -> Result<Option<Price>, Failure> {
+        Ok(self.price()?.map(|price| if self.batch == Some(BatchMode::Api) { price.halved() } else { price }))
     }
 
     /// The headers given with `--llm-header`.

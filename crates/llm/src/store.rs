@@ -108,6 +108,9 @@ impl Model {
                 Err(CallError::Service(StageError::Unavailable(reason))) => {
                     return Err(self.budget.failure().unwrap_or(Failure::Unavailable(reason)));
                 }
+                Err(CallError::Service(deferred @ StageError::Deferred)) => {
+                    return Err(anyhow::anyhow!(deferred).into());
+                }
                 Err(CallError::Service(StageError::Failed(_))) if attempt < MAX_ATTEMPTS => attempt += 1,
                 Err(CallError::Refused(reason)) => {
                     tracing::warn!(reason, "the server refuses a request");

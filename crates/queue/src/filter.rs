@@ -153,7 +153,8 @@ async fn process_with_retries<S: Stage>(
                 tracing::warn!(stage = %S::NAME, reason, "an attempt failed");
                 (failed_attempts, down_since) = (failed_attempts + 1, None);
             }
-            Err(StageError::Unavailable(reason)) => {
+            Err(error) => {
+                let reason = error.to_string();
                 let since = *down_since.get_or_insert_with(Instant::now);
                 if stop.is_cancelled() || since.elapsed() > OUTAGE_TIMEOUT {
                     return Err(Failure::Unavailable(reason));

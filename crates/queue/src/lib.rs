@@ -35,6 +35,12 @@ pub enum QueueName {
     Outcomes,
     /// Records that come back to the model. Workers process them before new functions.
     Repairs,
+    /// Questions for the reviewer that a worker with another role has passed on.
+    Reviews,
+    /// The same for the blind reader.
+    Attempts,
+    /// Records that wait for a batch. Only `run` has this queue.
+    Deferred,
     /// Functions that wait for another attempt.
     FunctionsRetry,
     /// Example inputs that wait for another attempt.
@@ -54,12 +60,14 @@ pub enum QueueName {
 }
 
 impl QueueName {
-    /// All queues.
-    pub const ALL: [Self; 12] = [
+    /// All queues of a fleet.
+    pub const ALL: [Self; 14] = [
         Self::Functions,
         Self::Inputs,
         Self::Outcomes,
         Self::Repairs,
+        Self::Reviews,
+        Self::Attempts,
         Self::FunctionsRetry,
         Self::InputsRetry,
         Self::FunctionsIsolated,
@@ -77,6 +85,9 @@ impl QueueName {
             Self::Inputs => "inputs",
             Self::Outcomes => "outcomes",
             Self::Repairs => "repairs",
+            Self::Reviews => "reviews",
+            Self::Attempts => "attempts",
+            Self::Deferred => "deferred",
             Self::FunctionsRetry => "functions.retry",
             Self::InputsRetry => "inputs.retry",
             // The broker's user for worker-exec may read all queues whose names end in `.inputs`.
@@ -87,6 +98,11 @@ impl QueueName {
             Self::Progress => "progress",
             Self::Processes => "processes",
         }
+    }
+
+    /// Whether it is the queue of a role. The runs of releases before 0.5.0 have none.
+    pub fn is_of_role(self) -> bool {
+        matches!(self, Self::Reviews | Self::Attempts)
     }
 
     /// Whether the queue contains records. The others only say something about the run.

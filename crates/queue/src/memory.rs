@@ -10,7 +10,7 @@ use std::{
 };
 
 use records::message::Message;
-use tokio::sync::Semaphore;
+use tokio::sync::{Semaphore, watch};
 use tokio_util::sync::CancellationToken;
 
 use super::{BoxFuture, Consumer, Delivery, Queue, QueueError, QueueName, Receipt};
@@ -22,6 +22,8 @@ const RETRY_AFTER: Duration = Duration::from_secs(1);
 #[derive(Clone)]
 pub struct MemoryQueue {
     channels: Arc<HashMap<QueueName, Arc<Channel>>>,
+    /// Number of messages that are published and not yet acknowledged, without those for the sink.
+    in_work: watch::Sender<usize>,
 }
 
 struct Channel {
@@ -32,6 +34,8 @@ struct Channel {
     free: Semaphore,
     /// Number of messages above the limit. Those for another attempt are added even if the queue is full.
     excess: AtomicUsize,
+    /// Set if its messages count as work.
+    in_work: Option<watch::Sender<usize>>,
 }
 
 impl Channel {
@@ -46,6 +50,7 @@ impl MemoryQueue {
     /// Creates queues for at most `capacity` messages each, unacknowledged ones included. The queues for repairs and
     /// dead letters have no limit: repairs go back to an earlier stage, and two full queues could block each other.
     pub fn with_capacities(capacity: impl Fn(QueueName) -> usize) -> Self {
+        let in_work = watch::Sender::new(0);
         let channel = |name: QueueName| {
             let is_bounded = matches!(name, QueueName::Functions | QueueName::Inputs | QueueName::Outcomes);
             let free = if is_bounded { capacity(name).max(1) } else { Semaphore::MAX_PERMITS };
@@ -54,10 +59,17 @@ impl MemoryQueue {
                 ready: Semaphore::new(0),
                 free: Semaphore::new(free),
                 excess: AtomicUsize::new(0),
+                in_work: (name != QueueName::Outcomes).then(|| in_work.clone()),
             };
             (name, Arc::new(channel))
         };
-        Self { channels: Arc::new(QueueName::ALL.into_iter().map(channel).collect()) }
+        let channels = Arc::new(QueueName::ALL.into_iter().chain([QueueName::Deferred]).map(channel).collect());
+        Self { channels, in_work }
+    }
+
+    /// Waits until all messages are acknowledged, except those for the sink.
+    pub async fn wait_until_idle(&self) {
+        let _ = self.in_work.subscribe().wait_for(|count| *count == 0).await; // `self` has a sender
     }
 
     /// Closes a queue. Consumers receive the messages that are left, then `None`.
@@ -77,6 +89,7 @@ impl Queue for MemoryQueue {
             other => other,
         };
         let (channel, message) = (Arc::clone(&self.channels[&name]), message.clone());
+        channel.in_work.iter().for_each(|count| count.send_modify(|count| *count += 1));
         if name == to {
             if let Ok(permit) = channel.free.acquire().await {
                 permit.forget();
@@ -146,6 +159,7 @@ impl Drop for MemoryReceipt {
 impl Receipt for MemoryReceipt {
     fn ack(mut self: Box<Self>) -> BoxFuture<'static, Result<(), QueueError>> {
         self.message = None;
+        self.channel.in_work.iter().for_each(|count| count.send_modify(|count| *count -= 1));
         let excess = &self.channel.excess;
         if excess.fetch_update(Ordering::SeqCst, Ordering::SeqCst, |excess| excess.checked_sub(1)).is_err() {
             self.channel.free.add_permits(1);

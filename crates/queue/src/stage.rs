@@ -8,6 +8,8 @@ use records::{
 };
 pub use runtime::attempt::StageError;
 
+use crate::QueueName;
+
 /// The input of a stage: a record, or an enum of several types of records.
 pub trait Input: Clone + Send + Sync + 'static {
     /// Reads the record from a message.
@@ -69,6 +71,11 @@ pub trait Stage: Send + Sync + 'static {
         input: Self::Input,
         seed: u64,
     ) -> impl Future<Output = Result<Verdict<Self::Output>, StageError>> + Send;
+
+    /// The queue for a record that this worker must leave to others. `None` if it processes the record.
+    fn belongs_in(&self, _input: &Self::Input) -> Option<QueueName> {
+        None
+    }
 
     /// How many records the stage can use at once now. A worker asks for about as many, so that others can have the rest.
     /// By default, only the concurrency of the worker limits this.

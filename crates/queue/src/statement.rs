@@ -138,12 +138,17 @@ impl Statement {
             sinks.into_iter().filter(|sink| sink.parts == self.parts && !sink.is_finished).collect();
         sinks.sort_by_key(|sink| sink.part);
         let mut workers = sinks.into_iter().flat_map(|sink| &sink.workers);
-        workers.find(|it| it.program == self.program && it.version == self.version).map(|it| &it.settings)
+        workers.find(|it| self.is_like(&it.program, &it.version, &it.settings)).map(|it| &it.settings)
+    }
+
+    /// Whether another worker should have the same settings. One that serves another role has another model.
+    fn is_like(&self, program: &str, version: &str, settings: &Settings) -> bool {
+        self.program == program && self.version == version && self.settings.get("role") == settings.get("role")
     }
 
     /// An earlier worker of the same kind that does not differ from the run itself.
     pub(crate) fn earlier_peer<'a>(&self, others: &'a [Self]) -> Option<&'a Self> {
-        let is_peer = |it: &&Self| (&it.program, &it.version, it.parts) == (&self.program, &self.version, self.parts);
+        let is_peer = |it: &&Self| it.parts == self.parts && self.is_like(&it.program, &it.version, &it.settings);
         let peers = others.iter().filter(is_peer).filter(|it| it.differences.is_empty());
         peers.min_by_key(|it| it.age()).filter(|peer| peer.age() < self.age())
     }

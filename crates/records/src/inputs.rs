@@ -66,6 +66,12 @@ pub struct Generation {
     pub completion: String,
     /// How the inputs were taken from the completion.
     pub method: Method,
+    /// The model that has reviewed the function. Records before format 6 lack it, and `model` did that.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub reviewer: Option<String>,
+    /// The same for the blind attempt.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub reader: Option<String>,
 }
 
 /// How example inputs were taken from a completion.

@@ -29,6 +29,7 @@ pub fn write(function: &Function, seed: u64) -> Verdict<GeneratedInputs> {
         finish_reason: "stop".into(),
         completion: examples.clone(),
         method: WriteMethod::Builtin.into(),
+        ..Generation::default()
     };
     Verdict::Pass(GeneratedInputs {
         function: function.clone(),

@@ -22,4 +22,7 @@ pub enum StageError {
     /// [`MAX_ATTEMPTS`] of these it is rejected as `poison`.
     #[error("{0}")]
     Failed(String),
+    /// The record needs an answer from the next batch. This happens only in `run` with batches.
+    #[error("the request waits for a batch")]
+    Deferred,
 }

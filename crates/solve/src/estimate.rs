@@ -3,7 +3,7 @@
 use std::fmt::Write as _;
 
 use evaluate::prompt::QuestionTemplate;
-use llm::{budget::estimated_tokens, settings::LlmSettings};
+use llm::{budget::estimated_tokens, price::Tokens, settings::LlmSettings};
 use runtime::error::Failure;
 
 use crate::input::Part;
@@ -34,7 +34,7 @@ pub fn describe(
     text += &format!("{samples} samples, {calls} calls, about {prompt_tokens} prompt tokens\n");
     text += &format!("completion tokens: {answer_tokens} without any reasoning, {max_tokens} at most\n");
     if let Some(price) = settings.price()? {
-        let [least, most] = [answer_tokens, max_tokens].map(|tokens| price.of(prompt_tokens, tokens));
+        let [least, most] = [answer_tokens, max_tokens].map(|tokens| price.of(Tokens::new(prompt_tokens, tokens)));
         writeln!(text, "cost: {least:.4} to {most:.4}").map_err(anyhow::Error::from)?;
     }
     Ok(text + "changed prompts (--reattempts) and further turns (--revise) come on top\n")

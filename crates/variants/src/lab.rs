@@ -77,9 +77,7 @@ impl<'a> Lab<'a> {
         }
         let (count, mut task) = (steps.len(), self.task.clone());
         task["steps"] = steps.into();
-        let lines = work.modules.iter().flat_map(|module| module.split_inclusive('\n'));
-        let library: String =
-            lines.filter(|line| !line.starts_with("from .") && !line.starts_with("from __future__")).collect();
+        let library: String = work.modules.iter().map(|module| without_own_imports(module)).collect();
         let (task, call) = (quote(&task.to_string()), work.call);
         let program = format!(
             "from __future__ import annotations
@@ -101,5 +99,29 @@ def step(index):
         texts.resize(count, None);
         let read = |text: Option<String>| serde_json::from_str(&text?).ok();
         Ok(texts.into_iter().map(|text| read(text).unwrap_or(Err(Skip::Limit))).collect())
+    }
+}
+
+/// The modules are joined into one program, so their imports of each other must go.
+fn without_own_imports(module: &str) -> String {
+    let (mut kept, mut is_in_import) = (String::new(), false);
+    for line in module.split_inclusive('\n') {
+        if is_in_import {
+            is_in_import = !line.contains(')');
+        } else if line.starts_with("from .") || line.starts_with("from __future__") {
+            is_in_import = line.trim_end().ends_with('(');
+        } else {
+            kept += line;
+        }
+    }
+    kept
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn an_import_of_several_lines_goes_whole() {
+        let module = "import ast\nfrom .a import b\nfrom .c import (\n    d,\n)\nx = (1)\n";
+        assert_eq!(super::without_own_imports(module), "import ast\nx = (1)\n");
     }
 }

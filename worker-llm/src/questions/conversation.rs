@@ -66,7 +66,7 @@ impl<'a> Conversation<'a> {
                 self.failure = Some(failure);
                 return Ok(None);
             }
-            Err(CallError::Service(unavailable)) => return Err(unavailable),
+            Err(CallError::Service(error)) => return Err(error),
         };
         self.tokens = [self.tokens[0] + reply.prompt_tokens, self.tokens[1] + reply.completion_tokens];
         self.is_cut_off |= reply.finish_reason == "length";

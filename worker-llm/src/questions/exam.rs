@@ -1,7 +1,7 @@
 //! The test of `--review auto`: the model reviews functions whose faults are known. A weak model would reject good
 //! functions and keep bad ones, and so make a dataset worse.
 
-use futures_util::future::try_join_all;
+use futures_util::future::join_all;
 use queue::stage::StageError;
 use records::review::{Listing, Opinion};
 use serde::{Deserialize, Serialize};
@@ -73,7 +73,7 @@ impl Case {
     async fn mistake(&self, model: &ModelWriter) -> Result<Option<String>, StageError> {
         let calls = self.calls.lines().map(|call| call.trim_start_matches('!').to_owned()).enumerate().collect();
         let (name, listing) = (self.name, Listing { program: self.program.to_owned(), calls });
-        let mut conversation = Conversation::new(model, "exam", 1);
+        let mut conversation = Conversation::new(model, llm::batch::TEST_STEP, 1);
         let opinion = conversation.opinion(name, &listing, PromptVariables::default()).await?;
         let is_misjudged = |kept: &[usize]| {
             let wrong = self.calls.lines().enumerate().filter(|(at, call)| kept.contains(at) == call.starts_with('!'));
@@ -114,10 +114,16 @@ impl Grade {
 /// Tests the model. One that fails on the first function is asked no more.
 pub async fn take(model: &ModelWriter) -> Result<Grade, StageError> {
     let [first, others @ ..] = &CASES;
-    if let Some(explanation) = first.mistake(model).await? {
+    let mistake = first.mistake(model).await;
+    if matches!(mistake, Err(StageError::Deferred)) {
+        // The other functions go into the same batch, which saves a round.
+        join_all(others.iter().map(|case| case.mistake(model))).await;
+    }
+    if let Some(explanation) = mistake? {
         return Ok(Grade { has_passed: false, explanation });
     }
-    let found = try_join_all(others.iter().map(|case| case.mistake(model))).await?;
+    let found = join_all(others.iter().map(|case| case.mistake(model))).await;
+    let found = found.into_iter().collect::<Result<Vec<_>, _>>()?;
     let harms_good = others.iter().zip(&found).any(|(case, mistake)| case.is_good && mistake.is_some());
     let mistakes: Vec<String> = found.into_iter().flatten().collect();
     let right =

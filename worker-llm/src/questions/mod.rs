@@ -85,6 +85,10 @@ pub async fn answer(
         }
     };
     let [prompt_tokens, completion_tokens] = conversation.tokens;
+    match question {
+        Question::Attempt(_) => executed.generation.reader = Some(model.model().to_owned()),
+        _ => executed.generation.reviewer = Some(model.model().to_owned()),
+    }
     executed.generation.prompt_tokens += prompt_tokens;
     executed.generation.completion_tokens += completion_tokens;
     let outcome = if conversation.is_cut_off { "cut_off" } else { outcome };

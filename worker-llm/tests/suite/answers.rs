@@ -97,6 +97,7 @@ fn task(case: &mut Case) -> WriteTask {
         finish_reason: "stop".into(),
         completion: examples.clone(),
         method: WriteMethod::Plain.into(),
+        ..Generation::default()
     };
     let inputs = GeneratedInputs { function, examples, generation, repairs_left, wants_review: false, declined: None };
     WriteTask::Repair(Box::new(RepairRequest { inputs, problem, keep }))

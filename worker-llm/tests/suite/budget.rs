@@ -1,7 +1,10 @@
 //! How tokens are counted, what happens at a limit, and how a run is estimated.
 
 use clap::Parser;
-use llm::budget::{Budget, Price, Usage};
+use llm::{
+    budget::{Budget, Usage},
+    price::Price,
+};
 use queue::stage::{Stage, StageError};
 use records::Function;
 use worker_llm::{WriteTask, Writer, estimate::Estimate, settings::WriterSettings};
@@ -39,7 +42,7 @@ fn errors_about_prices_and_limits_name_the_flag() {
         (&["--price", "0, 0"], None),
         (&["--price", "1,2", "--max-cost", "0.5", "--max-tokens-total", "1"], None),
         (&["--price", "1"], Some("--price")),
-        (&["--price", "1,2,3"], Some("--price")),
+        (&["--price", "1,2,3,4,5"], Some("--price")),
         (&["--price", "1,-2"], Some("--price")),
         (&["--price", "1,inf"], Some("--price")),
         (&["--price", "a,b"], Some("--price")),
@@ -61,7 +64,7 @@ fn errors_about_prices_and_limits_name_the_flag() {
 #[test]
 fn a_limit_is_reached_at_exactly_its_value() {
     let usage = |prompt_tokens, completion_tokens| Usage { prompt_tokens, completion_tokens, ..Usage::default() };
-    let price = Price { prompt: 1.0, completion: 2.0 };
+    let price = Price { prompt: 1.0, completion: 2.0, cached: 1.0, cache_write: 1.0 };
     // Limit on tokens, limit on cost, usage of earlier processes, usage of this one, and the limit that is reached.
     let cases = [
         (None, None, usage(1 << 40, 0), usage(1, 1), None),
@@ -72,7 +75,7 @@ fn a_limit_is_reached_at_exactly_its_value() {
         (None, Some(3.0), usage(1_000_000, 0), usage(0, 1_000_000), Some("--max-cost 3")),
     ];
     for (tokens, cost, before, now, reached) in cases {
-        let budget = Budget::new(Some(price), tokens, cost, before.clone());
+        let budget = Budget::new(Some(price).into(), tokens, cost, before.clone());
         budget.spend(&now);
         assert_eq!(budget.total().tokens(), before.tokens() + now.tokens());
         assert_eq!(budget.exhausted().is_cancelled(), reached.is_some(), "{budget:?}");
@@ -109,20 +112,33 @@ async fn no_request_is_sent_after_the_limit() {
 #[test]
 fn an_estimate_needs_no_server() {
     let flags = ["--rounds", "2", "--max-tokens", "10", "--price", "1,2", "--review", "off"];
-    let mut estimate = Estimate::new(&settings(&flags), 0).expect("the settings are valid");
+    let mut estimate = Estimate::new(&settings(&flags), 0, 0).expect("the settings are valid");
     let prompt = estimate.add(&function("x")).expect("it renders").expect("a prompt");
     assert!(prompt.contains("return a + 1"), "{prompt}");
     let tokens = 2 * prompt.chars().count().div_ceil(4);
     let text = estimate.describe().expect("the price is valid");
-    let cost = format!("about {:.4},", (tokens as f64 + 40.0) / 1e6);
-    for part in ["calls              2\n", &format!("about {tokens} "), "at most 20 ", &cost] {
-        assert!(text.contains(part), "{part}: {text}");
-    }
-    let mut reviewing = Estimate::new(&settings(&flags[..6]), 0).expect("the settings are valid");
+    let row = |text: &str, name: &str| -> Vec<f64> {
+        let cells = text.lines().find_map(|line| line.strip_prefix(name)).expect("a row").split_whitespace();
+        cells.map(|cell| cell.parse().expect("a number")).collect()
+    };
+    let rows = ["calls", "prompt tokens", "completion tokens"].map(|name| row(&text, name));
+    assert_eq!(rows, [[2.0; 2], [tokens as f64; 2], [20.0; 2]]);
+    assert!((row(&text, "cost")[1] - (tokens as f64 + 40.0) / 1e6).abs() < 1e-4, "{text}");
+    let mut reviewing = Estimate::new(&settings(&flags[..6]), 0, 0).expect("the settings are valid");
     reviewing.add(&function("x")).expect("it renders");
     let text = reviewing.describe().expect("the price is valid");
-    assert!(text.contains("also 3 calls") && text.contains("at most 60 completion") && !text.contains(&cost), "{text}");
-    let mut builtin = Estimate::new(&settings(&["--writer", "builtin"]), 0).expect("the settings are valid");
+    assert_eq!([row(&text, "calls")[1], row(&text, "completion tokens")[1]], [5.0, 80.0]);
+    assert!(row(&text, "cost")[0] < row(&text, "cost")[1] && row(&text, "cost for a sample")[0] > 0.0, "{text}");
+    let mut builtin = Estimate::new(&settings(&["--writer", "builtin"]), 0, 0).expect("the settings are valid");
     assert_eq!(builtin.add(&function("x")).expect("nothing to render"), None);
     assert!(builtin.describe().expect("there is no price").contains("no calls"));
+}
+
+#[test]
+fn cached_tokens_and_cache_writes_have_their_prices() {
+    let usage =
+        Usage { prompt_tokens: 7_000_000, cached_tokens: 2_000_000, cache_write_tokens: 4_000_000, ..Usage::default() };
+    let cost = |price: &str| usage.cost(&price.parse::<Price>().ok().into());
+    let expected = [Some(8.0), Some(7.0), Some(10.0), None];
+    assert_eq!(["1,9", "1,9,0.5", "1,9,0.5,2", "1,9,0.5,2,3"].map(cost), expected);
 }

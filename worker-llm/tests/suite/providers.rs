@@ -214,7 +214,8 @@ async fn the_password_of_a_url_is_sent_but_not_shown() {
 #[tokio::test]
 async fn a_trial_names_what_the_server_refuses() {
     let (url, _) = serve(|body| refuse_if(body["seed"].is_number() || body["response_format"].is_object())).await;
-    let findings = worker_llm::trial::try_server(&settings(&MODEL), &url).await.expect("it works");
+    let findings =
+        worker_llm::trial::try_server(&settings(&MODEL), &settings(&MODEL).llm, &url).await.expect("it works");
     assert_eq!(findings[1].explanation, "seed is left out, response_format is left out");
 }
 

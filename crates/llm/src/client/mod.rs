@@ -1,5 +1,7 @@
 //! Sends requests to the servers, with a concurrency limit and retries.
 
+mod batched;
+mod loading;
 mod negotiation;
 mod thinking;
 
@@ -18,6 +20,7 @@ use serde_json::{Value, json};
 use tokio::sync::OnceCell;
 
 use crate::{
+    batch::{BatchMode, Batches},
     budget::{Budget, Usage},
     cache::Cache,
     dialect::Dialect,
@@ -32,8 +35,6 @@ use crate::{
 /// How long requests for one function may wait for a server that works, and maximum time for an answer. Both together
 /// end before the worker's own deadline, which would count as a failure of the function.
 pub const MAX_WAIT: Duration = Duration::from_secs(ATTEMPT_DEADLINE.as_secs() / 2 - 60);
-/// So long a command waits at its start for a server that is loading its model.
-const MAX_LOADING_TIME: Duration = Duration::from_secs(30 * 60);
 
 /// How often a request can fail on a server that works, until the client gives up.
 const MAX_FAILURES: u32 = 6;
@@ -74,6 +75,10 @@ pub struct Client {
     pool: Pool,
     max_wait: Duration,
     cache: Option<Cache>,
+    /// Set if the run sends batches, or has sent some.
+    batches: Option<Batches>,
+    /// Set if this is not the main model.
+    role: Option<&'static str>,
     /// Used without a cache.
     recent: RecentReplies,
     /// The replies for which a limit was too low. They are never saved, because the server may think less next time.
@@ -88,7 +93,8 @@ impl Client {
     /// # Errors
     /// [`Failure::Unavailable`] if no server can be used, [`Failure::Usage`] for a wrong setting.
     pub async fn connect(settings: &LlmSettings, metrics: &Metrics, budget: &Budget) -> Result<Self, Failure> {
-        let key = std::env::var("OPENAI_API_KEY").ok().map(|key| key.trim().to_owned()).filter(|key| !key.is_empty());
+        let key_variable = settings.key_variable();
+        let key = std::env::var(key_variable).ok().map(|key| key.trim().to_owned()).filter(|key| !key.is_empty());
         let timeout = |seconds| Duration::from_secs(seconds).min(MAX_WAIT);
         let timeouts = Timeouts {
             connect: timeout(settings.llm_connect_timeout),
@@ -97,14 +103,25 @@ impl Client {
         };
         let headers = settings.headers()?;
         let endpoint = |url: &String| Endpoint::new(url, key.clone(), headers.clone(), timeouts);
-        let endpoints = settings.llm_url.iter().map(endpoint).collect::<Result<Vec<_>, _>>()?;
+        let has_server = !matches!(settings.batch, Some(BatchMode::Files(_)));
+        let urls = settings.llm_url.iter().filter(|_| has_server);
+        let mut endpoints = urls.map(endpoint).collect::<Result<Vec<_>, _>>()?;
+        endpoints.iter_mut().for_each(|endpoint| endpoint.key_variable = key_variable);
         // Until the first of them answers, none works as far as we know.
         endpoints.iter().for_each(|endpoint| metrics.resting.with_label_values(&[&endpoint.url]).set(1));
         let cache = settings.cache.as_deref().map(Cache::open).transpose()?;
-        wait_while_loading(&endpoints, settings.max_wait.unwrap_or(MAX_LOADING_TIME)).await;
-        let (model, other_models) = choose_model(&endpoints, settings.model.clone()).await?;
+        loading::wait_while_loading(&endpoints, settings).await;
+        let (model, other_models) = match settings.model.clone() {
+            wanted if has_server => choose_model(&endpoints, wanted).await?,
+            Some(model) => (model, None),
+            None => return Err(Failure::Usage("--batch-dir needs --model, because no server is asked".into())),
+        };
         let price = settings.price()?;
-        endpoints.iter().for_each(|endpoint| metrics.initialize(&model, &endpoint.url, price));
+        let main_price = price.filter(|_| settings.role.is_none());
+        endpoints.iter().for_each(|endpoint| metrics.initialize(&model, &endpoint.url, main_price));
+        if price.is_some() {
+            metrics.cost.with_label_values(&[&model]);
+        }
         let canary = Request::canary(settings, &model)?;
         let mut probe = canary.clone();
         // Some servers treat the seed 0 like none.
@@ -122,6 +139,8 @@ impl Client {
             pool: Pool::new(endpoints, settings.fixed_concurrency()?, metrics),
             max_wait: settings.max_wait.unwrap_or(MAX_WAIT),
             cache,
+            batches: Batches::open(settings, budget)?,
+            role: settings.role_name(),
             recent: RecentReplies::default(),
             cut_by_thinking: RecentReplies::default(),
             metrics: metrics.clone(),
@@ -129,7 +148,9 @@ impl Client {
             model,
         };
         // The test request would be the only call of a run that finds all its answers in the cache.
-        if (client.cache.is_none() || other_models.is_some()) && !budget.exhausted().is_cancelled() {
+        // But a batch with a field that the server refuses would lose hours.
+        let needs_test = client.cache.is_none() || other_models.is_some() || client.sends_batches();
+        if needs_test && !budget.exhausted().is_cancelled() {
             client.check_servers().await.map_err(|error| match other_models {
                 Some(listed) if !listed.is_empty() && error.may_be_about_model() => {
                     Failure::Usage(format!("{error}; the LLM server lists these names for --model: {listed}"))
@@ -181,13 +202,13 @@ impl Client {
     /// How many functions keep the servers busy at the moment: one and a half times as many as they take at once. So the
     /// next one is always at hand, and the servers' limits can grow.
     pub fn capacity(&self) -> usize {
-        let limit = self.pool.limit();
+        let limit = if self.sends_batches() { batched::CONCURRENCY } else { self.pool.limit() };
         limit + limit / 2
     }
 
     /// Says why if no server works.
     pub fn outage(&self) -> Option<String> {
-        self.pool.outage()
+        self.pool.outage().filter(|_| !self.sends_batches())
     }
 
     /// A request with this prompt, and with the settings that all requests of a run share.
@@ -283,6 +304,9 @@ impl Client {
     /// it, the request is at fault, and after several such failures the client gives up. Otherwise the server is at
     /// fault, and gets no requests for some seconds. Rate limits never count against the request.
     async fn ask_servers(&self, request: &Request, deadline: Instant) -> Result<Reply, CallError> {
+        if let Some(result) = self.ask_batches(request).await {
+            return result;
+        }
         let (mut failures, mut next_pause) = (0, FIRST_PAUSE);
         let mut last_error = "every LLM server is busy or fails".to_owned();
         let mut waiting_since = Instant::now();
@@ -403,37 +427,29 @@ impl Client {
         reply.sent = Some(adapted.sampling());
         self.metrics.first_byte_s.with_label_values(&[&endpoint.url]).observe(first_byte.as_secs_f64());
         self.metrics.answer_s.with_label_values(&[&endpoint.url]).observe(sent.elapsed().as_secs_f64());
-        self.record(endpoint, &reply.usage(request));
+        self.record(endpoint, &reply.usage(request.step, || request.estimated_tokens()));
         Ok(reply)
     }
 
     /// Counts usage for the limits of the run and for Prometheus.
     fn record(&self, endpoint: &Endpoint, usage: &Usage) {
+        match self.role {
+            Some(role) => self.spend(&endpoint.url, &usage.clone().booked(role, self.role, false)),
+            None => self.spend(&endpoint.url, usage),
+        }
+    }
+
+    fn spend(&self, place: &str, usage: &Usage) {
         self.budget.spend(usage);
-        self.metrics.record(&self.model, &endpoint.url, usage);
+        self.metrics.record(&self.model, place, usage);
+        if let Some(cost) = usage.cost(self.budget.prices()) {
+            self.metrics.cost.with_label_values(&[&self.model]).inc_by(cost);
+        }
     }
 }
 
 fn unavailable(reason: String) -> CallError {
     CallError::Service(StageError::Unavailable(reason))
-}
-
-/// Waits while every server answers 503, as one does that is loading its model.
-async fn wait_while_loading(endpoints: &[Endpoint], max_wait: Duration) {
-    let (started, throttle) = (Instant::now(), runtime::log_throttle::LogThrottle::default());
-    let is_loading = async |endpoint: &Endpoint| endpoint.models().await.is_err_and(|error| error.is_unavailable());
-    while !endpoints.is_empty()
-        && started.elapsed() < max_wait
-        && !join_all(endpoints.iter().map(is_loading)).await.contains(&false)
-    {
-        if throttle.allows("loading") {
-            tracing::warn!(
-                "the LLM server answers 503, so it may be loading its model; waiting up to {} s",
-                max_wait.as_secs()
-            );
-        }
-        tokio::time::sleep(Duration::from_secs(1)).await;
-    }
 }
 
 /// Returns `wanted`, or the only model that the first server has. Servers that cannot be reached are skipped.

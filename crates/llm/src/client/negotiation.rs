@@ -1,4 +1,4 @@
-//! Finds out by trial which optional fields a server accepts.
+//! Finds out by trial which optional fields a server accepts. That takes about ten short requests.
 
 use std::time::Duration;
 

@@ -46,12 +46,11 @@ impl Client {
     ///
     /// A function that passes its deadline starts again. It does not pay again for the limits that were too low then.
     async fn raise_limit(&self, request: &Request, deadline: Instant) -> Result<(Reply, u64), CallError> {
-        let mut factor = self.limit_factor.load(Ordering::Relaxed).max(1);
+        let mut factor = self.first_factor(request).await;
         let mut max_factor = if request.limit().is_some() { MAX_FACTOR } else { 1 };
         let (mut too_low, mut last) = (0, Reply::default());
         while factor > too_low {
-            let mut raised = request.clone();
-            raised.change_limit(|limit| limit.saturating_mul(factor));
+            let raised = raised(request, factor);
             let known = self.cut_by_thinking.get(&raised.hash());
             match if let Some(reply) = known { Ok(reply) } else { self.ask_servers(&raised, deadline).await } {
                 Ok(mut reply) => {
@@ -79,4 +78,22 @@ impl Client {
         }
         Ok((last, too_low))
     }
+
+    /// The multiple of the limit to begin with. It may have risen since a batch has answered this request with a lower one.
+    async fn first_factor(&self, request: &Request) -> u64 {
+        if let Some(batches) = &self.batches {
+            for factor in (0..=MAX_FACTOR.ilog2()).map(|exponent| 1 << exponent) {
+                if batches.answer(&raised(request, factor)).await.is_some() {
+                    return factor;
+                }
+            }
+        }
+        self.limit_factor.load(Ordering::Relaxed).max(1)
+    }
+}
+
+fn raised(request: &Request, factor: u64) -> Request {
+    let mut raised = request.clone();
+    raised.change_limit(|limit| limit.saturating_mul(factor));
+    raised
 }

@@ -21,7 +21,7 @@ impl Route {
     /// The route of worker-llm: functions become example inputs.
     pub const WRITE_INPUTS: Self = Self {
         isolated: QueueName::FunctionsIsolated,
-        from: &[QueueName::Repairs, QueueName::Functions],
+        from: &[QueueName::Repairs, QueueName::Reviews, QueueName::Attempts, QueueName::Functions],
         to: QueueName::Inputs,
         back: QueueName::Repairs,
         retry: QueueName::FunctionsRetry,

@@ -111,6 +111,15 @@ impl<S: Stage, Q: Queue> Worker<S, Q> {
                 return self.reject(message);
             }
         };
+        if let Some(queue) = self.stage.belongs_in(&input) {
+            // An isolated record has crashed other workers. It must not go back and forth for ever.
+            let attempt = message.attempt + u32::from(is_isolated);
+            return if attempt >= MAX_ATTEMPTS {
+                self.reject(message)
+            } else {
+                (queue, Message { attempt, ..message.clone() })
+            };
+        }
         failpoint::deliver(&message.body);
         let started = Instant::now();
         let result = attempt(&*self.stage, input, message.address.seed).await;
@@ -129,6 +138,7 @@ impl<S: Stage, Q: Queue> Worker<S, Q> {
                 done(rejection.reason.as_str());
                 (QueueName::Outcomes, Message::new(address, &rejection))
             }
+            Err(StageError::Deferred) => (QueueName::Deferred, message.clone()),
             Err(StageError::Unavailable(reason)) => {
                 self.metrics.failed.with_label_values(&[stage, "unavailable"]).inc();
                 // While the process stops, a stage may return this error for every record that it holds.

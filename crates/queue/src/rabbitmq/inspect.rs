@@ -55,7 +55,13 @@ impl RabbitQueue {
         let channel = self.open_channel().await?;
         let passive = QueueDeclareOptions { passive: true, ..QueueDeclareOptions::default() };
         let queue = channel.queue_declare(self.topology().queue(name), passive, FieldTable::default());
-        let queue = with_timeout(queue).await?;
+        let unless_missing = async {
+            match queue.await {
+                Err(error) if name.is_of_role() && reply_code(&error) == Some(404) => Ok(None),
+                queue => queue.map(Some),
+            }
+        };
+        let Some(queue) = with_timeout(unless_missing).await? else { return Ok(Depth { ready: 0, consumers: 0 }) };
         with_timeout(channel.close(200, "done".into())).await?;
         Ok(Depth { ready: queue.message_count(), consumers: queue.consumer_count() })
     }

@@ -51,8 +51,9 @@ impl AllParts {
         Self { stamp: Some(stamp.into()), ..self.clone() }
     }
 
-    fn stamped<'a>(&self, message: &'a Message) -> Cow<'a, Message> {
-        let is_result = message.attempt == 0 && message.address.reply_to.is_none();
+    fn stamped<'a>(&self, to: QueueName, message: &'a Message) -> Cow<'a, Message> {
+        let is_passed_on = to.is_of_role() || to == QueueName::Functions;
+        let is_result = !is_passed_on && message.attempt == 0 && message.address.reply_to.is_none();
         let mut message = Cow::Borrowed(message);
         if let Some(stamp) =
             self.stamp.as_deref().filter(|stamp| is_result && !message.address.workers.iter().any(|it| it == stamp))
@@ -72,7 +73,7 @@ impl Queue for AllParts {
     type Consumer = PartsConsumer;
 
     async fn publish(&self, to: QueueName, message: &Message) -> Result<(), QueueError> {
-        self.origin(message).publish(to, &self.stamped(message)).await
+        self.origin(message).publish(to, &self.stamped(to, message)).await
     }
 
     async fn publish_with_retry(
@@ -81,7 +82,7 @@ impl Queue for AllParts {
         message: &Message,
         stop: &CancellationToken,
     ) -> Result<(), QueueError> {
-        self.origin(message).publish_with_retry(to, &self.stamped(message), stop).await
+        self.origin(message).publish_with_retry(to, &self.stamped(to, message), stop).await
     }
 
     fn consume(&self, from: QueueName, prefetch: u16) -> PartsConsumer {

@@ -112,7 +112,7 @@ impl Topology {
         for name in [self.exchange(), self.worker_exec_exchange()] {
             channel.exchange_declare(name, ExchangeKind::Direct, exchange, FieldTable::default()).await?;
         }
-        for name in QueueName::ALL {
+        for name in QueueName::ALL.into_iter().filter(|name| !passive || !name.is_of_role()) {
             let (queue, bind) = (self.queue(name), QueueBindOptions::default());
             let options = QueueDeclareOptions { durable: true, passive, ..QueueDeclareOptions::default() };
             channel.queue_declare(queue.clone(), options, self.arguments(name)).await?;
@@ -175,7 +175,7 @@ impl Topology {
         }
         // A full queue refuses new messages instead of dropping old ones. At-least-once dead-lettering needs this, too.
         arguments.insert("x-overflow".into(), text("reject-publish"));
-        if name != QueueName::Repairs {
+        if name != QueueName::Repairs && !name.is_of_role() {
             // Repairs go back to an earlier stage. If their queue could be full, the stages might block each other.
             arguments.insert("x-max-length".into(), AMQPValue::LongInt(MAX_LENGTH));
         }

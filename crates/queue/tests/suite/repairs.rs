@@ -119,6 +119,7 @@ fn generation() -> Generation {
         finish_reason: "stop".into(),
         completion: String::new(),
         method: WriteMethod::Plain.into(),
+        ..Generation::default()
     }
 }
 

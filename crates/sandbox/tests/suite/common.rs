@@ -167,6 +167,7 @@ pub fn record(id: &str, name: &str, code: String, examples: String) -> Generated
         finish_reason: "stop".into(),
         completion: String::new(),
         method: WriteMethod::Plain.into(),
+        ..Generation::default()
     };
     GeneratedInputs { function, examples, generation, repairs_left: 0, wants_review: false, declined: None }
 }

@@ -1,0 +1,148 @@
+//! `run --batch` and `run --batch-dir` give the data of a direct run, and pay for each request once.
+
+use std::{collections::HashSet, fs, path::Path, time::Duration};
+
+use dataset::output::read_rejections;
+use records::reason::Reason;
+use serde_json::Value;
+
+use crate::{
+    batch_provider::{Fate, Provider},
+    process::{Running, command, crash, expect_exit, parts, wait_until},
+    review::{CLEAN, Scene, fenced, review},
+};
+
+const TWICE: &str = "def twice(numbers):
+    return [2 * number for number in sorted(numbers) if number > 2]
+";
+
+/// Two functions that take all steps of a review.
+pub fn scene() -> Scene {
+    Scene::new(&format!("{CLEAN}\n\n{TWICE}"), |step, prompt| match step {
+        "review" => review("1, 11-99", CLEAN),
+        "test" => review("11-99", TWICE),
+        _ if prompt.contains("twice") => fenced(TWICE),
+        _ => fenced(CLEAN),
+    })
+}
+
+fn line(provider: &Provider, flags: &str) -> String {
+    format!(
+        "run code.py --out out --sandbox namespace --model any --review on --llm-url {} --batch {flags}",
+        provider.url
+    )
+}
+
+pub fn usage(out: &Path) -> Value {
+    serde_json::from_slice::<Value>(&fs::read(out.join("run.json")).expect("run.json")).expect("JSON")["usage"].take()
+}
+
+fn assert_same_as_direct(scene: &Scene, flags: &str) {
+    assert!(!scene.run("direct", flags).is_empty());
+    assert!(parts(&scene.path().join("out")) == parts(&scene.path().join("direct")), "the data differs");
+}
+
+fn assert_paid_once(provider: &Provider) {
+    let paid = &provider.books().paid;
+    assert_eq!(paid.iter().collect::<HashSet<_>>().len(), paid.len());
+}
+
+#[test]
+fn a_run_that_is_killed_at_each_step_of_each_round_pays_once() {
+    let scene = scene();
+    let provider = Provider::start(&scene, |_, _| Fate::Answered);
+    let line = line(&provider, "--price 1000,2000");
+    for round in 1..=3 {
+        for point in ["batch-written", "batch-uploaded", "batch-sent", "batch-taken"] {
+            crash(scene.path(), &line, &format!("{point}=1"));
+        }
+        assert_eq!(provider.books().batches.len(), round);
+    }
+    expect_exit(0, scene.path(), &line);
+    assert_paid_once(&provider);
+    let (usage, paid) = (usage(&scene.path().join("out")), provider.books().paid.len());
+    assert_eq!(usage["completion_tokens"], 900 * paid);
+    // Each process has also sent one direct request to test the server.
+    let direct = (usage["prompt_tokens"].as_f64().expect("tokens") - 100.0 * paid as f64) / 1000.0;
+    assert!((usage["cost"].as_f64().expect("a cost") - direct - 0.95 * paid as f64).abs() < 1e-6, "{usage}");
+    assert_same_as_direct(&scene, "--review on");
+}
+
+#[test]
+fn failed_and_expired_requests_go_into_the_next_round() {
+    let scene = scene();
+    let provider = Provider::start(&scene, |batch, prompt| match batch {
+        1 | 4 => Fate::Expired,
+        2 | 5 if prompt.contains("twice") => Fate::Status(500),
+        3 if prompt.contains("twice") => Fate::Status(429),
+        _ => Fate::Answered,
+    });
+    expect_exit(0, scene.path(), &line(&provider, ""));
+    assert_paid_once(&provider);
+    assert_same_as_direct(&scene, "--review on");
+}
+
+#[test]
+fn a_short_queue_gets_smaller_batches() {
+    let functions =
+        (2..10).map(|factor| TWICE.replace("twice", &format!("twice{factor}")).replace("2 *", &format!("{factor} *")));
+    let scene = Scene::new(&functions.collect::<String>(), |_, _| String::new());
+    let provider = Provider::start(&scene, |_, _| Fate::Answered);
+    provider.books().max_requests = 5;
+    let flags = "--review off --writer openai --mutants 0";
+    expect_exit(0, scene.path(), &line(&provider, flags).replace("--review on", ""));
+    assert_eq!(provider.books().batches[0]["status"], "failed");
+    assert_paid_once(&provider);
+    assert_same_as_direct(&scene, flags);
+}
+
+#[test]
+fn a_request_is_blamed_only_if_others_are_answered() {
+    let scene = scene();
+    let broken = Provider::start(&scene, |_, _| Fate::Status(400));
+    assert!(expect_exit(3, scene.path(), &line(&broken, "")).contains("no request was answered in 3 rounds"));
+    let choosy =
+        Provider::start(&scene, |_, prompt| if prompt.contains("twice") { Fate::Status(400) } else { Fate::Answered });
+    expect_exit(0, scene.path(), &line(&choosy, ""));
+    let rejections = read_rejections(&scene.path().join("out")).expect("rejections");
+    assert!(matches!(&rejections[..], [only] if only.reason == Reason::RequestRefused && only.id == "code.py:1#7"));
+}
+
+#[test]
+fn the_limit_holds_before_a_batch_is_sent_and_the_run_can_end_without_batches() {
+    let scene = scene();
+    let provider = Provider::start(&scene, |_, _| Fate::Answered);
+    let limited = |cost: f64| line(&provider, &format!("--price 0,2000 --max-cost {cost}"));
+    expect_exit(5, scene.path(), &limited(1.0));
+    assert!(provider.books().batches.is_empty(), "an answer may cost 1.024");
+    expect_exit(5, scene.path(), &limited(4.0));
+    let paid = provider.books().paid.len();
+    assert!((1..=4).contains(&paid), "each has cost 0.9, and they are {paid}");
+    expect_exit(0, scene.path(), &line(&provider, "").replace("--batch", ""));
+    assert_eq!((scene.asked("inputs").len(), provider.books().paid.len()), (2, paid));
+    assert_same_as_direct(&scene, "--review on");
+}
+
+#[test]
+fn files_take_the_place_of_a_server() {
+    let scene = crate::variants::scene();
+    let (model, flags) = (Provider::start(&scene, |_, _| Fate::Answered), "--derive --variants 3 --review on");
+    let line = format!("run code.py --out out --sandbox namespace --batch-dir files {flags}");
+    assert!(expect_exit(2, scene.path(), &line).contains("--model"));
+    let line = format!("{line} --model any");
+    crash(scene.path(), &line, "batch-sent=1");
+    let mut run = Running(command(scene.path(), &line).spawn().expect("it starts"));
+    wait_until("the run ends", Duration::from_secs(600), || {
+        for file in fs::read_dir(scene.path().join("files")).expect("a folder").flatten() {
+            let results = file.path().display().to_string().replace(".requests.jsonl", ".results.jsonl");
+            if results.ends_with(".results.jsonl") && !Path::new(&results).exists() {
+                let requests = fs::read_to_string(file.path()).expect("requests");
+                fs::write(results, model.books().results_for(0, &requests).concat()).expect("a file");
+            }
+        }
+        run.0.try_wait().expect("a status").is_some()
+    });
+    assert_eq!(run.wait(Duration::from_secs(1)), Some(0));
+    assert_paid_once(&model);
+    assert_same_as_direct(&scene, flags);
+}

@@ -1,0 +1,98 @@
+//! The writer, the reviewer and the blind reader have their own models.
+
+use std::{
+    sync::{Arc, Mutex},
+    time::Duration,
+};
+
+use axum::{Router, http::HeaderMap, routing::post};
+use serde_json::{Value, json};
+
+use crate::{
+    batches::{scene, usage},
+    broker::Broker,
+    objects::serve_app,
+    process::{Running, case2code, command, expect_exit, parts, succeed, wait_until},
+    review::Scene,
+};
+
+const DEADLINE: Duration = Duration::from_secs(900);
+
+/// The key and the model of each request.
+type Seen = Arc<Mutex<Vec<Value>>>;
+
+fn server(scene: &Scene) -> (String, Seen) {
+    let (seen, complete) = (Seen::default(), Arc::clone(&scene.complete));
+    let own = Arc::clone(&seen);
+    let answer = move |headers: HeaderMap, body: String| {
+        let key = headers.get("authorization").and_then(|key| key.to_str().ok());
+        let request: Value = serde_json::from_str(&body).expect("JSON");
+        own.lock().expect("no panic").push(json!([key, request["model"]]));
+        std::future::ready(complete(body))
+    };
+    (serve_app(Router::new().route("/v1/chat/completions", post(answer))) + "/v1", seen)
+}
+
+#[test]
+fn each_role_has_its_own_server_key_and_price() {
+    let scene = scene();
+    let [writer, reviewer, reader] = [(); 3].map(|()| server(&scene));
+    let line = format!(
+        "run code.py --out out --sandbox namespace --review on --model w --price 0,1000 --llm-url {}",
+        writer.0
+    );
+    let run = |reviewer_flags: &str| {
+        let mut run = command(scene.path(), &line);
+        run.args(["--reviewer", &format!("--llm-url {} {reviewer_flags}", reviewer.0)]);
+        run.args(["--reader", &format!("--llm-url {} --model b --price 0,100000", reader.0), "--max-cost", "999"]);
+        run.envs([("OPENAI_API_KEY", "key-w"), ("CASE2CODE_REVIEWER_API_KEY", "key-r")]).output().expect("it starts")
+    };
+    assert!(String::from_utf8_lossy(&run("--model r").stderr).contains("add --price IN,OUT to --reviewer"));
+    let output = run("--model r --price 0,10000");
+    assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
+    let expected = [json!(["Bearer key-w", "w"]), json!(["Bearer key-r", "r"]), json!([null, "b"])];
+    let mut cost = 0.0;
+    for (((_, seen), expected), price) in [&writer, &reviewer, &reader].into_iter().zip(expected).zip([0.9, 9.0, 90.0])
+    {
+        let seen = seen.lock().expect("no panic");
+        assert!(seen.len() > 2 && seen.iter().all(|it| *it == expected), "{seen:?}");
+        cost += (seen.len() - 1) as f64 * price; // the first request tests the server
+    }
+    assert!((usage(&scene.path().join("out"))["cost"].as_f64().expect("a cost") - cost).abs() < 1e-6);
+    let shown = command(scene.path(), "show out spread").output().expect("it starts").stdout;
+    assert!(String::from_utf8_lossy(&shown).contains("writer w, reviewer r, blind reader b"));
+}
+
+#[test]
+fn only_the_reviewer_takes_the_test() {
+    let (strong, weak) = (scene(), Scene::new("", |_, _| "?".into()));
+    let mut run = command(strong.path(), &strong.line("out", ""));
+    let output = run.arg(format!("--reviewer=--llm-url {} --model weak", weak.url)).output().expect("it starts");
+    assert!(String::from_utf8_lossy(&output.stderr).contains("has failed the test for reviews"));
+    assert!(!weak.asked("test").is_empty() && strong.asked("test").is_empty() && weak.asked("inputs").is_empty());
+}
+
+#[test]
+fn a_fleet_names_a_role_that_nobody_serves() {
+    let (broker, scene) = (Broker::shared(), scene());
+    let url = broker.url();
+    let (run, out) = (["--run", "roles", "--amqp-url", &url], scene.path().join("out"));
+    expect_exit(0, scene.path(), &format!("submit code.py --state state {}", run.join(" ")));
+    let mut sink = Running::start("case2code", &[&["sink", "--out", out.to_str().expect("a path")][..], &run].concat());
+    let mut workers = vec![Running::start("worker-exec", &[&["--sandbox", "namespace"][..], &run].concat())];
+    for (role, model) in [("writer", "any"), ("reviewer", "r"), ("reader", "b")] {
+        wait_until(&format!("the status names the {role}"), DEADLINE, || {
+            let status = String::from_utf8_lossy(&case2code(&[&["status"][..], &run].concat()).stdout).into_owned();
+            assert!(!status.contains("other settings"), "{status}");
+            status.contains(&format!("nobody serves the role `{role}`"))
+        });
+        let flags = ["--role", role, "--model", model, "--llm-url", &scene.url, "--review", "on", "--same-settings"];
+        workers.push(Running::start("worker-llm", &[&flags[..], &run].concat()));
+    }
+    assert_eq!(sink.wait(DEADLINE), Some(0));
+    let direct = scene.path().join("direct");
+    let [code, direct_text] = [&scene.path().join("code.py"), &direct].map(|path| path.display().to_string());
+    let flags = ["--sandbox=namespace", "--review=on", "--model=any", "--reviewer=--model r", "--reader=--model b"];
+    succeed(&[&["run", &code, "--out", &direct_text, "--llm-url", &scene.url][..], &flags].concat());
+    assert!(parts(&out) == parts(&direct), "the data differs");
+}

@@ -1,0 +1,266 @@
+//! Has requests answered in batches: by a provider's API, or through files for `vllm run-batch`.
+//!
+//! A request without an answer is *deferred*. When no function can go on, a *round* writes all deferred requests into
+//! batches, and stores their answers. The functions then ask again. Each step of a batch is saved before the next one
+//! begins, so a killed run finds its batches again.
+//!
+//! - `deferred`: the requests for the next round
+//! - `saved`: what is saved of a batch, and how its results are read
+//! - `api`, `files`: the two ways to get these results
+
+mod api;
+mod deferred;
+mod files;
+mod saved;
+
+use std::{
+    collections::HashMap,
+    path::PathBuf,
+    sync::{Mutex, MutexGuard, PoisonError},
+};
+
+use clap::Args;
+use futures_util::future::join_all;
+use runtime::{error::Failure, failpoint, print_note};
+
+use self::{
+    deferred::DeferredRequests,
+    saved::{Batch, Ending, Outcome, StoredAnswer},
+};
+use crate::{
+    budget::{Allowance, Budget, Usage},
+    cache,
+    http::{CallError, Endpoint, RequestError},
+    price::Price,
+    protocol::{Reply, Request},
+    settings::LlmSettings,
+};
+
+/// The step of requests that test a model.
+pub const TEST_STEP: &str = "exam";
+
+/// OpenAI's limits for one batch.
+const MAX_REQUESTS: usize = 50_000;
+const MAX_BYTES: u64 = 200_000_000;
+
+/// How often a request may be refused, or fail, in batches in which others are answered.
+const MAX_REFUSALS: u32 = 2;
+const MAX_FAILURES: u32 = 3;
+
+/// After so many rounds in a row without any answer, the run stops.
+const MAX_EMPTY_ROUNDS: u32 = 3;
+
+/// Who answers batches.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum BatchMode {
+    /// The server, through OpenAI's Batch API.
+    Api,
+    /// Somebody who reads the requests from this folder, and writes the results there.
+    Files(PathBuf),
+}
+
+/// The flags that choose a [`BatchMode`].
+#[derive(Clone, Debug, Default, Args)]
+#[command(next_help_heading = "Writing inputs")]
+pub struct BatchArgs {
+    /// Send the requests through the provider's batch API, in OpenAI's form. They count at half the price, and each
+    /// round may take a day
+    #[arg(long, conflicts_with = "batch_dir")]
+    batch: bool,
+    /// Write the requests of each round to this folder, and wait there for the results of `vllm run-batch`. This needs
+    /// --model, and no server
+    #[arg(long, value_name = "DIR")]
+    batch_dir: Option<PathBuf>,
+}
+
+impl BatchArgs {
+    /// `None` if neither flag is given.
+    pub fn mode(&self) -> Option<BatchMode> {
+        self.batch_dir.clone().map(BatchMode::Files).or(self.batch.then_some(BatchMode::Api))
+    }
+}
+
+/// The batches of one model in one run.
+#[derive(Debug)]
+pub(crate) struct Batches {
+    /// `None` if the run goes on without batches, and only uses the earlier ones.
+    pub mode: Option<BatchMode>,
+    role: Option<&'static str>,
+    price: Option<Price>,
+    folder: PathBuf,
+    state: Mutex<State>,
+}
+
+#[derive(Debug, Default)]
+struct State {
+    deferred: DeferredRequests,
+    unfinished: Vec<Batch>,
+    /// Number of all batches so far.
+    count: u64,
+    /// For the hash of a request: how often it has failed, and its last status.
+    failures: HashMap<String, (u32, u16)>,
+    /// Whether a request has gone without an answer. Each batch then has a harmless one, to show who is at fault.
+    needs_canary: bool,
+    empty_rounds: u32,
+    /// Set after the provider's queue was too short for a round.
+    max_round: Option<usize>,
+}
+
+impl State {
+    fn note(&mut self, outcome: &Outcome) {
+        self.needs_canary |= outcome.unanswered > 0;
+        for (hash, status) in &outcome.failed {
+            let failure = self.failures.entry(hash.clone()).or_default();
+            *failure = (failure.0 + 1, *status);
+        }
+    }
+}
+
+impl Batches {
+    /// `None` if the run neither sends batches nor has sent any.
+    pub fn open(settings: &LlmSettings, budget: &Budget) -> Result<Option<Self>, Failure> {
+        let role = settings.role_name();
+        let folder = settings.state.as_ref().map(|state| state.join(format!("batches-{}", role.unwrap_or("main"))));
+        let Some(folder) = folder.filter(|folder| settings.batch.is_some() || folder.exists()) else { return Ok(None) };
+        let (mut state, counted) = (State::default(), budget.total().accounts);
+        for batch in Batch::all_in(&folder)? {
+            state.count += 1;
+            match &batch.outcome {
+                Some(outcome) => {
+                    state.note(outcome);
+                    // The process may have been killed before it saved its usage.
+                    if !counted.contains_key(&batch.name) {
+                        budget.spend(&outcome.usage);
+                    }
+                }
+                None => state.unfinished.push(batch),
+            }
+        }
+        Ok(Some(Self {
+            mode: settings.batch.clone(),
+            role,
+            price: settings.billed_price()?,
+            folder,
+            state: state.into(),
+        }))
+    }
+
+    fn state(&self) -> MutexGuard<'_, State> {
+        // No code panics while it holds the lock.
+        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// What the batches so far say about a request. `None` if it has to be sent, perhaps once more.
+    pub async fn answer(&self, request: &Request) -> Option<Result<Reply, CallError>> {
+        let hash = request.hash();
+        if let Some(stored) = cache::read::<StoredAnswer>(&StoredAnswer::path(&self.folder, hash)).await {
+            return Some(Ok(stored.into_reply()));
+        }
+        let (times, status) = *self.state().failures.get(hash.to_hex().as_str())?;
+        let error = RequestError::of_response(status, "", None);
+        let max_times = if error.is_refusal() { MAX_REFUSALS } else { MAX_FAILURES };
+        (times >= max_times).then(|| Err(error.blamed_on_request(times)))
+    }
+
+    /// Keeps a request for the next round. `sent` is its form for the server.
+    pub fn defer(&self, request: &Request, sent: &Request) -> std::io::Result<()> {
+        self.state().deferred.add(&self.folder, request.hash(), sent)
+    }
+
+    /// See [`crate::Client::write_batches`].
+    pub fn write_round(
+        &self,
+        allowance: &mut Allowance,
+        first_steps: &[&str],
+        canary: impl Fn(u64) -> Request,
+    ) -> anyhow::Result<usize> {
+        let state = &mut *self.state();
+        let mut deferred = std::mem::take(&mut state.deferred);
+        let max_requests = state.max_round.unwrap_or(usize::MAX);
+        let waiting = deferred.count();
+        let chosen = deferred.choose(first_steps, max_requests, |tokens| allowance.take(tokens, self.price));
+        if (1..waiting).contains(&chosen.len()) {
+            print_note!("the limits allow {} of {waiting} requests in this round", chosen.len());
+        }
+        // The canary needs room too.
+        for mut lines in deferred::split(chosen, MAX_REQUESTS - 1, MAX_BYTES - (64 << 10)) {
+            state.count += 1;
+            if state.needs_canary {
+                let canary = canary(state.count);
+                lines.push(deferred.append(&self.folder, canary.hash(), &canary)?);
+            }
+            let prefix = format!("{}-{:04}", self.role.unwrap_or("batch"), state.count);
+            let mode = self.mode.as_ref().unwrap_or(&BatchMode::Api);
+            state.unfinished.push(Batch::write(&self.folder, &prefix, mode, &deferred, lines)?);
+            failpoint::pass("batch-written");
+        }
+        Ok(state.unfinished.iter().map(|batch| batch.requests.len()).sum())
+    }
+
+    /// See [`crate::Client::wait_for_batches`].
+    pub async fn finish_round(
+        &self,
+        provider: Option<&Endpoint>,
+        model: &str,
+        spend: impl Fn(&Usage),
+    ) -> Result<(), Failure> {
+        let batches = std::mem::take(&mut self.state().unfinished);
+        let requests: usize = batches.iter().map(|batch| batch.requests.len()).sum();
+        let results = join_all(batches.into_iter().map(|batch| self.finish(batch, provider, model, &spend))).await;
+        let results = results.into_iter().collect::<Result<Vec<_>, _>>()?;
+        let state = &mut *self.state();
+        if requests > 1 && results.iter().any(|(ending, _)| *ending == Ending::QueueFull) {
+            tracing::warn!("the provider's queue is too short for {requests} requests; sending half as many at a time");
+            state.max_round = Some(requests / 2 - usize::from(requests > 3)).filter(|max| *max > 0);
+            if requests > 2 {
+                return Ok(());
+            }
+        }
+        let is_empty = requests > 0 && results.iter().all(|(_, outcome)| outcome.usage.calls == 0);
+        state.empty_rounds = if is_empty { state.empty_rounds + 1 } else { 0 };
+        match results.iter().find(|_| state.empty_rounds >= MAX_EMPTY_ROUNDS) {
+            Some((_, Outcome { problem, .. })) => Err(Failure::Unavailable(format!(
+                "no request was answered in {MAX_EMPTY_ROUNDS} rounds of batches ({problem}); the same command tries again"
+            ))),
+            None => Ok(()),
+        }
+    }
+
+    async fn finish(
+        &self,
+        mut batch: Batch,
+        provider: Option<&Endpoint>,
+        model: &str,
+        spend: &impl Fn(&Usage),
+    ) -> Result<(Ending, Outcome), Failure> {
+        let (ending, results) = match (batch.exchange_folder.clone(), provider) {
+            (Some(folder), _) => (Ending::Done, vec![files::wait_for_results(&batch, &folder, model).await?]),
+            (None, Some(provider)) => api::wait_for_results(&mut batch, provider).await?,
+            (None, None) => {
+                let message = format!("a provider still has {}: go on with --batch and its --llm-url", batch.name);
+                return Err(Failure::Usage(message));
+            }
+        };
+        let (name, requests) = (batch.name.clone(), batch.requests.len());
+        let mut outcome = tokio::task::block_in_place(|| batch.finish(&results, self.role))?;
+        failpoint::pass("batch-taken");
+        spend(&outcome.usage);
+        self.state().note(&outcome);
+        if let Some(provider) = provider {
+            outcome.problem = provider.printable(&outcome.problem);
+        }
+        match (&ending, outcome.unanswered) {
+            (Ending::Stopped(why), _) => {
+                return Err(Failure::Unavailable(format!(
+                    "{name} {why}; the same command sends its open requests again"
+                )));
+            }
+            (Ending::QueueFull, _) => outcome.problem = "the provider's queue of batches is full".into(),
+            (Ending::Done, 0) => print_note!("{name}: every request is answered"),
+            (Ending::Done, open) => {
+                print_note!("{name}: {open} of {requests} requests got no answer (for example: {})", outcome.problem)
+            }
+        }
+        Ok((ending, outcome))
+    }
+}

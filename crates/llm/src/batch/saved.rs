@@ -1,0 +1,219 @@
+//! What a run saves of a batch, and how its results become stored answers.
+
+use std::{
+    collections::BTreeMap,
+    fs::{self, File},
+    io::{BufRead, BufReader, BufWriter, Write},
+    path::{Path, PathBuf},
+};
+
+use anyhow::{Context as _, bail};
+use runtime::saved_state;
+use serde::{Deserialize, Serialize};
+use serde_json::Value;
+
+use super::{
+    BatchMode,
+    deferred::{DeferredRequests, Line},
+};
+use crate::{
+    budget::Usage,
+    cache,
+    http::RequestError,
+    protocol::{Reply, Request},
+    settings::Api,
+};
+
+/// How much of an error in the results is kept for messages.
+const MAX_PROBLEM_CHARS: usize = 1_000;
+
+/// One batch. Its file is `NAME.json`.
+#[derive(Debug, Default, Serialize, Deserialize)]
+pub(super) struct Batch {
+    #[serde(skip)]
+    folder: PathBuf,
+    pub name: String,
+    /// The route that all its requests name.
+    pub url: String,
+    /// The value of `--batch-dir`. `None` if it goes to a provider.
+    pub exchange_folder: Option<PathBuf>,
+    /// By their hashes. Empty once it has an outcome.
+    pub requests: BTreeMap<String, SentRequest>,
+    /// The provider's description of the uploaded requests.
+    pub file: Option<Value>,
+    /// The provider's name for the batch.
+    pub id: Option<String>,
+    pub outcome: Option<Outcome>,
+}
+
+/// What is needed to count and to record the answer to a request.
+#[derive(Debug, Serialize, Deserialize)]
+pub(super) struct SentRequest {
+    step: Option<String>,
+    sampling: Value,
+    estimated_tokens: u64,
+}
+
+/// How a batch has ended.
+#[derive(Debug, PartialEq, Eq)]
+pub(super) enum Ending {
+    /// It was worked on, perhaps only in part.
+    Done,
+    /// The provider has too many tokens waiting.
+    QueueFull,
+    /// It was refused or cancelled, so sending it again needs the user's word. The text follows its name.
+    Stopped(String),
+}
+
+/// What the results of a batch said.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+pub(super) struct Outcome {
+    pub usage: Usage,
+    /// Number of requests without an answer.
+    pub unanswered: usize,
+    /// The status of those among them that are at fault themselves.
+    pub failed: BTreeMap<String, u16>,
+    /// One of the errors. It may repeat a secret.
+    #[serde(skip)]
+    pub problem: String,
+}
+
+/// The answer to one request of a batch.
+#[derive(Serialize, Deserialize)]
+pub(super) struct StoredAnswer {
+    reply: Reply,
+    /// The JSON of a [`Reply`] lacks them.
+    reasoning_tokens: u64,
+}
+
+impl StoredAnswer {
+    pub fn path(folder: &Path, hash: blake3::Hash) -> PathBuf {
+        cache::entry_path(&folder.join("answers"), hash)
+    }
+
+    pub fn into_reply(self) -> Reply {
+        Reply { reasoning_tokens: self.reasoning_tokens, ..self.reply }
+    }
+}
+
+impl Batch {
+    /// Reads the batches in a folder, which is made if it is missing.
+    pub fn all_in(folder: &Path) -> anyhow::Result<Vec<Self>> {
+        let entries = fs::create_dir_all(folder).and_then(|()| fs::read_dir(folder));
+        let mut batches = Vec::new();
+        for entry in entries.with_context(|| format!("reading {}", folder.display()))? {
+            let path = entry?.path();
+            if path.extension().is_some_and(|extension| extension == "json") {
+                batches.extend(saved_state::read_json(&path)?.map(|batch| Self { folder: folder.into(), ..batch }));
+            }
+        }
+        batches.sort_by(|one, other| one.name.cmp(&other.name));
+        Ok(batches)
+    }
+
+    /// Saves a new batch. Its name ends in a hash of its requests, so that runs can share a `--batch-dir`.
+    pub fn write(
+        folder: &Path,
+        prefix: &str,
+        mode: &BatchMode,
+        deferred: &DeferredRequests,
+        mut lines: Vec<Line>,
+    ) -> anyhow::Result<Self> {
+        lines.sort_by_key(|line| *line.hash.as_bytes());
+        let mut batch = Self { folder: folder.into(), ..Self::default() };
+        if let BatchMode::Files(exchange_folder) = mode {
+            batch.exchange_folder = Some(std::path::absolute(exchange_folder)?);
+        }
+        let (mut file, mut hasher) = (BufWriter::new(cache::shared_file_in(folder)?), blake3::Hasher::new());
+        for line in lines {
+            let text = deferred.read(&line)?;
+            file.write_all(&text)?;
+            hasher.update(line.hash.as_bytes());
+            let mut written: Value = serde_json::from_slice(&text)?;
+            batch.url = serde_json::from_value(written["url"].take())?;
+            let request = Request { api: Api::Chat, body: serde_json::from_value(written["body"].take())?, step: None };
+            let (sampling, estimated_tokens) = (request.sampling(), request.estimated_tokens());
+            let sent = SentRequest { step: line.step.map(str::to_owned), sampling, estimated_tokens };
+            batch.requests.insert(line.hash.to_string(), sent);
+        }
+        batch.name = format!("{prefix}-{}", &hasher.finalize().to_hex()[..8]);
+        let file = file.into_inner()?;
+        file.as_file().sync_all()?;
+        file.persist(batch.path("requests.jsonl"))?;
+        batch.save()?;
+        Ok(batch)
+    }
+
+    /// One of the batch's files in the run's state.
+    pub fn path(&self, ending: &str) -> PathBuf {
+        self.folder.join(format!("{}.{ending}", self.name))
+    }
+
+    pub fn save(&self) -> anyhow::Result<()> {
+        saved_state::replace(&self.path("json"), &serde_json::to_vec(self)?)
+    }
+
+    /// Stores the answers in the files of `results`, and then the outcome.
+    pub fn finish(mut self, results: &[PathBuf], role: Option<&str>) -> anyhow::Result<Outcome> {
+        let mut outcome = Outcome { problem: "the results lack them".into(), ..Outcome::default() };
+        for path in results {
+            let file = File::open(path).with_context(|| format!("reading {}", path.display()))?;
+            let mut has_own_result = false;
+            for line in BufReader::new(file).split(b'\n') {
+                let line = line?;
+                let text = String::from_utf8_lossy(&line);
+                let result = serde_json::from_str(text.trim_start_matches('\u{feff}')).unwrap_or_default();
+                has_own_result |= self.take(&result, &mut outcome)?;
+            }
+            if !has_own_result && self.exchange_folder.is_some() {
+                bail!("{} has no result for a request of {}; replace it", path.display(), self.name);
+            }
+        }
+        outcome.unanswered = std::mem::take(&mut self.requests).len();
+        outcome.usage.retries = outcome.unanswered as u64;
+        // Without any answer, the provider is at fault.
+        if outcome.usage.calls == 0 {
+            outcome.failed.clear();
+        }
+        outcome.usage = outcome.usage.booked(&self.name, role, self.exchange_folder.is_none());
+        self.outcome = Some(outcome.clone());
+        // The answers must survive a power cut if the outcome does.
+        nix::unistd::syncfs(File::open(&self.folder)?)?;
+        self.save()?;
+        for path in
+            results.iter().chain([&self.path("requests.jsonl")]).filter(|path| path.parent() == Some(&self.folder))
+        {
+            let _ = fs::remove_file(path); // the end of the run deletes what is left
+        }
+        Ok(outcome)
+    }
+
+    /// Takes one line of the results. Returns whether it is a result for an open request.
+    fn take(&mut self, result: &Value, outcome: &mut Outcome) -> anyhow::Result<bool> {
+        let hash = result["custom_id"].as_str().unwrap_or_default();
+        let (response, error) = (&result["response"], &result["error"]);
+        let Some(sent) = self.requests.get(hash).filter(|_| !response.is_null() || !error.is_null()) else {
+            return Ok(false);
+        };
+        // Older versions of vLLM have no wrapper around the body.
+        if let Some(reply) = Reply::read(response.get("body").unwrap_or(response)) {
+            outcome.usage.add(&Usage { calls: 1, ..reply.usage(sent.step.as_deref(), || sent.estimated_tokens) });
+            let reply = Reply { sent: Some(sent.sampling.clone()), ..reply };
+            let stored = StoredAnswer { reasoning_tokens: reply.reasoning_tokens, reply };
+            cache::write(&StoredAnswer::path(&self.folder, hash.parse()?), &stored)?;
+            outcome.failed.remove(hash);
+            self.requests.remove(hash);
+            return Ok(true);
+        }
+        let said = if error.is_null() { &response["body"] } else { error }.to_string();
+        outcome.problem = said.chars().filter(|char| !char.is_control()).take(MAX_PROBLEM_CHARS).collect();
+        let status = response["status_code"].as_u64().and_then(|status| u16::try_from(status).ok());
+        let status = status.filter(|status| *status >= 400).unwrap_or(500);
+        let failure = RequestError::of_response(status, &said, None);
+        let has_not_run = error["code"] == "batch_expired" || error["code"] == "batch_cancelled";
+        if !has_not_run && !failure.is_rate_limit() && !failure.is_out_of_quota {
+            outcome.failed.insert(hash.to_owned(), status);
+        }
+        Ok(true)
+    }
+}

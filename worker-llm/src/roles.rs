@@ -1,0 +1,177 @@
+//! The roles that a model can have, and the settings of a role that has its own model.
+
+use clap::{ArgMatches, Args, Command, FromArgMatches, ValueEnum, parser::ValueSource};
+use llm::{
+    batch::BatchArgs,
+    settings::{KEY_VARIABLE, LlmSettings, RoleOfModel},
+};
+use queue::{QueueName, consume::Route};
+use runtime::error::Failure;
+use serde_json::json;
+
+/// What a model does in a run.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, ValueEnum)]
+pub enum Role {
+    /// Writes and repairs inputs, and derives functions.
+    Writer,
+    /// Reviews functions, their calls and their generators.
+    Reviewer,
+    /// Answers the finished prompt, without having seen the function.
+    Reader,
+}
+
+impl Role {
+    /// All roles, in the order of their steps.
+    pub const ALL: [Self; 3] = [Self::Writer, Self::Reviewer, Self::Reader];
+
+    /// Its name in flags and messages.
+    pub fn name(self) -> &'static str {
+        match self {
+            Self::Writer => "writer",
+            Self::Reviewer => "reviewer",
+            Self::Reader => "reader",
+        }
+    }
+
+    /// The queue in which its tasks wait if another worker has received them.
+    pub fn queue(self) -> QueueName {
+        match self {
+            Self::Writer => QueueName::Functions,
+            Self::Reviewer => QueueName::Reviews,
+            Self::Reader => QueueName::Attempts,
+        }
+    }
+
+    /// The route of a worker that serves only this role. All questions reach the writers first, who pass them on.
+    pub fn route(self) -> Route {
+        let from: &[QueueName] = match self {
+            Self::Writer => &[QueueName::Repairs, QueueName::Functions],
+            Self::Reviewer => &[QueueName::Reviews],
+            Self::Reader => &[QueueName::Attempts],
+        };
+        Route { from, ..Route::WRITE_INPUTS }
+    }
+
+    fn key_variable(self) -> &'static str {
+        match self {
+            Self::Writer => KEY_VARIABLE,
+            Self::Reviewer => "CASE2CODE_REVIEWER_API_KEY",
+            Self::Reader => "CASE2CODE_READER_API_KEY",
+        }
+    }
+}
+
+/// The flags that give a role its own model.
+#[derive(Clone, Default, Args)]
+#[command(next_help_heading = "Writing inputs")]
+pub struct RoleArgs {
+    /// The flags of another model for reviews, as one text, e.g. '--model NAME --price 2,8'. Other flags are those of
+    /// the main model, or their defaults if the text has --llm-url. The key is in CASE2CODE_REVIEWER_API_KEY
+    #[arg(long, value_name = "FLAGS", allow_hyphen_values = true)]
+    reviewer: Option<String>,
+    /// The same for the blind reader, with the key in CASE2CODE_READER_API_KEY [default: the reviewer]
+    #[arg(long, value_name = "FLAGS", allow_hyphen_values = true)]
+    reader: Option<String>,
+}
+
+/// Leaves out the texts, which may hold secrets.
+impl std::fmt::Debug for RoleArgs {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_struct("RoleArgs").finish_non_exhaustive()
+    }
+}
+
+/// These hold for all models of a run together.
+const SHARED_FLAGS: [&str; 4] = ["cache", "max_cost", "max_tokens_total", "n"];
+
+impl RoleArgs {
+    /// The roles that have their own model, with its settings.
+    pub(crate) fn models(&self, main: &LlmSettings) -> Result<Vec<(Role, LlmSettings)>, Failure> {
+        let mut models = Vec::new();
+        for (role, text) in [(Role::Reviewer, &self.reviewer), (Role::Reader, &self.reader)] {
+            if let Some(text) = text.as_deref().filter(|text| !text.trim().is_empty()) {
+                let settings = settings_of(role, text, main);
+                models
+                    .push((role, settings.map_err(|problem| Failure::Usage(format!("--{}: {problem}", role.name())))?));
+            }
+        }
+        Ok(models)
+    }
+}
+
+fn parse(text: &str) -> Result<ArgMatches, String> {
+    let words = shlex::split(text).ok_or("a quote is not closed")?;
+    if words.first().is_some_and(|word| !word.starts_with("--")) {
+        return Err("give the flags of a model as one text, such as '--model NAME'".into());
+    }
+    let command = Command::new("role").no_binary_name(true).disable_help_flag(true);
+    let command = BatchArgs::augment_args(LlmSettings::augment_args(command));
+    let matches = command.mut_arg("llm_url", |url| url.env(None::<&str>)).try_get_matches_from(words);
+    matches.map_err(|error| error.to_string().lines().next().unwrap_or_default().trim_start_matches("error: ").into())
+}
+
+fn settings_of(role: Role, text: &str, main: &LlmSettings) -> Result<LlmSettings, String> {
+    let matches = parse(text)?;
+    let is_given = |name: &str| matches.value_source(name) == Some(ValueSource::CommandLine);
+    if let Some(name) = SHARED_FLAGS.into_iter().find(|name| is_given(name)) {
+        return Err(format!("--{} belongs to the whole run; give it outside the quotes", name.replace('_', "-")));
+    }
+    let mut own = LlmSettings::from_arg_matches(&matches).map_err(|error| error.to_string())?;
+    own.batch = BatchArgs::from_arg_matches(&matches).map_err(|error| error.to_string())?.mode();
+    if !is_given("llm_url") {
+        let mut merged = json!(main);
+        for (name, value) in json!(own).as_object().into_iter().flatten().filter(|(name, _)| is_given(name)) {
+            merged[name] = value.clone();
+        }
+        let merged: LlmSettings = serde_json::from_value(merged).map_err(|error| error.to_string())?;
+        own = LlmSettings {
+            // Another model has another price.
+            price: if merged.model == main.model { merged.price.clone() } else { own.price },
+            llm_header: if is_given("llm_header") { own.llm_header } else { main.llm_header.clone() },
+            batch: own.batch.or_else(|| main.batch.clone()),
+            ..merged
+        };
+    }
+    let is_main_server =
+        |url: &String| main.llm_url.iter().any(|it| it.trim_end_matches('/') == url.trim_end_matches('/'));
+    let has_key = std::env::var(role.key_variable()).is_ok_and(|key| !key.trim().is_empty());
+    let shares_key = !has_key && own.llm_url.iter().all(is_main_server);
+    own.role = Some(RoleOfModel {
+        name: role.name(),
+        key_variable: if shares_key { KEY_VARIABLE } else { role.key_variable() },
+    });
+    (own.cache, own.waits_for_quota, own.max_wait) = (main.cache.clone(), main.waits_for_quota, main.max_wait);
+    own.check().and(own.price()).map_err(|failure| failure.to_string())?;
+    Ok(own)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn reviewer(text: &str) -> Result<LlmSettings, String> {
+        let main = "--llm-url http://main/v1 --model small --price 1,2 --max-tokens 77 --llm-header 'a: b' --cache c";
+        let main = LlmSettings::from_arg_matches(&parse(main)?).map_err(|error| error.to_string())?;
+        settings_of(Role::Reviewer, text, &main)
+    }
+
+    #[test]
+    fn a_role_inherits_only_on_the_same_server() -> Result<(), String> {
+        let same = reviewer("--model large")?;
+        assert_eq!((same.max_tokens, same.llm_header.len(), same.key_variable()), (77, 1, KEY_VARIABLE));
+        assert_eq!((same.price, reviewer("--temperature 1")?.price.as_deref()), (None, Some("1,2")));
+        let other = reviewer("--llm-url http://other/v1")?;
+        assert_eq!((other.max_tokens, other.llm_header.len(), &other.model), (1024, 0, &None));
+        assert_eq!((other.key_variable(), other.cache.is_some()), ("CASE2CODE_REVIEWER_API_KEY", true));
+        Ok(())
+    }
+
+    #[test]
+    fn wrong_flags_are_named() {
+        let cases =
+            [("large", "--model NAME"), ("--modl x", "--modl"), ("--max-cost 1", "whole run"), ("--stop 'a", "quote")];
+        for (text, expected) in cases.into_iter().chain([("--price 1", "IN,OUT")]) {
+            assert!(reviewer(text).is_err_and(|problem| problem.contains(expected)), "{text}");
+        }
+    }
+}
