@@ -77,7 +77,7 @@ pub async fn list_inputs(
     // Listing millions of files takes a while, so it runs on its own thread.
     let listed = tokio::task::spawn_blocking(move || {
         let collect = collect.pinned(&arguments, saved.as_ref())?;
-        let listing = Listing::of(&arguments, &collect)?;
+        let (listing, collect) = list_as_saved(&arguments, collect, saved.as_ref())?;
         if saved.is_none() {
             note_many_shards(&listing, &collect, shard_size);
         }
@@ -88,6 +88,24 @@ pub async fn list_inputs(
         unless_stopped(stop, async { listed.await.map_err(anyhow::Error::from)? }).await?;
     *settings = pinned;
     Ok((listing, identity))
+}
+
+/// Lists the files. A run that an older release has begun keeps that release's choice of them.
+fn list_as_saved(
+    arguments: &[PathBuf],
+    collect: CollectSettings,
+    saved: Option<&Identity>,
+) -> Result<(Listing, CollectSettings), Failure> {
+    let listing = Listing::of(arguments, &collect)?;
+    let saved_files = saved.and_then(|saved| saved.settings().get("inputs")?["files"].as_u64());
+    let has_saved_count = |listing: &Listing| saved_files.is_none_or(|files| files == listing.inputs.len() as u64);
+    if !has_saved_count(&listing) {
+        let older = CollectSettings { has_older_listing: true, ..collect.clone() };
+        if let Some(listing) = Listing::of(arguments, &older).ok().filter(has_saved_count) {
+            return Ok((listing, older));
+        }
+    }
+    Ok((listing, collect))
 }
 
 /// The estimate is rough, so both the warning and its advice leave room.

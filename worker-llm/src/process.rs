@@ -42,8 +42,7 @@ pub async fn main() -> ExitCode {
 async fn work(worker: WorkerProcess) -> Result<(), Failure> {
     let mut settings = worker.settings::<WriterSettings>()?.under(worker.settings::<ProfileArg>()?.profile);
     settings.llm.waits_for_quota = true;
-    settings.only_role = worker.settings::<OnlyRole>()?.role;
-    let settings = settings.with_roles(&worker.settings()?)?;
+    let settings = settings.with_roles(&worker.settings()?)?.serving(worker.settings::<OnlyRole>()?.role);
     if settings.models().iter().any(|model| model.batch.is_some()) {
         return Err(Failure::Usage("batches work only in `case2code run`".into()));
     }

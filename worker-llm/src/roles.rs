@@ -52,7 +52,7 @@ impl Role {
         Route { from, ..Route::WRITE_INPUTS }
     }
 
-    fn key_variable(self) -> &'static str {
+    pub(crate) fn key_variable(self) -> &'static str {
         match self {
             Self::Writer => KEY_VARIABLE,
             Self::Reviewer => "CASE2CODE_REVIEWER_API_KEY",

@@ -6,7 +6,7 @@ use clap::{Args, ValueEnum};
 use llm::{
     budget::{Budget, Usage},
     price::Prices,
-    settings::{LlmSettings, check_range},
+    settings::{LlmSettings, RoleOfModel, check_range},
 };
 use review::writing::Rules;
 use runtime::{error::Failure, profile::Profile};
@@ -165,8 +165,24 @@ impl WriterSettings {
 
     /// Lets all models remember their batches in this folder.
     pub fn set_state(&mut self, folder: &Path) {
-        let models = self.own_models.iter_mut().map(|(_, settings)| settings).chain([&mut self.llm]);
-        models.for_each(|settings| settings.state = Some(folder.to_owned()));
+        // While the run waits for a batch, all its functions are unfinished. A model without batches must keep its answers too.
+        let answers = folder.join("direct-answers");
+        let keeps_answers = answers.exists() || self.models().iter().any(|model| model.batch.is_some());
+        for settings in self.own_models.iter_mut().map(|(_, settings)| settings).chain([&mut self.llm]) {
+            settings.state = Some(folder.to_owned());
+            if keeps_answers && settings.batch.is_none() {
+                settings.cache.get_or_insert_with(|| answers.clone());
+            }
+        }
+    }
+
+    /// Makes this a worker for one role. If the main flags name that role's model, it gets the role's key.
+    pub fn serving(mut self, role: Option<Role>) -> Self {
+        self.only_role = role;
+        if let Some(role) = role.filter(|role| *role != Role::Writer && self.llm_of(*role).role.is_none()) {
+            self.llm.role = Some(RoleOfModel { name: role.name(), key_variable: role.key_variable() });
+        }
+        self
     }
 
     /// How many functions to process at once, so that no server is idle.

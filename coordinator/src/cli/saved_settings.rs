@@ -84,7 +84,7 @@ fn as_setting((key, value): (String, Value)) -> Option<(String, Value)> {
         "wording_file" => "wording",
         "exclude" | "decontaminate" => return Some((key, value.get("arguments")?.clone())),
         // These describe what a flag named, and are no values of it.
-        "inputs" | "python" | "wording" | "version" => return None,
+        "inputs" | "python" | "wording" | "version" | "reviewer" | "reader" => return None,
         // They say where the run is.
         "part" | "parts" | "shared_index" => return None,
         "model" if value == "builtin" => return None,

@@ -101,11 +101,14 @@ fn a_request_is_blamed_only_if_others_are_answered() {
     let scene = scene();
     let broken = Provider::start(&scene, |_, _| Fate::Status(400));
     assert!(expect_exit(3, scene.path(), &line(&broken, "")).contains("no request was answered in 3 rounds"));
-    let choosy =
-        Provider::start(&scene, |_, prompt| if prompt.contains("twice") { Fate::Status(400) } else { Fate::Answered });
+    let choosy = Provider::start(
+        &scene,
+        |_, prompt| if prompt.contains("def twice") { Fate::Status(400) } else { Fate::Answered },
+    );
     expect_exit(0, scene.path(), &line(&choosy, ""));
     let rejections = read_rejections(&scene.path().join("out")).expect("rejections");
-    assert!(matches!(&rejections[..], [only] if only.reason == Reason::RequestRefused && only.id == "code.py:1#7"));
+    let rejected = Vec::from_iter(rejections.iter().map(|it| (it.id.as_str(), it.reason)));
+    assert_eq!(rejected, [("code.py:1#7", Reason::RequestRefused)]);
 }
 
 #[test]
@@ -145,4 +148,35 @@ fn files_take_the_place_of_a_server() {
     assert_eq!(run.wait(Duration::from_secs(1)), Some(0));
     assert_paid_once(&model);
     assert_same_as_direct(&scene, flags);
+}
+
+#[test]
+fn a_request_that_is_never_taken_stops_the_run() {
+    let scene = scene();
+    let provider =
+        Provider::start(&scene, |_, prompt| if prompt == "Say yes." { Fate::Answered } else { Fate::Status(429) });
+    assert!(expect_exit(3, scene.path(), &line(&provider, "")).contains("no request was answered"));
+}
+
+#[test]
+fn a_server_without_a_batch_api_can_be_asked_directly_afterwards() {
+    let scene = scene();
+    assert!(expect_exit(3, scene.path(), &scene.line("out", "--review on --batch")).contains("no batch API"));
+    assert_eq!(scene.run("out", "--review on").len(), 2);
+}
+
+#[test]
+fn a_direct_writer_is_paid_once_beside_a_reviewer_with_batches() {
+    let scene = scene();
+    let provider = Provider::start(&scene, |_, _| Fate::Answered);
+    let run = || {
+        let mut run = command(scene.path(), &scene.line("out", "--review on"));
+        run.arg(format!("--reviewer=--llm-url {} --model r --batch", provider.url));
+        run
+    };
+    assert_eq!(run().env("CASE2CODE_FAILPOINT", "batch-sent=1").status().expect("it starts").code(), None);
+    assert!(expect_exit(2, scene.path(), &scene.line("out", "")).contains("different inputs or settings: reviewer"));
+    assert!(run().status().expect("it starts").success());
+    assert_eq!(scene.asked("inputs").len(), 2);
+    assert_paid_once(&provider);
 }

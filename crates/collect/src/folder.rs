@@ -116,8 +116,8 @@ fn walk(root: &Path, files: Files, uses_ignore_files: bool, skipped: &mut Skippe
 }
 
 /// Removes the files that an earlier `save_to_disk` has left beside those of the last one.
-pub(super) fn remove_stale_shards(found: &mut Vec<Input>, skipped: &mut Skipped) {
-    let states = found.iter().filter(|input| input.file_name() == STATE_FILE);
+pub(super) fn remove_stale_shards(found: &mut Vec<Input>, settings: &CollectSettings, skipped: &mut Skipped) {
+    let states = found.iter().filter(|input| input.file_name() == STATE_FILE && !settings.has_older_listing);
     let read = |state: &Input| Some((state.path.parent()?.to_owned(), SavedShards::read(state.open().ok()?)?));
     let shards: HashMap<PathBuf, SavedShards> = states.filter_map(read).collect();
     let is_stale = |input: &mut Input| {
@@ -133,7 +133,7 @@ pub(super) fn choose(
     skipped: &mut Skipped,
 ) -> Result<Vec<Input>, Failure> {
     found.sort_by(|one, other| one.path.cmp(&other.path));
-    remove_stale_shards(&mut found, skipped);
+    remove_stale_shards(&mut found, settings, skipped);
     let is_unknown = |input: &Input| settings.files == Files::Legacy && !input.has_legacy_name();
     // A dataset on the Hub may have a script at its top that loads its tables.
     let is_below_top = |input: &Input| input.object.as_ref().is_some_and(|object| object.key.contains('/'));

@@ -20,7 +20,7 @@ use super::{
 pub(super) fn discover(url: &str, settings: &CollectSettings, skipped: &mut Skipped) -> Result<Vec<Input>, Failure> {
     let mut found = remote::find(url, &settings.commits)?;
     let mut inputs = Vec::new();
-    for subfolder in std::mem::take(&mut found.subfolders) {
+    for subfolder in std::mem::take(&mut found.subfolders).into_iter().filter(|_| !settings.has_older_listing) {
         let own_url = subfolder.objects[0].url.strip_suffix(&subfolder.objects[0].key).unwrap_or_default();
         let own_url = format!("{own_url}{}", subfolder.folder);
         inputs.extend(inputs_of(subfolder, &own_url, settings, skipped)?);
@@ -64,7 +64,7 @@ fn inputs_of(
         }
         inputs = folder::choose(without_skipped(inputs, &url, settings.files, skipped), settings, skipped)?;
     } else if named == Named::Pattern {
-        folder::remove_stale_shards(&mut inputs, skipped);
+        folder::remove_stale_shards(&mut inputs, settings, skipped);
         // A pattern such as `corpus/*` also matches a README.
         let is_unknown = |input: &mut Input| match settings.files {
             Files::Legacy => !input.has_legacy_name(),

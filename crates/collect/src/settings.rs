@@ -136,6 +136,10 @@ pub struct CollectSettings {
     #[arg(skip)]
     #[serde(skip)]
     pub derive: u32,
+    /// Whether files are listed as before 0.5.0: with stale shards, and without the folders that a URL's pattern matches.
+    #[arg(skip)]
+    #[serde(skip)]
+    pub has_older_listing: bool,
 }
 
 fn module_name(text: &str) -> Result<String, &'static str> {

@@ -119,7 +119,12 @@ async fn start(batch: &mut Batch, provider: &Endpoint) -> Result<String, StepErr
             batch.save().map_err(StepError::Local)?;
             failpoint::pass("batch-uploaded");
             let body = json!({ "input_file_id": file["id"], "endpoint": batch.url, "completion_window": "24h" });
-            call(provider, provider.request(Method::POST, "/batches").json(&body)).await?
+            let created = call(provider, provider.request(Method::POST, "/batches").json(&body)).await;
+            if created.as_ref().is_err_and(|error| error.is_refusal() || error.is_out_of_quota) {
+                batch.file = None;
+                batch.save().map_err(StepError::Local)?;
+            }
+            created?
         }
     };
     failpoint::pass("batch-sent");

@@ -21,7 +21,7 @@ pub(super) struct Line {
 
 impl Line {
     /// More than the request will use. Code and English have three to four bytes in a token.
-    fn max_tokens(&self) -> Tokens {
+    pub fn max_tokens(&self) -> Tokens {
         Tokens::new(self.bytes / 2, self.max_completion_tokens)
     }
 }

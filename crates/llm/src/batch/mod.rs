@@ -133,6 +133,8 @@ impl Batches {
                         budget.spend(&outcome.usage);
                     }
                 }
+                // No provider has it. Its requests are deferred again, under today's flags and limits.
+                None if batch.exchange_folder.is_none() && batch.file.is_none() => batch.discard(),
                 None => state.unfinished.push(batch),
             }
         }
@@ -187,7 +189,8 @@ impl Batches {
             state.count += 1;
             if state.needs_canary {
                 let canary = canary(state.count);
-                lines.push(deferred.append(&self.folder, canary.hash(), &canary)?);
+                let line = deferred.append(&self.folder, canary.hash(), &canary)?;
+                lines.extend(allowance.take(line.max_tokens(), self.price).then_some(line));
             }
             let prefix = format!("{}-{:04}", self.role.unwrap_or("batch"), state.count);
             let mode = self.mode.as_ref().unwrap_or(&BatchMode::Api);
@@ -216,7 +219,9 @@ impl Batches {
                 return Ok(());
             }
         }
-        let is_empty = requests > 0 && results.iter().all(|(_, outcome)| outcome.usage.calls == 0);
+        // The canary belongs to no step, so its answer alone is no progress.
+        let has_progress = |outcome: &Outcome| !outcome.usage.steps.is_empty() || !outcome.failed.is_empty();
+        let is_empty = requests > 0 && !results.iter().any(|(_, outcome)| has_progress(outcome));
         state.empty_rounds = if is_empty { state.empty_rounds + 1 } else { 0 };
         match results.iter().find(|_| state.empty_rounds >= MAX_EMPTY_ROUNDS) {
             Some((_, Outcome { problem, .. })) => Err(Failure::Unavailable(format!(

@@ -153,6 +153,13 @@ impl Batch {
         saved_state::replace(&self.path("json"), &serde_json::to_vec(self)?)
     }
 
+    /// Deletes its files.
+    pub fn discard(self) {
+        for ending in ["json", "requests.jsonl"] {
+            let _ = fs::remove_file(self.path(ending)); // the next start would discard it again
+        }
+    }
+
     /// Stores the answers in the files of `results`, and then the outcome.
     pub fn finish(mut self, results: &[PathBuf], role: Option<&str>) -> anyhow::Result<Outcome> {
         let mut outcome = Outcome { problem: "the results lack them".into(), ..Outcome::default() };

@@ -13,6 +13,9 @@ use crate::{
 /// So many functions look for their answers at once. They only wait for the disk.
 pub(super) const CONCURRENCY: usize = 32;
 
+/// The canary of a batch only has to be accepted.
+const CANARY_TOKENS: u64 = 16;
+
 impl Client {
     /// Whether a request without an answer ends in [`StageError::Deferred`].
     pub fn sends_batches(&self) -> bool {
@@ -55,6 +58,7 @@ impl Client {
         let canary = |seed: u64| {
             let mut canary = self.canary.clone();
             canary.body.insert("seed".into(), Value::from(seed));
+            canary.change_limit(|limit| limit.min(CANARY_TOKENS));
             self.as_sent(&canary)
         };
         Ok(batches.write_round(allowance, first_steps, canary)?)
