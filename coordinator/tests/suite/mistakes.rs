@@ -176,6 +176,8 @@ fn a_forgotten_parts_flag_is_named_and_can_be_added() {
     fleet.expect_exit(0, &submit(0));
     fleet.expect_status("--parts 2", &format!("worker-exec (process {} on", executor.running.0.id()));
     assert!(fleet.expect_exit(2, "submit corpus.jsonl --shard-size 4").contains("it needs --parts 2"));
+    // On a busy machine, the next sink may see that statement and miss the others.
+    wait_until("the wrong statement has expired", DEADLINE, || !fleet.status("--parts 2").contains("submit (process"));
 
     let _workers = [WRITER, EXECUTOR].map(|line| fleet.start(&format!("{line} --parts 2")));
     fleet.expect_exit(0, "sink --out out --parts 2 --part 0");
