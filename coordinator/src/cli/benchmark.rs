@@ -100,7 +100,7 @@ impl BenchmarkArgs {
     }
 }
 
-/// A hash of the prompts and the tests. Scores are comparable only under the same one.
+/// The benchmark's version: a hash of its prompts and tests. Only scores with the same version can be compared.
 pub(super) fn version_of(tasks: &[Sample]) -> String {
     let content = |it: &Sample| json!([it.id, it.prompt, it.examples, it.traits.generator, it.published]);
     blake3::hash(tasks.iter().map(content).collect::<serde_json::Value>().to_string().as_bytes()).to_hex()[..8]

@@ -81,7 +81,7 @@ impl FromStr for Price {
     /// Parses `IN,OUT[,CACHED[,WRITE]]`.
     ///
     /// # Errors
-    /// [`Failure::Usage`] unless the text is two to four numbers that are not negative.
+    /// [`Failure::Usage`] if the text does not have two to four prices, or if a price is negative.
     fn from_str(text: &str) -> Result<Self, Failure> {
         let parse = |price: &str| price.trim().parse().ok().filter(|price| (0.0..f64::INFINITY).contains(price));
         let prices: Option<Vec<f64>> = text.split(',').map(parse).collect();

@@ -150,7 +150,7 @@ pub struct LlmSettings {
     #[arg(skip)]
     #[serde(skip)]
     pub max_wait: Option<Duration>,
-    /// Set if this is not the main model.
+    /// The role that this model serves, such as the reviewer. `None` for the main model.
     #[arg(skip)]
     #[serde(skip)]
     pub role: Option<RoleOfModel>,

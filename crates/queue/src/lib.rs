@@ -37,7 +37,7 @@ pub enum QueueName {
     Repairs,
     /// Questions for the reviewer that a worker with another role has passed on.
     Reviews,
-    /// The same for the blind reader.
+    /// Prompts for the blind reader that a worker with another role has passed on.
     Attempts,
     /// Records that wait for a batch. Only `run` has this queue.
     Deferred,

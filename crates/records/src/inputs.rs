@@ -69,7 +69,7 @@ pub struct Generation {
     /// The model that has reviewed the function. Records before format 6 lack it, and `model` did that.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub reviewer: Option<String>,
-    /// The same for the blind attempt.
+    /// The model that has made the blind attempt. Records before format 6 lack it too.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub reader: Option<String>,
 }

@@ -1,4 +1,4 @@
-//! What a trainer sees of the rewards: the log of episodes, and a line in the server's own log each minute.
+//! Logs rewards: each episode goes to the episode log, and a summary goes to the server's log once a minute.
 
 use std::{
     collections::{HashSet, VecDeque},

@@ -48,7 +48,7 @@ impl From<std::io::Error> for StepError {
     }
 }
 
-/// Takes a batch from wherever it is to its end. Returns the files with its results.
+/// Sends a batch unless the provider has it already, and waits until it ends. Returns the files with its results.
 pub(super) async fn wait_for_results(
     batch: &mut Batch,
     provider: &Endpoint,

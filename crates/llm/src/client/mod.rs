@@ -77,7 +77,7 @@ pub struct Client {
     cache: Option<Cache>,
     /// Set if the run sends batches, or has sent some.
     batches: Option<Batches>,
-    /// Set if this is not the main model.
+    /// The role that this model serves, such as `reviewer`. `None` for the main model.
     role: Option<&'static str>,
     /// Used without a cache.
     recent: RecentReplies,
