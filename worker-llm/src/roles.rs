@@ -7,7 +7,9 @@ use llm::{
 };
 use queue::{QueueName, consume::Route};
 use runtime::error::Failure;
-use serde_json::json;
+use serde_json::{Value, json};
+
+use crate::settings::{ReviewMode, WriterKind, WriterSettings};
 
 /// What a model does in a run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, ValueEnum)]
@@ -52,7 +54,7 @@ impl Role {
         Route { from, ..Route::WRITE_INPUTS }
     }
 
-    pub(crate) fn key_variable(self) -> &'static str {
+    fn key_variable(self) -> &'static str {
         match self {
             Self::Writer => KEY_VARIABLE,
             Self::Reviewer => "CASE2CODE_REVIEWER_API_KEY",
@@ -86,7 +88,7 @@ const SHARED_FLAGS: [&str; 4] = ["cache", "max_cost", "max_tokens_total", "n"];
 
 impl RoleArgs {
     /// The roles that have their own model, with its settings.
-    pub(crate) fn models(&self, main: &LlmSettings) -> Result<Vec<(Role, LlmSettings)>, Failure> {
+    fn models(&self, main: &LlmSettings) -> Result<Vec<(Role, LlmSettings)>, Failure> {
         let mut models = Vec::new();
         for (role, text) in [(Role::Reviewer, &self.reviewer), (Role::Reader, &self.reader)] {
             if let Some(text) = text.as_deref().filter(|text| !text.trim().is_empty()) {
@@ -96,6 +98,57 @@ impl RoleArgs {
             }
         }
         Ok(models)
+    }
+}
+
+impl WriterSettings {
+    /// Adds the models of `--reviewer` and `--reader`. They inherit from [`Self::llm`] as it is now.
+    ///
+    /// # Errors
+    /// [`Failure::Usage`] for wrong flags, and for a role that would have nothing to do.
+    pub fn with_roles(self, roles: &RoleArgs) -> Result<Self, Failure> {
+        let own_models = roles.models(&self.llm)?;
+        match own_models.first() {
+            Some((role, _)) if self.writer == WriterKind::Builtin => Err(Failure::Usage(format!(
+                "--{}: --writer builtin has no reviews; with --frugal, rules write most inputs",
+                role.name()
+            ))),
+            _ if self.review == ReviewMode::Off => Ok(self),
+            _ => Ok(Self { own_models, ..self }),
+        }
+    }
+
+    /// The settings of the model that has this role.
+    pub fn llm_of(&self, role: Role) -> &LlmSettings {
+        self.own_models.iter().rfind(|(own, _)| *own <= role).map_or(&self.llm, |(_, settings)| settings)
+    }
+
+    /// Whether this process does the tasks of a role.
+    pub fn serves(&self, role: Role) -> bool {
+        self.only_role.is_none_or(|only| only == role)
+    }
+
+    /// The settings of each model that this process asks. The first one is that of its first role.
+    pub fn models(&self) -> Vec<&LlmSettings> {
+        let served = Role::ALL.into_iter().filter(|role| self.serves(*role));
+        let mut models: Vec<_> = served.map(|role| self.llm_of(role)).collect();
+        models.dedup_by_key(|settings| settings.role_name());
+        models
+    }
+
+    /// Makes this a worker for one role. If the main flags name that role's model, it gets the role's key.
+    pub fn serving(mut self, role: Option<Role>) -> Self {
+        self.only_role = role;
+        if let Some(role) = role.filter(|role| *role != Role::Writer && self.llm_of(*role).role.is_none()) {
+            self.llm.role = Some(RoleOfModel { name: role.name(), key_variable: role.key_variable() });
+        }
+        self
+    }
+
+    /// The settings that change the answers of a role's own model. Null if it has none.
+    pub(crate) fn identity_of(&self, role: Role) -> Value {
+        let own = self.own_models.iter().find(|(own, _)| *own == role);
+        own.map_or(Value::Null, |(_, llm)| llm.with_sampling(json!({})))
     }
 }
 

@@ -6,14 +6,14 @@ use clap::{Args, ValueEnum};
 use llm::{
     budget::{Budget, Usage},
     price::Prices,
-    settings::{LlmSettings, RoleOfModel, check_range},
+    settings::{LlmSettings, check_range},
 };
 use review::writing::Rules;
 use runtime::{error::Failure, profile::Profile};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
-use crate::roles::{Role, RoleArgs};
+use crate::roles::Role;
 
 /// Number of functions that the builtin writer receives at once. It still uses only one core.
 const BUILTIN_CONCURRENCY: usize = 32;
@@ -129,40 +129,6 @@ impl WriterSettings {
         check_range("inputs", self.inputs, 0..=1_000)
     }
 
-    /// Adds the models of `--reviewer` and `--reader`. They inherit from [`Self::llm`] as it is now.
-    ///
-    /// # Errors
-    /// [`Failure::Usage`] for wrong flags, and for a role that would have nothing to do.
-    pub fn with_roles(self, roles: &RoleArgs) -> Result<Self, Failure> {
-        let own_models = roles.models(&self.llm)?;
-        match own_models.first() {
-            Some((role, _)) if self.writer == WriterKind::Builtin => Err(Failure::Usage(format!(
-                "--{}: --writer builtin has no reviews; with --frugal, rules write most inputs",
-                role.name()
-            ))),
-            _ if self.review == ReviewMode::Off => Ok(self),
-            _ => Ok(Self { own_models, ..self }),
-        }
-    }
-
-    /// The settings of the model that has this role.
-    pub fn llm_of(&self, role: Role) -> &LlmSettings {
-        self.own_models.iter().rfind(|(own, _)| *own <= role).map_or(&self.llm, |(_, settings)| settings)
-    }
-
-    /// Whether this process does the tasks of a role.
-    pub fn serves(&self, role: Role) -> bool {
-        self.only_role.is_none_or(|only| only == role)
-    }
-
-    /// The settings of each model that this process asks. The first one is that of its first role.
-    pub fn models(&self) -> Vec<&LlmSettings> {
-        let served = Role::ALL.into_iter().filter(|role| self.serves(*role));
-        let mut models: Vec<_> = served.map(|role| self.llm_of(role)).collect();
-        models.dedup_by_key(|settings| settings.role_name());
-        models
-    }
-
     /// Lets all models remember their batches in this folder.
     pub fn set_state(&mut self, folder: &Path) {
         // While the run waits for a batch, all its functions are unfinished. A model without batches must keep its answers too.
@@ -174,15 +140,6 @@ impl WriterSettings {
                 settings.cache.get_or_insert_with(|| answers.clone());
             }
         }
-    }
-
-    /// Makes this a worker for one role. If the main flags name that role's model, it gets the role's key.
-    pub fn serving(mut self, role: Option<Role>) -> Self {
-        self.only_role = role;
-        if let Some(role) = role.filter(|role| *role != Role::Writer && self.llm_of(*role).role.is_none()) {
-            self.llm.role = Some(RoleOfModel { name: role.name(), key_variable: role.key_variable() });
-        }
-        self
     }
 
     /// How many functions to process at once, so that no server is idle.
@@ -233,24 +190,11 @@ impl WriterSettings {
         }
     }
 
-    /// The settings that change the answers of a role's own model. Null if it has none.
-    fn identity_of(&self, role: Role) -> Value {
-        let Some((_, llm)) = self.own_models.iter().find(|(own, _)| *own == role) else { return Value::Null };
-        json!({
-            "temperature": llm.temperature,
-            "top_p": llm.top_p,
-            "max_tokens": llm.max_tokens,
-            "api": llm.api,
-            "stop": llm.stop,
-            "extra_body": llm.extra_body,
-        })
-    }
-
     /// The settings that determine which inputs are written, as a JSON object.
     pub fn identity(&self) -> Value {
         match self.writer {
             WriterKind::Builtin => json!({ "writer": self.writer, "added_inputs": self.inputs }),
-            WriterKind::Openai | WriterKind::Auto => json!({
+            WriterKind::Openai | WriterKind::Auto => self.llm.with_sampling(json!({
                 "writer": self.writer,
                 "frugal": self.frugal,
                 "review": self.review,
@@ -258,19 +202,13 @@ impl WriterSettings {
                 "structured_prompt": self.structured_prompt,
                 "repair_prompt": self.repair_prompt,
                 "structured": self.structured,
-                "temperature": self.llm.temperature,
-                "top_p": self.llm.top_p,
-                "max_tokens": self.llm.max_tokens,
                 "answers": self.llm.n,
                 "rounds": self.rounds,
                 "repair": self.repair,
                 "added_inputs": self.inputs,
-                "api": self.llm.api,
-                "stop": self.llm.stop,
-                "extra_body": self.llm.extra_body,
                 "reviewer": self.identity_of(Role::Reviewer),
                 "reader": self.identity_of(Role::Reader),
-            }),
+            })),
         }
     }
 }

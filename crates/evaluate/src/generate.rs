@@ -40,20 +40,14 @@ pub async fn generate(
     let budget = settings.budget(Usage::default())?;
     let metrics = Metrics::unregistered().map_err(anyhow::Error::from)?;
     let model = unless_stopped(stop, Model::connect(settings, &metrics, budget, seed)).await?;
-    let identity = json!({
+    let identity = settings.with_sampling(json!({
         "data": data_hash,
         "model": model.name(),
         "n": n,
         "seed": seed,
         "prompt_blake3": template.hash,
         "prompt": template.name,
-        "temperature": settings.temperature,
-        "top_p": settings.top_p,
-        "max_tokens": settings.max_tokens,
-        "api": settings.api,
-        "stop": settings.stop,
-        "extra_body": settings.extra_body,
-    });
+    }));
     format::begin_generation(out, &identity)?;
     let store = AnswerStore::open(&out.join(".state/completions.jsonl"))?;
     let wanted = items.iter().flat_map(|item| (0..n).map(move |index| (item, format!("{}/{index}", item.id))));

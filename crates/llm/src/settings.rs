@@ -6,7 +6,7 @@ use clap::{Arg, ArgMatches, Args, Command, FromArgMatches, ValueEnum, value_pars
 use reqwest::header::{HeaderMap, HeaderName, HeaderValue};
 use runtime::{error::Failure, settings::finite};
 use serde::{Deserialize, Serialize};
-use serde_json::{Map, Value};
+use serde_json::{Map, Value, json};
 
 use crate::{
     batch::BatchMode,
@@ -206,6 +206,17 @@ impl LlmSettings {
     /// The environment variable with the key for these servers.
     pub fn key_variable(&self) -> &'static str {
         self.role.as_ref().map_or(KEY_VARIABLE, |role| role.key_variable)
+    }
+
+    /// Adds the settings that change a model's answers to an identity, which is a JSON object.
+    pub fn with_sampling(&self, mut identity: Value) -> Value {
+        identity["temperature"] = json!(self.temperature);
+        identity["top_p"] = json!(self.top_p);
+        identity["max_tokens"] = json!(self.max_tokens);
+        identity["api"] = json!(self.api);
+        identity["stop"] = json!(self.stop);
+        identity["extra_body"] = json!(self.extra_body);
+        identity
     }
 
     /// The number given with `--concurrency`, or `None` for `auto`.

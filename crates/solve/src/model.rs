@@ -17,17 +17,7 @@ pub struct Model {
 impl Model {
     /// All that its answers depend on.
     pub fn identity(&self, settings: &LlmSettings, seed: u64) -> Value {
-        json!({
-            "model": self.model.name(),
-            "seed": seed,
-            "prompt_blake3": self.template.hash,
-            "temperature": settings.temperature,
-            "top_p": settings.top_p,
-            "max_tokens": settings.max_tokens,
-            "api": settings.api,
-            "stop": settings.stop,
-            "extra_body": settings.extra_body,
-        })
+        settings.with_sampling(json!({ "model": self.model.name(), "seed": seed, "prompt_blake3": self.template.hash }))
     }
 
     /// The first message about a sample.
