@@ -22,6 +22,7 @@ use futures_util::{StreamExt as _, TryStreamExt as _, stream};
 use records::{Rejection, Sample};
 use runtime::{
     error::Failure,
+    failpoint,
     log_throttle::LogThrottle,
     manifest::Identity,
     output_folder::{OutputFolder, is_unfinished, read_manifest},
@@ -40,6 +41,8 @@ const ABORT_TIMEOUT: Duration = Duration::from_secs(10);
 const UPLOADS_AT_ONCE: usize = 8;
 /// The file in the work folder that says where its files have gone.
 const MARK: &str = ".uploaded-to.json";
+/// The folder in the work folder to which the shards for the report are downloaded.
+const COPIES: &str = ".report";
 /// The folder that has the `run.json` of each part, and the list of its files.
 const PARTS: &str = "parts";
 
@@ -144,6 +147,7 @@ impl Destination {
 
     async fn finish_at(&self, remote: &Remote) -> anyhow::Result<()> {
         let own: RunManifest = read_manifest(&self.folder)?;
+        let _ = fs::remove_dir_all(self.folder.join(COPIES)); // only a killed process leaves it
         let own_name = if self.part == Part::WHOLE { "run.json".to_owned() } else { manifest_name(self.part.number) };
         let is_published = remote.read_json::<RunManifest>("run.json").await?.is_some();
         if is_published {
@@ -200,14 +204,16 @@ impl Destination {
             };
             folders.iter().flat_map(in_folder).collect()
         };
-        let copies = tempfile::Builder::new().prefix(".report").tempdir_in(&self.folder)?;
+        let copies = self.folder.join(COPIES);
+        fs::create_dir_all(&copies)?;
         let wanted = [Sample::FOLDERS, Rejection::FOLDERS].map(|folders| report::parts_to_read(in_folders(folders)));
-        let downloads = stream::iter(wanted.concat()).map(|name| remote.download(copies.path(), name));
+        let downloads = stream::iter(wanted.concat()).map(|name| remote.download(&copies, name));
         downloads.buffer_unordered(UPLOADS_AT_ONCE).try_collect::<()>().await?;
+        failpoint::pass("report.downloaded");
+        let report = report::render(run, &copies)?;
+        fs::remove_dir_all(&copies)?;
         let folders: Vec<&str> = Sample::FOLDERS.iter().copied().filter(|it| !in_folders(&[it]).is_empty()).collect();
-        for (name, text) in
-            [("report.html", report::render(run, copies.path())?), ("README.md", card::render(Some(run), &folders)?)]
-        {
+        for (name, text) in [("report.html", report), ("README.md", card::render(Some(run), &folders)?)] {
             saved_state::replace(&self.folder.join(name), text.as_bytes())?;
             remote.put(name, text).await?;
         }
