@@ -82,7 +82,8 @@ pub async fn list_inputs(
             note_many_shards(&listing, &collect, shard_size);
         }
         let inputs = InputIdentity::of(&arguments, &listing.inputs)?;
-        Ok((listing, identity.with(json!({ "inputs": inputs }))?.with(collect.identity()?)?, collect))
+        let identity = identity.with(json!({ "inputs": inputs }))?.with(collect.identity_as_saved(saved.as_ref())?)?;
+        Ok((listing, identity, collect))
     });
     let (listing, identity, pinned) =
         unless_stopped(stop, async { listed.await.map_err(anyhow::Error::from)? }).await?;

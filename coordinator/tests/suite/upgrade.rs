@@ -151,6 +151,28 @@ fn newer_and_unknown_formats_are_refused_and_stay_as_they_are() {
     }
 }
 
+#[test]
+fn a_run_goes_on_if_its_benchmarks_now_include_the_folders_that_a_pattern_matches() {
+    let folder = tempfile::tempdir().expect("a folder");
+    let folder = folder.path();
+    let expected = corpus_with_methods(folder, 40, "closure");
+    let write = |name: &str| {
+        let file = folder.join("benchmarks").join(name);
+        fs::create_dir_all(file.parent().expect("a folder")).expect("a folder");
+        fs::write(file, json!({ "code": "def g(text): return text.title()" }).to_string()).expect("a file");
+    };
+    let flags = format!("--collect closure --shard-size 8 --decontaminate file://{}/benchmarks/*", folder.display());
+    let run = format!("run rows.jsonl --writer builtin --sandbox namespace --out out {flags}");
+    write("one.jsonl");
+    crash(folder, &run, "shard.done=1");
+    write("two.jsonl");
+    assert!(expect_exit(2, folder, &run).contains("decontaminate"));
+    fs::remove_file(folder.join("benchmarks/two.jsonl")).expect("a file");
+    write("more/two.jsonl");
+    expect_exit(0, folder, &run);
+    assert_eq!(ids(&folder.join("out")), expected);
+}
+
 /// Writes rows with a function and a method each. `--collect broad` finds both, and `closure` only the function. Returns
 /// the ids that `profile` gives.
 fn corpus_with_methods(folder: &Path, rows: usize, profile: &str) -> BTreeSet<String> {

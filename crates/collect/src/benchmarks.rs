@@ -24,7 +24,7 @@ impl Benchmarks {
     /// [`Failure::Unavailable`] if a file cannot be read. [`Failure::Usage`] if a row has other columns.
     pub fn read(files: &[PathBuf], commits: &Commits) -> Result<Self, Failure> {
         let mut benchmarks = Self::default();
-        for file in &tables_of(files, commits)? {
+        for file in &tables_of(files, commits, true)? {
             let name = file.display_path();
             let unavailable = |error: std::io::Error| Failure::Unavailable(format!("--decontaminate {name}: {error}"));
             let usage = |message: String| Failure::Usage(format!("--decontaminate {name}: {message}"));
@@ -110,13 +110,15 @@ impl Benchmarks {
     }
 }
 
-/// The tables that `--decontaminate` names. A folder stands for the tables in it.
-pub(super) fn tables_of(arguments: &[PathBuf], commits: &Commits) -> Result<Vec<Input>, Failure> {
+/// The tables that `--decontaminate` names. A folder stands for the tables in it. With `has_subfolders`, so does
+/// one that the pattern of a URL matches.
+pub(super) fn tables_of(arguments: &[PathBuf], commits: &Commits, has_subfolders: bool) -> Result<Vec<Input>, Failure> {
     let mut tables = Vec::new();
     for argument in arguments {
         if let Some(url) = argument.to_str().filter(|text| remote::is_url(text)) {
             let (found, before) = (remote::find(url, commits)?, tables.len());
-            for object in found.objects.into_iter().chain(found.subfolders.into_iter().flat_map(|it| it.objects)) {
+            let subfolders = found.subfolders.into_iter().filter(|_| has_subfolders);
+            for object in found.objects.into_iter().chain(subfolders.flat_map(|it| it.objects)) {
                 let (kind, name) = (InputKind::of_name(&object.key), object.key.clone());
                 let below = &name[found.folder.len()..];
                 let is_other = !SampleFiles::may_hold_samples(below) || below.ends_with(".md");

@@ -4,7 +4,7 @@ use std::{
 };
 
 use remote::hub::Commits;
-use runtime::error::Failure;
+use runtime::{error::Failure, manifest::Identity};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
@@ -68,6 +68,10 @@ impl InputIdentity {
     /// # Errors
     /// [`Failure::Unavailable`] if a file does not exist.
     pub fn of_benchmarks(arguments: &[PathBuf], commits: &Commits) -> Result<Self, Failure> {
+        Self::of_tables(arguments, commits, true)
+    }
+
+    fn of_tables(arguments: &[PathBuf], commits: &Commits, has_subfolders: bool) -> Result<Self, Failure> {
         let version = |table: &Input| match &table.object {
             Some(object) => (
                 format!("{}\0{}", object.url, object.version),
@@ -75,7 +79,7 @@ impl InputIdentity {
             ),
             None => (table.path.display().to_string(), table.version.unwrap_or_default()),
         };
-        Ok(Self::of_versions(arguments, tables_of(arguments, commits)?.iter().map(version)))
+        Ok(Self::of_versions(arguments, tables_of(arguments, commits, has_subfolders)?.iter().map(version)))
     }
 
     /// The identity of earlier outputs.
@@ -120,6 +124,22 @@ impl CollectSettings {
             if !self.exclude.is_empty() {
                 table.insert("exclude".into(), json!(InputIdentity::of_outputs(&self.exclude)?));
             }
+        }
+        Ok(identity)
+    }
+
+    /// The same for a run that may go on. Up to 0.4.0, the folders that a URL pattern matches were no benchmarks. They do
+    /// not keep such a run from going on, and its remaining functions are compared with them too.
+    ///
+    /// # Errors
+    /// As [`Self::identity`].
+    pub fn identity_as_saved(&self, saved: Option<&Identity>) -> Result<Value, Failure> {
+        let mut identity = self.identity()?;
+        if let Some(saved) = saved.and_then(|saved| saved.settings().get("decontaminate"))
+            && *saved != identity["decontaminate"]
+            && InputIdentity::of_tables(&self.decontaminate, &self.commits, false).is_ok_and(|it| json!(it) == *saved)
+        {
+            identity["decontaminate"] = saved.clone();
         }
         Ok(identity)
     }
