@@ -15,6 +15,7 @@ use crate::{objects::serve_app, review::Scene};
 pub enum Fate {
     Answered,
     Expired,
+    Cancelled,
     Status(u16),
 }
 
@@ -86,6 +87,7 @@ impl Books {
                     (json!({ "status_code": 200, "body": body }), Value::Null)
                 }
                 Fate::Expired => (Value::Null, json!({ "code": "batch_expired", "message": "Not run in time." })),
+                Fate::Cancelled => (Value::Null, json!({ "code": "batch_cancelled", "message": "Cancelled." })),
                 Fate::Status(code) => {
                     (json!({ "status_code": code, "body": { "error": { "message": "No." } } }), Value::Null)
                 }
@@ -114,7 +116,8 @@ async fn create(State(books): Shared, body: String) -> String {
         batch["errors"] = json!({ "data": [{ "code": "token_limit_exceeded" }] });
     } else {
         let [output, errors] = books.results_for(number, &requests);
-        batch["status"] = if errors.contains("batch_expired") { "expired" } else { "completed" }.into();
+        let early_end = ["expired", "cancelled"].into_iter().find(|end| errors.contains(&format!("batch_{end}")));
+        batch["status"] = early_end.unwrap_or("completed").into();
         for (name, lines) in [("output_file_id", output), ("error_file_id", errors)] {
             batch[name] = if lines.is_empty() { Value::Null } else { books.store(lines) };
         }

@@ -1,6 +1,12 @@
 //! `run --batch` and `run --batch-dir` give the data of a direct run, and pay for each request once.
 
-use std::{collections::HashSet, fs, path::Path, time::Duration};
+use std::{
+    collections::HashSet,
+    fs,
+    io::Write as _,
+    path::Path,
+    time::{Duration, SystemTime},
+};
 
 use dataset::output::read_rejections;
 use records::reason::Reason;
@@ -126,6 +132,21 @@ fn the_limit_holds_before_a_batch_is_sent_and_the_run_can_end_without_batches() 
     assert_same_as_direct(&scene, "--review on");
 }
 
+/// Runs the command to its end. `answer` gets the requests of each batch, and the path for their results.
+fn run_with_files(scene: &Scene, line: &str, answer: impl Fn(&str, &Path)) {
+    let mut run = Running(command(scene.path(), line).spawn().expect("it starts"));
+    wait_until("the run ends", Duration::from_secs(600), || {
+        for file in fs::read_dir(scene.path().join("files")).into_iter().flatten().flatten() {
+            let results = file.path().display().to_string().replace(".requests.jsonl", ".results.jsonl");
+            if results.ends_with(".results.jsonl") && !Path::new(&results).exists() {
+                answer(&fs::read_to_string(file.path()).expect("requests"), Path::new(&results));
+            }
+        }
+        run.0.try_wait().expect("a status").is_some()
+    });
+    assert_eq!(run.wait(Duration::from_secs(1)), Some(0));
+}
+
 #[test]
 fn files_take_the_place_of_a_server() {
     let scene = crate::variants::scene();
@@ -134,18 +155,9 @@ fn files_take_the_place_of_a_server() {
     assert!(expect_exit(2, scene.path(), &line).contains("--model"));
     let line = format!("{line} --model any");
     crash(scene.path(), &line, "batch-sent=1");
-    let mut run = Running(command(scene.path(), &line).spawn().expect("it starts"));
-    wait_until("the run ends", Duration::from_secs(600), || {
-        for file in fs::read_dir(scene.path().join("files")).expect("a folder").flatten() {
-            let results = file.path().display().to_string().replace(".requests.jsonl", ".results.jsonl");
-            if results.ends_with(".results.jsonl") && !Path::new(&results).exists() {
-                let requests = fs::read_to_string(file.path()).expect("requests");
-                fs::write(results, model.books().results_for(0, &requests).concat()).expect("a file");
-            }
-        }
-        run.0.try_wait().expect("a status").is_some()
+    run_with_files(&scene, &line, |requests, results| {
+        fs::write(results, model.books().results_for(0, requests).concat()).expect("a file");
     });
-    assert_eq!(run.wait(Duration::from_secs(1)), Some(0));
     assert_paid_once(&model);
     assert_same_as_direct(&scene, flags);
 }
@@ -179,4 +191,49 @@ fn a_direct_writer_is_paid_once_beside_a_reviewer_with_batches() {
     assert!(run().status().expect("it starts").success());
     assert_eq!(scene.asked("inputs").len(), 2);
     assert_paid_once(&provider);
+}
+
+#[test]
+fn an_old_file_that_is_cut_off_gives_its_whole_results() {
+    let scene = scene();
+    let model = Provider::start(&scene, |_, _| Fate::Answered);
+    let line = "run code.py --out out --sandbox namespace --batch-dir files --model any --review on";
+    run_with_files(&scene, line, |requests, results| {
+        let is_first = model.books().paid.is_empty();
+        let answered = if is_first { requests.lines().next().expect("a request") } else { requests };
+        let mut file = fs::File::create(results).expect("a file");
+        write!(file, "{}{{\"custom_id\": ", model.books().results_for(0, answered).concat()).expect("a file");
+        file.set_modified(SystemTime::now() - Duration::from_secs(3600)).expect("a time");
+    });
+    assert!(usage(&scene.path().join("out"))["retries"].as_u64() > Some(0), "no result was missing");
+    assert_paid_once(&model);
+    assert_same_as_direct(&scene, "--review on");
+}
+
+#[test]
+fn a_cancelled_batch_stops_the_run_and_its_answers_are_kept() {
+    let scene = scene();
+    let provider = Provider::start(&scene, |batch, prompt| match batch {
+        0 if prompt.contains("def twice") => Fate::Cancelled,
+        _ => Fate::Answered,
+    });
+    assert!(expect_exit(3, scene.path(), &line(&provider, "")).contains("was cancelled at the provider"));
+    assert_eq!(provider.books().batches.len(), 1);
+    assert_eq!(provider.books().paid.len(), 1);
+    expect_exit(0, scene.path(), &line(&provider, ""));
+    assert_paid_once(&provider);
+    assert_same_as_direct(&scene, "--review on");
+}
+
+#[test]
+fn a_model_without_a_server_takes_the_test_for_reviews_in_a_batch() {
+    let scene = Scene::new(CLEAN, |_, _| "?".into());
+    let model = Provider::start(&scene, |_, _| Fate::Answered);
+    let line = "run code.py --out out --sandbox namespace --batch-dir files --model any";
+    run_with_files(&scene, line, |requests, results| {
+        fs::write(results, model.books().results_for(0, requests).concat()).expect("a file");
+    });
+    assert!(!scene.asked("test").is_empty() && scene.asked("review").is_empty(), "it has failed the test");
+    assert_paid_once(&model);
+    assert_same_as_direct(&scene, "");
 }

@@ -12,7 +12,7 @@ use crate::{
     batches::{scene, usage},
     broker::Broker,
     objects::serve_app,
-    process::{Running, case2code, command, expect_exit, parts, succeed, wait_until},
+    process::{Running, case2code, command, expect_exit, parts, program, succeed, wait_until},
     review::Scene,
 };
 
@@ -80,16 +80,21 @@ fn a_fleet_names_a_role_that_nobody_serves() {
     expect_exit(0, scene.path(), &format!("submit code.py --state state {}", run.join(" ")));
     let mut sink = Running::start("case2code", &[&["sink", "--out", out.to_str().expect("a path")][..], &run].concat());
     let mut workers = vec![Running::start("worker-exec", &[&["--sandbox", "namespace"][..], &run].concat())];
+    let (llm_url, seen) = server(&scene);
+    let keys = [("OPENAI_API_KEY", "w"), ("CASE2CODE_REVIEWER_API_KEY", "r"), ("CASE2CODE_READER_API_KEY", "b")];
     for (role, model) in [("writer", "any"), ("reviewer", "r"), ("reader", "b")] {
         wait_until(&format!("the status names the {role}"), DEADLINE, || {
             let status = String::from_utf8_lossy(&case2code(&[&["status"][..], &run].concat()).stdout).into_owned();
             assert!(!status.contains("other settings"), "{status}");
             status.contains(&format!("nobody serves the role `{role}`"))
         });
-        let flags = ["--role", role, "--model", model, "--llm-url", &scene.url, "--review", "on", "--same-settings"];
-        workers.push(Running::start("worker-llm", &[&flags[..], &run].concat()));
+        let flags = ["--role", role, "--model", model, "--llm-url", &llm_url, "--review", "on", "--same-settings"];
+        workers.push(Running(program("worker-llm").args(flags).args(run).envs(keys).spawn().expect("it starts")));
     }
     assert_eq!(sink.wait(DEADLINE), Some(0));
+    let allowed = [json!(["Bearer w", "any"]), json!(["Bearer r", "r"]), json!(["Bearer b", "b"])];
+    let seen = seen.lock().expect("no panic").clone();
+    assert!(seen.iter().all(|it| allowed.contains(it)), "a key has gone to another role: {seen:?}");
     let direct = scene.path().join("direct");
     let [code, direct_text] = [&scene.path().join("code.py"), &direct].map(|path| path.display().to_string());
     let flags = ["--sandbox=namespace", "--review=on", "--model=any", "--reviewer=--model r", "--reader=--model b"];
