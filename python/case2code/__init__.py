@@ -147,6 +147,8 @@ def load(out: Union[str, "os.PathLike[str]"], split: Union[str, None] = None, ta
     ``split`` can be ``"validation"`` if the run had the option ``validation``. The default is ``"train"``, or
     ``"validation"`` if there is no other. In the output of ``solve``, ``table`` can be ``"sft"``, ``"dpo"``, ``"transcripts"`` or ``"answers"``.
     """
+    if table in ("sft", "dpo", "transcripts") and not any(Path(out, table).glob("*/part-*")):
+        raise FileNotFoundError(f"{os.fspath(out)} has no rows in {table}/; solve writes them only for right answers")
     from datasets import load_dataset
 
     if table != "samples":

@@ -182,3 +182,7 @@ class Runs(unittest.TestCase):
     def test_a_mistyped_path_is_reported(self):
         self.assertIn("input corpsu: No such file", self.call("SOURCE, 'corpsu'").stderr)
         self.assertFalse(self.out.exists())
+
+    def test_a_table_without_rows_is_named(self):
+        with self.assertRaisesRegex(FileNotFoundError, "no rows in transcripts/"):
+            case2code.load(self.out, table="transcripts")

@@ -126,6 +126,7 @@ pub enum Skip {
     Unstable,
     Changed,
     Limit,
+    Failed,
 }
 
 impl Skip {
@@ -140,6 +141,7 @@ impl Skip {
             Self::Unstable => "its results differ in another process",
             Self::Changed => "cleaning the code has changed a result",
             Self::Limit => "it hits a limit of the sandbox",
+            Self::Failed => "its analysis has failed; see the log",
         }
     }
 }

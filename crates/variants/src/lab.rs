@@ -91,15 +91,27 @@ def step(index):
         return json.dumps({{'Ok': {call}}})
     except Skip as skip:
         return json.dumps({{'Err': str(skip)}})
+    except (MemoryError, RecursionError):
+        raise
+    except Exception as error:
+        return repr(error)
 "
         );
         let steps =
             records::Work::Steps { count, limit_factor: self.limit_factor, has_other_seed: work.has_other_seed };
         let mut texts = self.runner.run_steps(self.id, &program, steps).await?;
         texts.resize(count, None);
-        let read = |text: Option<String>| serde_json::from_str(&text?).ok();
-        Ok(texts.into_iter().map(|text| read(text).unwrap_or(Err(Skip::Limit))).collect())
+        Ok(texts.into_iter().map(|text| read_step(self.id, text)).collect())
     }
+}
+
+/// A step gives JSON, the `repr` of an exception, or nothing if it has hit a limit.
+fn read_step<T: DeserializeOwned>(id: &str, text: Option<String>) -> Result<T, Skip> {
+    let text = text.ok_or(Skip::Limit)?;
+    serde_json::from_str(&text).unwrap_or_else(|_| {
+        tracing::warn!(id, error = format!("{text:.300}"), "the analysis of a function with switches has failed");
+        Err(Skip::Failed)
+    })
 }
 
 /// The modules are joined into one program, so their imports of each other must go.
@@ -119,6 +131,17 @@ fn without_own_imports(module: &str) -> String {
 
 #[cfg(test)]
 mod tests {
+    use super::{Skip, read_step};
+
+    #[test]
+    fn an_exception_of_the_lab_is_not_called_a_limit() {
+        let read = |text: Option<&str>| read_step::<u8>("f", text.map(str::to_owned));
+        assert_eq!(read(Some(r#"{"Ok": 1}"#)), Ok(1));
+        assert_eq!(read(Some(r#"{"Err": "twin"}"#)), Err(Skip::Twin));
+        assert_eq!(read(Some("KeyError('x')")), Err(Skip::Failed));
+        assert_eq!(read(None), Err(Skip::Limit));
+    }
+
     #[test]
     fn an_import_of_several_lines_goes_whole() {
         let module = "import ast\nfrom .a import b\nfrom .c import (\n    d,\n)\nx = (1)\n";

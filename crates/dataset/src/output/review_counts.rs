@@ -85,7 +85,8 @@ impl fmt::Display for ReviewCounts {
         let Self {
             reviewed, rejected, rewritten, attempts_differed, accepted_unreviewed, generators, questions, ..
         } = self;
-        if *reviewed == 0 {
+        // A writer that declines a function counts as its reviewer, also in a run without reviews.
+        if *reviewed == 0 || reviewed == rejected && *accepted_unreviewed > 0 {
             return f.write_str("No model has reviewed these samples, so many are not worth training on.");
         }
         write!(
@@ -100,5 +101,19 @@ impl fmt::Display for ReviewCounts {
             write!(f, " Accepted without a usable review: {accepted_unreviewed}.")?;
         }
         Ok(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::ReviewCounts;
+
+    #[test]
+    fn declined_functions_do_not_hide_that_no_sample_was_reviewed() {
+        let counts = ReviewCounts { reviewed: 2, rejected: 2, accepted_unreviewed: 5, ..ReviewCounts::default() };
+        assert!(counts.to_string().starts_with("No model has reviewed"));
+        assert!(
+            ReviewCounts { reviewed: 3, ..counts }.to_string().starts_with("Functions that a model has reviewed: 3")
+        );
     }
 }
