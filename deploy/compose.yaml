@@ -112,6 +112,8 @@ services:
       <<: *environment
       OPENAI_BASE_URL: "${OPENAI_BASE_URL:-http://host.docker.internal:8000/v1}"
       OPENAI_API_KEY: "${OPENAI_API_KEY:-}"
+      CASE2CODE_REVIEWER_API_KEY: "${CASE2CODE_REVIEWER_API_KEY:-}"
+      CASE2CODE_READER_API_KEY: "${CASE2CODE_READER_API_KEY:-}"
       CASE2CODE_PRICE: "${PRICE:-}"
       CASE2CODE_SAME_SETTINGS: "${SAME_SETTINGS:-true}"
     volumes: ["${SETTINGS:-./settings.toml}:/etc/case2code/settings.toml:ro"]

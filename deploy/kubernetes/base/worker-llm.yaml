@@ -16,7 +16,7 @@ spec:
           envFrom:
             - configMapRef: {name: case2code}
             - configMapRef: {name: llm}
-            - secretRef: {name: llm, optional: true} # OPENAI_API_KEY
+            - secretRef: {name: llm, optional: true} # OPENAI_API_KEY, and the keys of roles
           env:
             - name: AMQP_URL
               valueFrom: {secretKeyRef: {name: broker, key: AMQP_URL}}
