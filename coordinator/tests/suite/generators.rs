@@ -77,6 +77,21 @@ fn a_generator_gives_examples_and_decides_episodes() {
 }
 
 #[test]
+fn few_tests_return_their_argument() {
+    // Many short lists come back unchanged.
+    let code = "def spread(numbers):
+    odd = sorted((number for number in numbers if number % 2), reverse=True)
+    return [odd.pop() if number % 2 else number for number in numbers]
+";
+    let review = review_with(&GENERATOR.replace("randrange(1, 9)", "randrange(3, 12)"));
+    let scene = Scene::new(code, move |step, _| if step == "review" { review.clone() } else { fenced(code) });
+    let sample = scene.run("out", "--review on").remove(0);
+    let generated = Vec::from_iter(sample.examples.iter().filter(|it| it.origin == Some(Origin::Generator)));
+    let unchanged = generated.iter().filter(|it| it.input.strip_prefix("numbers=") == it.output.as_deref()).count();
+    assert!(generated.len() >= 20 && 4 * unchanged <= generated.len(), "{unchanged} of {}", generated.len());
+}
+
+#[test]
 fn a_bad_generator_is_named_to_the_model_and_loses_no_sample() {
     let cases = [
         (

@@ -132,11 +132,14 @@ pub fn check_results(results: &[Execution]) -> Result<(), String> {
 struct Shown {
     kills: BTreeMap<u32, usize>,
     calls: Vec<Execution>,
+    /// How many of them return one of their arguments.
+    returned_arguments: usize,
 }
 
 impl Shown {
     fn add(&mut self, call: Execution) {
         call.killed.iter().for_each(|mutant| *self.kills.entry(*mutant).or_default() += 1);
+        self.returned_arguments += usize::from(returns_argument(&call));
         self.calls.push(call);
     }
 
@@ -149,8 +152,15 @@ impl Shown {
         let is_surplus = matches!(call.outcome, Outcome::Error(_)) && same_path >= WANTED_PER_PATH;
         let wanted = kills().filter(|count| *count < WANTED_KILLS).count() + WANTED_PER_PATH.saturating_sub(same_path);
         let is_wanted = kills().any(|count| count == 0) || has_room && !is_surplus;
-        is_wanted.then(|| 4.0 * wanted as f64 + 1.0 / (1 + same_result) as f64)
+        // Calls that return an argument all have new results, but together they test little.
+        let like_it = if returns_argument(call) { self.returned_arguments } else { 0 };
+        is_wanted.then(|| 4.0 * wanted as f64 + 1.0 / ((1 + same_result) * (1 + like_it)) as f64)
     }
+}
+
+fn returns_argument(call: &Execution) -> bool {
+    let Outcome::Return(value) = &call.outcome else { return false };
+    call.arguments.iter().any(|(_, source)| source == value)
 }
 
 /// Takes the examples out of the candidates: those that kill mutants or take rare ways first, then those with new
