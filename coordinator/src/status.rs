@@ -197,7 +197,7 @@ impl FleetStatus {
             let has_consumers = |queue: &QueueStatus| queue.queue != name.as_str() || queue.depth.consumers > 0;
             if ready(name) && !self.queues.iter().all(has_consumers) {
                 let role = if name == QueueName::Functions { ", so nobody serves the role `writer`" } else { "" };
-                problems.push(format!("no {worker} takes messages from `{name}`{role}: its log says why"));
+                problems.push(format!("no {worker} takes messages from `{name}`{role}: start one, or read its log"));
             }
         }
         for (name, role) in [(QueueName::Reviews, "reviewer"), (QueueName::Attempts, "reader")] {

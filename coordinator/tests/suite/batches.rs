@@ -227,7 +227,7 @@ fn a_cancelled_batch_stops_the_run_and_its_answers_are_kept() {
 
 #[test]
 fn a_model_without_a_server_takes_the_test_for_reviews_in_a_batch() {
-    let scene = Scene::new(CLEAN, |_, _| "?".into());
+    let scene = Scene::new(&format!("{CLEAN}\n\n{TWICE}"), |_, _| "?".into());
     let model = Provider::start(&scene, |_, _| Fate::Answered);
     let line = "run code.py --out out --sandbox namespace --batch-dir files --model any";
     run_with_files(&scene, line, |requests, results| {

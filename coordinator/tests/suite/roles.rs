@@ -64,6 +64,19 @@ fn each_role_has_its_own_server_key_and_price() {
 }
 
 #[test]
+fn a_key_that_is_missing_is_named() {
+    let scene = scene();
+    let url = serve_app(Router::new().fallback(async || axum::http::StatusCode::UNAUTHORIZED));
+    for (key, is_missing) in [("", true), ("wrong", false)] {
+        let mut run = command(scene.path(), &scene.line("out", "--review on"));
+        run.arg(format!("--reviewer=--llm-url {url}/v1 --model r")).env("CASE2CODE_REVIEWER_API_KEY", key);
+        let message = String::from_utf8_lossy(&run.output().expect("it starts").stderr).into_owned();
+        assert!(message.contains("check CASE2CODE_REVIEWER_API_KEY"), "{message}");
+        assert_eq!(message.contains("which is not set"), is_missing, "{message}");
+    }
+}
+
+#[test]
 fn only_the_reviewer_takes_the_test() {
     let (strong, weak) = (scene(), Scene::new("", |_, _| "?".into()));
     let mut run = command(strong.path(), &strong.line("out", ""));

@@ -115,6 +115,8 @@ pub(crate) struct RequestError {
     pub is_port_closed: bool,
     /// The variable that a message tells the user to check. `None` stands for the usual one.
     key_variable: Option<&'static str>,
+    /// Whether the request was sent without a key.
+    lacks_key: bool,
 }
 
 impl RequestError {
@@ -195,6 +197,7 @@ impl std::fmt::Display for RequestError {
         let key = self.key_variable.unwrap_or(KEY_VARIABLE);
         match self.status {
             _ if self.is_out_of_quota => write!(f, ": add credit or change {key}, then run the same command again"),
+            401..=403 if self.lacks_key => write!(f, ": check {key}, which is not set"),
             401..=403 => write!(f, ": check {key}"),
             _ if self.is_refusal() => write!(
                 f,
@@ -368,7 +371,8 @@ impl Endpoint {
         if let Some(pause) = retry_after.filter(|_| !error.is_out_of_quota) {
             self.pause(pause);
         }
-        RequestError { server_message: self.printable(&body), key_variable: Some(self.key_variable), ..error }
+        let (key_variable, lacks_key) = (Some(self.key_variable), self.api_key.is_none());
+        RequestError { server_message: self.printable(&body), key_variable, lacks_key, ..error }
     }
 
     fn invalid_answer(&self, body: &str) -> RequestError {

@@ -45,6 +45,11 @@ pub fn current() -> Vec<String> {
     texts
 }
 
+/// Forgets the error with this message at once, because it is known to be over.
+pub fn end(message: &str) {
+    logged().retain(|_, series| !series.text.starts_with(message));
+}
+
 /// Whether one of them is logged as an error, and not only as a warning.
 pub fn is_failing() -> bool {
     logged().values().any(|series| series.is_error && series.goes_on(Instant::now()))
@@ -81,7 +86,20 @@ impl<S: Subscriber> Layer<S> for Recorder {
 mod tests {
     use std::time::{Duration, Instant};
 
-    use super::Series;
+    use tracing_subscriber::layer::SubscriberExt as _;
+
+    use super::{Recorder, Series, end, logged};
+
+    #[test]
+    fn only_the_error_that_is_over_is_forgotten() {
+        tracing::subscriber::with_default(tracing_subscriber::registry().with(Recorder), || {
+            tracing::warn!(error = "refused", "no broker");
+            tracing::warn!(error = "full", "no disk");
+        });
+        end("no broker");
+        let is_known = |start: &str| logged().values().any(|series| series.text.starts_with(start));
+        assert!(is_known("no disk") && !is_known("no broker"));
+    }
 
     #[test]
     fn an_error_counts_while_it_keeps_its_pace() {

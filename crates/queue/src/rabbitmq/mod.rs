@@ -53,6 +53,7 @@ use super::{QueueError, QueueName, RETRY_PAUSE};
 /// How long to wait for a lock that another connection holds. The broker needs a moment to notice that a process was
 /// killed.
 const LOCK_TIMEOUT: Duration = Duration::from_secs(8);
+const NO_BROKER_YET: &str = "cannot use the broker yet; trying again";
 
 /// The queues of one run on a broker. Clones share the connections.
 #[derive(Clone)]
@@ -149,10 +150,11 @@ impl RabbitQueue {
                 return Err(connection_failure(settings, error));
             }
             if log_throttle.allows("broker") {
-                tracing::warn!(%error, "cannot use the broker yet; trying again");
+                tracing::warn!(%error, "{NO_BROKER_YET}");
             }
             tokio::time::sleep(RETRY_PAUSE).await;
         }
+        runtime::repeated_errors::end(NO_BROKER_YET);
         let other_parts = BrokerConnection::new(&settings.amqp_url, format!("{role} parts"), topology.clone(), None)?;
         let publisher = Publisher::new(publish, topology.exchange_of(role));
         let (retired, log_throttle) = (Mutex::default(), LogThrottle::default());
