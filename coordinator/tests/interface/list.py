@@ -74,7 +74,7 @@ def in_source() -> Iterator[str]:
         yield from (f"variable {name}" for name in re.findall(r'"(\w+_API_KEY)"[,;]$', text, re.MULTILINE))
     for file in ["compose.yaml", "init"]:
         for path in SOURCE.glob(f"deploy/{file}"):
-            for name in re.findall(r"(?:\$\{|\$\(saved )([A-Z_]+)", path.read_text()):
+            for name in re.findall(r"(?:\$\{|\$\(saved )([A-Z_][A-Z0-9_]*)", path.read_text()):
                 yield f"deploy/.env {name}"
     for path in SOURCE.glob("python/case2code/*.py"):
         module, text = f"case2code.{path.stem}".removesuffix(".__init__"), path.read_text()
