@@ -123,12 +123,12 @@ impl WriterSettings {
         self.own_models.iter().rfind(|(own, _)| *own <= role).map_or(&self.llm, |(_, settings)| settings)
     }
 
-    /// Whether this process does the tasks of a role.
+    /// Whether this process answers the requests of this role. Without `--role`, it answers all.
     pub fn serves(&self, role: Role) -> bool {
         self.only_role.is_none_or(|only| only == role)
     }
 
-    /// The settings of each model that this process asks. The first one is that of its first role.
+    /// The settings of each model that this process asks. They are in the order writer, reviewer, reader.
     pub fn models(&self) -> Vec<&LlmSettings> {
         let served = Role::ALL.into_iter().filter(|role| self.serves(*role));
         let mut models: Vec<_> = served.map(|role| self.llm_of(role)).collect();

@@ -128,8 +128,9 @@ impl CollectSettings {
         Ok(identity)
     }
 
-    /// The same for a run that may go on. Up to 0.4.0, the folders that a URL pattern matches were no benchmarks. They do
-    /// not keep such a run from going on, and its remaining functions are compared with them too.
+    /// Like [`Self::identity`], but keeps the `saved` identity of the benchmarks if only matched folders are new. Up to
+    /// 0.4.0, a URL pattern in `--decontaminate` left out the folders that it matched. Such a run can still resume, and
+    /// its remaining functions are also checked against the tables in these folders.
     ///
     /// # Errors
     /// As [`Self::identity`].

@@ -105,7 +105,8 @@ def step(index):
     }
 }
 
-/// A step gives JSON, the `repr` of an exception, or nothing if it has hit a limit.
+/// Reads the output of one step. It is JSON if the step has ended, the `repr` of the exception if it has crashed, and
+/// `None` if it has hit a limit of the sandbox.
 fn read_step<T: DeserializeOwned>(id: &str, text: Option<String>) -> Result<T, Skip> {
     let text = text.ok_or(Skip::Limit)?;
     serde_json::from_str(&text).unwrap_or_else(|_| {
