@@ -13,7 +13,7 @@ use crate::{
 };
 
 const DEADLINE: Duration = Duration::from_secs(900);
-const RELEASES: [&str; 3] = ["a76d395", "8f9fe95", "962db55"];
+const RELEASES: [&str; 5] = ["a76d395", "8f9fe95", "962db55", "ea1dbf7", "878960a"];
 /// The command of `releases/record`.
 const RUN: &str = "run corpus --writer builtin --sandbox namespace --shard-size 4";
 
@@ -56,8 +56,8 @@ fn run_json(out: &Path) -> Value {
 
 #[test]
 fn a_stopped_run_of_a_release_continues_with_the_same_command() {
-    for (release, out) in RELEASES.map(|it| (it, "stopped")).into_iter().chain([("a76d395", "stopped-without-stages")])
-    {
+    let without_stages = ["a76d395", "878960a"].map(|it| (it, "stopped-without-stages"));
+    for (release, out) in RELEASES.map(|it| (it, "stopped")).into_iter().chain(without_stages) {
         let folder = unpack(release);
         let (finished, stopped) = (folder.path().join("finished"), folder.path().join(out));
         let before = read_samples(&stopped).expect("samples");
@@ -70,9 +70,14 @@ fn a_stopped_run_of_a_release_continues_with_the_same_command() {
             "{release}"
         );
         let run = run_json(&stopped);
-        let version = if release == "962db55" { "0.2.0".to_owned() } else { format!("0.1.0 ({release})") };
+        let (version, answer, later_column) = match release {
+            "878960a" => ("0.4.0".to_owned(), "clean", "switched_code"),
+            "ea1dbf7" => ("0.3.0".to_owned(), "clean", "episodes_only"),
+            "962db55" => ("0.2.0".to_owned(), "no-comments", "blind_attempt"),
+            _ => (format!("0.1.0 ({release})"), "no-comments", "blind_attempt"),
+        };
         assert_eq!(run["versions"], json!([version, env!("CARGO_PKG_VERSION")]));
-        assert_eq!(run["identity"]["answer"], "no-comments", "{release}");
+        assert_eq!(run["identity"]["answer"], answer, "{release}");
         for setting in ["collect", "shown"] {
             assert_eq!(run["identity"][setting], run_json(&finished)["identity"][setting], "{release}");
         }
@@ -82,7 +87,7 @@ fn a_stopped_run_of_a_release_continues_with_the_same_command() {
         };
         let data = parts(&stopped).into_iter().filter(|(name, _)| name.starts_with("data"));
         let schemas: Vec<_> = data.map(|(_, bytes)| schema(bytes)).collect::<BTreeSet<_>>().into_iter().collect();
-        assert!(matches!(&schemas[..], [only] if !only.contains("blind_attempt")), "{release}");
+        assert!(matches!(&schemas[..], [only] if !only.contains(later_column)), "{release}");
         assert!(expect_exit(0, folder.path(), &format!("{RUN} --out {out}")).contains("complete already"));
     }
 }
@@ -169,7 +174,7 @@ fn a_run_goes_on_if_its_benchmarks_now_include_the_folders_that_a_pattern_matche
     assert!(expect_exit(2, folder, &run).contains("decontaminate"));
     fs::remove_file(folder.join("benchmarks/two.jsonl")).expect("a file");
     write("more/two.jsonl");
-    expect_exit(0, folder, &run);
+    assert!(expect_exit(0, folder, &run).contains("finished functions were not checked"));
     assert_eq!(ids(&folder.join("out")), expected);
 }
 

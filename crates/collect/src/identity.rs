@@ -140,6 +140,9 @@ impl CollectSettings {
             && *saved != identity["decontaminate"]
             && InputIdentity::of_tables(&self.decontaminate, &self.commits, false).is_ok_and(|it| json!(it) == *saved)
         {
+            tracing::warn!(
+                "--decontaminate now also matches folders; finished functions were not checked against their tables"
+            );
             identity["decontaminate"] = saved.clone();
         }
         Ok(identity)
