@@ -5,12 +5,13 @@ use std::{
     fs,
     io::Write as _,
     path::Path,
+    sync::Arc,
     time::{Duration, SystemTime},
 };
 
-use dataset::output::read_rejections;
-use records::reason::Reason;
-use serde_json::Value;
+use dataset::output::{read_rejections, read_samples};
+use records::{Sample, reason::Reason};
+use serde_json::{Value, json};
 
 use crate::{
     batch_provider::{Fate, Provider},
@@ -236,4 +237,31 @@ fn a_model_without_a_server_takes_the_test_for_reviews_in_a_batch() {
     assert!(!scene.asked("test").is_empty() && scene.asked("review").is_empty(), "it has failed the test");
     assert_paid_once(&model);
     assert_same_as_direct(&scene, "");
+}
+
+#[test]
+fn a_model_that_thinks_gets_a_higher_limit_in_the_next_round() {
+    let mut scene = scene();
+    let plain = Arc::clone(&scene.complete);
+    scene.complete = Arc::new(move |body| {
+        let request: Value = serde_json::from_str(&body).expect("JSON");
+        let limit = request["max_tokens"].as_u64().expect("a limit");
+        if limit > 4000 || request["messages"][0]["content"] == "Say yes." {
+            return plain(body);
+        }
+        let choice = json!({ "message": { "content": "<think>Let me see" }, "finish_reason": "length" });
+        json!({ "choices": [choice], "usage": { "prompt_tokens": 100, "completion_tokens": limit } }).to_string()
+    });
+    let provider = Provider::start(&scene, |_, _| Fate::Answered);
+    let line = line(&provider, "");
+    for _ in 0..3 {
+        crash(scene.path(), &line, "batch-taken=1");
+    }
+    expect_exit(0, scene.path(), &line);
+    assert_paid_once(&provider);
+    assert!(usage(&scene.path().join("out"))["adaptations"].to_string().contains("4096"));
+    let texts = |samples: Vec<Sample>| Vec::from_iter(samples.into_iter().map(|it| (it.prompt, it.completion)));
+    let batched = texts(read_samples(&scene.path().join("out")).expect("samples"));
+    assert_eq!(batched.len(), 2);
+    assert_eq!(batched, texts(scene.run("direct", "--review on")));
 }

@@ -9,7 +9,7 @@ use std::{
 
 use serde_json::{Value, json};
 
-use crate::process::{Running, case2code, program, wait_until};
+use crate::process::{Running, case2code, program, repository, wait_until};
 
 pub struct Server {
     process: Running,
@@ -79,6 +79,15 @@ fn answer(completion: &str) -> Value {
 const RIGHT: &str = "<think>```python\nno\n```</think>Here it is:\n```python\ndef area(width, height):\n    \
                      if width < 0: raise ValueError('other words')\n    return width * height\n```";
 const HALF: &str = "```python\ndef area(width, height):\n    return width * height\n```";
+
+#[test]
+fn the_example_of_the_manual_gets_the_response_that_it_shows() {
+    let manual = std::fs::read_to_string(repository().join("docs/server.md")).expect("the manual");
+    let (_, example) = manual.split_once("curl localhost:8080/verify -d '").expect("the example");
+    let (request, rest) = example.split_once("'\n→ ").expect("a response");
+    let shown: Value = serde_json::from_str(rest.lines().next().expect("a line")).expect("JSON");
+    assert_eq!(Server::start(&[]).post("/verify", request), (200, shown));
+}
 
 #[test]
 fn rewards_are_given_for_held_out_tests() {
