@@ -114,14 +114,10 @@ def admit_class_members(log: str, places: int) -> tuple[str, str]:
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     members = rng.sample("abcdefgh", 7)
     log = "".join(members[:min(size, rng.randint(3, 6))])
     while len(log) < size:
         roll = rng.random()
         log += rng.choice(log).upper() if roll < 0.45 else rng.choice(log).lower() if roll < 0.7 else rng.choice(members)
     return dict(log=log, places=rng.choice([2, 2, 3]))
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

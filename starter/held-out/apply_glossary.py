@@ -91,7 +91,7 @@ def apply_glossary(sentence: str, glossary: list[tuple[str, str]], limit: int) -
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     groups = [[("car", "auto"), ("car", "Wagen"), ("auto", "PKW")], [("big", "gross"), ("big", "large"), ("large", "weit")],
               [("home", "house"), ("home", "Heim"), ("house", "Haus")], [("fast", "quick"), ("fast", "rasch"), ("quick", "flink")]]
     glossary = [entry for group in rng.sample(groups, 2) for entry in group]
@@ -101,7 +101,3 @@ def call_of_size(rng, size):
     words = [rng.choice(pool) for _ in range(size)]
     words = [(word.capitalize() if rng.random() < 0.25 else word) + rng.choice(["", "", "", "", "", ",", "."]) for word in words]
     return dict(sentence=" ".join(words), glossary=glossary, limit=rng.choice([1, 2, 2, 3]))
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

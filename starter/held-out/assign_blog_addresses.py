@@ -86,11 +86,7 @@ def assign_blog_addresses(titles: list[str], max_words: int, memory: int) -> lis
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     pool = rng.sample(["Big news", "Big day out", "Big big day", "My big day", "Day by day", "Big news today", "News", "Tea for two", "Tea to go"], 3)
     titles = [rng.choice(pool) + rng.choice(["", "", "", "!"]) for _ in range(size)]
     return dict(titles=titles, max_words=rng.choice([1, 2, 2, 2]), memory=rng.choice([2, 2, 3]))
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

@@ -100,11 +100,7 @@ def charge_toll_trips(passes: list[tuple[str, int]], cap: int) -> list[tuple[str
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     cars = ["A", "B", "C"][:rng.choice([2, 2, 3])]
     passes = [(rng.choice(cars), rng.choice([1, 2, 3, 3, 6, 6])) for _ in range(size)]
     return {"passes": [(car.lower() if rng.random() < 0.05 else car, gate) for car, gate in passes], "cap": rng.randint(3, 4)}
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

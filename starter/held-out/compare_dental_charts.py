@@ -75,7 +75,7 @@ def compare_dental_charts(previous: list[tuple[int, str, int]], findings: list[t
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     base = rng.choice([11, 21, 31, 41])
     teeth = range(base, base + min(8, 3 + size // 3))
     kinds = rng.sample(["caries", "pocket", "wear", "crack"], 2)
@@ -83,7 +83,3 @@ def call_of_size(rng, size):
     previous += [rng.choice(previous)[:2] + (rng.randint(1, 5),) for _ in range(rng.randint(0, 2))]
     findings = [(rng.choice(teeth), rng.choice(kinds), rng.randint(1, 6)) for _ in range(size)]
     return dict(previous=previous, findings=findings, margin=rng.choice([1, 2, 2, 2, 3]))
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

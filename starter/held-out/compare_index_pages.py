@@ -98,7 +98,7 @@ def compare_index_pages(pages: list[int], old_pages: list[int], longest: int) ->
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     top = size + rng.randint(3, 7)
     pages = [rng.randint(1, top) for _ in range(size)]
     if rng.random() < 0.6:
@@ -108,7 +108,3 @@ def call_of_size(rng, size):
         rng.shuffle(pages)
     old_pages = [rng.randint(1, top) for _ in range(rng.randint(2, min(top, 12)))]
     return {"pages": pages, "old_pages": old_pages, "longest": rng.randint(2, 4)}
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

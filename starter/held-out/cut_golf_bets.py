@@ -82,11 +82,7 @@ def cut_golf_bets(holes: list[tuple[int, int]], handicap: int, margin: int) -> l
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     pars = [rng.choice([3, 4, 4, 5]) for _ in range(size)]
     holes = [(par, par + rng.choice([-2, -1, -1, -1, 0, 1, 1, 1, 2, 2, 3, 4])) for par in pars]
     return dict(holes=holes, handicap=rng.randint(1, 4), margin=rng.choice([1, 2, 2, 3]))
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

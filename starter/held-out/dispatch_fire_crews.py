@@ -84,14 +84,10 @@ def dispatch_fire_crews(incidents: list[tuple[int, int, int]], crews: int) -> li
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     time = rng.randint(0, 3)
     incidents = []
     for _ in range(size):
         time += rng.choice([0, 0, 1, 1, 2, 3])
         incidents.append((time, rng.choice([1, 1, 1, 2, 2, 3]), rng.choice([1, 1, 2, 2, 3, 6])))
     return dict(incidents=incidents, crews=rng.choice([3, 3, 4]))
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

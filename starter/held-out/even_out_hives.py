@@ -97,11 +97,7 @@ def even_out_hives(hives: list[tuple[str, int]], target: int, capacity: int) -> 
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     target = rng.randint(3, 5)
     hives = [(name, max(0, target + rng.choice([-4, -3, -2, -2, -1, 0, 1, 2, 2, 3, 3, 4, 5]))) for name in "ABCDEFGHIJKLMNOPQRST"[:size]]
     return dict(hives=hives, target=target, capacity=rng.randint(3, 6))
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

@@ -92,14 +92,10 @@ def expand_runs_to_games(runs: list[tuple[Literal["a", "b"], int]], target: int)
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     player, runs = rng.choice("ab"), []
     for _ in range(size):
         runs.append((player, rng.choice([1, 1, 1, 1, 1, 2, 2, 2, 3, 4, 5, 7])))
         if rng.random() < 0.9:
             player = "b" if player == "a" else "a"
     return dict(runs=runs, target=rng.choice([3, 3, 4]))
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

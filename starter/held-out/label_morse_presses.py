@@ -93,12 +93,8 @@ def label_morse_presses(presses: list[tuple[int, int]], unit: int, max_signs: in
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     unit = rng.choice([2, 3, 3])
     durations = [1, 1, unit, unit, unit + 1, 2 * unit - 1, 2 * unit, 2 * unit, 3 * unit]
     pauses = [1, 2, 2, unit, unit, unit, 2 * unit, 2 * unit, 2 * unit + 1, 3 * unit, 7 * unit]
     return dict(presses=[(rng.choice(durations), rng.choice(pauses)) for _ in range(size)], unit=unit, max_signs=rng.choice([3, 3, 4]))
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

@@ -98,12 +98,8 @@ def mark_declaration(declaration: str, values: dict[str, int], allowance: int) -
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     values = {"tea": rng.randint(1, 2), "wine": rng.randint(2, 4), "gin": rng.randint(4, 6)}
     words = [rng.choice(["tea", "tea", "tea", "wine", "wine", "wine", "gin", "gin", "map"]) for _ in range(size)]
     words = [word.title() if rng.random() < 0.06 else word for word in words]
     return {"declaration": " ".join(words), "values": values, "allowance": rng.randint(size + 1, 2 * size + 3)}
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

@@ -90,7 +90,7 @@ def mark_searched_cells(moves: str, grid: list[str]) -> tuple[list[list[int]], t
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     rows, columns = rng.randint(3, 4), rng.randint(3, 4)
     rocks = set(rng.sample(range(1, rows * columns), rng.randint(1, 3)))
     grid = ["".join("#" if row * columns + column in rocks else "." for column in range(columns)) for row in range(rows)]
@@ -98,7 +98,3 @@ def call_of_size(rng, size):
     while len(moves) < size:
         moves += rng.choice("EEESSSWWNNes") * rng.choice([1, 1, 2])
     return dict(moves=moves[:size], grid=grid)
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

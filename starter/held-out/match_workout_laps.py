@@ -95,11 +95,7 @@ def match_workout_laps(plan: list[tuple[Literal["work", "rest"], int]], laps: li
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     plan = [(rng.choice(["work", "rest"]), rng.choice([30, 32, 34])) for _ in range(size)]
     laps = [(rng.choice(["work", "rest"]), rng.randint(29, 36)) for _ in range(min(12, size + rng.randint(0, 3)))]
     return {"plan": plan, "laps": laps, "tolerance": rng.randint(1, 3)}
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

@@ -84,7 +84,7 @@ def meter_ride(stretches: list[tuple[str, int]], layers: list[dict[str, int]], b
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     zones = ["city", "port", "city/old", "port/dock", "hills"]
     layers = [{zone: rng.choice([0, 2, 3, 4, 5, 7]) for zone in rng.sample(zones[:3], 2)} for _ in range(rng.randint(2, 3))]
     stretches = []
@@ -92,7 +92,3 @@ def call_of_size(rng, size):
         zone = stretches[-1][0] if stretches and rng.random() < 0.12 else rng.choice(zones + zones[:2])
         stretches.append((zone, rng.randint(1, 4)))
     return dict(stretches=stretches, layers=layers, base=rng.randint(2, 5))
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

@@ -96,7 +96,7 @@ def name_cache_entries(requests: list[tuple[str, int]], capacity: int, width: in
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     groups = [["user", "users", "usage", "used", "usb"], ["page", "pages", "path", "pager", "pack"], ["cart", "card", "cards", "cat", "care"]]
     group, other = rng.sample(groups, 2)
     keys = group + other[:1]
@@ -105,7 +105,3 @@ def call_of_size(rng, size):
         key = rng.choice(requests[-3:])[0].lower() if requests and rng.random() < 0.3 else rng.choice(keys)
         requests.append((key.capitalize() if rng.random() < 0.06 else key, rng.randint(1, 4)))
     return dict(requests=requests, capacity=rng.randint(6, 9), width=2)
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

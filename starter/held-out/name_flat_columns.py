@@ -83,7 +83,7 @@ def name_flat_columns(paths: list[str], depth: int) -> list[str]:
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     roots = rng.sample(["user", "order", "shop", "item"], 2)
     leaves = rng.sample(["id", "name", "city", "zip"], 2)
     paths = []
@@ -95,7 +95,3 @@ def call_of_size(rng, size):
             path = rng.choice(paths)
         paths.append(path.capitalize() if rng.random() < 0.1 else path)
     return dict(paths=paths, depth=rng.choice([1, 2, 2, 2, 2, 3]))
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

@@ -105,7 +105,7 @@ def number_merged_clauses(clauses: list[tuple[str, int, str]], max_depth: int) -
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     authors = rng.sample(["buyer", "seller", "bank"], rng.choice([2, 2, 3]))
     titles = rng.sample("Scope Fees Term Tax Law Risk Data Audit Notice Price Goods Title Costs Delay Waiver Breach Cure Venue Rent Use".split(), size)
     clauses = []
@@ -114,7 +114,3 @@ def call_of_size(rng, size):
             title = rng.choice(clauses)[2]
         clauses.append((rng.choice(authors), rng.choice([1, 1, 2, 2, 3, 3, 4]), title))
     return dict(clauses=clauses, max_depth=rng.choice([2, 3, 3, 4]))
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

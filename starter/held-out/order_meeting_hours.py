@@ -87,13 +87,9 @@ def order_meeting_hours(free: list[tuple[str, int]], quorum: int) -> list[tuple[
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     hours = range(9, 9 + min(9, size // 2 + 2))
     free = rng.sample([(person, hour) for person in ["Al", "Bo", "Cy"] for hour in hours], size)
     if size > 3 and rng.random() < 0.2:
         free[-1] = rng.choice(free[:-1])
     return {"free": free, "quorum": rng.choice([1, 1, 1, 1, 2])}
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

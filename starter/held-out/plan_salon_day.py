@@ -94,13 +94,9 @@ def plan_salon_day(steps: str, wait: int) -> str:
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     steps = ""
     while len(steps) < size:
         char = rng.choice("AABBaabbcc  ")
         steps += char * rng.choice([1, 1, 2])
     return {"steps": steps[:size], "wait": rng.randint(2, 3)}
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

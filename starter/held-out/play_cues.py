@@ -95,7 +95,7 @@ def play_cues(presses: list[str], cues: dict[str, tuple[int, int, str]], step: i
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     names = ["a", "b", "c", "d", "e"][:rng.randint(4, 5)]
     targets = rng.sample([0, 1, 2, 5, 8, 9], len(names))
     cues = {}
@@ -104,7 +104,3 @@ def call_of_size(rng, size):
         cues[name] = (rng.choice([1, 1, 2]), target, link)
     presses = ["x" if rng.random() < 0.15 else rng.choice(names) for _ in range(size)]
     return {"presses": presses, "cues": cues, "step": rng.randint(2, 3)}
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

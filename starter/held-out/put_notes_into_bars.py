@@ -92,7 +92,7 @@ def put_notes_into_bars(melody: str, beats: int) -> str:
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     beats = rng.choice([2, 3, 3, 4])
     notes = rng.sample("cdefg", 2)
     melody = ""
@@ -102,7 +102,3 @@ def call_of_size(rng, size):
         else:
             melody += rng.choice(notes * 2 + [notes[0].upper(), "-", "--", ".", ".-", ","])
     return dict(melody=melody[:size], beats=beats)
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

@@ -87,13 +87,9 @@ def rank_completions(history: list[tuple[str, int]], prefix: str) -> list[tuple[
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     history = []
     for _ in range(size):
         phrase = rng.choice(["car", "car", "cart", "cat", "red"]) + rng.choice(["", "", " toy", " toy", " car"])
         history.append((phrase.capitalize() if rng.random() < 0.08 else phrase, rng.randint(2, 4)))
     return {"history": history, "prefix": rng.choice(["c", "ca", "car", "car"])}
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

@@ -103,7 +103,7 @@ def rank_linked_climbers(attempts: list[tuple[str, str, bool]], aliases: dict[st
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     climbers = rng.sample(["ann", "bob", "cy", "di", "eve"], 3)
     aliases = {"b7": climbers[0], "b9": rng.choice(["b7", "b7", climbers[1]])}
     attempts = []
@@ -114,7 +114,3 @@ def call_of_size(rng, size):
             name, problem = rng.choice(climbers * 2 + ["b7", "b9", "b9", climbers[1].title()]), rng.choice("ABC")
         attempts.append(("" if attempts and rng.random() < 0.1 else name, problem, rng.random() < 0.45))
     return dict(attempts=attempts, aliases=aliases)
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

@@ -79,10 +79,6 @@ def reindent_by_brackets(lines: list[str], step: int) -> list[str]:
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     pool = ["if a {", "f(", "f(", "g([", "x = [", "h({", "}", ")", "]", "])", "})", "} else {", "a +", "b  = 1", "case 1:", 'p("(")', 's = "}"', "x", ""]
     return dict(lines=[" " * rng.choice([0, 0, 1, 2]) + rng.choice(pool) for _ in range(size)], step=rng.choice([1, 2, 2, 4]))
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

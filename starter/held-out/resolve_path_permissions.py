@@ -88,12 +88,8 @@ def resolve_path_permissions(path: list[str], grants: dict[str, str]) -> list[tu
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     folders = rng.sample(["home", "docs", "src", "pub", "tmp", "lib", "old"], 6)
     grants = {folder: "".join(rng.sample("rwx", rng.randint(1, 2)) + rng.sample("RWX", rng.randint(0, 1))) for folder in folders[1:]}
     pool = folders * 2 + ["..", "..", folders[1].title()]
     return dict(path=[rng.choice(pool) for _ in range(size)], grants=grants)
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

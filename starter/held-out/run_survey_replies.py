@@ -88,12 +88,8 @@ def run_survey_replies(replies: list[tuple[str, int]], conditions: dict[str, tup
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     a, b, c, d = rng.sample(["age", "car", "job", "pet", "gym"], 4)
     conditions = {b: (a, rng.randint(2, 3)), c: (b, rng.randint(2, 3)), d: (rng.choice([a, b, c]), rng.randint(2, 3))}
     replies = [(a if index == 0 and rng.random() < 0.7 else rng.choice([a, b, c, d]), rng.choice([0, 1, 2, 2, 3, 3, 4])) for index in range(size)]
     return dict(replies=replies, conditions=conditions)
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

@@ -93,7 +93,7 @@ def schedule_digs(requests: list[tuple[str, int]], stacks: list[str]) -> tuple[l
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     names = list("abcdefghijklmnopqrstuvwx"[:max(9, size + 4)])
     rng.shuffle(names)
     stacks = [""] * rng.choice([3, 4, 4])
@@ -101,7 +101,3 @@ def call_of_size(rng, size):
         stacks[rng.randrange(len(stacks))] += name
     requests = [(name, rng.randint(0, 2 * size)) for name in rng.sample(names + ["z", names[0]], size)]
     return {"requests": requests, "stacks": stacks}
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

@@ -99,10 +99,6 @@ def score_throw_groups(dice: list[int], set_size: int) -> list[tuple[int, int, i
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     faces = [1, 2, 3, 4, 5, 6] + rng.sample(range(2, 7), 2) * 4 + [1]
     return dict(dice=[rng.choice(faces) for _ in range(size)], set_size=rng.choice([2, 2, 2, 3]))
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

@@ -84,11 +84,7 @@ def share_column_widths(columns: list[tuple[str, int]], total: int, cap: int) ->
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     headers = rng.sample("id name qty price date city tag note sum tax unit code age state zip url type rank size owner".split(), size)
     columns = [(header, rng.choice([1, 2, 3, 4, 5, 6, 7, 8, 9, 12])) for header in headers]
     return dict(columns=columns, total=rng.randint(3 * size, 6 * size + 2), cap=rng.randint(4, 6))
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

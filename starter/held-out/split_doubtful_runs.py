@@ -87,7 +87,7 @@ def split_doubtful_runs(readings: list[int], max_step: int) -> list[tuple[bool, 
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     max_step = rng.randint(2, 4)
     level = rng.randint(5, 20)
     readings = []
@@ -96,7 +96,3 @@ def call_of_size(rng, size):
         spike = rng.choice([0, 0, 0, 0, 0, 8, -8])
         readings += [level + spike] * rng.choice([1, 1, 1, 1, 1, 2, 3])
     return dict(readings=readings[:size], max_step=max_step)
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

@@ -84,7 +84,7 @@ def split_meter_readings(readings: list[int], dial: int, max_use: int) -> list[t
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     dial = rng.choice([10, 10, 12])
     max_use = rng.randint(4, 5)
     value = rng.randrange(dial)
@@ -96,7 +96,3 @@ def call_of_size(rng, size):
             value = (value + rng.choice([0, 0, 0, -1, 2, 3, 3, 3, 4, max_use, max_use + 1, max_use + 2])) % dial
             readings.append(value)
     return dict(readings=readings, dial=dial, max_use=max_use)
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

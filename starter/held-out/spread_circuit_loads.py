@@ -94,13 +94,9 @@ def spread_circuit_loads(loads: list[tuple[str, int]], ratings: list[int]) -> tu
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     names = rng.sample(["oven", "lamp", "fan", "pump", "iron", "tv", "drill", "dryer"], min(8, 4 + size // 4))
     amps = {name: rng.choice([1, 2, 2, 3, 3, 4, 5, 6]) for name in names}
     base = rng.randint(6, 8)
     chosen = [rng.choice(names) for _ in range(size)]
     return dict(loads=[(name, amps[name]) for name in chosen], ratings=[base, base + rng.choice([0, 0, 1, -1])])
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

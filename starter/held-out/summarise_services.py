@@ -81,7 +81,7 @@ def summarise_services(records: list[tuple[str, int]], intervals: dict[str, int]
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     intervals = {service: rng.choice([6, 8, 8, 10, 12]) for service in rng.sample(["oil", "tyres", "brakes", "belt", "filter"], rng.randint(3, 4))}
     records, mileage = [], rng.randint(4, 9)
     for _ in range(size):
@@ -91,7 +91,3 @@ def call_of_size(rng, size):
     if rng.random() < 0.2:
         rng.shuffle(records)
     return dict(records=records, intervals=intervals, current=mileage + rng.choice([-1, 0, 0, 2, 3, 4, 5, 6]), slack=rng.randint(2, 3))
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

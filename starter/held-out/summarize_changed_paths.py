@@ -88,7 +88,7 @@ def summarize_changed_paths(paths: list[str], depth: int) -> list[tuple[str, int
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     folders = ["src/", "src/ui/"] + rng.sample(["src/db/", "src/ui/css/", "doc/", "Doc/", "lib/", ""], 2)
     folder, paths = rng.choice(folders), []
     for _ in range(size):
@@ -99,7 +99,3 @@ def call_of_size(rng, size):
         else:
             paths.append(folder + rng.choice("abcdeF") + rng.choice([".py", ".md"]))
     return dict(paths=paths, depth=rng.choice([1, 2, 2, 2, 2, 3]))
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

@@ -91,10 +91,6 @@ def track_standing_mark(work: list[tuple[int, int]], start: int, max_step: int, 
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     work = [(rng.choice([0, 4, 7, 9, 10, 12, 13, 15, 18, 20]), rng.choice([0, 0, 0, 1, 2, 2, 3])) for _ in range(size)]
     return dict(work=work, start=rng.randint(6, 14), max_step=rng.randint(2, 4), penalty=rng.randint(1, 2))
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

@@ -70,13 +70,9 @@ def wrap_print_lines(words: list[str], width: int) -> list[str]:
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     pool = ["a", "I", "a", "we", "to", "ink", "set", "type", "page", "print", "it.", "go.", "up,", "red,", "done."]
     words = []
     for _ in range(size):
         words.append(words[-1] if words and rng.random() < 0.12 else rng.choice(pool))
     return dict(words=words, width=rng.randint(8, 13))
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

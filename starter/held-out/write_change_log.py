@@ -97,13 +97,9 @@ def write_change_log(amounts: list[int], coins: dict[int, int]) -> str:
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     values = rng.choice([[5, 10, 20, 50], [5, 10, 25], [10, 20, 50]])
     amounts = []
     for _ in range(size):
         amounts.append(amounts[-1] if amounts and rng.random() < 0.25 else rng.choice([5, 10, 15, 20, 25, 30, 35, 40, 45, 60, 70]))
     return dict(amounts=amounts, coins={value: rng.randint(1, 2 + size * 2 // 3) for value in values})
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

@@ -100,7 +100,7 @@ def write_rhyme_scheme(words: list[str], links: dict[str, str]) -> str:
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     chain = rng.sample(["day", "way", "say", "bay", "ray"], 5)
     links = dict(zip(chain, chain[1:]))
     if rng.random() < 0.6:
@@ -113,7 +113,3 @@ def call_of_size(rng, size):
         word = rng.choice(chain + ["sea", "tree"]) + rng.choice([""] * 7 + ["s"])
         words += [""] * rng.choice([1, 1, 2]) if words and rng.random() < 0.15 else [word.title() if rng.random() < 0.07 else word]
     return {"words": words[:size], "links": links}
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

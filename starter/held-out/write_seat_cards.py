@@ -84,7 +84,7 @@ def write_seat_cards(singers: list[tuple[str, str, int]], row_size: int) -> list
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     firsts = rng.sample(["Alex", "Alexis", "Chris", "Christa", "Sam", "Robin", "Jo"], 2 if size < 10 else 3)
     voices = rng.sample(["soprano", "alto", "tenor", "bass"], rng.randint(2, 3))
     singers = []
@@ -93,7 +93,3 @@ def call_of_size(rng, size):
         name = (first.lower() if rng.random() < 0.15 else first) + rng.choice(["", "", " Lee", " Long", " Lam", " Kim"])
         singers.append((name, rng.choice(voices), rng.choice([160, 165, 170, 175, 180])))
     return dict(singers=singers, row_size=rng.choice([3, 3, 4]))
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

@@ -91,7 +91,7 @@ def abbreviate_product_paths(paths: list[str], width: int) -> list[str]:
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     tops = rng.sample(["dairy", "dates", "bakery", "bar"], rng.randint(2, 3))
     middles = ["fresh/", "frozen/", "soft/", ""]
     items = rng.sample(["brie", "bun", "mix", "shortbread", "shortbreads", "strawberry", "cranberry"], 3)
@@ -99,7 +99,3 @@ def call_of_size(rng, size):
     for _ in range(size):
         paths.append(rng.choice(paths) if paths and rng.random() < 0.1 else rng.choice(tops) + "/" + rng.choice(middles) + rng.choice(items))
     return dict(paths=paths, width=rng.choice([8, 9, 10, 11, 12, 13]))
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

@@ -111,13 +111,9 @@ def accept_calls(calls: list[tuple[str, int]], bundles: list[tuple[str, int]], c
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     calls = [(rng.choice(["home", "home", "eu", "eu", "us"]), rng.choice([1, 2, 2, 3, 4, 6, 9])) for _ in range(size)]
     zones = ["home", "home", "eu"] + [rng.choice(["home", "eu"]) for _ in range(rng.randint(0, 1))]
     rng.shuffle(zones)
     base = 2 + size // 4
     return {"calls": calls, "bundles": [(zone, base + rng.choice([0, 0, 1, 3])) for zone in zones], "credit": rng.randint(2, 4 + size // 2)}
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

@@ -95,13 +95,9 @@ def accept_page_requests(requests: list[int], pages: int, slots: int) -> tuple[l
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     pages = rng.randint(9, 14)
     requests = []
     for _ in range(size):
         requests.append(max(1, rng.choice(requests) + rng.choice([0, 1, 1, 2, -1])) if requests and rng.random() < 0.45 else rng.randint(1, pages + 2))
     return dict(requests=requests, pages=pages, slots=rng.randint(4, 7))
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

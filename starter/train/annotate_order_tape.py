@@ -92,7 +92,7 @@ def annotate_order_tape(tape: str, band: int) -> str:
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     band = rng.choice([2, 2, 3])
     words = []
     for _ in range(size):
@@ -101,7 +101,3 @@ def call_of_size(rng, size):
         order = f"{side}{rng.choice([1, 1, 2, 2, 3, 4, 4, 2 * band, 2 * band + 1])}@{price}"
         words.append(rng.choice(["bell", "news"]) if rng.random() < 0.1 else order)
     return dict(tape=" ".join(words), band=band)
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

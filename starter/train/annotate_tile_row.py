@@ -115,7 +115,7 @@ def annotate_tile_row(row: str, values: dict[str, int], bonuses: dict[int, int])
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     row = ""
     while len(row) < size:
         row += rng.choice(["at", "to", "tot", "toe", "eat", "tact", "cat", "oat", "tee", "act"]) + " "
@@ -123,7 +123,3 @@ def call_of_size(rng, size):
     values = {letter: rng.randint(2, 4) for letter in rng.sample("atoec", 3)}
     bonuses = {position: rng.choice([2, 2, 3]) for position in sorted(rng.sample(range(size), min(6, 1 + size // 3)))}
     return dict(row=row, values=values, bonuses=bonuses)
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

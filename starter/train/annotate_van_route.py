@@ -91,14 +91,10 @@ def annotate_van_route(route: str, bikes: dict[str, int], target: int, capacity:
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     target = rng.randint(3, 5)
     stations = rng.sample(["park", "pier", "mall", "zoo", "dock", "hill", "gate"], min(7, 3 + size // 4))
     bikes = {station: rng.choice([0, 0, 1, target - 1] if i % 2 else [target + 1, target + 3, target + 5]) for i, station in enumerate(stations)}
     words = [rng.choice(stations * 2 + ["depot"]) for _ in range(size)]
     words = [word.capitalize() if rng.random() < 0.07 else word for word in words]
     return dict(route=" ".join(words), bikes=bikes, target=target, capacity=rng.randint(4, 6))
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

@@ -99,7 +99,7 @@ def apply_payment_line(line: str, balance: int, overdraft: int) -> list[tuple[in
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     tokens = []
     for i in range(size):
         if i and rng.random() < 0.17:
@@ -107,7 +107,3 @@ def call_of_size(rng, size):
         else:
             tokens.append(rng.choice(["+", "+", "+", "-", "-", "-", "-", ""]) + str(rng.choice([2, 3, 4, 5, 6, 8, 10])))
     return dict(line=" ".join(tokens), balance=rng.randint(-1, 7), overdraft=rng.choice([3, 4, 5, 6]))
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

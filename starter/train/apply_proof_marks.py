@@ -107,7 +107,7 @@ def apply_proof_marks(words: list[str], marks: list[tuple[Literal["delete", "cap
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     pool = ["The", "old", "sea", "to", "a", "Ann", "ran,", "day.", "well", "in", "OK", "US", "so,", "Now", "red"]
     words = [rng.choice(pool) for _ in range(size)]
     spots = [0, size - 1, rng.randrange(size), rng.randrange(size), rng.randint(0, size)]
@@ -118,7 +118,3 @@ def call_of_size(rng, size):
         else:
             marks.append((rng.choice(["delete", "delete", "capital", "swap", "join"]), rng.choice(spots)))
     return dict(words=words, marks=marks)
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

@@ -83,7 +83,7 @@ def assign_replay(log: list[tuple[Literal["write", "commit", "rollback"], str, s
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     log = []
     writes = {"s": 0, "t": 0}
     for _ in range(size):
@@ -95,7 +95,3 @@ def call_of_size(rng, size):
             log.append(("commit" if rng.random() < 0.8 else "rollback", name, ""))
             writes[name] = 0
     return {"log": log, "workers": ["w1", "w2", "w3"][:rng.choice([2, 2, 3])]}
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

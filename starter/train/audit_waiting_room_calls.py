@@ -100,13 +100,9 @@ def audit_waiting_room_calls(calls: list[str], patients: list[tuple[str, str, in
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     names = rng.sample(["Rex", "Tom", "Bo", "Kit", "Max", "Pip", "Lu", "Zed"], min(8, 4 + size // 3))
     patients = [(name, rng.choice(["cat", "dog"]), rng.choice([1, 2, 2, 2, 3, 4])) for name in names]
     fresh = rng.sample(names, len(names))
     calls = [fresh.pop() if fresh and rng.random() < 0.7 else rng.choice(names + ["Ivy"]) for _ in range(size)]
     return dict(calls=calls, patients=patients, margin=rng.choice([1, 1, 2]))
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

@@ -96,7 +96,7 @@ def bill_parking_stays(events: list[tuple[str, Literal["in", "out"], int]], peri
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     plates = rng.sample(["AB1", "CD2", "EF3", "GH4"], rng.choice([2, 2, 3]))
     inside, events, hour = set(), [], rng.randint(0, 8)
     for _ in range(size):
@@ -106,7 +106,3 @@ def call_of_size(rng, size):
         inside = inside - {plate} if kind == "out" else inside | {plate}
         events.append((plate, kind, hour))
     return dict(events=events, period=rng.randint(2, 4))
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

@@ -87,13 +87,9 @@ def build_filing_form(term: str, articles: list[str], width: int) -> str:
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     groups = [["market", "marker", "mark-up"], ["data", "database", "data-set"], ["index", "indent", "in-line"], ["transfer", "transit", "tram"]]
     pool = [word for group in rng.sample(groups, 2) for word in group] + ["a-list", "the-end"]
     words = [rng.choice(["the", "a", "an"]) if rng.random() < (0.3 if i else 0.5) else rng.choice(pool) for i in range(size)]
     words = [word.capitalize() if rng.random() < 0.2 else word for word in words]
     return dict(term=" ".join(words), articles=rng.choice([["the", "a", "an"], ["the", "a"]]), width=rng.randint(3, 4))
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

@@ -89,13 +89,9 @@ def build_release_notes(commits: list[tuple[Literal["feat", "fix", "revert"], st
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     commits = []
     for _ in range(size):
         topic = commits[-1][1] if commits and rng.random() < 0.3 else rng.choice(["ui", "db", "api", "cli"])
         commits.append((rng.choice(["feat", "feat", "feat", "fix", "fix", "revert", "revert"]), topic))
     return {"commits": commits, "limit": rng.choice([1, 2, 2, 3, 4])}
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

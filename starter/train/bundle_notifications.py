@@ -88,7 +88,7 @@ def bundle_notifications(notifications: list[tuple[str, int]], quiet: list[tuple
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     apps = rng.sample(["mail", "chat", "news", "bank", "maps"], 4)
     start = rng.randint(2, 4)
     quiet = [(start, start + rng.randint(3, 5)), (start + rng.randint(1, 3), start + rng.randint(4, 7))]
@@ -96,7 +96,3 @@ def call_of_size(rng, size):
         quiet.reverse()
     notifications = [(rng.choice(apps), rng.randint(start - 1, start + 4 + size // 4)) for _ in range(size)]
     return dict(notifications=notifications, quiet=quiet, limit=rng.choice([2, 2, 3]))
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

@@ -79,7 +79,7 @@ def canonical_query(parameters: list[tuple[str, str]], blocked: list[str], limit
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     keys = ["q", "q", "id", "id", "tag", "tag", "Tag", "ref", "ref", "ref_id"]
     values = ["a", "a", "b", "b", "c", "", "c,a"]
     parameters = []
@@ -87,7 +87,3 @@ def call_of_size(rng, size):
         value = parameters[-1][1] if parameters and rng.random() < 0.2 else rng.choice(values)
         parameters.append((rng.choice(keys), value))
     return dict(parameters=parameters, blocked=rng.choice([["ref"], ["ref", "utm"], ["ref", "q"]]), limit=rng.choice([2, 2, 3]))
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

@@ -81,7 +81,7 @@ def charge_metro_rides(rides: list[tuple[str, int, int]], fare: int, window: int
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     window = rng.randint(3, 5)
     rides = []
     clock = rng.randint(0, 5)
@@ -90,7 +90,3 @@ def call_of_size(rng, size):
         rides.append((rng.choice("ABC"), clock, end))
         clock = end + rng.choice([0, 0, 1, 1, 2, window, window + 1, window + 3])
     return {"rides": rides, "fare": rng.randint(3, 4), "window": window, "cap": rng.randint(size + 3, 3 * size + 3)}
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

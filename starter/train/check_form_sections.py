@@ -102,7 +102,7 @@ def check_form_sections(fields: list[tuple[str, str, str, bool]], per_turn: int)
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     sections = rng.sample(["user", "bill", "ship", "extra"], rng.randint(2, 3))
     names = rng.sample(["age", "card", "city", "mail", "name", "pin", "tel", "vat", "zip", "door"], min(10, 2 + size * 2 // 3))
     fields = []
@@ -111,7 +111,3 @@ def call_of_size(rng, size):
         needs = rng.choice([other for other in names if other != name] + ["terms"]) if rng.random() < 0.45 else ""
         fields.append((rng.choice(sections), name, needs, rng.random() < 0.72))
     return dict(fields=fields, per_turn=rng.choice([1, 2, 2, 2, 3]))
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

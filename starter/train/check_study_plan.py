@@ -108,14 +108,10 @@ def check_study_plan(plan: str, passed: str, needs: dict[str, str], limit: int) 
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     courses = "ABCDEFG"
     needs = {course: "".join(sorted(rng.sample(courses[:index], min(index, rng.choice([0, 0, 1, 1, 2]))))) for index, course in enumerate(courses[:-1])}
     plan = ""
     for _ in range(size):
         plan += "/" if plan and plan[-1] != "/" and rng.random() < 0.28 else rng.choice(courses)
     return dict(plan=plan, passed="".join(sorted(rng.sample("ABC", rng.randint(0, 2)))), needs=needs, limit=rng.choice([1, 2, 2]))
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

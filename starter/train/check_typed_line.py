@@ -98,12 +98,8 @@ def check_typed_line(keys: str, target: str) -> tuple[str, str]:
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     keys = ""
     while len(keys) < size:
         keys += rng.choice(["a", "b", "c", "ab", "ca", "bc", "aaa", "bb", "<", "<<", ">", "#", "#>", "<<#"])
     return {"keys": keys[:size], "target": "".join(rng.choice("abc") for _ in range(rng.randint(3, 7)))}
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

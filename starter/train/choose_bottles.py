@@ -90,11 +90,7 @@ def choose_bottles(bottles: list[tuple[str, int]], slots: int) -> tuple[list[tup
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     wines = ["rioja", "soave", "port"]
     bottles = [(rng.choice(wines), rng.randint(15, 18)) for _ in range(size)]
     return {"bottles": bottles, "slots": rng.randint(2, 3 if size < 10 else 4)}
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

@@ -84,7 +84,7 @@ def choose_versions(requests: list[tuple[str, int, int]], mirrors: list[dict[str
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     names = ["a", "b", "c"][:rng.randint(2, 3)]
     mirrors = [{name: sorted(rng.sample(range(1, 7), rng.randint(2, 3))) for name in names if rng.random() < 0.8} for _ in range(3)]
     requests = []
@@ -92,7 +92,3 @@ def call_of_size(rng, size):
         low = rng.randint(1, 4)
         requests.append(("z" if rng.random() < 0.08 else rng.choice(names), low, low + rng.randint(1, 4)))
     return {"requests": requests, "mirrors": mirrors}
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

@@ -92,7 +92,7 @@ def citation_keys(works: list[tuple[list[str], int]], width: int) -> list[str]:
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     names = rng.choice([["Marsh", "Martin", "Olsen", "Baker"], ["Schulz", "Schmidt", "Adams", "Young"]])
     years = rng.sample(range(2018, 2024), 2)
     works = []
@@ -100,7 +100,3 @@ def call_of_size(rng, size):
         authors = rng.sample(names, rng.choice([1, 1, 1, 2, 3, 3]))
         works.append((list(rng.choice(works)[0]) if works and rng.random() < 0.3 else authors, rng.choice(years)))
     return dict(works=works, width=rng.randint(2, 3))
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

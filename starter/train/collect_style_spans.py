@@ -99,13 +99,9 @@ def collect_style_spans(markup: str) -> list[tuple[str, int, int]]:
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     pieces = ["*", "*", "*", "_", "_", "_", "a", "go", "b", "up", " ", "  ", ".", "\\*", "\\_", "*a*", "_b_", "* ", "*_"]
     markup = ""
     while len(markup) < size:
         markup += rng.choice(pieces)
     return dict(markup=markup[:size])
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

@@ -94,14 +94,10 @@ def compare_flag_settings(current: dict[str, bool], settings: list[tuple[str, st
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     first, second = rng.sample(["log", "ui", "net", "db"], 2)
     names = [first, first, first + ".a", first + ".b", second]
     current = {name: rng.random() < 0.5 for name in [first, rng.choice(names[2:4]), rng.choice(names[2:])]}
     texts = ["yes", "on", "On", "no", "off", " no", "yes", "off", "y", "n", "o", "", "", "auto"]
     settings = [(rng.choice(names) if rng.random() < 0.92 else first.upper(), rng.choice(texts)) for _ in range(size)]
     return dict(current=current, settings=settings, yes=["yes", "on"], no=["no", "off"])
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

@@ -89,13 +89,9 @@ def compare_routing_log(log: list[tuple[str, str, bool]], servers: list[str], li
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     servers = rng.sample(["s1", "s2", "s3"], rng.choice([2, 2, 3]))
     clients = rng.sample(["ann", "bob", "cy", "di", "eve"], rng.randint(3, 5))
     rate = rng.choice([0.35, 0.5, 0.6])
     log = [(rng.choice(clients), "old" if rng.random() < 0.04 else rng.choice(servers + servers[:1]), rng.random() < rate) for _ in range(size)]
     return dict(log=log, servers=servers, limit=rng.choice([1, 1, 2]))
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

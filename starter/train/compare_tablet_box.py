@@ -88,7 +88,7 @@ def compare_tablet_box(prescribed: list[tuple[int, str]], packed: list[tuple[int
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     days = rng.choice([5, 7, 7])
     drugs = rng.sample(["iron", "zinc", "statin", "aspirin"], rng.randint(2, 3))
     prescribed = [(rng.randrange(days), rng.choice(drugs)) for _ in range(size)]
@@ -96,7 +96,3 @@ def call_of_size(rng, size):
     packed += [rng.choice(packed), (rng.randrange(days), rng.choice(drugs))]
     rng.shuffle(packed)
     return dict(prescribed=prescribed, packed=packed, days=days, tolerance=rng.choice([1, 2, 2]))
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

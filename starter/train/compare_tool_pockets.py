@@ -106,12 +106,8 @@ def compare_tool_pockets(job: list[str], loaded: list[str]) -> tuple[list[int], 
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     tools = ["tap", "saw", "bit", "mill", "bore", "ream"]
     job = [rng.choice(tools) for _ in range(size)]
     job = [tool.upper() if rng.random() < 0.05 else tool for tool in job]
     return {"job": job, "loaded": rng.sample(tools, rng.randint(3, 4))}
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

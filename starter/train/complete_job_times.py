@@ -95,7 +95,7 @@ def complete_job_times(jobs: list[tuple[str, Optional[int]]], changeover: int, d
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     products = rng.sample(["bolt", "nut", "pin", "cog"], rng.choice([2, 2, 3]))
     product, jobs = products[0], []
     for _ in range(size):
@@ -103,7 +103,3 @@ def call_of_size(rng, size):
             product = rng.choice(products)
         jobs.append(("" if jobs and rng.random() < 0.12 else product, rng.choice([None, None, None, None, 0, 1, 2, 3, 4, 5, 6, 7])))
     return dict(jobs=jobs, changeover=rng.randint(2, 5), default=rng.randint(2, 4))
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

@@ -76,11 +76,7 @@ def complete_regatta_card(places: list[Optional[int]], fleet: int, discards: int
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     fleet = rng.randint(4, 7)
     places = [None if rng.random() < 0.33 else rng.choice([1, 2, 3, fleet, rng.randint(1, fleet + 2), rng.randint(2, fleet + 2)]) for _ in range(size)]
     return dict(places=places, fleet=fleet, discards=rng.choice([1, 2, 2, 2, 3]))
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

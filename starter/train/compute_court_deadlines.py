@@ -98,14 +98,10 @@ def compute_court_deadlines(periods: str, start: int, closed: list[int]) -> list
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     tokens = []
     for _ in range(size):
         tokens.append(tokens[-1] if tokens and rng.random() < 0.22 else rng.choice(["1d", "2d", "3d", "4d", "5d", "6d", "1w", "2w", "3w"]))
     start = rng.randint(1, 5)
     closed = [day for day in range(1, min(50, 8 + 4 * size)) if day % 7 in (6, 0) or rng.random() < 0.07]
     return dict(periods=" ".join(tokens), start=start, closed=closed)
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

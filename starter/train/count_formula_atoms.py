@@ -94,7 +94,7 @@ def count_formula_atoms(formula: str, groups: dict[str, list[str]]) -> list[tupl
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     groups = {"Me": ["C", "H", "H", "H"], "Oh": ["O", "H"], "Cn": ["C", "N"]}
     formula, closers = rng.choice(["", "", "", "2", "3"]), []
     for _ in range(size):
@@ -108,7 +108,3 @@ def call_of_size(rng, size):
         if closers and rng.random() < 0.5:
             formula += closers.pop() + rng.choice("223")
     return dict(formula=formula + "".join(closer + "2" for closer in reversed(closers)), groups=groups)
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

@@ -101,11 +101,7 @@ def count_wall_tiles(stretches: list[tuple[str, int]], tile: int) -> dict[str, d
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     tile = rng.randint(4, 6)
     paths = ["bath/north", "bath/east"] * 3 + ["hall/west", "hall/east", "Bath/north"]
     return dict(stretches=[(rng.choice(paths), rng.randint(2, 3 * tile)) for _ in range(size)], tile=tile)
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

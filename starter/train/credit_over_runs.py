@@ -95,7 +95,7 @@ def credit_over_runs(balls: list[tuple[Literal["hit", "wide", "wicket"], int]], 
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     balls = []
     for _ in range(size):
         kind = rng.choice(["hit"] * 6 + ["wide"] * 2 + ["wicket"] * 2)
@@ -104,7 +104,3 @@ def call_of_size(rng, size):
         else:
             balls.append((kind, rng.choice([0, 0, 0, 1, 2, 3, 4, 4, 6] if kind == "hit" else [0, 0, 1, 2])))
     return dict(balls=balls, target=rng.randint(size, 2 * size + 2))
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

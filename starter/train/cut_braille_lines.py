@@ -98,10 +98,6 @@ def cut_braille_lines(text: str, width: int) -> list[str]:
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     words = [rng.choice(["a", "a", "a", "to", "bus", "Al", "I", "UK", "BBC", "7", "12", "4b", "2nd", "go-to"]) for _ in range(size)]
     return {"text": " ".join(words), "width": rng.randint(7, 10)}
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

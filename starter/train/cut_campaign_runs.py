@@ -89,11 +89,7 @@ def cut_campaign_runs(prices: list[int], budgets: dict[str, int], max_run: int) 
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     base = rng.randint(3, 5) + size * 2 // 3
     budgets = {name: base + rng.choice([0, 0, 0, -2, 3, 7]) for name in rng.sample(["cola", "bank", "shoe", "car"], rng.randint(2, 3))}
     return dict(prices=[rng.choice([1, 2, 2, 3, 3, 5, 6, 8]) for _ in range(size)], budgets=budgets, max_run=rng.randint(2, 3))
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

@@ -92,7 +92,7 @@ def cut_clip_ranges(edits: list[tuple[Literal["cut", "undo"], int, int]], length
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     length = rng.randint(9, 12) + size // 2
     edits = []
     for index in range(size):
@@ -102,7 +102,3 @@ def call_of_size(rng, size):
             start, end = end, start
         edits.append(("undo", 0, 0) if index and rng.random() < 0.35 else ("cut", start, end))
     return dict(edits=edits, length=length, depth=rng.choice([1, 2, 2, 3]))
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

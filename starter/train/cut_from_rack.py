@@ -94,12 +94,8 @@ def cut_from_rack(lengths: list[int], rack: list[list[int]], shortest: int) -> t
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     width = rng.randint(3, 4)
     rack = [[rng.choice([0, 0, 4, 6, 6, 8, 8]) for _ in range(width)] for _ in range(rng.randint(2, 3))]
     lengths = [rng.choice([1, 2, 2, 3, 3, 4, 5, 6, 9]) for _ in range(size)]
     return {"lengths": lengths, "rack": rack, "shortest": rng.randint(2, 3)}
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

@@ -92,11 +92,7 @@ def cut_green_phases(cars: str, green: int) -> list[tuple[str, int]]:
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     roads = rng.sample("NESW", rng.randint(2, 4))
     pool = roads * 2 + roads[:1] * rng.choice([0, 2, 6]) + [roads[-1].lower()]
     return dict(cars="".join(rng.choice(pool) for _ in range(size)), green=rng.choice([1, 2, 2, 2, 3]))
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

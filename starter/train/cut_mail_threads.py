@@ -84,7 +84,7 @@ def cut_mail_threads(messages: list[tuple[str, int]], gap: int) -> list[list[tup
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     topics = rng.sample(["Trip plan", "Tax form", "Lunch today", "Bug list"], 2)
     topic, day, messages = topics[0], rng.randint(1, 5), []
     for _ in range(size):
@@ -97,7 +97,3 @@ def call_of_size(rng, size):
         messages.append(((rng.choice(["", "", "Re: ", "Re: ", "Fwd: Re: "]) + text).strip(), day))
         day += rng.choice([0, 1, 1, 1, 2, 2, 3])
     return dict(messages=messages, gap=rng.randint(2, 4))
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

@@ -90,13 +90,9 @@ def cut_subscription_bills(days: list[int], period: int) -> list[tuple[int, int,
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     days = []
     while len(days) < size:
         price = rng.choice([0, 0, 3, 3, 5, 8])
         days += [price] * rng.choice([1, 1, 2] if price == 0 else [1, 2, 3])
     return {"days": days[:size], "period": rng.randint(2, 4)}
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

@@ -82,7 +82,7 @@ def decide_port_requests(requests: list[tuple[str, int]], ranges: list[tuple[int
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     base = rng.choice([20, 80, 440])
     ranges = []
     for _ in range(rng.randint(2, 3)):
@@ -98,7 +98,3 @@ def call_of_size(rng, size):
         port = requests[-1][1] + rng.randint(0, 1) if requests and rng.random() < 0.4 else base + rng.randint(0, 6)
         requests.append((rng.choice("ab"), port))
     return dict(requests=requests, ranges=ranges)
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

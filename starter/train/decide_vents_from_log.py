@@ -97,7 +97,7 @@ def decide_vents_from_log(log: str, threshold: int) -> list[tuple[int, bool]]:
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     threshold = rng.randint(20, 26)
     tokens = []
     for i in range(size):
@@ -109,7 +109,3 @@ def call_of_size(rng, size):
         else:
             tokens.append("=")
     return dict(log=" ".join(tokens), threshold=threshold)
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

@@ -87,10 +87,6 @@ def decide_window_requests(requests: list[tuple[int, int]], max_length: int) -> 
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     starts = [rng.randint(0, 6 + size) for _ in range(size)]
     return dict(requests=[(start, start + rng.choice([1, 1, 2, 2, 3, 4])) for start in starts], max_length=rng.randint(4, 7))
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

@@ -79,9 +79,5 @@ def draw_gift_exchange(wishes: list[list[int]]) -> list[tuple[int, Optional[int]
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     return {"wishes": [[0 if g == r else rng.choice([0, 0, 1, 2, 2, 3]) for r in range(size)] for g in range(size)]}
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

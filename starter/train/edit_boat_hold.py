@@ -104,7 +104,7 @@ def edit_boat_hold(instructions: list[tuple[Literal["catch", "land", "dump"], st
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     species = rng.sample(["cod", "hake", "sole", "ling", "bass"], 2)
     quotas = {name: rng.randint(4, 7 + size // 2) for name in species}
     instructions = []
@@ -113,7 +113,3 @@ def call_of_size(rng, size):
         name = rng.choice(species) if rng.random() < 0.95 else "eel"
         instructions.append((action, name, rng.choice([2, 3, 3, 4, 6]) if action == "catch" else rng.randint(1, 4)))
     return dict(instructions=instructions, quotas=quotas)
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

@@ -90,7 +90,7 @@ def edit_ore_belt(instructions: list[tuple[Literal["load", "return", "tip"], str
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     names = rng.sample(["A", "B", "C", "D"], rng.randint(2, 3))
     heaps = {name: rng.choice([3, 5, 8, 6 + size]) for name in names}
     instructions = []
@@ -98,7 +98,3 @@ def call_of_size(rng, size):
         action = "load" if i < 3 else rng.choice(["load", "load", "load", "load", "return", "tip"])
         instructions.append((action, "", rng.randint(2, 9)) if action == "tip" else (action, rng.choice(names), rng.randint(1, 4)))
     return dict(instructions=instructions, heaps=heaps, capacity=rng.randint(8, 12))
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

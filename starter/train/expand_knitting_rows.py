@@ -87,7 +87,7 @@ def expand_knitting_rows(steps: list[tuple[str, int]], motifs: dict[str, str], w
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     motifs = {"rib": rng.choice(["kp", "kkp"]), "lace": rng.choice(["kyo", "pyok"]), "cable": rng.choice(["pcckkp", "kccpcck"])}
     if rng.random() < 0.5:
         motifs["rib/wide"] = "kkpp"
@@ -97,7 +97,3 @@ def call_of_size(rng, size):
         name = rng.choice(names)
         steps.append((name, 1 if name == "cable" else rng.choice([1, 2, 2, 3])))
     return dict(steps=steps, motifs=motifs, width=rng.randint(4, 6))
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

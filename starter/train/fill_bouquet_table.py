@@ -96,11 +96,7 @@ def fill_bouquet_table(orders: list[list[int]], stock: list[int], limit: int) ->
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     flowers = rng.choice([2, 3, 3])
     orders = [[rng.choice([0, 1, 1, 2, 2, 3, 4, 5]) for _ in range(flowers)] for _ in range(size)]
     return dict(orders=orders, stock=[rng.randint(size, 2 * size + 3) for _ in range(flowers)], limit=rng.choice([3, 3, 4]))
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

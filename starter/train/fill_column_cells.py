@@ -80,7 +80,7 @@ def fill_column_cells(column: str, reach: int) -> str:
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     values = rng.sample("ABCD", 2) + [rng.choice("1357")]
     column = "." * rng.choice([0, 0, 1, 2])
     value = rng.choice(values)
@@ -89,7 +89,3 @@ def call_of_size(rng, size):
             value = rng.choice(values)
         column += value + "." * rng.choice([0, 1, 1, 2, 3, 4])
     return dict(column=column[:size], reach=rng.randint(2, 3))
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

@@ -98,13 +98,9 @@ def fill_lift_chairs(queue: list[tuple[str, int]], seats: int) -> list[dict[str,
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     queue = []
     for _ in range(size):
         path = rng.choice(["main", "main", "fast"]) + "/" + rng.choice("abcdef")
         queue.append((path.title() if rng.random() < 0.05 else path, rng.choice([1, 1, 1, 2, 2, 2, 3, 4, 7])))
     return {"queue": queue, "seats": rng.randint(4, 6)}
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

@@ -89,7 +89,7 @@ def fill_masked_cards(masked: list[str], known: list[str]) -> list[str]:
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     pool = [a + b + c + d for a in "45" for b in "01" for c in "23" for d in "78"]
     known = rng.sample(pool, rng.randint(4, 6))
     known += [rng.choice(known) for _ in range(2)]
@@ -102,7 +102,3 @@ def call_of_size(rng, size):
             number = number[1:]
         masked.append(number[:2] + rng.choice([""] * 8 + [" ", "-"]) + number[2:])
     return {"masked": masked, "known": known}
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

@@ -88,7 +88,7 @@ def find_tap_pressures(floors: list[str], closed: list[tuple[int, int]], supply:
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     floors = ["".join(rng.choice("TTTTVV---") for _ in range(size)) for _ in range(rng.randint(2, 3))]
     valves = [(floor, column) for floor, pipe in enumerate(floors) for column, cell in enumerate(pipe) if cell == "V"]
     closed = rng.sample(valves, min(len(valves), rng.randint(1, 3)))
@@ -97,7 +97,3 @@ def call_of_size(rng, size):
     if rng.random() < 0.1:
         closed.append((0, rng.randrange(size)))
     return dict(floors=floors, closed=closed, supply=rng.randint(3, 5 + size // 3), minimum=rng.choice([1, 1, 1, 2]))
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

@@ -77,7 +77,7 @@ def fold_log_lines(lines: list[tuple[int, str, str]], window: int) -> list[tuple
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     first, second = rng.sample(["db", "web", "api"], 2)
     window = rng.randint(2, 4)
     time = rng.randint(0, 9)
@@ -86,7 +86,3 @@ def call_of_size(rng, size):
         time += rng.choice([0, 0, 1, 1, 1, window - 1, window, window + 1])
         lines.append((time, rng.choice([first] * 6 + [second, ""]), rng.choice(["try1"] * 5 + ["try2", "up", ""])))
     return dict(lines=lines, window=window)
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

@@ -83,14 +83,10 @@ def give_electives(requests: list[tuple[str, list[str]]], seats: dict[str, int])
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     electives = rng.sample(["art", "band", "chess", "drama", "latin"], 4)
     pupils = ["ann", "bo", "cy", "di", "ed", "flo", "gus", "hal"][:2 + size // 3]
     seats = {name: rng.randint(0, 2 + size // 4) for name in electives}
     pool = electives + ["golf"] if rng.random() < 0.3 else electives
     requests = [(rng.choice(pupils), rng.sample(pool, rng.choice([0, 1, 2, 2, 3, 3]))) for _ in range(size)]
     return dict(requests=requests, seats=seats)
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

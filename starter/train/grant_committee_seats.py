@@ -88,12 +88,8 @@ def grant_committee_seats(requests: list[tuple[str, str, int]], seats: dict[str,
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     parties = rng.sample(["red", "blue", "green", "gold"], 3 if size < 12 else 4)
     committees = rng.sample(["budget", "health", "law", "trade"], 2 if size < 10 else 3)
     requests = [(rng.choice(parties), "sport" if rng.random() < 0.08 else rng.choice(committees), rng.choice([1, 1, 2, 3, 3, 4, 5])) for _ in range(size)]
     return dict(requests=requests, seats={name: rng.randint(4, 7 + size // 2) for name in committees}, quota=rng.randint(3, 5))
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

@@ -87,11 +87,7 @@ def graze_flock(needs: list[int], paddocks: list[int], cap: int) -> list[tuple[i
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     cap = rng.randint(4, 6)
     paddocks = [rng.choice([1, 2, 3, cap, cap + 2]) for _ in range(rng.choice([3, 3, 4]))]
     return dict(needs=[rng.choice([1, 1, 2, 2, 3, 4, 5]) for _ in range(size)], paddocks=paddocks, cap=cap)
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

@@ -79,7 +79,7 @@ def group_chat_messages(messages: list[tuple[str, int, str]], gap: int) -> list[
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     first, second = rng.sample(["ann", "bo", "cy"], 2)
     gap = rng.randint(2, 4)
     minute = rng.randint(0, 9)
@@ -89,7 +89,3 @@ def call_of_size(rng, size):
         sender = rng.choice([first] * 7 + [second] * 3 + [first.title()])
         messages.append((sender, minute, rng.choice(["ok", "ok", "ok", "hi", "hi", "yes", "why?", ""])))
     return dict(messages=messages, gap=gap)
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

@@ -98,7 +98,7 @@ def hand_out_returns(returned: list[str], wishes: dict[str, list[str]], limit: i
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     titles = rng.sample(["Emma", "Dune", "Kim", "Ulysses", "Heidi", "Momo", "Rebecca"], 4 if size < 8 else 6)
     wishes = {}
     for reader in rng.sample(["ann", "bob", "cy", "di", "eve"], rng.randint(3, 4)):
@@ -106,7 +106,3 @@ def call_of_size(rng, size):
         if rng.random() < 0.15:
             wishes[reader] = ["Ivanhoe"]
     return dict(returned=[rng.choice(titles) for _ in range(size)], wishes=wishes, limit=rng.choice([2, 2, 3]))
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

@@ -97,12 +97,8 @@ def hang_pictures(pictures: list[tuple[str, int]], walls: list[int]) -> tuple[li
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     first, second, third = rng.sample(["Dix", "Klee", "Marc", "Miro"], 3)
     pictures = [(rng.choice([first] * 4 + [second] * 2 + [third]), rng.choice([1, 1, 1, 2, 2, 3, 4, 7])) for _ in range(size)]
     walls = [rng.randint(5, 9) for _ in range(2 + size // 6)]
     return dict(pictures=pictures, walls=walls)
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

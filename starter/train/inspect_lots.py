@@ -84,11 +84,7 @@ def inspect_lots(lots: list[tuple[str, int]], instructions: list[tuple[Literal["
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     lots = [(rng.choice("abcd"), rng.choice([0, 0, 1, 1, 2, 3, 4])) for _ in range(size)]
     instructions = [(rng.choice(["scrap", "rework", "rework", "hold", "hold"]), rng.choice(lots)[0]) for _ in range(rng.randint(1, 4))]
     return {"lots": lots, "instructions": instructions, "allowed": rng.randint(2, 3)}
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

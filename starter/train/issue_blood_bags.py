@@ -85,13 +85,9 @@ def issue_blood_bags(stock: list[tuple[str, int]], requests: list[tuple[str, int
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     groups = ["O"] + rng.sample(["A", "B", "AB"], 1 if size < 10 else 2)
     max_age = rng.choice([7, 10, 14])
     stock = [(rng.choice(groups), max_age - rng.choice([-1, 0, 1, 2, 3, 4, 5, 6])) for _ in range(size)]
     requests = [(rng.choice(groups), rng.choice([1, 1, 2, 3, 3, 4])) for _ in range(rng.randint(2, 4 + size // 6))]
     return dict(stock=stock, requests=requests, max_age=max_age, universal="O")
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

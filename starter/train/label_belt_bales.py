@@ -84,13 +84,9 @@ def label_belt_bales(items: list[tuple[str, int]], capacity: int) -> list[tuple[
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     materials = rng.sample(["pet", "tin", "card", "foil"], 3)
     capacity = rng.randint(5, 7)
     pool = materials * 2 + materials[:1] * 3 + [materials[0].upper()]
     items = [(rng.choice(pool), rng.choice([1, 1, 2, 2, 2, 3, 3, 4, capacity + 1])) for _ in range(size)]
     return dict(items=items, capacity=capacity)
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

@@ -87,7 +87,7 @@ def label_habit_streaks(amounts: list[int], days_off: list[int], goal: int) -> l
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     goal = rng.randint(3, 5)
     amounts = [rng.choice([0, 0, goal - 1, goal, goal + 1, goal + 1, goal + 2, 2 * goal]) for _ in range(size)]
     days_off = set()
@@ -95,7 +95,3 @@ def call_of_size(rng, size):
         day = rng.randrange(size)
         days_off.update(range(day, day + rng.choice([1, 2, 2])))
     return dict(amounts=amounts, days_off=sorted(days_off), goal=goal)
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

@@ -113,7 +113,7 @@ def label_loan_statement(payments: list[tuple[str, int]], dues: dict[str, int]) 
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     references = rng.sample(["card", "cash", "bank", "bacs"], rng.randint(2, 3))
     payments = []
     for _ in range(size):
@@ -121,7 +121,3 @@ def call_of_size(rng, size):
         payments.append((rng.choice([reference] * 4 + [reference.title(), ""]), rng.randint(2, 5)))
     parts = rng.choice([["fees", "interest", "principal"], ["interest", "fees", "principal"]])
     return dict(payments=payments, dues={part: rng.randint(2 * size, 4 * size) if part == "principal" else rng.randint(1, 3 + size) for part in parts})
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

@@ -102,7 +102,7 @@ def label_request_routes(paths: list[str], routes: list[str]) -> list[tuple[str,
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     routes = rng.sample(["/a/*", "/*/x", "/*/*", "/a/x", "/*/y", "/b/*", "/a/*/*", "/*/x/y", "/a/*/y", "/a"], rng.randint(4, 6))
     paths = []
     for _ in range(size):
@@ -110,7 +110,3 @@ def call_of_size(rng, size):
         roll = rng.random()
         paths.append(rng.choice("xy") if roll < 0.15 else rng.choice(paths) if paths and roll < 0.3 else path)
     return dict(paths=paths, routes=routes)
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

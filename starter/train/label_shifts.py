@@ -88,7 +88,7 @@ def label_shifts(shifts: list[tuple[str, int, Literal["day", "night"]]], limit: 
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     nurses = ["Ann", "Bo", "Cy"][:rng.choice([2, 2, 3])]
     days = size // 2 + 2
     slots = rng.sample([(nurse, day) for nurse in nurses for day in range(1, days + 1)], size)
@@ -96,7 +96,3 @@ def call_of_size(rng, size):
         slots[-1] = slots[0]
     shifts = [(nurse, day, rng.choice(["day", "night"])) for nurse, day in slots]
     return {"shifts": shifts, "limit": rng.choice([2, 2, 3])}
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

@@ -88,7 +88,7 @@ def label_trail_heights(heights: list[int], threshold: int) -> list[tuple[int, s
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     threshold = rng.randint(2, 3)
     heights = [rng.randint(50, 80)]
     direction = rng.choice([-1, 1])
@@ -97,7 +97,3 @@ def call_of_size(rng, size):
             direction = -direction
         heights.append(heights[-1] + direction * rng.choice([0, 1, 1, threshold - 1, threshold, threshold + 1, threshold + 2, 2 * threshold + 2]))
     return dict(heights=heights, threshold=threshold)
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

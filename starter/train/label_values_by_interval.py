@@ -87,13 +87,9 @@ def label_values_by_interval(values: list[int], intervals: list[tuple[str, int, 
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     intervals = []
     for name in "abcd"[:rng.randint(3, 4)]:
         start = rng.randint(0, 7)
         intervals.append((name, start, start + rng.choice([2, 3, 3, 4, 4, 6])))
     return dict(values=[rng.randint(0, 11) for _ in range(size)], intervals=intervals, capacity=rng.randint(2, 3) + size // 12)
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

@@ -102,10 +102,6 @@ def lay_courses(bricks: list[Literal["W", "H"]], width: int) -> tuple[list[str],
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     share = rng.choice([0.4, 0.55, 0.7])
     return {"bricks": ["W" if rng.random() < share else "H" for _ in range(size)], "width": rng.choice([3, 4, 5, 5, 6])}
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

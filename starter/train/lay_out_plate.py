@@ -83,12 +83,8 @@ def lay_out_plate(samples: list[tuple[str, int]], columns: int, blank: str) -> l
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     columns = rng.randint(3, 5)
     names = rng.sample(["a1", "a2", "a3", "b1", "b2", "c1"], min(6, 3 + size // 3))
     samples = [(rng.choice(names), rng.choice([1, 1, 1, 2, 2, 3, columns + 1])) for _ in range(size)]
     return dict(samples=samples, columns=columns, blank=rng.choice(["-", "BL"]))
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

@@ -80,7 +80,7 @@ def league_table(results: list[tuple[str, str, int, int]], win_points: int) -> l
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     teams = rng.sample(["Ayr", "Bath", "Cork", "Derby", "Ely", "Fife"], min(6, 4 + size // 6))
     results = []
     for _ in range(size):
@@ -88,7 +88,3 @@ def call_of_size(rng, size):
         score = rng.choice([(0, 0), (0, 0), (1, 1), (2, 2), (1, 0), (0, 1), (2, 1), (1, 2), (2, 0), (3, 0), (1, 4), (2, 3)])
         results.append((home, away, *score))
     return dict(results=results, win_points=rng.choice([2, 3, 3]))
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

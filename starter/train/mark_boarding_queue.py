@@ -97,14 +97,10 @@ def mark_boarding_queue(queue: str, batch: int) -> str:
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     batch = rng.randint(3, 4)
     chars = []
     for i in range(size):
         letter = "abcdefghijklm"[max(0, i // batch + rng.choice([-2, -1, 0, 0, 0, 1, 1, 2, 3, 3]))]
         chars.append(" " if chars and rng.random() < 0.1 else rng.choice([letter, letter.upper()]))
     return dict(queue="".join(chars), batch=batch)
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

@@ -106,12 +106,8 @@ def mark_limited_requests(log: str, limit: int, window: int) -> str:
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     first, second, third = rng.sample(["a", "b", "c", "d"], 3)
     window = rng.randint(2, 4)
     pool = [first] * 9 + [second] * 3 + [third] * 2 + [first.upper(), "1", "1", "2", str(window)]
     return dict(log=" ".join(rng.choice(pool) for _ in range(size)), limit=rng.choice([1, 2, 2]), window=window)
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

@@ -91,14 +91,10 @@ def match_changes_to_targets(paths: list[str], targets: dict[str, list[str]], li
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     targets = dict(rng.sample([("app", ["src"]), ("lint", ["src", "lib"]), ("ui", ["src/ui"]), ("pkg", ["lib", "src/db"])], rng.randint(3, 4)))
     folders = ["src", "src/ui", "src/ui", "src/db", "lib", "doc", "src/ui/css"]
     paths = []
     for _ in range(size):
         paths.append(rng.choice(paths) if paths and rng.random() < 0.12 else rng.choice(folders) + "/" + rng.choice("abcdE") + ".c")
     return dict(paths=paths, targets=targets, limit=rng.choice([1, 2, 2, 3]) + size // 10)
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

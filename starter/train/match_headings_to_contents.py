@@ -95,7 +95,7 @@ def match_headings_to_contents(headings: list[tuple[int, str]], entries: list[tu
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     titles = rng.sample(["Intro", "Setup", "Use", "Notes", "API"], 4)
     level, headings = 1, []
     for _ in range(size):
@@ -107,7 +107,3 @@ def call_of_size(rng, size):
         entries.append((rng.choice([title, title, title, title.lower(), title + " tips"]), 2 * i + rng.randint(1, 6)))
     rng.shuffle(entries)
     return dict(headings=headings, entries=entries, max_depth=rng.choice([3, 3, 2]))
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

@@ -82,10 +82,6 @@ def match_pieces_to_rows(pieces: list[int], rows: list[int]) -> list[tuple[int, 
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     rows = [rng.choice([1, 2, 3, 3, 4, 4, 5, 6, 7]) for _ in range(rng.randint(3, 4) + size // 4)]
     return dict(pieces=[rng.choice([1, 2, 2, 3, 3, 4, 5]) for _ in range(size)], rows=rows)
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

@@ -96,7 +96,7 @@ def match_requests_to_holes(requests: list[tuple[str, int]], holes: list[tuple[i
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     lengths = [rng.choice([4, 6, 6, 8]) for _ in range(rng.randint(2, 3))]
     names = rng.sample(["log", "db", "tmp", "img"], rng.choice([2, 2, 3]))
     requests = []
@@ -106,7 +106,3 @@ def call_of_size(rng, size):
         else:
             requests.append((rng.choice(names), rng.choice([1, 2, 2, 2, 3, 3, 4, 5, 7])))
     return dict(requests=requests, holes=[(10 * i, length) for i, length in enumerate(lengths)])
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

@@ -90,7 +90,7 @@ def match_typed_words(typed: str, right: str, reach: int) -> tuple[list[tuple[st
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     pool = rng.sample(["the", "cat", "dog", "sees", "a", "red", "hat", "runs"], 3 if size < 8 else 5)
     right = [rng.choice(pool) for _ in range(max(1, size + rng.randint(-1, 1)))]
     typed = []
@@ -98,7 +98,3 @@ def call_of_size(rng, size):
         word = right[max(0, min(len(right) - 1, i + rng.choice([-2, -1, 0, 0, 1, 1, 2, 3])))]
         typed.append(rng.choice([word] * 7 + [word.upper(), word + ",", word + "es", word[:-1] + "o", "um"]))
     return dict(typed=" ".join(typed), right=" ".join(right) + rng.choice(["", "."]), reach=rng.choice([1, 2, 2, 3]))
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

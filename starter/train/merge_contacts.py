@@ -81,7 +81,7 @@ def merge_contacts(entries: list[str], limit: int) -> list[tuple[str, list[str]]
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     names = ["Al", "Ann", "Anna", "Bo", "Cyril", "Dee", ""]
     pool = [str(number) for number in rng.sample(range(100, 1000), 4 + size // 2)]
     entries = []
@@ -90,7 +90,3 @@ def call_of_size(rng, size):
         numbers = [number[0] + "-" + number[1:] if rng.random() < 0.15 else number for number in numbers]
         entries.append(rng.choice(names) + ":" + ",".join(numbers))
     return dict(entries=entries, limit=rng.choice([2, 3, 3]))
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

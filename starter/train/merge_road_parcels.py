@@ -93,12 +93,8 @@ def merge_road_parcels(parcels: dict[str, int], requests: list[tuple[str, str]],
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     names = list("ABCDEFGH")[:min(8, 5 + size // 4)]
     parcels = {name: rng.choice([2, 2, 3, 3, 4, 5, 7]) for name in names}
     requests = [tuple(rng.sample(names, 2)) if rng.random() < 0.95 else (rng.choice(names), "Z") for _ in range(size)]
     return dict(parcels=parcels, requests=requests, max_frontage=rng.randint(7, 13))
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

@@ -95,14 +95,10 @@ def move_flashcards(boxes: list[list[str]], answers: list[tuple[str, bool]]) -> 
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     cards = rng.sample(["cat", "dog", "sun", "sea", "red", "one", "egg", "map"], 7)
     boxes = [[] for _ in range(rng.randint(4, 5))]
     for card in cards[1:]:
         rng.choice(boxes).append(card)
     asked = cards[1:3 + size // 6] * 2 + cards[:1]
     return dict(boxes=boxes, answers=[(rng.choice(asked), rng.random() < 0.6) for _ in range(size)])
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

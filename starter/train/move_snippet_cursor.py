@@ -91,12 +91,8 @@ def move_snippet_cursor(text: str, query: list[str], steps: str, stride: int) ->
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     query = rng.sample(["cat", "red", "map", "sea", "tea"], 2)
     words = [rng.choice(query * 2 + ["the", "a", "on", "old", "is"]) for _ in range(rng.randint(8, 12))]
     words = [word.capitalize() if rng.random() < 0.12 else word for word in words]
     return dict(text=" ".join(words), query=query, steps="".join(rng.choice("nnnpp>>><") for _ in range(size)), stride=rng.randint(1, 3))
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

@@ -101,7 +101,7 @@ def move_wrapped_cursor(lines: list[str], moves: str) -> list[tuple[int, int]]:
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     lines = [" ".join(rng.choice(["a", "I", "go", "to", "the", "sea"]) for _ in range(rng.randint(1, 3))) + rng.choice(["", "", " "]) for _ in range(rng.randint(2, 4))]
     if rng.random() < 0.5:
         lines.insert(rng.randint(1, len(lines) - 1), "")
@@ -109,7 +109,3 @@ def call_of_size(rng, size):
     while len(moves) < size:
         moves += rng.choice(["r", "rr", "l", "el", "e", "d", "dd", "u", "uu", "du", "ud"])
     return dict(lines=lines, moves=moves[:size])
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

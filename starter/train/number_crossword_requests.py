@@ -90,7 +90,7 @@ def number_crossword_requests(requests: list[tuple[str, int, int, Literal["acros
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     words = ["at", "tat", "ate", "tea", "eat", "tee", "teat", "ta", "eta", "tate"]
     side = rng.choice([5, 5, 6])
     requests = []
@@ -101,7 +101,3 @@ def call_of_size(rng, size):
         else:
             requests.append((rng.choice(words), rng.randrange(side - 1), rng.randrange(side - 1), rng.choice(["across", "down"])))
     return dict(requests=requests, size=side)
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

@@ -100,14 +100,10 @@ def number_dig_layers(notes: str, step: int) -> str:
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     letters = rng.sample("abcdef", 3)
     notes = ""
     while len(notes) < size:
         letter = rng.choice(letters)
         notes += (letter.upper() if rng.random() < 0.2 else letter) + rng.choice(["", "", "", "", "", "/", "/", "=", "?"])
     return dict(notes=notes[:size], step=rng.choice([1, 1, 2, 3]))
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

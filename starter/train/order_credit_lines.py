@@ -97,12 +97,8 @@ def order_credit_lines(people: list[tuple[str, str, int]], per_line: int) -> lis
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     names = ["Ann", "Abe", "Al", "Bo", "Bea", "Ben", "Cy", "Cal", "Dee", "Dan", "Eli", "Eva"][:min(12, 4 + size)]
     teams = rng.sample(["art", "code", "docs", "test"], rng.randint(2, 3))
     people = [(rng.choice(names), rng.choice(teams), rng.choice([0, 1, 2, 4, 4, 5, 5, 5, 8])) for _ in range(size)]
     return dict(people=people, per_line=rng.randint(2, 4))
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

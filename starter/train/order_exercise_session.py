@@ -89,13 +89,9 @@ def order_exercise_session(exercises: list[tuple[str, str, int, int]], pain_limi
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     catalogue = [("squat", "knee"), ("lunge", "knee"), ("step", "knee"), ("plank", "back"), ("bridge", "back"), ("row", "back"), ("curl", "arm"), ("press", "arm")]
     pool = rng.sample(catalogue, min(8, 3 + size // 2))
     pain_limit = rng.randint(3, 5)
     exercises = [rng.choice(pool) + (rng.randint(4, 9), pain_limit + rng.choice([-3, -2, -1, 0, 1, 2])) for _ in range(size)]
     return dict(exercises=exercises, pain_limit=pain_limit)
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

@@ -82,13 +82,9 @@ def order_point_removals(values: list[int], keep: int) -> list[tuple[int, int]]:
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     value, values = rng.randint(3, 7), []
     for _ in range(size):
         values.append(value)
         value = max(0, value + rng.choice([-3, -2, -1, -1, 0, 0, 1, 1, 2, 3]))
     return dict(values=values, keep=rng.randint(1, max(2, size // 3)))
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

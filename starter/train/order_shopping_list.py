@@ -95,14 +95,10 @@ def order_shopping_list(entries: list[tuple[str, int]], memory: int) -> list[tup
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     items = rng.sample("milk eggs rice tea jam soap oil salt ham figs nuts kale cod oats buns feta cola corn peas lime".split(), size)
     top = rng.randint(4, 6)
     entries = []
     for item in items:
         entries.append(rng.choice(entries[-3:]) if entries and rng.random() < 0.12 else (item, rng.randint(1, top)))
     return dict(entries=entries, memory=rng.choice([3, 3, 4]))
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

@@ -87,12 +87,8 @@ def order_street_round(stops: list[tuple[int, int]], start: int, capacity: int) 
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     capacity = rng.randint(4, 6)
     top = 6 + size // 2
     stops = [(rng.randint(1, top), rng.choice([1, 1, 1, 1, 2, 2, 2, capacity - 1, capacity + 1])) for _ in range(size)]
     return dict(stops=stops, start=rng.randint(3, top - 2), capacity=capacity)
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

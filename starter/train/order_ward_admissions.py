@@ -89,11 +89,7 @@ def order_ward_admissions(patients: list[tuple[str, str, int]], window: int) -> 
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     names = rng.sample("Ann Bo Cy Dee Eli Fay Gus Hal Ida Jo Kit Lu Max Ned Oz Pia Ray Sam Tia Uma".split(), size)
     units = rng.sample(["heart", "lung", "bone", "skin"], rng.randint(2, 3))
     return dict(patients=[(name, rng.choice(units), rng.choice([1, 2, 3, 3, 4, 5])) for name in names], window=rng.randint(2, 3))
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

@@ -70,11 +70,7 @@ def pack_widget_rows(widgets: list[tuple[str, int]], columns: int, window: int) 
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     kinds = rng.sample(["map", "kpi", "list", "plot", "note"], rng.randint(3, 4))
     widgets = [(rng.choice(kinds), rng.choice([1, 1, 2, 2, 2, 3, 3, 3, 4, 5, 9])) for _ in range(size)]
     return dict(widgets=widgets, columns=rng.randint(6, 8), window=rng.randint(3, 4))
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

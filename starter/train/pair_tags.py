@@ -90,7 +90,7 @@ def pair_tags(tags: list[str], aliases: dict[str, str]) -> tuple[list[tuple[int,
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     aliases = rng.choice([{"b": "em", "em": "i"}, {"b": "em", "em": "i", "i": "b"}, {"b": "i", "em": "i", "i": "em"}])
     tags = []
     for i in range(size):
@@ -98,7 +98,3 @@ def call_of_size(rng, size):
         name = name.upper() if rng.random() < 0.05 else name
         tags.append("/" + name if rng.random() < (0.2 if i < size // 2 else 0.65) else name)
     return {"tags": tags, "aliases": dict(aliases)}
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

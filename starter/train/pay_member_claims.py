@@ -98,7 +98,7 @@ def pay_member_claims(claims: list[tuple[str, str, int]], deductible: int, cap: 
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     members = rng.sample(["ann", "bob", "cy", "di"], 3)
     kinds = rng.sample(["dental", "eye", "drug", "care"], rng.choice([2, 2, 3]))
     claims = []
@@ -108,7 +108,3 @@ def call_of_size(rng, size):
         else:
             claims.append((rng.choice(members + members[:1]), rng.choice(kinds), rng.choice([1, 2, 3, 4, 5, 6, 8, 10, 14])))
     return dict(claims=claims, deductible=rng.randint(3, 6), cap=rng.randint(6, 10 + size))
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

@@ -74,7 +74,7 @@ def pick_replay_throws(throws: list[tuple[str, str]], pins: int, minimum: int, c
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     players = rng.sample(["Ann", "Bo", "Cy", "Dee"], 3)
     pins = rng.choice([9, 10, 10])
     minimum = pins - rng.randint(2, 3)
@@ -84,7 +84,3 @@ def call_of_size(rng, size):
         marks = ["-", "3", "5", str(minimum)] if player == players[2] else ["X", "X", "X", "/", "/", "-", "-", str(pins - 1), str(minimum), "6"]
         throws.append((player, rng.choice(marks)))
     return dict(throws=throws, pins=pins, minimum=minimum, count=rng.randint(2, 3 + size // 3))
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

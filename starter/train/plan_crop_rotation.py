@@ -77,12 +77,8 @@ def plan_crop_rotation(crops: list[tuple[str, int, int]], fields: int, seasons: 
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     names = rng.sample(["wheat", "beans", "oats", "kale", "flax"], rng.randint(2, 3))
     seasons = rng.randint(5, 7) + size // 2
     crops = [(rng.choice(names), rng.choice([0, 0, 1, rng.randrange(seasons), rng.randrange(seasons)]), rng.choice([1, 2, 2, 3, 3])) for _ in range(size)]
     return dict(crops=crops, fields=rng.choice([2, 2, 3]), seasons=seasons)
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

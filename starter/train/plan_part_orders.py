@@ -86,11 +86,7 @@ def plan_part_orders(builds: list[tuple[str, int]], bom: dict[str, list[tuple[st
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     bom = {"desk": [("leg", rng.randint(2, 4)), ("top", 1)], "stool": [("leg", rng.randint(1, 3))], "shelf": [("top", rng.randint(1, 2))]}
     builds = [(rng.choice(["desk", "desk", "stool", "stool", "shelf", "leg"]), rng.randint(1, 4 + size // 3)) for _ in range(size)]
     return {"builds": builds, "bom": bom, "window": rng.randint(2, 3)}
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

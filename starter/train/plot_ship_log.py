@@ -103,12 +103,8 @@ def plot_ship_log(legs: list[tuple[Literal["left", "right", "ahead"], int]], roc
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     side = rng.choice([5, 6, 7])
     cells = [(x, y) for x in range(side) for y in range(side) if (x, y) != (side // 2, side // 2)]
     legs = [(rng.choice(["left", "right", "ahead"]), rng.choice([1, 1, 2, 2, 3, 4, 5])) for _ in range(size)]
     return dict(legs=legs, rocks=rng.sample(cells, rng.randint(2, 4)), size=side)
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

@@ -85,7 +85,7 @@ def price_heating_hours(hours: list[tuple[int, Optional[int]]], outside: int) ->
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     levels = [16, 18, 19, 21]
     scheduled, hours = rng.choice(levels), []
     for _ in range(size):
@@ -93,7 +93,3 @@ def call_of_size(rng, size):
             scheduled = rng.choice(levels)
         hours.append((scheduled, scheduled + rng.choice([-3, -1, 1, 2, 3, 4]) if rng.random() < 0.27 else None))
     return dict(hours=hours, outside=rng.choice([10, 12, 14, 15, 17]))
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

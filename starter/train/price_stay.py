@@ -95,7 +95,7 @@ def price_stay(rates: list[list[int]], move_fee: int) -> list[Optional[tuple[int
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     width = rng.randint(3, 4)
     rates = []
     for _ in range(size):
@@ -104,7 +104,3 @@ def call_of_size(rng, size):
         else:
             rates.append([rng.choice([0, 0, 3, 4, 4, 5, 5, 6, 7]) for _ in range(width)])
     return {"rates": rates, "move_fee": rng.choice([1, 1, 2])}
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

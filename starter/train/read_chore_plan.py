@@ -103,7 +103,7 @@ def read_chore_plan(plan: str, people: list[str]) -> list[tuple[str, str]]:
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     people = rng.sample(["ann", "bo", "cy", "di"], 3)
     away, tokens = set(), []
     for _ in range(size):
@@ -114,7 +114,3 @@ def call_of_size(rng, size):
         else:
             tokens.append(rng.choice(["mop", "mop", "bins", "bins", "cook!", "mop!", "Bins", "="]))
     return dict(plan=" ".join(tokens), people=people)
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

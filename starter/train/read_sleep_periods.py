@@ -96,7 +96,7 @@ def read_sleep_periods(log: str, threshold: int, min_length: int) -> list[tuple[
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     threshold = rng.randint(2, 3)
     tokens = []
     for i in range(size):
@@ -106,7 +106,3 @@ def call_of_size(rng, size):
             movement, count = rng.choice([threshold, threshold + 1, threshold + 2, 9]), rng.choice([1, 1, 2, 2, 3])
         tokens.append("?" if rng.random() < 0.07 else f"{movement}x{count}" if count > 1 else str(movement))
     return dict(log=" ".join(tokens), threshold=threshold, min_length=rng.randint(3, 4))
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

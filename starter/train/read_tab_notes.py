@@ -77,7 +77,7 @@ def read_tab_notes(tab: list[str], capo: int, max_fret: int) -> list[tuple[int, 
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     tab = []
     for _ in range(rng.randint(3, 4)):
         line = ""
@@ -88,7 +88,3 @@ def call_of_size(rng, size):
         row = rng.randrange(len(tab))
         tab[row] = tab[row][:-1]
     return dict(tab=tab, capo=rng.randint(1, 2), max_fret=rng.randint(5, 7))
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

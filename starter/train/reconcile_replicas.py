@@ -102,7 +102,7 @@ def reconcile_replicas(left: list[tuple[str, Optional[int], str]], right: list[t
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     keys = "abcde"[:min(5, 2 + size // 4)]
     replicas = []
     for count in (size, min(8, size + 1)):
@@ -112,7 +112,3 @@ def call_of_size(rng, size):
             records.append((key.upper() if rng.random() < 0.05 else key, rng.choice([None, None, None, 1, 2, 3]), rng.choice("xyz")))
         replicas.append(records)
     return {"left": replicas[0], "right": replicas[1]}
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

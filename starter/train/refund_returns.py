@@ -94,13 +94,9 @@ def refund_returns(returns: list[tuple[str, int]], purchases: list[tuple[str, in
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     returns = [(rng.choice(["mug"] * 5 + ["hat"] * 4 + ["pen"]), rng.choice([1, 1, 2, 3, 4])) for _ in range(size)]
     items = ["mug", "mug", "mug", "hat", "hat"]
     rng.shuffle(items)
     purchases = [(item, rng.randint(1, 3 + size // 3), rng.choice([3, 5, 5])) for item in items]
     return {"returns": returns, "purchases": purchases, "till": rng.randint(2 * size + 2, 6 * size + 4)}
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

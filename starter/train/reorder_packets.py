@@ -86,7 +86,7 @@ def reorder_packets(packets: list[int], first: int, window: int, capacity: int) 
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     first = rng.choice([0, 1, 10])
     packets = []
     for index in range(size):
@@ -95,7 +95,3 @@ def call_of_size(rng, size):
         else:
             packets.append(max(first, first + index * 2 // 3 + rng.choice([-3, -1, 0, 0, 1, 2, 3, 4, 6])))
     return dict(packets=packets, first=first, window=rng.randint(2, 4), capacity=rng.choice([2, 2, 3]))
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

@@ -97,14 +97,10 @@ def restore_headline(headline: str, known: list[str], short: int) -> str:
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     pool = ["mp", "mp", "mps", "who", "who", "of", "in", "to", "the", "tax", "vote", "u-turn", "run-off"]
     words = [rng.choice(pool) + (":" if rng.random() < 0.12 else "") for _ in range(size)]
     known = [rng.choice(["MP", "MP", "Mp", "mp"]) for _ in range(rng.randint(1, 3))]
     known += [rng.choice(["WHO", "WHO", "Who", "who"]) for _ in range(rng.randint(0, 4))]
     rng.shuffle(known)
     return {"headline": " ".join(words), "known": known, "short": rng.randint(2, 4)}
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

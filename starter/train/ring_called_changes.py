@@ -95,7 +95,7 @@ def ring_called_changes(calls: list[Literal["up", "down", "stay"]], row: str, st
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     row = "123456"[:rng.randint(4, 6)]
     calls = []
     for _ in range(size):
@@ -104,7 +104,3 @@ def call_of_size(rng, size):
         else:
             calls.append(rng.choice(["up", "up", "down", "down", "stay"]))
     return {"calls": calls, "row": row, "start": rng.randrange(len(row))}
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

@@ -99,13 +99,9 @@ def run_beer_transfers(transfers: list[tuple[str, str, int]], tanks: dict[str, i
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     capacity = rng.randint(7, 10)
     names = ["A", "B", "C", "D"][:rng.choice([3, 3, 4])]
     tanks = {name: rng.randint(1, capacity - 2) for name in names}
     transfers = [(*rng.sample(names, 2), rng.choice([1, 1, 2, 2, 3, 4, 5])) for _ in range(size)]
     return dict(transfers=transfers, tanks=tanks, capacity=capacity)
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

@@ -89,14 +89,10 @@ def run_calculator_stack(tokens: list[str], depth: int) -> list[int]:
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     tokens = []
     while len(tokens) < size:
         for _ in range(rng.randint(1, 3)):
             tokens += [rng.choice("123579")] * rng.choice([1, 1, 1, 2])
         tokens += rng.choice([["+"], ["-"], ["-"], ["+", "+"], ["-", "-"], ["+", "-", "+"], ["dup"], ["dup"], ["drop"], ["+", "drop"], ["-", "drop"]])
     return dict(tokens=tokens[:size], depth=rng.choice([3, 3, 4]))
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

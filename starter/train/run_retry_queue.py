@@ -96,11 +96,7 @@ def run_retry_queue(tests: list[tuple[str, str]], max_attempts: int, budget: int
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     names = rng.sample(["api", "auth", "cart", "db", "login", "mail", "pay", "sync", "ui"], min(9, 2 + size // 2))
     tests = [(rng.choice(names), rng.choice(["P", "P", "P", "FP", "FP", "EP", "FFP", "FEP", "EFEP", "FEFEP", "FFF"])) for _ in range(size)]
     return dict(tests=tests, max_attempts=rng.randint(2, 3), budget=rng.randint(1, 2 + size))
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

@@ -80,13 +80,9 @@ def run_river_lock(log: str, capacity: int) -> list[str]:
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     letters = rng.choice(["ABCabc", "ABCDabc", "ABCabcd"])
     log = [rng.choice(letters) if index < 2 or rng.random() < 0.72 else "/" for index in range(size)]
     if size > 3 and rng.random() < 0.6:
         log[-1] = "/"
     return dict(log="".join(log), capacity=rng.choice([1, 2, 2]))
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

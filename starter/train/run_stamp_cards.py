@@ -99,7 +99,7 @@ def run_stamp_cards(visits: list[tuple[str, Literal["buy", "claim"]]], price: in
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     visits = []
     for i in range(size):
         customer = rng.choice(["al", "al", "bo"])
@@ -107,7 +107,3 @@ def call_of_size(rng, size):
             customer = customer.title()
         visits.append((customer, "claim" if rng.random() < (0.2 if i < size // 2 else 0.55) else "buy"))
     return {"visits": visits, "price": rng.choice([2, 2, 3])}
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

@@ -103,7 +103,7 @@ def run_tabs(actions: list[tuple[Literal["open", "focus", "close"], str]]) -> tu
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     actions = []
     opened = []
     for _ in range(size):
@@ -118,7 +118,3 @@ def call_of_size(rng, size):
                 opened.remove(name)
         actions.append((action, name.upper() if rng.random() < 0.04 else name))
     return {"actions": actions}
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

@@ -100,7 +100,7 @@ def run_waiting_list(instructions: list[tuple[Literal["arrive", "cancel", "call"
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     tables = [rng.choice([2, 3, 3, 4, 5]) for _ in range(rng.randint(2, 3))]
     instructions = []
     for i in range(size):
@@ -111,7 +111,3 @@ def call_of_size(rng, size):
             number = rng.choice([1, 2, 2, 3, 4, 4])
         instructions.append((action, number))
     return {"instructions": instructions, "tables": tables}
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

@@ -86,13 +86,9 @@ def seat_exam_candidates(candidates: list[tuple[str, str]], layers: list[list[tu
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     groups = rng.sample(["7A", "7B", "8A", "8B"], rng.randint(2, 3))
     names = rng.sample("Ann Bo Cy Dee Eli Fay Gus Hal Ida Jo Kit Lu Max Ned Oz Pia Ray Sam Tia Uma".split(), size)
     candidates = [(name, rng.choice(groups + groups[:1])) for name in names]
     layers = [[(rng.choice(groups + groups[:1]), rng.choice([0, 1, 2, 4, 4, 4])) for _ in range(rng.randint(1, 3))] for _ in range(rng.randint(2, 4))]
     return dict(candidates=candidates, layers=layers, seats=size + rng.randint(0, 4))
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

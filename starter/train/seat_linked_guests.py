@@ -87,13 +87,9 @@ def seat_linked_guests(guests: list[str], came_with: dict[str, str], tables: lis
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     guests = rng.sample("ann bo cy di ed fay gus hal ivy jo kit lu max ned oz pam ray sue tom val".split(), size)
     linked = rng.sample(guests, min(8, max(1, size * 2 // 3)))
     came_with = {name: rng.choice([other for other in linked * 2 + guests[:2] + ["zed"] if other != name]) for name in linked}
     count = rng.randint(2, 3) + size // 10
     return dict(guests=guests, came_with=came_with, tables=[max(1, size // count + rng.choice([-1, 0, 1, 1])) for _ in range(count)])
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

@@ -90,14 +90,10 @@ def seed_swim_entries(entries: str, lanes: int) -> str:
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     names = rng.sample(["ann", "Bo", "cy", "di", "Eve", "fay", "gus", "hal", "ivy", "jo", "kit", "lu"], min(12, size + 2))
     clubs = rng.sample(["/ely", "/ayr", "/rye"], 2)
     words = []
     for _ in range(size):
         words.append(rng.choice(words) if words and rng.random() < 0.08 else rng.choice(names) + rng.choice(clubs * 2 + clubs[:1] + [""]))
     return dict(entries=" ".join(words), lanes=rng.randint(4, 6))
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

@@ -86,12 +86,8 @@ def settle_crate_requests(requests: list[tuple[str, int]], tallies: dict[str, in
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     pickers = rng.sample(["Ana", "Bo", "Cy", "Dee", "Eli"], rng.randint(2, 3))
     tallies = {picker: rng.randint(2, 5 + size) for picker in pickers}
     requests = [(rng.choice(pickers) if rng.random() < 0.93 else "Max", rng.choice([1, 2, 2, 3, 3, 4, 6])) for _ in range(size)]
     return dict(requests=requests, tallies=tallies, budget=rng.randint(3 + size, 6 + 3 * size))
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

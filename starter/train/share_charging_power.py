@@ -89,11 +89,7 @@ def share_charging_power(cars: list[tuple[str, int, int]], power: int, max_rate:
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     hours = rng.randint(4, 5)
     cars = [(f"c{i + 1}", rng.choice([0, 0, 1, 1, 2]), rng.choice([2, 3, 5, 5, 8, 8, 12])) for i in range(size)]
     return dict(cars=cars, power=rng.randint(4, 7) + size // 3, max_rate=rng.randint(3, 4), hours=hours)
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

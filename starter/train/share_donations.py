@@ -82,12 +82,8 @@ def share_donations(donations: list[tuple[str, int]], projects: list[tuple[str, 
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     donors = ["ann", "bo", "cy", "di"][:2 + size // 7]
     projects = [(name, rng.randint(2, 6 + size)) for name in rng.sample(["well", "roof", "books", "meals", "van"], rng.randint(3, 4))]
     donations = [(rng.choice(donors), rng.choice([1, 1, 2, 2, 3, 4, 7])) for _ in range(size)]
     return dict(donations=donations, projects=projects)
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

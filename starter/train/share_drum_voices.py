@@ -90,7 +90,7 @@ def share_drum_voices(tracks: list[tuple[str, str]], voices: int) -> list[tuple[
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     names = rng.sample(["kick", "snare", "hat", "tom", "clap"], rng.randint(3, 4))
     tracks = []
     for i, name in enumerate(names):
@@ -98,7 +98,3 @@ def call_of_size(rng, size):
         tracks.append((name, "".join(rng.choice("xxxXX....") for _ in range(length))))
     rng.shuffle(tracks)
     return dict(tracks=tracks, voices=rng.choice([1, 2, 2, 2, len(names) - 1]))
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

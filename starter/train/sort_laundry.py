@@ -87,13 +87,9 @@ def sort_laundry(garments: list[tuple[str, int]], baskets: int, capacity: int) -
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     garments = []
     for _ in range(size):
         colour = rng.choice(["white", "white", "white", "dark", "dark", "red", "blue"])
         garments.append((colour.title() if rng.random() < 0.05 else colour, rng.choice([1, 1, 2, 2, 3, 4])))
     return {"garments": garments, "baskets": rng.choice([2, 2, 3]), "capacity": rng.randint(4, 6)}
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

@@ -87,14 +87,10 @@ def split_command_line(words: list[str], arity: dict[str, int]) -> tuple[list[tu
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     flag, one, two = rng.sample("fnopv", 3)
     arity = {flag: 0, one: 1, two: rng.choice([1, 2])}
     options = ["-" + flag, "-" + one, "-" + one, "-" + two, "-" + two, "-" + flag + one, "-" + one.upper(), "-z"]
     values = ["a", "b", "src", "out", "7", "-3", "x,y"]
     words = [rng.choice(options if rng.random() < 0.48 else values) for _ in range(size)]
     return dict(words=words, arity=arity)
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

@@ -89,7 +89,7 @@ def split_shared_bill(dishes: list[tuple[int, list[str]]], friends: list[str], b
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     friends = rng.sample(["ann", "bo", "cy", "di", "ed"], rng.randint(3, 4))
     budget = rng.randint(8, 10) + size // 2
     dishes = []
@@ -99,7 +99,3 @@ def call_of_size(rng, size):
             eaters.append(rng.choice(friends + ["zed"]))
         dishes.append((rng.choice([3, 5, 5, 7, 7, 8, budget, budget + 3]), eaters))
     return dict(dishes=dishes, friends=friends, budget=budget)
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

@@ -84,12 +84,8 @@ def stack_removal_boxes(boxes: str, height: int) -> str:
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     boxes = ""
     while len(boxes) < size:
         boxes += rng.choice(["", "", "", "", "", "!", "!", "!!"]) + rng.choice("011122233456") * rng.choice([1, 1, 1, 2])
     return dict(boxes=boxes[:size - 1] + rng.choice("1123"), height=rng.choice([2, 2, 3]))
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

@@ -95,12 +95,8 @@ def summarise_backpack(pickups: list[tuple[str, int]], slots: int, stack_size: i
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     items = rng.sample(["arrow", "coin", "gem", "herb", "potion"], rng.randint(2, 4))
     stack_size = rng.randint(3, 5 + size // 4)
     pickups = [(rng.choice(items), rng.choice([1, 1, 2, 2, 3, stack_size, stack_size + 1, 2 * stack_size + 1])) for _ in range(size)]
     return dict(pickups=pickups, slots=rng.randint(3, 5 + size // 5), stack_size=stack_size)
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

@@ -87,7 +87,7 @@ def summarise_tricks(plays: list[tuple[str, str, int]], trick_size: int, trump: 
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     players = rng.sample(["Ann", "Bo", "Cy", "Dee"], rng.choice([2, 3, 3]))
     suits = rng.sample("CDHS", rng.choice([2, 2, 3]))
     plays = []
@@ -96,7 +96,3 @@ def call_of_size(rng, size):
         for player in players[lead:] + players[:lead]:
             plays.append((player, led if rng.random() < 0.45 else rng.choice(suits), rng.randint(2, 5)))
     return dict(plays=plays[:size], trick_size=len(players), trump=suits[0])
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

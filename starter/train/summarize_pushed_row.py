@@ -88,11 +88,7 @@ def summarize_pushed_row(row: list[tuple[str, int]], limit: int) -> dict[str, li
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     colours = rng.sample(["red", "blue", "gold"], rng.choice([2, 2, 3]))
     values = [rng.choice([0, 0, 1, 1, 1, 1, 2, 2, 2, 2, 3, 4]) for _ in range(size)]
     return dict(row=[(rng.choice(colours) if value else "", value) for value in values], limit=rng.choice([4, 4, 6, 6, 8]))
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

@@ -84,13 +84,9 @@ def thin_snapshot_periods(snapshots: list[tuple[int, int]], span: int) -> list[t
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     day, snapshots = rng.randint(1, 5), []
     for _ in range(size):
         snapshots.append((day, rng.choice([2, 4, 4, 5, 8, 8, 8])))
         day += rng.choice([0, 1, 1, 1, 2, 2, 3, 4, 6])
     return dict(snapshots=snapshots, span=rng.randint(2, 4))
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

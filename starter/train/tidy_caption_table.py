@@ -95,7 +95,7 @@ def tidy_caption_table(captions: list[tuple[str, str, int]], minimum: int, max_w
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     texts = ["No.", "Wait", "Yes", "Go on.", "and then", "Look", "I know", "over there", "we have to go right now.", "it is not that far", ""]
     minimum = rng.randint(3, 5)
     captions = []
@@ -103,7 +103,3 @@ def call_of_size(rng, size):
         speaker, text = captions[-1][:2] if captions and rng.random() < 0.15 else (rng.choice("AB"), rng.choice(texts))
         captions.append((speaker, text, minimum + rng.choice([-2, -1, -1, 0, 0, 1, 2, 4])))
     return dict(captions=captions, minimum=minimum, max_words=rng.randint(3, 4))
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

@@ -102,7 +102,7 @@ def trace_robot_route(moves: str, layers: list[list[tuple[int, int, bool]]], sid
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     side = rng.choice([3, 3, 4])
     cells = rng.sample([(0, 1), (1, 0), (1, 1), (2, 0), (0, 2), (2, 1), (1, 2)], 4)
     layers = [[rng.choice(cells) + (rng.random() < 0.5,) for _ in range(rng.randint(2, 4))] for _ in range(rng.randint(2, 3))]
@@ -110,7 +110,3 @@ def call_of_size(rng, size):
     while len(moves) < size:
         moves += moves[-1] if rng.random() < 0.3 else rng.choice("EESSNW")
     return dict(moves=moves, layers=layers, side=side)
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

@@ -73,13 +73,9 @@ def track_ladder_places(steps: list[int], start: int, size: int) -> list[int]:
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     ladder = rng.randint(6, 8)
     steps = []
     while len(steps) < size:
         steps += rng.choice([[1], [2], [3], [4], [5], [1, 1], [-1], [-2], [-3], [-5], [-7], [-9], [-4, -6], [0], [0, 0]])
     return dict(steps=steps[:size], start=rng.randint(4, ladder - 1), size=ladder)
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

@@ -92,7 +92,7 @@ def type_keypad_text(presses: str, keys: dict[str, str], room: int) -> str:
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     keys = dict(rng.sample([("2", "abc"), ("3", "def"), ("4", "gh"), ("5", "jk"), ("6", "mno")], 2))
     presses, run = "", ""
     while len(presses) < size:
@@ -100,7 +100,3 @@ def call_of_size(rng, size):
             run = rng.choice(list(keys)) * rng.choice([1, 1, 2, 2, 2, 3, 4])
         presses += (" " if presses.endswith(run[0]) else "") + run
     return dict(presses=presses[:size], keys=keys, room=rng.randint(2 + size // 4, 3 + size * 2 // 3))
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

@@ -98,11 +98,7 @@ def walk_animals_to_enclosures(animals: list[str], tolerates: dict[str, list[str
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     species = rng.sample(["emu", "yak", "fox", "gnu", "owl"], rng.randint(3, 4))
     tolerates = {name: [other for other in species if other != name and rng.random() < 0.5] for name in species}
     return dict(animals=[rng.choice(species) for _ in range(size)], tolerates=tolerates, enclosures=rng.randint(4, 5), capacity=rng.choice([2, 2, 3]))
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

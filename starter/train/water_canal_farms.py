@@ -85,10 +85,6 @@ def water_canal_farms(canal: str, water: int, inflow: int) -> tuple[str, int]:
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     canal = "".join(rng.choice("11122334457+++--") for _ in range(size))
     return dict(canal=canal, water=rng.randint(5, 9), inflow=rng.randint(3, 5))
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

@@ -107,7 +107,7 @@ def write_dance_card(line: str, figures: list[tuple[str, int]]) -> str:
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     line = "ABCDEF"[:rng.randint(4, 6)]
     active = rng.sample(line, 3)
     figures = []
@@ -115,7 +115,3 @@ def call_of_size(rng, size):
         couple = figures[-1][0].upper() if figures and rng.random() < 0.3 else rng.choice(active)
         figures.append((couple.lower() if rng.random() < 0.08 else couple, rng.choice([-3, -2, -2, -1, 1, 2, 2, 3, 4])))
     return dict(line=line, figures=figures)
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

@@ -88,12 +88,8 @@ def write_desk_log(tickets: list[tuple[str, int]], top: int) -> str:
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     names = rng.sample(["vpn", "mail", "wifi", "disk", "fax", "app"], min(6, 3 + size // 5))
     top = rng.randint(5, 7)
     tickets = [(rng.choice(names), rng.choice([1, 1, 2, 2, 3, 3, 4, top + 1])) for _ in range(size)]
     return dict(tickets=tickets, top=top)
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

@@ -82,12 +82,8 @@ def write_release_log(inflows: list[int], level: int, target: int, max_release: 
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     target = rng.randint(8, 15)
     max_release = rng.randint(3, 5)
     inflows = [rng.choice([0, 0, 0, 1, 1, 2, 3, max_release, max_release + 1, 2 * max_release + 2]) for _ in range(size)]
     return dict(inflows=inflows, level=target + rng.randint(-3, 4), target=target, max_release=max_release)
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

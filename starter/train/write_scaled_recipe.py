@@ -88,7 +88,7 @@ def write_scaled_recipe(recipe: list[tuple[str, int, str]], serves: int, guests:
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     names = rng.sample(["salt", "oil", "rice", "milk", "oats"], min(5, 2 + size // 5))
     units = rng.sample(["tsp", "cup", "oz"], 2)
     recipe = []
@@ -97,7 +97,3 @@ def call_of_size(rng, size):
         recipe.append((name.title() if rng.random() < 0.12 else name, rng.choice([1, 2, 2, 2, 4, 5]), rng.choice(units + units[:1])))
     serves, guests = rng.choice([(3, 1), (4, 1), (4, 2), (3, 2), (3, 4), (4, 5), (5, 2)])
     return dict(recipe=recipe, serves=serves, guests=guests)
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

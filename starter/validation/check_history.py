@@ -100,13 +100,9 @@ def check_history(steps: list[tuple[str, Literal["edit", "undo", "redo"]]], dept
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     steps = []
     for i in range(size):
         action = "edit" if i < 2 and rng.random() < 0.8 else rng.choice(["edit", "edit", "edit", "undo", "undo", "redo"])
         steps.append((rng.choice(["al", "bo"]), action))
     return {"steps": steps, "depth": rng.choice([2, 3, 3, 4])}
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

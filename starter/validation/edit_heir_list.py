@@ -104,7 +104,7 @@ def edit_heir_list(heirs: list[tuple[str, int]], events: list[tuple[Literal["add
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     names = rng.sample(["Ann", "Bo", "Cy", "Dee", "Eli", "Fay", "Gus", "Hal"], 5 + size // 7)
     heirs = [(name, rng.choice([1, 1, 2, 3, 4, 6])) for name in names[:-2]]
     events = []
@@ -115,7 +115,3 @@ def call_of_size(rng, size):
             action, person = "die", events[-1][1]
         events.append((action, person, "" if action == "add" else other))
     return dict(heirs=heirs, events=events)
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

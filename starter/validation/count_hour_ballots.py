@@ -81,14 +81,10 @@ def count_hour_ballots(ballots: list[tuple[str, list[int]]], opening: int, closi
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     opening = rng.choice([9, 14, 17])
     closing = opening + rng.randint(3, 4)
     members = ["ann", "bo", "cy", "di", "ed", "flo", "gus", "hal", "ida", "jo"][:2 + size // 2]
     hours = list(range(opening - 1, closing + 2)) + [opening + 1] * 2
     ballots = [(rng.choice(members), [rng.choice(hours) for _ in range(rng.randint(1, 4))]) for _ in range(size)]
     return dict(ballots=ballots, opening=opening, closing=closing, depth=rng.randint(2, 3))
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

@@ -97,13 +97,9 @@ def seat_cinema_groups(groups: list[tuple[str, int]], rows: list[int], max_block
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     names = rng.sample("Ash Bell Cox Day Eng Fox Gray Hill Ito Jay Kim Lee May Ng Orr Poe Qi Roy Sim Tan".split(), size)
     groups = [(name, rng.choice([1, 2, 2, 3, 4, 5, 5, 7])) for name in names]
     count = rng.randint(3, 4)
     length = max(3, sum(people for _, people in groups) // count)
     return dict(groups=groups, rows=[length + rng.choice([-1, 0, 0, 1, 2]) for _ in range(count)], max_block=rng.choice([3, 3, 4]))
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

@@ -113,7 +113,7 @@ def mark_overtime_sheet(sheet: str, daily: int) -> str:
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     daily = rng.randint(4, 6)
     chars, days = [], 0
     for _ in range(size):
@@ -124,7 +124,3 @@ def call_of_size(rng, size):
             chars.append(str(rng.choice([0, 0, daily - 2, daily - 1, daily, daily + 1, daily + 2, daily + 2, daily + 3, 9])))
             days += 1
     return dict(sheet="".join(chars), daily=daily)
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

@@ -87,11 +87,7 @@ def hyphenate_words(words: list[str], vowels: str, hyphens: int) -> list[str]:
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     pool = ["banana", "animal", "avocado", "umbrella", "alligator", "harmonica", "zebra", "opera", "caterpillar", "lemon", "tea", "america", "helicopter", "basket"]
     pool = rng.sample(pool, min(len(pool), 3 + size // 2))
     return dict(words=[rng.choice(pool) for _ in range(size)], vowels="aeiou", hyphens=rng.randint(max(1, size // 2), size + 4))
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

@@ -89,7 +89,7 @@ def run_approval_chain(chain: list[tuple[str, int]], instructions: list[tuple[Li
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     names = rng.sample(["Ann", "Bo", "Cy", "Dee", "Eli", "Fay"], 5)
     chain = [(name, rng.choice([4, 6, 8, 10, 12])) for name in names[:rng.randint(3, 4)]]
     claimants = rng.sample(names, 2)
@@ -99,7 +99,3 @@ def call_of_size(rng, size):
         amount = 0 if action == "leave" else rng.choice([2, 4, 4, 6, 8, 10, 14])
         instructions.append((action, rng.choice(claimants if action == "claim" else names), amount))
     return dict(chain=chain, instructions=instructions)
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

@@ -80,11 +80,7 @@ def share_layered_budget(settings: list[tuple[int, str, int]], budget: int) -> l
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     names = rng.sample(["cache", "db", "log", "ui", "net", "jobs"], min(6, 2 + size // 3))
     settings = [(rng.randint(1, 3), rng.choice(names), rng.choice([0, 1, 2, 2, 3, 4, 4, 4, 6, 9])) for _ in range(size)]
     return dict(settings=settings, budget=rng.randint(len(names) + 1, 4 * len(names)))
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

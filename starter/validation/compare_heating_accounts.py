@@ -94,7 +94,7 @@ def compare_heating_accounts(stays: list[tuple[str, int, int]], payments: list[t
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     names = rng.sample(["ann", "bo", "cy", "dee", "eli"], rng.randint(2, 4))
     stays = []
     for name in names + rng.sample(names, rng.randint(0, 1)):
@@ -103,7 +103,3 @@ def call_of_size(rng, size):
     payments = [(rng.choice(names), rng.choice([5, 10, 10])) for _ in range(rng.randint(2, 5))]
     payments = [(name.capitalize() if rng.random() < 0.15 else name, amount) for name, amount in payments]
     return dict(stays=stays, payments=payments, costs=[rng.choice([4, 5, 7, 7, 9, 11]) for _ in range(size)])
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

@@ -102,7 +102,7 @@ def award_sprint_points(sprints: list[tuple[int, list[str]]], top: int) -> dict[
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     pool = ["red/al", "red/bo", "red/cy", "sky/di", "sky/ed"]
     sprints = []
     stage = 1
@@ -113,7 +113,3 @@ def call_of_size(rng, size):
         sprints.append((stage, [path.title() if rng.random() < 0.06 else path for path in riders]))
         stage += rng.random() < 0.3
     return {"sprints": sprints, "top": rng.randint(3, 4)}
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

@@ -93,14 +93,10 @@ def admit_badges(swipes: list[tuple[str, int]], clearance: dict[str, int], capac
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     clearance = dict(zip("abcd", rng.sample([1, 2, 2, 2, 3], 4)))
     swipes = []
     for _ in range(size):
         badge = rng.choice("aabbcd")
         swipes.append((badge.upper() if rng.random() < 0.06 else badge, rng.choice([0, 1, 1, 1, 1, 2, 2, 2, 3])))
     return {"swipes": swipes, "clearance": clearance, "capacity": rng.choice([1, 1, 1, 2])}
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

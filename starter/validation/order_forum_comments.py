@@ -73,7 +73,7 @@ def order_forum_comments(comments: list[tuple[int, int, int]], min_score: int) -
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     comments = []
     hour = rng.randint(1, 9)
     for index in range(size):
@@ -81,7 +81,3 @@ def call_of_size(rng, size):
         parent = size + 5 if rng.random() < 0.08 else rng.choice([0, 0, index, rng.randint(0, index), rng.randint(0, index)])
         comments.append((parent, rng.choice([-1, 1, 2, 3, 3, 3, 4, 4]), hour))
     return dict(comments=comments, min_score=rng.randint(1, 2))
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

@@ -76,13 +76,9 @@ def weave_cloth_rows(picks: list[str], threading: list[int], tie_ups: list[dict[
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     threading = [1, 2, 3, 4] + [rng.randint(1, 4) for _ in range(rng.randint(0, 2))]
     rng.shuffle(threading)
     tie_ups = [{treadle: rng.sample([1, 2, 3, 4], rng.choice([1, 2, 2, 3])) for treadle in sorted(rng.sample("abc", count))} for count in (3, 2)]
     picks = [rng.choice("aaabbbccd") for _ in range(size)]
     return dict(picks=picks, threading=threading, tie_ups=tie_ups)
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

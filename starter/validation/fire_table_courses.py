@@ -101,12 +101,8 @@ def fire_table_courses(events: list[tuple[Literal["order", "call", "cancel"], st
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     tables = rng.sample(["A", "B", "C", "D"], rng.choice([2, 2, 3]))
     actions = ["order"] * 6 + ["call"] * 2 + ["cancel"] * 2
     events = [("order" if index < 2 else rng.choice(actions), rng.choice(tables)) for index in range(size)]
     return dict(events=events, limit=rng.randint(2, 4))
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

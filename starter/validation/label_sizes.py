@@ -76,7 +76,7 @@ def label_sizes(sizes: list[int], units: list[str], base: int) -> list[str]:
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     base = rng.choice([8, 10, 10])
     sizes = []
     for _ in range(size):
@@ -86,7 +86,3 @@ def call_of_size(rng, size):
         else:
             sizes.append(worth * rng.choice([1, 1, 2, 3]) + rng.choice([0, 0, worth // 4, worth // 2]))
     return {"sizes": sizes, "units": ["B", "K", "M"], "base": base}
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

@@ -82,14 +82,10 @@ def cut_guess_tiles(guess: str, answer: str, reach: int, max_tile: int) -> list[
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     alphabet = rng.sample("aeilnorst", rng.randint(4, 5))
     answer = "".join(rng.choice(alphabet) for _ in range(max(1, size + rng.choice([0, 0, 0, -1, 1]))))
     guess = "".join(answer[i] if i < len(answer) and rng.random() < 0.2 else rng.choice(alphabet) for i in range(size))
     if rng.random() < 0.3:
         guess = guess.capitalize()
     return dict(guess=guess, answer=answer, reach=rng.randint(2, 3), max_tile=rng.randint(2, 3))
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

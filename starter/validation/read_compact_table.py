@@ -97,13 +97,9 @@ def read_compact_table(text: str, width: int) -> list[list[str]]:
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     text = rng.choice(["", "", "", ";", '"";'])
     while len(text) < size:
         text += rng.choice(["a", "b", "c", "", "", "a*", "b*", "+c", "+a", " b", '""', '"a""b"', '"a;"', '","'])
         text += rng.choice(",,,;;")
     return {"text": text[:size], "width": rng.choice([2, 2, 3])}
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

@@ -68,7 +68,7 @@ def merge_thin_bins(values: list[int], width: int, min_count: int) -> list[tuple
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     width = rng.choice([2, 5, 10])
     top = width * (3 + size // 2)
     values = []
@@ -77,7 +77,3 @@ def call_of_size(rng, size):
     if rng.random() < 0.3:
         values[rng.randrange(size)] = top + 2 * width
     return dict(values=values, width=width, min_count=rng.choice([2, 2, 2, 3]))
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

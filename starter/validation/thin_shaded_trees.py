@@ -101,14 +101,10 @@ def thin_shaded_trees(trees: list[tuple[str, int, str]], reach: int) -> list[tup
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     names = list("ABCDEFGHIJKLMNOPQRST"[:size])
     trees = []
     for i, name in enumerate(names):
         near = [other for other in names[max(0, i - 3):i + 4] if other != name]
         trees.append((name, rng.randint(2, 5), rng.choice(near) if near and rng.random() < 0.85 else ""))
     return dict(trees=trees, reach=rng.randint(2, 3))
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))

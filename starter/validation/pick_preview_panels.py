@@ -75,11 +75,7 @@ def pick_preview_panels(panels: list[tuple[str, int, int]], page_width: int) -> 
 
 
 # The generator of its calls.
-def call_of_size(rng, size):
+def generate(rng, size):
     scenes = rng.sample(["roof", "chase", "lab", "cafe", "duel"], rng.randint(2, 3))
     panels = [(rng.choice(scenes), rng.choice([2, 2, 3, 3, 4, 5]), rng.randint(1, 4)) for _ in range(size)]
     return dict(panels=panels, page_width=rng.randint(6, 9 + size))
-
-
-def generate(rng):
-    return call_of_size(rng, rng.choice([1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20]))
