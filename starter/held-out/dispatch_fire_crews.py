@@ -1,33 +1,35 @@
 # A model wrote this function with switches, from examples/subjects.txt:187.
 SUMMARY = (
-    'Sends crews, numbered from 0 and all free at time 0, to incidents (time, crews wanted, duration), '
-    'handled by time. An incident takes crews that are free at its time, and they are busy for its '
-    'duration from then. Returns (time, crews sent in order of picking) for each incident in the order '
-    'handled, with an empty list if none is sent.'
+    'Sends crews to `incidents` (time, crews wanted, duration), which are handled in order of time. '
+    'There are `crews` crews, numbered from 0, and all become free at time 0. For each incident the '
+    'crews that are free at its time are put in a picking order, and it normally takes as many as it '
+    "wants from the front. The crews sent are normally busy until the incident's time plus its duration, "
+    'and are free from that time on. Returns (time, crews sent in picking order) for each incident in '
+    'the order handled, with an empty list if none is sent.'
 )
 RULES = {
     'REST': 'A crew sent to an incident with a duration above 2 is busy for 1 longer.',
     'RESERVE': (
-        'An incident that wants more than one crew cannot use the last of the free crews in picking order, '
-        'if more than one is free.'
+        'An incident that wants more than one crew cannot use the last crew in the final picking order, if '
+        'more than one crew is free.'
     ),
     'ESCALATE': (
-        'An incident handled directly after one that got no crew wants 1 crew less, but at least 1; this '
-        'comes after the incidents are sorted and before any other rule looks at it.'
+        'An incident handled directly after one that got no crew wants 1 crew less, but at least 1. This '
+        'comes after the incidents are sorted and before any other rule looks at the number wanted.'
     ),
     'RECALL': (
-        'If no crew is free, the crews that become free exactly 1 later count as free; if sent, they are '
-        "busy from the incident's time as usual."
+        'If no crew is free for an incident, the crews that become free exactly 1 later count as free. If '
+        "sent, they are busy from the incident's time as usual."
     ),
     'SLOW': (
-        'If an incident gets exactly one crew and the incident handled directly before it has the same '
-        'time, whether or not that got any crew, the crew is busy for 1 longer, on top of any other '
-        'extension.'
+        'If an incident gets exactly one crew and the incident handled directly before it has the same time, '
+        'the crew is busy for 1 longer. This adds to any other extension, and the earlier incident need not '
+        'have got a crew.'
     ),
     'TIRED': (
-        'Crews that have been sent at least 2 times more than the least-sent of all crews, busy or free, '
-        'move to the end of the picking order, otherwise keeping it; this comes before any crew is held in '
-        'reserve.'
+        'Crews that have been sent at least 2 times more than the least-sent crew, busy or free, move to the '
+        'end of the picking order. They keep their order among themselves, and they move before any crew is '
+        'held back or sent.'
     ),
 }
 CHOICES = {
@@ -40,8 +42,8 @@ CHOICES = {
         'free together the higher number is picked first.'
     ),
     'PARTIAL': (
-        'On: An incident that wants more crews than it can use takes all those. Off: An incident that wants '
-        'more crews than it can use gets none.'
+        'On: An incident that wants more crews than it can use takes all the crews that it can use. Off: An '
+        'incident that wants more crews than it can use gets none.'
     ),
     'BIG_FIRST': (
         'On: Of incidents at the same time the one that wants more crews comes first, in input order on '
@@ -84,6 +86,13 @@ def dispatch_fire_crews(incidents: list[tuple[int, int, int]], crews: int) -> li
 
 
 # The generator of its calls.
+INPUTS = (
+    '`incidents` is a non-empty list, not always sorted, of triples of whole numbers, the first at least '
+    '0, with repeats allowed, and the other two at least 1, and `crews` is a whole number of at least 1 '
+    'that the second number may exceed.'
+)
+
+
 def generate(rng, size):
     time = rng.randint(0, 3)
     incidents = []
@@ -91,3 +100,17 @@ def generate(rng, size):
         time += rng.choice([0, 0, 1, 1, 2, 3])
         incidents.append((time, rng.choice([1, 1, 1, 2, 2, 3]), rng.choice([1, 1, 2, 2, 3, 6])))
     return dict(incidents=incidents, crews=rng.choice([3, 3, 4]))
+
+
+def generate_wide(rng, size):
+    crews = rng.choice([1, 2, 3, 5, 5, 6, 7, 9, 12])
+    pace = rng.choice([1, 1, 2, 4, 10])
+    time = rng.choice([0, rng.randint(1, 20), rng.randint(20, 600)])
+    incidents = []
+    for _ in range(size):
+        wanted = rng.choice([1, 1, 2, rng.randint(1, crews // 2 + 1), rng.randint(1, crews + 1)])
+        incidents.append((time, wanted, rng.choice([1, 2, pace, pace + 1, 2 * pace, 3 * pace + 1, 8 * pace])))
+        time += rng.choice([0, 0, 1, pace, pace, 2 * pace, 3 * pace])
+    if rng.random() < 0.3:
+        rng.shuffle(incidents)
+    return dict(incidents=incidents, crews=crews)

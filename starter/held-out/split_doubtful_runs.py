@@ -1,9 +1,11 @@
 # A model wrote this function with switches, from examples/subjects.txt:28.
 SUMMARY = (
-    "Cuts a station's readings into runs of trusted and doubtful ones. The first reading is judged "
-    'trusted and is the first reference. Each later reading is doubtful if it differs too much from the '
-    'reference, the allowed step being max_step; a trusted reading becomes the reference. Returns each '
-    'run of neighbours with the same verdict as (doubtful, readings), and no runs for no readings.'
+    "Cuts a station's `readings` into runs of trusted and doubtful ones. The readings are judged one by "
+    'one. The first is judged trusted and is the first reference. A later reading is normally judged '
+    'doubtful if it differs too much from the reference, and trusted otherwise. What is too much depends '
+    'on the allowed step, which is normally `max_step`. A reading judged trusted becomes the reference. '
+    'Returns each run of neighbours with the same final verdict as (whether it is doubtful, its '
+    'readings).'
 )
 RULES = {
     'STUCK': (
@@ -11,16 +13,15 @@ RULES = {
     ),
     'WIDEN': 'The allowed step is 1 greater directly after a reading that was judged doubtful.',
     'CONFIRM': (
-        'A reading that differs too much from the reference is trusted if it is within 1 of the reading '
-        'directly before it and that one was judged doubtful.'
+        'A reading that differs too much from the reference is judged trusted if the reading directly before '
+        'it was judged doubtful and the two differ by at most 1.'
     ),
     'TREND': (
-        'The allowed step is 1 greater if the two readings before were judged trusted and this reading '
-        'continues their strict rise or fall.'
+        'The allowed step for a reading is 1 greater if the two readings directly before it were judged '
+        'trusted and it continues their strict rise or fall.'
     ),
     'ISLAND': (
-        'After all readings are judged, a single trusted reading between two doubtful ones becomes '
-        'doubtful.'
+        'After all readings are judged, a single trusted reading between two doubtful ones becomes doubtful.'
     ),
     'WARM_UP': 'At the very end, the first reading becomes doubtful if the second is doubtful.',
 }
@@ -30,8 +31,8 @@ CHOICES = {
         'too much.'
     ),
     'FOLLOW': (
-        'On: After being judged, a doubtful reading moves the reference 1 towards itself, unless they are '
-        'equal. Off: A doubtful reading leaves the reference alone.'
+        'On: A reading judged doubtful moves the reference 1 towards itself for the readings after it, '
+        'unless the two are equal. Off: A reading judged doubtful leaves the reference alone.'
     ),
     'BACKWARDS': (
         'On: The readings are reversed before anything else, and stay so in the result. Off: The readings '
@@ -87,12 +88,35 @@ def split_doubtful_runs(readings: list[int], max_step: int) -> list[tuple[bool, 
 
 
 # The generator of its calls.
+INPUTS = (
+    '`readings` is a non-empty list of whole numbers, which may repeat and may be 0 or negative, and '
+    '`max_step` is a whole number of at least 1.'
+)
+
+
 def generate(rng, size):
     max_step = rng.randint(2, 4)
     level = rng.randint(5, 20)
+    direction = rng.choice([-1, 1])
     readings = []
     while len(readings) < size:
-        level += rng.choice([-1, 1]) * rng.choice([1, 1, max_step - 1, max_step, max_step + 1, max_step + 2])
-        spike = rng.choice([0, 0, 0, 0, 0, 8, -8])
-        readings += [level + spike] * rng.choice([1, 1, 1, 1, 1, 2, 3])
+        if rng.random() < 0.25:
+            direction = -direction
+        level += direction * rng.choice([1, 1, max_step - 1, max_step, max_step, max_step + 1, max_step + 1])
+        spike = rng.choice([0] * 8 + [8, -8])
+        readings += [level + spike] * rng.choice([1] * 8 + [2, 3])
     return dict(readings=readings[:size], max_step=max_step)
+
+
+def generate_wide(rng, size):
+    step = rng.choice([1, 2, 3, 5, 6, 8, 10, 15, 25, 50])
+    level = rng.choice([0, rng.randint(-40, 0), rng.randint(20, 120), rng.randint(900, 1100)])
+    direction = rng.choice([-1, 1])
+    readings = []
+    while len(readings) < size:
+        if rng.random() < 0.35:
+            direction = -direction
+        level += direction * rng.choice([1, 1, step // 2, step - 1, step, step, step + 1, step + 2])
+        spike = rng.choice([-3, 3, 5]) * step if rng.random() < 0.2 else 0
+        readings += [level + spike] * rng.choice([1] * 9 + [2, 3, 5])
+    return dict(readings=readings[:size], max_step=step)

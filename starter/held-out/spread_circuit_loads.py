@@ -1,35 +1,39 @@
 # A model wrote this function with switches, from examples/subjects.txt:102.
 SUMMARY = (
-    'Switches loads (name, amps) one by one onto circuits, numbered from 0, with the given ratings. A '
-    'load that no circuit could carry even when empty is refused and listed as shed. Otherwise it goes '
-    'to the end of the list of the circuit with the most spare amps among those that could, and while '
-    'that circuit is overloaded, one of its earlier loads is shed. Returns the names on each circuit, '
-    'and the shed names in order.'
+    'Switches `loads` (name, amps) one by one onto circuits, numbered from 0, with the given `ratings`. '
+    'A load that no circuit could carry even when empty is refused and listed as shed. Otherwise, of the '
+    'circuits that could, it normally takes the one with the most spare amps, and goes to the end of '
+    "that circuit's list. While that circuit is overloaded, one of its earlier loads is taken off and "
+    'normally listed as shed. All its earlier loads are considered for this, unless a rule narrows them '
+    'down. Returns the names on each circuit, and the shed names in order.'
 )
 RULES = {
     'REPLUG': (
-        'A load first removes any connected load of the same name, which is not listed as shed, even if it '
-        'is then refused.'
+        'A new load first removes any load of the same name from the circuits, even if the new load is then '
+        'refused. The removed load is not listed as shed.'
     ),
     'ONE_SHED': (
-        'Before each pick of a load to shed, if removing a single earlier load would end the remaining '
-        'overload, only such loads are considered.'
+        'As the first narrowing before each pick of a load to take off, only loads whose removal alone would '
+        'end the remaining overload are considered, if there are any.'
     ),
     'PROTECT': (
-        'Just before each pick of a load to shed, those whose name is already listed as shed, even by '
-        'refusal or for this same newcomer, are set aside if any other remains.'
+        'As the last narrowing before each pick of a load to take off, loads whose name is already listed as '
+        'shed are not considered, unless none would remain. Every name listed up to that moment counts, '
+        'refused ones too.'
     ),
     'DERATE': (
-        'After a circuit has shed at least one load for a newcomer, its rating falls by 1 for all later '
-        'loads; if this leaves it overloaded, its spare amps are negative and nothing is shed until it next '
-        'takes a load.'
+        'After a circuit has shed at least one load to make room for a new one, its rating falls by 1 for '
+        'all later loads. If this leaves it overloaded, its spare amps are negative, and nothing is shed '
+        'until a new load is next switched onto it.'
     ),
     'ALTERNATE': (
-        'The circuit that took the latest load is passed over if another could carry this one when empty.'
+        'The circuit onto which a new load was most recently switched is passed over if another circuit '
+        'could carry the present load when empty.'
     ),
     'RELOCATE': (
-        'A load about to be shed moves instead to the end of the lowest-numbered other circuit that it '
-        'would not overload, which does not count as that circuit taking the latest load or as shedding.'
+        'A load taken off an overloaded circuit moves to the end of the lowest-numbered other circuit that '
+        'it would not overload, if there is one. The move counts neither as shedding nor as switching on a '
+        'new load.'
     ),
 }
 CHOICES = {
@@ -39,12 +43,12 @@ CHOICES = {
         'highest-numbered circuit is taken.'
     ),
     'OLDEST': (
-        "On: Of the loads considered, the first in the circuit's list is shed. Off: Of the loads "
-        "considered, the last in the circuit's list is shed."
+        "On: Of the loads considered for taking off, the first in the circuit's list is picked. Off: Of the "
+        "loads considered for taking off, the last in the circuit's list is picked."
     ),
     'BY_NAME': (
-        "On: Each circuit's names are returned sorted. Off: Each circuit's names are returned in list "
-        'order.'
+        "On: Each circuit's names are returned in alphabetical order. Off: Each circuit's names are returned "
+        'in the order of its list.'
     ),
 }
 
@@ -94,9 +98,30 @@ def spread_circuit_loads(loads: list[tuple[str, int]], ratings: list[int]) -> tu
 
 
 # The generator of its calls.
+INPUTS = (
+    '`loads` is a non-empty list of pairs of a lower-case word and a whole number of at least 1, where a '
+    'word may repeat with the same or another number, and `ratings` is a non-empty list of whole numbers '
+    "of at least 2, which a load's number may exceed."
+)
+
+
 def generate(rng, size):
     names = rng.sample(["oven", "lamp", "fan", "pump", "iron", "tv", "drill", "dryer"], min(8, 4 + size // 4))
     amps = {name: rng.choice([1, 2, 2, 3, 3, 4, 5, 6]) for name in names}
     base = rng.randint(6, 8)
     chosen = [rng.choice(names) for _ in range(size)]
     return dict(loads=[(name, amps[name]) for name in chosen], ratings=[base, base + rng.choice([0, 0, 1, -1])])
+
+
+def generate_wide(rng, size):
+    words = "kettle heater fridge dishwasher toaster pc freezer microwave saw boiler compressor radio welder hob"
+    names = rng.sample(words.split(), rng.randint(3, 5 + size // 4))
+    base = rng.choice([3, 5, 10, 13, 16, 20, 32, 63])
+    count = rng.randint(1, 2 + size // 6)
+    ratings = [rng.choice([base, base, base, base - 1, base + 1, base * 3 // 2]) for _ in range(count)]
+    draws = [1, base // 2, base] + [rng.randint(1, base * 2 // 3) for _ in range(6)]
+    amps = {name: rng.choice(draws) for name in names}
+    loads = []
+    for name in rng.choices(names, k=size):
+        loads.append((name, amps[name] if rng.random() < 0.88 else rng.randint(1, 2 * base)))
+    return dict(loads=loads, ratings=ratings)

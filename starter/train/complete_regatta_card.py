@@ -1,21 +1,22 @@
 # A model wrote this function with switches, from examples/subjects.txt:122.
 SUMMARY = (
-    "Completes one boat's regatta card, a list of finishing places with None for a missed race, in a "
-    'fleet of the given size. A race scores its place, and a missed race is filled from the given '
-    'places, never from other fills, or with fleet plus 1 if none can be used. Then, up to discards '
-    'times, the highest score that may still be discarded is discarded. Returns (score, whether it is '
-    'discarded) for each race, and the total of the scores kept.'
+    "Completes one boat's regatta card in a fleet of `fleet` boats. `places` lists its finishing places, "
+    'with None for a missed race. A sailed race normally scores its place. A missed race scores a fill, '
+    'which is normally worked out from given places, never from other fills. If no given place can be '
+    'used, the fill is `fleet` + 1. Then, up to `discards` times, the highest score that may still be '
+    'discarded is discarded. Returns (score, whether it is discarded) for each race, and the total of '
+    'the scores kept.'
 )
 RULES = {
-    'SECOND_MISS': 'A missed race directly after another missed race is filled with fleet plus 1.',
+    'SECOND_MISS': 'A missed race directly after another missed race is filled with `fleet` + 1.',
     'COMEBACK': (
-        'A sailed race directly after a missed race scores 1 less, but at least 1; fills still use its '
-        'given place.'
+        'A sailed race directly after a missed race scores 1 less, but at least 1. Fills still use its given '
+        'place.'
     ),
-    'WIN_BONUS': 'A given place of 1 scores 0, whatever else applies; fills still use the 1.',
+    'WIN_BONUS': 'A given place of 1 scores 0, whatever else applies. Fills still use the 1.',
     'KEEP_FINAL': 'The last race cannot be discarded.',
     'APART': 'A race next to a discarded race cannot be discarded.',
-    'ONE_FILLED': 'Once a filled race has been discarded, no other filled race can be.',
+    'ONE_FILLED': 'Once a missed race has been discarded, no other missed race can be discarded.',
 }
 CHOICES = {
     'EARLIER_ONLY': (
@@ -31,8 +32,8 @@ CHOICES = {
         'first.'
     ),
     'CAP': (
-        'On: A given place above fleet is read as fleet, before all else. Off: A given place above fleet is '
-        'read as a missed race, before all else.'
+        'On: Before all else, a given place above `fleet` is read as `fleet`. Off: Before all else, a given '
+        'place above `fleet` is read as a missed race.'
     ),
 }
 
@@ -76,7 +77,28 @@ def complete_regatta_card(places: list[Optional[int]], fleet: int, discards: int
 
 
 # The generator of its calls.
+INPUTS = (
+    '`places` is a non-empty list whose entries are None or whole numbers of at least 1, which may '
+    'repeat or exceed `fleet`, `fleet` is a whole number of at least 2, and `discards` is a whole number '
+    'of at least 0.'
+)
+
+
 def generate(rng, size):
     fleet = rng.randint(4, 7)
-    places = [None if rng.random() < 0.33 else rng.choice([1, 2, 3, fleet, rng.randint(1, fleet + 2), rng.randint(2, fleet + 2)]) for _ in range(size)]
+    places = []
+    for _ in range(size):
+        place = rng.choice([1, 2, 3, fleet, rng.randint(1, fleet + 2), rng.randint(2, fleet + 2)])
+        places.append(None if rng.random() < 0.33 else place)
     return dict(places=places, fleet=fleet, discards=rng.choice([1, 2, 2, 2, 3]))
+
+
+def generate_wide(rng, size):
+    fleet = rng.choice([2, 3, 6, 8, 10, 12, 18, 25, 40, 75])
+    usual = [1, 2, fleet, fleet + rng.randint(1, 4), rng.randint(1, fleet)]
+    missed = rng.choice([0.15, 0.3, 0.45])
+    places = []
+    for _ in range(size):
+        place = rng.choice(usual) if rng.random() < 0.6 else rng.randint(1, fleet)
+        places.append(None if rng.random() < missed else place)
+    return dict(places=places, fleet=fleet, discards=rng.randint(0, 3 + size // 3))

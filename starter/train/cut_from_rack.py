@@ -1,50 +1,51 @@
 # A model wrote this function with switches, from examples/subjects.txt:99.
 SUMMARY = (
-    'Cuts the wanted lengths, in order, from a rack: a table whose rows are shelves and whose cells '
-    'hold the length of a board, or 0 if empty. Each length is cut from the shortest considered board '
-    "that is long enough, and the offcut stays in the board's cell. An offcut that is too short, as "
-    'measured by shortest, is thrown away, leaving 0. Returns the (row, column), from 0, of the board '
-    'used for each length, or None if there was none, and the final rack.'
+    'Cuts the wanted `lengths` one by one from a `rack`. The rack is a table whose rows are shelves and '
+    'whose cells hold the length of a board, or 0 if empty. All boards that are long enough are '
+    'considered, unless a rule narrows them down, and the shortest of them is cut. The offcut normally '
+    "stays in the board's cell. An offcut that is too short compared with `shortest` is thrown away, "
+    'leaving 0. Returns for each length the (row, column), from 0, of the board used, or None if there '
+    'was none, and the final rack.'
 )
 RULES = {
     'KERF': (
-        'A cut that does not use a board exactly takes 1 more off the offcut, before it is judged too '
-        'short; a board as long as the wanted length is still long enough.'
+        'A cut that does not use up a board exactly makes the offcut 1 shorter, before it is compared with '
+        '`shortest`. A board as long as the wanted length is still long enough.'
     ),
     'SAME_SHELF': (
-        'Only long enough boards on the shelf of the most recent cut are considered, if there are any; this '
-        'is the first narrowing.'
+        'Only the long enough boards on the shelf of the most recent cut are considered, if there are any. '
+        'This comes before any other narrowing.'
     ),
     'NO_WASTE': (
-        'Boards longer than the wanted length whose offcut would be thrown away are not considered, unless '
-        'no others remain; this is the last narrowing.'
+        'As the last narrowing, boards longer than the wanted length that would leave no offcut to keep are '
+        'not considered, unless none would remain.'
     ),
     'DROP': (
-        'A kept offcut moves once to the cell directly below it, if that exists and is empty, before its '
-        'shelf closes up; the cell reported is the one it was cut in.'
+        'Straight after a cut, a kept offcut moves once to the cell directly below it, if that exists and is '
+        'empty. The cell reported is the one in which it was cut.'
     ),
     'CLOSE_UP': (
-        'When the cell of the board just cut ends up empty, also because its offcut moved down, the cells '
-        "to its right move one to the left and the shelf's last cell becomes 0; other empty cells are not "
-        'closed up.'
+        "As the last step of a cut, if the board's cell has ended up empty for any reason, the cells to its "
+        "right move one to the left. The shelf's last cell becomes 0. Other empty cells are not closed up."
     ),
     'GLUE': (
-        'When a length finds no board, the first two side-by-side non-empty cells in reading order whose '
-        'sum is at least that length are joined in the left cell, leaving 0 in the right one, and the '
-        'length is cut from this board.'
+        'When no board is long enough, the first two side-by-side boards in reading order that add up to at '
+        'least the wanted length are joined, if there are any. The joined board lies in the left cell, the '
+        'right cell becomes 0, and the length is cut from the joined board.'
     ),
 }
 CHOICES = {
     'KEEP_EQUAL': (
-        'On: An offcut equal to shortest is kept. Off: An offcut must be longer than shortest to be kept.'
+        'On: An offcut must be at least as long as `shortest` to be kept. Off: An offcut must be longer than '
+        '`shortest` to be kept.'
     ),
     'TOP_TIES': (
-        'On: Among equally short boards the topmost row wins. Off: Among equally short boards the '
-        'bottommost row wins.'
+        'On: Among equally short boards in different rows the topmost row wins. Off: Among equally short '
+        'boards in different rows the bottommost row wins.'
     ),
     'LEFT_TIES': (
-        'On: Among equally short boards in one row the leftmost wins. Off: Among equally short boards in '
-        'one row the rightmost wins.'
+        'On: Among equally short boards in one row the leftmost wins. Off: Among equally short boards in one '
+        'row the rightmost wins.'
     ),
     'LONG_FIRST': (
         'On: The lengths are first sorted from longest to shortest, and reported in that order. Off: The '
@@ -94,8 +95,26 @@ def cut_from_rack(lengths: list[int], rack: list[list[int]], shortest: int) -> t
 
 
 # The generator of its calls.
+INPUTS = (
+    '`lengths` is a non-empty list of whole numbers of at least 1, `rack` is a non-empty list of equally '
+    'long non-empty lists of whole numbers of at least 0, and `shortest` is a whole number of at least '
+    '1; numbers may repeat and are in no particular order.'
+)
+
+
 def generate(rng, size):
     width = rng.randint(3, 4)
     rack = [[rng.choice([0, 0, 4, 6, 6, 8, 8]) for _ in range(width)] for _ in range(rng.randint(2, 3))]
     lengths = [rng.choice([1, 2, 2, 3, 3, 4, 5, 6, 9]) for _ in range(size)]
     return {"lengths": lengths, "rack": rack, "shortest": rng.randint(2, 3)}
+
+
+def generate_wide(rng, size):
+    top = rng.choice([5, 10, 12, 20, 36, 96, 240])
+    boards = [0, 0, top, top, top // 2, rng.randint(1, top), rng.randint(top // 2, top)]
+    width = rng.randint(1, 7)
+    rack = [[rng.choice(boards) for _ in range(width)] for _ in range(rng.randint(1, 6))]
+    shortest = rng.randint(1, top // 3 + 1)
+    wanted = [top // 2, top - shortest, top - shortest - 1, rng.randint(top, top * 3 // 2)]
+    wanted += [rng.randint(1, top * 2 // 3) for _ in range(5)]
+    return {"lengths": [rng.choice(wanted) for _ in range(size)], "rack": rack, "shortest": shortest}

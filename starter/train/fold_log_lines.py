@@ -1,35 +1,37 @@
 # A model wrote this function with switches, from examples/subjects.txt:150.
 SUMMARY = (
-    'Folds log lines (time, source, text), given in time order, into rows. A line is folded into the '
-    'last row if it has the same source and text and is close in time, judged by window; otherwise it '
-    'starts a new row at the end. Returns (time, source, text, number of lines) for each row.'
+    'Folds log `lines` (time, source, text), given in time order, into rows. Normally a line is folded '
+    'into the last row if it has the same source and text and is close in time, and otherwise starts a '
+    "new row at the end. Closeness compares the distance in time with the row's window, which is "
+    'normally `window`. Returns (time shown, source, text, number of lines) for each row.'
 )
 RULES = {
     'INHERIT': (
-        'Before anything else, a line with an empty source takes the source of the line before it, as '
-        'filled in, if there is one.'
+        'Before anything else, a line with an empty source takes the latest non-empty source before it, if '
+        'there is one.'
     ),
     'DITTO': (
-        'A line with an empty text takes the latest non-empty text of its source, as filled in, if there is '
-        'one.'
+        'Before it is compared with anything, a line with an empty text takes the latest non-empty text from '
+        'the same source, if there is one. A source that is still empty counts as a source of its own.'
     ),
     'DIGITS': (
-        'Digits at the end of texts are ignored when they are compared; a row keeps the text of its first '
-        'line.'
+        'Digits at the end of texts are ignored when a line is compared with a row. A row keeps the text of '
+        'its first line.'
     ),
     'LOOK_BACK': (
-        'A line that cannot be folded into the last row is tried against the row before it under the same '
-        'conditions; the rows keep their order.'
+        'A line that cannot be folded into the last row is tried against the second-to-last row under the '
+        'same conditions. The rows keep their order.'
     ),
-    'GROW': 'A row\'s window is 1 greater for each line beyond the first that it holds, up to 2 greater.',
+    'GROW': "A row's window is 1 greater for each line beyond the first that it holds, up to 2 greater.",
     'DUPLICATE': (
-        'A line that, as filled in, equals the line directly before it in time, source and text is dropped.'
+        'A line is dropped if its time, source and text are exactly those of the line directly before it. If '
+        'a rule fills in empty fields, the lines are compared after that.'
     ),
 }
 CHOICES = {
     'FROM_LAST': (
-        "On: Closeness is measured from the row's last line. Off: Closeness is measured from the row's "
-        'first line.'
+        "On: Closeness is measured from the row's last line. Off: Closeness is measured from the row's first "
+        'line.'
     ),
     'INCLUSIVE': (
         'On: A distance equal to the window is close. Off: Only a distance below the window is close.'
@@ -77,6 +79,13 @@ def fold_log_lines(lines: list[tuple[int, str, str]], window: int) -> list[tuple
 
 
 # The generator of its calls.
+INPUTS = (
+    '`lines` is a non-empty list of triples of a whole number of at least 0, a lower-case word and a '
+    'text of lower-case letters, digits and spaces, sorted by the number, where the word and the text '
+    'may be empty and whole triples may repeat, and `window` is a whole number of at least 1.'
+)
+
+
 def generate(rng, size):
     first, second = rng.sample(["db", "web", "api"], 2)
     window = rng.randint(2, 4)
@@ -84,5 +93,24 @@ def generate(rng, size):
     lines = []
     for _ in range(size):
         time += rng.choice([0, 0, 1, 1, 1, window - 1, window, window + 1])
-        lines.append((time, rng.choice([first] * 6 + [second, ""]), rng.choice(["try1"] * 5 + ["try2", "up", ""])))
+        source = rng.choice([first] * 6 + [second, ""])
+        lines.append((time, source, rng.choice(["try 1"] * 5 + ["try 2", "up", ""])))
+    return dict(lines=lines, window=window)
+
+
+def generate_wide(rng, size):
+    names = ["auth", "cron", "kernel", "mail", "nginx", "scheduler", "cache", "ui", "billing", "worker"]
+    sources = rng.sample(names, rng.randint(1, 4))
+    sources += sources[:1] * 6 + [""]
+    pool = ["timeout", "disk full", "retry {}", "error {}", "job {} done", "connection lost", "slow query",
+            "login user{}", "port {} closed", "restarted", "exit code {}", "lost node{}"]
+    forms = rng.sample(pool, rng.randint(1, 4))
+    forms += forms[:1] * 5 + [""]
+    numbers = rng.sample([0, 3, 7, 12, 80, 404, 503, 8080], 2)
+    window = rng.choice([1, 2, 5, 6, 8, 10, 15, 30, 60])
+    time = rng.choice([0, rng.randint(1, 100), rng.randint(100, 9000)])
+    lines = []
+    for _ in range(size):
+        lines.append((time, rng.choice(sources), rng.choice(forms).format(rng.choice(numbers + numbers[:1]))))
+        time += rng.choice([0, 0, 1, 1, window // 3, window // 2, window - 1, window, window + 1, window + 2])
     return dict(lines=lines, window=window)

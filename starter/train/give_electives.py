@@ -1,30 +1,31 @@
 # A model wrote this function with switches, from examples/subjects.txt:81.
 SUMMARY = (
-    'Gives electives to requests (pupil, wishes) one by one; seats maps each elective to its free '
-    'seats. A request gets one wished elective that has a free seat, which uses that seat, and unknown '
-    'electives are never given. Returns (pupil, elective or an empty text) in the order handled.'
+    'Gives electives to `requests` (pupil, wishes) one by one, normally in list order. `seats` maps each '
+    'elective to its free seats. A wish is available if its elective has a free seat and no rule bars '
+    'it. A request gets one of its available wishes, and normally nothing if it has none. Each elective '
+    'given uses up a seat, and electives that are not in `seats` are never given. Returns (pupil, '
+    'elective or an empty text) for each request, in the order handled.'
 )
 RULES = {
     'INHERIT': (
-        'A request without wishes uses the wishes of the request handled directly before it, including any '
-        'that this one inherited; this does not change the order of handling.'
+        'A request without wishes uses the wishes of the request handled directly before it, even if those '
+        'were taken over in the same way. This does not change the order of handling.'
     ),
-    'NO_REPEAT': 'A pupil is never given an elective that they already have, also in any fallback.',
+    'NO_REPEAT': 'A pupil is never given an elective that they already have, whatever else applies.',
     'OVERBOOK': (
-        'A request with no wished elective to be had may take its first wish if that has exactly 0 seats '
-        'left, which then falls to -1; this is tried before any other fallback.'
+        'A request with no available wish takes its first wish if that has exactly 0 free seats, which then '
+        'fall to -1. This is tried before any other fallback.'
     ),
     'FILL_IN': (
-        'As the last fallback, a request that would get nothing takes the allowed elective with the most '
-        'free seats, wished or not, the first in seats on a tie, if it has at least 2.'
+        'As the last fallback, a request that would get nothing takes an elective with at least 2 free '
+        'seats, wished or not, if the pupil may be given one. Of these it takes the one with the most free '
+        'seats, the first in `seats` on a tie.'
     ),
     'FRIEND': (
         "If the elective given most recently, to anyone and in any way, is among a request's available "
-        'wishes after all restrictions, it is taken before any other preference.'
+        'wishes, it is taken before any other preference.'
     ),
-    'LAST_SEAT': (
-        'A pupil who already has an elective cannot take a wished elective with exactly 1 free seat.'
-    ),
+    'LAST_SEAT': 'For a pupil who already has an elective, a wish with exactly 1 free seat is not available.',
 }
 CHOICES = {
     'BY_RANK': (
@@ -32,16 +33,16 @@ CHOICES = {
         'the most free seats is taken, the first listed on a tie.'
     ),
     'FEW_FIRST': (
-        'On: Requests are handled from fewest wishes to most, those without wishes last, in list order on '
-        'ties. Off: Requests are handled in list order.'
+        'On: Requests are handled from fewest listed wishes to most, with those without wishes last. Ties '
+        'keep their order. Off: Requests are not sorted by their number of wishes.'
     ),
     'REVERSED': (
         'On: The list of requests is reversed before anything else. Off: The list of requests is not '
         'reversed.'
     ),
     'TOP_TWO': (
-        'On: Only the first 2 wishes of a request can be granted as wishes. Off: All wishes of a request '
-        'can be granted.'
+        'On: Only the first 2 wishes of a request can count as available wishes. Off: A wish can count as '
+        'available wherever it stands in its request.'
     ),
 }
 
@@ -83,10 +84,29 @@ def give_electives(requests: list[tuple[str, list[str]]], seats: dict[str, int])
 
 
 # The generator of its calls.
+INPUTS = (
+    '`requests` is a non-empty list of pairs of a lower-case name, which may repeat, and a list, which '
+    'may be empty, of distinct lower-case words, and `seats` is a non-empty dict from lower-case words, '
+    'not always all that occur in `requests`, to whole numbers of at least 0.'
+)
+
+
 def generate(rng, size):
     electives = rng.sample(["art", "band", "chess", "drama", "latin"], 4)
     pupils = ["ann", "bo", "cy", "di", "ed", "flo", "gus", "hal"][:2 + size // 3]
     seats = {name: rng.randint(0, 2 + size // 4) for name in electives}
     pool = electives + ["golf"] if rng.random() < 0.3 else electives
     requests = [(rng.choice(pupils), rng.sample(pool, rng.choice([0, 1, 2, 2, 3, 3]))) for _ in range(size)]
+    return dict(requests=requests, seats=seats)
+
+
+def generate_wide(rng, size):
+    words = "robotics pottery spanish choir debate film yoga photography coding dance astronomy cooking".split()
+    *electives, unknown = rng.sample(words, rng.choice([2, 3, 3, 4, 6, 7, 9]))
+    names = "maria tom yusuf li christopher eve noor pavel zoe amara jonas mei oscar priya".split()
+    pupils = rng.sample(names, rng.randint(1 + size // 6, 3 + size // 3))
+    seats = {name: rng.randint(0, 2 + 2 * size // len(electives)) for name in electives}
+    pool = electives + [unknown] if rng.random() < 0.4 else electives
+    counts = [min(count, len(pool)) for count in [0, 1, 1, 2, 2, 3, 4, 6]]
+    requests = [(rng.choice(pupils), rng.sample(pool, rng.choice(counts))) for _ in range(size)]
     return dict(requests=requests, seats=seats)

@@ -1,27 +1,29 @@
 # A model wrote this function with switches, from examples/subjects.txt:205.
 SUMMARY = (
-    'Hangs pictures (artist, width), in order, along walls that are filled one after another, each from '
-    "position 0. A picture hangs directly after the last one on the current wall if it fits that wall's "
-    'length; otherwise the next wall on which it fits becomes current, and if there is none the picture '
-    'is stored and the current wall stays. Returns (artist, wall index, position) in order of hanging, '
-    'and the stored pictures.'
+    'Hangs `pictures` (artist, width) from a queue, normally in list order. `walls` lists the lengths of '
+    'the walls, which are filled one after another from wall 0, each from position 0. Normally a picture '
+    'hangs directly after the last one on the current wall if it fits there. Otherwise it hangs on the '
+    'first later wall on which it fits, and that wall becomes current. If there is none, the picture is '
+    'stored and the current wall stays. Returns (artist, wall index, position shown) in order of '
+    'hanging, and the stored pictures in order of storing.'
 )
 RULES = {
-    'GAP': 'A picture that follows another artist\'s picture on its wall starts 1 further on.',
+    'GAP': "A picture that directly follows another artist's picture on its wall starts 1 further on.",
     'CORNER': 'A picture wider than 2 that would be the first on its wall starts at position 1.',
     'TWO_EACH': 'A picture does not fit on a wall that already has 2 pictures by its artist.',
     'BACKFILL': (
-        "A picture of width 1 first tries the wall just before the current one, if any, after that wall's "
-        'last picture and under the usual rules; hanging there does not change the current wall.'
+        'A picture of width 1 first tries the wall just before the current one, if there is one. It goes '
+        "after that wall's last picture, under the usual rules. Hanging there does not change the current "
+        'wall.'
     ),
     'SECOND_CHANCE': (
-        'Once per call, a picture that is tried and finds no place on the current wall, nor on an earlier '
-        'one that it may try, goes to the end of the queue instead of trying later walls; this counts as '
-        'neither hanging nor storing.'
+        'The first picture that is tried and would need a wall after the current one, or fits nowhere, goes '
+        'to the end of the queue for another try. This happens only once per call, and counts as neither '
+        'hanging nor storing.'
     ),
     'LOYAL': (
-        'A picture is stored without trying if the picture most recently stored is by the same artist and '
-        'no picture has been hung since.'
+        'A picture is stored without being tried if the picture most recently stored is by the same artist '
+        'and no picture has been hung since.'
     ),
 }
 CHOICES = {
@@ -97,8 +99,28 @@ def hang_pictures(pictures: list[tuple[str, int]], walls: list[int]) -> tuple[li
 
 
 # The generator of its calls.
+INPUTS = (
+    '`pictures` is a non-empty list of pairs of a capitalised name, which may repeat, and a whole number '
+    'of at least 1, and `walls` is a non-empty list of whole numbers of at least 1.'
+)
+
+
 def generate(rng, size):
     first, second, third = rng.sample(["Dix", "Klee", "Marc", "Miro"], 3)
-    pictures = [(rng.choice([first] * 4 + [second] * 2 + [third]), rng.choice([1, 1, 1, 2, 2, 3, 4, 7])) for _ in range(size)]
+    artists = [first] * 4 + [second] * 2 + [third]
+    pictures = [(rng.choice(artists), rng.choice([1, 1, 1, 2, 2, 3, 4, 7])) for _ in range(size)]
     walls = [rng.randint(5, 9) for _ in range(2 + size // 6)]
+    return dict(pictures=pictures, walls=walls)
+
+
+def generate_wide(rng, size):
+    names = ["Monet", "Kahlo", "Rembrandt", "Hokusai", "Arp", "Turner", "Kandinsky", "Goya", "Vermeer", "Munch"]
+    artists = rng.sample(names, rng.randint(1, 6))
+    artists += artists[:1] * 2
+    top = rng.choice([3, 5, 9, 14, 25, 60])
+    widths = [1, 1, 2, 3, top] + [rng.randint(2, top) for _ in range(4)]
+    pictures = [(rng.choice(artists), rng.choice(widths)) for _ in range(size)]
+    walls = []
+    for _ in range(rng.randint(1, 3 + size // 4)):
+        walls.append(sum(rng.sample(widths, rng.choice([1, 2, 3, 3, 4, 6]))) + rng.choice([0, 0, 1, 2]))
     return dict(pictures=pictures, walls=walls)

@@ -1,48 +1,51 @@
 # A model wrote this function with switches, from examples/subjects.txt:134.
 SUMMARY = (
-    'Labels request paths, in order, with the routes that serve them. Paths and routes are split at '
-    "'/', ignoring empty parts. A route repeated with exactly the same text counts once at its first "
-    'place; routes that differ only in empty parts are separate routes. A route matches if it has as '
-    "many parts as the path and each is equal to the path's part or is '*'. Returns (path, the winning "
-    'route or an empty text) for each path.'
+    'Labels request `paths`, in order, with the `routes` that serve them. Paths and routes are split at '
+    "'/', ignoring empty parts. A route repeated with exactly the same text counts once, at its first "
+    'place. Routes that differ only in empty parts are separate routes. A route matches if it has as '
+    "many parts as the path, and each is '*' or equal to the path's part. The matching routes are the "
+    'candidates, and the usual pick among them serves the path unless a rule says otherwise. Returns '
+    '(path as shown, its route or an empty text) for each path.'
 )
 RULES = {
     'PARENT': (
-        "Before matching, and after any parts are put in front, each part '..' is removed from left to "
-        'right, together with the remaining part before it if there is one.'
+        "As the last change before a path is first matched, its '..' parts are removed from left to right. "
+        'Each takes with it the remaining part before it, if there is one.'
     ),
     'FALLBACK': (
         'A path that has more than one part after all other changes and matches no route is tried once more '
         'without its last part.'
     ),
     'STICKY': (
-        'If the route that most recently served a path is among the matching candidates, it wins; this is '
-        'decided last before the usual pick.'
+        'If the route that most recently served a path is a candidate and has not been set aside, it wins in '
+        'place of the usual pick.'
     ),
     'QUOTA': (
-        'Before any other preference, matching routes that have served 2 or more paths are set aside if a '
-        'matching route with fewer remains.'
+        'Before any other preference, candidates that have served 2 or more paths are set aside, unless none '
+        'would remain.'
     ),
     'CACHE': (
-        "A path with exactly the same given text as an earlier path gets that one's label, even an empty "
-        'one, and has no other effect; it does not count as served or matched.'
+        "A path with exactly the same given text as an earlier path gets the earlier path's route or empty "
+        'text, and has no other effect. The repeat does not count as served or as having found a route.'
     ),
     'RELATIVE': (
-        "A path that does not start with '/' first gets put in front of it all but the last part of the "
-        'latest path that found a route, in the form that finally matched, if there is one.'
+        "A path that does not start with '/' builds on the latest path that found a route, if there is one. "
+        "That path's parts, as they finally matched and without the last one, are put in front of its own. "
+        'This comes before any of its parts is removed.'
     ),
 }
 CHOICES = {
     'SPECIFIC': (
-        "On: The usual pick is the candidate with the fewest '*' parts. Off: The usual pick is the "
-        "candidate with the most parts before its first '*', all of them if it has none."
+        "On: The usual pick is the candidate with the fewest '*' parts. Off: The usual pick is the candidate "
+        "with the most parts before its first '*', all of them if it has none."
     ),
     'FIRST': (
-        'On: A tie between routes goes to the first listed. Off: A tie between routes goes to the last '
-        'listed.'
+        'On: A tie in the usual pick goes to the route listed first. Off: A tie in the usual pick goes to '
+        'the route listed last.'
     ),
     'IGNORE_CASE': (
-        "On: A path's parts are lowercased before matching. Off: A path's parts keep their case."
+        "On: A path's parts are put in lower case for matching. Off: A path's parts keep their case, and "
+        'case matters in matching.'
     ),
     'SHOW_PARTS': (
         "On: A path is shown as '/' followed by its own non-empty parts, as typed, joined by '/'. Off: A "
@@ -102,11 +105,48 @@ def label_request_routes(paths: list[str], routes: list[str]) -> list[tuple[str,
 
 
 # The generator of its calls.
+INPUTS = (
+    '`paths` is a non-empty list of non-empty texts whose parts, words of letters in any case, numbers '
+    "or '..', are joined by '/', and `routes` is a non-empty list of texts that start with '/' and whose "
+    "parts are lower-case words, numbers or '*'; in both lists texts may repeat, be just '/' or have "
+    "extra slashes, and a path need not start with '/'."
+)
+
+
 def generate(rng, size):
-    routes = rng.sample(["/a/*", "/*/x", "/*/*", "/a/x", "/*/y", "/b/*", "/a/*/*", "/*/x/y", "/a/*/y", "/a"], rng.randint(4, 6))
+    routes = "/docs/* /*/api /*/* /docs/api /*/cli /blog/* /docs/*/* /*/api/faq /docs/*/faq /docs".split()
     paths = []
     for _ in range(size):
-        path = f"/{rng.choice('aaabA')}/{rng.choice('xxy')}" + rng.choice(["", "", "", "/", "/y", "/y", "/../y"])
+        path = "/" + rng.choice(["docs", "docs", "docs", "blog", "Docs"]) + rng.choice(["/api", "/api", "/cli"])
+        path += rng.choice(["", "", "", "/", "/faq", "/faq", "/../cli"])
         roll = rng.random()
-        paths.append(rng.choice("xy") if roll < 0.15 else rng.choice(paths) if paths and roll < 0.3 else path)
+        paths.append(rng.choice(["api", "cli"]) if roll < 0.15 else rng.choice(paths) if paths and roll < 0.3 else path)
+    return dict(paths=paths, routes=rng.sample(routes, rng.randint(4, 6)))
+
+
+def generate_wide(rng, size):
+    pools = ["shop admin account portal store", "orders users products invoices cart", "42 7 1308 latest search",
+             "items photos reviews notes", "edit view download"]
+    levels = [rng.sample(pool.split(), 2) for pool in pools]
+    depth = rng.randint(1, 5)
+
+    def draw():
+        length = rng.choice([depth] * 5 + [depth - 1, depth + 1])
+        return [rng.choice(level + level[:1] * 3) for level in levels[:length]]
+
+    routes = []
+    for _ in range(rng.choice([1, 3, 5, 7, 9, 12])):
+        route = "/" + "/".join("*" if rng.random() < 0.5 else part for part in draw())
+        routes.append(route + "/" if rng.random() < 0.08 else route)
+    paths = []
+    for _ in range(size):
+        parts = [rng.choice([part] * 24 + [part.title(), part.upper()]) for part in draw()]
+        if rng.random() < 0.15:
+            place = rng.randint(0, len(parts))
+            parts[place:place] = rng.choice([["old", ".."], ["help", ".."], [".."], ["help", "old", "..", ".."], [""]])
+        path = "/" + "/".join(parts) + rng.choice([""] * 7 + ["/"])
+        roll = rng.random()
+        if roll < 0.17:
+            path = "/".join(rng.choice([parts[-1:], parts[-1:], [".."] + parts[-2:]])) or "/"
+        paths.append(rng.choice(paths) if paths and roll > 0.87 else path)
     return dict(paths=paths, routes=routes)

@@ -1,31 +1,35 @@
 # A model wrote this function with switches, from examples/subjects.txt:79.
 SUMMARY = (
-    "Replays answers (card, correct) on a flashcard trainer's boxes, which are lists of distinct cards "
-    'from lowest box to highest. A correct answer moves the card one box up, at most to the highest, '
-    'and a wrong one moves it down, at least to the lowest; the card is always taken out and put in '
-    'anew. Answers for unknown cards are ignored. Returns the boxes.'
+    "Replays `answers` (card, correct) on a flashcard trainer's `boxes`, which are lists of distinct "
+    'cards from the lowest box to the highest. Normally a correct answer moves the card one box up, but '
+    'not past the highest. A wrong one normally moves it down, but not past the lowest. The card is '
+    'taken out and put in anew even if its box stays the same. Answers for unknown cards are ignored. '
+    'Returns the boxes.'
 )
 RULES = {
     'ECHO': (
-        'A correct answer is ignored entirely if the answer directly before it in the input is for the same '
+        'A correct answer is ignored entirely if the answer directly before it in `answers` is for the same '
         'card.'
     ),
     'STREAK': (
-        "A correct answer moves the card 2 boxes up, at most to the highest, if that card's previous "
-        'counted answer was also correct.'
+        "A correct answer moves the card 2 boxes up, but not past the highest, if that card's previous "
+        'answer was correct too. Ignored answers do not count.'
     ),
-    'GRACE': 'The first wrong answer of each card puts it anew into the box that it is in.',
+    'GRACE': (
+        'The first wrong answer for each card does not move it down, but puts it anew into the box that it '
+        'is in.'
+    ),
     'RELEARN': (
-        'A correct answer puts the card anew into the box that it is in if its previous counted answer was '
-        'wrong.'
+        "A correct answer does not move the card up if that card's previous answer was wrong, but puts it "
+        'anew into the box that it is in. Ignored answers do not count.'
     ),
     'RETIRE': (
-        'A card answered correctly while in the highest box leaves the boxes, whatever else applies, and is '
-        'unknown from then on.'
+        'A card in the highest box leaves the boxes with any correct answer that is not ignored, whatever '
+        'else applies. The card is unknown from then on.'
     ),
     'SWAP': (
-        'When a card enters a higher box that, without it, holds more cards than the box it left now does, '
-        'the card at the front of the higher box first moves to the end of the box that was left.'
+        'When a card moves to a higher box, its old and new box are compared without it. If the new box '
+        'holds more cards, the card at its front first moves to the end of the old box.'
     ),
 }
 CHOICES = {
@@ -35,12 +39,12 @@ CHOICES = {
         'the end of its box.'
     ),
     'RIGHT_FRONT': (
-        'On: A correctly answered card is put at the front of its box. Off: A correctly answered card is '
-        'put at the end of its box.'
+        'On: A correctly answered card is put at the front of its box. Off: A correctly answered card is put '
+        'at the end of its box.'
     ),
     'LEARN_NEW': (
-        'On: A card that was never in the boxes is not unknown, but starts in the lowest box just before '
-        'its first counted answer. Off: A card that was never in the boxes is unknown.'
+        'On: A card that was never in the boxes is not unknown, but is added to the lowest box just before '
+        'its first answer. Off: A card that was never in the boxes is unknown.'
     ),
 }
 
@@ -95,6 +99,13 @@ def move_flashcards(boxes: list[list[str]], answers: list[tuple[str, bool]]) -> 
 
 
 # The generator of its calls.
+INPUTS = (
+    '`boxes` is a non-empty list of lists, which may be empty, of lower-case words that each occur only '
+    'once in all, and `answers` is a non-empty list of pairs of a lower-case word, which may repeat or '
+    'be in no box, and True or False.'
+)
+
+
 def generate(rng, size):
     cards = rng.sample(["cat", "dog", "sun", "sea", "red", "one", "egg", "map"], 7)
     boxes = [[] for _ in range(rng.randint(4, 5))]
@@ -102,3 +113,15 @@ def generate(rng, size):
         rng.choice(boxes).append(card)
     asked = cards[1:3 + size // 6] * 2 + cards[:1]
     return dict(boxes=boxes, answers=[(rng.choice(asked), rng.random() < 0.6) for _ in range(size)])
+
+
+def generate_wide(rng, size):
+    words = "apple bridge window go river mountain bread umbrella horse kitchen blue yesterday key garden winter"
+    words += " teacher cloud ox butterfly milk street library spoon friend"
+    cards = rng.sample(words.split(), rng.choice([3, 6, 10, 14, 19, 24]))
+    boxes = [[] for _ in range(rng.choice([1, 2, 3, 3, 4, 6, 7, 9]))]
+    for card in cards[2:]:
+        rng.choice(boxes).append(card)
+    asked = cards[2:rng.randint(4, 5 + size // 4)] * 3 + cards[:2]
+    skill = rng.choice([0.5, 0.65, 0.8])
+    return dict(boxes=boxes, answers=[(rng.choice(asked), rng.random() < skill) for _ in range(size)])

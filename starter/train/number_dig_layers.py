@@ -1,31 +1,32 @@
 # A model wrote this function with switches, from examples/subjects.txt:207.
 SUMMARY = (
-    "Numbers the layers of a dig's notes, character by character. A letter is a layer, and the text "
-    "lists layers from top to bottom; '/' starts a new trench, and all characters other than letters "
-    'are copied. The first layer of a trench has depth 1, and each further one lies step deeper than '
-    'the layer before it. Each layer is written followed by its depth.'
+    "Numbers the layers in a dig's `notes`, character by character. A letter is a layer, and layers are "
+    "read from top to bottom. A '/' starts a new trench, and all characters other than letters are "
+    'copied. Normally the first layer of a trench has depth 1, and each further one lies `step` deeper '
+    'than the layer before it. Each layer is normally written as its letter, in the case given, together '
+    'with its depth. Returns the text written.'
 )
 RULES = {
     'LEVEL': (
-        "A layer directly after '=' has the same depth as the layer before it in the trench, if there is "
-        'one, in place of lying deeper.'
+        "A layer directly after '=' takes no step down from the layer before it in the trench, if there is "
+        "one. It starts from that layer's depth."
     ),
     'CORRELATE': (
-        'A layer that has been written before, in any trench, is put at least as deep as at its latest '
-        'appearance; this is the last change to a depth, and the next layer goes on from it.'
+        'A layer that has been written before, in any trench, is put at least as deep as where it was last '
+        'written. This is the last change to its depth, and the next layer goes on from there.'
     ),
     'SAME': 'A layer equal to the layer before it in the trench is left out and has no effect.',
     'THICK': (
-        'The step down from a layer written in upper case to the next layer of its trench is 1 greater, if '
-        'a step is taken at all.'
+        'The step down from a layer written in upper case to the next layer of its trench is 1 greater, if a '
+        'step is taken at all.'
     ),
     'GAP': (
-        "Each '?' since the previous written layer or the start of the trench makes the next written layer "
-        'of that trench 1 deeper, also if it is the first or would otherwise be level.'
+        "Each '?' makes the next written layer of its trench 1 deeper. This holds even if that layer is the "
+        'first of the trench or takes no step down.'
     ),
     'FLAG': (
-        "A layer is written with '!' after its depth if, in an earlier trench, it came directly before the "
-        'layer that is now directly before it in this trench, counting only written layers.'
+        "A layer gets '!' directly after its depth if it and the layer directly before it in this trench "
+        'stood next to each other the other way round in an earlier trench. Only written layers count.'
     ),
 }
 CHOICES = {
@@ -33,14 +34,16 @@ CHOICES = {
         'On: A letter names the same layer in either case. Off: Upper and lower case name different layers.'
     ),
     'TERRACED': (
-        "On: Each '/' makes the first depth of all later trenches 1 greater. Off: All trenches start at the "
-        'same depth.'
+        "On: Each '/' makes the first depth of all later trenches 1 greater. Off: A trench's first depth "
+        'does not depend on how many trenches come before it.'
     ),
     'DEPTH_FIRST': (
-        "On: A layer's letter is written after its depth and any mark, instead of before. Off: A layer's "
-        'letter is written before its depth.'
+        "On: A layer's letter is written last, after its depth and any mark. Off: A layer's letter is "
+        'written first, before its depth.'
     ),
-    'FROM_END': 'On: The text is reversed before anything else. Off: The text is not reversed.',
+    'FROM_END': (
+        'On: The text of `notes` is reversed before anything else. Off: The text of `notes` is not reversed.'
+    ),
 }
 
 def number_dig_layers(notes: str, step: int) -> str:
@@ -100,10 +103,38 @@ def number_dig_layers(notes: str, step: int) -> str:
 
 
 # The generator of its calls.
+INPUTS = (
+    "`notes` is a non-empty text of ASCII letters in any case, which may repeat, and the signs '/', '=', "
+    "'?' and '-', with never two '/' in a row, and `step` is a whole number of at least 1."
+)
+
+
 def generate(rng, size):
     letters = rng.sample("abcdef", 3)
     notes = ""
     while len(notes) < size:
         letter = rng.choice(letters)
-        notes += (letter.upper() if rng.random() < 0.2 else letter) + rng.choice(["", "", "", "", "", "/", "/", "=", "?"])
+        notes += letter.upper() if rng.random() < 0.2 else letter
+        notes += rng.choice(["", "", "", "", "", "/", "/", "=", "?"])
     return dict(notes=notes[:size], step=rng.choice([1, 1, 2, 3]))
+
+
+def generate_wide(rng, size):
+    layers = sorted(rng.sample("abcdefghijklmnopqrstuvwxyz", rng.randint(2, 9)))
+    trenches = []
+    while size > 0:
+        found = [layer for layer in layers if rng.random() < 0.8] or layers[:1]
+        place = rng.randrange(len(found))
+        if rng.random() < 0.6:
+            found[place:place + 2] = found[place:place + 2][::-1]
+        if rng.random() < 0.4:
+            found.insert(place, found[place])
+        trench = ""
+        for layer in found[:size]:
+            signs = ["=", "=", "=", "?", "?", "??", "?=", "=?", "-"] if trench else ["?", "="]
+            trench += rng.choice([""] * 16 + signs)
+            trench += layer.upper() if rng.random() < 0.2 else layer
+        trenches.append(trench + rng.choice([""] * 9 + ["?"]))
+        size -= len(found)
+    notes = "/".join(trenches) + rng.choice([""] * 7 + ["/"])
+    return dict(notes=notes, step=rng.choice([1, 2, 4, 5, 6, 10, 15, 25]))

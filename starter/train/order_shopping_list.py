@@ -1,32 +1,36 @@
 # A model wrote this function with switches, from examples/subjects.txt:46.
 SUMMARY = (
-    'Orders a shopping list of (item, aisle) for a shopper who starts at aisle 0 and keeps at most '
-    'memory entries (at least 1) in mind. Before each pick she reads on in the list until her mind is '
-    'full or the list ends. She then picks, of the entries she considers (by default all in mind), one '
-    'in the nearest aisle and walks there. Returns the entries in the order picked.'
+    'Orders a shopping list of `entries` (item, aisle) for a shopper who keeps at most `memory` entries '
+    'in mind. She reads on in the list until her mind is full or the list ends, makes one regular pick, '
+    'and repeats this until nothing is left. For a regular pick she considers the entries in mind, all '
+    'of them unless a rule narrows them down. She normally picks one in the nearest aisle, and she walks '
+    'to the aisle of her pick. Returns the entries in the order picked.'
 )
 RULES = {
-    'NO_DOUBLE': 'An entry whose item is already in mind when it is read is dropped.',
+    'NO_DOUBLE': (
+        'An entry whose item is already in mind when it is read is dropped, before anything else is done '
+        'with it.'
+    ),
     'GRAB': (
-        'An entry read while she stands in its aisle, and not dropped, is picked at once without taking a '
-        'place in mind; this is no regular pick.'
+        'An entry that is read while she stands in its aisle is picked at once, unless a rule drops it. The '
+        'entry takes no place in mind, and this is not a regular pick.'
     ),
     'ONWARD': (
-        'Once she has walked to another aisle, she considers only entries that are not behind her in the '
-        'direction of her latest such walk, if there are any; her own aisle is not behind her, and this '
-        'comes before any other preference.'
+        'Once she has walked to another aisle, she considers only entries that are not behind her, if there '
+        'are any. Behind is judged by the direction of her latest change of aisle, and her own aisle is not '
+        'behind her. This comes before any other narrowing.'
     ),
     'BUSY': (
-        'Just before the pick, only those considered entries remain whose aisle occurs at least twice in '
-        'mind, if there are any.'
+        'As the last narrowing before a regular pick, she considers only entries whose aisle occurs at least '
+        'twice among all entries in mind, unless none would remain.'
     ),
     'NAGGING': (
-        'If the earliest read entry in mind has been passed over in at least memory regular picks since it '
+        'If the earliest read entry in mind has been passed over in at least `memory` regular picks since it '
         'was read, it is the next regular pick, whatever else applies.'
     ),
     'CLEAR_AISLE': (
-        'After a regular pick, all other entries in mind for that aisle are picked too, in reading order, '
-        'before she reads on; these are no regular picks.'
+        'After a regular pick, and before she reads on, all other entries in mind for that aisle are picked '
+        'too, in reading order. These are not regular picks.'
     ),
 }
 CHOICES = {
@@ -40,8 +44,8 @@ CHOICES = {
     ),
     'FROM_BOTTOM': 'On: She reads the list from its end. Off: She reads the list from its start.',
     'START_AT_FIRST': (
-        'On: She stands in the aisle of the first entry she reads from the outset, instead of aisle 0, '
-        'without having walked. Off: She stands at aisle 0 until her first walk.'
+        'On: She starts in the aisle of the first entry that she reads, which does not count as a walk. Off: '
+        'She starts in aisle 0.'
     ),
 }
 
@@ -95,10 +99,33 @@ def order_shopping_list(entries: list[tuple[str, int]], memory: int) -> list[tup
 
 
 # The generator of its calls.
+INPUTS = (
+    '`entries` is a non-empty list of pairs of a lower-case word and a whole number of at least 0, where '
+    'words, numbers and whole pairs may repeat, and `memory` is a whole number of at least 1.'
+)
+
+
 def generate(rng, size):
-    items = rng.sample("milk eggs rice tea jam soap oil salt ham figs nuts kale cod oats buns feta cola corn peas lime".split(), size)
+    words = "milk eggs rice tea jam soap oil salt ham figs nuts kale cod oats buns feta cola corn peas lime"
+    items = rng.sample(words.split(), size)
     top = rng.randint(4, 6)
     entries = []
     for item in items:
         entries.append(rng.choice(entries[-3:]) if entries and rng.random() < 0.12 else (item, rng.randint(1, top)))
     return dict(entries=entries, memory=rng.choice([3, 3, 4]))
+
+
+def generate_wide(rng, size):
+    words = "bread butter apples onions yoghurt pasta coffee honey lentils tomatoes cheese flour sugar shampoo pepper"
+    words += " carrots juice tuna garlic lemons batteries cereal mustard bananas spinach olives tofu gum cream beans"
+    items = rng.sample((words + " vinegar napkins").split(), size)
+    top = rng.choice([3, 8, 12, 20, 40])
+    aisles = rng.sample(range(top + 1), rng.randint(3, min(9, top + 1)))
+    entries = []
+    for item in items:
+        aisle = rng.choice(aisles)
+        if entries and rng.random() < 0.15:
+            item, known = rng.choice(entries[-4:])
+            aisle = rng.choice([known, known, aisle])
+        entries.append((item, aisle))
+    return dict(entries=entries, memory=rng.randint(1, 4 + size // 4))

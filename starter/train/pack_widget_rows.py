@@ -1,39 +1,43 @@
 # A model wrote this function with switches, from examples/subjects.txt:173.
 SUMMARY = (
-    'Packs widgets (kind, width) into rows of columns cells (at least 1); widths are at least 1, and a '
-    'wider widget is cut to columns. Each row begins with the first waiting widget. Then, again and '
-    'again, one of the first window waiting widgets that fits the rest of the row is added, until none '
-    'can be. Returns the rows as lists of (kind, width).'
+    'Packs `widgets` (kind, width) into rows of `columns` cells. A widget wider than `columns` is first '
+    'cut to that width. The widgets wait in line, and each row normally begins with the first waiting '
+    'widget. After that, a widget can normally be added if it is among the first `window` waiting '
+    'widgets and fits the rest of the row. All that can be added are considered, unless a rule narrows '
+    'them down, and one is picked by its width and added. This repeats until none can be added. Returns '
+    'the rows as lists of (kind, width).'
 )
 RULES = {
     'GUTTER': (
-        'A widget added directly after one of another kind needs, and uses up, 1 more cell; this counts for '
-        'fitting and for filling a row, but not for its shown width or when widths are compared.'
+        'A widget added directly after one of another kind in its row needs and uses up 1 more cell. That '
+        "cell counts for fitting and for filling the row, but not for the widget's shown width or when "
+        'widths are compared.'
     ),
-    'KEEP_ORDER': 'A widget cannot be added while an earlier widget of its kind is waiting.',
+    'KEEP_ORDER': 'A widget cannot be added to a row while an earlier widget of its kind is waiting.',
     'EXACT': (
         'Of the widgets that can be added, only those that would fill the row exactly are considered, if '
-        'there are any; this comes before any other preference.'
+        'there are any. This comes before any other narrowing.'
     ),
     'SAME_KIND': (
-        "Just before the pick, only the considered widgets of the same kind as the row's last widget "
-        'remain, if there are any.'
+        "As the last narrowing before a pick, only widgets of the same kind as the row's last widget stay "
+        'considered, unless none would remain.'
     ),
-    'STRETCH': 'If a finished row has exactly 1 free cell, its last widget is made 1 wider.',
+    'STRETCH': 'If a finished row has exactly 1 free cell, the widget placed last in it is made 1 wider.',
     'NEW_LEAD': (
-        'A row after the first begins instead with the earliest of the first window waiting widgets whose '
-        'kind differs from that of the widget placed first in the previous row, if there is one.'
+        'A row after the first begins with the earliest waiting widget whose kind differs from that of the '
+        'widget placed first in the previous row. This holds only if there is one among the first `window` '
+        'waiting widgets.'
     ),
 }
 CHOICES = {
     'WIDEST': 'On: The widest considered widget is picked. Off: The narrowest considered widget is picked.',
     'EARLIEST': (
-        'On: Of equally wide widgets the earliest waiting is picked. Off: Of equally wide widgets the '
-        'latest waiting is picked.'
+        'On: Of equally wide considered widgets the earliest waiting is picked. Off: Of equally wide '
+        'considered widgets the latest waiting is picked.'
     ),
     'SNAKE': (
-        'On: Every second row, starting with the second, is returned reversed. Off: All rows are returned '
-        'in order of adding.'
+        'On: Every second row, starting with the second, is returned with its widgets reversed. Off: Every '
+        'row is returned with its widgets in the order placed.'
     ),
     'FROM_END': 'On: The widget list is reversed before anything else. Off: The widget list is not reversed.',
 }
@@ -70,7 +74,24 @@ def pack_widget_rows(widgets: list[tuple[str, int]], columns: int, window: int) 
 
 
 # The generator of its calls.
+INPUTS = (
+    '`widgets` is a non-empty list of pairs of a lower-case word, which may repeat, and a whole number '
+    'of at least 1, which may exceed `columns`, and `columns` and `window` are whole numbers of at least '
+    '1.'
+)
+
+
 def generate(rng, size):
     kinds = rng.sample(["map", "kpi", "list", "plot", "note"], rng.randint(3, 4))
     widgets = [(rng.choice(kinds), rng.choice([1, 1, 2, 2, 2, 3, 3, 3, 4, 5, 9])) for _ in range(size)]
     return dict(widgets=widgets, columns=rng.randint(6, 8), window=rng.randint(3, 4))
+
+
+def generate_wide(rng, size):
+    words = ["chart", "table", "gauge", "calendar", "clock", "feed", "weather", "histogram", "ad", "timeline", "video"]
+    kinds = rng.sample(words, rng.randint(2, 7))
+    columns = rng.choice([1, 2, 3, 4, 5, 9, 10, 12, 12, 12, 16, 16, 24, 24, 36])
+    widths = [1, 2] + [rng.randint(1, columns // 2 + 1) for _ in range(5)]
+    widths = widths * 2 + [rng.randint(1, columns), columns + rng.randint(0, 4)]
+    widgets = [(rng.choice(kinds), rng.choice(widths)) for _ in range(size)]
+    return dict(widgets=widgets, columns=columns, window=rng.randint(1, 5 + size // 4))

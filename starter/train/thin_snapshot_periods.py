@@ -1,37 +1,42 @@
 # A model wrote this function with switches, from examples/subjects.txt:157.
 SUMMARY = (
-    'Cuts snapshots (day, size), given in time order, into periods and keeps one of each. A snapshot '
-    'joins the latest period if its distance in days from that period is within the span, and otherwise '
-    'starts a new one. Of each period the largest snapshot is kept. Returns (day kept, days of the '
-    'others in order) for each period.'
+    'Cuts `snapshots` (day, size), given in time order, into periods and keeps one snapshot of each. '
+    'Normally a snapshot joins the latest period if its distance in days from that period is within the '
+    'span, and otherwise starts a new one. The span starts as `span`. Of each period the largest '
+    'snapshot is kept, leaving out any that a rule sets aside. Returns for each period (day kept, days '
+    'of all its other snapshots in time order).'
 )
 RULES = {
     'SKIP_SAME': (
-        "When a period's snapshot is picked, those with the same size as the one directly before them in "
-        'the input are set aside first, unless none would remain.'
+        "As the first step in picking a period's snapshot to keep, each snapshot with the same size as the "
+        'one directly before it in the input is set aside, unless none would remain.'
     ),
     'THIN_OUT': (
-        'While cutting, the span grows by 1 for good each time a snapshot starts a new period after a '
-        'period with several snapshots.'
+        'While cutting, the span grows by 1 for good each time a snapshot starts a new period directly after '
+        'a period with several snapshots.'
     ),
-    'SHRINK': 'A snapshot less than half as large as the one directly before it always starts a new period.',
+    'SHRINK': (
+        'A snapshot less than half as large as the one directly before it starts a new period, however small '
+        'the distance.'
+    ),
     'SAME_DAY': (
         'A snapshot of the same day as the one directly before it always joins the latest period, whatever '
         'else applies.'
     ),
     'LONE': (
-        'After cutting and before picking, a period of one snapshot is added to the period directly before '
-        'it if that had several snapshots as cut, whatever the distance or sizes.'
+        'After all cutting, a period of one snapshot is added to the period directly before it if that was '
+        'cut with several snapshots. Distance and sizes do not matter, and this happens before any snapshot '
+        'is picked to be kept.'
     ),
     'SPACING': (
-        "Just before a period's pick, snapshots at most 2 days after the day kept for the period before are "
-        'set aside, unless none would remain.'
+        "As the last step before a period's snapshot is picked, those at most 2 days after the day kept for "
+        'the previous period in time are set aside, unless none would remain.'
     ),
 }
 CHOICES = {
     'FROM_FIRST': (
-        "On: The distance is measured from a period's first snapshot. Off: The distance is measured from a "
-        "period's last snapshot."
+        'On: The distance from a period is measured from its first snapshot. Off: The distance from a period '
+        'is measured from its last snapshot.'
     ),
     'INCLUSIVE': (
         'On: A distance equal to the span is within it. Off: Only a distance below the span is within it.'
@@ -84,9 +89,27 @@ def thin_snapshot_periods(snapshots: list[tuple[int, int]], span: int) -> list[t
 
 
 # The generator of its calls.
+INPUTS = (
+    '`snapshots` is a non-empty list of pairs of whole numbers of at least 0, sorted by the first '
+    'number, where either number may repeat, and `span` is a whole number of at least 1.'
+)
+
+
 def generate(rng, size):
     day, snapshots = rng.randint(1, 5), []
     for _ in range(size):
-        snapshots.append((day, rng.choice([2, 4, 4, 5, 8, 8, 8])))
-        day += rng.choice([0, 1, 1, 1, 2, 2, 3, 4, 6])
-    return dict(snapshots=snapshots, span=rng.randint(2, 4))
+        again = snapshots and snapshots[-1][0] == day
+        snapshots.append((day, rng.choice([2, 3, 3, 8] if again else [2, 4, 5, 7, 8, 8, 8])))
+        day += rng.choice([0, 0, 0, 1, 1, 1, 1, 1, 2, 2, 2, 3, 5])
+    return dict(snapshots=snapshots, span=rng.choice([2, 2, 3, 4]))
+
+
+def generate_wide(rng, size):
+    span = rng.choice([1, 2, 3, 5, 6, 7, 10, 14, 30])
+    base = rng.choice([1, 3, 6, 15, 60, 450])
+    sizes = [base, 2 * base, 2 * base, 2 * base + 1, rng.randint(0, base), rng.randint(base, 4 * base)]
+    day, snapshots = rng.choice([0, rng.randint(1, 30), rng.randint(30, 400)]), []
+    for _ in range(size):
+        snapshots.append((day, rng.choice(sizes)))
+        day += rng.choice([0, 1, 1, 2, span // 3, span // 2, span - 1, span, span + 1, 2 * span + 1])
+    return dict(snapshots=snapshots, span=span)
