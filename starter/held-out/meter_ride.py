@@ -1,30 +1,32 @@
 # A model wrote this function with switches, from examples/subjects.txt:35.
 SUMMARY = (
-    'Charges a taxi ride from its stretches (zone, km). layers are tariffs that map zones to rates per '
-    "km; a zone's rate comes from one of the layers that list it, or is base if none does. A stretch "
-    'costs its km times its rate. Returns (zone, km, charge) for each stretch in order.'
+    'Charges a taxi ride from its `stretches` (zone, km). `layers` are tariffs that map zones to rates per '
+    "km. A zone's rate comes from one of the layers that list it, and is normally `base` if none does. "
+    "Unless a rule says otherwise, a stretch costs its km times its zone's rate. `base` is also added once, "
+    'as a fixed fee, to the charge of one stretch. Returns (zone, km, charge shown) for each stretch in '
+    'order, unless a rule joins stretches.'
 )
 RULES = {
     'MERGE': 'Before all else, neighbouring stretches in the same zone become one with their km added.',
     'INHERIT': (
-        "A zone such as 'city/old' that no layer lists uses the rate of the part before its last '/', if "
-        'any layer lists that; only this one step is tried, before any other fallback.'
+        "A zone like 'city/old' that no layer lists uses the rate of the part before its last '/', if any "
+        'layer lists that part. Only this one step is tried, and it comes before any other fallback.'
     ),
     'CARRY_RATE': (
-        'A stretch for which no rate is found keeps the final rate of the stretch before it, if there is '
-        'one, in place of base.'
+        'A stretch that would fall back on `base` as its rate takes the final rate of the stretch before '
+        'it, if there is one.'
     ),
     'SMOOTH': (
-        'As the last change to a rate, it is cut to at most 1 above the final rate of the stretch before, '
-        'if there is one.'
+        "As the last change to a stretch's rate, the rate is cut to at most 1 above the final rate of the "
+        'stretch before, if there is one.'
     ),
     'RETURNING': (
-        'A stretch in a zone that the ride has been in before has its rate lowered by 1, not below 0, right '
-        'after the rate is found or defaulted.'
+        'A stretch in a zone that the ride has been in before has its rate lowered by 1, not below 0. This '
+        'comes right after the rate is found, from a layer or from any fallback.'
     ),
     'FREE_KM': (
-        'After a stretch of more than 2 km, the next stretch is charged for 1 km less, not below 0; its km '
-        'are shown in full.'
+        'After a stretch of more than 2 km, the next stretch is charged for 1 km less, not below 0. Its km '
+        'are still shown in full.'
     ),
 }
 CHOICES = {
@@ -36,8 +38,8 @@ CHOICES = {
         'On: A rate of 0 in a layer counts as not listed. Off: A rate of 0 in a layer is a real rate.'
     ),
     'FLAG_FALL': (
-        'On: base is also added once, as a fixed fee, to the charge of the first stretch in the result. '
-        'Off: base is also added once, as a fixed fee, to the charge of the last stretch in the result.'
+        'On: The fixed fee is added to the charge of the first stretch in the result. Off: The fixed fee is '
+        'added to the charge of the last stretch in the result.'
     ),
     'RUNNING': 'On: Each charge is shown as the meter\'s total so far. Off: Each charge is shown on its own.',
 }
@@ -84,11 +86,37 @@ def meter_ride(stretches: list[tuple[str, int]], layers: list[dict[str, int]], b
 
 
 # The generator of its calls.
-def generate(rng, size):
-    zones = ["city", "port", "city/old", "port/dock", "hills"]
-    layers = [{zone: rng.choice([0, 2, 3, 4, 5, 7]) for zone in rng.sample(zones[:3], 2)} for _ in range(rng.randint(2, 3))]
+INPUTS = (
+    '`stretches` is a non-empty list of pairs of a zone and a whole number of at least 1, where a zone is '
+    "one or more lower-case words joined by '/'; `layers` is a possibly empty list of possibly empty dicts "
+    'from zones to whole numbers of at least 0; `base` is a whole number of at least 0.'
+)
+
+
+def draw_stretches(rng, size, zones, longest):
     stretches = []
     for _ in range(size):
         zone = stretches[-1][0] if stretches and rng.random() < 0.12 else rng.choice(zones + zones[:2])
-        stretches.append((zone, rng.randint(1, 4)))
-    return dict(stretches=stretches, layers=layers, base=rng.randint(2, 5))
+        stretches.append((zone, rng.randint(1, longest)))
+    return stretches
+
+
+def generate(rng, size):
+    zones = ["city", "port", "city/old", "port/dock", "hills"]
+    layers = [
+        {zone: rng.choice([0, 2, 3, 4, 5, 7]) for zone in rng.sample(zones[:3], 2)} for _ in range(rng.randint(2, 3))
+    ]
+    return dict(stretches=draw_stretches(rng, size, zones, 4), layers=layers, base=rng.randint(2, 5))
+
+
+def generate_wide(rng, size):
+    areas = rng.sample(["airport", "centre", "suburb", "riverside", "campus", "coast", "downtown", "valley"], 4)
+    part, other, spot = rng.sample(["north", "south", "east", "west", "gate", "park", "station", "market"], 3)
+    zones = areas + [f"{areas[0]}/{part}", f"{areas[1]}/{other}", f"{areas[0]}/{part}/{spot}"]
+    top = rng.choice([5, 9, 15, 40, 120])
+    layers = []
+    for _ in range(rng.choice([0, 1, 2, 2, 3, 3, 4, 4, 5, 6])):
+        listed = rng.sample(zones[:3] + zones[4:5] + [rng.choice(zones[5:])], rng.randint(0, 5))
+        layers.append({zone: 0 if rng.random() < 0.15 else rng.randint(1, top) for zone in listed})
+    stretches = draw_stretches(rng, size, zones, rng.choice([4, 6, 12, 30]))
+    return dict(stretches=stretches, layers=layers, base=rng.randint(0, top))

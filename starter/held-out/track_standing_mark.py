@@ -1,13 +1,14 @@
 # A model wrote this function with switches, from examples/subjects.txt:80.
 SUMMARY = (
-    "Moves a pupil's standing mark, which begins at start, through pieces of work (score, days late). A "
-    "piece's value is its score less a late penalty, not below 0, and the mark moves towards that value "
-    'by at most max_step. Returns (score, mark afterwards) for each piece that is counted, in order.'
+    "Moves a pupil's standing mark, which begins at `start`, through the pieces of `work` (score, days "
+    "late). A piece's value is its score less a late penalty based on `penalty`, not below 0. For each "
+    'piece the mark takes a step towards that value. The step limit is normally `max_step`. Returns (score, '
+    'mark afterwards) for each piece that is counted, in the order handled.'
 )
 RULES = {
     'DROP_LOWEST': (
-        'If more than 2 pieces remain after any are excused, the first in input order with the lowest score '
-        'is removed, before any sorting.'
+        'If more than 2 pieces would otherwise be counted, the one with the lowest score is left out, '
+        'before any sorting. On a tie the first in input order is left out.'
     ),
     'GRACE': (
         'The first late piece that is handled keeps its place in the order but is otherwise treated in '
@@ -21,27 +22,27 @@ RULES = {
         'the piece handled directly before.'
     ),
     'CUSHION': (
-        'If the mark rose for the piece directly before, a fall is made 1 smaller after the step has been '
-        'limited.'
+        'If the mark rose for the piece handled directly before, a fall is made 1 smaller after the step '
+        'has been limited.'
     ),
     'LATE_CAP': 'A late piece raises the mark by at most 1, whatever else applies.',
 }
 CHOICES = {
     'PER_DAY': (
-        'On: The late penalty is the given penalty for each day late. Off: The late penalty is the given '
-        'penalty once for any late piece.'
+        'On: The late penalty is `penalty` for each day late. Off: The late penalty is `penalty` once for '
+        'any late piece.'
     ),
     'HALFWAY': (
-        'On: Before the step is limited, the distance to the value is halved, rounding its size up. Off: '
-        'The whole distance to the value is used before the step is limited.'
+        'On: Before it is limited, the step is half the distance from the mark to the value, with its size '
+        'rounded up. Off: Before it is limited, the step is the whole distance from the mark to the value.'
     ),
     'LATE_LAST': (
         'On: Pieces are handled by rising days late, in input order on ties. Off: Pieces are handled in '
         'input order.'
     ),
     'ZERO_COUNTS': (
-        'On: A piece with score 0 counts like any other. Off: Pieces with score 0 are excused and left out '
-        'before all other steps.'
+        'On: A piece with score 0 is counted like any other. Off: Pieces with score 0 are not counted, and '
+        'are left out before anything else.'
     ),
 }
 
@@ -91,6 +92,21 @@ def track_standing_mark(work: list[tuple[int, int]], start: int, max_step: int, 
 
 
 # The generator of its calls.
+INPUTS = (
+    '`work` is a non-empty list of pairs of whole numbers of at least 0, `start` and `penalty` are whole '
+    'numbers of at least 0, and `max_step` is a whole number of at least 1.'
+)
+
+
 def generate(rng, size):
     work = [(rng.choice([0, 4, 7, 9, 10, 12, 13, 15, 18, 20]), rng.choice([0, 0, 0, 1, 2, 2, 3])) for _ in range(size)]
     return dict(work=work, start=rng.randint(6, 14), max_step=rng.randint(2, 4), penalty=rng.randint(1, 2))
+
+
+def generate_wide(rng, size):
+    top = rng.choice([10, 20, 40, 60, 100, 150])
+    scores = [0] + [rng.randint(1, top) for _ in range(7)]
+    delays = [0, 0, 0, 1, 2, rng.randint(1, 6), rng.randint(3, 14)]
+    work = [(rng.choice(scores), rng.choice(delays)) for _ in range(size)]
+    start = rng.choice([0] + [rng.randint(1, top)] * 9)
+    return dict(work=work, start=start, max_step=rng.randint(1, top // 3), penalty=rng.randint(0, 2 + top // 12))

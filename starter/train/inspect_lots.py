@@ -1,31 +1,32 @@
 # A model wrote this function with switches, from examples/subjects.txt:182.
 SUMMARY = (
-    "Edits an inspector's list of lots (name, defects) by instructions (action, name), and then judges "
-    'the lots in order. An instruction acts on one lot of that name and is ignored if there is none: '
-    "'scrap' removes it, 'rework' lowers its defects by 1, not below 0, and 'hold' moves it to the end. "
-    'Inspection starts normal, where the limit is the number allowed; under tight inspection it is 1 '
-    'lower, and all changes to the limit add up, even below 0. A lot passes if its defects are within '
-    'the limit. A failure makes inspection tight, and passes make it normal again. Returns (name, limit '
-    'applied, passed) for each lot.'
+    "Edits an inspector's list of `lots` (name, defects) by `instructions` (action, name), and then judges "
+    'the lots in their new order. An instruction acts on one lot of that name, and is ignored if there is '
+    "none. 'scrap' removes the lot, 'rework' lowers its defects by 1, not below 0, and 'hold' moves it to "
+    'the end. A lot passes if its defects are within the limit, and fails if not. Inspection starts normal, '
+    'with the limit `allowed`, and under tight inspection the limit is 1 lower. All changes to the limit '
+    'add up, even below 0. Unless a rule says otherwise, a failure makes inspection tight, and passing lots '
+    'make it normal again. Returns (name, limit applied, passed) for each lot judged.'
 )
 RULES = {
-    'REQUEUE': 'A reworked lot then swaps places with the lot after it, if any.',
+    'REQUEUE': 'Each time a lot is reworked, it swaps places with the lot after it, if any.',
     'SUSPECT': 'Scrapping a lot adds 1 defect to the lot that was directly after it, if any.',
     'WARNING': 'The first failure of all does not make inspection tight.',
     'CLEAN': (
-        'A passing lot with 0 defects makes inspection normal at once, and raises the limit for the next '
-        'lot only by 1.'
+        'A passing lot with 0 defects makes inspection normal at once and raises the limit by 1. The raise '
+        'holds for the next lot only.'
     ),
     'RECORD': 'The limit is 1 lower for a lot if the latest judged lot of its name failed.',
     'TRUST': 'The limit is 1 higher for a lot if the 2 lots directly before it both passed.',
 }
 CHOICES = {
     'FIRST_MATCH': (
-        'On: An instruction acts on the first lot of its name in the list as it then is. Off: An '
-        'instruction acts on the last lot of its name in the list as it then is.'
+        'On: An instruction acts on the first lot of its name in the list as edited so far. Off: An '
+        'instruction acts on the last lot of its name in the list as edited so far.'
     ),
     'INCLUSIVE': (
-        'On: Defects equal to the limit are within it. Off: Only defects below the limit are within it.'
+        'On: Defects up to and including the limit are within it. Off: Only defects below the limit are '
+        'within it.'
     ),
     'TWO_PASSES': (
         'On: Tight inspection ends after 2 passes in a row. Off: Tight inspection ends after 1 pass.'
@@ -84,7 +85,30 @@ def inspect_lots(lots: list[tuple[str, int]], instructions: list[tuple[Literal["
 
 
 # The generator of its calls.
+INPUTS = (
+    '`lots` is a non-empty list of pairs of a lower-case word, which may repeat, and a whole number of at '
+    "least 0; `instructions` is a possibly empty list of pairs of 'scrap', 'rework' or 'hold' and a "
+    'lower-case word, which may name no lot; `allowed` is a whole number of at least 0.'
+)
+
+
 def generate(rng, size):
-    lots = [(rng.choice("abcd"), rng.choice([0, 0, 1, 1, 2, 3, 4])) for _ in range(size)]
-    instructions = [(rng.choice(["scrap", "rework", "rework", "hold", "hold"]), rng.choice(lots)[0]) for _ in range(rng.randint(1, 4))]
+    lots = [(rng.choice(["bolt", "nut", "pin", "gear"]), rng.choice([0, 0, 1, 1, 2, 3, 4])) for _ in range(size)]
+    actions = ["scrap", "rework", "rework", "hold", "hold"]
+    instructions = [(rng.choice(actions), rng.choice(lots)[0]) for _ in range(rng.randint(1, 4))]
     return {"lots": lots, "instructions": instructions, "allowed": rng.randint(2, 3)}
+
+
+def generate_wide(rng, size):
+    names = ["valve", "bearing", "gasket", "spring", "washer", "housing", "shaft", "thermostat", "clip"]
+    absent, *names = rng.sample(names, rng.randint(3, 8))
+    allowed = rng.choice([0, 1, 2, 3, 4, 5, 6, 8, 10, 15, 25])
+    lots = []
+    for _ in range(size):
+        near = max(0, allowed + rng.randint(-2, 1))
+        lots.append((rng.choice(names), rng.choice([0, near, near, near, rng.randint(0, 2 * allowed + 2)])))
+    instructions = [
+        (rng.choice(["scrap", "rework", "rework", "hold"]), absent if rng.random() < 0.08 else rng.choice(lots)[0])
+        for _ in range(rng.randint(0, 4 + size // 3))
+    ]
+    return {"lots": lots, "instructions": instructions, "allowed": allowed}

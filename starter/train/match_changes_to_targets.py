@@ -1,32 +1,35 @@
 # A model wrote this function with switches, from examples/subjects.txt:159.
 SUMMARY = (
-    'Matches changed file paths with build targets, which map names to the folders they watch; folders '
-    "are non-empty and written without a trailing '/'. A target watches a path if the path starts with "
-    "one of its folders followed by '/', and its depth for that path is the number of parts of the "
-    'deepest such folder. Each path in turn is given to one watching target that holds fewer than limit '
-    "paths. Returns (path, target or '') for each path in the order handled."
+    'Matches the changed files in `paths` with build `targets`, which map names to the folders they watch. '
+    "A target watches a path if the path starts with one of its folders followed by '/'. Its depth for that "
+    'path is the number of parts of the deepest such folder. Normally a target can take a path if it '
+    'watches the path and holds fewer than `limit` paths. For each path in turn, the targets that can take '
+    "it are considered, and one is picked by depth and given the path. Returns (path, target or '' if none) "
+    'for each path in the order handled, unless a rule leaves it out.'
 )
 RULES = {
     'ONCE': 'A path that has already been given to a target is skipped and left out of the result.',
     'FALLBACK': (
         'A path that no target can take goes to the target that took the most recent path given, whether or '
-        'not it watches the path, if fewer than limit of its paths count towards its limit.'
+        'not it watches the path. That target must have fewer than `limit` paths that count towards its '
+        'limit.'
     ),
     'DIRTY': (
-        'Of the targets that can take a path, only those that already hold one are considered, if there are '
-        'any; this comes before any other preference.'
+        'Of the targets that can take a path, only those that already hold a path are considered, if there '
+        'are any. This comes before any other preference.'
     ),
     'ROTATE': (
-        'Just before the pick, the target that took the most recent path given is set aside if another is '
-        'still considered.'
+        'Just before the pick by depth, the target that took the most recent path given is set aside if '
+        'another target is still considered.'
     ),
     'SIBLING': (
-        "A path, also one given as a fallback, does not count towards a target's limit if the path that "
-        'target took last lies in the same directory; the target must still have room to take it.'
+        "A path does not count towards a target's limit if the path that the target took last lies in the "
+        'same directory. This holds however the path came to the target, but the target must still have '
+        'room to take it.'
     ),
     'DIRECT': (
-        "A target that has the path's own directory among its folders may hold 1 path more than limit for "
-        'that path, except as a fallback.'
+        "A target that has a path's own directory among its folders has a limit of `limit` + 1 for taking "
+        'that path.'
     ),
 }
 CHOICES = {
@@ -35,10 +38,12 @@ CHOICES = {
         'least depth is picked.'
     ),
     'FIRST': (
-        'On: A tie between targets goes to the first listed. Off: A tie between targets goes to the last '
-        'listed.'
+        'On: A tie in depth goes to the target listed first. Off: A tie in depth goes to the target listed '
+        'last.'
     ),
-    'SORTED': 'On: Paths are handled in alphabetical order. Off: Paths are handled in input order.',
+    'SORTED': (
+        'On: Paths are handled in sorted order, by character code. Off: Paths are handled in input order.'
+    ),
     'LOWER': (
         'On: Paths are put in lower case before anything else. Off: Paths keep their case, and case '
         'matters.'
@@ -91,10 +96,38 @@ def match_changes_to_targets(paths: list[str], targets: dict[str, list[str]], li
 
 
 # The generator of its calls.
-def generate(rng, size):
-    targets = dict(rng.sample([("app", ["src"]), ("lint", ["src", "lib"]), ("ui", ["src/ui"]), ("pkg", ["lib", "src/db"])], rng.randint(3, 4)))
-    folders = ["src", "src/ui", "src/ui", "src/db", "lib", "doc", "src/ui/css"]
+INPUTS = (
+    "`paths` is a non-empty list of relative file paths with '/' between parts, which may repeat, have "
+    'capitals or have no folder; `targets` is a non-empty dict from lower-case names to non-empty lists of '
+    "different lower-case folders, each non-empty and without a trailing '/'; `limit` is a whole number of "
+    'at least 1.'
+)
+
+
+def draw_paths(rng, size, folders, files):
     paths = []
     for _ in range(size):
-        paths.append(rng.choice(paths) if paths and rng.random() < 0.12 else rng.choice(folders) + "/" + rng.choice("abcdE") + ".c")
+        path = f"{rng.choice(folders)}/{rng.choice(files)}".lstrip("/")
+        paths.append(rng.choice(paths) if paths and rng.random() < 0.12 else path)
+    return paths
+
+
+def generate(rng, size):
+    known = [("app", ["src"]), ("lint", ["src", "lib"]), ("ui", ["src/ui"]), ("pkg", ["lib", "src/db"])]
+    targets = dict(rng.sample(known, rng.randint(3, 4)))
+    folders = ["src", "src/ui", "src/ui", "src/db", "lib", "doc", "src/ui/css"]
+    paths = draw_paths(rng, size, folders, ["main.c", "io.c", "log.c", "util.h", "View.c"])
     return dict(paths=paths, targets=targets, limit=rng.choice([1, 2, 2, 3]) + size // 10)
+
+
+def generate_wide(rng, size):
+    root, other = rng.sample(["server", "client", "tools", "packages", "web", "core", "services", "vendor"], 2)
+    one, two, three = rng.sample(["api", "auth", "models", "net", "billing", "views", "tests", "storage"], 3)
+    folders = [root, other, f"{root}/{one}", f"{root}/{two}", f"{root}/{one}/{two}", f"{root}/{one}/{two}/{three}"]
+    names = ["backend", "docs", "bundle", "unit", "format", "release", "integration", "deploy", "typecheck"]
+    names = rng.sample(names, rng.randint(1, 7))
+    targets = {name: rng.sample(folders, rng.choice([1, 1, 2, 2, 3, 4])) for name in names}
+    files = ["index.js", "config.py", "routes.go", "Makefile", "schema.sql", "README.md", "parser.rs", "cache.ts"]
+    places = folders + folders[2:] + [f"{other}/{one}", rng.choice(["", root + "-old", root.title()])]
+    paths = draw_paths(rng, size, places, rng.sample(files, 5))
+    return dict(paths=paths, targets=targets, limit=rng.randint(1, min(12, 3 + size // len(names))))

@@ -1,15 +1,15 @@
 # A model wrote this function with switches, from examples/subjects.txt:18.
 SUMMARY = (
-    'Reads a guitar tab, one text per string, column by column, with the strings taking turns within a '
-    'column. Each digit is a fret, which is moved by the capo, and other characters and missing columns '
-    'play nothing. A note whose moved fret is below 0 or above max_fret is dropped; returns the notes '
-    'as (string number, fret).'
+    'Reads the guitar tab `tab`, one text per string, column by column. The strings take turns within a '
+    'column. Each single digit is a note with that written fret, which is normally moved by `capo`. Other '
+    'characters and missing columns play nothing. A note whose moved fret is below 0 or above `max_fret` is '
+    'normally dropped. Returns the notes that are kept as (string number, final fret), in the order read.'
 )
 RULES = {
-    'OPEN': 'A written 0 is not moved by the capo and stays fret 0.',
+    'OPEN': 'A written 0 is not moved by `capo` and stays fret 0.',
     'CLAMP': (
-        'A moved fret below 0 or above max_fret is brought to the nearest of those limits instead of being '
-        'dropped.'
+        'A moved fret below 0 becomes 0, and one above `max_fret` becomes `max_fret`, so that neither is '
+        'dropped for its range.'
     ),
     'TIE': (
         'A digit equal to the character directly before it on its string is a held note and is not played, '
@@ -26,10 +26,10 @@ RULES = {
     ),
 }
 CHOICES = {
-    'ADD': 'On: The capo is added to a written fret. Off: The capo is subtracted from a written fret.',
+    'ADD': 'On: `capo` is added to a written fret. Off: `capo` is subtracted from a written fret.',
     'TOP_FIRST': (
-        'On: The turns begin in order from the first text to the last. Off: The turns begin in order from '
-        'the last text to the first.'
+        'On: The strings start out taking turns from the first text to the last. Off: The strings start out '
+        'taking turns from the last text to the first.'
     ),
     'NUMBER_DOWN': (
         'On: Strings are numbered from 1 starting at the first text. Off: Strings are numbered from 1 '
@@ -77,6 +77,13 @@ def read_tab_notes(tab: list[str], capo: int, max_fret: int) -> list[tuple[int, 
 
 
 # The generator of its calls.
+INPUTS = (
+    "`tab` is a non-empty list of non-empty texts, which may differ in length and are made of digits, '-' "
+    "and the signs 'h', 'p', 'x', '/', '~' and '|'; `capo` is a whole number of at least 0, and `max_fret` "
+    'is one of at least 1.'
+)
+
+
 def generate(rng, size):
     tab = []
     for _ in range(rng.randint(3, 4)):
@@ -88,3 +95,22 @@ def generate(rng, size):
         row = rng.randrange(len(tab))
         tab[row] = tab[row][:-1]
     return dict(tab=tab, capo=rng.randint(1, 2), max_fret=rng.randint(5, 7))
+
+
+def generate_wide(rng, size):
+    frets = "00" + rng.choice(["123", "2345", "3578", "5679", "789", "123456789"])
+    tab = []
+    for _ in range(rng.choice([1, 2, 3, 4, 5, 6, 6, 6, 7, 8])):
+        line = ""
+        for column in range(size):
+            if column % 9 == 8:
+                line += "|"
+            elif line[-1:].isdigit() and rng.random() < 0.35:
+                line += rng.choice([line[-1]] * 5 + list("hp/~"))
+            elif line[-1:] in ("h", "p", "/") or rng.random() < 0.45:
+                line += rng.choice(frets)
+            else:
+                line += rng.choice("-" * 20 + "x")
+        tab.append(line[:rng.randint(size // 2 + 1, size)] if rng.random() < 0.15 else line)
+    capo = rng.choice([0, 1, 2, 3, 3, 4, 5, 7, 9])
+    return dict(tab=tab, capo=capo, max_fret=rng.randint(1, 12 + capo))

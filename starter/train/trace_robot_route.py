@@ -1,10 +1,11 @@
 # A model wrote this function with switches, from examples/subjects.txt:38.
 SUMMARY = (
-    'A robot starts at (0, 0) on a square grid with the given side and follows moves: E and W change x '
-    'by 1 and -1, S and N change y by 1 and -1, and other characters are ignored. Layers of entries (x, '
-    'y, allowed) are applied in order, a later layer overriding earlier ones, and cells without an '
-    'entry are allowed. A move to a forbidden or off-grid cell is refused and the robot stays. Returns '
-    'its position after each move letter.'
+    'A robot starts at (0, 0) on a square grid whose x and y run from 0 to `side` - 1, and follows `moves`. '
+    'E and W change x by 1 and -1, S and N change y by 1 and -1, and other characters are ignored. `layers` '
+    'are lists of entries (x, y, allowed) that allow or forbid cells. They are applied one after another, '
+    'and a layer normally overrides those applied before it. Cells without an entry are allowed. Normally a '
+    'move to a forbidden cell is refused, as is one that would end off the grid, and the robot stays. '
+    "Returns a list of positions (x, y), with the robot's position after each move letter."
 )
 RULES = {
     'FINAL_BAN': (
@@ -12,24 +13,25 @@ RULES = {
         'a layer applied later.'
     ),
     'KNOCK': (
-        'A forbidden cell becomes allowed directly after it has refused a move, each time this happens; '
-        'another rule may forbid it again.'
+        'Each time a forbidden cell refuses a move, the cell becomes allowed directly afterwards. Another '
+        'rule may forbid it again.'
     ),
     'CLOSE_BEHIND': (
-        'Each time the robot leaves a cell for which any layer has an entry, also by a sidestep, that cell '
+        'Each time the robot leaves a cell for which any layer has an entry, in whatever way, that cell '
         'becomes forbidden.'
     ),
     'SIDESTEP': (
         'After a refusal the robot at once tries the move turned a quarter clockwise (N to E to S to W to '
-        'N), and makes it if that cell is on the grid and allowed; a failed try is no further refusal.'
+        'N). It makes that move if it ends on an allowed cell of the grid. A failed try is no further '
+        'refusal.'
     ),
     'STALL': (
         'After a move letter that was tried and left the robot in place, the next move letter is not tried '
         'and leaves it in place too.'
     ),
     'MOMENTUM': (
-        "A move letter that equals the move letter before it, if that one changed the robot's position, "
-        'even by a sidestep, may enter a forbidden cell in its own direction; the cell stays forbidden.'
+        'A move letter may enter a forbidden cell in its own direction if the move letter before it was the '
+        "same and changed the robot's position in any way. The cell stays forbidden."
     ),
 }
 CHOICES = {
@@ -39,14 +41,14 @@ CHOICES = {
     ),
     'WRAP': (
         'On: Every step over an edge leads to the cell at the opposite edge. Off: The grid ends at its '
-        'edges.'
+        'edges, so no step can cross one.'
     ),
     'TOP_FIRST': (
-        'On: The layers are listed from strongest to weakest, so they are applied from last to first. Off: '
-        'The layers are applied from first to last.'
+        'On: The layers are applied from last to first. Off: The layers are applied from first to last.'
     ),
     'WITH_START': (
-        'On: The result begins with the starting position. Off: The starting position is not listed.'
+        'On: The result has the starting position as an extra first entry. Off: The result has no extra '
+        'entry for the starting position.'
     ),
 }
 
@@ -102,11 +104,39 @@ def trace_robot_route(moves: str, layers: list[list[tuple[int, int, bool]]], sid
 
 
 # The generator of its calls.
+INPUTS = (
+    '`moves` is a non-empty text of the capitals N, E, S and W, at times with spaces or commas; `layers` is '
+    'a possibly empty list of possibly empty lists of (x, y, bool), where x and y run from 0 to `side` - 1 '
+    'and cells may repeat; `side` is a whole number of at least 2.'
+)
+
+
+def draw_layer(rng, cells, count):
+    return [rng.choice(cells) + (rng.random() < 0.5,) for _ in range(count)]
+
+
 def generate(rng, size):
     side = rng.choice([3, 3, 4])
     cells = rng.sample([(0, 1), (1, 0), (1, 1), (2, 0), (0, 2), (2, 1), (1, 2)], 4)
-    layers = [[rng.choice(cells) + (rng.random() < 0.5,) for _ in range(rng.randint(2, 4))] for _ in range(rng.randint(2, 3))]
+    layers = [draw_layer(rng, cells, rng.randint(2, 4)) for _ in range(rng.randint(2, 3))]
     moves = rng.choice("ES")
     while len(moves) < size:
         moves += moves[-1] if rng.random() < 0.3 else rng.choice("EESSNW")
+    return dict(moves=moves, layers=layers, side=side)
+
+
+def generate_wide(rng, size):
+    side = rng.randint(2, 5 + size // 4)
+    moves = ""
+    while len(moves) < size:
+        moves += rng.choice("EEESSSNW") * rng.choice([1, 1, 1, 2, 2, 3, side - 1])
+    moves = moves[:size]
+    x, y, passed = 0, 0, [(0, 0)]
+    for move in moves:
+        x = (x + (move == "E") - (move == "W")) % side
+        y = (y + (move == "S") - (move == "N")) % side
+        passed.append((x, y))
+    cells = rng.choices(passed, k=1 + size // 3) + [(rng.randrange(side), rng.randrange(side)) for _ in range(3)]
+    layers = [draw_layer(rng, cells, rng.randint(0, 8)) for _ in range(rng.choice([0, 1, 2, 2, 3, 3, 4, 4, 5, 6]))]
+    moves = rng.choice(["", "", "", "", " ", ","]).join(moves[i:i + 4] for i in range(0, size, 4))
     return dict(moves=moves, layers=layers, side=side)

@@ -1,49 +1,53 @@
 # A model wrote this function with switches, from examples/subjects.txt:88.
 SUMMARY = (
-    'Simulates a help desk and writes its work as a compact text. Tickets (name, priority) arrive one '
-    'per turn in order; after every second arrival the waiting ticket with the highest priority is '
-    'served, and after the last arrival the rest are served one by one. After each serving, every '
-    'waiting ticket gains 1 priority, unless it is already at top or above. Each served ticket is '
-    'written as its name, a separator and its priority then, and the entries are joined by spaces.'
+    'Simulates a help desk and writes its work as a compact text. The `tickets` (name, given priority) '
+    'arrive one by one in order, and wait. One ticket is served after every other arrival, and after the '
+    'last arrival the rest are served one by one. Normally the waiting ticket with the highest priority is '
+    'served. After each serving, every waiting ticket gains 1 priority, unless it is already at `top` or '
+    "above. A served ticket's entry is normally its name, a separator and its priority when served. Returns "
+    'the entries in order of serving, joined by spaces.'
 )
 RULES = {
     'CHASE': (
-        'A ticket that arrives while one of the same name is waiting is not added, and its own priority is '
-        'ignored; the waiting one keeps its place and gains 1 priority, even beyond top. It still counts as '
-        'an arrival.'
+        'A ticket that arrives while one of the same name is waiting is not added, but still counts as an '
+        'arrival. Its own priority is ignored. The waiting ticket keeps its place and gains 1 priority, '
+        'even beyond `top`.'
     ),
     'REOPEN': (
-        'A ticket that is added after one of the same name has been served starts with 1 more priority, '
-        'even beyond top.'
+        'A ticket that starts to wait after one of the same name has been served gains 1 priority at once, '
+        'even beyond `top`.'
     ),
     'OLDEST': (
         'After each serving and the usual gain, the longest-waiting ticket gains 1 more, unless it is at '
-        'top or above.'
+        '`top` or above.'
     ),
-    'ALTERNATE': 'Tickets with the name of the ticket served last are passed over if any other is waiting.',
+    'ALTERNATE': (
+        'Tickets with the name of the ticket served last are passed over if a ticket of another name is '
+        'waiting.'
+    ),
     'DITTO': (
-        'A priority equal to that at which the ticket directly before was served is not written, nor is its '
-        "separator; any '^' stays."
+        'An entry leaves out its separator and priority if the ticket directly before was served at the '
+        'same priority. Anything else in the entry stays.'
     ),
     'MARK': (
-        "A served ticket whose priority is higher than its given one has '^' at the end of its entry; the "
-        'given one is taken after any lowering to top and before any raise for reopening.'
+        "A ticket that has gained any priority by the time it is served, even on arrival, has '^' at the "
+        'end of its entry.'
     ),
 }
 CHOICES = {
     'FIRST_TIE': (
-        'On: Of equal priorities the longest-waiting ticket is served. Off: Of equal priorities the most '
-        'recently added ticket is served.'
+        'On: Of tickets with equal priority, the one that has waited longest is served. Off: Of tickets '
+        'with equal priority, the one that started to wait last is served.'
     ),
     'EARLY_START': (
         'On: The servings come after arrivals 1, 3, 5 and so on. Off: The servings come after arrivals 2, '
         '4, 6 and so on.'
     ),
     'CLAMP': (
-        'On: A given priority above top is lowered to top before anything else. Off: A given priority above '
-        'top is kept.'
+        'On: A given priority above `top` is lowered to `top` before anything else. Off: A given priority '
+        'above `top` is kept.'
     ),
-    'COLON': 'On: A written priority is preceded by \':\'. Off: A written priority is preceded by \'=\'.',
+    'COLON': "On: The separator is ':'. Off: The separator is '='.",
 }
 
 def write_desk_log(tickets: list[tuple[str, int]], top: int) -> str:
@@ -88,8 +92,23 @@ def write_desk_log(tickets: list[tuple[str, int]], top: int) -> str:
 
 
 # The generator of its calls.
+INPUTS = (
+    '`tickets` is a non-empty list of pairs of a lower-case word, which may repeat, and a whole number of '
+    'at least 0, which may be above `top`, and `top` is a whole number of at least 1.'
+)
+
+
 def generate(rng, size):
     names = rng.sample(["vpn", "mail", "wifi", "disk", "fax", "app"], min(6, 3 + size // 5))
     top = rng.randint(5, 7)
     tickets = [(rng.choice(names), rng.choice([1, 1, 2, 2, 3, 3, 4, top + 1])) for _ in range(size)]
     return dict(tickets=tickets, top=top)
+
+
+def generate_wide(rng, size):
+    names = ["printer", "password", "laptop", "badge", "backup", "phone", "licence", "monitor", "sso", "spreadsheet"]
+    names = rng.sample(names, rng.randint(2, min(10, 4 + size // 3)))
+    top = rng.choice([1, 2, 3, 4, 6, 8, 9, 10, 12, 20, 50, 100])
+    near = [max(0, top - rng.randint(0, 6)) for _ in range(5)]
+    priorities = near + [rng.randint(0, top), top + rng.randint(1, 5)]
+    return dict(tickets=[(rng.choice(names), rng.choice(priorities)) for _ in range(size)], top=top)

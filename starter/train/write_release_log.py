@@ -1,42 +1,47 @@
 # A model wrote this function with switches, from examples/subjects.txt:225.
 SUMMARY = (
-    "Writes a dam's release log. For each day the inflow is added to the level, and the dam releases "
-    'what lies above target, up to max_release, which lowers the level. Each day is written as the '
-    'amount released, and the entries are joined by single spaces.'
+    "Writes a dam's release log. The water level starts at `level`, and `inflows` gives each day's inflow, "
+    'which is added to the level. Each day the dam aims to release water that lies above the target, which '
+    "is normally `target`. The release is limited to `max_release`, and lowers the level. A day's entry is "
+    'normally the amount released. Returns the entries joined by single spaces.'
 )
 RULES = {
-    'RAMP': 'A release is at most 2 more than the day before, the release before the first day being 0.',
+    'RAMP': (
+        'A release is at most 2 more than the release of the day before, which counts as 0 for the first '
+        'day.'
+    ),
     'FORECAST': (
-        'The target is 2 lower, not below 0, on a day whose next day has an inflow above max_release.'
+        'The target is 2 lower, not below 0, on a day whose next day has an inflow above `max_release`.'
     ),
     'NO_TRICKLE': 'A release of exactly 1, after all limits, becomes 0.',
     'SPILL': (
-        'If the level after the release is more than max_release above the given target, it falls to '
-        "exactly target plus max_release and '!' is added at the end of the day's entry; the spill is no "
-        'part of the release.'
+        'If the level directly after the release is above `target` + `max_release`, it falls to exactly '
+        "that sum, and '!' is added at the end of the day's entry. The water lost this way is no part of "
+        'the release.'
     ),
     'DELTA': (
-        'A release that is exactly 1 above or below that of the day before, if there is one, is written as '
-        "'+' or '-' respectively instead of its number, also if it is 0."
+        "A release that is exactly 1 above that of the day before is written as '+', and one exactly 1 "
+        "below as '-', in place of its amount. This holds even for a release of 0, but never on the first "
+        'day.'
     ),
     'RUNS': (
-        'At the very end, two or more entries in a row with exactly the same text, marks included, are '
-        "written once, followed by 'x' and their number."
+        'As the last step before joining, two or more entries in a row whose whole text is the same are '
+        "written once, followed by 'x' and their count."
     ),
 }
 CHOICES = {
     'INFLOW_FIRST': (
-        "On: A day's inflow is added before its release. Off: A day's inflow is added only after its "
-        'release and any spill.'
+        "On: A day's inflow is added before its release. Off: A day's inflow is added only at the end of "
+        'the day, after its release and anything else that lowers the level.'
     ),
     'HALF': (
         'On: The dam aims to release half of what lies above the target, rounded up. Off: The dam aims to '
         'release all that lies above the target.'
     ),
-    'DOT_ZERO': 'On: The number 0 is written as \'.\'. Off: The number 0 is written as \'0\'.',
+    'DOT_ZERO': "On: An amount of 0 is written as '.'. Off: An amount of 0 is written as '0'.",
     'NEWEST_FIRST': (
-        "On: The days' entries are listed from last to first, once each has been formed. Off: The days' "
-        'entries are listed from first to last.'
+        'On: The entries are listed from the last day to the first. Off: The entries are listed from the '
+        'first day to the last.'
     ),
 }
 
@@ -82,8 +87,25 @@ def write_release_log(inflows: list[int], level: int, target: int, max_release: 
 
 
 # The generator of its calls.
+INPUTS = (
+    '`inflows` is a non-empty list of whole numbers of at least 0, `level` and `target` are whole numbers '
+    'of at least 0, and `max_release` is a whole number of at least 1.'
+)
+
+
 def generate(rng, size):
     target = rng.randint(8, 15)
     max_release = rng.randint(3, 5)
-    inflows = [rng.choice([0, 0, 0, 1, 1, 2, 3, max_release, max_release + 1, 2 * max_release + 2]) for _ in range(size)]
+    amounts = [0, 0, 0, 1, 1, 2, 3, max_release, max_release + 1, 2 * max_release + 2]
+    inflows = [rng.choice(amounts) for _ in range(size)]
     return dict(inflows=inflows, level=target + rng.randint(-3, 4), target=target, max_release=max_release)
+
+
+def generate_wide(rng, size):
+    target = rng.choice([rng.randint(0, 3), rng.randint(4, 30), rng.randint(16, 80), rng.randint(80, 500)])
+    max_release = rng.choice([1, 2, 4, 6, 7, 8, 10, 12, 20, 35])
+    usual = rng.randint(0, max_release)
+    amounts = [0, 0, 0, 1, usual, usual, usual + 1, max_release, max_release + 1, rng.randint(2, 3 * max_release + 2)]
+    inflows = [rng.choice(amounts) for _ in range(size)]
+    level = max(0, target + rng.randint(-max_release - 2, 2 * max_release))
+    return dict(inflows=inflows, level=level, target=target, max_release=max_release)

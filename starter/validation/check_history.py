@@ -1,46 +1,50 @@
 # A model wrote this function with switches, from examples/subjects.txt:141.
 SUMMARY = (
-    "Checks an editor's history of steps (user, action). An 'edit' puts an entry, owned by its user, on "
-    "the undo stack and empties the redo stack. An 'undo' moves the top entry of the undo stack to the "
-    "redo stack, and a 'redo' moves it back. An undo or redo breaks 'empty' if the stack it takes from "
-    "is empty, and 'foreign' if the top entry there is another user's. An edit breaks 'full' if the "
-    'undo stack has reached depth. A step that breaks a rule is not carried out; of several broken '
-    'rules, the alphabetically first is the reason. Returns (step index from 0, reason) for each such '
-    'step, and the owners on the undo stack from bottom to top.'
+    "Checks an editor's history of `steps` (user, action). An 'edit' normally puts an entry, owned by its "
+    "user, on the undo stack and empties the redo stack. An 'undo' moves the top entry of the undo stack to "
+    "the redo stack, and a 'redo' moves the top entry of the redo stack back. An undo or redo breaks the "
+    "check 'empty' if the stack it takes from is empty, and 'foreign' if the top entry there is another "
+    "user's. An edit normally breaks 'full' if the entries that count have reached `depth`. A step that "
+    'breaks a check is normally refused and not carried out, and any other is accepted. A refused step '
+    'gives a report (step index, reason), where the reason is the alphabetically first check broken. '
+    'Returns a list of reports in step order, and a list of the owners of the entries on the final undo '
+    'stack.'
 )
 RULES = {
     'GROUP': (
-        'An edit directly after an accepted edit of the same user joins that entry: it adds nothing to the '
-        "undo stack and cannot break 'full', but can break other rules and, if accepted, affects the redo "
-        'stack like any edit.'
+        'An edit directly after an accepted edit of the same user adds nothing to the undo stack and cannot '
+        "break 'full'. It can still break other checks and, if accepted, affects the redo stack like any "
+        'edit.'
     ),
-    'CLOBBER': 'An edit breaks \'clobber\' if the top entry of the redo stack is another user\'s.',
+    'CLOBBER': "An edit breaks the check 'clobber' if the top entry of the redo stack is another user's.",
     'COOL_DOWN': (
-        "A step breaks 'cooling' if the step directly before it was the same user's and was refused with a "
-        "reason other than 'cooling', whether or not that report is returned."
+        "A step breaks the check 'cooling' if the step directly before it was the same user's and was "
+        "refused with a reason other than 'cooling'. This holds whether or not that earlier report is "
+        'returned.'
     ),
     'PARDON': (
-        "Once per user, a step whose only broken rule is 'foreign' is accepted, and the moved entry becomes "
-        "that user's."
+        "Once per user, a step that breaks only 'foreign' is accepted, and the moved entry becomes that "
+        "user's."
     ),
     'KEEP_OTHERS': 'An accepted edit removes only its own user\'s entries from the redo stack.',
     'EVICT': (
-        "An edit that is reported as 'full' drops the bottom entry of the undo stack, if any, although it "
-        'is not accepted.'
+        "An edit that is refused with the reason 'full' still drops the bottom entry of the undo stack, if "
+        'any.'
     ),
 }
 CHOICES = {
     'COUNT_REDO': (
-        "On: For 'full', the entries of both stacks count towards depth. Off: For 'full', only the undo "
-        'stack counts.'
+        "On: For 'full', the entries of both stacks count towards `depth`. Off: For 'full', only the "
+        'entries of the undo stack count towards `depth`.'
     ),
-    'FROM_ONE': 'On: Reported step indexes are raised by 1. Off: Reported step indexes count from 0.',
+    'FROM_ONE': 'On: Reported step indexes count from 1. Off: Reported step indexes count from 0.',
     'SKIP_REPEAT': (
-        'On: A report with the same reason as the report before it is left out of the result, but still has '
-        'its effects. Off: All reports are returned.'
+        'On: A report with the same reason as the report before it is left out of the result, but its step '
+        'is still refused, with all effects. Off: All reports are returned.'
     ),
     'TOP_FIRST': (
-        'On: The owners are returned reversed, top first. Off: The owners are returned bottom first.'
+        'On: The owners are listed from the top of the undo stack to the bottom. Off: The owners are listed '
+        'from the bottom of the undo stack to the top.'
     ),
 }
 
@@ -100,9 +104,32 @@ def check_history(steps: list[tuple[str, Literal["edit", "undo", "redo"]]], dept
 
 
 # The generator of its calls.
-def generate(rng, size):
+INPUTS = (
+    "`steps` is a non-empty list of pairs of a lower-case name and 'edit', 'undo' or 'redo', and `depth` is "
+    'a whole number of at least 1.'
+)
+
+
+def draw_steps(rng, size, users, opening):
     steps = []
-    for i in range(size):
-        action = "edit" if i < 2 and rng.random() < 0.8 else rng.choice(["edit", "edit", "edit", "undo", "undo", "redo"])
-        steps.append((rng.choice(["al", "bo"]), action))
-    return {"steps": steps, "depth": rng.choice([2, 3, 3, 4])}
+    while len(steps) < size:
+        user = rng.choice(users)
+        action = rng.choice(["edit", "edit", "edit", "undo", "undo", "redo"])
+        if len(steps) < opening and rng.random() < 0.7:
+            steps.append((user, "edit"))
+        elif rng.random() < 0.25:
+            steps += [(user, "edit"), (user, "undo"), (rng.choice(users), "edit"), (user, "redo")]
+        else:
+            steps.append((user, action))
+    return steps[:size]
+
+
+def generate(rng, size):
+    return {"steps": draw_steps(rng, size, ["ann", "bob"], 2), "depth": rng.choice([2, 3, 3, 4])}
+
+
+def generate_wide(rng, size):
+    users = ["maria", "tom", "yusuf", "li", "christopher", "eve", "noor", "pavel", "zoe"]
+    users = rng.sample(users, rng.choice([1, 2, 2, 3, 3, 4, 5]))
+    depth = rng.randint(1, 4 + size // 3)
+    return {"steps": draw_steps(rng, size, users, depth + 1), "depth": depth}

@@ -1,38 +1,42 @@
 # A model wrote this function with switches, from examples/subjects.txt:68.
 SUMMARY = (
-    'Colours each letter of a guess against the answer and cuts the guess into tiles. A letter is '
-    "'green' if the answer has it at the same position, else 'yellow' if the answer has it at a "
-    "position within reach, and else 'grey'. Neighbouring letters of one colour form a tile of at most "
-    'max_tile letters, which is at least 1. Returns (letters, colour) for each tile from left to right.'
+    'Colours each letter of `guess` against `answer` and cuts the guess into tiles. The two words are '
+    "aligned at one end, and positions are compared in that alignment. A letter is 'green' if the answer "
+    "has it at the same position. Otherwise it is normally 'yellow' if the answer has it at a distance "
+    "within the letter's reach, and 'grey' if not. The reach is normally `reach`. Tiles are formed one by "
+    'one from one end. A tile normally takes neighbouring letters of one colour until it has `max_tile` '
+    'letters. Returns (letters, colour) for each tile, with tiles and letters written from left to right.'
 )
 RULES = {
     'USE_UP': (
-        'Letters are coloured from left to right, and each answer position makes only one letter yellow: a '
-        'yellow letter uses up the leftmost position within its reach that is open to it. Green letters use '
+        'Letters are coloured from left to right, and each answer position makes at most one letter yellow. '
+        'A yellow letter uses up the leftmost answer position that could make it yellow. Green letters use '
         'up nothing by this rule.'
     ),
     'GREEN_HIDES': 'An answer position that the guess matches exactly makes no letter yellow.',
     'WRAP': 'Distances are measured the shorter way round a ring as long as the longer of the two words.',
     'WARM': (
-        'A letter has 1 more reach if the letter directly to its left was coloured yellow, before any later '
-        'change of colours; this never adds up.'
+        "A letter's reach is `reach` + 1 if the letter directly to its left was coloured yellow, before any "
+        'later change of colours.'
     ),
     'SPLIT_DOUBLES': 'A letter that is already in the tile being formed starts a new tile.',
     'ABSORB': (
-        'After all colouring, a grey letter whose two neighbours have the same colour takes that colour; '
-        'all such changes are made at once.'
+        'After all colouring, a grey letter whose two neighbours have the same colour takes that colour. '
+        'All these changes are made at once.'
     ),
 }
 CHOICES = {
     'INCLUSIVE': (
-        'On: A distance equal to the reach is within it. Off: Only a distance below the reach is within it.'
+        'On: A distance up to and including the reach is within it. Off: Only a distance below the reach is '
+        'within it.'
     ),
     'CUT_FROM_LEFT': (
-        'On: Tiles are formed from the left end. Off: Tiles are formed from the right end, though letters '
-        'and tiles are still written from left to right.'
+        'On: Tiles are formed starting from the left end of the guess. Off: Tiles are formed starting from '
+        'the right end of the guess.'
     ),
     'IGNORE_CASE': (
-        'On: Both words are put in lower case first. Off: Upper and lower case are different letters.'
+        'On: `guess` and `answer` are put in lower case first. Off: Letters keep their case, and upper and '
+        'lower case are different letters.'
     ),
     'ALIGN_END': (
         'On: The words are aligned at their last letters. Off: The words are aligned at their first '
@@ -82,10 +86,42 @@ def cut_guess_tiles(guess: str, answer: str, reach: int, max_tile: int) -> list[
 
 
 # The generator of its calls.
+INPUTS = (
+    '`guess` and `answer` are non-empty words made of letters in any case and may differ in length, `reach` '
+    'is a whole number of at least 0, and `max_tile` is a whole number of at least 1.'
+)
+
+
+def draw_pair(rng, length, words):
+    words = sorted(words.split(), key=lambda word: abs(len(word) - length) + 2 * rng.random())
+    guess, *others = rng.sample(words[:12], 5)
+    return guess, max(others, key=lambda word: sum(letter in word for letter in guess))
+
+
 def generate(rng, size):
-    alphabet = rng.sample("aeilnorst", rng.randint(4, 5))
-    answer = "".join(rng.choice(alphabet) for _ in range(max(1, size + rng.choice([0, 0, 0, -1, 1]))))
-    guess = "".join(answer[i] if i < len(answer) and rng.random() < 0.2 else rng.choice(alphabet) for i in range(size))
+    guess, answer = draw_pair(rng, size + 2, (
+        "tea eat see tee set sea ate tree rest test seat east tear rate sees teen nest sent tent area "
+        "tease reset steer treat state taste start tense sense eerie stare enter street tester letter settle "
+        "rattle resent tenant lesson assets retreat settler rattles tenants starter nearest eastern "
+        "interest restless sentinel tolerate entertain assistant resistant reiterate tolerant literate "
+        "relentless transition retaliation orientation restoration alterations international"
+    ))
     if rng.random() < 0.3:
         guess = guess.capitalize()
     return dict(guess=guess, answer=answer, reach=rng.randint(2, 3), max_tile=rng.randint(2, 3))
+
+
+def generate_wide(rng, size):
+    guess, answer = draw_pair(rng, size * 2 // 3 + 3, (
+        "a I up ox book cook moon mood puppy poppy mummy cocoa comic madam banana bandana cabbage baggage common "
+        "cocoon pepper hammock mammoth bookcase cookbook backpack backward comeback cucumber committee commitment "
+        "bookkeeper bookkeeping hippopotamus accommodate accommodation communication recommendation "
+        "recommendations misunderstanding understanding misunderstood characteristic uncharacteristic "
+        "uncharacteristically telecommunications miscommunication responsibility irresponsibility "
+        "incomprehensible comprehensive disproportionately counterproductive electroencephalogram"
+    ))
+    if rng.random() < 0.06:
+        guess = rng.choice([answer, "a", "I"])
+    guess, answer = [rng.choice([word] * 7 + [word.title(), word.title(), word.upper()]) for word in (guess, answer)]
+    reach = rng.randint(0, 3 + len(guess) // 2)
+    return dict(guess=guess, answer=answer, reach=reach, max_tile=rng.randint(1, 3 + len(guess) // 3))

@@ -1,22 +1,23 @@
 # A model wrote this function with switches, from examples/subjects.txt:218.
 SUMMARY = (
-    'Chooses panels (scene, width, interest) for a preview page of the given total width. Again and '
-    'again, of the remaining panels that fit the width left, the one with the best score is picked, '
-    'until none fits; a score is the interest unless a rule changes it. Returns (index, scene, width '
-    'used) of the picks.'
+    'Chooses from `panels` (scene, width, interest) for a preview page. The width left starts at '
+    '`page_width`. Again and again, of the remaining panels that fit the width left, the one with the '
+    'highest score is normally picked and uses up its width. This goes on until no panel counts as fitting. '
+    "A panel's score is its interest unless a rule changes it. Returns (index from 0, scene, width used) "
+    'for each pick.'
 )
 RULES = {
     'GUTTER': 'After each pick, 1 more of the page\'s width is used up.',
     'FRESH_SCENE': 'A panel scores 2 more if no panel of its scene has been picked.',
     'FLOW': 'A panel scores 2 more if it directly follows any picked panel in the input.',
     'VARY_WIDTH': (
-        'Before scores are compared, panels with the same given width as the latest pick are set aside if '
-        'any other panel fits or counts as fitting.'
+        'Before scores are compared, panels with the same given width as the latest pick are set aside, if '
+        'a panel of another width could be picked.'
     ),
     'CROP': (
-        'When no panel fits and some width is left, the remaining panels at most twice as wide as that '
-        'count as fitting, and the pick uses just the width left; ties and other rules still use the given '
-        'widths.'
+        'When no panel fits and some width is left, the remaining panels at most twice as wide as the width '
+        'left count as fitting. The pick among them uses just the width left. Ties and other rules still go '
+        'by the given widths.'
     ),
     'NO_SPOILERS': (
         'Each pick discards the panels of its scene that stand more than 2 places after it in the input.'
@@ -75,7 +76,25 @@ def pick_preview_panels(panels: list[tuple[str, int, int]], page_width: int) -> 
 
 
 # The generator of its calls.
+INPUTS = (
+    '`panels` is a non-empty list, with repeats allowed, of triples of a lower-case word, a whole width of '
+    'at least 1 and a whole interest of at least 0, and `page_width` is a whole number of at least 1.'
+)
+
+
 def generate(rng, size):
     scenes = rng.sample(["roof", "chase", "lab", "cafe", "duel"], rng.randint(2, 3))
     panels = [(rng.choice(scenes), rng.choice([2, 2, 3, 3, 4, 5]), rng.randint(1, 4)) for _ in range(size)]
     return dict(panels=panels, page_width=rng.randint(6, 9 + size))
+
+
+def generate_wide(rng, size):
+    scenes = ["harbour", "rescue", "flashback", "finale", "train", "storm", "market", "courtroom", "dream"]
+    scenes = rng.sample(scenes, rng.randint(1, 6))
+    scale = rng.choice([1, 1, 2, 4, 10, 25])
+    widths = [rng.randint(1, 6) * scale for _ in range(3)] + [rng.randint(1, 6 * scale)]
+    low = rng.choice([0, 0, 3, 6, 15, 80])
+    high = low + rng.choice([3, 4, 8])
+    panels = [(rng.choice(scenes), rng.choice(widths), rng.randint(low, high)) for _ in range(size)]
+    page_width = rng.randint(1, 10 + 2 * size) * scale + rng.choice([0, rng.randrange(scale)])
+    return dict(panels=panels, page_width=page_width)
