@@ -1,10 +1,11 @@
 # A model wrote this function with switches, from examples/subjects.txt:114.
 SUMMARY = (
-    "Reads a gym class's desk log character by character. A lower-case letter asks for a place for that "
-    'member, who is admitted if fewer than places are in the class and otherwise joins the end of the '
-    'waiting list; a member already in either is not added again. The same letter in upper case cancels '
-    'the member from both, and a place freed in the class goes to one waiting member. Other characters '
-    'are ignored. Returns the class and the waiting list as texts.'
+    "Reads a gym class's desk `log` character by character. Each member is a lower-case letter, and that "
+    'letter requests a place for them. The member is normally admitted if fewer than `places` are in the '
+    'class, and otherwise normally joins the end of the waiting list. A member already in either is not added '
+    'again. The same letter in upper case is a cancellation, which normally removes the member from the class '
+    'or the waiting list. A place freed in the class normally goes to one waiting member. Other characters '
+    "are ignored. Returns the class and the waiting list, each as a text of its members' letters."
 )
 RULES = {
     'PENALTY': (
@@ -15,20 +16,21 @@ RULES = {
         'waiting list.'
     ),
     'SHORT_LIST': (
-        'When a member joins the waiting list and it then holds more than places + 1 members, the one at '
-        'its front is dropped, before any move of the newcomer to the front.'
+        'When a member joins the waiting list and it then holds more than `places` + 1 members, the one who '
+        'was at its front before this request is dropped.'
     ),
     'RETURNING': (
-        'A member who has cancelled from the class or the waiting list before joins the waiting list at its '
-        'front.'
+        'A member whom a cancellation has ever removed from the class or the waiting list goes to the front '
+        'whenever they join the waiting list.'
     ),
     'COMMITTED': (
-        'Each time a member is admitted from the waiting list, their next cancellation is ignored and has '
-        'no other effect.'
+        'Each time a member is admitted from the waiting list, their next cancellation is ignored and has no '
+        'other effect.'
     ),
     'SQUEEZE': (
         'The first time that a cancellation frees a place while more than one member is waiting, two are '
-        'admitted one after the other; later cancellations admit nobody while the class is still full.'
+        'admitted, one after the other. A later cancellation admits nobody if it leaves `places` members in '
+        'the class.'
     ),
 }
 CHOICES = {
@@ -37,17 +39,17 @@ CHOICES = {
         'the waiting member who is first in the alphabet.'
     ),
     'TAKE_SPOT': (
-        'On: A member admitted from the waiting list is inserted at the position of the one who cancelled; '
-        'of two admitted together, the second thus stands before the first. Off: A member admitted from the '
+        'On: Each member admitted from the waiting list is inserted into the class at the index that the '
+        'cancelling member had, pushing back anyone who stands there. Off: Each member admitted from the '
         'waiting list is put at the end of the class.'
     ),
     'NEW_FIRST': (
-        'On: A member admitted directly is put at the front of the class. Off: A member admitted directly '
-        'is put at the end of the class.'
+        'On: A member admitted without waiting is put at the front of the class. Off: A member admitted '
+        'without waiting is put at the end of the class.'
     ),
     'SORT_WAITING': (
-        'On: The waiting list is returned from end to front. Off: The waiting list is returned from front '
-        'to end.'
+        'On: The waiting list is returned from end to front. Off: The waiting list is returned from front to '
+        'end.'
     ),
 }
 
@@ -114,10 +116,32 @@ def admit_class_members(log: str, places: int) -> tuple[str, str]:
 
 
 # The generator of its calls.
+INPUTS = (
+    '`log` is a non-empty text of the letters a to z in either case, perhaps with spaces and commas, and '
+    '`places` is a whole number of at least 1.'
+)
+
+
 def generate(rng, size):
     members = rng.sample("abcdefgh", 7)
-    log = "".join(members[:min(size, rng.randint(3, 6))])
+    log = "".join(members[:min(size, rng.randint(4, 7))])
     while len(log) < size:
         roll = rng.random()
-        log += rng.choice(log).upper() if roll < 0.45 else rng.choice(log).lower() if roll < 0.7 else rng.choice(members)
+        member = rng.choice(log if roll < 0.4 else log[-4:] if roll < 0.75 else members)
+        log += member.upper() if roll < 0.4 else member.lower()
     return dict(log=log, places=rng.choice([2, 2, 3]))
+
+
+def generate_wide(rng, size):
+    places = rng.randint(1, 2 + size // 4)
+    members = rng.sample("abcdefghijklmnopqrstuvwxyz", min(26, 2 * places + rng.randint(2, 5)))
+    booked = members[:rng.choice([1, places, places + 2, 2 * places + 2])]
+    events = booked[:]
+    for _ in range(size):
+        roll = rng.random()
+        member = rng.choice(booked if roll < 0.6 else members)
+        events.append(member.upper() if roll < 0.4 or roll > 0.97 else member)
+        booked.append(member)
+    width, separator = rng.randint(4, 8), rng.choice(["", "", " ", ", "])
+    log = separator.join("".join(events[start:start + width]) for start in range(0, len(events), width))
+    return dict(log=log, places=places)

@@ -1,40 +1,42 @@
 # A model wrote this function with switches, from examples/subjects.txt:85.
 SUMMARY = (
-    'Puts the hours at which people are free into the order in which to propose them for a meeting. '
-    "free lists (person, hour); repeated entries count once. An hour's score starts as the number of "
-    'people free then, and only hours with enough people, as measured by quorum, are proposed. Again '
-    'and again, the scores of the remaining hours are worked out afresh and the best hour is proposed. '
-    'Returns (hour, people free then) in the order proposed.'
+    'Puts the hours at which people are free into the order in which to propose them for a meeting. `free` '
+    'lists (person, hour), and repeated entries count once. Only hours with enough people, as measured by '
+    '`quorum`, can be proposed. They are proposed one at a time until none remains. Each time, the considered '
+    "hour with the highest score is proposed, and normally all remaining hours are considered. An hour's "
+    'score is worked out afresh each time, and is normally the number of people free at it. Returns (hour, '
+    'list of the people free at it) in the order proposed.'
 )
 RULES = {
     'FAIR': (
-        'An hour scores 1 more if someone is free then who was not free at the hour proposed last; this '
-        'does not apply to the first proposal.'
+        'From the second proposal on, an hour scores 1 more if someone is free at it who is not free at the '
+        'hour proposed last.'
     ),
     'SPREAD': 'An hour scores 1 less if it is directly next to any hour already proposed.',
     'ROOM': (
-        'An hour scores 1 more if all its people are also free in the following hour (hour + 1), and that '
-        'hour has not been proposed yet; a dropped hour counts as not proposed.'
+        'An hour scores 1 more if all its people are free in the following hour (hour + 1) too, and the '
+        'following hour has not been proposed yet. The following hour need not be one that can still be '
+        'proposed.'
     ),
     'HOST': (
-        'Until an hour has been proposed at which the person of the first entry is free, only hours with '
-        'that person are considered, if any remain.'
+        'The host is the person in the first entry of `free`. Until an hour at which the host is free has '
+        'been proposed, only hours at which the host is free are considered, if any remain.'
     ),
     'ZIGZAG': (
-        'From the third proposal on, only hours that reverse the direction of the last step (earlier after '
-        'a step to a later hour, and the other way round) are considered, if there are any among those '
-        'otherwise considered.'
+        'From the third proposal on, the direction should reverse. If the last proposal was later than the '
+        'one before it, only hours earlier than the last are considered, and the other way round. This comes '
+        'after any other narrowing, and is skipped if it would leave no hour.'
     ),
     'DROP_TWIN': (
-        'When an hour is proposed, the remaining hours directly next to it that have exactly the same '
-        'people are dropped.'
+        'When an hour is proposed, the remaining hours directly next to it that have exactly the same people '
+        'are dropped and never proposed.'
     ),
 }
 CHOICES = {
-    'AT_LEAST': 'On: An hour needs at least quorum people. Off: An hour needs more than quorum people.',
+    'AT_LEAST': 'On: An hour needs at least `quorum` people. Off: An hour needs more than `quorum` people.',
     'EARLY': (
-        'On: A tie that remains at the end goes to the earlier hour. Off: A tie that remains at the end '
-        'goes to the later hour.'
+        'On: A tie in score that nothing else settles goes to the earlier hour. Off: A tie in score that '
+        'nothing else settles goes to the later hour.'
     ),
     'NEAR': (
         'On: At equal score, the hour nearest to the one proposed last wins, if there has been a proposal. '
@@ -87,9 +89,33 @@ def order_meeting_hours(free: list[tuple[str, int]], quorum: int) -> list[tuple[
 
 
 # The generator of its calls.
+INPUTS = (
+    '`free` is a non-empty list, in any order and possibly with repeats, of pairs of a capitalised name and '
+    'an hour from 0 to 23, and `quorum` is a whole number of at least 1.'
+)
+
+
 def generate(rng, size):
     hours = range(9, 9 + min(9, size // 2 + 2))
     free = rng.sample([(person, hour) for person in ["Al", "Bo", "Cy"] for hour in hours], size)
     if size > 3 and rng.random() < 0.2:
         free[-1] = rng.choice(free[:-1])
     return {"free": free, "quorum": rng.choice([1, 1, 1, 1, 2])}
+
+
+def generate_wide(rng, size):
+    pool = "Maria Tom Yusuf Noor Pavel Zoe Christopher Ingrid Kofi Mei".split()
+    quorum = rng.randint(1, min(6, 2 + size // 4))
+    people = rng.sample(pool, quorum + rng.randint(1, 3))
+    count = min(16, 2 + 2 * size // (quorum + 2))
+    first = rng.choice([0, 22 - count, rng.randint(0, 22 - count), rng.randint(0, 22 - count)])
+    free, group = [], []
+    for hour in sorted(rng.sample(range(first, first + count + 2), count)):
+        if not group or rng.random() < 0.7:
+            group = rng.sample(people, rng.randint(max(1, quorum - 1), min(len(people), quorum + 2)))
+        free += [(person, hour) for person in group]
+    free += rng.sample(free, rng.choice([0, 0, 1, 2]))
+    rng.shuffle(free)
+    if rng.random() < 0.4:
+        free.sort(key=lambda entry: people.index(entry[0]))
+    return {"free": free, "quorum": quorum}

@@ -1,30 +1,32 @@
 # A model wrote this function with switches, from examples/subjects.txt:185.
 SUMMARY = (
-    "Annotates a van's route, a text of station names separated by whitespace, word by word. bikes "
-    "gives each station's bikes, and the van starts empty. At a station above target the van loads the "
-    'surplus as far as capacity allows, and at one below target it unloads what is missing as far as it '
-    "has bikes. A visit is written as the name followed by '+' or '-' and the number moved, or as the "
-    'name alone if none moved. Other words are copied. Returns the words joined by single spaces.'
+    "Annotates a van's `route`, a text of words separated by whitespace, word by word. `bikes` gives each "
+    "station's bikes at the start, and a word that names a station is a visit. The van holds at most "
+    '`capacity` bikes. At a station above `target` the van normally loads the surplus, as far as it has room. '
+    'At a station below `target` it normally unloads what is missing, as far as it has bikes. A visit that '
+    "moves bikes is written as the name, a sign ('+' or '-') and the number moved. Words that are no station "
+    'are copied. Returns the written words joined by single spaces.'
 )
 RULES = {
-    'DEPOT': 'At a word that is no station, the van\'s load becomes half its capacity, rounded down.',
+    'DEPOT': "At a word that is no station, the van's load becomes half of `capacity`, rounded down.",
     'RATION': (
-        'If the next word is another station that is currently below the plain target, the van unloads at '
-        'most half its load, rounded up.'
+        'If the word after a visit is another station that currently has fewer bikes than `target` as given, '
+        'the van unloads at most half its load, rounded up, at this visit.'
     ),
     'NO_SINGLES': (
-        "A move of exactly 1 bike, after all other limits, is not made at a station's first visit."
+        "At a station's first visit, nothing is moved if the move would be exactly 1 bike after all other "
+        'limits.'
     ),
     'RIDERS': (
-        'After a visit that unloads bikes, 1 bike moves from that station to the most recent station at '
-        'which the van loaded, if there is one and it is another; this is not written.'
+        'After a visit that unloads bikes, 1 bike moves from the visited station to the most recent station '
+        'at which the van loaded, if there is one and it is another station. This move is not written.'
     ),
     'BORROW': (
-        'If the next word is a station that currently has no bikes, even this same station, the target at '
-        'this visit is 1 lower, not below 0.'
+        'If the word after a visit is a station that currently has no bikes, even the same station, the '
+        "visited station's target is 1 lower for this visit, but not below 0."
     ),
     'TIRED': (
-        'A visit directly after a word at which bikes were loaded or unloaded at a station moves at most 2 '
+        'A visit moves at most 2 bikes if the word directly before it was a visit that loaded or unloaded '
         'bikes.'
     ),
 }
@@ -33,9 +35,10 @@ CHOICES = {
         "On: Loading is written with '+' and unloading with '-'. Off: Loading is written with '-' and "
         "unloading with '+'."
     ),
-    'START_FULL': 'On: The van starts full instead. Off: The van starts empty.',
+    'START_FULL': 'On: The van starts with `capacity` bikes. Off: The van starts empty.',
     'IGNORE_CASE': (
-        'On: Words are put in lower case at the very start. Off: Words are matched and written as they are.'
+        'On: `route` is put in lower case at the very start. Off: The words of `route` are matched and '
+        'written in their own case.'
     ),
     'DROP_IDLE': (
         'On: A visit that moves no bikes is left out of the result. Off: A visit that moves no bikes is '
@@ -91,10 +94,32 @@ def annotate_van_route(route: str, bikes: dict[str, int], target: int, capacity:
 
 
 # The generator of its calls.
+INPUTS = (
+    '`route` is a non-empty text of words in any case separated by single spaces, not all of which need be in '
+    '`bikes`, `bikes` is a non-empty dict from lower-case words to whole numbers of at least 0, `target` is a '
+    'whole number of at least 0, and `capacity` is one of at least 1.'
+)
+
+
 def generate(rng, size):
     target = rng.randint(3, 5)
     stations = rng.sample(["park", "pier", "mall", "zoo", "dock", "hill", "gate"], min(7, 3 + size // 4))
-    bikes = {station: rng.choice([0, 0, 1, target - 1] if i % 2 else [target + 1, target + 3, target + 5]) for i, station in enumerate(stations)}
+    low, high = [0, 0, 1, target - 1], [target + 1, target + 3, target + 5]
+    bikes = {station: rng.choice(low if i % 2 else high) for i, station in enumerate(stations)}
     words = [rng.choice(stations * 2 + ["depot"]) for _ in range(size)]
     words = [word.capitalize() if rng.random() < 0.07 else word for word in words]
     return dict(route=" ".join(words), bikes=bikes, target=target, capacity=rng.randint(4, 6))
+
+
+def generate_wide(rng, size):
+    pool = "museum harbour library station market campus stadium bridge cathedral airport square beach".split()
+    stations = rng.sample(pool, rng.randint(1 + size // 6, min(12, 3 + size // 2)))
+    target = rng.choice([0, 1, 2, 4, 6, 8, 10, 15, 25])
+    capacity = rng.randint(1 + target // 2, 2 * target + 4)
+    bikes = {}
+    for station in stations:
+        low = [0, 0, max(0, target - 1), rng.randint(0, target)]
+        bikes[station] = rng.choice(low + [target + 1] + [target + rng.randint(1, capacity + 3)] * 3)
+    words = [rng.choice(stations * 3 + [rng.choice(["garage", "lunch", "workshop"])]) for _ in range(size)]
+    words = [rng.choice([word] * 16 + [word.title(), word.upper()]) for word in words]
+    return dict(route=" ".join(words), bikes=bikes, target=target, capacity=capacity)

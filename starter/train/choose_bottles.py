@@ -1,51 +1,52 @@
 # A model wrote this function with switches, from examples/subjects.txt:111.
 SUMMARY = (
-    'Chooses the order in which bottles (wine, vintage) are drunk. They arrive one by one at the end of '
-    'a rack with room for slots bottles (at least 1). Whenever an arrival makes the rack overfull, one '
-    'of the bottles considered is drunk: the one of the lowest vintage. When all have arrived, the rack '
-    'is left as it is. Rules that narrow the bottles considered are skipped if they would leave none. '
-    'Returns the bottles drunk in order, and the rack.'
+    'Chooses the order in which `bottles` (wine, vintage) are drunk. They arrive one by one, normally at the '
+    'end of a rack with room for `slots` bottles. Whenever an arrival makes the rack overfull, one of the '
+    'bottles considered is chosen and drunk, normally the one of the lowest vintage. All bottles in the rack '
+    'are considered unless a rule narrows them, and a narrowing that would leave none is skipped. When all '
+    'have arrived, the rack is left as it is. Returns two lists: the bottles drunk, in order, and the bottles '
+    'in the rack.'
 )
 RULES = {
     'VARY': (
-        'Bottles of the wine drunk last, for whatever reason, are not considered; this is the first '
-        'narrowing.'
+        'Bottles of the wine that was drunk last, for whatever reason, are not considered. This narrowing '
+        'comes before that of any other rule.'
     ),
     'KEEP_LAST': (
-        'Only bottles whose wine is in the rack more than once, counting the arrival, are considered; this '
-        'is the last narrowing.'
+        'Only bottles whose wine is in the rack more than once, counting the arrival, are considered. This '
+        'narrowing comes after any other.'
     ),
     'REFRESH': (
-        'Just before a bottle arrives, the bottles of its wine move to the end of the rack, keeping their '
-        'order.'
+        'Just before a bottle is put in the rack, the bottles of its wine move to the end of the rack, '
+        'keeping their order.'
     ),
     'TWIN': (
         'An arriving bottle that equals one in the rack in wine and vintage is drunk at once, even if there '
-        'is room, and nothing else happens for it.'
+        'is room. The rack stays exactly as it was, and no choice is made.'
     ),
     'VERTICAL': (
-        'After a bottle has been drunk from an overfull rack, the frontmost bottle of the same wine whose '
-        'vintage differs from it by exactly 1, if any, is drunk too.'
+        'After the bottle chosen from an overfull rack is drunk, one more is drunk if there is one: the '
+        "frontmost bottle of the same wine whose vintage differs from the chosen one's by exactly 1."
     ),
     'PATIENCE': (
-        'After each choice, every distinct (wine, vintage) among the other bottles still considered after '
-        'all narrowing counts as 1 year lower in all later choices, also for equal bottles that arrive '
-        'later; this never resets and affects only the choice.'
+        'After each choice, take the other bottles that were still considered after all narrowing. Each '
+        'distinct (wine, vintage) among them counts as 1 more year lower in all later choices, even for equal '
+        'bottles that arrive later. This adds up, never resets, and affects only which bottle is chosen.'
     ),
 }
 CHOICES = {
     'SETTLE': (
-        'On: The bottle that has just arrived is left out of the choice before any narrowing. Off: The '
-        'bottle that has just arrived takes part in the choice.'
+        'On: The bottle that has just arrived is left out of the choice before any rule narrows it. Off: The '
+        'bottle that has just arrived is considered like any other in the rack.'
     ),
     'FRONT_TIES': (
-        'On: A tie goes to the bottle nearest the front of the rack. Off: A tie goes to the bottle nearest '
-        'the end of the rack.'
+        'On: A tie in the choice goes to the bottle nearest the front of the rack. Off: A tie in the choice '
+        'goes to the bottle nearest the end of the rack.'
     ),
     'FILL_GAP': (
-        'On: After a choice and any further drinking, the arrival, if still there, moves to the index that '
-        'the chosen bottle had in the overfull rack, or stays last if the rack is now too short. Off: The '
-        'arrival stays at the end of the rack.'
+        'On: After a choice and all drinking that follows it, the arrival, if still there, moves to the index '
+        'that the chosen bottle had in the overfull rack. If the rack is now too short for that, the arrival '
+        'stays last. Off: After a choice, the arrival, if still there, stays at the end of the rack.'
     ),
     'END_FIRST': 'On: The rack is returned from end to front. Off: The rack is returned from front to end.',
 }
@@ -90,7 +91,22 @@ def choose_bottles(bottles: list[tuple[str, int]], slots: int) -> tuple[list[tup
 
 
 # The generator of its calls.
+INPUTS = (
+    '`bottles` is a non-empty list of pairs of a lower-case word and a four-digit year, where pairs may '
+    'repeat, and `slots` is a whole number of at least 1.'
+)
+
+
 def generate(rng, size):
     wines = ["rioja", "soave", "port"]
-    bottles = [(rng.choice(wines), rng.randint(15, 18)) for _ in range(size)]
+    bottles = [(rng.choice(wines), rng.randint(2015, 2018)) for _ in range(size)]
     return {"bottles": bottles, "slots": rng.randint(2, 3 if size < 10 else 4)}
+
+
+def generate_wide(rng, size):
+    pool = "merlot chianti barolo riesling malbec chablis sancerre tokaji champagne shiraz".split()
+    wines = rng.sample(pool, rng.randint(1, 6))
+    first, span = rng.choice([rng.randint(1945, 2012), rng.randint(2014, 2020)]), rng.choice([2, 3, 5, 5, 20])
+    last = min(2025, first + span)
+    bottles = [(rng.choice(wines), rng.randint(first, last)) for _ in range(size)]
+    return {"bottles": bottles, "slots": rng.randint(1, 1 + size // 2)}

@@ -1,20 +1,23 @@
 # A model wrote this function with switches, from examples/subjects.txt:12.
 SUMMARY = (
-    'Cuts messages (subject, day), given in time order, into threads. A subject with a colon is a '
-    'reply; its topic is the text after the last colon, or else the whole subject, without spaces at '
-    "the ends. A message joins the current thread if its topic matches that of the thread's first "
-    'message and it comes within the allowed gap of days; otherwise it starts a new current thread. '
-    'Returns the threads as lists of messages.'
+    'Cuts `messages` (subject, day), given in time order, into threads. A message whose subject has a colon '
+    "is a reply. A message's topic is the text after the last colon, or else the whole subject, without "
+    "spaces at the ends. A thread's topic is that of its first message. The threads form a list, and the last "
+    'one is the current thread. A message normally joins the current thread if the topics match and it comes '
+    "within the thread's allowed gap. Normally only equal topics match, and the allowed gap is `gap` days. A "
+    'message that joins no thread starts a new current thread. Returns the threads as lists of messages.'
 )
 RULES = {
     'DROP_COPY': (
         'A message with exactly the subject and day of the message directly before it in the input is '
         'dropped.'
     ),
-    'SHORTENED': 'A non-empty topic also matches a thread whose topic begins with it.',
+    'SHORTENED': (
+        "A message with a non-empty topic matches any thread whose topic begins with the message's topic."
+    ),
     'BLANK': (
         "A message with an empty topic matches every thread's topic, but must still meet all other "
-        'conditions; a thread with an empty topic does not match other topics.'
+        'conditions. A thread with an empty topic does not match messages with other topics.'
     ),
     'PATIENCE': (
         "A thread's allowed gap grows by 1 day for each reply that it already holds, its first message "
@@ -22,23 +25,23 @@ RULES = {
     ),
     'FRESH': 'A message that is no reply never joins a thread whose last message is a reply.',
     'REOPEN': (
-        'A reply that cannot join the current thread tries the thread just before it under the same '
-        'conditions; if it joins, the two threads swap places, so that the joined one is current.'
+        'A reply that cannot join the current thread tries the thread just before it, under the same '
+        'conditions. If the reply joins, the two threads swap places, so that the joined one is current.'
     ),
 }
 CHOICES = {
     'FROM_FIRST': (
-        "On: Days are counted from a thread's first message. Off: Days are counted from a thread's last "
-        'message.'
+        "On: A message's gap from a thread is counted from the thread's first message. Off: A message's gap "
+        "from a thread is counted from the thread's last message."
     ),
     'INCLUSIVE': (
-        'On: A message exactly the allowed gap away is still within it. Off: A message exactly the allowed '
-        'gap away is too late.'
+        'On: A message exactly the allowed gap away is still in time. Off: A message exactly the allowed gap '
+        'away is too late.'
     ),
     'IGNORE_CASE': 'On: Topics are compared ignoring case. Off: Case matters when topics are compared.',
     'CURRENT_FIRST': (
-        'On: Threads are returned in reverse, the current one first. Off: Threads are returned with the '
-        'current one last.'
+        'On: The list of threads is returned in reverse, with the current thread first. Off: The list of '
+        'threads is returned as it stands, with the current thread last.'
     ),
 }
 
@@ -84,6 +87,13 @@ def cut_mail_threads(messages: list[tuple[str, int]], gap: int) -> list[list[tup
 
 
 # The generator of its calls.
+INPUTS = (
+    '`messages` is a non-empty list of pairs of a subject and a day of at least 0, with days never falling, '
+    'where a subject is a possibly empty text of letters in any case, digits, spaces and colons, and `gap` is '
+    'a whole number of at least 0.'
+)
+
+
 def generate(rng, size):
     topics = rng.sample(["Trip plan", "Tax form", "Lunch today", "Bug list"], 2)
     topic, day, messages = topics[0], rng.randint(1, 5), []
@@ -97,3 +107,24 @@ def generate(rng, size):
         messages.append(((rng.choice(["", "", "Re: ", "Re: ", "Fwd: Re: "]) + text).strip(), day))
         day += rng.choice([0, 1, 1, 1, 2, 2, 3])
     return dict(messages=messages, gap=rng.randint(2, 4))
+
+
+def generate_wide(rng, size):
+    pool = [
+        "Budget review 2024", "Invoice 881", "Holiday rota", "Server outage", "Quarterly report draft",
+        "Keys", "Team dinner", "Contract renewal", "Meeting notes", "Meeting room booking",
+    ]
+    topics = rng.sample(pool, rng.randint(1, 4))
+    prefixes = ["", "", "", "Re: ", "Re: ", "RE: ", "Fw: ", "Re: Re: Fwd: ", "AW:", "Urgent: "]
+    gap = rng.choice([0, 1, 2, 5, 7, 10, 14, 30])
+    topic, day, messages = topics[0], rng.choice([0, 0, rng.randint(1, 300), rng.randint(1, 300)]), []
+    for _ in range(size):
+        if messages and rng.random() < 0.08:
+            messages.append(messages[-1])
+            continue
+        if rng.random() < 0.35:
+            topic = rng.choice(topics)
+        text = rng.choice([topic] * 9 + [topic.lower(), topic.upper(), topic + " ", topic.split()[0], topic[:6], ""])
+        messages.append((rng.choice(prefixes) + text, day))
+        day += rng.choice([0, 1, gap // 2, rng.randint(0, gap), gap, gap + 1])
+    return dict(messages=messages, gap=gap)

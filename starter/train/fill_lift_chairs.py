@@ -1,54 +1,53 @@
 # A model wrote this function with switches, from examples/subjects.txt:226.
 SUMMARY = (
-    "Fills a ski lift's chairs of the given number of seats (at least 1). The queue lists parties "
-    "(path, size), where a path is 'lane/name'. Chairs are filled one at a time until nobody waits. A "
-    "chair's first party is the front one; if it is larger than the chair, it fills the chair and its "
-    'rest stays waiting. Then further parties that fit the seats left are taken from the waiting '
-    'parties within reach, one at a time, until none of those considered fits. Returns one nested dict '
-    'per chair: lane, then name, then the people seated, added up for equal paths.'
+    "Fills a ski lift's chairs, which normally have `seats` seats each. `queue` lists the waiting parties "
+    "(path, size) from the front, where a path is 'lane/name'. Chairs are filled one at a time until nobody "
+    "waits. A chair's first party is normally the front one. If it is larger than the chair, it is divided: "
+    'it fills the chair and its rest stays waiting. Further parties are then picked one at a time, until none '
+    'is considered. Normally all waiting parties that are within reach and fit the seats left are considered. '
+    'Returns one nested dict per chair: lane, then name, then the people seated, added up for equal paths.'
 )
 RULES = {
     'ALTERNATE': (
-        "A chair's first party is the frontmost in the whole queue of another lane than the previous "
-        "chair's first party, if there is one."
+        "A chair's first party is the frontmost one in the whole queue whose lane differs from that of the "
+        "previous chair's first party, if there is one."
     ),
     'SAME_LANE': (
-        "Of the further parties that fit, only those of the lane of the chair's first party are considered, "
-        'if there are any.'
+        "Of the further parties that are within reach and fit, only those in the lane of the chair's first "
+        'party are considered, if there are any.'
     ),
     'EXACT': (
-        'Just before the pick of a further party, those that fill the chair exactly are preferred, if there '
-        'are any.'
+        'As the last step before a further party is picked, only the considered parties that fill the chair '
+        'exactly are kept, if there are any.'
     ),
     'TWO_PARTIES': (
         'Once a chair has taken 2 parties, equal paths counting separately, only further parties of size 1 '
-        'count as fitting; this comes before any preference and does not prevent dividing a party.'
+        'count as fitting. This is settled before any other rule narrows the parties considered.'
     ),
     'SPLIT': (
-        'If at least 2 seats are left when no further party can be taken, the front party, if larger than '
-        'the seats left, fills them, whatever its lane and however many parties are seated, and its rest '
-        'stays waiting.'
+        'If a chair has at least 2 seats left when no further party is considered, and the front party is '
+        'larger than the seats left, the front party is divided. It fills the chair, whatever its lane and '
+        'however many parties are seated, and its rest stays waiting.'
     ),
     'SLOW_DOWN': (
-        'A chair directly after a completely full chair has 1 seat less, but at least 1; it counts as full '
-        'only with all the given seats taken.'
+        'A chair directly after one that carries exactly `seats` people has 1 seat less, but at least 1.'
     ),
 }
 CHOICES = {
     'NEAR_ONLY': (
-        'On: Only the first 2 waiting parties are within reach. Off: All waiting parties are within reach.'
+        'On: Only the first 2 waiting parties are within reach as further parties. Off: All waiting parties '
+        'are within reach as further parties.'
     ),
     'LARGEST': (
         'On: The largest considered further party is taken, the frontmost on ties. Off: The frontmost '
         'considered further party is taken.'
     ),
     'REST_TO_END': (
-        'On: The rest of a divided party goes to the end of the queue. Off: The rest of a divided party '
-        'keeps its place.'
+        'On: The rest of a divided party goes to the end of the queue. Off: The rest of a divided party keeps '
+        'its place.'
     ),
     'IGNORE_CASE': (
-        'On: Paths are put in lower case before anything else. Off: Paths keep their case, and case '
-        'matters.'
+        'On: Paths are put in lower case before anything else. Off: Paths keep their case, and case matters.'
     ),
 }
 
@@ -98,9 +97,30 @@ def fill_lift_chairs(queue: list[tuple[str, int]], seats: int) -> list[dict[str,
 
 
 # The generator of its calls.
+INPUTS = (
+    "`queue` is a non-empty list of pairs of a text 'lane/name', made of two words in any case and possibly "
+    'repeated, and a size of at least 1, which may exceed `seats`, and `seats` is a whole number of at least '
+    '1.'
+)
+
+
 def generate(rng, size):
     queue = []
     for _ in range(size):
-        path = rng.choice(["main", "main", "fast"]) + "/" + rng.choice("abcdef")
+        path = rng.choice(["main", "main", "fast"]) + "/" + rng.choice(["ann", "bob", "eva", "joe", "kim", "max"])
         queue.append((path.title() if rng.random() < 0.05 else path, rng.choice([1, 1, 1, 2, 2, 2, 3, 4, 7])))
     return {"queue": queue, "seats": rng.randint(4, 6)}
+
+
+def generate_wide(rng, size):
+    lanes = rng.sample("north south school express singles members left right".split(), rng.randint(1, 4))
+    names = "smith garcia chen okafor novak patel rossi lindqvist kim dubois".split()
+    names = rng.sample(names, rng.randint(2, 8))
+    seats = rng.choice([1, 2, 3, 4, 6, 8, 8, 10, 12, 20])
+    queue = []
+    for _ in range(size):
+        path = rng.choice(lanes) + "/" + rng.choice(names)
+        path = rng.choice([path] * 18 + [path.title(), path.upper()])
+        sizes = [1, 2] + [rng.randint(1, seats // 2 + 1)] * 4 + [rng.randint(1, seats)] * 2
+        queue.append((path, rng.choice(sizes + [rng.randint(seats, 2 * seats + 1)])))
+    return {"queue": queue, "seats": seats}

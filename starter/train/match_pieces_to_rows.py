@@ -1,32 +1,34 @@
 # A model wrote this function with switches, from examples/subjects.txt:74.
 SUMMARY = (
-    'Matches falling pieces, given as widths, with the rows of a grid, given as their free cells from '
-    'the bottom row, number 0, upwards. Each piece in turn goes into one row with enough free cells and '
-    'uses them; a row left with none is cleared and takes no more, but row numbers never change. '
-    'Returns (width, row, free cells left in it) for each piece as it is settled, with -1 and 0 for a '
-    'piece that finds no row.'
+    "Matches falling `pieces`, given as widths, with the rows of a grid. `rows` gives each row's free cells, "
+    'from the bottom row, number 0, upwards. The pieces are handled one by one. A piece can normally use '
+    'every row with at least its width in free cells, and normally all of these are considered. One '
+    'considered row is picked, and the piece takes up its width there. A row without free cells is cleared '
+    'and takes no more, but row numbers never change. Returns (width, row, free cells left in it) for each '
+    'piece, normally in the order handled, with (width, -1, 0) for a piece that finds no row.'
 )
 RULES = {
-    'BLOCKED': 'A piece cannot reach rows below the highest row that has exactly 1 free cell.',
+    'BLOCKED': 'A piece cannot use rows below the highest row that has exactly 1 free cell.',
     'ROTATE': (
-        'A piece that finds no row stands on end and tries again, counting as width 1 for all rules, unless '
-        'the piece handled directly before it stood on end; its given width is still shown.'
+        'A piece that finds no row stands on end and tries again, unless the piece handled directly before it '
+        'stood on end. On end, a piece counts as width 1 for all purposes, but the result still shows its '
+        'given width.'
     ),
     'EXACT': (
-        'Of the rows that a piece can use, only those it would clear are considered, if there are any; this '
-        'comes before any other preference.'
+        'Of the rows that a piece can use, only those it would clear are considered, if there are any. This '
+        'comes before any other preference among those rows.'
     ),
     'NO_SLIVER': (
-        'Of the rows still considered, those that the piece would leave with exactly 1 free cell are set '
-        'aside, unless none would remain.'
+        'Rows that a piece would leave with exactly 1 free cell are not considered, unless no other '
+        'considered row would remain.'
     ),
     'MOVE_ON': (
-        'Just before the pick, the row that took the most recently placed piece is set aside if another is '
-        'still considered.'
+        'As the last step before the pick, the row that took the most recently placed piece is set aside if '
+        'another row is still considered.'
     ),
     'SHAKE': (
-        'Clearing a row gives 1 more free cell to the nearest row above it that has free cells, if there is '
-        'one.'
+        'When a piece clears a row, the nearest row above it that has free cells, if there is one, gets 1 '
+        'more free cell.'
     ),
 }
 CHOICES = {
@@ -34,11 +36,13 @@ CHOICES = {
         'On: The considered row with the fewest free cells is picked. Off: The considered row with the most '
         'free cells is picked.'
     ),
-    'LOWEST': 'On: A tie between rows goes to the lowest. Off: A tie between rows goes to the highest.',
+    'LOWEST': (
+        'On: A tie between rows goes to the lowest row. Off: A tie between rows goes to the highest row.'
+    ),
     'WIDE_FIRST': 'On: Pieces are handled from widest to narrowest. Off: Pieces are handled in input order.',
     'MISSES_LAST': (
         'On: Pieces that found no row are moved to the end of the result, keeping their order. Off: Pieces '
-        'that found no row keep their place in the result.'
+        'that found no row stay in the result in the order handled, among the others.'
     ),
 }
 
@@ -82,6 +86,22 @@ def match_pieces_to_rows(pieces: list[int], rows: list[int]) -> list[tuple[int, 
 
 
 # The generator of its calls.
+INPUTS = (
+    '`pieces` is a non-empty list of whole numbers of at least 1, and `rows` is a non-empty list of whole '
+    'numbers of at least 0, both in any order and possibly with repeats.'
+)
+
+
 def generate(rng, size):
     rows = [rng.choice([1, 2, 3, 3, 4, 4, 5, 6, 7]) for _ in range(rng.randint(3, 4) + size // 4)]
     return dict(pieces=[rng.choice([1, 2, 2, 3, 3, 4, 5]) for _ in range(size)], rows=rows)
+
+
+def generate_wide(rng, size):
+    widest = rng.choice([2, 4, 6, 8, 10, 15, 30])
+    widths = [rng.randint(1, widest) for _ in range(rng.randint(2, 6))]
+    rows = []
+    for _ in range(rng.randint(1, 4 + size // 2)):
+        cells = sum(rng.choice(widths) for _ in range(rng.choice([1, 1, 2, 3]))) + rng.choice([0, 0, 1])
+        rows.append(rng.choice([cells] * 10 + [0, 1, rng.randint(1, 2 * widest)]))
+    return dict(pieces=[rng.choice(widths) for _ in range(size)], rows=rows)

@@ -1,49 +1,52 @@
 # A model wrote this function with switches, from examples/subjects.txt:23.
 SUMMARY = (
-    'Orders patients (name, unit, urgency), listed in order of arrival, for the beds that become free. '
-    'For each bed the first window patients still waiting are considered, window being at least 1, and '
-    'the one with the highest urgency gets it. Returns the names in the order served.'
+    'Orders `patients` (name, unit, urgency) for the beds that become free. They wait in a queue, at first in '
+    'the order listed, and are served one at a time until nobody waits. For each bed, the patients considered '
+    'are normally those in a window at the front of the queue, whose size is set by `window`. Normally the '
+    'most urgent of them is served and leaves the queue. Returns the names in the order served.'
 )
 RULES = {
     'AGEING': (
-        'Each time a patient is served, everyone ahead of that patient in the queue, before it is '
-        'rearranged, becomes 1 more urgent for good.'
+        'Each time a patient is served, everyone ahead of that patient in the queue, before it is rearranged, '
+        'becomes 1 more urgent. The gain lasts and counts for all purposes.'
     ),
     'ROTATE': (
-        'Considered patients of the unit served last are set aside if another candidate remains, just '
-        'before urgency decides.'
+        'Just before urgency decides, considered patients of the same unit as the patient served last are set '
+        'aside, unless nobody would be left.'
     ),
     'ONE_SKIP': (
-        'A patient is overtaken each time someone standing behind them is served; a patient at the front '
-        'who has been overtaken at least twice in all is served next, regardless of all else.'
+        'A patient is overtaken each time someone standing behind them is served. A patient at the front who '
+        'has been overtaken at least twice in all is served next, regardless of all else.'
     ),
     'PULL_MATE': (
         'After all other effects of serving a patient, the first waiting patient of the same unit moves to '
         'the front of the queue.'
     ),
     'EMERGENCY': (
-        'A patient outside the window is considered too if more urgent by at least 2 than everyone inside '
-        'it, counting urgency gained by waiting but no deduction for the unit, and before anyone is set '
-        'aside.'
+        'A patient outside the window is considered if they are more urgent by at least 2 than everyone '
+        'inside it. This is settled before any rule narrows the patients considered.'
     ),
-    'UNIT_LOAD': 'When urgency decides, a patient counts 1 less for each patient of that unit served so far.',
+    'UNIT_LOAD': (
+        'In the final comparison of the patients considered, and nowhere else, a patient counts as 1 less '
+        'urgent for each patient of their unit served so far.'
+    ),
 }
 CHOICES = {
     'FRONT_TIES': (
-        'On: Of equally urgent candidates the one nearest the front wins. Off: Of equally urgent candidates '
-        'the one furthest back wins.'
+        'On: Of equally urgent considered patients, the one nearest the front is served. Off: Of equally '
+        'urgent considered patients, the one furthest back is served.'
     ),
     'PLUS_HEAD': (
-        'On: The window counts the patients behind the front one, so it holds one more. Off: The window '
-        'includes the front patient.'
+        'On: The window holds the first `window` + 1 waiting patients. Off: The window holds the first '
+        '`window` waiting patients.'
     ),
     'CLOSE_UP': (
-        'On: The queue closes up in order when a patient is served. Off: The patient at the front takes the '
-        'place of a served patient who stood further back.'
+        'On: The queue closes up in order when a patient is served. Off: When a patient behind the front is '
+        "served, the patient at the front moves into the served patient's place."
     ),
     'LOW_URGENT': (
-        'On: Given urgencies are negated at the start, so that a lower number is more urgent. Off: A higher '
-        'given number is more urgent.'
+        'On: A lower given urgency is more urgent, as if all urgencies were negated at the start. Off: A '
+        'higher given urgency is more urgent.'
     ),
 }
 
@@ -89,7 +92,26 @@ def order_ward_admissions(patients: list[tuple[str, str, int]], window: int) -> 
 
 
 # The generator of its calls.
+INPUTS = (
+    '`patients` is a non-empty list of triples of a capitalised name that does not repeat, a lower-case word '
+    'and a whole number of at least 0, and `window` is a whole number of at least 1.'
+)
+
+
 def generate(rng, size):
     names = rng.sample("Ann Bo Cy Dee Eli Fay Gus Hal Ida Jo Kit Lu Max Ned Oz Pia Ray Sam Tia Uma".split(), size)
     units = rng.sample(["heart", "lung", "bone", "skin"], rng.randint(2, 3))
-    return dict(patients=[(name, rng.choice(units), rng.choice([1, 2, 3, 3, 4, 5])) for name in names], window=rng.randint(2, 3))
+    patients = [(name, rng.choice(units), rng.choice([1, 2, 3, 3, 4, 5])) for name in names]
+    return dict(patients=patients, window=rng.randint(2, 3))
+
+
+def generate_wide(rng, size):
+    names = (
+        "Maria Tom Yusuf Noor Pavel Zoe Christopher Ingrid Kofi Mei Omar Lena Raj Sofia Hugo Amara Finn Leah Nils "
+        "Priya Diego Hana Oscar Ruth Ivan Nadia Theo Wanda Emil Carla Jonas Bea"
+    ).split()
+    units = "stroke renal burns trauma maternity oncology eye neurology surgery".split()
+    units = rng.sample(units, rng.randint(1, 6))
+    low, high = rng.choice([(0, 3), (0, 6), (1, 10), (1, 10), (5, 12), (10, 20), (40, 60)])
+    patients = [(name, rng.choice(units), rng.randint(low, high)) for name in rng.sample(names, size)]
+    return dict(patients=patients, window=rng.randint(1, min(12, 2 + size // 2)))

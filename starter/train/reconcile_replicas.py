@@ -1,49 +1,50 @@
 # A model wrote this function with switches, from examples/subjects.txt:164.
 SUMMARY = (
-    'Reconciles two replicas, each a list of records (key, version or None, value). First, within each '
-    'replica in order, a missing version is filled with 1 more than a base, which comes from the '
-    'earlier records of that key in that replica, filled ones included, or is 0 if there are none. A '
-    "replica's candidate for a key is its record with the highest version, the later on ties. Then each "
-    'key of either replica is settled in turn: a lone candidate wins, and of two the higher version '
-    'wins. Returns (key, version, value) for each key in that order.'
+    'Reconciles the replicas `left` and `right`, each a list of records (key, version or None, value). First '
+    'the missing versions are filled, in order within each replica, normally with 1 more than a base. The '
+    "base comes from the versions of the key's earlier records in that replica, filled ones included, and is "
+    "normally 0 if there are none. A replica's candidate for a key is its record of that key with the highest "
+    'version, the later on ties. Then each key of either replica is settled in turn. A lone candidate wins, '
+    "and of two the one with the higher version normally wins. Returns the winner's (key, version, value) for "
+    'each key in the order settled.'
 )
 RULES = {
     'BORROW': (
-        'A missing version with no earlier record of its key in its replica takes as base the highest '
-        'version given, not filled, for that key in the other replica, if any.'
+        'A missing version with no earlier record of its key in its replica takes as base the highest version '
+        'given, not filled, for that key in the other replica, if any.'
     ),
     'NO_CHANGE': (
-        'A missing version is filled with the base itself if the value equals that of the previous record '
-        'of its key in its replica.'
+        "A missing version is filled with the base itself, without adding 1, if the record's value equals "
+        'that of the previous record of its key in its replica.'
     ),
     'BATCH': (
-        'A filled version is finally raised to the version, given or filled, of the record directly before '
-        'it in its replica, of any key, if that is higher.'
+        'As the last step of filling a version, it is raised to the version of the record directly before it '
+        'in its replica, if that is higher. The record before may be of any key, and its version may be given '
+        'or filled.'
     ),
     'STICKY': (
         'A tie between two candidates goes to the replica that most recently won between two candidates '
-        'that did not tie, counting any bonus, if there has been such a win.'
+        'without a tie, if there has been a win of that kind.'
     ),
-    'BUMP': (
-        "When two candidates tie, counting any bonus, but differ in value, the winner's own version is "
-        'returned 1 higher.'
-    ),
+    'BUMP': "When two candidates tie but differ in value, the winner's own version is returned 1 higher.",
     'BUSY': (
         'When two candidates are compared, that of the replica with more records of the key counts as 1 '
-        'version higher for all purposes, except that its own version is the one returned.'
+        'version higher. This decides who wins and, for all purposes, whether they tie. The extra 1 is not '
+        'part of the version returned.'
     ),
 }
 CHOICES = {
     'BASE_MAX': (
-        'On: The base is the highest of the earlier versions. Off: The base is the latest of the earlier '
-        'versions.'
+        "On: The base is the highest version among the key's earlier records in the replica. Off: The base is "
+        "the version of the key's latest earlier record in the replica."
     ),
     'LEFT_TIES': (
-        'On: By default a tie goes to the left replica. Off: By default a tie goes to the right replica.'
+        'On: A tie between two candidates goes to `left`, unless a rule says otherwise. Off: A tie between '
+        'two candidates goes to `right`, unless a rule says otherwise.'
     ),
     'SORTED_KEYS': (
-        'On: Keys are settled in sorted order. Off: Keys are settled in order of first appearance, the left '
-        'replica first.'
+        'On: Keys are settled in sorted order. Off: Keys are settled in order of first appearance, reading '
+        '`left` before `right`.'
     ),
     'IGNORE_CASE': (
         'On: Keys are put in lower case before anything else. Off: Keys keep their case, and case matters.'
@@ -102,13 +103,34 @@ def reconcile_replicas(left: list[tuple[str, Optional[int], str]], right: list[t
 
 
 # The generator of its calls.
-def generate(rng, size):
-    keys = "abcde"[:min(5, 2 + size // 4)]
+INPUTS = (
+    '`left` is a non-empty list and `right` a possibly empty list of triples of a word in any case, which may '
+    'repeat, a whole number of at least 0 or None, and a lower-case word, in any order.'
+)
+
+
+def draw(rng, counts, keys, values, versions):
     replicas = []
-    for count in (size, min(8, size + 1)):
+    for count in counts:
         records = []
         for _ in range(count):
             key = rng.choice(keys)
-            records.append((key.upper() if rng.random() < 0.05 else key, rng.choice([None, None, None, 1, 2, 3]), rng.choice("xyz")))
+            key = rng.choice([key] * 38 + [key.title(), key.upper()])
+            records.append((key, rng.choice([None, rng.choice(versions)]), rng.choice(values)))
         replicas.append(records)
     return {"left": replicas[0], "right": replicas[1]}
+
+
+def generate(rng, size):
+    keys = rng.sample(["wifi", "gps", "sync", "dark", "mute"], min(5, 2 + size // 4))
+    return draw(rng, (size, min(8, size + 1)), keys, ["on", "off", "auto"], [1, 2, 3])
+
+
+def generate_wide(rng, size):
+    keys = "theme border header link cursor badge background icon menu button".split()
+    keys = rng.sample(keys, rng.randint(1 + size // 8, min(10, 2 + size // 3)))
+    values = rng.sample("red green black white amber teal silver crimson navy".split(), rng.randint(2, 4))
+    first = rng.choice([0, 0, 1, 4, 9, 27, 118])
+    versions = [first, first + 1, first + 2] * 2 + [first + rng.randint(3, 9)]
+    count = rng.choice([size, size, size + 2, rng.randint(0, size)])
+    return draw(rng, (size, count), keys, values, versions)

@@ -1,37 +1,41 @@
 # A model wrote this function with switches, from examples/subjects.txt:44.
 SUMMARY = (
-    "Runs a kitchen's ticket rail through events (action, table). An order puts a ticket for the "
-    "table's next course, counted from 1 per table, at the end of the rail; if the rail then holds more "
-    'than limit tickets, its front ticket is fired. A call fires one waiting ticket of that table, if '
-    'any, and a cancel removes one. Returns the fired tickets and those still on the rail, each as '
-    '(table, course).'
+    "Runs a kitchen's ticket rail through `events` (action, table). Each table has a course count, which "
+    "starts at 0. An 'order' raises the count by 1 and makes a ticket for that course, which normally goes to "
+    'the end of the rail. If the rail then holds more than `limit` tickets, it overflows, and tickets are '
+    "fired, normally from the front. A 'call' fires one waiting ticket of the table, if any, and a 'cancel' "
+    'removes one without firing it. A fired ticket leaves the rail. Returns two lists of (table, course): the '
+    'fired tickets in order, and the tickets still on the rail.'
 )
 RULES = {
-    'STARTER': 'A ticket for course 1 goes to the front of the rail instead of the end.',
+    'STARTER': 'A ticket for course 1 that is put on the rail goes to its front.',
     'REMEMBER': (
-        "A call that finds no ticket is remembered, once per table and despite any cancel; the table's next "
-        'order uses it up and is fired at once, without touching the rail or firing anything else.'
+        'A call that finds no ticket is remembered, at most one per table, and a cancel does not undo it. The '
+        "table's next order uses up the remembered call. That order's ticket is fired at once, without "
+        'touching the rail or firing anything else.'
     ),
     'TOGETHER': (
-        'After a call fires a ticket from the rail, the frontmost waiting ticket with the same course '
-        'number, if any, is fired too; this sets off nothing further.'
+        'After a call fires a ticket from the rail, the frontmost waiting ticket with the same course number, '
+        'if any, is fired too. This second firing sets off nothing further.'
     ),
     'PACE': (
-        'Each ticket that an overflow fires is the frontmost one not of the table fired most recently by '
-        'any means, or the front ticket if there is none or nothing has been fired yet.'
+        'Each ticket that an overflow fires is the frontmost one whose table differs from that of the ticket '
+        'fired most recently, by any means. If there is none, or nothing has been fired yet, the front ticket '
+        'is fired.'
     ),
     'REUSE': (
-        "When a cancel removes the ticket with the table's current course count, that count goes back by 1."
+        "When a cancel removes a ticket whose course equals the table's course count, the count goes back by "
+        '1.'
     ),
     'CHASE': (
-        "After a call fires a ticket, the table's other waiting tickets move to the front of the rail, "
-        'keeping their order, before anything else is fired.'
+        "After a call fires a ticket from the rail, the table's other waiting tickets move to the front of "
+        'the rail, keeping their order, before anything else is fired.'
     ),
 }
 CHOICES = {
     'CALL_FRONT': (
-        "On: A call fires the table's ticket nearest the front. Off: A call fires the table's ticket "
-        'nearest the end.'
+        "On: A call fires the table's ticket nearest the front. Off: A call fires the table's ticket nearest "
+        'the end.'
     ),
     'CANCEL_LAST': (
         "On: A cancel removes the table's ticket nearest the end. Off: A cancel removes the table's ticket "
@@ -42,8 +46,8 @@ CHOICES = {
         'fires one ticket.'
     ),
     'BY_TABLE': (
-        'On: The tickets still on the rail are returned sorted by table and course. Off: The tickets still '
-        'on the rail are returned from front to end.'
+        'On: The tickets still on the rail are returned sorted by table and course. Off: The tickets still on '
+        'the rail are returned from front to end.'
     ),
 }
 
@@ -101,8 +105,24 @@ def fire_table_courses(events: list[tuple[Literal["order", "call", "cancel"], st
 
 
 # The generator of its calls.
+INPUTS = (
+    "`events` is a non-empty list of pairs of 'order', 'call' or 'cancel' and a table's name, which is a "
+    'lower-case word, and `limit` is a whole number of at least 1.'
+)
+
+
 def generate(rng, size):
-    tables = rng.sample(["A", "B", "C", "D"], rng.choice([2, 2, 3]))
+    tables = rng.sample(["bar", "booth", "patio", "deck"], rng.choice([2, 2, 3]))
     actions = ["order"] * 6 + ["call"] * 2 + ["cancel"] * 2
     events = [("order" if index < 2 else rng.choice(actions), rng.choice(tables)) for index in range(size)]
     return dict(events=events, limit=rng.randint(2, 4))
+
+
+def generate_wide(rng, size):
+    pool = "terrace window garden corner balcony lounge counter fireplace alcove".split()
+    tables = rng.sample(pool, rng.randint(1, min(7, 2 + size // 3)))
+    limit = rng.randint(1, 2 + size // 3)
+    rush = rng.choice([0, limit, limit])
+    actions = ["order"] * 6 + ["call"] * 3 + ["cancel"] * 2
+    events = [("order" if index < rush else rng.choice(actions), rng.choice(tables)) for index in range(size)]
+    return dict(events=events, limit=limit)

@@ -1,28 +1,32 @@
 # A model wrote this function with switches, from examples/formatting.py:1#4.
 SUMMARY = (
-    'Labels file sizes (whole numbers, at least 0) in order. units (at least one) names the units from '
-    'the smallest, which is worth 1; each further one is worth base (at least 2) times the one before. '
-    "A size's natural unit is the largest that it reaches, or else the smallest. It is shown in the "
-    "chosen unit, by default the natural one, as a whole number followed by the unit's name. Returns "
-    'the labels.'
+    "Labels file `sizes`, handling them one by one; 'before', 'earlier' and 'first' refer to the order of "
+    'handling. `units` names the units from the smallest, which is worth 1. Each further unit is worth `base` '
+    "times the one before. A size's natural unit is the largest that it reaches, or else the smallest. A size "
+    'is shown in its natural unit unless a rule changes the unit. Its number is the size divided by the '
+    "unit's worth, rounded to a whole number. A label is normally the number followed by the unit's name. "
+    'Returns the labels in the order of `sizes`.'
 )
 RULES = {
     'STICKY': (
-        'A size whose natural unit is exactly 1 above the unit finally used for the size before takes that '
-        'unit instead; this comes first.'
+        "If a size's natural unit is exactly 1 above the unit finally used for the size before, the size "
+        'moves 1 unit down. This comes before any other change of unit.'
     ),
     'SMALL_DOWN': (
-        'A size that would be shown as 1 in a unit other than the smallest, without being exactly that, '
-        'moves 1 unit down; this comes after any taking over of a unit.'
+        'A size whose number in its current unit would be 1 moves 1 unit down, if it can, unless the size is '
+        "exactly that unit's worth."
     ),
     'DISTINGUISH': (
         'As the last change of unit, a size moves 1 unit down, once and if it can, when its number and unit '
         'equal those finally used for an earlier, different size.'
     ),
-    'APPROX': 'A label gets \'~\' in front if it is not exact, unless it is written as \'=\'.',
+    'APPROX': (
+        "A label gets '~' in front of its number if the size is not an exact multiple of its unit's worth."
+    ),
     'DITTO': (
-        'A label whose number and unit equal those finally used for the size handled directly before, even '
-        "if that was itself written as '=', is written as '='."
+        "If a size's number and unit equal those finally used for the size directly before, '=' is written in "
+        'place of the number, the unit and any mark in front of them. This holds even if the size before was '
+        "itself written as '='."
     ),
     'RECORD': (
         "The label of a size, other than the first, that is larger than all earlier sizes gets '!' at the "
@@ -32,13 +36,13 @@ RULES = {
 CHOICES = {
     'ROUND_NEAREST': 'On: Numbers are rounded to the nearest, halves up. Off: Numbers are rounded down.',
     'AT_EQUAL': (
-        "On: A size equal to a unit's worth reaches it. Off: A size must be above a unit's worth to reach "
-        'it.'
+        "On: A size equal to a unit's worth reaches the unit. Off: A size must be above a unit's worth to "
+        'reach the unit.'
     ),
-    'SPACE': 'On: A space stands between number and unit. Off: Number and unit stand together.',
+    'SPACE': 'On: A space stands between number and unit. Off: Nothing stands between number and unit.',
     'BACKWARDS': (
-        "On: Sizes are handled from last to first, which is what 'before', 'earlier' and 'first' then refer "
-        'to, but are returned in their own order. Off: Sizes are handled from first to last.'
+        'On: Sizes are handled from the last in `sizes` to the first. Off: Sizes are handled from the first '
+        'in `sizes` to the last.'
     ),
 }
 
@@ -76,6 +80,12 @@ def label_sizes(sizes: list[int], units: list[str], base: int) -> list[str]:
 
 
 # The generator of its calls.
+INPUTS = (
+    '`sizes` is a non-empty list of whole numbers of at least 0, `units` is a non-empty list of distinct '
+    'names made of letters in any case, and `base` is a whole number of at least 2.'
+)
+
+
 def generate(rng, size):
     base = rng.choice([8, 10, 10])
     sizes = []
@@ -86,3 +96,21 @@ def generate(rng, size):
         else:
             sizes.append(worth * rng.choice([1, 1, 2, 3]) + rng.choice([0, 0, worth // 4, worth // 2]))
     return {"sizes": sizes, "units": ["B", "K", "M"], "base": base}
+
+
+def generate_wide(rng, size):
+    scales = [
+        "B kB MB GB TB PB", "B KiB MiB GiB TiB", "bytes kilobytes megabytes gigabytes", "bit kbit Mbit Gbit Tbit",
+        "words sectors blocks pages extents", "o Ko Mo Go To",
+    ]
+    units = rng.choice(scales).split()[:rng.choice([1, 2, 3, 4, 4, 5, 6])]
+    base = rng.choice([2, 3, 4, 7, 16, 60, 100, 512, 1000, 1000, 1024, 1024])
+    sizes = []
+    for _ in range(size):
+        worth = base ** rng.choice([rng.randrange(len(units)), len(units) - 1])
+        count = rng.choice([1, 1, 2, 3, rng.randint(1, base + 2)])
+        value = worth * count + rng.choice([0, 0, worth // 2, rng.randrange(worth)])
+        if sizes and rng.random() < 0.25:
+            value = sizes[-1] + rng.choice([0, 1, sizes[-1] // 50])
+        sizes.append(rng.choice([value] * 18 + [0, worth - 1]))
+    return {"sizes": sizes, "units": units, "base": base}
