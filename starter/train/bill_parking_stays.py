@@ -1,49 +1,48 @@
 # A model wrote this function with switches, from examples/subjects.txt:36.
 SUMMARY = (
-    "Turns car park events (plate, 'in' or 'out', hour), taken in input order, into billing lines. An "
-    "exit closes its plate's open stay and is ignored without one. A stay of positive length is split "
-    'into pieces of at most period hours, period being at least 1, and each piece costs 1 per hour. '
-    'Returns (plate, start, end, charge) for each piece, in order of exit; stays that remain open are '
+    "Turns car park `events` (plate, 'in' or 'out', hour), taken in input order, into billing lines. An "
+    "entry opens a stay for its plate, normally starting at that hour. An exit closes its plate's open "
+    'stay, and is normally ignored without one. A closed stay of positive length is cut into pieces, '
+    'normally of at most `period` hours. A piece normally costs 1 per hour. Returns a line (plate, start, '
+    'end, charge) for each piece, with the pieces of one stay in order of time. Stays that remain open are '
     'not billed.'
 )
 RULES = {
     'FIRST_FREE': 'The first piece billed to each plate costs 1 less, not below 0.',
     'QUICK_RETURN': (
-        "An entry no later than 1 hour after the end of that plate's latest closed stay, including one "
-        'billed without an entry and one without positive length, counts as made at that end.'
+        "An entry no later than 1 hour after the end of its plate's latest closed stay counts as made at "
+        'that end. Every closed stay counts here, even one without positive length or one that was billed '
+        'without an entry.'
     ),
     'ABSORB': (
-        'A last piece of exactly 1 hour is joined to the piece before it in the same stay, which may then '
-        'exceed period.'
+        "If a stay's last piece is exactly 1 hour long, it is joined to the piece before it in that stay, "
+        'if there is one. The joined piece may be longer than `period`.'
     ),
     'LOYALTY': (
         'A piece costs 1 less, not below 0, if its plate has been billed for at least two pieces already.'
     ),
     'BUSY': (
-        'The last piece of a stay costs 2 more if another car is still inside at the exit, added after all '
-        'discounts.'
+        'The last piece of a stay costs 2 more if another plate has an open stay at the exit. This is added '
+        'after any discount.'
     ),
     'LOST_TICKET': (
-        'An exit without an open stay is billed as a stay that ends as usual for that exit and starts '
-        'period hours before that end, but no earlier than hour 0.'
+        'An exit without an open stay is billed as a closed stay. That stay ends as usual for the exit, and '
+        'starts `period` hours before its end, but no earlier than hour 0.'
     ),
 }
 CHOICES = {
     'CLOCK_CUTS': (
-        'On: Stays are cut at hours that are multiples of period. Off: Stays are cut every period hours '
+        'On: Stays are cut at hours that are multiples of `period`. Off: Stays are cut every `period` hours '
         'from their start.'
     ),
     'RESTART': (
-        'On: An entry of a plate that is already inside replaces its start. Off: An entry of a plate that '
-        'is already inside is ignored.'
+        'On: An entry of a plate that already has an open stay replaces the start of that stay. Off: An '
+        'entry of a plate that already has an open stay is ignored.'
     ),
-    'EXIT_HOUR': (
-        'On: The hour of the exit is billed too, so a stay ends at that hour plus 1. Off: A stay ends at '
-        'the hour of its exit.'
-    ),
+    'EXIT_HOUR': 'On: A stay ends at the hour of its exit plus 1. Off: A stay ends at the hour of its exit.',
     'BY_PLATE': (
-        'On: The lines are finally sorted by plate, otherwise keeping their order. Off: The lines stay in '
-        'order of exit.'
+        'On: The lines are returned sorted by plate, and in order of exit for the same plate. Off: The '
+        'lines are returned in order of exit.'
     ),
 }
 
@@ -96,6 +95,13 @@ def bill_parking_stays(events: list[tuple[str, Literal["in", "out"], int]], peri
 
 
 # The generator of its calls.
+INPUTS = (
+    "`events` is a non-empty list of (text of capital letters and digits, 'in' or 'out', whole number of at "
+    "least 0) in which the numbers never fall and a text's 'in' and 'out' need not alternate, and `period` "
+    'is a whole number of at least 1.'
+)
+
+
 def generate(rng, size):
     plates = rng.sample(["AB1", "CD2", "EF3", "GH4"], rng.choice([2, 2, 3]))
     inside, events, hour = set(), [], rng.randint(0, 8)
@@ -106,3 +112,20 @@ def generate(rng, size):
         inside = inside - {plate} if kind == "out" else inside | {plate}
         events.append((plate, kind, hour))
     return dict(events=events, period=rng.randint(2, 4))
+
+
+def generate_wide(rng, size):
+    plates = ["KX19TRV", "LM70ABC", "7HGT482", "BD51SMR", "WOB882", "TAXI4", "PN08XYL", "MZ3041", "4RTS915"]
+    plates = rng.sample(plates, rng.randint(1, 2 + size // 6))
+    period = rng.choice([1, 2, 3, 5, 6, 8, 12, 24])
+    inside, events, hour = {}, [], rng.choice([0, rng.randint(0, 23), rng.randint(24, 200)])
+    for _ in range(size + 1):
+        plate = events[-1][0] if events and rng.random() < 0.35 else rng.choice(plates)
+        kind = "out" if inside.get(plate, False) != (rng.random() < 0.18) else "in"
+        if kind == "out":
+            hour += rng.choice([0, 1, period, period + 1, rng.randint(1, 2 * period + 1)])
+        elif events:
+            hour += rng.choice([0, 1, 1, 2, rng.randint(0, period)])
+        inside[plate] = kind == "in"
+        events.append((plate, kind, hour))
+    return dict(events=events, period=period)

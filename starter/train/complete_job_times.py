@@ -1,23 +1,23 @@
 # A model wrote this function with switches, from examples/subjects.txt:180.
 SUMMARY = (
-    "Completes a machine's job list (product, minutes or None) and times it from minute 0. A missing "
-    'duration is filled from the durations given for that product in earlier jobs, or with default if '
-    'there are none. Jobs run one after another, and a changeover of changeover minutes comes before a '
-    'job whose product differs from that of the job before it. Returns (product, start, end) for each '
-    'job.'
+    "Completes a machine's list of `jobs` (product, minutes or None) and times it from minute 0. A duration "
+    'of None is missing. A missing duration is filled from the durations given for that product in earlier '
+    'jobs, or normally with `default` if there are none. Jobs run one after another. A job whose product '
+    'differs from that of the job before it first waits for a changeover, normally of `changeover` minutes. '
+    'Returns (product, start, end) for each job that is not dropped.'
 )
 RULES = {
     'SAME_PRODUCT': (
-        'After any dropping of jobs but before all else, a job with an empty product gets the product, as '
-        'filled in, of the job before it, if there is one.'
+        'A job with an empty product takes the product of the nearest earlier job that has one, if there is '
+        'any. This happens after any jobs are dropped, but before anything else.'
     ),
     'LOOK_AHEAD': (
-        'A missing duration with no earlier given one for its product takes the next one given for that '
-        'product, if any, in place of default.'
+        'If no earlier job gives a duration for its product, a missing duration takes the next one given '
+        'for that product. `default` is used only if there is none.'
     ),
     'WARM': (
-        'A job of the same product as the job before it runs 1 minute shorter, but at least 1; fills still '
-        'use its given duration.'
+        'A job of the same product as the job before it runs 1 minute shorter, but at least 1 minute. '
+        'Missing durations are still filled from the durations as given.'
     ),
     'KNOWN_SETUP': (
         'A changeover to a product that has run before takes half as long, rounded down, before any other '
@@ -25,28 +25,29 @@ RULES = {
     ),
     'PREPARE': (
         'A changeover is 1 minute shorter, not below 0, if the job before it actually ran longer than '
-        'default.'
+        '`default` minutes.'
     ),
     'CLEAN': (
-        'After 2 jobs of one product in a row, a further one waits exactly 1 minute for cleaning, and then '
-        'counts as the first of a new row for this rule only.'
+        'In an unbroken series of jobs of one product, the third, fifth, seventh and so on each wait '
+        'exactly 1 minute for cleaning before they run.'
     ),
 }
 CHOICES = {
     'LATEST': (
-        'On: A fill takes the latest of the earlier given durations. Off: A fill takes the first of the '
-        'earlier given durations.'
+        'On: A missing duration takes the latest of the durations given earlier for its product. Off: A '
+        'missing duration takes the first of the durations given earlier for its product.'
     ),
     'FIRST_SETUP': (
-        'On: The first job also has a full changeover before it. Off: The first job starts at minute 0.'
+        'On: The first job waits for a full changeover before it runs. Off: The first job runs from minute '
+        '0, without a changeover.'
     ),
     'ZERO_MISSING': (
-        'On: A given duration of 0 counts as missing. Off: A job with a given duration of 0 is dropped at '
-        'the very start.'
+        'On: A duration of 0 in `jobs` counts as missing, not as given. Off: A job with a duration of 0 in '
+        '`jobs` is dropped before anything else.'
     ),
     'SHOW_SETUP': (
-        "On: A job's start is shown as the end of the job before it, or 0, so that it includes any waiting. "
-        "Off: A job's start is shown as the minute it begins to run."
+        "On: A job's start is shown as the end of the job before it, or 0 for the first job, so that it "
+        "includes any waiting. Off: A job's start is shown as the minute it begins to run."
     ),
 }
 
@@ -95,11 +96,32 @@ def complete_job_times(jobs: list[tuple[str, Optional[int]]], changeover: int, d
 
 
 # The generator of its calls.
-def generate(rng, size):
-    products = rng.sample(["bolt", "nut", "pin", "cog"], rng.choice([2, 2, 3]))
+INPUTS = (
+    '`jobs` is a non-empty list of pairs of a lower-case word, which may repeat or be empty, and either '
+    'None or a whole number of at least 0, `changeover` is a whole number of at least 0, and `default` is a '
+    'whole number of at least 1.'
+)
+
+
+def draw_jobs(rng, size, products, durations, blank_from):
     product, jobs = products[0], []
-    for _ in range(size):
+    for index in range(size):
         if rng.random() < 0.55:
             product = rng.choice(products)
-        jobs.append(("" if jobs and rng.random() < 0.12 else product, rng.choice([None, None, None, None, 0, 1, 2, 3, 4, 5, 6, 7])))
+        jobs.append(("" if index >= blank_from and rng.random() < 0.12 else product, rng.choice(durations)))
+    return jobs
+
+
+def generate(rng, size):
+    products = rng.sample(["bolt", "nut", "pin", "cog"], rng.choice([2, 2, 3]))
+    jobs = draw_jobs(rng, size, products, [None, None, None, None, 0, 1, 2, 3, 4, 5, 6, 7], 1)
     return dict(jobs=jobs, changeover=rng.randint(2, 5), default=rng.randint(2, 4))
+
+
+def generate_wide(rng, size):
+    products = ["washer", "bracket", "hinge", "spring", "gasket", "flange", "axle", "rivet", "crankshaft"]
+    products = rng.sample(products, rng.randint(2, 3 + size // 10))
+    default = rng.choice([1, 3, 5, 8, 10, 15, 30, 45, 90])
+    durations = [None] * 5 + [0, 1, default, default + 1] + [rng.randint(2, 2 * default + 5) for _ in range(6)]
+    changeover = rng.choice([0, 1, 3, 6, 7, 10, 15, 25, 60])
+    return dict(jobs=draw_jobs(rng, size, products, durations, 0), changeover=changeover, default=default)

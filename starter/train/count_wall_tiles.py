@@ -1,43 +1,52 @@
 # A model wrote this function with switches, from examples/subjects.txt:101.
 SUMMARY = (
-    'Counts tiles of width tile (at least 1) along stretches (path, length), in order. A path is '
-    "'room/wall', and the stretches of one wall lie between its doors; a path without '/' is a wall "
-    "named '' in that room. A stretch takes as many whole tiles as fit, and one cut piece for any rest, "
-    'cut from a new tile. Returns for each room and wall, in order of first handling, a list with '
-    '(whole tiles, width of the cut piece or 0, new tiles used) for each stretch.'
+    'Counts tiles of width `tile` along `stretches` (path, length), one stretch at a time. A path is '
+    "'room/wall', and the stretches of one wall lie between its doors; a path without '/' is a wall named "
+    "'' in that room. A stretch takes as many whole tiles as fit. Any rest normally takes one cut piece, "
+    'cut from a new tile. Returns a dict of rooms, each a dict of its walls, both in the order first '
+    'handled. Each wall has a list with (whole tiles, width of the cut piece or 0, count of new tiles) for '
+    'each of its stretches in the order handled. Whole tiles count as new tiles.'
 )
 RULES = {
     'CAULK': (
-        'A rest of exactly 1 is filled with grout, is shown as 0 and counts as no cut piece for any rule.'
+        'A rest of exactly 1 is filled with grout. The rest is shown as 0, uses no tile and is not a cut '
+        'piece for any rule.'
     ),
     'TRIM': (
-        "A stretch is 1 shorter, not below 0, if its wall's previous stretch had a cut piece, whose edge "
-        'needs a trim; this comes before tiles are counted.'
+        'Before its tiles are counted, a stretch is made 1 shorter, not below 0, if the stretch of the same '
+        'wall that was handled most recently had a cut piece.'
     ),
     'REUSE': (
-        'What is left of a new tile after cutting is kept for all rooms; a later cut piece is taken from '
-        'the narrowest kept offcut that is wide enough, which is then used up entirely, in place of a new '
-        'tile.'
+        'What is left of a new tile after a piece is cut from it is kept as an offcut, for all rooms. A cut '
+        'piece is taken from the narrowest offcut that is wide enough, if there is one, and needs no new '
+        'tile. That offcut is used up entirely.'
     ),
     'CORNER': (
-        'A stretch is 1 shorter, not below 0, if the stretch handled just before it is on another wall of '
-        'the same room; this comes first.'
+        'Before its tiles are counted, a stretch is made 1 shorter, not below 0, if the stretch handled '
+        'just before it is on another wall of the same room.'
     ),
     'BREAKAGE': (
-        'Every second cut piece in a room, also one from an offcut, uses 1 extra new tile, which leaves no '
-        'offcut.'
+        'Every second cut piece in a room, whatever it is cut from, uses 1 extra new tile. Nothing of the '
+        'extra tile is kept.'
     ),
 }
 CHOICES = {
     'LONG_FIRST': (
-        'On: Stretches are handled from longest to shortest, in list order on ties. Off: Stretches are '
-        'handled in list order.'
+        'On: Stretches are handled from longest to shortest given length. Ties keep their list order, after '
+        'any reversal of the list. Off: Stretches are handled in list order, after any reversal of the '
+        'list.'
     ),
-    'FROM_END': 'On: The list is reversed before anything else. Off: The list is not reversed.',
-    'LOWER': 'On: Paths are put in lower case. Off: Paths keep their case, and case matters.',
+    'FROM_END': (
+        'On: The list `stretches` is reversed before anything else. Off: The list `stretches` is not '
+        'reversed.'
+    ),
+    'LOWER': (
+        'On: Paths are put in lower case, also for the result. Off: Paths keep their case, and case '
+        'matters.'
+    ),
     'RUNNING': (
-        "On: An entry's new tiles are finally shown as its wall's total so far. Off: An entry's new tiles "
-        'are shown on their own.'
+        "On: The count of new tiles shown for a stretch is its wall's total so far, this stretch included. "
+        'Off: The count of new tiles shown for a stretch is that of the stretch alone.'
     ),
 }
 FIXED = {'MERGE': False}
@@ -101,7 +110,30 @@ def count_wall_tiles(stretches: list[tuple[str, int]], tile: int) -> dict[str, d
 
 
 # The generator of its calls.
+INPUTS = (
+    '`stretches` is a non-empty list of pairs of a text and a whole number of at least 0, where the text is '
+    "one word or two words joined by '/', has letters in any case and may repeat, and `tile` is a whole "
+    'number of at least 1.'
+)
+
+
 def generate(rng, size):
     tile = rng.randint(4, 6)
     paths = ["bath/north", "bath/east"] * 3 + ["hall/west", "hall/east", "Bath/north"]
     return dict(stretches=[(rng.choice(paths), rng.randint(2, 3 * tile)) for _ in range(size)], tile=tile)
+
+
+def generate_wide(rng, size):
+    rooms = ["kitchen", "shower", "utility", "porch", "cellar", "ensuite", "laundry", "pantry", "conservatory"]
+    walls = ["south", "left", "right", "back", "front", "window", "alcove", "splashback"]
+    walls = rng.sample(walls, rng.randint(2, 3))
+    rooms = rng.sample(rooms, rng.randint(1, 2 + size // 12))
+    tile = rng.choice([1, 2, 3, 7, 8, 10, 12, 15, 20, 30, 45, 60])
+    stretches = []
+    for _ in range(size):
+        room = rng.choice(rooms + rooms[:1])
+        path = room if rng.random() < 0.08 else room + "/" + rng.choice(walls)
+        rest = rng.choice([0, 1, 2, tile // 2, rng.randrange(tile), rng.randrange(tile)])
+        length = rng.choice([0, 1, 2, 3, rng.randint(4, 15)]) * tile + rest
+        stretches.append((rng.choice([path] * 14 + [path.title(), path.upper()]), length))
+    return dict(stretches=stretches, tile=tile)

@@ -1,10 +1,11 @@
 # A model wrote this function with switches, from examples/subjects.txt:220.
 SUMMARY = (
-    "Cuts a subscription's days into bills. Each entry of days is that day's price, or 0 for a paused "
-    'day. Days are added in order to the open bill, which is closed once it has period counted days; '
-    "paused days never open a bill. A bill's amount is the sum of its days' charges, normally their "
-    'prices. A bill still open at the end is closed too. Returns (first day, last day, amount) for each '
-    'bill, with days numbered from 0; the last day is the last one added.'
+    "Cuts a subscription's `days`, numbered from 0, into bills. Each entry is the price of a paid day, or 0 "
+    'for a paused day. Days are normally added in order to the open bill. If no bill is open, a paid day '
+    'opens one and a paused day is in no bill. A bill is normally closed once it has `period` counted days, '
+    "and paid days are always counted. A bill still open at the end is closed too. A bill's amount is "
+    "normally the sum of its days' charges, and a paid day is normally charged its price. Returns (first "
+    'day, end day, amount shown) for each bill.'
 )
 RULES = {
     'UPGRADE_CUTS': (
@@ -12,18 +13,21 @@ RULES = {
         'bill, if any, and opens a new one.'
     ),
     'NO_DOWNGRADE': 'A paid day is charged at least the price of its bill\'s first day, before any discount.',
-    'CANCEL': 'A paused day directly after a paused day closes the open bill, if any, and is not added.',
+    'CANCEL': (
+        'A paused day directly after a paused day closes the open bill, if any, and is not added to any '
+        'bill.'
+    ),
     'WELCOME': (
-        'A paid day directly after a paused day, whether or not that one is in a bill, is charged 1 less, '
-        'as the last change to its charge.'
+        'A paid day directly after a paused day is charged 1 less, as the last change to its charge. The '
+        'paused day need not be in a bill.'
     ),
     'CATCH_UP': (
-        'A bill directly after one that was closed with fewer than period counted days takes 1 counted day '
-        'more to fill.'
+        'A bill is closed at `period` plus 1 counted days, not at `period`, if the bill before it was '
+        'closed with fewer than `period` counted days.'
     ),
     'LOYALTY': (
-        "A bill's own amount is 1 lower, not below 0, if it starts on the day after the last day added to "
-        'the bill before it.'
+        "A bill's own amount is 1 lower, not below 0, if its first day directly follows the last day added "
+        'to the bill before it.'
     ),
 }
 CHOICES = {
@@ -32,9 +36,13 @@ CHOICES = {
     ),
     'HOLDING_FEE': 'On: A paused day added to a bill is charged 1. Off: A paused day is charged nothing.',
     'END_AFTER': (
-        'On: The returned last day is raised by 1. Off: The returned last day is the last day added.'
+        "On: A bill's end day is the last day added to it plus 1. Off: A bill's end day is the last day "
+        'added to it.'
     ),
-    'RUNNING': 'On: Each amount is shown as the total so far. Off: Each amount is shown on its own.',
+    'RUNNING': (
+        'On: The amount shown for a bill is the total of all bills so far, this one included. Off: The '
+        'amount shown for a bill is its own amount.'
+    ),
 }
 
 def cut_subscription_bills(days: list[int], period: int) -> list[tuple[int, int, int]]:
@@ -90,9 +98,27 @@ def cut_subscription_bills(days: list[int], period: int) -> list[tuple[int, int,
 
 
 # The generator of its calls.
+INPUTS = (
+    '`days` is a non-empty list of whole numbers of at least 0, and `period` is a whole number of at least '
+    '1.'
+)
+
+
 def generate(rng, size):
     days = []
     while len(days) < size:
         price = rng.choice([0, 0, 3, 3, 5, 8])
         days += [price] * rng.choice([1, 1, 2] if price == 0 else [1, 2, 3])
     return {"days": days[:size], "period": rng.randint(2, 4)}
+
+
+def generate_wide(rng, size):
+    period = rng.choice([1, 2, 3, 5, 5, 6, 7, 7, 10, 14, 30])
+    prices = rng.sample([1, 2, 4, 6, 9, 10, 12, 15, 25, 40, 99, 150], rng.randint(2, 4))
+    length = size + rng.randint(0, 2 * period)
+    days = []
+    while len(days) < length:
+        if rng.random() < 0.35:
+            days += [0] * rng.choice([1, 1, 1, 2, 2, 4])
+        days += [rng.choice(prices)] * rng.choice([1, 2, rng.randint(1, period), period + 1])
+    return {"days": days[:length], "period": period}

@@ -1,46 +1,54 @@
 # A model wrote this function with switches, from examples/subjects.txt:202.
 SUMMARY = (
-    "Orders exercises (name, body part, level, reported pain) into a session. An exercise's load is its "
-    'level lowered by 1 if its pain is high, judged by pain_limit, and raised by 1 otherwise. The '
-    'current load starts at 0, and at each step the waiting exercise whose load is nearest to it is '
-    'done and sets it. Returns (name, load) in the order done.'
+    "Orders `exercises` (name, body part, level, reported pain) into a session. An exercise's load starts "
+    'as its level less 1 if its pain is high, judged by `pain_limit`, and as its level plus 1 otherwise. '
+    'The session has a current load. At each step one waiting exercise is picked and done, normally the one '
+    'whose load is nearest to the current load. The load at which it is done, normally its own, becomes the '
+    'current load. Returns (name, load at which it was done) for each exercise done, in that order.'
 )
 RULES = {
     'SWITCH_PART': (
-        'Just before nearness decides, exercises of the body part done last are set aside if any other '
-        'remains.'
+        'Exercises of the same body part as the exercise done last are set aside for the next pick, unless '
+        'no possible exercise would remain. This is the last step before nearness of load decides.'
     ),
     'RELIEF': (
-        'After an exercise with high pain, only exercises without high pain are considered, if there are '
-        'any; this comes before any other preference.'
+        'After an exercise with high pain, the next pick is made among the waiting exercises without high '
+        'pain, if there are any. This comes before any other preference.'
     ),
     'SORE_PART': (
-        'After each exercise with high pain, the waiting exercises of its body part have their load lowered '
-        'by 1; this adds up, lasts and has no lower bound.'
+        'After each exercise with high pain, the load of every waiting exercise of its body part is lowered '
+        'by 1. These reductions last, add up and have no lower bound.'
     ),
     'RAMP': (
-        'A picked exercise is done at no more than 2 above the current load, and is reported and sets the '
-        'current load so; the pick itself uses the uncut loads.'
+        'A picked exercise whose load is more than 2 above the current load is done at the current load '
+        'plus 2. The pick itself uses the uncut loads.'
     ),
     'FATIGUE': (
-        'Whenever the last two exercises both raised the current load, a rise from the starting load '
-        'included, nearness for the next pick is measured from 2 below the current load, which itself does '
-        'not change.'
+        'Whenever the last two exercises done both raised the current load, nearness for the next pick is '
+        'measured from 2 below the current load. A rise from the starting load counts, and the current load '
+        'itself is not lowered.'
     ),
-    'ONCE': 'When an exercise with high pain is done, waiting exercises of the same name are removed.',
+    'ONCE': (
+        'When an exercise with high pain is done, waiting exercises of the same name are removed and never '
+        'done.'
+    ),
 }
 CHOICES = {
-    'AT_LIMIT': 'On: Pain equal to pain_limit is high. Off: Only pain above pain_limit is high.',
+    'AT_LIMIT': (
+        'On: Pain is high if it is at least `pain_limit`. Off: Pain is high only if it is above '
+        '`pain_limit`.'
+    ),
     'HARDER_TIES': (
-        'On: At equal distance the higher load is taken. Off: At equal distance the lower load is taken.'
+        'On: Of two loads that are equally near at a pick, the higher is taken. Off: Of two loads that are '
+        'equally near at a pick, the lower is taken.'
     ),
     'FIRST_LISTED': (
-        'On: With equal loads the exercise listed first is taken. Off: With equal loads the exercise listed '
-        'last is taken.'
+        'On: Of exercises with equal loads at a pick, the one listed first is taken. Off: Of exercises with '
+        'equal loads at a pick, the one listed last is taken.'
     ),
     'START_AT_FIRST': (
-        'On: The current load starts at the level of the first listed exercise instead. Off: The current '
-        'load starts at 0.'
+        'On: The current load starts at the level of the first listed exercise. Off: The current load '
+        'starts at 0.'
     ),
 }
 
@@ -89,9 +97,38 @@ def order_exercise_session(exercises: list[tuple[str, str, int, int]], pain_limi
 
 
 # The generator of its calls.
+INPUTS = (
+    '`exercises` is a non-empty list of (lower-case name, lower-case body part, whole number of at least 0, '
+    'whole number from 0 to 10) in which a name may repeat, always with the same body part, and '
+    '`pain_limit` is a whole number from 0 to 10.'
+)
+
+
 def generate(rng, size):
-    catalogue = [("squat", "knee"), ("lunge", "knee"), ("step", "knee"), ("plank", "back"), ("bridge", "back"), ("row", "back"), ("curl", "arm"), ("press", "arm")]
+    catalogue = [
+        ("squat", "knee"), ("lunge", "knee"), ("step", "knee"), ("plank", "back"), ("bridge", "back"), ("row", "back"),
+        ("curl", "arm"), ("press", "arm"),
+    ]
     pool = rng.sample(catalogue, min(8, 3 + size // 2))
     pain_limit = rng.randint(3, 5)
-    exercises = [rng.choice(pool) + (rng.randint(4, 9), pain_limit + rng.choice([-3, -2, -1, 0, 1, 2])) for _ in range(size)]
+    exercises = [
+        rng.choice(pool) + (rng.randint(4, 9), pain_limit + rng.choice([-3, -2, -1, 0, 1, 2])) for _ in range(size)
+    ]
+    return dict(exercises=exercises, pain_limit=pain_limit)
+
+
+def generate_wide(rng, size):
+    catalogue = [
+        ("shrug", "shoulder"), ("pendulum", "shoulder"), ("fly", "shoulder"), ("clamshell", "hip"), ("march", "hip"),
+        ("kickback", "hip"), ("hop", "ankle"), ("balance", "ankle"), ("nod", "neck"), ("tilt", "neck"),
+        ("grip", "wrist"), ("twist", "wrist"), ("crunch", "core"), ("situp", "core"),
+    ]
+    pool = rng.sample(catalogue, min(14, 2 + size // 2))
+    pain_limit = rng.randint(0, 10)
+    low = rng.choice([0, 0, 1, 5, 10, 20, 40])
+    high = low + rng.choice([3, 6, 12, 25])
+    exercises = []
+    for _ in range(size):
+        pain = rng.choice([pain_limit, rng.randint(0, pain_limit), rng.randint(0, 10), rng.randint(0, 10)])
+        exercises.append(rng.choice(pool) + (rng.randint(low, high), pain))
     return dict(exercises=exercises, pain_limit=pain_limit)

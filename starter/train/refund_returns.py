@@ -1,48 +1,54 @@
 # A model wrote this function with switches, from examples/subjects.txt:222.
 SUMMARY = (
-    'Refunds returns (item, quantity) from the cash in a till. purchases lists (item, quantity, unit '
-    'price). Returns are handled one by one, and unit by unit: each unit is matched with a purchase of '
-    'its item that has units left, and is due that price. If the till covers what is due, it is paid '
-    'and the purchased unit is used up. A return ends at its first unit that has no match or is not '
-    'paid in full. Returns (item, amounts paid per unit) for each return in the order handled, and the '
-    'units left of each purchase.'
+    'Refunds `returns` (item, quantity) from the cash in a `till`. `purchases` lists (item, quantity, unit '
+    'price). Returns wait in a queue and are handled one by one, unit by unit. Each unit is matched with a '
+    "purchase of its item that has units left, and is normally due that purchase's price. If the available "
+    'cash, normally all that is left in the till, covers what is due, it is paid and one unit of the '
+    'purchase is used up. A return ends at its first unit that has no match or is not paid in full. Returns '
+    '(item, list of the amounts paid for its units) for each return in the order handled, and the units '
+    'left of each purchase. A unit that gets nothing has no amount in the list.'
 )
 RULES = {
     'FEE': 'Each unit of a return after its first is due 1 less, but at least 1.',
     'SAME_RECEIPT': (
-        'A unit is matched with the purchase last used for its item, in any return, if that has units left '
-        'and is considered for this return; this comes before price and listing order.'
+        'A unit is matched with the purchase of its item from which a unit was last used up, in any return, '
+        'if that purchase has units left and no rule sets it aside for this return. This comes before any '
+        'choice by price or listing order.'
     ),
     'WHOLE': (
-        'At the start of a return, if some purchases of the item have enough units left for all of it, only '
-        'those are considered for that return.'
+        'If at the start of a return some purchases of its item each have enough units left for all of it, '
+        'the other purchases are set aside for that return.'
     ),
-    'RESERVE': 'While other returns are still waiting, 2 of the cash in the till is not available.',
+    'RESERVE': (
+        'While other returns are still waiting in the queue, the available cash is 2 less than what is left '
+        'in the till.'
+    ),
     'REQUEUE': (
-        'When a return has had 2 units paid in full and has more, and other returns are waiting, it ends, '
-        'and the rest goes to the end of the queue as a new return.'
+        'A return ends after 2 of its units are paid in full, if it has more units and other returns are '
+        'waiting. The rest goes to the end of the queue as a new return, with its own entry in the result.'
     ),
     'FREQUENT': (
-        'A unit is due 1 less, but at least 1 and on top of any other deduction, if an earlier entry of the '
-        'result for its item, even the first part of the same return, was paid anything.'
+        'A unit is due 1 less, but at least 1, if an earlier entry of the result for the same item was paid '
+        'anything. This comes on top of any other deduction.'
     ),
 }
 CHOICES = {
     'CHEAPEST': (
-        'On: The considered purchase with the lowest price is matched. Off: The considered purchase with '
-        'the highest price is matched.'
+        'On: Of the purchases that remain possible for a unit, one with the lowest price is matched. Off: '
+        'Of the purchases that remain possible for a unit, one with the highest price is matched.'
     ),
     'OLDEST': (
-        'On: At equal price the purchase listed first is matched. Off: At equal price the purchase listed '
-        'last is matched.'
+        'On: Of possible purchases with equal price, the one listed first is matched. Off: Of possible '
+        'purchases with equal price, the one listed last is matched.'
     ),
     'PARTIAL': (
-        'On: A unit that is not covered gets all the available cash, if that is above 0, and is then used '
-        'up. Off: A unit that is not covered gets nothing.'
+        'On: A unit that the available cash does not cover gets all the available cash, if that is above 0, '
+        'and then uses up one unit of its purchase. Off: A unit that the available cash does not cover gets '
+        'nothing, and uses up no unit of its purchase.'
     ),
     'SMALL_FIRST': (
-        'On: Returns are first sorted by rising quantity, in input order on ties. Off: Returns start in '
-        'input order.'
+        'On: The queue of returns starts sorted by rising quantity, in input order on ties. Off: The queue '
+        'of returns starts in input order.'
     ),
 }
 
@@ -94,9 +100,31 @@ def refund_returns(returns: list[tuple[str, int]], purchases: list[tuple[str, in
 
 
 # The generator of its calls.
+INPUTS = (
+    '`returns` is a non-empty list of pairs of a lower-case word and a whole number of at least 1, '
+    '`purchases` is a non-empty list of triples of a lower-case word and two whole numbers of at least 1, '
+    'words may repeat or occur in only one of the lists, and `till` is a whole number of at least 0.'
+)
+
+
 def generate(rng, size):
     returns = [(rng.choice(["mug"] * 5 + ["hat"] * 4 + ["pen"]), rng.choice([1, 1, 2, 3, 4])) for _ in range(size)]
     items = ["mug", "mug", "mug", "hat", "hat"]
     rng.shuffle(items)
     purchases = [(item, rng.randint(1, 3 + size // 3), rng.choice([3, 5, 5])) for item in items]
     return {"returns": returns, "purchases": purchases, "till": rng.randint(2 * size + 2, 6 * size + 4)}
+
+
+def generate_wide(rng, size):
+    pool = ["kettle", "towel", "lamp", "candle", "notebook", "socks", "plate", "umbrella", "battery", "cushion"]
+    items = rng.sample(pool, rng.randint(1, 2 + size // 8))
+    most = rng.choice([3, 5, 8, 12])
+    returns = [(rng.choice(items if rng.random() < 0.93 else pool), rng.randint(1, most)) for _ in range(size)]
+    top = rng.choice([3, 8, 15, 40, 120])
+    prices = [rng.randint(1, top) for _ in range(3)]
+    count = rng.randint(len(items), 8 + size // 6)
+    stock = most + 3 * size * most // (2 * count)
+    purchases = [(rng.choice(items), rng.randint(1, stock), rng.choice(prices)) for _ in range(count)]
+    worth = sum(quantity for _, quantity in returns) * sum(prices) // 3
+    till = rng.randint(0, 2) if rng.random() < 0.06 else rng.randint(worth // 3, worth * 5 // 4 + 2)
+    return {"returns": returns, "purchases": purchases, "till": till}

@@ -1,52 +1,53 @@
 # A model wrote this function with switches, from examples/subjects.txt:47.
 SUMMARY = (
-    'Splits a bill of dishes (price, eaters) among friends, dish by dish. Repeated eaters count once '
-    'and names that are not in friends are ignored; a dish with no eater left is skipped. Each sharer '
-    'pays the price divided by their number, rounded down, and the units left over go 1 each to sharers '
-    "in turn. Returns each friend's total."
+    "Splits a bill of `dishes` (price, eaters) among `friends`, dish by dish. A dish's sharers are normally "
+    'its eaters. A repeated eater counts once, at its first place, and names that are not in `friends` are '
+    'ignored. A dish with no eater left is normally skipped. `budget` limits the price of a dish. Each '
+    'sharer pays the price divided by the number of sharers, rounded down. The units left over go 1 each to '
+    "the first sharers in an order of turns. Returns each friend's total."
 )
 RULES = {
     'TABLE': (
-        'A dish with no known eater is shared by all friends, as if it listed them in the order of friends, '
-        'instead of being skipped.'
+        'A dish with no eater who is in `friends` is not skipped for that reason. All of `friends`, in '
+        'their order, count as its eaters.'
     ),
     'ROTATE': (
-        'For the units left over, the order of turns is rotated left by the number of such units handed out '
-        'for all earlier dishes, modulo the number of sharers.'
+        "A dish's order of turns is rotated left by the number of left-over units handed out for all dishes "
+        'handled before it, modulo the number of sharers.'
     ),
     'FAIR': (
-        'Units left over go first to the sharers with the lowest total before this dish, otherwise keeping '
-        'the order of turns after any rotation.'
+        "As the last change to a dish's order of turns, the sharers are sorted by their totals before this "
+        'dish, lowest first, keeping their order on ties.'
     ),
     'BUDGET': (
-        'Sharers whose total is above the budget before a dish do not share it, unless that would leave '
+        'Eaters whose total before a dish is above `budget` do not share that dish, unless that would leave '
         'nobody.'
     ),
     'TREAT': (
-        'A friend who was the only sharer of the most recent dish that was not skipped does not share this '
-        'dish if anyone else still does; this is decided after all other exclusions.'
+        'A friend who was the only sharer of the latest dish that was not skipped does not share the next '
+        'dish, if anyone else still does. This is decided after anything else that excludes sharers.'
     ),
     'SERVICE': (
-        'A dish that has more than 2 sharers after all exclusions costs 1 more, added after any cut or '
-        'check of its price against the budget.'
+        'A dish that ends up with more than 2 sharers costs 1 more. This is added after its price has been '
+        'checked against `budget` or cut to it.'
     ),
 }
 CHOICES = {
     'SEATING': (
-        'On: Turns follow the order of friends. Off: Turns follow the order in which the dish lists its '
-        'eaters.'
+        'On: The order of turns starts as the order of `friends`. Off: The order of turns starts as the '
+        'order in which the dish lists its eaters.'
     ),
     'BACKWARDS': (
         'On: The order of turns is reversed before any other change to it. Off: The order of turns is not '
         'reversed.'
     ),
     'DEAR_FIRST': (
-        'On: Dishes are handled from dearest to cheapest, in input order on ties. Off: Dishes are handled '
-        'in input order.'
+        'On: Dishes are handled from highest listed price to lowest, in input order on ties. Off: Dishes '
+        'are handled in input order.'
     ),
     'CAP_FIRST': (
-        "On: A dish's price is cut to the budget before anything is added. Off: A dish whose price is above "
-        'the budget is paid separately and skipped.'
+        'On: A listed price above `budget` is cut to `budget`, before anything is added to it. Off: A dish '
+        'whose listed price is above `budget` is paid separately and skipped.'
     ),
 }
 
@@ -89,6 +90,13 @@ def split_shared_bill(dishes: list[tuple[int, list[str]]], friends: list[str], b
 
 
 # The generator of its calls.
+INPUTS = (
+    '`dishes` is a non-empty list of pairs of a whole number of at least 1 and a list, possibly empty, of '
+    'lower-case names, which may repeat or be missing from `friends`, `friends` is a non-empty list of '
+    'unique lower-case names, and `budget` is a whole number of at least 1.'
+)
+
+
 def generate(rng, size):
     friends = rng.sample(["ann", "bo", "cy", "di", "ed"], rng.randint(3, 4))
     budget = rng.randint(8, 10) + size // 2
@@ -98,4 +106,19 @@ def generate(rng, size):
         if rng.random() < 0.08:
             eaters.append(rng.choice(friends + ["zed"]))
         dishes.append((rng.choice([3, 5, 5, 7, 7, 8, budget, budget + 3]), eaters))
+    return dict(dishes=dishes, friends=friends, budget=budget)
+
+
+def generate_wide(rng, size):
+    names = ["maria", "tom", "yusuf", "li", "christopher", "eve", "noor", "pavel", "zoe", "ingrid"]
+    friends = rng.sample(names, rng.choice([1, 2, 3, 4, 5, 5, 6, 7, 8]))
+    budget = rng.choice([1, 4, 7, 12, 20, 25, 30, 45, 60, 100, 250])
+    prices = [rng.randint(1 + budget // 4, budget) for _ in range(6)]
+    prices += [budget, budget + rng.randint(1, budget), rng.randint(1, 3)]
+    dishes = []
+    for _ in range(size):
+        eaters = rng.sample(friends, min(len(friends), rng.choice([0, 1, 1, 2, 2, 3, 3, 4, 5, 8])))
+        if rng.random() < 0.15:
+            eaters.insert(rng.randint(0, len(eaters)), rng.choice(eaters * 2 + names))
+        dishes.append((rng.choice(prices), eaters))
     return dict(dishes=dishes, friends=friends, budget=budget)

@@ -1,34 +1,44 @@
 # A model wrote this function with switches, from examples/subjects.txt:146.
 SUMMARY = (
-    "Orders a forum's comments (parent, votes, hour). Comments are numbered from 1 in input order; a "
-    'parent of 0 means top level, and a reply has the number of an earlier comment as parent. Siblings '
-    'are ordered by falling score, which is the votes unless a rule changes it, and each comment is '
-    'followed by its replies. Comments whose score does not pass min_score are hidden with all their '
-    'replies. Returns (number, depth, score), top level being depth 0.'
+    "Orders a forum's `comments` (parent, votes, hour), which are numbered from 1 in input order. A parent "
+    "of 0 means top level, and a reply has the number of an earlier comment as parent. A comment's score is "
+    'its votes unless a rule changes it. Siblings are ordered by falling score, and each comment is '
+    'followed by its replies. A comment whose score does not pass `min_score` is normally hidden, with '
+    'everything below it. Returns (number, depth, score) for each shown comment, top level being depth 0.'
 )
 RULES = {
     'FRESH': 'A comment whose hour is at most 1 before the latest hour of all comments scores 1 more.',
-    'REPLIES': 'A comment scores 1 more for each direct reply that it has in the input, up to 2.',
+    'REPLIES': (
+        'A comment scores 1 more for each direct reply that it has in the input, hidden or not, but at most '
+        '2 more.'
+    ),
     'QUICK': 'A reply with the same hour as its parent in the input scores 1 less.',
-    'CAP': 'After all other changes, a reply\'s score is cut to the final score of its parent in the input.',
+    'CAP': (
+        "As the last change to its score, a reply's score is cut to at most the final score of its parent "
+        'in the input.'
+    ),
     'FLATTEN': (
         'After scoring and before ordering and hiding, a reply to a comment that is itself a reply is '
         'treated as a direct reply to the top-level comment above it.'
     ),
     'RESCUE': (
-        'If none of the top-level comments, or none of the replies to a shown comment, passes min_score, '
-        'the first of them in sibling order is shown anyway, and its replies are treated as usual.'
+        'If none of the top-level comments passes `min_score`, the first of them in sibling order is shown '
+        'anyway. The same holds for the direct replies to any shown comment. The replies to a comment shown '
+        'in this way are treated as usual.'
     ),
 }
 CHOICES = {
-    'INCLUSIVE': 'On: A score equal to min_score passes. Off: Only a score above min_score passes.',
+    'INCLUSIVE': (
+        'On: A score passes if it is at least `min_score`. Off: A score passes only if it is above '
+        '`min_score`.'
+    ),
     'NEWER': (
         'On: Of siblings with equal scores the one with the later hour comes first. Off: Of siblings with '
         'equal scores the one with the earlier hour comes first.'
     ),
     'LOW_NUMBER': (
-        'On: With equal score and hour the lower number comes first. Off: With equal score and hour the '
-        'higher number comes first.'
+        'On: Of siblings with equal score and hour, the one with the lower number comes first. Off: Of '
+        'siblings with equal score and hour, the one with the higher number comes first.'
     ),
     'ORPHANS': (
         'On: A comment whose parent is neither 0 nor an earlier comment is at top level. Off: A comment '
@@ -73,11 +83,34 @@ def order_forum_comments(comments: list[tuple[int, int, int]], min_score: int) -
 
 
 # The generator of its calls.
+INPUTS = (
+    '`comments` is a non-empty list of triples of whole numbers, of which the first is at least 0 and need '
+    'not be the number of an earlier entry, the second may be negative, and the third is at least 0 and '
+    'never falls along the list, and `min_score` is a whole number that may be 0 or negative.'
+)
+
+
 def generate(rng, size):
     comments = []
     hour = rng.randint(1, 9)
     for index in range(size):
         hour += rng.choice([0, 0, 0, 1, 2])
-        parent = size + 5 if rng.random() < 0.08 else rng.choice([0, 0, index, rng.randint(0, index), rng.randint(0, index)])
+        parents = [0, 0, index, rng.randint(0, index), rng.randint(0, index)]
+        parent = size + 5 if rng.random() < 0.08 else rng.choice(parents)
         comments.append((parent, rng.choice([-1, 1, 2, 3, 3, 3, 4, 4]), hour))
     return dict(comments=comments, min_score=rng.randint(1, 2))
+
+
+def generate_wide(rng, size):
+    min_score = rng.choice([-10, -3, -1, 0, 0, 1, 3, 5, 10, 25, 100])
+    spread = 5 + abs(min_score)
+    gains = [-rng.randint(2, spread), -1, 0, 1, 2, 2] + [rng.randint(3, 2 * spread) for _ in range(3)] * 2
+    comments = []
+    hour = rng.choice([0, rng.randint(1, 23), rng.randint(24, 500)])
+    for index in range(size):
+        parent = rng.choice([0, 0, index, index, rng.randint(0, index), rng.randint(0, index)])
+        if rng.random() < 0.08:
+            parent = index + rng.choice([1, 2, 3, rng.randint(4, 90)])
+        comments.append((parent, min_score + rng.choice(gains), hour))
+        hour += rng.choice([0, 0, 0, 0, 1, 1, 2, rng.randint(3, 24)])
+    return dict(comments=comments, min_score=min_score)

@@ -1,49 +1,52 @@
 # A model wrote this function with switches, from examples/subjects.txt:91.
 SUMMARY = (
-    'Seats groups (name, people) one by one in a cinema whose rows have the given lengths; rows and '
-    'seats count from 0, and each row fills from seat 0 upwards. A group is split into blocks of at '
-    'most max_block people (at least 1), and each block in turn takes the next seats of one row with '
-    'room. Returns (name, row, first seat, people) for each block in order, with row and seat -1 for a '
-    'block that finds no room.'
+    "Seats `groups` (name, people) one by one in a cinema. `rows` holds each row's number of seats. Rows "
+    'and seats count from 0, and each row fills from seat 0 upwards. A group is split into blocks of at '
+    'most `max_block` people. Each block in turn normally takes the next free seats of one row that has '
+    'room for it. Normally returns one entry (name, row, first seat, people) for each block, in the order '
+    'handled, with row and seat -1 for a block that finds no room.'
 )
 RULES = {
     'GAP': (
-        'A block leaves 1 seat empty before it if the last block in that row has another name; that seat is '
-        'needed for room, but is not counted as free when rows are compared.'
+        'A block leaves 1 seat empty before it if the last block seated in that row has another name. For '
+        'this block, that row counts as having 1 free seat fewer, both in the test of room and when rows '
+        'are compared.'
     ),
     'BREAK_UP': (
-        'A block of several people that finds no room is replaced by its two halves, the larger first, '
-        'which are handled next and may be halved again.'
+        'A block of several people that finds no room is replaced by its two halves, the larger first. The '
+        'halves are handled next and may be halved again.'
     ),
     'NEARBY': (
-        'Of the rows with room, only those at most 1 away from the row of the latest seated block with the '
-        'same name are considered, if there are any; this comes before any other preference.'
+        'Of the rows with room, a block prefers those at most 1 away from the row of the latest seated '
+        'block with the same name. This comes before any other preference.'
     ),
     'NO_SINGLE': (
-        'Just before the pick, rows that the block, with any gap before it, would leave with exactly 1 free '
-        'seat are set aside, unless none would remain.'
+        'Rows that a block would leave with exactly 1 free seat after it are set aside, unless no possible '
+        'row would remain. This is the last step before rows are compared by their free seats.'
     ),
     'GIVE_UP': (
-        'Once a block is reported without room, after any halving, the remaining blocks of that group entry '
-        'are reported so too, each as it stands, without trying.'
+        'Once a block is reported without room, all waiting blocks from the same entry of `groups` are '
+        'reported without room, each at its present size, without looking for seats.'
     ),
     'JOIN': (
-        'A block seated in the same row as the entry just before it in the result, with the same name, is '
-        'added to that entry, which keeps its first seat and may exceed max_block.'
+        'A seated block gets no entry of its own if the last entry of the result so far has the same name '
+        'and row. Its people are added to that entry, which keeps its first seat and may exceed '
+        '`max_block`.'
     ),
 }
 CHOICES = {
     'EVEN': (
         'On: A group is split into the fewest blocks possible, as equal as possible, larger ones first. '
-        'Off: A group is split into full blocks followed by one for any rest.'
+        'Off: A group is split into blocks of `max_block` people, followed by one block for any rest.'
     ),
     'TIGHTEST': (
-        'On: The considered row with the fewest free seats is picked. Off: The considered row with the most '
-        'free seats is picked.'
+        'On: Of the rows with room that no rule sets aside, a block takes the one with the fewest free '
+        'seats. Off: Of the rows with room that no rule sets aside, a block takes the one with the most '
+        'free seats.'
     ),
     'FRONT': (
-        'On: A tie between rows goes to the lowest number. Off: A tie between rows goes to the highest '
-        'number.'
+        'On: A tie between rows for a block goes to the lowest row number. Off: A tie between rows for a '
+        'block goes to the highest row number.'
     ),
     'BIG_FIRST': (
         'On: Groups are handled from largest to smallest, in input order on ties. Off: Groups are handled '
@@ -97,9 +100,31 @@ def seat_cinema_groups(groups: list[tuple[str, int]], rows: list[int], max_block
 
 
 # The generator of its calls.
+INPUTS = (
+    '`groups` is a non-empty list of pairs of a capitalised name, which may repeat, and a whole number of '
+    'at least 1, `rows` is a non-empty list of whole numbers of at least 1, and `max_block` is a whole '
+    'number of at least 1.'
+)
+
+
 def generate(rng, size):
-    names = rng.sample("Ash Bell Cox Day Eng Fox Gray Hill Ito Jay Kim Lee May Ng Orr Poe Qi Roy Sim Tan".split(), size)
-    groups = [(name, rng.choice([1, 2, 2, 3, 4, 5, 5, 7])) for name in names]
+    names = "Ash Bell Cox Day Eng Fox Gray Hill Ito Jay Kim Lee May Ng Orr Poe Qi Roy Sim Tan".split()
+    groups = [(name, rng.choice([1, 2, 2, 3, 4, 5, 5, 7])) for name in rng.sample(names, size)]
     count = rng.randint(3, 4)
     length = max(3, sum(people for _, people in groups) // count)
-    return dict(groups=groups, rows=[length + rng.choice([-1, 0, 0, 1, 2]) for _ in range(count)], max_block=rng.choice([3, 3, 4]))
+    rows = [length + rng.choice([-1, 0, 0, 1, 2]) for _ in range(count)]
+    return dict(groups=groups, rows=rows, max_block=rng.choice([3, 3, 4]))
+
+
+def generate_wide(rng, size):
+    names = "Garcia Okafor Novak Smith Haddad Lindqvist Rossi Wu Patel Fernandez Murphy Sato Weber Dubois".split()
+    names = rng.sample(names, min(len(names), size + 2))
+    max_block = rng.choice([1, 2, 3, 5, 5, 6, 7, 8, 10, 12])
+    groups = [
+        (rng.choice(names), rng.choice([1, 2, max_block, max_block + 1, rng.randint(1, 3 * max_block + 1)]))
+        for _ in range(size)
+    ]
+    count = rng.randint(1, 9)
+    length = max(2, sum(people for _, people in groups) * rng.choice([8, 10, 12, 15]) // (10 * count))
+    rows = [max(1, length + rng.choice([-3, -1, 0, 0, 1, 2, max_block])) for _ in range(count)]
+    return dict(groups=groups, rows=rows, max_block=max_block)

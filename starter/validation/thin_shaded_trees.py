@@ -1,46 +1,47 @@
 # A model wrote this function with switches, from examples/subjects.txt:189.
 SUMMARY = (
-    'Thins a row of trees (name, girth, name of the tree that shades it), whose names are distinct. For '
-    'each tree still standing, in turn, the shade links are followed through standing trees for at most '
-    'reach steps, stopping at an unknown or felled name or before a tree already on the chain. If the '
-    'chain, with the tree itself, holds at least two trees, its thinnest is felled. Returns (tree whose '
-    'turn it was, felled tree) for each felling.'
+    'Thins a row of `trees` (name, girth, name of the tree that shades it). Each tree gets one turn, if it '
+    'is still standing by then. A turn builds a chain that starts with that tree and follows the shade '
+    'links for at most `reach` steps. The chain stops before an unknown name, before a tree that is already '
+    'on it, and normally before a felled tree. If the chain holds at least two trees, normally its thinnest '
+    'is felled. Returns (tree whose turn it was, felled tree) for each felling.'
 )
 RULES = {
     'THROUGH_STUMPS': (
-        'Felled trees do not stop a chain: it passes through them, using a step for each, but they are not '
-        'counted as on it.'
+        'A felled tree does not stop a chain. The chain passes through it, using one step, but the felled '
+        "tree does not count as one of the chain's trees."
     ),
     'WINDBREAK': (
-        'A tree next to a felled one in the original row cannot be felled but still counts on chains, and '
-        'the thinnest of the others is taken, if any.'
+        'A tree next to a felled one in the original row cannot be felled, but still counts on chains. The '
+        'thinnest tree of the chain that can be felled is taken, if there is one.'
     ),
     'GROWTH': 'After a felling, every other standing tree of the chain gains 1 girth.',
     'KEEP_BEST': (
-        'After a felling and before any growth, the thickest remaining tree of that chain, the nearest to '
-        'its start on a tie, can never be felled again; it still counts on chains, and the thinnest of the '
-        'others is taken, if any.'
+        'After a felling, and before any girth changes, the thickest remaining tree of that chain is '
+        "protected for good; on a tie it is the one nearest the chain's start. A protected tree still "
+        'counts on chains but is never felled. The thinnest tree of a chain that can be felled is taken, if '
+        'there is one.'
     ),
     'STOP_AT_THINNER': (
         'A chain ends at the first standing tree that is thinner than the tree whose turn it is, that one '
         'included.'
     ),
     'EFFORT': (
-        'The reach is 1 lower, but at least 1, in the turn directly after a turn with a felling; felled '
-        'trees have no turn.'
+        'In the turn directly after a turn with a felling, the limit on steps is `reach` less 1, but at '
+        'least 1. Felled trees have no turn.'
     ),
 }
 CHOICES = {
     'NEAR_TIES': (
-        "On: Of equally thin trees the one nearest the chain's start is felled. Off: Of equally thin trees "
-        'the one furthest along the chain is felled.'
+        "On: Of equally thin trees that could be felled, the one nearest the chain's start is taken. Off: "
+        'Of equally thin trees that could be felled, the one furthest along the chain is taken.'
     ),
     'FROM_START': (
         'On: Turns go from the first tree to the last. Off: Turns go from the last tree to the first.'
     ),
     'ROW_DEFAULT': (
-        'On: A tree whose link is an empty text is shaded by the next tree in the row, if any. Off: A tree '
-        'whose link is an empty text is shaded by none.'
+        'On: A tree whose shade link is an empty text is shaded by the next tree in the original row, if '
+        'any. Off: A tree whose shade link is an empty text is shaded by no tree.'
     ),
     'ROW_ORDER': (
         "On: The result is sorted by the felled tree's place in the row. Off: The result is in order of "
@@ -101,10 +102,33 @@ def thin_shaded_trees(trees: list[tuple[str, int, str]], reach: int) -> list[tup
 
 
 # The generator of its calls.
+INPUTS = (
+    '`trees` is a non-empty list of (unique name made of lower-case letters and digits, whole number of at '
+    'least 1, text), where the text is empty, the name of another entry, possibly forming a cycle, or a '
+    'name that is not in the list, and `reach` is a whole number of at least 1.'
+)
+
+
 def generate(rng, size):
-    names = list("ABCDEFGHIJKLMNOPQRST"[:size])
+    names = "oak ash elm fir yew pine lime pear plum fig box bay beech birch alder larch holly hazel maple rowan"
+    names = rng.sample(names.split()[:max(8, size)], size)
     trees = []
     for i, name in enumerate(names):
         near = [other for other in names[max(0, i - 3):i + 4] if other != name]
         trees.append((name, rng.randint(2, 5), rng.choice(near) if near and rng.random() < 0.85 else ""))
     return dict(trees=trees, reach=rng.randint(2, 3))
+
+
+def generate_wide(rng, size):
+    kinds = ["cedar", "spruce", "willow", "poplar", "chestnut", "aspen", "walnut", "sycamore", "hornbeam"]
+    kinds = rng.sample(kinds, 3)
+    first = rng.randint(1, 80)
+    names = [rng.choice(kinds) + str(first + i) for i in range(size + 1)]
+    low, side = rng.choice([1, 1, 6, 20, 45, 120]), rng.choice([1, -1])
+    girths = [low + step for step in [0, 1, 1, 2, 3, rng.randint(2, 4 + low), rng.randint(2, 4 + low)]]
+    trees = []
+    for i, name in enumerate(names):
+        other = i + side * rng.choice([1, 1, 1, 1, 1, 1, 2, 2, 3, -1, -4])
+        shade = names[other] if 0 <= other < len(names) else names[i - 1]
+        trees.append((name, rng.choice(girths), rng.choice([shade] * 22 + ["", "", "", "barn"])))
+    return dict(trees=trees, reach=rng.randint(1, min(9, 4 + size // 4)))
