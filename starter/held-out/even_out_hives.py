@@ -1,30 +1,36 @@
 # A model wrote this function with switches, from examples/subjects.txt:6.
 SUMMARY = (
-    'A beekeeper walks along hives (name, frames) with a box that holds at most capacity frames. From a '
-    'hive above target she takes the surplus, as far as it fits, and puts it on top of the box; a hive '
-    'below target gets frames from the box one by one until it reaches target or the box is empty. A '
-    "frame is known by its hive's name. Returns (name, final frames, frames received) for each hive in "
-    'walking order, and the box from bottom to top.'
+    'A beekeeper walks along `hives` (name, frames) with a box that starts empty and holds at most '
+    '`capacity` frames. A hive above `target` normally has a surplus, which she puts on top of the box as '
+    'far as it fits. A hive below `target` gets frames from the box one by one, normally until it reaches '
+    '`target` or the box is empty. Frames normally leave the box in its drawing order, which starts at '
+    'one of its ends. A frame is known by the name of the hive it came from. Returns a list of (name, '
+    'final number of frames, list of frames received) for the hives in walking order, and the box from '
+    'bottom to top.'
 )
 RULES = {
-    'SPARE_ONE': 'A hive that is just 1 frame above target gives nothing.',
+    'SPARE_ONE': 'A hive that is just 1 frame above `target` has no surplus and gives nothing.',
     'MAKE_ROOM': (
-        'When a hive has surplus to give and the box is already full, the bottom frame is first left in the '
-        'honey house and appears nowhere in the result.'
+        "When a hive has a surplus and the box is already full, the box's bottom frame is first left in "
+        'the honey house. That frame appears nowhere in the result.'
     ),
     'OWED': (
-        'After a hive that was below target is left still below it, the next hive with surplus to give has '
-        'that surplus raised by 1, after any halving, even if it then falls below target. The raise never '
-        'adds up, and is used up even if the box has no room.'
+        'After a hive that was below `target` is left still below it, the next hive with a surplus has '
+        'that surplus raised by 1, even if this takes it below `target`. The raise comes after the '
+        'surplus is worked out. Raises never add up, and a raise is used up even if the box has no room.'
     ),
     'MIX': (
-        'After its first frame, a hive gets the next frame in drawing order that is from another hive than '
-        'the frame it just got, if there is one.'
+        'During the walk, each frame that a hive gets after its first is the first in drawing order that '
+        'came from another hive than the frame it just got, if there is one.'
     ),
-    'KEEP_LAST': 'The last frame in the box is given only to a hive that has no frames at all.',
+    'KEEP_LAST': (
+        'During the walk, the only frame left in the box is given only to a hive that has no frames at '
+        'all at that moment.'
+    ),
     'WALK_BACK': (
-        'After the walk, all hives now below target, givers too, get 1 frame each in reverse walking order '
-        'while the box has any; each frame is simply the first in drawing order, whatever other rules say.'
+        'After the walk, all hives now below `target`, givers too, get 1 frame each in reverse walking '
+        'order while the box has any. Each of these frames is the first in drawing order, whatever other '
+        'rules say.'
     ),
 }
 CHOICES = {
@@ -37,12 +43,12 @@ CHOICES = {
         'hive of the list to the last.'
     ),
     'HALF': (
-        "On: A hive's surplus is half its frames above target, rounded up. Off: A hive's surplus is all its "
-        'frames above target.'
+        "On: A hive's surplus is half its frames above `target`, rounded up. Off: A hive's surplus is all "
+        'its frames above `target`.'
     ),
     'TWO_EACH': (
-        'On: A hive gets at most 2 frames during the walk itself. Off: A hive may get any number of frames '
-        'during the walk.'
+        'On: A hive gets at most 2 frames during the walk itself. Off: A hive may get any number of '
+        'frames during the walk.'
     ),
 }
 
@@ -97,7 +103,25 @@ def even_out_hives(hives: list[tuple[str, int]], target: int, capacity: int) -> 
 
 
 # The generator of its calls.
+INPUTS = (
+    '`hives` is a non-empty list of pairs of a name and a whole number of at least 0, where names are '
+    'distinct and made of letters and digits, and `target` and `capacity` are whole numbers of at least '
+    '1.'
+)
+
+
 def generate(rng, size):
+    names = "Ash Bay Elm Fig Fir Oak Yew Ivy Lime Pine Pear Plum Rose Sage Mint Iris Lily Fern Reed Moss".split()
     target = rng.randint(3, 5)
-    hives = [(name, max(0, target + rng.choice([-4, -3, -2, -2, -1, 0, 1, 2, 2, 3, 3, 4, 5]))) for name in "ABCDEFGHIJKLMNOPQRST"[:size]]
+    offsets = [-4, -3, -2, -2, -1, 0, 1, 2, 2, 3, 3, 4, 5]
+    hives = [(name, max(0, target + rng.choice(offsets))) for name in names[:size]]
     return dict(hives=hives, target=target, capacity=rng.randint(3, 6))
+
+
+def generate_wide(rng, size):
+    sites = rng.sample(["Orchard", "Meadow", "Roof", "Brook", "Heather", "Garden", "Barn", "Clover", "Hilltop"], 4)
+    names = rng.sample(sites + [f"{site}{number}" for site in sites for number in range(2, 12)], size)
+    target = rng.choice([1, 2, 4, 6, 8, 10, 12, 20])
+    spread = rng.randint(2, target + 3)
+    hives = [(name, max(0, target + rng.randint(-spread, spread))) for name in names]
+    return dict(hives=hives, target=target, capacity=rng.randint(1, 2 * spread + 2))

@@ -1,48 +1,47 @@
 # A model wrote this function with switches, from examples/subjects.txt:121.
 SUMMARY = (
-    'Ranks climbers from attempts (name, problem, topped), taken in order. An attempt belongs to the '
-    'name that aliases links its name to, or to its own name if it has no link. Every attempt counts as '
-    'a try, except that attempts on a problem its climber has already topped are ignored. Returns '
-    '(climber, tops, tries) for the climbers, by falling tops, then rising tries, then a last '
-    'tie-break.'
+    "Ranks climbers from `attempts` (name, problem, topped), taken in order. An attempt's climber is "
+    'normally the name that `aliases` links its name to, or its own name if that has no link. An attempt '
+    'on a problem that its climber has already topped is ignored. Normally every other attempt is counted '
+    'and costs 1 try, and gives 1 top if it is topped. Returns (climber, tops, total of tries) for the '
+    'climbers that are listed, sorted by falling tops, then by rising tries, then by a last tie-break.'
 )
 RULES = {
     'FOLLOW': (
-        'Aliases are followed on and on, until a name has no alias or its alias has already been visited on '
-        'the way.'
+        'Links in `aliases` are followed from name to name, until a name has no link or links to a name '
+        'already visited on the way. The name reached is the climber.'
     ),
     'DITTO': (
-        'An empty name stands for the climber of the attempt directly before it, even an ignored one, with '
-        'no further lookup; in the first attempt it is an ordinary name.'
+        'An empty name stands for the climber of the attempt directly before it, even an ignored one, '
+        'with no further lookup. In the first attempt an empty name is an ordinary name.'
     ),
     'LIMIT': (
-        'An attempt is ignored, even a top, if its climber already has 2 counted attempts on that problem, '
-        'regardless of any extra tries.'
+        'An attempt is ignored, even a top, if its climber already has 2 counted attempts on that '
+        'problem, however many tries they cost.'
     ),
     'REST': (
-        'A counted attempt costs 1 extra try in the total if the counted attempt before it was by the same '
-        'climber.'
+        'A counted attempt costs 1 extra try if the latest counted attempt before it, on any problem, was '
+        'by the same climber.'
     ),
-    'FLASH': (
-        "A top at the climber's first counted attempt on that problem takes 1 off their total of tries."
-    ),
-    'FIRST_ASCENT': 'The first counted top of a problem by anyone counts as 2 tops.',
+    'FLASH': "A top at the climber's first counted attempt on that problem costs 1 try less.",
+    'FIRST_ASCENT': 'The first counted top of each problem, by any climber, counts as 2 tops.',
 }
 CHOICES = {
     'ALL_TRIES': (
-        "On: The total of tries covers all of a climber's problems. Off: The total of tries, with all "
-        'extras and reductions, covers only the problems the climber has topped.'
+        "On: A climber's total of tries covers the counted attempts on all problems. Off: A climber's "
+        'total of tries covers only the counted attempts on problems that the climber has topped.'
     ),
     'BY_NAME': (
-        'On: The last tie-break is alphabetical order. Off: The last tie-break is the order of first '
-        'attempt.'
+        "On: The last tie-break is the order of the climbers' names by character code, so capitals come "
+        "before small letters. Off: The last tie-break is the order of the climbers' first attempts."
     ),
     'LOWER': (
-        'On: A name in an attempt is put in lower case before it is looked up. Off: A name in an attempt is '
-        'used as written.'
+        'On: A name in an attempt is put in lower case before anything else, while `aliases` stays as '
+        'given. Off: A name in an attempt is used as written, and case matters.'
     ),
     'LIST_ALL': (
-        'On: Climbers without a top are listed too. Off: Climbers without a top are left out of the result.'
+        'On: Every climber with an attempt is listed, even without a top. Off: Climbers without a top are '
+        'left out of the result.'
     ),
 }
 
@@ -103,6 +102,13 @@ def rank_linked_climbers(attempts: list[tuple[str, str, bool]], aliases: dict[st
 
 
 # The generator of its calls.
+INPUTS = (
+    '`attempts` is a non-empty list of (name, problem, True or False), with repeats, where a name may be '
+    'empty and a problem may not; `aliases` is a possibly empty dict between non-empty names, which may '
+    'form chains and cycles; names and problems are made of ASCII letters in any case and digits.'
+)
+
+
 def generate(rng, size):
     climbers = rng.sample(["ann", "bob", "cy", "di", "eve"], 3)
     aliases = {"b7": climbers[0], "b9": rng.choice(["b7", "b7", climbers[1]])}
@@ -113,4 +119,24 @@ def generate(rng, size):
         else:
             name, problem = rng.choice(climbers * 2 + ["b7", "b9", "b9", climbers[1].title()]), rng.choice("ABC")
         attempts.append(("" if attempts and rng.random() < 0.1 else name, problem, rng.random() < 0.45))
+    return dict(attempts=attempts, aliases=aliases)
+
+
+def generate_wide(rng, size):
+    people = ["maria", "tom", "yusuf", "li", "christopher", "eva", "noor", "pavel", "zoe", "Ingrid", "Omar"]
+    climbers = rng.sample(people, rng.randint(2, 6))
+    tags = rng.sample(["bib12", "bib40", "bib107", "gecko", "Spider", "ace", "rocky", "guest"], rng.randint(0, 6))
+    aliases = {tag: rng.choice(climbers + tags[:i][-1:] * 4) for i, tag in enumerate(tags)}
+    if tags and rng.random() < 0.3:
+        aliases[aliases[tags[0]]] = rng.choice(tags)
+    walls = ["slab", "roof", "arete", "crack", "overhang", "dyno", "M1", "M2", "W10", "Traverse"]
+    problems = rng.sample(walls, rng.randint(1, 6))
+    attempts = []
+    for _ in range(size):
+        if attempts and rng.random() < 0.35:
+            name, problem, _ = rng.choice(attempts[-2:])
+        else:
+            name, problem = rng.choice(climbers * 2 + tags), rng.choice(problems)
+        name = rng.choice([name] * 15 + ["", "", name.title(), name.upper()])
+        attempts.append((name, problem, rng.random() < 0.45))
     return dict(attempts=attempts, aliases=aliases)

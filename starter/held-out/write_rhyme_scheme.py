@@ -1,46 +1,53 @@
 # A model wrote this function with switches, from examples/subjects.txt:210.
 SUMMARY = (
-    "Gives a poem's lines their rhyme letters. words lists each line's last word, or '' for a stanza "
-    'break, which is written as a space. links maps a word to one it rhymes with. From a word, links '
-    'are followed until there is none or the next word has already been visited; the word reached is '
-    "its sound. A line takes the letter remembered for its sound, or else the next new letter from 'a' "
-    "on (after 'z' comes 'a' again), which is then remembered. Returns the scheme as one text."
+    "Gives a poem's lines their rhyme letters. `words` lists each line's last word, or '' for a stanza "
+    'break, which is normally written as a space. `links` maps a word to one it rhymes with. From a '
+    "line's word, links are normally followed until there is none or the next word has already been "
+    "visited on the way. The word reached is the line's sound. A line takes the letter remembered for its "
+    "sound. If there is none, it takes the next new letter from 'a' on (after 'z' comes 'a' again), which "
+    'is then remembered for the sound. Returns the scheme as one text, in which a line is normally '
+    'written as its letter.'
 )
 RULES = {
     'PLURAL': (
-        "After any lowering of case, a line's word that at that moment has no link and ends in 's' loses "
-        "that 's' for all purposes."
+        "A line's word that ends in 's' and has no link at that moment loses that 's' for all purposes. "
+        'Any change of case comes first.'
     ),
     'STOP_AT_KNOWN': (
-        "Following links stops at the first word, the line's own included, for which a letter is now "
-        'remembered, and that word is the sound.'
+        "Following links stops at the first word, the line's own included, for which a letter is "
+        'remembered at that moment. That word is the sound.'
     ),
     'TWO_LINKS': 'At most 2 links are followed for a line.',
     'REFRAIN': (
-        "A line's letter is written in upper case if its word, after any adjustment, has ended an earlier "
-        'line, in any stanza.'
+        "A line's letter is written in upper case if its word has ended an earlier line, in any stanza. "
+        'Words are compared after any change that another rule makes to them.'
     ),
     'COUPLET': (
         'When a line takes the same letter, ignoring case, as the line directly before it with no break '
-        'between, the letter remembered for its sound is then forgotten, but not for other words.'
+        'between, the letter remembered for its sound is forgotten afterwards. Other words for which that '
+        'letter is remembered keep it.'
     ),
     'LEARN': (
-        'When a line gets a new letter and its word has a link, that link is removed for later lines, and '
-        'the letter is remembered for the word as well as for its sound.'
+        'When a line gets a new letter and its word has a link, that link is removed for all later lines. '
+        'The letter is remembered for the word as well as for its sound.'
     ),
 }
 CHOICES = {
     'STANZA_FORGETS': (
-        'On: A stanza break forgets all remembered letters, while new letters go on through the alphabet '
-        'and removed links stay removed. Off: Remembered letters last over a stanza break.'
+        'On: A stanza break forgets all remembered letters and resets nothing else, so new letters go on '
+        'through the alphabet. Off: Remembered letters last over a stanza break.'
     ),
-    'MERGE_BREAKS': 'On: A break directly after a break is not written. Off: Every break is written.',
+    'MERGE_BREAKS': (
+        'On: A stanza break directly after a stanza break is not written. Off: Every stanza break is '
+        'written.'
+    ),
     'MARK_SINGLE': (
-        "On: At the end, a letter that only one line has, in either case, is replaced by '-'. Off: Letters "
-        'that only one line has stay.'
+        'On: As the last step, a letter that only one line of the poem has, ignoring case, is replaced by '
+        "'-'. Off: A letter that only one line of the poem has is written like any other."
     ),
     'IGNORE_CASE': (
-        "On: The lines' words are first put in lower case. Off: Words keep their case, and case matters."
+        "On: The lines' words are put in lower case before anything else. Off: The lines' words keep "
+        'their case, and case matters.'
     ),
 }
 
@@ -100,6 +107,13 @@ def write_rhyme_scheme(words: list[str], links: dict[str, str]) -> str:
 
 
 # The generator of its calls.
+INPUTS = (
+    '`words` is a non-empty list of words of at least 2 letters in any case, with repeats, and of empty '
+    'texts, and `links` is a possibly empty dict from lower-case words to other lower-case words, which '
+    'may form chains and cycles.'
+)
+
+
 def generate(rng, size):
     chain = rng.sample(["day", "way", "say", "bay", "ray"], 5)
     links = dict(zip(chain, chain[1:]))
@@ -111,5 +125,32 @@ def generate(rng, size):
     words = []
     while len(words) < size:
         word = rng.choice(chain + ["sea", "tree"]) + rng.choice([""] * 7 + ["s"])
-        words += [""] * rng.choice([1, 1, 2]) if words and rng.random() < 0.15 else [word.title() if rng.random() < 0.07 else word]
+        if words and rng.random() < 0.15:
+            words += [""] * rng.choice([1, 1, 2])
+        else:
+            words.append(word.title() if rng.random() < 0.07 else word)
+    return {"words": words[:size], "links": links}
+
+
+def generate_wide(rng, size):
+    families = [text.split() for text in [
+        "night light bright sight delight flight", "rain plain train chain refrain lane", "heart art part start chart",
+        "moon tune spoon afternoon dune", "rose goes knows close shows", "shore door floor roar score",
+    ]]
+    links, pool = {}, []
+    for family in rng.sample(families, rng.randint(1, 4)):
+        chain = rng.sample(family, rng.randint(2, len(family)))
+        links.update(zip(chain, chain[1:]))
+        if rng.random() < 0.5:
+            links[chain[-1]] = rng.choice(chain[:-1])
+        pool += chain
+    if rng.random() < (0.4 if size > 26 else 0.04):
+        return {"words": rng.sample(sum(families, []), min(size, 32)), "links": {}}
+    words = []
+    while len(words) < size:
+        word = rng.choice(pool)
+        if rng.random() < 0.12 and not word.endswith("s"):
+            word += "s"
+        word = rng.choice([word] * 16 + [word.title(), word.upper()])
+        words += [""] * rng.choice([1, 1, 2, 3]) if size > 1 and rng.random() < 0.13 else [word]
     return {"words": words[:size], "links": links}

@@ -1,29 +1,30 @@
 # A model wrote this function with switches, from examples/subjects.txt:107.
 SUMMARY = (
-    'Cuts the cars waiting at a junction into green phases. cars holds one letter per car in order of '
-    'arrival, naming its road. Each phase goes to the road with the longest queue and lets up to green '
-    'cars of it pass, green being at least 1, until no car is left. Returns (road, cars passed) for '
-    'each phase.'
+    'Cuts the cars waiting at a junction into green phases, until no car is left. `cars` holds one letter '
+    'per car in order of arrival, naming its road. Each phase normally goes to the road with the longest '
+    "queue. A tie is settled by the arrival of one waiting car of each road, its deciding car. A phase's "
+    "length is normally `green`, and up to that many cars pass from the front of the road's queue. "
+    'Returns (road, number of cars passed) for each phase.'
 )
 RULES = {
     'NO_REPEAT': 'The road of the previous phase is passed over if another road has cars.',
     'PATIENCE': (
         'When queues are compared to choose the road, a road counts 1 car more for each phase completed '
-        "since its last green, or since the start if it has had none; this does not affect a phase's "
+        "since its own last phase, or since the start if it has had none. This does not affect a phase's "
         'length.'
     ),
     'CLEAR_LAST': (
         "After all other changes to a phase's length, a single car that would be left on its road passes "
         'too.'
     ),
-    'COLD_START': 'A road\'s first phase is 1 shorter, but at least 1, before any lengthening.',
+    'COLD_START': "A road's first phase is 1 shorter, but at least 1 long, before any rule lengthens it.",
     'INHERIT': (
-        'Places that a phase leaves unused (its full length, with all changes, minus the cars passed) are '
-        'added to the length of the next phase, so they can be handed on again.'
+        'Places that a phase leaves unused are added to the length of the next phase, and can be handed '
+        "on again. The unused places are the phase's length, with all changes, minus the cars passed."
     ),
     'RUSH': (
-        'A phase is 1 longer if, at its start, its road has more cars waiting than all other roads '
-        'together, and those have any.'
+        'A phase is 1 longer if, at its start, other roads have cars waiting, but its own road has more '
+        'than all of them together.'
     ),
 }
 CHOICES = {
@@ -36,8 +37,8 @@ CHOICES = {
         'is its last waiting car.'
     ),
     'FOLD_CASE': (
-        'On: Letters are put in upper case first, so that both cases name one road. Off: Upper and lower '
-        'case name different roads.'
+        'On: Letters are put in upper case before anything else, so that both cases name one road. Off: A '
+        'letter in upper case and in lower case names two different roads.'
     ),
     'FIRST_COME': (
         'On: The very first phase goes to the road of the first car, whatever the queues. Off: The very '
@@ -92,7 +93,25 @@ def cut_green_phases(cars: str, green: int) -> list[tuple[str, int]]:
 
 
 # The generator of its calls.
+INPUTS = (
+    '`cars` is a non-empty text of ASCII letters in either case, and `green` is a whole number of at '
+    'least 1.'
+)
+
+
 def generate(rng, size):
     roads = rng.sample("NESW", rng.randint(2, 4))
     pool = roads * 2 + roads[:1] * rng.choice([0, 2, 6]) + [roads[-1].lower()]
-    return dict(cars="".join(rng.choice(pool) for _ in range(size)), green=rng.choice([1, 2, 2, 2, 3]))
+    cars = [rng.choice(pool) for _ in range(size)]
+    if size > 3 and rng.random() < 0.35:
+        cars = [roads[-1]] + [rng.choice(roads[:1] * 3 + roads[:-1]) for _ in range(size - 1)]
+    return dict(cars="".join(cars), green=rng.choice([1, 2, 2, 2, 3]))
+
+
+def generate_wide(rng, size):
+    letters = rng.choice(["NESW", "ABCDEFG", "LRM", "HKMPT"])
+    roads = rng.sample(letters, rng.randint(2, len(letters)))
+    pool = roads * 3 + roads[:1] * rng.choice([0, 3, 9]) + [road.lower() for road in roads[-rng.randint(1, 2):]]
+    green = rng.randint(1, 3 + size // 3)
+    count = size * (2 if green > 3 else 1)
+    return dict(cars="".join(rng.choice(pool) for _ in range(count)), green=green)

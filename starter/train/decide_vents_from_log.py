@@ -1,44 +1,45 @@
 # A model wrote this function with switches, from examples/subjects.txt:19.
 SUMMARY = (
-    'Reads a log of space-separated tokens and decides a greenhouse vent, which starts closed. A plain '
-    "number, written in digits only, is a temperature, '+n' or '-n' with a whole number n is a change "
-    "from the reference, which starts at 0, and '=' repeats the latest temperature, 0 at first; other "
-    'tokens, including numbers with a decimal point, are ignored. The vent should be open when the '
-    'temperature is hot, judged by threshold, and closed otherwise. Returns (temperature, whether the '
-    'vent is open) for each reading.'
+    'Reads a `log` of space-separated tokens and decides a greenhouse vent, which starts closed. Three '
+    'kinds of token normally give a reading. A plain number, written in digits only, is a temperature. A '
+    "change, '+n' or '-n' with a whole number n, is added to the reference, which starts at 0. An '=' "
+    'normally repeats the latest temperature, 0 at first. Other tokens, including numbers with a decimal '
+    'point, are ignored. Each reading is normally judged hot or not by `threshold`, and the vent is '
+    'normally set open if it is hot and closed if not. Returns (temperature, whether the vent is open) '
+    'for each reading.'
 )
 RULES = {
-    'HYSTERESIS': 'While the vent is open, the threshold is 2 lower.',
+    'HYSTERESIS': 'While the vent is open, `threshold` counts as 2 lower.',
     'TREND': (
-        "An '=' adds the difference between the two latest temperatures to the latest one, if there are "
-        'two.'
+        "If there have been at least two readings, an '=' gives the latest temperature plus the step from "
+        'the temperature before it to the latest one. That step may be negative.'
     ),
     'COOLING': (
-        "A temperature written as '+n' or '-n' is 1 lower if the vent is open when it is read, and the "
+        "A temperature written as '+n' or '-n' is 1 lower if the vent is open when it is read. The "
         'lowered value counts for all purposes.'
     ),
     'HOLD': (
-        'The vent cannot move at the reading directly after one at which it moved, whatever else applies; '
-        'that reading is still judged hot or not.'
+        'The vent cannot move at the reading directly after one at which it moved, whatever else applies. '
+        'The reading at which it is held is still judged hot or not.'
     ),
-    'SURGE': 'A reading that is more than 2 above the previous temperature counts as hot.',
+    'SURGE': "A reading that is more than 2 above the previous reading's temperature counts as hot.",
     'CONFIRM': (
-        'An open vent stays open at a reading that is not hot if the reading before it was itself hot, by '
-        'the threshold then in force or by a sudden rise.'
+        'An open vent stays open at a reading that is not hot if the reading directly before was judged '
+        'hot, under whichever rule. Keeping the vent open does not make a reading hot.'
     ),
 }
 CHOICES = {
     'AT_THRESHOLD': (
-        'On: A temperature equal to the threshold is hot. Off: Only a temperature above the threshold is '
-        'hot.'
+        'On: A temperature at or above the threshold is hot. Off: A temperature above the threshold is '
+        'hot, but being equal to it is not enough.'
     ),
     'CHAINED': (
         'On: The reference for changes is the latest temperature. Off: The reference for changes is the '
         'latest plain number.'
     ),
     'STATE_AFTER': (
-        "On: Each reading is reported with the vent's state after its decision. Off: Each reading is "
-        "reported with the vent's state before its decision."
+        "On: Each reading is reported with the vent's state after the decision for that reading. Off: "
+        "Each reading is reported with the vent's state before the decision for that reading."
     ),
     'SIGNED_START': (
         "On: Changes and '=' before the first plain number are read as usual. Off: Changes and '=' before "
@@ -97,6 +98,13 @@ def decide_vents_from_log(log: str, threshold: int) -> list[tuple[int, bool]]:
 
 
 # The generator of its calls.
+INPUTS = (
+    "`log` is a non-empty text of space-separated tokens, each '=', a whole number of at least 0 with or "
+    "without '+' or '-' before it, or now and then a word or a number with a decimal point, and "
+    '`threshold` is a whole number of at least 0.'
+)
+
+
 def generate(rng, size):
     threshold = rng.randint(20, 26)
     tokens = []
@@ -108,4 +116,16 @@ def generate(rng, size):
             tokens.append(rng.choice(["+1", "+2", "+3", "-1", "-2", "-3"]))
         else:
             tokens.append("=")
+    return dict(log=" ".join(tokens), threshold=threshold)
+
+
+def generate_wide(rng, size):
+    threshold = rng.choice([rng.randint(0, 6), rng.randint(7, 19), rng.randint(27, 40), rng.randint(70, 105)])
+    spread = rng.choice([3, 3, 5, 8, 15])
+    notes = ["error", "offline", "reset", "noon", "sensor", "calibrating", "OK", "rain", f"{threshold}.5", "+0.5"]
+    tokens = []
+    for _ in range(size):
+        plain = str(max(0, threshold + rng.randint(-spread - 2, spread)))
+        change = rng.choice("+-") + str(rng.randint(0, spread))
+        tokens.append(rng.choice([plain] * 5 + [change] * 4 + ["=", "=", rng.choice(notes)]))
     return dict(log=" ".join(tokens), threshold=threshold)

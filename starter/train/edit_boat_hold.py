@@ -1,40 +1,50 @@
 # A model wrote this function with switches, from examples/subjects.txt:193.
 SUMMARY = (
-    "Edits a boat's hold, a list of crates (species, weight), by instructions (action, species, "
-    "weight). A species' room is its quota, 0 if unknown, less its weight in the hold and its landed "
-    "weight. 'catch' appends a crate if its weight is positive and the room covers it. 'land' takes up "
-    'to that weight of the species out of the hold, crate by crate, removing emptied crates, and counts '
-    "it as landed. 'dump' does the same without counting it as landed. Returns the hold and the total "
-    'weight of catch that was turned away.'
+    "Edits a boat's hold, a list of crates (species, weight) that starts empty, by `instructions` "
+    "(action, species, weight). An instruction without a positive weight does nothing. A species' room is "
+    'normally its entry in `quotas`, 0 if it has none, less its weight in the hold and its landed weight. '
+    "'catch' normally appends a crate if the room covers its weight, and is turned away if not. 'land' "
+    'takes the species out of the hold crate by crate, normally up to the given weight, removes emptied '
+    "crates, and counts what it took as landed. 'dump' does the same, but normally counts nothing as "
+    'landed. Returns the hold and the total weight of catch that was turned away.'
 )
 RULES = {
     'PART_CATCH': (
-        'A catch that the room does not cover is cut to the most that it covers, and only the rest is '
-        'turned away.'
+        'A catch that the room does not cover is cut to the largest positive weight that it covers, if '
+        'there is one, and only the rest is turned away.'
     ),
     'TOP_UP': 'A crate to be appended is added to the last crate instead if that has the same species.',
     'DUMP_COUNTS': 'Half the total weight that a dump actually takes out, rounded down, counts as landed.',
     'TOLERANCE': (
-        'A species has 2 more room until a catch of it has been stored beyond its ordinary room, after '
-        'which it never has this again.'
+        'A species has 2 extra room until a catch of it is stored with a weight that the room would not '
+        'have covered without the extra. After that catch it never has the extra again.'
     ),
     'NO_SCRAPS': (
-        'A crate that a landing or dump takes from and would leave with a weight of exactly 1 is taken out '
-        'whole, and the extra 1 counts as landed or dumped too.'
+        'A crate that a landing or dump takes from and would leave with a weight of exactly 1 is taken '
+        'out whole. The extra 1 counts as landed or dumped too.'
     ),
     'MOVE_ON': (
-        'After a catch of positive weight is turned away entirely, the very next instruction is ignored if '
-        'it is a catch of the same species; its weight does not count as turned away, and it causes no '
-        'further ignoring.'
+        'After a catch of positive weight is turned away entirely, the very next instruction is ignored '
+        'if it is a catch of the same species. The ignored catch does not count as turned away, and '
+        'causes no further ignoring.'
     ),
 }
 CHOICES = {
-    'EXACT': 'On: Room covers a weight equal to it. Off: Room counts as 1 lower for all purposes.',
-    'LAND_OLDEST': 'On: A landing takes crates from the front. Off: A landing takes crates from the end.',
-    'DUMP_OLDEST': 'On: A dump takes crates from the front. Off: A dump takes crates from the end.',
+    'EXACT': (
+        "On: A species' room covers weights up to and including the room itself. Off: A species' room "
+        'covers only weights below it.'
+    ),
+    'LAND_OLDEST': (
+        'On: A landing takes crates from the front of the hold. Off: A landing takes crates from the end '
+        'of the hold.'
+    ),
+    'DUMP_OLDEST': (
+        'On: A dump takes crates from the front of the hold. Off: A dump takes crates from the end of the '
+        'hold.'
+    ),
     'BY_SPECIES': (
-        'On: The hold is returned sorted by species, otherwise keeping its order. Off: The hold is returned '
-        'in its order.'
+        'On: The hold is returned sorted by species, with the crates of one species in their order. Off: '
+        'The hold is returned in its own order, from front to end.'
     ),
 }
 
@@ -104,6 +114,13 @@ def edit_boat_hold(instructions: list[tuple[Literal["catch", "land", "dump"], st
 
 
 # The generator of its calls.
+INPUTS = (
+    "`instructions` is a non-empty list of ('catch', 'land' or 'dump', species, weight), and `quotas` is "
+    'a possibly empty dict from species to weights, which may lack a species; species are lower-case '
+    'words, and weights are whole numbers of at least 0.'
+)
+
+
 def generate(rng, size):
     species = rng.sample(["cod", "hake", "sole", "ling", "bass"], 2)
     quotas = {name: rng.randint(4, 7 + size // 2) for name in species}
@@ -112,4 +129,18 @@ def generate(rng, size):
         action = "catch" if i < 3 else rng.choice(["catch", "catch", "catch", "land", "dump"])
         name = rng.choice(species) if rng.random() < 0.95 else "eel"
         instructions.append((action, name, rng.choice([2, 3, 3, 4, 6]) if action == "catch" else rng.randint(1, 4)))
+    return dict(instructions=instructions, quotas=quotas)
+
+
+def generate_wide(rng, size):
+    fish = ["haddock", "mackerel", "plaice", "herring", "tuna", "pollock", "monkfish", "turbot", "whiting", "cod"]
+    species = rng.sample(fish, rng.randint(1, min(6, 2 + size // 4)))
+    scale = rng.choice([1, 1, 2, 5, 10, 50])
+    quotas = {name: rng.randint(0, 9 + size // len(species)) * scale for name in species if rng.random() < 0.92}
+    instructions = []
+    for i in range(size):
+        action = "catch" if i < size // 5 else rng.choice(["catch", "catch", "catch", "land", "dump"])
+        name = instructions[-1][1] if instructions and rng.random() < 0.3 else rng.choice(species)
+        weight = rng.randint(1, 7) * scale + rng.choice([-1, 0, 0, 0, 1])
+        instructions.append((action, name, 0 if rng.random() < 0.03 else weight))
     return dict(instructions=instructions, quotas=quotas)

@@ -1,39 +1,40 @@
 # A model wrote this function with switches, from examples/subjects.txt:52.
 SUMMARY = (
-    'Applies loan payments (reference, amount) in order to dues, which maps parts such as fees, '
-    'interest and principal to what is owed. A payment goes through the parts and pays each as much as '
-    'it can of what is still owed; money left over is not used. Each positive share gives a statement '
-    "line (label, share), and the lines are returned. The label is the reference, '-' and the part's "
-    "first letter; a label that is already on the statement, case included, gets '#' and the lowest "
-    'number that makes it free.'
+    'Applies loan `payments` (reference, amount) in order to `dues`, which maps parts such as fees, '
+    'interest and principal to what is owed. A payment goes through the parts and normally gives each as '
+    'large a share as it can of what is still owed. Money left over is normally not used. Each positive '
+    'share normally adds a statement line (label, amount shown). The label is made of the reference and '
+    "the part's first letter, with '-' between them. If that label is already on the statement, case "
+    "included, '#' and the lowest number that makes it free are appended. Returns the lines in order."
 )
 RULES = {
     'FIRST_SPELLING': (
-        'A reference is spelt as at its first appearance, ignoring case, even if that payment gave no line; '
-        'this happens after any blank reference is filled.'
+        'References that differ only in case are all spelt as the first of them was, even if that payment '
+        'gave no line.'
     ),
     'FILL_BLANK': (
         'An empty reference is replaced by the most recent non-empty one, if there is one, even if that '
         'payment gave no line.'
     ),
     'SHORTEN': (
-        'For each payment anew, the reference is cut to its shortest beginning of at least 2 characters '
-        'with which no different reference of an earlier payment (with or without lines) begins, or stays '
-        'whole if there is none; references are compared uncut and with case, after any filling and '
-        'respelling.'
+        "In labels, each payment's reference is cut to its shortest beginning of at least 2 characters "
+        'with which no different reference of an earlier payment begins. It stays whole if there is none. '
+        'Earlier payments count even without lines. References are compared uncut and with case, after '
+        'all other changes to them.'
     ),
     'MARK_SETTLED': (
         "On a line that pays off its part completely, the part's letter is in upper case, which makes it a "
         'different label.'
     ),
     'MERGE': (
-        'A share whose part and uncut reference (after any filling and respelling) are those of the line '
-        'directly before replaces that line with one for both shares together, labelled afresh for the '
-        'current payment, with the old label free again.'
+        'A share with the same part and reference as the line directly before replaces that line with one '
+        'for both shares together. References are compared as other rules have changed them, but before '
+        'any shortening. The line is labelled afresh for the current payment, with the old label free '
+        'again.'
     ),
     'HOLD_ONE': (
         'When a payment other than the last has exactly 1 left after giving a positive share, that 1 is '
-        'held back and added to the next payment, of which it then counts as a part.'
+        'held back. It is added to the next payment and counts as part of its amount.'
     ),
 }
 CHOICES = {
@@ -41,14 +42,14 @@ CHOICES = {
         'On: Each payment goes through the parts by rising amount still owed, in listed order on ties. Off: '
         'Each payment goes through the parts in listed order.'
     ),
-    'FROM_TWO': 'On: Numbers start at 2. Off: Numbers start at 1.',
+    'FROM_TWO': "On: The numbers after '#' start at 2. Off: The numbers after '#' start at 1.",
     'LETTER_FIRST': (
-        "On: The part's letter stands before the '-' and the reference after it. Off: The reference stands "
-        "before the '-' and the part's letter after it."
+        "On: In a label, the part's letter stands before the '-' and the reference after it. Off: In a "
+        "label, the reference stands before the '-' and the part's letter after it."
     ),
     'SHOW_OWED': (
-        'On: A line shows what is still owed on its part afterwards, in place of its share. Off: A line '
-        'shows its share.'
+        'On: The amount shown on a line is what is still owed on its part afterwards. Off: The amount '
+        'shown on a line is its share.'
     ),
 }
 
@@ -113,6 +114,13 @@ def label_loan_statement(payments: list[tuple[str, int]], dues: dict[str, int]) 
 
 
 # The generator of its calls.
+INPUTS = (
+    '`payments` is a non-empty list of (reference, amount), where a reference is a possibly empty text of '
+    'letters in any case and digits and may repeat; `dues` is a non-empty dict from lower-case words, '
+    'which may share a first letter, to amounts; and all amounts are whole numbers of at least 0.'
+)
+
+
 def generate(rng, size):
     references = rng.sample(["card", "cash", "bank", "bacs"], rng.randint(2, 3))
     payments = []
@@ -120,4 +128,27 @@ def generate(rng, size):
         reference = rng.choice(references)
         payments.append((rng.choice([reference] * 4 + [reference.title(), ""]), rng.randint(2, 5)))
     parts = rng.choice([["fees", "interest", "principal"], ["interest", "fees", "principal"]])
-    return dict(payments=payments, dues={part: rng.randint(2 * size, 4 * size) if part == "principal" else rng.randint(1, 3 + size) for part in parts})
+    dues = {}
+    for part in parts:
+        dues[part] = rng.randint(2 * size, 4 * size) if part == "principal" else rng.randint(1, 3 + size)
+    return dict(payments=payments, dues=dues)
+
+
+def generate_wide(rng, size):
+    groups = ["transfer transit trans travel", "INV1041 INV1042 INV1150 INV104", "cheque check cheque2 charge",
+              "salary savings sale S", "march may market mar"]
+    references = [word for group in rng.sample(groups, 2) for word in rng.sample(group.split(), rng.randint(1, 3))]
+    top = rng.choice([3, 6, 12, 40, 250, 1500])
+    names = ["fees", "interest", "principal", "insurance", "penalty", "tax", "escrow", "arrears", "administration",
+             "commission", "prepayment"]
+    parts = rng.sample(names, rng.randint(1, 6))
+    dues = {part: 0 if rng.random() < 0.06 else rng.randint(1, top + top * size // len(parts)) for part in parts}
+    payments = []
+    for _ in range(size):
+        reference = rng.choice(references)
+        reference = rng.choice([reference] * 6 + [reference.title(), reference.upper(), ""])
+        payments.append((reference, rng.randint(0, top)))
+    if rng.random() < 0.5:
+        paid = sum(amount for _, amount in payments[:1 + size // 4])
+        dues[parts[0]] = max(0, paid - 1)
+    return dict(payments=payments, dues=dues)

@@ -1,30 +1,33 @@
 # A model wrote this function with switches, from examples/subjects.txt:171.
 SUMMARY = (
-    'Thins out a series of values, whose positions count from 0, by removing inner points one by one '
-    "while more than keep points remain; the first and last are never removed. An inner point's weight "
-    'is the sum of its distances in value to its two present neighbours, and the lightest point '
-    'considered goes next. Returns (position, value) of the removed points in order of removal.'
+    'Thins out the series `values`, whose positions count from 0. The first and last points are never '
+    'removed. Inner points are picked and removed one by one while there are any and more than `keep` '
+    "points count as remaining. An inner point's weight is normally the sum of two terms, one for its "
+    'distance in value to each of its present neighbours. The lightest point considered is picked, and '
+    'normally all inner points are considered. Returns a list with (position, value) for each removed '
+    'point.'
 )
 RULES = {
     'PEAKS': (
         'Points strictly above or strictly below both present neighbours are not considered, unless no '
-        'other inner point is left; this comes before any other preference.'
+        'other inner point is left. This comes before any other preference.'
     ),
     'SPREAD': (
-        'Just before the pick, the two points that were the neighbours of the latest picked point at the '
-        'moment it was picked are set aside, unless none would remain.'
+        'The two points that were the neighbours of the latest picked point when it was picked are not '
+        'considered, unless no other point would be. This is the last narrowing before each pick.'
     ),
     'WIDTH': (
         "A point's weight is raised by the number of removed positions between its two present neighbours."
     ),
     'INHERIT': (
-        'When a point is picked, its left neighbour gains 1 weight for the rest of the call; such gains add '
-        'up.'
+        'When a point is picked, its present left neighbour gains 1 weight for the rest of the call. '
+        'These gains add up.'
     ),
     'UNIQUE': 'A point whose value no other present point has, the first and last included, weighs 2 more.',
     'PLATEAU': (
-        'After a pick, its right neighbour is removed too, as the next entry and with no other effect, if '
-        'that is an inner point of the same value and more than keep points remain.'
+        'When a picked point has been removed, its right neighbour is removed next if it is an inner '
+        'point of the same value and more than `keep` points still count as remaining. This extra removal '
+        'is listed, but is not a pick.'
     ),
 }
 CHOICES = {
@@ -32,14 +35,17 @@ CHOICES = {
         'On: Of equally light points the leftmost goes. Off: Of equally light points the rightmost goes.'
     ),
     'SQUARED': (
-        'On: Each of the two distances is squared before they are added. Off: The two distances are added '
-        'as they are.'
+        "On: A point's distances to its two neighbours are each squared before they are added to give its "
+        "weight. Off: A point's distances to its two neighbours are added as they are to give its weight."
     ),
     'ENDS_COUNT': (
         'On: The first and last points count among the points that remain. Off: Only inner points count as '
         'remaining.'
     ),
-    'RESTORE_ORDER': 'On: The result is finally reversed. Off: The result is not reversed.',
+    'RESTORE_ORDER': (
+        'On: The result lists the points in reverse order of removal. Off: The result '
+        'lists the points in order of removal.'
+    ),
 }
 
 def order_point_removals(values: list[int], keep: int) -> list[tuple[int, int]]:
@@ -82,9 +88,25 @@ def order_point_removals(values: list[int], keep: int) -> list[tuple[int, int]]:
 
 
 # The generator of its calls.
+INPUTS = (
+    '`values` is a non-empty list of whole numbers, which may be 0, negative or repeated, and `keep` is a '
+    'whole number of at least 0.'
+)
+
+
 def generate(rng, size):
     value, values = rng.randint(3, 7), []
     for _ in range(size):
         values.append(value)
         value = max(0, value + rng.choice([-3, -2, -1, -1, 0, 0, 1, 1, 2, 3]))
     return dict(values=values, keep=rng.randint(1, max(2, size // 3)))
+
+
+def generate_wide(rng, size):
+    value, values = rng.choice([-20, -3, 0, 12, 40, 150, 1000]) + rng.randint(0, 9), []
+    step = rng.choice([2, 2, 3, 4, 8, 25])
+    for _ in range(size):
+        values.append(value)
+        if rng.random() < 0.85:
+            value += rng.randint(-step, step)
+    return dict(values=values, keep=rng.randint(0, rng.choice([size // 3, size // 2, size * 2 // 3, size + 1])))

@@ -1,41 +1,43 @@
 # A model wrote this function with switches, from examples/parsing.py:1#50.
 SUMMARY = (
-    "Runs tokens in order on a calculator's stack of at most depth numbers, depth being at least 2. A "
-    'token of digits pushes its number, and if the stack is then too deep its bottom number is lost. '
-    "'+' and '-' replace the top two numbers by their sum or difference, 'dup' pushes a copy of the "
-    "top, and 'drop' removes one number. A token that lacks its numbers, and any other token, does "
-    'nothing. Returns the stack from bottom to top.'
+    "Runs `tokens` in order on a calculator's stack of at most `depth` numbers. Unless a rule says "
+    "otherwise, the tokens act as follows. A token of digits pushes its number. The calculations '+' and "
+    "'-' replace the top two numbers, their operands, by their sum or difference. 'dup' pushes a copy of "
+    "the top number, and 'drop' removes one number. A push onto a full stack first loses the bottom "
+    'number. A token that lacks its numbers, and any other token, does nothing. Returns the stack from '
+    'bottom to top.'
 )
 RULES = {
     'LAST_OPERAND': (
         "A '+' or '-' that finds exactly one number first pushes the top operand of the most recent "
-        'calculation, if there has been one.'
+        'calculation carried out, if there has been one.'
     ),
     'FLOOR': 'A calculation\'s result below 0 becomes 0.',
     'CHAIN': (
-        'A calculation whose token equals the token directly before it, whether or not that one did '
-        'anything, keeps its lower operand on the stack, below the result.'
+        'A calculation whose token equals the token directly before it keeps its lower operand on the '
+        'stack, below the result. It does not matter whether the token before did anything.'
     ),
     'FOLD': (
-        "When a push, also by 'dup', meets a full stack, the bottom number that would be lost is first "
-        "added to the number above it; the value that 'dup' copies is read before that."
+        "When a push, also by 'dup', meets a full stack, the bottom number is added to the number above "
+        "it before it is lost. The value that 'dup' copies is read before this addition."
     ),
     'PROTECT': (
-        "After a calculation is carried out, the next 'drop' does nothing, unless a number has been pushed "
-        "by digits or 'dup' in between; tokens that do nothing leave this protection in place."
+        "After a calculation is carried out, the next 'drop' does nothing, unless a number has been "
+        "pushed by digits or 'dup' in between. Other tokens that do nothing leave this protection in "
+        'place.'
     ),
     'ECHO': 'A token of digits whose number equals the top of the stack pushes nothing.',
 }
 CHOICES = {
     'LOWER_FIRST': (
-        "On: '-' subtracts the top number from the one below it. Off: '-' subtracts the number below from "
-        'the top one.'
+        "On: '-' subtracts the top number from the number below it. Off: '-' subtracts the second number "
+        'from the top from the top number.'
     ),
     'DROP_TOP': 'On: \'drop\' removes the top number. Off: \'drop\' removes the bottom number.',
     'START_ZERO': 'On: The stack starts with one 0. Off: The stack starts empty.',
     'DUP_UNDER': (
-        "On: 'dup' puts its copy at the bottom, after losing the bottom number first if the stack is full. "
-        "Off: 'dup' puts its copy on top."
+        "On: 'dup' puts its copy at the bottom of the stack, after the bottom number of a full stack is "
+        "lost. Off: 'dup' puts its copy on top of the stack."
     ),
 }
 
@@ -89,10 +91,31 @@ def run_calculator_stack(tokens: list[str], depth: int) -> list[int]:
 
 
 # The generator of its calls.
+INPUTS = (
+    "`tokens` is a non-empty list of texts, each a whole number of at least 0 in digits, '+', '-', 'dup', "
+    "'drop' or now and then another lower-case word or sign, and `depth` is a whole number of at least 2."
+)
+
+
 def generate(rng, size):
     tokens = []
     while len(tokens) < size:
         for _ in range(rng.randint(1, 3)):
             tokens += [rng.choice("123579")] * rng.choice([1, 1, 1, 2])
-        tokens += rng.choice([["+"], ["-"], ["-"], ["+", "+"], ["-", "-"], ["+", "-", "+"], ["dup"], ["dup"], ["drop"], ["+", "drop"], ["-", "drop"]])
+        tokens += rng.choice(["+", "-", "-", "+ +", "- -", "+ - +", "dup", "dup", "drop", "+ drop", "- drop"]).split()
     return dict(tokens=tokens[:size], depth=rng.choice([3, 3, 4]))
+
+
+def generate_wide(rng, size):
+    depth = rng.choice([2, 2, 3, 4, 5, 5, 6, 7, 8, 10])
+    top = rng.choice([9, 30, 100, 2500])
+    numbers = [str(rng.randint(0, top)) for _ in range(8)] + ["0"]
+    others = ["swap", "clear", "enter", "sqrt", "negate", "roll", "undo", "store", "*", "/"]
+    steps = ["+", "-", "-", "+ +", "- -", "+ - +", "dup", "dup", "dup +", "drop", "+ drop", "- drop", "+ drop drop"]
+    tokens = []
+    while len(tokens) < size:
+        for _ in range(rng.randint(0, rng.choice([2, depth + 1]))):
+            tokens += [rng.choice(numbers)] * rng.choice([1, 1, 1, 1, 2])
+        for token in rng.choice(steps).split():
+            tokens += [rng.choice(others), token] if rng.random() < 0.12 else [token]
+    return dict(tokens=tokens[:size], depth=depth)

@@ -1,11 +1,12 @@
 # A model wrote this function with switches, from examples/subjects.txt:43.
 SUMMARY = (
-    "Edits a restaurant's waiting list by instructions (action, number); tables gives the seats of each "
-    "table, numbered from 0, and all start free. 'arrive' adds a party of that many guests to the end "
-    "of the list. 'cancel' removes one waiting party of that size, if there is one. 'call' offers the "
-    'table with that number, if it exists, to the waiting parties that fit it, and one of them is '
-    'seated and leaves the list; the table can be called again at any time. Returns the seatings '
-    '(table, party size) in order, and the sizes still waiting.'
+    "Edits a restaurant's waiting list, which starts empty, by `instructions` (action, number). `tables` "
+    "gives the seats of each table, numbered from 0. 'arrive' normally adds a party of that many guests "
+    "to the end of the list. 'cancel' removes one waiting party of that size, if there is one. 'call' "
+    'offers the table with that number, if it exists, to the candidates, which normally are the waiting '
+    'parties that fit its seats. One candidate, if there is any, is seated and leaves the list. A table '
+    'can be called again at any time, with all its seats. Returns the seatings (table, party size) in '
+    'order, and the sizes still waiting.'
 )
 RULES = {
     'WALK_IN': (
@@ -13,20 +14,22 @@ RULES = {
         'had no seating yet, if there is one.'
     ),
     'SQUEEZE': (
-        'If no waiting party fits a called table, parties with exactly 1 guest too many count as fitting.'
+        'If no waiting party fits a called table, the parties with exactly 1 guest too many are the '
+        'candidates.'
     ),
     'SHARE': (
-        'Once per call, after the table has seated a party, the frontmost waiting party that fits the seats '
-        'left over by that party, if any, is seated there too, as a seating of its own, with no squeezing '
-        'or other preference.'
+        "After a 'call' has seated a party, the frontmost waiting party that fits the seats left over, if "
+        "any, is seated there too, as a seating of its own. This happens at most once per 'call', and no "
+        'other rule changes which party it is.'
     ),
     'VARY': (
-        'Of the parties that count as fitting a called table, those of the size of the latest seating at '
-        'any table are left out of the choice, unless no others fit.'
+        'Candidates for a called table that have the size of the latest seating, at any table, are passed '
+        'over, unless there are no other candidates. This comes after any rule that adds candidates.'
     ),
     'PASSED_BACK': (
-        'At the very end of a call whose first seated party was not at the front, after any further '
-        'seating, the party then at the front, if any, moves to the end of the list.'
+        "If the first party that a 'call' seats was not at the front of the list, the party at the front, "
+        "if any, moves to the end of the list. This is the last step of the 'call', after all its "
+        'seatings.'
     ),
     'CANCEL_SHRINKS': (
         'A cancellation that finds no party of its size takes that many guests off the frontmost larger '
@@ -35,8 +38,8 @@ RULES = {
 }
 CHOICES = {
     'LARGEST': (
-        'On: A called table takes the largest party in the choice, the frontmost on ties. Off: A called '
-        'table takes the frontmost party in the choice.'
+        'On: A called table takes the largest candidate, the frontmost on ties. Off: A called table takes '
+        'the frontmost candidate.'
     ),
     'CANCEL_LAST': (
         'On: A cancellation removes the hindmost party of its size. Off: A cancellation removes the '
@@ -100,14 +103,39 @@ def run_waiting_list(instructions: list[tuple[Literal["arrive", "cancel", "call"
 
 
 # The generator of its calls.
+INPUTS = (
+    "`instructions` is a non-empty list of pairs of 'arrive', 'cancel' or 'call' and a whole number, "
+    "which is at least 1 for 'arrive' and 'cancel', and for 'call' is at least 0 and may lie beyond the "
+    'end of `tables`; `tables` is a non-empty list of whole numbers of at least 1.'
+)
+
+
 def generate(rng, size):
-    tables = [rng.choice([2, 3, 3, 4, 5]) for _ in range(rng.randint(2, 3))]
+    tables = [rng.choice([2, 2, 3, 3, 5]) for _ in range(rng.randint(2, 3))]
     instructions = []
     for i in range(size):
-        action = "arrive" if i < size // 3 else rng.choice(["arrive", "arrive", "arrive", "call", "call", "call", "cancel", "cancel"])
+        action = "arrive" if i < size * 3 // 5 else rng.choice(["arrive"] + ["call"] * 3 + ["cancel"] * 2)
         if action == "call":
             number = len(tables) if rng.random() < 0.05 else rng.randrange(len(tables))
         else:
-            number = rng.choice([1, 2, 2, 3, 4, 4])
+            number = rng.choice([1, 2, 3, 3, 4, 4])
+            if action == "cancel" and i and instructions[0][0] == "arrive" and rng.random() < 0.5:
+                number = instructions[0][1]
+        instructions.append((action, number))
+    return {"instructions": instructions, "tables": tables}
+
+
+def generate_wide(rng, size):
+    top = rng.choice([4, 6, 8, 10, 12, 20])
+    tables = [rng.randint(rng.choice([1, top // 2]), top) for _ in range(rng.randint(1, 9))]
+    parties = [rng.randint(1, top // 2) for _ in range(2)] + [rng.choice(tables) + extra for extra in (0, 1, 1)]
+    parties.append(rng.randint(1, top))
+    instructions = []
+    for i in range(size):
+        action = "arrive" if i < size * 2 // 5 else rng.choice(["arrive"] * 3 + ["call"] * 4 + ["cancel"] * 2)
+        if action == "call":
+            number = len(tables) + rng.randint(0, 3) if rng.random() < 0.06 else rng.randrange(len(tables))
+        else:
+            number = rng.choice(parties)
         instructions.append((action, number))
     return {"instructions": instructions, "tables": tables}

@@ -1,45 +1,51 @@
 # A model wrote this function with switches, from examples/subjects.txt:17.
 SUMMARY = (
-    "Shares a drum machine's voices among tracks (name, pattern), step by step. In a pattern 'X' is an "
-    "accented hit, 'x' a plain hit, and anything else a rest. At each step at most voices hits are "
-    "played, accents before plain hits, and the others are dropped. Returns each track's name with its "
-    "pattern as played, as long as the longest pattern, with '.' for rests and dropped hits."
+    "Shares a drum machine's `voices` among `tracks` (name, pattern), step by step, with one character "
+    "per step. In a pattern 'X' is an accent, 'x' is a plain hit, and anything else is a rest. At each "
+    'step, the tracks with a hit of either kind normally claim a voice. Claims are served, accents before '
+    "plain hits, until the step's voices are used up, and the other hits are dropped. Returns, in the "
+    "given order, each track's name with its pattern as played. Each is as long as the longest pattern, "
+    "with 'X' or 'x' for a hit played and '.' everywhere else."
 )
 RULES = {
     'DEFER': (
-        'A hit dropped at the step where it is written claims the next step too, with its written kind, if '
-        'its track has a rest there; it is not deferred twice or past the last step.'
+        'A hit that is dropped at the step where it is written claims a voice at the next step, as the '
+        'kind it is written as, if its track has a rest there. It is not put off twice or past the last '
+        'step.'
     ),
     'RING': 'Each accent played at one step takes away one voice at the next step, but never the last voice.',
     'FAIRNESS': (
-        'Among hits of equal kind, tracks with more drops so far come first, before any other tie-break; a '
-        'deferred hit that is dropped again counts again.'
+        'Among claims of equal kind, tracks with more drops so far come first, before any other '
+        'tie-break. Every claim that got no voice counts as a drop, even a repeated claim for the same '
+        'hit.'
     ),
     'TIRE': 'An accent counts and is played as a plain hit if its track played an accent at the step before.',
     'SOLO_BOOST': (
-        'A hit that is the only claim at its step, counting deferred hits but not tracks barred from '
-        'claiming, is played as an accent, whatever it counted as before.'
+        'A hit that is the only claim at its step, after other rules have added or barred claims, is '
+        'played as an accent, whatever it counted as before.'
     ),
     'CHOKE': (
-        'A track that played at both of the two previous steps makes no claim; its hit does not count as a '
-        'drop and is not deferred.'
+        'A track that played at both of the two previous steps makes no claim. Its hit there is never '
+        'played, and does not count as dropped for any rule.'
     ),
 }
 CHOICES = {
     'LOOP': (
-        'On: A shorter pattern repeats from its start, an empty one being all rests. Off: A shorter pattern '
-        'is padded with rests.'
+        'On: A pattern shorter than the longest repeats from its start, and an empty one is all rests. '
+        'Off: A pattern shorter than the longest is padded with rests.'
     ),
     'TOP_TIES': (
-        'On: The last tie-break favours the track listed first. Off: The last tie-break favours the track '
-        'listed last.'
+        'On: The last tie-break between claims favours the track listed first. Off: The last tie-break '
+        'between claims favours the track listed last.'
     ),
     'BUSY_FIRST': (
-        'On: Just before list position, ties favour the track that has played more hits so far. Off: Just '
-        'before list position, ties favour the track that has played fewer hits so far.'
+        'On: Among claims of equal kind, the last tie-break but one favours the track that has played '
+        'more hits so far. Off: Among claims of equal kind, the last tie-break but one favours the track '
+        'that has played fewer hits so far.'
     ),
     'ACCENT_DOUBLE': (
-        'On: An accent uses up two voices, or the last one left. Off: Every hit uses up one voice.'
+        'On: An accent uses up two voices, or the last one left, and a plain hit uses up one. Off: Every '
+        'hit uses up one voice.'
     ),
 }
 
@@ -90,6 +96,13 @@ def share_drum_voices(tracks: list[tuple[str, str]], voices: int) -> list[tuple[
 
 
 # The generator of its calls.
+INPUTS = (
+    '`tracks` is a non-empty list of (name, pattern) with distinct lower-case names, where patterns are '
+    "texts of 'X', 'x', '.' and '-' that may differ in length or be empty, and `voices` is a whole number "
+    'of at least 1.'
+)
+
+
 def generate(rng, size):
     names = rng.sample(["kick", "snare", "hat", "tom", "clap"], rng.randint(3, 4))
     tracks = []
@@ -98,3 +111,16 @@ def generate(rng, size):
         tracks.append((name, "".join(rng.choice("xxxXX....") for _ in range(length))))
     rng.shuffle(tracks)
     return dict(tracks=tracks, voices=rng.choice([1, 2, 2, 2, len(names) - 1]))
+
+
+def generate_wide(rng, size):
+    kit = ["kick", "snare", "ride", "crash", "cowbell", "conga", "shaker", "tambourine", "rimshot", "bongo", "clave"]
+    names = rng.sample(kit, rng.choice([1, 2, 3, 4, 5, 6, 7, 8, 9, 11]))
+    rest = rng.choice("...-")
+    tracks = []
+    for i, name in enumerate(names):
+        bar = "".join(rng.choice("xxxXX" + rest * 4) for _ in range(rng.choice([3, 4, 6, 8, 16])))
+        length = size if i == 0 or rng.random() < 0.6 else rng.randint(0, min(size, 8))
+        tracks.append((name, (bar * size)[:length]))
+    rng.shuffle(tracks)
+    return dict(tracks=tracks, voices=rng.randint(1 + len(names) // 5, 1 + len(names) * 3 // 5))

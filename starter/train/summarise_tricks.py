@@ -1,28 +1,31 @@
 # A model wrote this function with switches, from examples/subjects.txt:70.
 SUMMARY = (
-    'Groups plays (player, suit, rank) into consecutive tricks of trick_size plays, which is at least '
-    '1. A trick is won by its best trump, or without one by its best card of the suit led, and is worth '
-    'the sum of its ranks. Returns for each player, in order of first play, the worths of the tricks '
-    'taken.'
+    'Groups `plays` (player, suit, rank) into consecutive tricks of `trick_size` plays. The suit of a '
+    "trick's first card is the suit led, and `trump` is the trump suit at the start. A trick is normally "
+    'won by its best trump, or without one by its best card of the suit led. Its worth is normally the '
+    'sum of the ranks that count in it. Returns a dict that gives for every player, in order of first '
+    'play, the list of worths recorded for the tricks that the player took, in order of play.'
 )
 RULES = {
     'UNBROKEN': (
-        'Until the end of the first trick that holds a card of the trump suit, trumps count as an ordinary '
-        'suit; after that they always count, even if the trump suit changes.'
+        'Until the end of the first trick that holds a card of the trump suit, trumps count as an '
+        'ordinary suit. After that trick they always count as trumps, even if the trump suit changes.'
     ),
     'CANCEL': (
-        'A card cannot win if its trick holds any card of the same rank and another suit, unless that '
-        'leaves no trump that counts as such and no card of the suit led, in which case nothing is '
-        'cancelled.'
+        'A card cannot win if its trick holds a card of the same rank and another suit. If this would bar '
+        'all cards of the suit led and all cards that count as trumps, no card of the trick is barred.'
     ),
     'STREAK': 'A trick is worth 2 more if its winner also took the trick before.',
-    'TIRED': 'The cards of the previous trick\'s winner are 1 step worse when the best card is chosen.',
-    'POT': (
-        'A trick won by its first card is recorded as 0 for its winner, and its whole worth, with all '
-        'bonuses and anything carried to it, is added to the next trick; what is still carried at the end '
-        'goes to nobody.'
+    'TIRED': (
+        "The cards of the previous trick's winner count as 1 rank worse, but only when the best card is "
+        'chosen.'
     ),
-    'SHIFT_TRUMP': 'After a trick is won by a trump that counts as such, the suit led in it becomes trump.',
+    'POT': (
+        'A trick won by its first card is recorded as 0 for its winner. Its whole worth, with any bonus '
+        'and anything carried to it, is added to the next trick. What is still carried at the end goes to '
+        'nobody.'
+    ),
+    'SHIFT_TRUMP': 'After a trick is won by a trump, the suit led in that trick becomes the trump suit.',
 }
 CHOICES = {
     'HIGH_WINS': 'On: A higher rank is better. Off: A lower rank is better.',
@@ -34,8 +37,8 @@ CHOICES = {
         'nobody.'
     ),
     'OWN_CARD': (
-        "On: The winning card's rank counts towards the worth. Off: The winning card's rank is left out of "
-        'the worth.'
+        'On: The ranks of all cards of a trick, the winning card included, count towards its worth. Off: '
+        'The ranks of all cards of a trick except the winning card count towards its worth.'
     ),
 }
 
@@ -87,6 +90,14 @@ def summarise_tricks(plays: list[tuple[str, str, int]], trick_size: int, trump: 
 
 
 # The generator of its calls.
+INPUTS = (
+    '`plays` is a non-empty list of (player, suit, rank), where player is a name, suit is a capital '
+    'letter or a lower-case word, and rank is a whole number of at least 1, and players and cards may '
+    'repeat anywhere; `trick_size` is a whole number of at least 1, and `trump` is a suit, which need not '
+    'be played.'
+)
+
+
 def generate(rng, size):
     players = rng.sample(["Ann", "Bo", "Cy", "Dee"], rng.choice([2, 3, 3]))
     suits = rng.sample("CDHS", rng.choice([2, 2, 3]))
@@ -96,3 +107,20 @@ def generate(rng, size):
         for player in players[lead:] + players[:lead]:
             plays.append((player, led if rng.random() < 0.45 else rng.choice(suits), rng.randint(2, 5)))
     return dict(plays=plays[:size], trick_size=len(players), trump=suits[0])
+
+
+def generate_wide(rng, size):
+    names = ["Maria", "Tom", "Yusuf", "Li", "Christopher", "Eve", "Noor", "Pavel", "Zoe"]
+    players = rng.sample(names, rng.randint(2, min(7, 2 + size // 2)))
+    decks = ["C D H S", "clubs diamonds hearts spades", "acorns bells leaves hearts", "cups coins swords batons stars"]
+    deck = rng.choice(decks).split()
+    suits = rng.sample(deck, rng.randint(2, len(deck)))
+    low, high = rng.choice([(1, 4), (1, 10), (7, 10), (9, 14), (2, 14), (15, 21)])
+    trick_size = rng.choice([len(players)] * 4 + [rng.randint(1, len(players) + 1)])
+    plays = []
+    while len(plays) < size:
+        lead, led = rng.randrange(len(players)), rng.choice(suits)
+        for turn in range(lead, lead + trick_size):
+            suit = led if rng.random() < 0.45 else rng.choice(suits)
+            plays.append((players[turn % len(players)], suit, rng.randint(low, high)))
+    return dict(plays=plays[:size], trick_size=trick_size, trump=rng.choice(suits * 2 + deck))

@@ -1,44 +1,51 @@
 # A model wrote this function with switches, from examples/subjects.txt:128.
 SUMMARY = (
-    'Keeps a chain of approvers (name, limit), from junior to senior, through instructions (action, '
-    "name, amount); of repeated starting names the last limit counts at the first place. 'set' gives "
-    "name that limit, adding an unlisted name to the chain. 'leave' removes a listed name. 'claim' is "
-    'an expense of name, approved by the first other person in the chain whose limit covers it. Returns '
-    "each claim's approver or an empty text, and the final chain."
+    'Keeps a `chain` of approvers (name, limit), from junior to senior, through `instructions` (action, '
+    'name, amount). A name that is repeated in the starting chain has its first place and its last limit. '
+    "'set' adds an unlisted name to the chain with the amount as its limit, and updates the limit of a "
+    "listed name. 'leave' removes the name if it is listed. 'claim' is an expense of that name, the "
+    'claimant, who need not be listed. It is normally approved by the first other person in the chain '
+    "whose limit covers the amount. Returns the list of each claim's approver, with an empty text where "
+    'there is none, and the final chain.'
 )
 RULES = {
-    'ONLY_ABOVE': 'A claimant who is in the chain can only be approved by someone later in it.',
+    'ONLY_ABOVE': (
+        'The claim of a claimant who is in the chain can only be approved by someone later in the chain.'
+    ),
     'SPEND': (
-        "An approval, also an escalated one, lowers the approver's limit by half the amount, rounded down."
+        "Every approval, whichever rule gives it, lowers the approver's limit by half the amount, rounded "
+        'down.'
     ),
     'HAND_OVER': (
-        "The person after one who leaves, if any, takes the leaver's limit if it is higher than their own."
+        "When someone leaves, the next person in the chain, if any, takes the leaver's limit if it is "
+        'higher than their own.'
     ),
     'FOUR_EYES': (
-        'The person who most recently approved a claim of this claimant, also by escalation, is passed over '
-        'if another person who may approve it has a covering limit.'
+        'The person who most recently approved a claim of the same claimant, under whichever rule, is '
+        'passed over if another person who may approve the claim has a limit that covers it.'
     ),
     'ESCALATE': (
         'A claim that nobody can approve goes to the last person in the chain, unless that is the claimant, '
         "if its amount is at most twice that person's limit."
     ),
     'ROTATE': (
-        'After an approval, also an escalated one, the approver changes places with the next person in the '
-        'chain, if any; both keep their limits.'
+        'After every approval, whichever rule gives it, the approver changes places with the next person '
+        'in the chain, if any. Both keep their own limits.'
     ),
 }
 CHOICES = {
     'AT_LIMIT': 'On: A limit covers an amount equal to it. Off: A limit covers only amounts below it.',
     'NEW_JUNIOR': (
-        "On: 'set' adds an unlisted name at the front. Off: 'set' adds an unlisted name at the end."
+        "On: 'set' adds an unlisted name at the front of the chain. Off: 'set' adds an unlisted name at "
+        'the end of the chain.'
     ),
     'SET_ADDS': (
-        "On: For a listed name, 'set' keeps the higher of the old and new limit. Off: For a listed name, "
-        "'set' replaces the limit."
+        "On: For a listed name, 'set' keeps the higher of the old limit and the amount. Off: For a listed "
+        "name, 'set' replaces the limit by the amount."
     ),
     'SORT_START': (
-        'On: The starting chain is sorted by rising limit, keeping its order on ties. Off: The starting '
-        'chain keeps its order.'
+        'On: Once repeated names are merged, the starting chain is sorted by rising limit, keeping its '
+        'order on ties. Off: The starting chain keeps its order.'
     ),
 }
 
@@ -89,6 +96,13 @@ def run_approval_chain(chain: list[tuple[str, int]], instructions: list[tuple[Li
 
 
 # The generator of its calls.
+INPUTS = (
+    '`chain` is a possibly empty list of (name, limit), in which names may repeat, and `instructions` is '
+    "a non-empty list of ('set', 'leave' or 'claim', name, amount); names are capitalised words, limits "
+    "and amounts are whole numbers of at least 0, and the amount of a 'leave' is 0."
+)
+
+
 def generate(rng, size):
     names = rng.sample(["Ann", "Bo", "Cy", "Dee", "Eli", "Fay"], 5)
     chain = [(name, rng.choice([4, 6, 8, 10, 12])) for name in names[:rng.randint(3, 4)]]
@@ -97,5 +111,21 @@ def generate(rng, size):
     for _ in range(size):
         action = rng.choice(["claim", "claim", "claim", "claim", "set", "set", "leave"])
         amount = 0 if action == "leave" else rng.choice([2, 4, 4, 6, 8, 10, 14])
+        instructions.append((action, rng.choice(claimants if action == "claim" else names), amount))
+    return dict(chain=chain, instructions=instructions)
+
+
+def generate_wide(rng, size):
+    staff = ["Maria", "Tom", "Yusuf", "Li", "Christopher", "Eve", "Noor", "Pavel", "Zoe", "Ingrid", "Omar"]
+    names = rng.sample(staff, rng.randint(3, 10))
+    scale = rng.choice([1, 1, 5, 25, 100, 500])
+    chain = [(name, rng.randint(0, 14) * scale) for name in names[:len(names) - rng.randint(0, 3)]]
+    if chain and rng.random() < 0.25:
+        chain.append((rng.choice(chain)[0], rng.randint(1, 14) * scale))
+    claimants = rng.sample(names, rng.randint(1, 3))
+    instructions = []
+    for _ in range(size):
+        action = rng.choice(["claim", "claim", "claim", "claim", "set", "set", "leave"])
+        amount = 0 if action == "leave" else rng.randint(0, 17) * scale + rng.choice([0, 0, 0, rng.randrange(scale)])
         instructions.append((action, rng.choice(claimants if action == "claim" else names), amount))
     return dict(chain=chain, instructions=instructions)
