@@ -1,52 +1,53 @@
 # A model wrote this function with switches, from examples/subjects.txt:62.
 SUMMARY = (
-    'Compares the pages of an index entry with those of the old edition. The distinct pages are gone '
-    'through from lowest to highest; a page extends the current range if it directly follows it and the '
-    'range stays within the limit longest, and otherwise starts a new one. Then the ranges are handled '
-    'one by one, and each claims the still unclaimed distinct old pages that lie in it. Returns (first '
-    'page, last page, claimed pages in rising order) for each range in the order handled, and the '
-    'distinct old pages left unclaimed.'
+    'Compares the `pages` of an index entry with the `old_pages` of the previous edition. The distinct '
+    'pages are joined into ranges, from lowest to highest. Normally a page extends the current range if '
+    'it directly follows it and the range stays within the limit `longest`; otherwise it starts a new '
+    'range. Then the ranges are handled one by one, and each normally claims the still unclaimed distinct '
+    'old pages that lie in it. Returns (first page, last page, claimed pages in rising order) for each '
+    'range in the order handled, and the distinct old pages left unclaimed.'
 )
 RULES = {
     'BRIDGE': (
-        'A page may also extend a range across exactly one missing page, if the missing page is an old '
-        'page; the limit still holds.'
+        'A page may extend a range across exactly one missing page, if the missing page is an old page. The '
+        'limit `longest` still holds.'
     ),
-    'REPEAT_STARTS': 'A page that is listed more than once in pages always starts a new range.',
+    'REPEAT_STARTS': 'A page that is listed more than once in `pages` always starts a new range.',
     'SPLIT_PAIR': (
-        'After joining and before the ranges are put in handling order, a range of exactly two pages is '
-        'split into two single pages, unless both are old pages.'
+        'A range whose last page is 1 above its first is split into two single pages, unless both are old '
+        'pages. This comes after all joining and before the ranges are put in order for handling.'
     ),
     'NEIGHBOUR': (
         'A range that finds no unclaimed old page inside it claims the pages 1 below its first and 1 above '
-        'its last instead, where these are unclaimed old pages, even if they lie in another range.'
+        'its last, where these are unclaimed old pages. They may lie in another range.'
     ),
     'CATCH_UP': (
-        'If the range handled directly before claimed nothing, a range also claims every unclaimed old page '
-        'strictly between the two, even inside other ranges; these are added after its other claims have '
-        'been found and before any cap on claims.'
+        'A range claims every unclaimed old page strictly between itself and the range handled directly '
+        'before, if that range claimed nothing. The pages may lie in other ranges. They are added after the '
+        "range's other claims have been found, and count toward any limit on the number of claims."
     ),
     'AT_MOST_TWO': (
-        'Of all the pages that a range would finally claim, it takes only the 2 lowest; the others stay '
-        'unclaimed.'
+        'Of all the pages that a range would claim for any reason, it takes only the 2 lowest; the others '
+        'stay unclaimed.'
     ),
 }
 CHOICES = {
     'COUNT_PAGES': (
-        "On: A range may cover at most longest pages, both ends included. Off: A range's last page may be "
-        'at most longest above its first.'
+        "On: A range may cover at most `longest` pages, both ends included. Off: A range's last page may be "
+        'at most `longest` above its first.'
     ),
     'WIDE_FIRST': (
-        'On: Wider ranges are handled first, and position decides only among equally wide ones. Off: '
-        'Position alone decides the order of handling.'
+        'On: Wider ranges are handled before narrower ones, whatever their page numbers. Off: The width of a '
+        'range plays no part in the order of handling.'
     ),
     'FROM_BACK': (
-        'On: By position, higher ranges are handled before lower ones. Off: By position, lower ranges are '
-        'handled before higher ones.'
+        'On: Unless their widths decide the order, ranges with higher pages are handled before those with '
+        'lower pages. Off: Unless their widths decide the order, ranges with lower pages are handled before '
+        'those with higher pages.'
     ),
     'SORT_REST': (
-        'On: The unclaimed old pages are returned in rising order. Off: The unclaimed old pages are '
-        'returned in order of first appearance.'
+        'On: The unclaimed old pages are returned in rising order. Off: The unclaimed old pages are returned '
+        'in order of first appearance in `old_pages`.'
     ),
 }
 
@@ -98,6 +99,12 @@ def compare_index_pages(pages: list[int], old_pages: list[int], longest: int) ->
 
 
 # The generator of its calls.
+INPUTS = (
+    '`pages` is a non-empty list and `old_pages` a possibly empty list of whole numbers of at least 1, '
+    'both in any order and with repeats, and `longest` is a whole number of at least 1.'
+)
+
+
 def generate(rng, size):
     top = size + rng.randint(3, 7)
     pages = [rng.randint(1, top) for _ in range(size)]
@@ -108,3 +115,22 @@ def generate(rng, size):
         rng.shuffle(pages)
     old_pages = [rng.randint(1, top) for _ in range(rng.randint(2, min(top, 12)))]
     return {"pages": pages, "old_pages": old_pages, "longest": rng.randint(2, 4)}
+
+
+def generate_wide(rng, size):
+    longest = rng.choice([1, 2, 3, 5, 5, 6, 7, 8, 10])
+    first = page = rng.choice([1, 1, 20, 95, 240, 1010])
+    pages = []
+    while len(pages) < size:
+        run = rng.choice([1, 1, 2, 2, 3, longest + 1, longest + 2])
+        pages += range(page, page + run)
+        page += run + rng.choice([1, 1, 2, 4, 12])
+        if rng.random() < 0.3:
+            pages.append(rng.choice(pages))
+    pages = pages[:size]
+    old_pages = []
+    for _ in range(rng.randint(0, size + 4)):
+        old_pages.append(max(1, rng.choice([rng.choice(pages) + rng.randint(-1, 2), rng.randint(first, page)])))
+    if rng.random() < 0.7:
+        rng.shuffle(pages)
+    return {"pages": pages, "old_pages": old_pages, "longest": longest}

@@ -1,41 +1,46 @@
 # A model wrote this function with switches, from examples/subjects.txt:215.
 SUMMARY = (
-    'Puts a melody into bars of beats beats (at least 1), character by character. A letter is a note of '
-    "one beat, '.' is a rest of one beat, '-' holds what came before for one more beat, and all else is "
-    'dropped; a hold with nothing before it becomes a rest. Each beat is written as its character, and '
-    "a '|' is written before a beat that finds the bar full. Returns the text."
+    'Puts `melody` into bars, character by character; a bar normally has `beats` beats. Normally a letter '
+    "is a note of one beat, '.' is a rest of one beat, '-' holds what came before for one more beat, and "
+    'all other characters are dropped. A hold with nothing before it becomes a rest. Each beat is '
+    "normally written as its character, and the bar line '|' is written before a beat that finds the bar "
+    'full. Returns the written text.'
 )
 RULES = {
     'TIE': (
-        "A hold of a note on the first beat of a bar is written as that note again, with '~' before the bar "
-        'line.'
+        "A hold of a note that falls on the first beat of a bar is written as that note again, and '~' is "
+        "written just before that bar's opening bar line."
     ),
     'LEGATO': (
-        'A note equal, in the same case, to the note sounding on the beat before, also a held one, becomes '
-        'a hold; this comes after any expanding of capitals and before all other rules.'
+        'A note becomes a hold if the same note, in the same case, is sounding on the beat before, whether '
+        'newly played or held. This comes before all other rules, except one that rewrites capital letters.'
     ),
     'BREATH': (
-        "A ',' fills the rest of a begun, unfinished bar with rests, which later holds then hold; otherwise "
-        'it does nothing.'
+        "A ',' fills what is left of a begun, unfinished bar with rests, and a hold after them holds a rest. "
+        "If no bar is unfinished, the ',' does nothing."
     ),
-    'LONG': 'A capital letter is its note in lower case followed by a hold; this comes first.',
+    'LONG': (
+        'Before any other rule, each capital letter is replaced by the same letter in lower case followed by '
+        'a hold.'
+    ),
     'AIR': (
-        'A hold that would make a note sound for more than beats beats, counted across bar lines and ties, '
-        'becomes a rest, and later holds hold that rest.'
+        'A hold that would make a note sound for more than `beats` beats becomes a rest, and later holds hold '
+        'that rest. The beats are counted across bar lines, however the holds are written.'
     ),
     'REPEAT': (
-        "At the end, after any filling up, a bar whose text, including any '~' at its end, equals that of "
-        "the bar before it, as it was before any replacing, is replaced by '%'."
+        "When all bars are finished, after any filling up, a bar is written as '%' if its text equals that of "
+        "the bar before it. A bar's text is everything written between its bar lines, as it was before any "
+        "'%' was put in."
     ),
 }
 CHOICES = {
     'PICKUP': (
-        'On: The first bar is full after 1 beat less, but has at least 1. Off: The first bar is as long as '
-        'the others.'
+        'On: The first bar has only `beats` - 1 beats, but at least 1. Off: The first bar has `beats` beats '
+        'like the others.'
     ),
     'PAD': 'On: An unfinished last bar is filled up with rests. Off: An unfinished last bar stays short.',
-    'HELD_REST': 'On: A hold of a rest is written as \'.\'. Off: A hold of a rest is written as \'-\'.',
-    'CLOSE': 'On: A result that is not empty ends in \'|\'. Off: No bar line is written at the end.',
+    'HELD_REST': "On: A hold of a rest is written as '.'. Off: A hold of a rest is written as '-'.",
+    'CLOSE': "On: A result that is not empty ends in '|'. Off: No bar line is written at the end.",
 }
 
 def put_notes_into_bars(melody: str, beats: int) -> str:
@@ -92,13 +97,35 @@ def put_notes_into_bars(melody: str, beats: int) -> str:
 
 
 # The generator of its calls.
+INPUTS = (
+    "`melody` is a non-empty text of the letters a to g in either case, '.', '-', ',' and spaces, which "
+    "may begin with '-' or '.', and `beats` is a whole number of at least 1."
+)
+
+
 def generate(rng, size):
     beats = rng.choice([2, 3, 3, 4])
     notes = rng.sample("cdefg", 2)
-    melody = ""
+    melody = "-" if rng.random() < 0.04 else ""
     while len(melody) < size:
+        note = rng.choice(notes)
         if rng.random() < 0.15:
             melody += "".join(rng.sample(notes + [".", "a"], beats)) * 3
         else:
-            melody += rng.choice(notes * 2 + [notes[0].upper(), "-", "--", ".", ".-", ","])
-    return dict(melody=melody[:size], beats=beats)
+            melody += rng.choice([note, note, note * 2, note.upper(), note + "-", note + "-" * beats, ".-", note + ","])
+    return dict(melody=melody[:size + 1], beats=beats)
+
+
+def generate_wide(rng, size):
+    beats = rng.choice([1, 2, 3, 4, 5, 5, 6, 6, 7, 8, 9, 12])
+    notes = rng.sample("abcdefg", rng.randint(2, 6))
+    gap = rng.choice(["", "", " "])
+    phrases = ["-"] if rng.random() < 0.08 else []
+    while len("".join(phrases)) < size * (1 + beats // 4):
+        note = rng.choice(notes)
+        if rng.random() < 0.12:
+            phrases += ["".join(rng.choice(notes + ["."]) for _ in range(beats))] * rng.randint(2, 4)
+        else:
+            held = note + "-" * rng.randint(1, beats + 2)
+            phrases.append(rng.choice([note, note, note * 2, note.upper(), held, held, ".", ".-", note + ",", ".,"]))
+    return dict(melody=gap.join(phrases), beats=beats)

@@ -1,15 +1,16 @@
 # A model wrote this function with switches, from examples/subjects.txt:105.
 SUMMARY = (
-    'Cuts the readings of a water meter, whose dial runs from 0 to dial - 1, into the lives of single '
-    "meters. The first reading starts a meter and is only a baseline. Each later reading's consumption "
-    'is its rise over the baseline, counted forward round the dial if it is lower, and it becomes the '
-    'new baseline. A consumption that is too large, judged by max_use, means a replacement: that '
-    'reading starts a new meter instead. Returns (starting reading, consumptions) for each meter.'
+    'Cuts the `readings` of a water meter, whose dial runs from 0 to `dial` - 1, into the lives of single '
+    'meters. The first reading starts a meter and is only its baseline. Normally each later reading gives '
+    'a consumption and becomes the new baseline. The consumption is the rise over the baseline, counted '
+    'forward round the dial if the reading is lower. A consumption that is too large for the limit, '
+    'normally `max_use`, is not recorded and means a replacement: the reading starts a new meter and is '
+    'its baseline. Returns a list of (starting reading, consumptions) for the meters.'
 )
 RULES = {
     'JITTER': (
-        'A reading that equals the baseline minus 1, not counted round the dial, is ignored entirely, '
-        'before any other rule.'
+        'A reading that equals the baseline minus 1, not counted round the dial, is ignored entirely, before '
+        'any other rule.'
     ),
     'CATCH_UP': 'The limit is doubled directly after a consumption of 0 on the same meter.',
     'ONE_ROLLOVER': (
@@ -17,11 +18,15 @@ RULES = {
         'already had a consumption from a reading below its baseline.'
     ),
     'SECOND_LOOK': (
-        'A reading that would be a replacement for any reason is ignored entirely instead if the next '
-        'reading in the input is at least the baseline and at most the plain max_use above it.'
+        'A reading that would be a replacement for any reason is ignored entirely if the next reading in the '
+        'input lies from the baseline to the baseline plus `max_use`, both included. This is not counted '
+        'round the dial, and no rule changes `max_use` here.'
     ),
-    'STUCK': 'A reading equal to the baseline is a replacement if this meter\'s latest consumption was 0.',
-    'ADAPT': 'The limit is 1 higher for each replacement so far, before any doubling.',
+    'STUCK': "A reading equal to the baseline is a replacement if this meter's latest consumption was 0.",
+    'ADAPT': (
+        'The limit is 1 higher for each replacement so far. This is added before any other rule changes the '
+        'limit.'
+    ),
 }
 CHOICES = {
     'AT_LIMIT': (
@@ -29,12 +34,13 @@ CHOICES = {
         'large.'
     ),
     'FROM_ZERO': (
-        'On: A replacement meter started at 0, so that its starting reading is also its first consumption, '
-        "unchecked against the limit. Off: A replacement meter's starting reading is only a baseline."
+        'On: A replacement meter is taken to have started at 0, so its starting reading is recorded as its '
+        "first consumption, unchecked against the limit. Off: A replacement meter's starting reading is only "
+        'a baseline and gives no consumption.'
     ),
     'KEEP_EMPTY': (
-        'On: Meters without consumptions are returned too. Off: Meters without consumptions are left out at '
-        'the end.'
+        'On: A meter without consumptions is returned with an empty list. Off: A meter without consumptions '
+        'is left out of the result.'
     ),
     'NEWEST_FIRST': (
         'On: Meters are returned from newest to oldest. Off: Meters are returned from oldest to newest.'
@@ -84,6 +90,12 @@ def split_meter_readings(readings: list[int], dial: int, max_use: int) -> list[t
 
 
 # The generator of its calls.
+INPUTS = (
+    '`readings` is a non-empty list of whole numbers from 0 to `dial` - 1 in any order and with repeats, '
+    '`dial` is a whole number of at least 5, and `max_use` is a whole number from 1 to `dial` - 2.'
+)
+
+
 def generate(rng, size):
     dial = rng.choice([10, 10, 12])
     max_use = rng.randint(4, 5)
@@ -94,5 +106,21 @@ def generate(rng, size):
             readings.append((value + rng.randint(max_use + 1, dial - 1)) % dial)
         else:
             value = (value + rng.choice([0, 0, 0, -1, 2, 3, 3, 3, 4, max_use, max_use + 1, max_use + 2])) % dial
+            readings.append(value)
+    return dict(readings=readings, dial=dial, max_use=max_use)
+
+
+def generate_wide(rng, size):
+    dial = rng.choice([5, 8, 16, 20, 24, 50, 60, 100, 100, 1000, 10000])
+    max_use = rng.randint(1, dial - 2) if rng.random() < 0.3 else rng.randint(dial // 4, dial // 2)
+    value = rng.randrange(dial)
+    readings = [value]
+    while len(readings) < size:
+        if rng.random() < 0.1:
+            readings.append(rng.randrange(dial))
+        else:
+            usual = [rng.randint(1, max_use) for _ in range(4)]
+            high = [max_use, max_use + 1, max_use + 2, rng.randint(max_use, 2 * max_use + 1)]
+            value = (value + rng.choice([0, 0, 0, -1] + usual + high)) % dial
             readings.append(value)
     return dict(readings=readings, dial=dial, max_use=max_use)

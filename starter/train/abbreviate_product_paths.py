@@ -1,38 +1,41 @@
 # A model wrote this function with switches, from examples/subjects.txt:175.
 SUMMARY = (
-    "Abbreviates product paths such as 'dairy/cheese/brie' for labels, in order. While a path is longer "
-    'than width, its parts other than the last are shortened one at a time, each only once. If it is '
-    'then still too long, it is cut to width characters. Returns the labels.'
+    "Abbreviates product `paths` such as 'dairy/cheese/brie' into labels, in order. The parts of a path "
+    'lie between its slashes. While a path is longer than `width`, its parts other than the last are '
+    'shortened one at a time, each only once, by giving them a short form. If the path is still too long '
+    'after all shortening, a final cut brings it to `width` characters. Returns one label for each path.'
 )
 RULES = {
     'DITTO': (
-        "Before any shortening, a first part equal to the first part of the previous path is written as '^' "
-        'if the path has several parts; it is not shortened further.'
+        "In a path with several parts, the first part is written as '^' if it equals the first part of the "
+        "previous path as given. This comes before any other rule, even if the path fits, and the '^' is "
+        'never shortened.'
     ),
     'DICTIONARY': (
-        'A part that has been shortened in an earlier path is written in that same short form from the '
-        "start, even if there is room, unless it is the last part or a '^'."
+        'A part that has been given a short form in an earlier path is written in that form from the start, '
+        'even if the path fits, and is not shortened again. This does not apply to the last part, or to a '
+        'part that another rule has already replaced.'
     ),
     'DISTINCT': (
-        'A short form keeps 1 more character, only once, if a different part has already been given that '
-        'form, in this or an earlier path.'
+        "A part's short form keeps 1 more character if a different part has already been given the usual "
+        'form, in the same or an earlier path. The longer form is used even if it is taken as well.'
     ),
     'VOWELS': (
-        'If a path is still too long before the final cut, its last part loses the letters a, e, i, o and '
-        'u, except in first place.'
+        'If a path is still too long just before the final cut, its last part loses the letters a, e, i, o '
+        "and u, except as that part's first letter. The cut is then made only if it is still needed."
     ),
-    'MARK_CUT': 'The final cut replaces the kept character next to the cut by \'~\'.',
+    'MARK_CUT': "The final cut replaces the kept character next to the cut by '~'.",
     'NUMBER': (
-        'The distinct paths that have produced the same label, before any change of case, are counted from '
-        "0 in order of first doing so; a path with a count above 0 gets '#' and its count appended, even "
-        'beyond width.'
+        "When different paths produce the same label, the first keeps it, the second gets '#1' appended, the "
+        "third '#2' and so on, even beyond `width`. A path that produces a label again keeps the number it "
+        'had for that label. Labels are compared after the final cut and before any change of case.'
     ),
 }
 CHOICES = {
     'FROM_LEFT': 'On: Parts are shortened from left to right. Off: Parts are shortened from right to left.',
     'TWO_LETTERS': (
-        "On: A part's short form is its first 2 characters. Off: A part's short form is its first "
-        'character.'
+        "On: A part's short form is normally its first 2 characters. Off: A part's short form is normally its "
+        'first character.'
     ),
     'KEEP_START': (
         'On: The final cut keeps the start of the label. Off: The final cut keeps the end of the label.'
@@ -91,11 +94,34 @@ def abbreviate_product_paths(paths: list[str], width: int) -> list[str]:
 
 
 # The generator of its calls.
+INPUTS = (
+    '`paths` is a non-empty list of paths, which may repeat, each made of 1 or more different words of '
+    "lower-case letters joined by '/', and `width` is a whole number of at least 1."
+)
+
+
 def generate(rng, size):
     tops = rng.sample(["dairy", "dates", "bakery", "bar"], rng.randint(2, 3))
     middles = ["fresh/", "frozen/", "soft/", ""]
     items = rng.sample(["brie", "bun", "mix", "shortbread", "shortbreads", "strawberry", "cranberry"], 3)
     paths = []
     for _ in range(size):
-        paths.append(rng.choice(paths) if paths and rng.random() < 0.1 else rng.choice(tops) + "/" + rng.choice(middles) + rng.choice(items))
+        path = rng.choice(tops) + "/" + rng.choice(middles) + rng.choice(items)
+        paths.append(rng.choice(paths) if paths and rng.random() < 0.1 else path)
     return dict(paths=paths, width=rng.choice([8, 9, 10, 11, 12, 13]))
+
+
+def generate_wide(rng, size):
+    tops = rng.sample(["produce", "pantry", "party", "household", "home", "drinks", "dried", "groceries", "pets"], 3)
+    shelves = ["organic", "oriental", "imported", "instant", "seasonal", "sealed", "bulk", "budget", "local", "loose"]
+    shelves = rng.sample(shelves, 5)
+    goods = ["tea", "rice", "apples", "applesauce", "chocolate", "chocolates", "oatmeal", "cornmeal", "peppercorns"]
+    goods = rng.sample(goods + ["marmalade", "lemonade", "eggs"], 4)
+    levels = rng.randint(1, 4)
+    paths = []
+    for _ in range(size):
+        parts = [rng.choice(tops), *rng.sample(shelves, rng.randint(levels // 2, levels)), rng.choice(goods)]
+        path = "/".join(parts if rng.random() < 0.92 else [rng.choice([parts[0], parts[-1]])])
+        paths.append(rng.choice(paths) if paths and rng.random() < 0.1 else path)
+    width = rng.choice([rng.randint(1, 7), rng.randint(8, 11 + 2 * levels), rng.randint(14, 14 + 5 * levels)])
+    return dict(paths=paths, width=width)

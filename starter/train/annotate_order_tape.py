@@ -1,40 +1,42 @@
 # A model wrote this function with switches, from examples/subjects.txt:54.
 SUMMARY = (
-    "Rewrites a tape of space-separated orders word by word. An order is 'b' (buy) or 's' (sell), a "
-    "quantity, '@' and a price, such as b3@10; other words are copied. An order's quantity is cut to "
-    'twice band before it trades. It trades with waiting orders of the other side whose price it meets '
-    'or beats, best price first (lowest sell, highest buy), each time as much as both have left, and '
-    "any rest waits. Each order is written as given, followed by '/quantity@price' for each of its "
-    "trades, and the words are joined by single spaces. An order's quantity is cut to twice band before "
-    'it trades, though it is written as given.'
+    "Rewrites `tape`, a text of space-separated words, word by word. An order is 'b' (buy) or 's' (sell), "
+    "a quantity, '@' and a price, such as b3@10; other words are copied. An order's quantity is first cut "
+    'to at most twice `band`. The order trades with the waiting orders of the other side whose price it '
+    'meets or beats, best price first (lowest sell, highest buy). Each trade is for as much as both have '
+    'left. Normally the order trades for as long as it can, and any rest waits. Each order is written as '
+    "given, then '/quantity@price' for each trade it makes on arrival, then a mark if a rest goes on to "
+    'wait. Returns the words joined by single spaces.'
 )
 RULES = {
-    'REPLACE': 'An order first cancels all waiting orders of its own side at its own price.',
-    'TWO_TRADES': 'An order makes at most 2 trades, and if it makes 2, any rest is cancelled.',
-    'ODD_LOT': 'A waiting order that a trade leaves with exactly 1 is cancelled.',
+    'REPLACE': (
+        'Before it trades, an arriving order cancels all waiting orders of its own side at its own price.'
+    ),
+    'TWO_TRADES': 'An arriving order makes at most 2 trades. If it makes 2, any rest is cancelled.',
+    'ODD_LOT': 'A waiting order that a trade leaves with a quantity of exactly 1 is cancelled.',
     'BAND': (
-        'Once any trade has been made, an order stops trading if the price of the next waiting order it '
-        'would trade with is more than band away from the price of the latest trade, its own included; its '
-        'rest is then cancelled.'
+        'An arriving order stops trading if the next waiting order that it would trade with has a price more '
+        'than `band` away from the price of the latest trade, and its rest is cancelled. The latest trade may '
+        'be its own. Before the first trade of the tape, no order is stopped.'
     ),
     'REQUEUE': (
-        'A waiting order that has traded and still waits counts as the newest from then on, for ties and '
-        'for cancellations.'
+        'A waiting order that trades and still waits afterwards counts as if it had just arrived, wherever '
+        'the age of waiting orders matters.'
     ),
     'BELL': 'A word that is no order cancels the oldest waiting order of either side, if there is one.',
 }
 CHOICES = {
     'OLDEST': (
-        'On: Of waiting orders at the same price the oldest trades first. Off: Of waiting orders at the '
-        'same price the newest trades first.'
+        'On: Of waiting orders at the same price the oldest trades first. Off: Of waiting orders at the same '
+        'price the newest trades first.'
     ),
     'RESTING_PRICE': (
         "On: A trade is made at the waiting order's price. Off: A trade is made at the arriving order's "
         'price.'
     ),
     'SHOW_REST': (
-        "On: An order whose rest goes on to wait has '+' and that rest at its end. Off: An order whose rest "
-        "goes on to wait has just '+' at its end."
+        "On: The mark for a rest that goes on to wait is '+' followed by the quantity of that rest. Off: The "
+        "mark for a rest that goes on to wait is just '+'."
     ),
 }
 FIXED = {'CAP': True}
@@ -92,12 +94,39 @@ def annotate_order_tape(tape: str, band: int) -> str:
 
 
 # The generator of its calls.
+INPUTS = (
+    '`tape` is a non-empty text of words with single spaces between them, each either a word of '
+    "lower-case letters or an order such as b3@10 ('b' or 's', a whole quantity of at least 1, '@' and a "
+    'whole price of at least 1), and `band` is a whole number of at least 1.'
+)
+
+
 def generate(rng, size):
     band = rng.choice([2, 2, 3])
     words = []
+    while len(words) < size:
+        side, other = rng.sample("bs", 2)
+        prices = [10, 10, 11, 14, 14] if side == "b" else [7, 10, 10, 10, 11]
+        order = f"{side}{rng.choice([1, 1, 2, 2, 3, 4, 4, 2 * band, 2 * band + 1])}@{rng.choice(prices)}"
+        if rng.random() < (0.1 if words else 0.4):
+            words += [f"{side}{rng.randint(3, 5)}@10", f"{side}2@{rng.choice(prices)}", f"{other}1@10"]
+            words += rng.choice([[], ["bell"]]) + [f"{other}{rng.randint(3, 5)}@10"]
+        else:
+            words.append(rng.choice(["bell", "news"]) if rng.random() < 0.1 else order)
+    return dict(tape=" ".join(words[:size]), band=band)
+
+
+def generate_wide(rng, size):
+    band = rng.choice([1, 2, 4, 5, 8, 12, 25, 50])
+    middle = 2 * band + rng.choice([1, 5, 20, 95, 480])
+    steps = [0, 0, 0, 1, rng.randint(1, band), band, band + 1, 2 * band, -1]
+    lot = rng.randint(2, band + 1)
+    notes = rng.sample(["open", "halt", "close", "auction", "resume", "lunch", "sale", "break", "correction"], 2)
+    words = []
     for _ in range(size):
         side = rng.choice("bs")
-        price = rng.choice([10, 10, 11, 14, 14] if side == "b" else [7, 10, 10, 10, 11])
-        order = f"{side}{rng.choice([1, 1, 2, 2, 3, 4, 4, 2 * band, 2 * band + 1])}@{price}"
-        words.append(rng.choice(["bell", "news"]) if rng.random() < 0.1 else order)
+        price = middle + rng.choice(steps) * (1 if side == "b" else -1)
+        large = rng.randint(2 * band, 3 * band)
+        quantity = rng.choice([1, lot - 1, lot, lot, lot + 1, rng.randint(1, 2 * band), large])
+        words.append(rng.choice(notes) if rng.random() < 0.1 else f"{side}{quantity}@{price}")
     return dict(tape=" ".join(words), band=band)

@@ -1,25 +1,28 @@
 # A model wrote this function with switches, from examples/subjects.txt:137.
 SUMMARY = (
-    "Moves a text position through markup, character by character, and collects its spans of style. '*' "
-    "and '_' are marks; every other character moves the position on by 1. A mark closes the open span "
-    'of its kind, or opens one if there is none. Returns (mark, start, end) for each span in order of '
-    'closing; spans still open at the end are closed there, in order of opening.'
+    'Collects the spans of style in `markup`, reading it character by character while counting a text '
+    "position. '*' and '_' are marks, and all other characters are ordinary. Normally an ordinary "
+    'character moves the position on by 1 and a mark does not. A mark normally closes the open span of '
+    'its kind at the current position, or opens one there if there is none. Spans still open at the end '
+    'are closed there, in order of opening. Returns a list of spans, each as (mark, start, a number that '
+    'tells how far it reaches).'
 )
 RULES = {
     'ESCAPE': (
-        'A backslash does not move the position, and makes the next character an ordinary one that moves it '
-        'by 1 and has no other effect.'
+        'A backslash does not move the position. The character after it, whatever it is, counts as a plain '
+        'letter: it moves the position by 1 and has no other effect.'
     ),
     'FLANK': 'A mark that would open a span is an ordinary character if a space follows it directly.',
-    'NEST': 'Closing a span first closes the other open span, if that was opened later.',
-    'SQUEEZE': (
-        'A space does not move the position if the last character that moved it was an unescaped space.'
+    'NEST': (
+        'When a mark closes a span and an open span of the other kind was opened later, that later span is '
+        'closed first, at the same position.'
     ),
+    'SQUEEZE': 'A space does not move the position if the last character that moved it counted as a space.',
     'SENTENCE': 'A full stop, after moving the position, closes all open spans in order of opening.',
     'JOIN': (
-        'After all spans are closed and any empty ones dropped, in order of closing, a span that starts at '
-        'most 1 after the end of the latest listed span of its kind extends that entry, which keeps its '
-        'place, instead of being listed.'
+        'Once all spans are closed and any to be dropped are gone, the spans are listed in order of closing, '
+        'before any sorting. A span that starts at most 1 after the end of the latest listed span of its kind '
+        'gets no entry. It extends that entry to its own end, and the entry keeps its place.'
     ),
 }
 CHOICES = {
@@ -28,12 +31,12 @@ CHOICES = {
         'before anything else is done with it.'
     ),
     'LENGTHS': (
-        "On: The result shows each span's length in place of its end. Off: The result shows each span's "
-        'end.'
+        'On: The third item of each returned span is its length, the end minus the start. Off: The third item '
+        'of each returned span is its end.'
     ),
     'BY_START': (
-        'On: The result is finally sorted by start, keeping its order on ties. Off: The result is not '
-        'sorted.'
+        'On: The spans are returned by rising start, in order of closing on ties. Off: The spans are returned '
+        'in order of closing.'
     ),
     'FROM_ONE': 'On: The position starts at 1. Off: The position starts at 0.',
 }
@@ -99,9 +102,32 @@ def collect_style_spans(markup: str) -> list[tuple[str, int, int]]:
 
 
 # The generator of its calls.
+INPUTS = (
+    '`markup` is a non-empty text of words in any case, numbers, single or repeated spaces, the '
+    "punctuation '.', ',' and '!', the characters '*' and '_', which need not be balanced, and "
+    "backslashes, each directly before a '*', '_' or '.'."
+)
+
+
+def draw(rng, size, words, gaps):
+    tidy = ["A", "A", "*A*", "*A*", "_A_", "_A_", "*A B*", "_A B_", "**A**", "*A* *B*", "_A._", "*A. B*", "*A _B_*"]
+    untidy = ["*A_B*", "_*A_*", "*A", "A_B", "2 * 3", "* A", "A\\_B", "*A\\**", "__A__"]
+    pieces = []
+    while size > 0:
+        forms = [form for form in (tidy if rng.random() < 0.62 else untidy) if size > 1 or "B" not in form]
+        form = rng.choice(forms)
+        first, second = rng.sample(words, 2)
+        pieces += [form.replace("A", "{0}").replace("B", "{1}").format(first, second), rng.choice(gaps)]
+        size -= 2 if "B" in form else 1
+    return "".join(pieces[:-1])
+
+
 def generate(rng, size):
-    pieces = ["*", "*", "*", "_", "_", "_", "a", "go", "b", "up", " ", "  ", ".", "\\*", "\\_", "*a*", "_b_", "* ", "*_"]
-    markup = ""
-    while len(markup) < size:
-        markup += rng.choice(pieces)
-    return dict(markup=markup[:size])
+    return dict(markup=draw(rng, size, ["go", "now", "tea", "hot", "new", "sale", "stop", "we"], [" "] * 4 + ["  "]))
+
+
+def generate_wide(rng, size):
+    pool = ["Warning", "read", "the", "manual", "before", "installation", "NEVER", "Monday", "deadline", "please",
+            "important", "2024", "150", "page", "Dr\\. Lee", "thanks"]
+    gaps = [" "] * 8 + ["  ", "  ", "    ", ". ", ".  ", ", ", "! "]
+    return dict(markup=draw(rng, size, rng.sample(pool, 8), gaps) + rng.choice(["", "", ".", "!"]))

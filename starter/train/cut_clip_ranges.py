@@ -1,40 +1,46 @@
 # A model wrote this function with switches, from examples/subjects.txt:94.
 SUMMARY = (
-    'Applies edits (action, start, end) in order to a clip with frames 0 to length - 1. A cut removes '
-    'the frames of its range that are still there and pushes them, even if there are none, as one entry '
-    'on a history of at most depth entries, the oldest being forgotten for good. An undo ignores its '
-    'numbers, pops the newest entry if there is one, and restores its frames. Returns the remaining '
-    'runs of frames as (first, last).'
+    'Applies `edits` (action, start, end) in order to a clip whose frames have the original numbers 0 to '
+    '`length` - 1. Normally a cut removes the frames of its range that are still there, and pushes them '
+    'as one entry on a history, even if there are none. A range whose start is above its end is normally '
+    'empty. The history holds at most `depth` entries; beyond that, the oldest is forgotten for good. An '
+    'undo ignores its numbers, pops the newest entry if there is one, and restores its frames. Returns '
+    'the remaining runs of consecutive frames as (first, last), in rising order and by their places in '
+    'the original clip.'
 )
 RULES = {
-    'SWAP': 'A cut whose start is greater than its end has the two swapped instead of covering nothing.',
+    'SWAP': 'A cut whose start is greater than its end has the two numbers swapped before anything else.',
     'SLIVER': (
-        'A cut also removes, in the same history entry, each frame that is next by original number to a '
-        'frame that it removes and would be left with no such neighbour.'
+        'A cut takes along each frame that it would leave isolated, in the same history entry. A frame is '
+        'left isolated if the cut removes a neighbour of it and no neighbour remains. Neighbours go by '
+        'original numbers.'
     ),
     'NO_EMPTY': 'A cut that removes nothing is not pushed on the history.',
     'COALESCE': (
-        'A cut that removes a frame next by original number to a frame of the newest history entry is '
-        'joined to that entry instead of being pushed.'
+        'A cut is joined to the newest history entry, and gets no entry of its own, if it removes a frame '
+        'that is next to a frame of that entry by original number.'
     ),
     'PROTECT': (
-        'Frames restored by the latest undo that popped an entry are spared by the next cut that is not '
-        'ignored entirely, also as leftovers; the protection then ends, even if that cut removes nothing.'
+        'The frames restored by the latest undo that popped an entry are spared by the next cut: they are '
+        'taken out of its range first, and no other rule removes them. The protection ends with that cut, '
+        'even if it removes nothing. A cut that is ignored entirely does not end it.'
     ),
     'KEEP_HALF': (
-        'A cut that would remove more than half of the frames that are still there, counting leftovers but '
-        'not spared frames, becomes a cut that removes nothing.'
+        'A cut that would remove more than half of the frames that are still there becomes a cut that removes '
+        'nothing. This is judged after all other rules have added or spared frames.'
     ),
 }
 CHOICES = {
-    'INCLUSIVE': 'On: A cut\'s range includes its end. Off: A cut\'s range stops before its end.',
+    'INCLUSIVE': "On: A cut's range includes its end. Off: A cut's range stops before its end.",
     'RIPPLE': (
         "On: A cut's numbers are positions, from 0, among the frames that are still there. Off: A cut's "
         'numbers are original frame numbers.'
     ),
     'CLIP': (
-        'On: A range that reaches past the last position or frame number is cut to it. Off: A cut whose '
-        'range is not empty and reaches past the last position or frame number is ignored entirely.'
+        'On: A cut whose range reaches past the end of the clip is applied to the part that lies inside. Off: '
+        'A cut whose range is not empty and reaches past the end of the clip is ignored entirely. The clip '
+        'ends at `length` - 1 if cuts use original numbers, and at the last position if they count only the '
+        'remaining frames.'
     ),
     'FROM_ONE': (
         'On: Frames are numbered from 1 in the result. Off: Frames are numbered from 0 in the result.'
@@ -92,6 +98,13 @@ def cut_clip_ranges(edits: list[tuple[Literal["cut", "undo"], int, int]], length
 
 
 # The generator of its calls.
+INPUTS = (
+    "`edits` is a non-empty list of ('undo', 0, 0) and ('cut', start, end), where start and end are whole "
+    'numbers of at least 0 in either order and may be equal or go beyond `length`, and `length` and '
+    '`depth` are whole numbers of at least 1.'
+)
+
+
 def generate(rng, size):
     length = rng.randint(9, 12) + size // 2
     edits = []
@@ -102,3 +115,19 @@ def generate(rng, size):
             start, end = end, start
         edits.append(("undo", 0, 0) if index and rng.random() < 0.35 else ("cut", start, end))
     return dict(edits=edits, length=length, depth=rng.choice([1, 2, 2, 3]))
+
+
+def generate_wide(rng, size):
+    length = rng.choice([rng.randint(1, 8), rng.randint(15, 40), rng.randint(25, 80), rng.randint(80, 600)])
+    depth = rng.choice([1, 2, 3, 4, 4, 5, 6, 8])
+    edits = []
+    end = rng.randrange(length)
+    while len(edits) < size:
+        count = rng.choice([1, 2, 3, depth + 1, depth + 2])
+        for _ in range(count):
+            start = rng.randrange(length) if rng.random() < 0.7 else min(length, end + rng.randint(0, 2))
+            reach = rng.choice([0, 1, length // 2 + 1] + [rng.randint(1, 2 + length // 10)] * 7)
+            end = start + reach
+            edits.append(("cut", end, start) if rng.random() < 0.12 else ("cut", start, end))
+        edits += [("undo", 0, 0)] * rng.choice([0, 1, 1, 2, count])
+    return dict(edits=edits[-size:], length=length, depth=depth)

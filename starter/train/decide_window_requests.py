@@ -1,28 +1,31 @@
 # A model wrote this function with switches, from examples/intervals.py:1#1.
 SUMMARY = (
-    'Decides requests for maintenance windows (start, end), one by one. A request is merged with all '
-    "existing windows that it meets, and accepted if it has a positive length and the merged window's "
-    'length is allowed by max_length; a refused one changes nothing. Returns the indexes of the '
-    'accepted requests in the order handled, and the final windows sorted by start.'
+    'Decides `requests` for maintenance windows (start, end) one by one, starting with no windows. A '
+    "request's merged window spans the request and all existing windows that it meets. Normally the "
+    "request is accepted if it has a positive length and the merged window's length is allowed by the "
+    'limit, which is normally `max_length`. The merged window of an accepted request replaces the windows '
+    'met; a refused request changes no window. Returns the indexes in `requests` (from 0) of the accepted '
+    'requests in the order handled, and the final windows sorted by start.'
 )
 RULES = {
     'COVERED': 'A request that lies wholly inside an existing window is refused, before any other rule.',
     'TRIM': (
-        'If the merged window is too long, its end is cut back to the longest allowed length, provided the '
-        'cut window still holds all windows met and some of the request; other rules may still refuse it.'
+        'If a merged window is too long, its end is cut back to the longest allowed length, provided the cut '
+        'window still holds all windows met and some of the request. Other rules may still refuse the '
+        'request.'
     ),
     'NO_BRIDGE': 'A request that meets two or more windows is refused.',
     'BREATHER': (
-        'A request is refused if a gap of length exactly 1 would lie between its merged window, after any '
-        'cut, and a window that it does not meet.'
+        'A request is refused if a gap of length exactly 1 would lie between its merged window and a window '
+        'that it does not meet. The merged window is taken as it is after any other rule has changed it.'
     ),
     'LENIENT': (
-        'The length limit is 2 higher for the request handled directly after one refused for any reason; '
-        'this never adds up.'
+        'The limit is 2 higher for the request handled directly after one that was refused for any reason. '
+        'Several refusals in a row still raise it by only 2.'
     ),
     'GROW_ONLY_LATER': (
-        "Just after the windows it meets are found, a request's start is raised to the start of the "
-        'earliest of them, if that is later; the request is refused if no length is then left.'
+        'Just after the windows that a request meets are found, its start is raised to the start of the '
+        'earliest of them, if that is later. The request is refused if this leaves it no length.'
     ),
 }
 CHOICES = {
@@ -30,14 +33,18 @@ CHOICES = {
         'On: A request meets windows that it overlaps or touches. Off: A request meets only windows that it '
         'overlaps.'
     ),
-    'AT_LIMIT': 'On: A length equal to the limit is allowed. Off: Only a length below the limit is allowed.',
+    'AT_LIMIT': (
+        'On: A merged window whose length equals the limit is allowed. Off: A merged window is allowed only '
+        'if its length is below the limit.'
+    ),
     'BY_START': (
-        'On: Requests are handled by rising start, in input order on ties. Off: Requests are handled in '
-        'input order.'
+        'On: Requests are handled by rising start, in input order on ties. Off: Requests are handled in input '
+        'order.'
     ),
     'INCLUSIVE_END': (
-        'On: A request includes its end, so 1 is added to each end at the start and taken off each returned '
-        'window. Off: A request stops before its end.'
+        "On: A request includes its end: 1 is added to each request's end before anything else, and 1 is "
+        'taken off the end of each returned window. Off: A request stops before its end, so its length is its '
+        'end minus its start.'
     ),
 }
 
@@ -87,6 +94,34 @@ def decide_window_requests(requests: list[tuple[int, int]], max_length: int) -> 
 
 
 # The generator of its calls.
+INPUTS = (
+    '`requests` is a non-empty list of (start, end) pairs of whole numbers of at least 0, in any order '
+    'and with repeats, where the end is never below the start but may equal it, and `max_length` is a '
+    'whole number of at least 1.'
+)
+
+
 def generate(rng, size):
-    starts = [rng.randint(0, 6 + size) for _ in range(size)]
-    return dict(requests=[(start, start + rng.choice([1, 1, 2, 2, 3, 4])) for start in starts], max_length=rng.randint(4, 7))
+    requests = []
+    while len(requests) < size:
+        start = rng.randint(0, 6 + size)
+        if rng.random() < 0.2:
+            requests += [(start, start + 2), (start + 4, start + 5), (start + 1, start + rng.randint(3, 5))]
+        else:
+            requests.append((start, start + rng.choice([1, 1, 2, 2, 3, 4])))
+    return dict(requests=requests[:size], max_length=rng.randint(4, 8))
+
+
+def generate_wide(rng, size):
+    scale = rng.choice([1, 1, 2, 3, 5, 10, 30])
+    base = rng.choice([0, 0, 20, 100, 900])
+    max_length = rng.randint(1, 9) * scale
+    requests = []
+    for _ in range(size):
+        start = base + rng.randint(0, (6 + size) * scale)
+        length = rng.choice([0, max_length, max_length + 1] + [rng.randint(1, 1 + max_length // 2)] * 9)
+        if requests and rng.random() < 0.5:
+            low, high = rng.choice(requests)
+            start = max(0, rng.choice([low, low - length, low - length - 1, high - 1, high, high + 1, high + 2]))
+        requests.append((start, start + length))
+    return dict(requests=requests, max_length=max_length)

@@ -1,36 +1,47 @@
 # A model wrote this function with switches, from examples/subjects.txt:197.
 SUMMARY = (
-    'Draws a gift exchange from a square table of whole numbers: wishes[g][r] says how well giver g '
-    'could give to receiver r, and 0 excludes the pair. People are numbered from 0 and never give to '
-    'themselves. Givers are handled one by one, by default in rising order. Each takes the considered '
-    'receiver with the highest score, which starts as the wish, among those who are not excluded and '
-    'have no giver yet. Returns (giver, receiver or None) in the order handled.'
+    'Draws a gift exchange from the square table `wishes`, whose people are numbered from 0. wishes[g][r] '
+    'says how well giver g could give to receiver r; 0 excludes the pair, and nobody gives to themselves. '
+    'Givers are handled one by one. A receiver is available to a giver if the pair is not excluded and '
+    "the receiver has no giver yet. Normally a giver considers all available receivers, and a receiver's "
+    'score is the wish. The giver takes the considered receiver with the highest score, and normally gets '
+    'None if nobody is available. Returns (giver, receiver or None) in the order handled.'
 )
 RULES = {
     'NO_SWAP': 'A giver does not consider the person who gives to them, unless nobody else is available.',
-    'CHAIN': 'A receiver who has not been handled as a giver yet is handled next.',
-    'MUTUAL': 'A receiver scores 1 less if the table excludes them from giving to this giver.',
+    'CHAIN': (
+        'If the receiver whom a giver takes has not been handled as a giver yet, that receiver is handled '
+        'next.'
+    ),
+    'MUTUAL': 'A receiver scores 1 less if the table excludes them from giving to the giver who is choosing.',
     'LAST_CHANCE': (
-        'A receiver scores 2 more if the table lets none of the givers still to be handled after this one '
-        'give to them, which is also so when none is left.'
+        'A receiver scores 2 more if the table lets none of the givers still to be handled after the current '
+        'one give to them. This includes the case that no giver is left.'
     ),
     'CONSOLE': 'A receiver scores 1 more for each earlier giver who considered them but took someone else.',
     'STEAL': (
-        'A giver with nobody available takes over the most recently assigned receiver whom they may give to '
-        'and whose table wish from them is higher than from the present giver, if any, even one who gives '
-        "to them; the earlier giver's entry becomes None in its place, and that giver gets no new turn."
+        'A giver with nobody available takes over a receiver from an earlier giver, if their own wish for '
+        "that receiver in the table is higher than the earlier giver's. Of several, they take the most "
+        "recently assigned, even one who gives to them. The earlier giver's entry keeps its place and shows "
+        'None, and that giver gets no new turn.'
     ),
 }
 CHOICES = {
     'LOW_TIES': (
-        'On: A tie goes to the lowest receiver number. Off: A tie goes to the highest receiver number.'
+        'On: A tie in score goes to the lowest receiver number. Off: A tie in score goes to the highest '
+        'receiver number.'
     ),
     'FUSSY_FIRST': (
-        'On: Givers are first sorted by the rising count of non-zero wishes for others, otherwise keeping '
-        'their order. Off: Givers are not sorted by their wishes.'
+        'On: Before the draw, givers are sorted by their rising count of non-zero wishes for others; ties '
+        'keep their order. Off: Givers are not sorted by their wishes.'
     ),
-    'BACKWARDS': 'On: The basic order of givers is falling. Off: The basic order of givers is rising.',
-    'FROM_ONE': 'On: All returned numbers are raised by 1. Off: Returned numbers count from 0.',
+    'BACKWARDS': (
+        'On: Before anything else changes their order, givers are lined up by falling number. Off: Before '
+        'anything else changes their order, givers are lined up by rising number.'
+    ),
+    'FROM_ONE': (
+        'On: In the result, people are numbered from 1. Off: In the result, people are numbered from 0.'
+    ),
 }
 
 from typing import Optional
@@ -79,5 +90,20 @@ def draw_gift_exchange(wishes: list[list[int]]) -> list[tuple[int, Optional[int]
 
 
 # The generator of its calls.
+INPUTS = (
+    '`wishes` is a square table, a list of 1 or more rows, of whole numbers of at least 0 with 0 all '
+    'along its diagonal; a row or a column may be all 0.'
+)
+
+
 def generate(rng, size):
     return {"wishes": [[0 if g == r else rng.choice([0, 0, 1, 2, 2, 3]) for r in range(size)] for g in range(size)]}
+
+
+def generate_wide(rng, size):
+    count = min(size, rng.randint(18, 21))
+    top = rng.choice([2, 5, 6, 9, 10, 20, 50, 99])
+    liked = [rng.randint(1, top)] + [max(1, top - rng.randint(0, 3)) for _ in range(4)]
+    share = rng.choice([0.3, 0.5, 0.7, 0.9])
+    people = range(count)
+    return {"wishes": [[rng.choice(liked) if g != r and rng.random() < share else 0 for r in people] for g in people]}

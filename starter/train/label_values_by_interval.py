@@ -1,25 +1,26 @@
 # A model wrote this function with switches, from examples/intervals.py:1#20.
 SUMMARY = (
-    'Labels values, in order, with the name of one of the intervals (name, start, end) that contain '
-    'them; the names are distinct. An interval contains the values from its start up to its end, and '
-    'can take a value while it has taken fewer than capacity. Returns (value, name) for each value, '
-    "with '' if no interval takes it."
+    'Labels `values` one by one with the names of `intervals` (name, start, end). An interval contains '
+    'the values from its start up to its end, and has room while it has taken fewer than `capacity` '
+    'values. Normally the candidates for a value are the intervals with room that contain it. One '
+    'candidate is picked, normally by width, and takes the value. Returns (value, name) for each value in '
+    "the order handled, with '' as the name if the value gets none."
 )
 RULES = {
     'REPEAT': (
-        'A value that an interval has taken before gets that name again, uses no capacity and has no other '
-        'effect.'
+        "A value that an interval has taken before gets that interval's name again, before any other rule. "
+        'The repeat needs no room, uses none and has no other effect.'
     ),
     'NEAR': (
-        'A value that no interval can take considers the intervals with capacity left that contain the '
-        'value 1 below or 1 above it.'
+        'If no interval with room contains a value, its candidates are the intervals with room that contain '
+        'the number 1 below or 1 above it.'
     ),
     'STAY': (
-        'If the interval that most recently took a value is considered, also by nearness, it takes this one '
-        'too; this comes before any other preference.'
+        'If the interval that most recently took a value is a candidate for any reason, it is picked. This '
+        'comes before any other preference.'
     ),
     'EMPTIEST': (
-        'Just before the pick, only the considered intervals that have taken the fewest values remain.'
+        'Just before widths are compared, only the candidates that have taken the fewest values remain.'
     ),
     'ADVANCE': (
         'An interval that takes a value above its start moves its start up by 1; its width changes with it.'
@@ -32,11 +33,12 @@ RULES = {
 CHOICES = {
     'CLOSED': 'On: An interval contains its end. Off: An interval does not contain its end.',
     'NARROWEST': (
-        'On: The narrowest considered interval is picked. Off: The widest considered interval is picked.'
+        'On: When candidates are compared by width, the narrowest is picked. Off: When candidates are '
+        'compared by width, the widest is picked.'
     ),
     'FIRST': (
-        'On: Of equally wide intervals the first listed is picked. Off: Of equally wide intervals the last '
-        'listed is picked.'
+        'On: A tie between equally wide candidates goes to the first listed. Off: A tie between equally wide '
+        'candidates goes to the last listed.'
     ),
     'RISING': (
         'On: Values are handled and returned in rising order. Off: Values are handled and returned in input '
@@ -87,9 +89,36 @@ def label_values_by_interval(values: list[int], intervals: list[tuple[str, int, 
 
 
 # The generator of its calls.
+INPUTS = (
+    '`values` is a non-empty list of whole numbers that may repeat or be 0 or negative, `intervals` is a '
+    'non-empty list of (name, start, end) with distinct lower-case words as names and whole numbers of '
+    'any sign, the start below the end, and `capacity` is a whole number of at least 1.'
+)
+
+
 def generate(rng, size):
     intervals = []
-    for name in "abcd"[:rng.randint(3, 4)]:
+    for name in rng.sample(["red", "blue", "gold", "teal"], rng.randint(3, 4)):
         start = rng.randint(0, 7)
         intervals.append((name, start, start + rng.choice([2, 3, 3, 4, 4, 6])))
-    return dict(values=[rng.randint(0, 11) for _ in range(size)], intervals=intervals, capacity=rng.randint(2, 3) + size // 12)
+    values = [rng.randint(0, 11) for _ in range(size)]
+    return dict(values=values, intervals=intervals, capacity=rng.randint(2, 3) + size // 12)
+
+
+def generate_wide(rng, size):
+    pool = ["cold", "mild", "standard", "economy", "peak", "spare", "premium", "basic", "overflow", "main"]
+    base = rng.choice([-40, -8, 0, 0, 15, 100, 950])
+    scale = rng.choice([1, 1, 2, 4, 10])
+    widths = [rng.randint(1, 7 * scale) for _ in range(3)]
+    intervals = []
+    for name in rng.sample(pool, rng.randint(1, 7)):
+        start = base + rng.randint(0, 7 * scale)
+        intervals.append((name, start, start + rng.choice(widths)))
+    values = []
+    for _ in range(size):
+        _, start, end = rng.choice(intervals)
+        inside = rng.randint(start, end)
+        around = rng.randint(start - 5, end + 5)
+        values.append(rng.choice([inside, inside, inside, around, start - 1, start, end, end + 1]))
+    capacity = rng.randint(1, max(3, size // len(intervals) + 2))
+    return dict(values=values, intervals=intervals, capacity=capacity)

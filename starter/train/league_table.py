@@ -1,18 +1,18 @@
 # A model wrote this function with switches, from examples/subjects.txt:14.
 SUMMARY = (
-    'Builds a league table from results (home, away, home goals, away goals), taken in order. A win '
-    'earns win_points, a draw 1 and a loss 0; for each match the home side is scored first. Returns '
-    '(team, points) for every team that played, by falling points, then by a goal tie-break, and then '
-    'by a last tie-break.'
+    'Builds a league table from `results` (home, away, home goals, away goals), taken in order. Normally '
+    'a win earns `win_points`, a draw 1 and a loss 0. Returns (team, points) for every team that played, '
+    'sorted by falling points. Equal points are settled by a goal tie-break, and any tie that remains by '
+    'a last tie-break.'
 )
 RULES = {
     'BIG_WIN': 'A win by more than 2 goals earns 1 extra point.',
     'CLOSE_LOSS': 'A team that scores and loses by exactly 1 goal earns 1 extra point.',
-    'STREAK': 'A win earns 1 extra point if the team also won its previous match.',
+    'STREAK': 'A win earns 1 extra point if the team won its previous match as well.',
     'UPSET': 'A win earns 1 extra point if the opponent had more points than the winner before the match.',
     'BLANKS': (
-        'A team that fails to score in this match and also failed to in its previous match has 1 point '
-        'deducted, even below 0.'
+        'A team that scores no goal in a match, and scored none in its previous match, loses 1 point. Its '
+        'points may fall below 0.'
     ),
     'REMATCH': 'A result with the same home and away team as an earlier result is ignored entirely.',
 }
@@ -23,12 +23,12 @@ CHOICES = {
     ),
     'BY_NAME': (
         'On: The last tie-break is alphabetical order. Off: The last tie-break is the order of first '
-        'appearance.'
+        'appearance in `results`, the home team before the away team.'
     ),
     'GOALLESS': 'On: A 0-0 draw earns 1 point like any draw. Off: A 0-0 draw earns no point.',
     'AWAY_DOUBLE': (
-        'On: In the goal tie-break, goals scored by the away side count double, for and against. Off: In '
-        'the goal tie-break, every goal counts once.'
+        'On: In the goal tie-break, goals scored by the away side count double, for and against. Off: In the '
+        'goal tie-break, every goal counts once.'
     ),
 }
 
@@ -80,11 +80,31 @@ def league_table(results: list[tuple[str, str, int, int]], win_points: int) -> l
 
 
 # The generator of its calls.
+INPUTS = (
+    '`results` is a non-empty list of (home, away, home goals, away goals), where the teams are two '
+    'different capitalised words, goals are whole numbers of at least 0 and a pairing may repeat, and '
+    '`win_points` is a whole number of at least 1.'
+)
+
+
 def generate(rng, size):
     teams = rng.sample(["Ayr", "Bath", "Cork", "Derby", "Ely", "Fife"], min(6, 4 + size // 6))
+    scores = [(0, 0), (0, 0), (1, 1), (2, 2), (1, 0), (0, 1), (2, 1), (1, 2), (2, 0), (3, 0), (1, 4), (2, 3)]
     results = []
     for _ in range(size):
         home, away = rng.sample(teams, 2)
-        score = rng.choice([(0, 0), (0, 0), (1, 1), (2, 2), (1, 0), (0, 1), (2, 1), (1, 2), (2, 0), (3, 0), (1, 4), (2, 3)])
-        results.append((home, away, *score))
+        results.append((home, away, *rng.choice(scores)))
     return dict(results=results, win_points=rng.choice([2, 3, 3]))
+
+
+def generate_wide(rng, size):
+    pool = ["Leeds", "York", "Aberdeen", "Hull", "Wolverhampton", "Luton", "Swansea", "Perth", "Norwich", "Lincoln"]
+    teams = rng.sample(pool, rng.randint(2 + size // 8, min(10, 4 + size // 3)))
+    top = rng.choice([2, 3, 6, 9, 15, 40])
+    results = []
+    for _ in range(size):
+        low = rng.choice([0, rng.randint(0, top)])
+        score = [low, low + rng.choice([0, 0, 1, 1, 2, 3, rng.randint(0, top)])]
+        rng.shuffle(score)
+        results.append((*rng.sample(teams, 2), *score))
+    return dict(results=results, win_points=rng.choice([1, 2, 3, 4, 4, 5, 6, 10]))

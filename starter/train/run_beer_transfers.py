@@ -1,21 +1,23 @@
 # A model wrote this function with switches, from examples/subjects.txt:110.
 SUMMARY = (
-    'Carries out transfers (source, target, litres) one by one between tanks, given with their '
-    'contents, each holding at most capacity. A transfer can move no more than its source has and its '
-    'target has room for; one with an unknown tank or the same tank twice is skipped and never listed. '
-    'Returns (source, target, litres moved) in the order handled, and the final contents.'
+    "Carries out `transfers` (source, target, litres asked for) one by one. `tanks` gives each tank's "
+    'contents, and a tank holds at most `capacity`. A transfer can move no more than its source has and '
+    'its target has room for; within these limits it normally moves what it asks for. A transfer with an '
+    'unknown tank or the same tank twice is skipped and never listed. Returns a list of (source, target, '
+    'litres moved) in the order handled, and the final contents of all tanks.'
 )
 RULES = {
     'BACKLOG': (
-        'What a transfer asked for, including any amount added to it, and did not move is added to the next '
-        'transfer handled with the same source and target.'
+        'The litres that a transfer asks for but does not move are added to what the next transfer handled '
+        'with the same source and target asks for. Added litres that are not moved are passed on again.'
     ),
     'SEDIMENT': (
         'The last litre in a source cannot be moved, unless that tank has received beer during the call.'
     ),
     'SHARE': (
-        'While a later transfer in the order of handling names the same source, even one that will be '
-        "skipped, a transfer can move at most half of the source's whole current contents, rounded up."
+        "A transfer can move at most half of its source's whole current contents, rounded up, if a transfer "
+        'later in the order of handling names the same source. The later transfer counts even if it will be '
+        'skipped.'
     ),
     'SETTLE': (
         'A transfer moves nothing if its source is the target of the most recent transfer that moved '
@@ -23,26 +25,26 @@ RULES = {
     ),
     'FOAM': 'A tank that has received beer during the call has 1 litre less room, but not below 0.',
     'HOSE': (
-        'A transfer that moves something from a different source than the most recent one that moved '
-        'something loses 1 further litre from its source, if any is left; the first one loses nothing.'
+        'After a transfer has moved something, its source loses 1 further litre, if any is left, when the '
+        'previous transfer that moved something had a different source. The first transfer that moves '
+        'something causes no loss.'
     ),
 }
 CHOICES = {
     'PARTIAL': (
-        'On: A transfer that asks for more than can be moved moves what it can. Off: A transfer that asks '
-        'for more than can be moved moves nothing.'
+        'On: A transfer that asks for more than can be moved moves what it can. Off: A transfer that asks for '
+        'more than can be moved moves nothing.'
     ),
     'SMALL_FIRST': (
-        'On: Transfers are handled by rising litres, in list order on ties. Off: Transfers are handled in '
-        'list order.'
+        'On: Before they are handled, the transfers are sorted by rising litres; ties keep their order. Off: '
+        'The transfers are not sorted by litres.'
     ),
     'FROM_END': (
         'On: The list of transfers is reversed before anything else. Off: The list of transfers is not '
         'reversed.'
     ),
     'SHOW_ZERO': (
-        'On: Transfers that move nothing are listed with 0. Off: Transfers that move nothing are not '
-        'listed.'
+        'On: Transfers that move nothing are listed with 0. Off: Transfers that move nothing are not listed.'
     ),
 }
 
@@ -99,9 +101,34 @@ def run_beer_transfers(transfers: list[tuple[str, str, int]], tanks: dict[str, i
 
 
 # The generator of its calls.
+INPUTS = (
+    '`transfers` is a non-empty list of (source, target, whole litres of at least 1), whose two names may '
+    'be equal or missing from `tanks`, `tanks` maps 2 or more names to whole numbers from 0 to '
+    '`capacity`, all names are lower-case words, and `capacity` is a whole number of at least 1.'
+)
+
+
+def draw(rng, size, names, amounts, unknown):
+    transfers = []
+    for _ in range(size):
+        source, target = rng.sample(names, 2)
+        if rng.random() < 0.06:
+            source, target = rng.choice([(source, source), (source, unknown), (unknown, target)])
+        transfers.append((source, target, rng.choice(amounts)))
+    return transfers
+
+
 def generate(rng, size):
     capacity = rng.randint(7, 10)
-    names = ["A", "B", "C", "D"][:rng.choice([3, 3, 4])]
+    names = ["keg", "vat", "tun", "cask"][:rng.choice([3, 3, 4])]
     tanks = {name: rng.randint(1, capacity - 2) for name in names}
-    transfers = [(*rng.sample(names, 2), rng.choice([1, 1, 2, 2, 3, 4, 5])) for _ in range(size)]
-    return dict(transfers=transfers, tanks=tanks, capacity=capacity)
+    return dict(transfers=draw(rng, size, names, [1, 1, 2, 2, 3, 4, 5], "pail"), tanks=tanks, capacity=capacity)
+
+
+def generate_wide(rng, size):
+    pool = ["north", "south", "cellar", "bright", "fermenter", "copper", "barrel", "kettle", "conditioner", "spare"]
+    unknown, *names = rng.sample(pool, rng.randint(3, 8))
+    capacity = rng.choice([rng.randint(1, 6), rng.randint(11, 20), rng.randint(11, 40), rng.randint(40, 500)])
+    tanks = {name: rng.choice([0, capacity] + [rng.randint(0, capacity) for _ in range(6)]) for name in names}
+    amounts = [rng.randint(1, 1 + capacity // share) for share in (1, 2, 2, 3, 4, 5, 8)]
+    return dict(transfers=draw(rng, size, names, amounts, unknown), tanks=tanks, capacity=capacity)

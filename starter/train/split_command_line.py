@@ -1,28 +1,27 @@
 # A model wrote this function with switches, from examples/subjects.txt:132.
 SUMMARY = (
-    "Splits command line words into options and arguments. A word that starts with '-' and has more "
-    'after it is an option named by the rest, and arity says how many values it wants, 0 if it is '
-    'unknown. Any other word is a value for an option that still wants one, or else an argument. '
-    'Returns the options as (name, values), in order of appearance unless sorted, and the arguments.'
+    'Splits the `words` of a command line into options and arguments, from first to last. Normally a word '
+    "that starts with '-' and has more after it is an option, named by the rest. `arity` says how many "
+    'values an option wants; an option whose name is not in `arity` is unknown and wants none. Any other '
+    'word normally goes as a value to an option that still wants one, and is an argument if none does. '
+    'Returns a list of options as (name, values), normally one for each appearance, and the list of '
+    'arguments in order.'
 )
 RULES = {
-    'CLUSTER': 'An option word is read as one option per character after the \'-\'.',
-    'NEGATIVE': 'A word that is \'-\' followed by digits only is never an option.',
+    'CLUSTER': "A word that is an option is read as several options, one for each character after the '-'.",
+    'NEGATIVE': "A word that is '-' followed by digits only is never an option.",
     'MERGE': (
-        'An option whose name is already listed adds no new entry, but wants its full number of values '
-        'again, as a new appearance; they go to the end of its earlier entry.'
+        'An option whose name is already listed among the options adds no new entry. As a new appearance, it '
+        'wants its full number of values again, and these values go to the end of the earlier entry.'
     ),
-    'CANCEL': (
-        'An option whose name is not in arity makes all options that still want values give up on them for '
-        'good.'
-    ),
+    'CANCEL': 'An unknown option makes all options that still want values give up on those values for good.',
     'COMMA': (
-        'A word about to be given as a value is split at commas; each part, even an empty one, is handed '
+        'A word about to be given as a value is split at its commas. Each part, even an empty one, is handed '
         'out in turn as a value, or becomes an argument once no option wants one.'
     ),
     'DEFAULT': (
-        'At the end, entries are taken from the front of the arguments, unknown options among them, and '
-        'handed out unsplit, in the usual order, to the options that still want values.'
+        'At the end, while an option still wants a value, the first of the arguments is removed and handed '
+        'out whole as the next value. Anything in the list of arguments can be taken, even an unknown option.'
     ),
 }
 CHOICES = {
@@ -31,16 +30,17 @@ CHOICES = {
         'option that still wants one.'
     ),
     'KEEP_UNKNOWN': (
-        'On: An unknown option is listed among the options. Off: An unknown option is added to the '
-        "arguments as '-' and its name."
+        'On: An unknown option is listed among the options. Off: An unknown option is not listed among the '
+        "options, but added to the arguments as '-' and its name."
     ),
     'IGNORE_CASE': (
-        'On: Option names are lowercased before they are looked up in arity, whose keys are used as given. '
-        'Off: Option names keep their case, and must match a key of arity exactly.'
+        'On: Option names are put in lower case, in the result too, before they are looked up in `arity`, '
+        'whose keys are used as given. Off: Option names keep their case, and must match a key of `arity` '
+        'exactly.'
     ),
     'SORTED': (
-        'On: The options are finally sorted by name, keeping their order on ties. Off: The options are not '
-        'sorted.'
+        'On: The options are returned sorted by name, by character codes; ties keep their order. Off: The '
+        'options are returned in order of appearance.'
     ),
 }
 
@@ -87,10 +87,40 @@ def split_command_line(words: list[str], arity: dict[str, int]) -> tuple[list[tu
 
 
 # The generator of its calls.
+INPUTS = (
+    "`words` is a non-empty list of words, each '-' alone, '-' followed by only letters in any case or "
+    "only digits, or a text of lower-case letters, digits, '.', '/' and ',' (even at the end), and "
+    '`arity` is a non-empty dict from names of 1 or more letters in any case to whole numbers of at least '
+    '0.'
+)
+
+
+def draw(rng, size, arity, values, unknown):
+    names = list(arity)
+    words = []
+    while len(words) < size:
+        name = rng.choice(names + [name for name in names if arity[name]])
+        other = rng.choice([other for other in names if other != name] or names)
+        kind = rng.choice(["plain"] * 5 + ["joined", "joined", "pair", "case", "unknown", "argument", "argument"])
+        options = {"plain": [name], "joined": [other + name], "pair": [other, name], "case": [name.swapcase()],
+                   "unknown": [name, unknown], "argument": []}[kind]
+        if kind == "joined" and (other == name or len(other + name) > 2):
+            options = [other, name]
+        count = max(0, arity[name] + rng.choice([-1, 0, 0, 0, 1])) if options else 1
+        words += ["-" + option for option in options] + rng.sample(values, count)
+    return dict(words=words[:size + 1], arity=arity)
+
+
 def generate(rng, size):
     flag, one, two = rng.sample("fnopv", 3)
-    arity = {flag: 0, one: 1, two: rng.choice([1, 2])}
-    options = ["-" + flag, "-" + one, "-" + one, "-" + two, "-" + two, "-" + flag + one, "-" + one.upper(), "-z"]
-    values = ["a", "b", "src", "out", "7", "-3", "x,y"]
-    words = [rng.choice(options if rng.random() < 0.48 else values) for _ in range(size)]
-    return dict(words=words, arity=arity)
+    values = ["main", "log", "src", "out", "7", "-3", "png,gif", "en,de"]
+    return draw(rng, size, {flag: 0, one: 1, two: rng.choice([1, 2])}, values, "z")
+
+
+def generate_wide(rng, size):
+    pool = ["a", "c", "d", "e", "i", "r", "s", "t", "x", "I", "L", "name", "size", "exclude", "Xmx"]
+    unknown, *names = rng.sample(pool, rng.randint(2 + size // 8, 9))
+    values = ["report.txt", "build/lib", "backup", "config.yaml", "8080", "0", "-15", "-250", "-", "production",
+              "red,green,blue", "alice,bob", "10,20,30,40", "tmp,"]
+    arity = {name: rng.choice([0, 0, 1, 1, 2, 3, 4, 5]) for name in names}
+    return draw(rng, size, arity, rng.sample(values, 7), unknown)

@@ -1,9 +1,10 @@
 # A model wrote this function with switches, from examples/subjects.txt:58.
 SUMMARY = (
-    "Counts a club's ballots (member, ranked start hours) for a meeting hour, one by one. Only hours "
-    'from opening to closing are valid; the first ranked hour earns depth points, the next 1 less, and '
-    'so on down to 0, and a repeated hour counts only at its first place, the later ones being removed. '
-    'Returns (hour, points) for the hours with points, by falling points.'
+    "Counts a club's `ballots` (member, ranked start hours) for a meeting hour, one by one. Valid hours "
+    'run from `opening` up to `closing`, and only valid hours earn points. An hour repeated on a ballot '
+    'keeps only its first place; its later entries are removed. Normally the hour in first place earns '
+    '`depth` points, the next 1 less, and so on down to 0. Returns (hour, points) for the hours with '
+    'points, by falling points.'
 )
 RULES = {
     'LATEST': (
@@ -11,35 +12,37 @@ RULES = {
         'valid hour.'
     ),
     'SHORT': (
-        'On a ballot with fewer distinct valid hours than depth, each ranked hour that earns more than 1 '
-        'point, after any doubling, earns 1 less.'
+        'On a ballot with fewer distinct valid hours than `depth`, each ranked hour that would earn more than '
+        '1 point earns 1 less. This comes after any doubling of points.'
     ),
     'NEIGHBOUR': (
-        "The hour after a ballot's first valid hour earns 1 point, if it is valid and not on that ballot."
+        "The hour of the clock that follows a ballot's first valid hour earns 1 point, if it is valid and not "
+        'on that ballot.'
     ),
     'BLOC': (
-        "A ballot's first valid hour earns 1 point less, after any other change and not below 0, if it is "
-        'also the first valid hour of the latest counted ballot that had one.'
+        "A ballot's first valid hour earns 1 point less, not below 0, if it was the first valid hour of the "
+        'previous counted ballot as well. Ballots with no valid hour are passed over for this. The point is '
+        'taken off after any other change to what the ballot gives that hour.'
     ),
-    'CLAMP': 'Before repeats are removed, an hour before opening is read as opening.',
+    'CLAMP': 'Before repeats are removed from a ballot, each hour before `opening` is read as `opening`.',
     'MAJORITY': (
-        'At the end, an hour that was the first valid hour on at least 2 counted ballots earns 2 more '
-        'points.'
+        'At the end, an hour that was the first valid hour on at least 2 counted ballots earns 2 more points.'
     ),
 }
 CHOICES = {
-    'CLOSING_VALID': 'On: The closing hour itself is valid. Off: Only hours before closing are valid.',
+    'CLOSING_VALID': 'On: The hour `closing` itself is valid. Off: The hour `closing` itself is not valid.',
     'CLOSE_UP': (
-        'On: Invalid hours are removed, so that later ones move up. Off: Invalid hours earn nothing but '
-        'keep their place in the ranking.'
+        'On: Invalid hours are removed from a ballot, so that the hours ranked after them move up. Off: '
+        "Invalid hours earn nothing but keep their place in a ballot's ranking."
     ),
     'EARLY': (
         'On: Of hours with equal points the earlier comes first. Off: Of hours with equal points the later '
         'comes first.'
     ),
     'FIRST_BONUS': (
-        'On: The hour in first place on a ballot has its points doubled before any deduction; if an invalid '
-        'hour keeps first place, nothing is doubled. Off: No points are doubled.'
+        'On: The hour in first place on a ballot has its points doubled before any deduction. If an invalid '
+        'hour keeps first place, nothing is doubled. Off: The points for first place on a ballot are not '
+        'doubled.'
     ),
 }
 
@@ -81,6 +84,14 @@ def count_hour_ballots(ballots: list[tuple[str, list[int]]], opening: int, closi
 
 
 # The generator of its calls.
+INPUTS = (
+    '`ballots` is a non-empty list of pairs of a lower-case name, which may repeat, and a possibly empty '
+    'list of hours from 0 to 23, which may repeat or lie outside `opening` to `closing`, `opening` and '
+    '`closing` are hours from 0 to 23 with `opening` the lower, and `depth` is a whole number of at least '
+    '1.'
+)
+
+
 def generate(rng, size):
     opening = rng.choice([9, 14, 17])
     closing = opening + rng.randint(3, 4)
@@ -88,3 +99,20 @@ def generate(rng, size):
     hours = list(range(opening - 1, closing + 2)) + [opening + 1] * 2
     ballots = [(rng.choice(members), [rng.choice(hours) for _ in range(rng.randint(1, 4))]) for _ in range(size)]
     return dict(ballots=ballots, opening=opening, closing=closing, depth=rng.randint(2, 3))
+
+
+def generate_wide(rng, size):
+    opening = rng.randint(0, 21)
+    closing = min(23, opening + rng.choice([1, 2, 5, 6, 8, 10, 12]))
+    depth = rng.choice([1, 2, 4, 4, 5, 6, 8, 10])
+    pool = "maria tom yusuf li christopher eve noor pavel zoe margaret omar ines hugo priya sven wanda".split()
+    members = rng.sample(pool, min(16, rng.randint(1 + size // 3, 2 + size)))
+    hours = list(range(max(0, opening - 3), min(23, closing + 2) + 1))
+    favourites = rng.sample(hours, 2) + [opening, closing]
+    ballots = []
+    for _ in range(size):
+        ranking = rng.sample(hours, min(len(hours), rng.randint(0, depth + 2)))
+        if rng.random() < 0.5:
+            ranking.insert(0, rng.choice(favourites))
+        ballots.append((rng.choice(members), ranking))
+    return dict(ballots=ballots, opening=opening, closing=closing, depth=depth)
