@@ -1,41 +1,45 @@
 # A model wrote this function with switches, from examples/subjects.txt:188.
 SUMMARY = (
-    "Moves a search team over a grid of equally long rows, in which '#' is rock and any other character "
-    'is ground. The team starts at the top left cell, which begins with one search, and follows moves: '
-    'N, S, W and E go one cell up, down, left and right, and other characters are ignored. A move onto '
-    'rock or off the grid is refused. Returns the number of searches of each cell, one being made on '
-    "each arrival, and the team's final position."
+    "Moves a search team over `grid`, a list of equally long rows in which '#' is rock and any other "
+    'character is ground. The team starts at the top left cell, which begins with one search, and follows '
+    '`moves`. The move letters N, S, W and E normally go one cell up, down, left and right, and '
+    'characters that do not count as move letters are skipped. Unless a rule says otherwise, a move onto '
+    'rock or off the grid is refused, and each arrival at a cell makes one search of it. Returns the rows '
+    "with a number for each cell, normally its number of searches, and the team's final position, counted "
+    'from 0.'
 )
 RULES = {
     'LOOKOUT': (
-        'After an arrival, the next cell in the direction of the move gets a search too if it is ground on '
-        'the grid and has none yet.'
+        'After an arrival, the next cell in the direction of the move gets one search if it is ground on the '
+        'grid and has no search yet.'
     ),
-    'PAUSE': 'A refused move makes one more search of the team\'s own cell.',
+    'PAUSE': 'A refused move makes one more search of the cell where the team stands.',
     'CLIMB': (
-        'A move onto rock is allowed if the previous move letter, with ignored characters skipped, was the '
-        'same and was refused.'
+        'A move onto rock is allowed if the previous move had the same direction and was refused. Skipped '
+        'characters are not moves.'
     ),
     'EXHAUSTED': 'A move onto a cell that has at least 2 searches is refused, whatever else applies.',
     'HURRY': (
-        'An arrival at a cell that already has a search makes no search if the previous move letter, '
-        'refused or not and with ignored characters skipped, was the same; it is still an arrival.'
+        'An arrival at a cell that already has a search makes no search if the previous move, refused or not, '
+        'had the same direction. The arrival still counts as one. Skipped characters are not moves.'
     ),
     'SLIDE': (
-        'An S move that arrives on ground goes on 1 more cell if that is ground on the grid without a '
-        'search; only the cell where it ends is an arrival.'
+        'A move down that reaches ground goes on 1 more cell if that cell is ground on the grid and has no '
+        'search yet. The team arrives only at the cell where the move ends.'
     ),
 }
 CHOICES = {
     'WRAP': (
-        'On: The left and right edges of the grid are joined, for moving and looking alike. Off: The grid '
-        'ends at its left and right edges.'
+        'On: The left and right edges of the grid are joined, so the first and last cells of a row are '
+        'neighbours for all purposes. Off: The grid ends at its left and right edges.'
     ),
-    'LOWER_CASE': 'On: Lower-case move letters count as upper case. Off: Lower-case letters are ignored.',
+    'LOWER_CASE': (
+        'On: The lower-case letters n, s, w and e count as the move letters N, S, W and E. Off: Lower-case '
+        'letters in `moves` are skipped.'
+    ),
     'MARK_ROCK': 'On: Rock without a search is shown as -1. Off: Rock without a search is shown as 0.',
     'XY': (
-        'On: The final position is given as (column, row). Off: The final position is given as (row, '
-        'column).'
+        'On: The final position is given as (column, row). Off: The final position is given as (row, column).'
     ),
 }
 
@@ -90,11 +94,30 @@ def mark_searched_cells(moves: str, grid: list[str]) -> tuple[list[list[int]], t
 
 
 # The generator of its calls.
+INPUTS = (
+    '`moves` is a non-empty text of the letters N, S, W and E in either case, sometimes with spaces or '
+    "commas, and `grid` is a non-empty list of equally long, non-empty texts of '#', '.', '~' and '^' "
+    "whose top left character is not '#'."
+)
+
+
 def generate(rng, size):
     rows, columns = rng.randint(3, 4), rng.randint(3, 4)
     rocks = set(rng.sample(range(1, rows * columns), rng.randint(1, 3)))
-    grid = ["".join("#" if row * columns + column in rocks else "." for column in range(columns)) for row in range(rows)]
+    grid = [
+        "".join("#" if row * columns + column in rocks else "." for column in range(columns)) for row in range(rows)
+    ]
     moves = ""
     while len(moves) < size:
         moves += rng.choice("EEESSSWWNNes") * rng.choice([1, 1, 2])
     return dict(moves=moves[:size], grid=grid)
+
+
+def generate_wide(rng, size):
+    rows, columns = rng.choice([1, 2, 3, 4, 5, 6, 7, 9]), rng.choice([1, 2, 3, 4, 5, 6, 8, 10])
+    ground = rng.choice([".", ".", "...~", "....~^"])
+    grid = ["".join("#" if rng.random() < 0.15 else rng.choice(ground) for _ in range(columns)) for _ in range(rows)]
+    grid[0] = rng.choice(ground) + grid[0][1:]
+    legs = [rng.choice("EEESSSWWNN") * rng.choice([1, 1, 2, 2, 3, max(rows, columns) - 1 or 1]) for _ in range(size)]
+    legs = [leg.lower() if rng.random() < 0.12 else leg for leg in legs]
+    return dict(moves=rng.choice(["", "", " ", ",", ", "]).join(legs), grid=grid)

@@ -1,35 +1,44 @@
 # A model wrote this function with switches, from examples/subjects.txt:139.
 SUMMARY = (
-    'Re-indents lines of code by their brackets, with step spaces per level. Each line is stripped of '
-    'spaces at its ends and indented by the level at its start. The level is the number of open '
-    "brackets: '(', '[' and '{' open one, and ')', ']' and '}' close the latest open one, if any. An "
-    'empty line stays empty. Returns the lines.'
+    'Re-indents `lines` of code by their brackets. Each line is stripped of spaces at its ends and '
+    "indented by `step` spaces per level. '(', '[' and '{' normally open a bracket, and ')', ']' and '}' "
+    "normally close the latest open one, if there is any. A line's level is normally the number of "
+    'brackets open at its start, though closing brackets with which it begins may be applied first. A '
+    'line that is empty after stripping gets no indent. Returns the new lines.'
 )
 RULES = {
-    'QUOTES': 'Brackets between double quotes, or after an unclosed quote on the same line, are ignored.',
+    'QUOTES': (
+        'Brackets between double quotes on a line are ignored, and so are those after a double quote that is '
+        'not closed on its line.'
+    ),
     'MATCH': 'A closing bracket is ignored if the latest open bracket is not of its kind.',
     'ONE_PER_LINE': 'Open brackets that were opened on the same line count as only one level together.',
-    'CONTINUE': 'A line is indented 1 level more if the latest non-empty line before it ends in \'+\'.',
-    'LABEL': 'A line that ends in \':\' is indented 1 level less, not below 0, after any addition.',
-    'BLANK_CLOSES': 'A line that is empty after stripping closes the latest open bracket if that is \'(\'.',
+    'CONTINUE': (
+        "A line is indented 1 level more if the latest non-empty line before it ends in '+' after stripping."
+    ),
+    'LABEL': (
+        "A line that ends in ':' after stripping is indented 1 level less, but not below level 0. This comes "
+        'after any rule that adds a level.'
+    ),
+    'BLANK_CLOSES': "A line that is empty after stripping closes the latest open bracket if that is '('.",
 }
 CHOICES = {
     'DEDENT_ALL': (
-        'On: The unbroken run of closing brackets with which a stripped line begins is applied before its '
-        "level is taken. Off: Only a closing bracket that is a stripped line's first character is applied "
+        'On: The whole unbroken run of closing brackets with which a stripped line begins is applied before '
+        "its level is taken. Off: Only a closing bracket that is a stripped line's first character is applied "
         'before its level is taken.'
     ),
     'KEEP_BASE': (
-        'On: The leading spaces of the first line are added to the indent of every non-empty line. Off: '
-        'Level 0 has no indent.'
+        'On: The leading spaces of the first given line are added to the indent of every non-empty line. Off: '
+        'A line at level 0 has no indent.'
     ),
     'SQUEEZE': (
         'On: Runs of spaces inside a line, also between quotes, become one space. Off: Spaces inside a line '
         'are kept.'
     ),
     'DROP_EMPTY': (
-        'On: Empty lines are left out of the result, after having any effect. Off: Empty lines are kept in '
-        'the result.'
+        'On: Lines that are empty after stripping are left out of the result, but still have any effect on '
+        'other lines. Off: Lines that are empty after stripping are kept in the result as empty texts.'
     ),
 }
 
@@ -79,6 +88,44 @@ def reindent_by_brackets(lines: list[str], step: int) -> list[str]:
 
 
 # The generator of its calls.
+INPUTS = (
+    '`lines` is a non-empty list of lines of ASCII source code without tabs, backslashes or line breaks, '
+    'where a line may be empty or have extra spaces anywhere, and brackets and double quotes need not '
+    'balance; `step` is a whole number of at least 1.'
+)
+
+
+def draw(rng, size, names, depth, indents):
+    lines, closers = [], []
+    while len(lines) < size:
+        name, other = rng.sample(names, 2)
+        in_list = closers and closers[-1][0] != "}"
+        calls = [(f"{name}(", ")"), (f"{name}(", ")"), (f"{name}([", "])"), (f"{name}({other}(", "))")]
+        blocks = [(f"if ({name}) {{", "}"), (f"{name} = [", "]"), (f"{name}(() => {{", "})")]
+        left = size - len(lines)
+        if closers and (left <= len(closers) or lines[-1][-1:] not in ("(", "[", "{", "+") and rng.random() < 0.3):
+            line = closers.pop() if rng.random() < 0.88 else rng.choice(")]}")
+        elif len(closers) < depth and left > len(closers) + 1 and rng.random() < 0.6:
+            line, closer = rng.choice(calls if in_list else calls + blocks * 2)
+            closers.append(closer)
+        elif in_list:
+            line = rng.choice([f"{name},", f"{name} +", f"{name},  {other},", '"(",', '":)",', f"{name}:", "", ""])
+        else:
+            line = rng.choice([f"{name}  = 1", f"{name} = {other} +", f"case {name}:", 'print("(")', 'end = "}"', ""])
+        lines.append(" " * rng.choice(indents) + line)
+    return lines
+
+
 def generate(rng, size):
-    pool = ["if a {", "f(", "f(", "g([", "x = [", "h({", "}", ")", "]", "])", "})", "} else {", "a +", "b  = 1", "case 1:", 'p("(")', 's = "}"', "x", ""]
-    return dict(lines=[" " * rng.choice([0, 0, 1, 2]) + rng.choice(pool) for _ in range(size)], step=rng.choice([1, 2, 2, 4]))
+    lines = draw(rng, size, ["sum", "row", "add", "max", "log"], 3, [0, 0, 1, 2])
+    return dict(lines=lines, step=rng.choice([1, 2, 2, 4]))
+
+
+def generate_wide(rng, size):
+    pool = ["total", "render", "parseHeader", "items", "user_name", "MAX_SIZE", "fetch", "config", "buffer2", "send"]
+    lines = draw(rng, size, rng.sample(pool, 4), rng.randint(2, 8), [0, 0, 2, 3, 4, 8, 12])
+    extras = ['warn("missing   ] in [list")', 'title = "Notes (draft', "grid[row][12] = 250", "} else {", "default:"]
+    for _ in range(rng.randint(0, 1 + size // 10)):
+        lines[rng.randrange(size)] = rng.choice(extras)
+    lines = [line + " " * rng.choice([0] * 8 + [1, 3]) for line in lines]
+    return dict(lines=lines, step=rng.choice([1, 2, 3, 4, 5, 6, 8]))

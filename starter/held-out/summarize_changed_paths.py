@@ -1,22 +1,26 @@
 # A model wrote this function with switches, from examples/subjects.txt:11.
 SUMMARY = (
-    "Shortens a list of changed paths by cutting it into runs. A path's folder is its directories, cut "
-    'to depth of them (at least 1). A path joins the last run if that has the same folder, and '
-    'otherwise starts a new run. Returns (label, number of paths) for each run; the label is the '
-    "folder's directories joined by '/', or '.' if there are none."
+    "Shortens a list of changed `paths` by gathering them, one by one, into a list of runs. A path's "
+    "directories are its '/'-separated parts except the last, and its folder is at most the first `depth` "
+    'of them. Unless a rule says otherwise, a path joins the last run if that run has the same folder, '
+    'and otherwise starts a new run with its own folder. Returns (label, number of paths) for each run. A '
+    "run normally has its folder's label, which is made of the folder's directories joined by '/', or of "
+    "'.' if there are none."
 )
 RULES = {
-    'ONCE': 'A path that has been handled before, compared after any change of case, is skipped.',
+    'ONCE': 'A path that has been handled before is skipped. Paths are compared after any change of case.',
     'ABSORB': (
-        "A path also joins the last run if that run's folder is not empty and lies above the path's folder."
+        "A path joins the last run if that run's folder has at least one directory and the path's folder lies "
+        "inside it, at any depth. The run's folder stays as it is."
     ),
     'WIDEN': (
         'A path that cannot otherwise join the last run joins it if that run holds just one path and their '
-        "folders share the first directory; the run's folder becomes their common leading directories."
+        "folders have the same first directory. The run's folder becomes the leading directories that both "
+        'share.'
     ),
     'BRIDGE': (
-        "A path that cannot join the last run in any way joins the run before it if that run's current "
-        "folder is exactly the path's and the last run holds just one path; the two runs then swap places."
+        "A path that cannot join the last run in any way joins the run before it, if that run's current "
+        "folder is exactly the path's and the last run holds just one path. The two runs then swap places."
     ),
     'NAME_SINGLE': 'A run that ends up with just one path has that whole path as its label.',
     'DITTO': (
@@ -25,17 +29,19 @@ RULES = {
     ),
 }
 CHOICES = {
-    'FROM_END': 'On: The paths are reversed before anything else. Off: The paths are not reversed.',
+    'FROM_END': (
+        'On: The list of paths is reversed before anything else. Off: The list of paths is not reversed.'
+    ),
     'LOWER': (
-        'On: Paths are put in lower case before they are used. Off: Paths keep their case, and case '
-        'matters.'
+        'On: Paths are put in lower case before they are used. Off: Paths keep their case, and case matters.'
     ),
     'SLASH': (
-        "On: A folder's label ends in '/', also after '.'. Off: A folder's label has no final '/'."
+        "On: A folder's label gets a final '/', and so '.' becomes './'. Off: A folder's label has no final "
+        "'/'."
     ),
     'BIG_FIRST': (
-        'On: Before labelling, the runs are sorted by falling number of paths, keeping their order on ties. '
-        'Off: The runs are not sorted.'
+        'On: Before they get their labels, the runs are sorted by falling number of paths, keeping their '
+        'order on ties. Off: The runs are returned without being sorted.'
     ),
 }
 
@@ -88,14 +94,37 @@ def summarize_changed_paths(paths: list[str], depth: int) -> list[tuple[str, int
 
 
 # The generator of its calls.
-def generate(rng, size):
-    folders = ["src/", "src/ui/"] + rng.sample(["src/db/", "src/ui/css/", "doc/", "Doc/", "lib/", ""], 2)
+INPUTS = (
+    '`paths` is a non-empty, unsorted list of relative file paths, repeats allowed, each a file name '
+    "after zero or more directories, with '/' between them and names made of letters in any case, digits, "
+    "'_' and '.'; `depth` is a whole number of at least 1."
+)
+
+
+def draw(rng, size, folders, files):
     folder, paths = rng.choice(folders), []
     for _ in range(size):
         if rng.random() < 0.6:
             folder = rng.choice(folders)
-        if paths and rng.random() < 0.1:
-            paths.append(rng.choice(paths))
-        else:
-            paths.append(folder + rng.choice("abcdeF") + rng.choice([".py", ".md"]))
-    return dict(paths=paths, depth=rng.choice([1, 2, 2, 2, 2, 3]))
+        paths.append(rng.choice(paths) if paths and rng.random() < 0.1 else folder + rng.choice(files))
+    return paths
+
+
+def generate(rng, size):
+    folders = ["src/", "src/ui/"] + rng.sample(["src/db/", "src/ui/css/", "doc/", "Doc/", "lib/", ""], 2)
+    files = ["app.py", "cli.py", "main.py", "util.py", "log.py", "api.md", "faq.md", "todo.md", "README", "run.sh"]
+    return dict(paths=draw(rng, size, folders, files), depth=rng.choice([1, 2, 2, 2, 2, 3]))
+
+
+def generate_wide(rng, size):
+    names = ["server", "client", "tests", "assets", "core", "Models", "v2", "api", "api_docs", "build", "components"]
+    depth = rng.choice([1, 2, 3, 3, 4, 4, 5, 6])
+    trunk = rng.sample(names, depth + 1)
+    branches = [trunk, trunk[:depth]]
+    for _ in range(rng.randint(1, 5)):
+        stem = trunk[:rng.choice([0, depth - 1, rng.randint(0, depth)])]
+        branches.append(stem + rng.sample(names, rng.randint(0, 2)))
+    folders = ["".join(name + "/" for name in branch) for branch in branches]
+    folders += [rng.choice(folders).title()] * rng.randint(0, 1)
+    files = ["index.html", "Makefile", "makefile", "config.yaml", "test_db.go", "logo2.png", "Main.java", ".gitignore"]
+    return dict(paths=draw(rng, size, folders, files), depth=depth)

@@ -1,47 +1,55 @@
 # A model wrote this function with switches, from examples/subjects.txt:7.
 SUMMARY = (
-    'Writes the seat cards for singers (name, voice, height). They are seated by voice, with voices in '
-    'order of first appearance, then by height, in input order on ties, and fill rows of row_size seats '
-    '(at least 1). A card shows the first word of the name, or nothing for a blank name. A card is '
-    'taken if it equals, case included, the finished card of a singer seated earlier; a card that is '
-    'taken gets the lowest number that makes it free appended. Returns the rows of cards, or no rows if '
-    'there are no singers.'
+    'Writes the seat cards for `singers` (name, voice, height). The singers are seated by voice, with '
+    'voices in order of first appearance, then by height, in input order on ties. They fill rows that '
+    "normally have `row_size` seats. A card starts as the singer's first name, which is the first word of "
+    'the name, or nothing for a blank name. A card normally counts as taken if it equals, case included, '
+    'the finished card of a singer seated earlier. If a card is still taken after all rules, the lowest '
+    'number that makes it free is appended. Returns the rows of cards, or no rows if there are no '
+    'singers.'
 )
 RULES = {
     'FIRST_SPELLING': (
-        'Before all else, a first name is spelt as it was for the first singer seated with it in any row, '
-        'comparing whole first names and ignoring case.'
+        'Before any other rule changes it, a first name is spelt as it was for the first singer seated with '
+        'that first name, in any row. Whole first names are compared for this, ignoring case.'
     ),
     'INITIAL': (
         "A card that is taken gets a space and the first letter of the name's last word, if the name has "
-        'several words; this is tried before a voice letter or a number, and stays even if the card is '
-        'still taken.'
+        'several words. This comes before anything else is appended, and it stays even if the card is still '
+        'taken.'
     ),
     'VOICE_LETTER': (
-        "A card that is still taken just before numbering gets '/' and the first letter of the voice, which "
-        'stays even if a number is needed too.'
+        "A card that is taken gets '/' and the first letter of the voice. This is the last thing tried before "
+        'a number, and it stays even if a number is needed too.'
     ),
-    'PER_ROW': 'Only cards in the singer\'s own row and in the row directly before it count as taken.',
+    'PER_ROW': (
+        "Only the cards in the singer's own row and in the row directly before it can make a card taken."
+    ),
     'NEW_ROW': (
         'A singer whose voice differs from that of the previous singer starts a new row if the current row '
         'has at least 2 singers.'
     ),
     'SHORTEN': (
-        'After any respelling and before looking for clashes, a first name longer than row_size characters '
-        'is cut to its first row_size characters; anything appended later is not cut.'
+        'A first name is cut to its first `row_size` characters, after any change of its spelling and before '
+        'checking whether the card is taken. Anything appended later is not cut.'
     ),
 }
 CHOICES = {
     'TALL_FIRST': (
-        'On: Within a voice the tallest are seated first. Off: Within a voice the shortest are seated '
-        'first.'
+        'On: Within a voice the tallest are seated first. Off: Within a voice the shortest are seated first.'
     ),
-    'FROM_TWO': 'On: Numbers start at 2. Off: Numbers start at 1.',
+    'FROM_TWO': (
+        'On: The numbers tried for a taken card start at 2. Off: The numbers tried for a taken card start at '
+        '1.'
+    ),
     'SNAKE': (
-        'On: Every second row, starting with the second, is returned reversed. Off: All rows are returned '
-        'in seating order.'
+        'On: Every second row, starting with the second, is returned reversed. Off: All rows are returned in '
+        'seating order.'
     ),
-    'HASH': 'On: A \'#\' stands before an appended number. Off: A number is appended directly.',
+    'HASH': (
+        "On: A number appended to a card has a '#' before it. Off: A number is appended to a card with "
+        'nothing before it.'
+    ),
 }
 
 def write_seat_cards(singers: list[tuple[str, str, int]], row_size: int) -> list[list[str]]:
@@ -84,6 +92,14 @@ def write_seat_cards(singers: list[tuple[str, str, int]], row_size: int) -> list
 
 
 # The generator of its calls.
+INPUTS = (
+    '`singers` is a non-empty list of (name, voice, height), where a name is one to three words of '
+    'letters in any case with single spaces between them, a voice is a lower-case word and a height is a '
+    "person's height in whole centimetres, all of which may repeat, and `row_size` is a whole number of "
+    'at least 1.'
+)
+
+
 def generate(rng, size):
     firsts = rng.sample(["Alex", "Alexis", "Chris", "Christa", "Sam", "Robin", "Jo"], 2 if size < 10 else 3)
     voices = rng.sample(["soprano", "alto", "tenor", "bass"], rng.randint(2, 3))
@@ -93,3 +109,18 @@ def generate(rng, size):
         name = (first.lower() if rng.random() < 0.15 else first) + rng.choice(["", "", " Lee", " Long", " Lam", " Kim"])
         singers.append((name, rng.choice(voices), rng.choice([160, 165, 170, 175, 180])))
     return dict(singers=singers, row_size=rng.choice([3, 3, 4]))
+
+
+def generate_wide(rng, size):
+    pool = ["Maria", "Marianne", "Max", "Maximilian", "Alexandra", "Alexander", "Eve", "Christopher", "Noor", "Li"]
+    firsts = rng.sample(pool, rng.randint(1, 5))
+    lasts = rng.sample(["Okafor", "Olsen", "Smith", "Silva", "van Dijk", "de Souza", "Rose Tanaka", "Weber"], 3)
+    voices = ["soprano", "mezzo", "contralto", "countertenor", "tenor", "treble", "baritone", "bass"]
+    voices = rng.sample(voices, rng.randint(1, 5))
+    heights = rng.sample(range(125, 206), rng.randint(3, 12))
+    singers = []
+    for _ in range(size):
+        name = rng.choice(firsts) + rng.choice(["", " " + rng.choice(lasts), " " + rng.choice(lasts)])
+        name = rng.choice([name] * 8 + [name.lower(), name.upper()])
+        singers.append((name, rng.choice(voices), rng.choice(heights)))
+    return dict(singers=singers, row_size=rng.choice([1, 2, 3, 4, 5, 5, 6, 7, 8, 10]))

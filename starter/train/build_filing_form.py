@@ -1,42 +1,45 @@
 # A model wrote this function with switches, from examples/subjects.txt:63.
 SUMMARY = (
-    'Builds the filing form of a glossary term word by word. The term is put in one letter case and '
-    'split at whitespace; words that are in articles, ignoring case, are left out, and every other word '
-    'is cut to width characters, width being at least 1. Returns the words joined by single spaces.'
+    'Builds the filing form of a glossary `term` word by word. The term is put in one letter case and '
+    'split at whitespace. A word that is in `articles`, ignoring case, is an article. Unless a rule says '
+    'otherwise, articles are left out, all other words are kept, and a kept word that is too long is cut '
+    'to `width` characters. Returns the written words joined by single spaces.'
 )
 RULES = {
     'SPLIT_HYPHENS': (
-        'Before articles are left out, a word whose part before its first hyphen is an article is split at '
-        'all its hyphens into separate words, empty parts being dropped.'
+        'A word whose part before its first hyphen is an article is split at all its hyphens into separate '
+        'words, and empty parts are dropped. This comes before any word is left out.'
     ),
     'INVERT': (
-        'If the first word, after any splitting, is an article and any word is kept, that article is added '
-        "uncut at the end in the term's new case, after a comma and a space."
+        'If the first word is an article and any word is kept, a comma, a space and that article are added at '
+        "the end. The article is uncut and in the term's new case. The first word is judged after any rule "
+        'that splits words.'
     ),
     'DOUBLE_ARTICLE': 'An article directly after an article that was left out is kept as an ordinary word.',
     'NO_REPEAT': (
-        'A word that has already been kept, compared after any removal of hyphens but before cutting, is '
-        'left out.'
+        'A word that has already been kept is left out when it comes again. Words are compared uncut, after '
+        'any removal of hyphens.'
     ),
     'HEADWORD': 'The first kept word is not cut.',
     'DISTINGUISH': (
-        'A word whose cut form equals a form first written for a different word, cut or whole, gets one '
-        'more character at a time, until that is no longer so or the word is whole.'
+        'A word is not cut to a form that was first written for a different word, whether that word was cut '
+        'or whole. It keeps one more character at a time until this is no longer so or it is whole.'
     ),
 }
 CHOICES = {
     'UPPER': 'On: The term is put in upper case. Off: The term is put in lower case.',
     'CLOSE_HYPHENS': (
-        "On: After the test for articles and before all later steps, a word's hyphens are removed, and it "
-        'is left out if nothing remains. Off: Hyphens stay and count as characters.'
+        "On: A word's hyphens are removed right after it is tested for being an article, before it is "
+        'compared or cut. A word with nothing left is left out. Off: The hyphens in a kept word stay and '
+        'count as characters.'
     ),
     'MARK_CUT': (
-        'On: A word that lost characters by cutting is followed by a full stop, which is no part of its '
-        'form. Off: Cut words are not marked.'
+        'On: A word that lost characters by cutting is followed by a full stop, which is ignored when words '
+        'are compared. Off: A word that lost characters by cutting gets no mark.'
     ),
     'SPARE_ONE': (
-        'On: Only words at least 2 characters longer than width are cut. Off: All words longer than width '
-        'are cut.'
+        'On: A word is too long only if it has at least 2 characters more than `width`. Off: A word is too '
+        'long if it has more than `width` characters.'
     ),
 }
 
@@ -87,9 +90,43 @@ def build_filing_form(term: str, articles: list[str], width: int) -> str:
 
 
 # The generator of its calls.
+INPUTS = (
+    '`term` is a non-empty text of words with single spaces between them, made of letters in any case and '
+    'inner hyphens; `articles` is a possibly empty list of distinct words of letters in any case; `width` '
+    'is a whole number of at least 1.'
+)
+
+
+def draw(rng, size, nouns, articles, odd, links):
+    words = []
+    while len(words) < size:
+        if words and rng.random() < 0.7:
+            words.append(rng.choice(links))
+        if rng.random() < 0.55:
+            words.append(rng.choice(articles))
+        if rng.random() < 0.6:
+            words += rng.choice(odd if rng.random() < 0.45 else nouns).split()
+        words.append(rng.choice(nouns))
+    return " ".join(word.capitalize() if rng.random() < 0.2 else word for word in words)
+
+
 def generate(rng, size):
-    groups = [["market", "marker", "mark-up"], ["data", "database", "data-set"], ["index", "indent", "in-line"], ["transfer", "transit", "tram"]]
-    pool = [word for group in rng.sample(groups, 2) for word in group] + ["a-list", "the-end"]
-    words = [rng.choice(["the", "a", "an"]) if rng.random() < (0.3 if i else 0.5) else rng.choice(pool) for i in range(size)]
-    words = [word.capitalize() if rng.random() < 0.2 else word for word in words]
-    return dict(term=" ".join(words), articles=rng.choice([["the", "a", "an"], ["the", "a"]]), width=rng.randint(3, 4))
+    groups = ["market marker mark-up", "data database data-set", "index indent in-tray", "transfer transit tram"]
+    nouns = " ".join(rng.sample(groups, 2)).split()
+    term = draw(rng, size, nouns, ["the", "the", "a"], ["A-list", "A-level", "A grade"], ["of", "for", "in"])
+    return dict(term=term, articles=rng.choice([["the", "a", "an"], ["the", "a"]]), width=rng.randint(3, 4))
+
+
+def generate_wide(rng, size):
+    groups = [
+        "communication communicator community", "photograph photographer photo-album", "cooperation co-operation cost",
+        "administration administrator admin", "contract contractor contraction", "station statistics state-of-the-art",
+    ]
+    nouns = " ".join(rng.sample(groups, rng.randint(1, 3))).split()
+    used = rng.choice([["the", "a", "an"], ["the", "le", "la"], ["der", "die", "das", "eine"], ["el", "al", "the"]])
+    odd = [f"{rng.choice(used)}-{rng.choice(nouns)}", rng.choice(used), "A-frame", "a-la-carte"]
+    term = draw(rng, size, nouns, used, odd, ["of", "and", "with", "between", "under"])
+    articles = used + rng.sample(["les", "unos", "einem", "het", "il"], rng.randint(0, 3))
+    articles = [word.title() if rng.random() < 0.15 else word for word in articles] if rng.random() < 0.94 else []
+    term = term.upper() if rng.random() < 0.1 else term
+    return dict(term=term, articles=articles, width=rng.choice([1, 2, 3, 5, 5, 6, 7, 8, 9, 11]))

@@ -1,45 +1,49 @@
 # A model wrote this function with switches, from examples/subjects.txt:162.
 SUMMARY = (
-    'Builds release notes from commits (action, topic), applied in order to a list of notes (kind, '
-    "topic, count). 'feat' and 'fix' add a note of that kind with count 1 at the end. 'revert' picks "
-    'one note of its topic and removes it, and does nothing if there is none. Then the notes are '
-    'grouped by kind, keeping their order, and each group is cut to limit notes. Returns the notes of '
-    'the two groups in one list.'
+    'Builds release notes from `commits` (action, topic), which are applied in order to a list of notes '
+    "(kind, topic, count). Unless a rule says otherwise, a 'feat' or 'fix' counts 1 and adds a note of "
+    "that kind with that count at the end, and a 'revert' picks one note of its topic and removes it, or "
+    'does nothing if there is none. Finally the notes are split into two groups by kind, in list order, '
+    'and each group is cut to at most `limit` notes. Returns the notes of one group and then those of the '
+    'other, in one list.'
 )
 RULES = {
     'MERGE': (
-        'A commit whose kind (after any refiling of a fix as a feat) and topic a note already has adds what '
-        'it counts, normally 1, to the count of the first such note instead of adding a note.'
+        'A feat or fix adds no note if a note with its kind and topic already exists. What the commit counts '
+        'is added to the count of the first note that matches. The kind is judged after any rule that changes '
+        'it.'
     ),
     'FOLD_FIX': (
-        'A fix directly after a feat commit of the same topic counts as another feat commit; the commit '
-        'before is judged as it was given.'
+        "A fix is treated as a feat if the commit directly before it was given as a 'feat' of the same topic."
     ),
     'PEEL': 'A revert that picks a note with a count above 1 only lowers the count by 1.',
     'REAPPLY': (
-        'A revert that finds no note of its topic puts the note of that topic removed most recently back at '
-        'the end, with its kind and count, if there is one; each removal can be undone once.'
+        'A revert that finds no note of its topic puts back the most recently removed note of that topic, if '
+        'there is one. The note goes to the end of the list, with its kind and count. Each removal can be '
+        'undone only once.'
     ),
     'GATHER': (
         'After a feat or fix has been applied, all notes of its topic move to the end of the list, keeping '
         'their order.'
     ),
     'HEAVY': (
-        'A feat or fix of a topic that an earlier revert commit has named, with or without effect, counts 2 '
-        'instead of 1.'
+        'A feat or fix counts 2 instead of 1 if an earlier revert named its topic, even a revert that had no '
+        'effect.'
     ),
 }
 CHOICES = {
     'REVERT_LAST': (
-        'On: A revert picks the last note of its topic in the list. Off: A revert picks the first note of '
-        'its topic in the list.'
+        'On: A revert picks the last note of its topic in the list. Off: A revert picks the first note of its '
+        'topic in the list.'
     ),
     'FIXES_FIRST': 'On: The fixes come before the feats. Off: The feats come before the fixes.',
     'KEEP_END': (
-        'On: A group that is too long keeps its last notes. Off: A group that is too long keeps its first '
-        'notes.'
+        'On: A group that is too long keeps its last `limit` notes. Off: A group that is too long keeps its '
+        'first `limit` notes.'
     ),
-    'REVERSED': 'On: After cutting, each group is reversed. Off: After cutting, each group keeps its order.',
+    'REVERSED': (
+        'On: After cutting, each group is reversed. Off: After cutting, each group keeps its order.'
+    ),
 }
 
 from typing import Literal
@@ -89,9 +93,31 @@ def build_release_notes(commits: list[tuple[Literal["feat", "fix", "revert"], st
 
 
 # The generator of its calls.
+INPUTS = (
+    "`commits` is a non-empty list of pairs of 'feat', 'fix' or 'revert' and a lower-case word, in any "
+    'order and with repeats, and `limit` is a whole number of at least 1.'
+)
+
+
 def generate(rng, size):
     commits = []
     for _ in range(size):
         topic = commits[-1][1] if commits and rng.random() < 0.3 else rng.choice(["ui", "db", "api", "cli"])
-        commits.append((rng.choice(["feat", "feat", "feat", "fix", "fix", "revert", "revert"]), topic))
+        action = rng.choice(["feat", "feat", "feat", "fix", "fix", "revert", "revert"])
+        if commits and commits[-1][0] == "revert" and rng.random() < 0.25:
+            action, topic = commits[-1]
+        elif commits and action == "revert":
+            topic = rng.choice(commits)[1]
+        commits.append((action, topic))
     return {"commits": commits, "limit": rng.choice([1, 2, 2, 3, 4])}
+
+
+def generate_wide(rng, size):
+    pool = ["parser", "login", "search", "export", "cache", "docs", "billing", "installer", "notifications", "sync"]
+    topics = rng.sample(pool, rng.randint(2, 10))
+    actions = rng.choice([["feat"] * 4 + ["fix"] * 2, ["feat"] * 2 + ["fix"] * 4]) + ["revert"] * rng.randint(1, 3)
+    commits = []
+    for _ in range(size):
+        topic = commits[-1][1] if commits and rng.random() < 0.3 else rng.choice(topics)
+        commits.append((rng.choice(actions), topic))
+    return {"commits": commits, "limit": rng.randint(1, 4 + size // 4)}

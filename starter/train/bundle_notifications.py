@@ -1,35 +1,37 @@
 # A model wrote this function with switches, from examples/subjects.txt:147.
 SUMMARY = (
-    'Matches notifications (app, hour), sorted by hour with input order on ties, with quiet periods '
-    "(start, end). A notification in a quiet period is held and delivered at that period's end, and any "
-    'other at its own hour. Notifications with the same delivery hour form a bundle. Returns the '
-    'bundles as (delivery hour, at most limit of its apps in order of adding), by rising hour.'
+    'Bundles `notifications` (app, hour), given the `quiet` periods (start, end). The notifications are '
+    'handled by rising hour, in input order on ties. Unless a rule says otherwise, one that falls in a '
+    "quiet period is held and delivered at that period's end, and any other is delivered at its own hour. "
+    'Each normally adds its app to the bundle of its delivery hour. Returns the bundles by rising hour as '
+    '(delivery hour, apps), each showing at most `limit` of its apps.'
 )
 RULES = {
     'CHAIN': (
-        'A held notification whose delivery hour lies in a quiet period that ends later is moved once more, '
-        'to the latest end among such periods.'
+        'If the end of the period that holds a notification lies in other quiet periods, its delivery is '
+        'moved to the latest end among those. This is done only once per notification.'
     ),
     'INSIST': (
-        "A notification is delivered at its own hour and does not count as held if the same app's previous "
-        'notification came at most 1 hour before it and was held, even if that one was not added to its '
-        'bundle.'
+        "A notification is delivered at its own hour, even in a quiet period, if the same app's previous "
+        'notification came at most 1 hour before it and was held. It then does not count as held. The '
+        'previous notification counts even if it was not added to a bundle.'
     ),
     'ONCE': (
-        'An app is not added again to a bundle that already holds it, shown or not; this is checked after '
-        'all moves.'
+        'An app is not added to a bundle that already holds it, whether or not the result shows it there. '
+        'This is checked after the delivery hour is finally settled.'
     ),
     'OVERFLOW': (
-        'A held notification whose bundle already has at least limit entries is delivered 1 hour later, '
-        'once, after all other moves and even if the bundle holds its app.'
+        'A held notification is delivered 1 hour later if its bundle already has at least `limit` entries, '
+        'even if its app is among them. This is done only once per notification, after any other change of '
+        'its delivery hour.'
     ),
     'SPACING': (
-        'A notification outside all quiet periods is delivered 1 hour later, without counting as held, if a '
-        'bundle already exists for the hour before its own.'
+        'A notification outside all quiet periods is delivered 1 hour later if a bundle already exists for '
+        'the hour before its own. This does not count as being held.'
     ),
     'FIRST_FREE': (
-        'The first notification of the call that falls in a quiet period is delivered at its own hour and '
-        'does not count as held.'
+        'The first notification handled that falls in a quiet period is delivered at its own hour and does '
+        'not count as held.'
     ),
 }
 CHOICES = {
@@ -43,12 +45,12 @@ CHOICES = {
         "notification's own hour, the first listed gives the delivery hour, whatever their starts and ends."
     ),
     'KEEP_NEWEST': (
-        'On: A finished bundle shows only its last limit apps. Off: A finished bundle shows only its first '
-        'limit apps.'
+        'On: A bundle shows only the last `limit` apps that were added to it. Off: A bundle shows only the '
+        'first `limit` apps that were added to it.'
     ),
     'SORTED': (
-        'On: The apps shown in a bundle are finally sorted by name. Off: The apps shown in a bundle are not '
-        'sorted.'
+        'On: As the last step, the apps shown in a bundle are sorted by name. Off: The apps shown in a bundle '
+        'are in the order in which they were added.'
     ),
 }
 
@@ -88,6 +90,14 @@ def bundle_notifications(notifications: list[tuple[str, int]], quiet: list[tuple
 
 
 # The generator of its calls.
+INPUTS = (
+    '`notifications` is a non-empty, unsorted list of pairs of a lower-case word and an hour, repeats '
+    'allowed; `quiet` is a possibly empty, unsorted list of pairs of hours, start below end, which may '
+    'overlap; hours are whole numbers of at least 0 that run on past 24; `limit` is a whole number of at '
+    'least 1.'
+)
+
+
 def generate(rng, size):
     apps = rng.sample(["mail", "chat", "news", "bank", "maps"], 4)
     start = rng.randint(2, 4)
@@ -96,3 +106,17 @@ def generate(rng, size):
         quiet.reverse()
     notifications = [(rng.choice(apps), rng.randint(start - 1, start + 4 + size // 4)) for _ in range(size)]
     return dict(notifications=notifications, quiet=quiet, limit=rng.choice([2, 2, 3]))
+
+
+def generate_wide(rng, size):
+    pool = ["calendar", "weather", "photos", "music", "fitness", "messenger", "taxi", "shop", "podcasts", "notes"]
+    apps = rng.sample(pool, rng.randint(3, 10))
+    first = rng.choice([0, 0, 7, 12, 20, 44])
+    start, quiet = first + rng.randint(0, 2), []
+    for _ in range(rng.choice([0, 1, 2, 2, 3, 3, 4, 5])):
+        quiet.append((start, start + rng.choice([1, 2, 3, 4, 6, 8, 10])))
+        start = rng.randint(start, quiet[-1][1] + 2)
+    rng.shuffle(quiet)
+    hours = [*range(first, start + 5), *[hour for period in quiet[:1] for hour in range(*period)] * 3]
+    notifications = [(rng.choice(apps), rng.choice(hours)) for _ in range(size)]
+    return dict(notifications=notifications, quiet=quiet, limit=rng.randint(1, 3 + size // 5))

@@ -1,46 +1,52 @@
 # A model wrote this function with switches, from examples/subjects.txt:160.
 SUMMARY = (
-    'Chooses versions for requests (package, low, high), in order, from mirrors numbered from 0, each '
-    'mapping packages to the versions it offers. A version qualifies if it is at least low and within '
-    'high. The mirrors take turns: the turn starts at mirror 0, a request asks the mirrors round the '
-    'ring from the one whose turn it is, and the first with a qualifying version serves it. After a '
-    'served request the turn moves on; otherwise it stays. Returns (package, version, mirror) for each '
-    'served request.'
+    'Chooses versions for `requests` (package, low, high), in order. The `mirrors` are numbered from 0 '
+    'and form a ring, and each maps packages to the versions that it offers. A version normally qualifies '
+    'if it is at least low and within high. The turn starts at mirror 0. Unless a rule says otherwise, a '
+    'request asks the mirrors round the ring, beginning with the one whose turn it is, and the first with '
+    'a qualifying version serves it. The turn normally moves on after a served request, and it stays '
+    'after any other. Returns (package, version, mirror) for each served request.'
 )
 RULES = {
     'NO_DOWNGRADE': 'Versions below the one most recently chosen for the package do not qualify.',
     'REUSE': (
-        "If the serving mirror's qualifying versions include any chosen earlier for the package, only those "
-        'are considered.'
+        "If some of the serving mirror's qualifying versions were chosen earlier for the package, only those "
+        'may be picked.'
     ),
     'PENALTY': (
-        'A mirror that is asked before the first suitable one, or for a request that nobody serves, is '
-        'asked after all others for the next request only; such mirrors keep their ring order from that '
+        'The mirrors that a request asks and finds without a qualifying version are asked after all others, '
+        'for the next request only. Among themselves they keep the ring order that begins at that next '
         "request's turn."
     ),
-    'RELAX': 'If the previous request was not served, a request\'s high is 1 higher; this never adds up.',
+    'RELAX': (
+        "If the previous request was not served, a request's high is 1 higher than given. This never adds up."
+    ),
     'FRESHER': (
-        'If the mirror that would be asked after the first suitable one has a higher qualifying version '
-        "than any of the first's, it serves instead; this look does not count as asking."
+        'When a request finds the first mirror with a qualifying version, the mirror that it would ask next '
+        "serves it instead if that mirror's highest qualifying version is higher. Looking at that next mirror "
+        'does not count as asking it.'
     ),
     'KEEP_TURN': (
-        'The turn stays where it is after a served request for the same package as the most recent earlier '
-        'served request, whatever else applies.'
+        'After a served request, the turn stays where it is if the previous served request was for the same '
+        'package, whatever else applies.'
     ),
 }
 CHOICES = {
     'NEWEST': (
-        'On: The highest considered version of the serving mirror is chosen. Off: The lowest considered '
-        'version of the serving mirror is chosen.'
+        "On: Of the serving mirror's versions that may be picked, the highest is chosen. Off: Of the serving "
+        "mirror's versions that may be picked, the lowest is chosen."
     ),
-    'INCLUSIVE': 'On: A version equal to high is within it. Off: Only versions below high are within it.',
+    'INCLUSIVE': (
+        'On: A version is within high if it is at most high. Off: A version is within high only if it is '
+        'below high.'
+    ),
     'AFTER_SERVER': (
-        'On: The turn moves on to the mirror after the one that served. Off: The turn moves on to the '
-        'mirror after the one whose turn it was.'
+        'On: When the turn moves on, it goes to the mirror that follows the serving mirror in the ring. Off: '
+        'When the turn moves on, it goes one step round the ring, whichever mirror served.'
     ),
     'BACKWARDS': (
-        'On: The ring runs towards lower numbers, from 0 to the last mirror. Off: The ring runs towards '
-        'higher numbers, from the last mirror to 0.'
+        'On: The ring runs towards lower numbers, and the last mirror follows mirror 0. Off: The ring runs '
+        'towards higher numbers, and mirror 0 follows the last mirror.'
     ),
 }
 
@@ -84,11 +90,38 @@ def choose_versions(requests: list[tuple[str, int, int]], mirrors: list[dict[str
 
 
 # The generator of its calls.
+INPUTS = (
+    '`requests` is a non-empty list of (lower-case name, low, high) with whole numbers 0 <= low <= high, '
+    'and `mirrors` is a non-empty list of dicts, possibly empty, from lower-case names to non-empty '
+    'rising lists of distinct whole numbers of at least 0; a requested name may be missing from any or '
+    'all of them.'
+)
+
+
 def generate(rng, size):
-    names = ["a", "b", "c"][:rng.randint(2, 3)]
-    mirrors = [{name: sorted(rng.sample(range(1, 7), rng.randint(2, 3))) for name in names if rng.random() < 0.8} for _ in range(3)]
+    names = rng.sample(["zlib", "curl", "git"], rng.randint(2, 3))
+    mirrors = [
+        {name: sorted(rng.sample(range(1, 7), rng.randint(2, 3))) for name in names if rng.random() < 0.8}
+        for _ in range(3)
+    ]
     requests = []
     for _ in range(size):
         low = rng.randint(1, 4)
-        requests.append(("z" if rng.random() < 0.08 else rng.choice(names), low, low + rng.randint(1, 4)))
+        requests.append(("vim" if rng.random() < 0.08 else rng.choice(names), low, low + rng.randint(1, 4)))
+    return {"requests": requests, "mirrors": mirrors}
+
+
+def generate_wide(rng, size):
+    pool = ["numpy", "flask", "pandas", "sqlite", "openssl", "pytest", "matplotlib", "redis", "lxml", "django"]
+    missing, *names = rng.sample(pool, rng.randint(2, 6))
+    first, span = rng.choice([0, 0, 1, 8, 17, 110]), rng.randint(6, 14)
+    versions = range(first, first + span)
+    mirrors = [
+        {name: sorted(rng.sample(versions, rng.randint(1, 6))) for name in names if rng.random() < 0.75}
+        for _ in range(rng.choice([1, 2, 3, 4, 4, 5, 6, 7]))
+    ]
+    requests = []
+    for _ in range(size):
+        low = rng.choice(versions[:-2])
+        requests.append((missing if rng.random() < 0.08 else rng.choice(names), low, low + rng.randint(0, span - 2)))
     return {"requests": requests, "mirrors": mirrors}

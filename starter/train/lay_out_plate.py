@@ -1,49 +1,51 @@
 # A model wrote this function with switches, from examples/subjects.txt:25.
 SUMMARY = (
-    'Lays out samples (name, replicates) one by one on a plate that is filled row by row, each row '
-    'having the given number of columns. A sample takes one consecutive well per replicate, and a '
-    'sample with no replicates is ignored. Returns the rows that are begun as lists of names, with the '
-    'text blank in blank wells and an empty text in unused wells.'
+    'Lays out `samples` (name, replicates) one by one on a plate that is filled row by row, with '
+    '`columns` wells in a row. A sample normally takes the next wells, one per replicate. A sample with '
+    'no replicates is ignored. Returns the rows that are begun, each as a list of `columns` texts: the '
+    "name for a sample's well, `blank` for a blank well and an empty text for an unused well."
 )
 RULES = {
     'TOP_UP': (
-        'A sample whose name has been laid out before gets only half its replicates, rounded up, before any '
-        'other change.'
+        'A sample whose name has been laid out before gets only half its replicates, rounded up. This comes '
+        'before any other change to its number of wells.'
     ),
-    'WASH': 'A sample of more than 2 wells, as laid out, is directly followed by one blank well.',
+    'WASH': 'A sample that takes more than 2 wells on the plate is directly followed by one blank well.',
     'KEEP_TOGETHER': (
-        'After any leading blank, a sample that would run over the end of a begun row but fits in a whole '
-        'row starts on the next row, leaving the wells between unused.'
+        'A sample that would run over the end of a begun row, but fits in a whole row, starts on the next '
+        'row. The wells that it skips stay unused. Any blank well that goes before the sample is placed '
+        'first.'
     ),
     'SEPARATE': (
-        'Before any move to the next row, a sample that would start in mid-row directly after a well of a '
-        'differently named sample with the same first character is preceded by one blank well.'
+        'One blank well is put before a sample that would start in mid-row, directly after a well of a sample '
+        'with a different name but the same first character. This is judged before any rule moves the sample '
+        'to the next row.'
     ),
     'EDGE': (
-        'A sample of a single well that would, after all other moves, fall in the first column gets 2 '
-        'wells.'
+        'A sample of a single well gets 2 wells if it would be the first well filled in its row. This is '
+        'judged after all other rules have settled its size and its place.'
     ),
     'CONTROL': (
-        'After all samples and before the last row is filled up, one blank well is added, beginning a new '
-        'row if needed, unless the last well is blank already or the plate is empty.'
+        'One blank well is added after all samples, in a new row if needed, unless the last well is blank '
+        'already or the plate is empty. This comes before the rest of the last row is filled up.'
     ),
 }
 CHOICES = {
     'LARGE_FIRST': (
-        'On: Samples are handled from most replicates to fewest as given, in input order on ties. Off: '
-        'Samples are handled in input order.'
+        'On: Samples are handled from most replicates to fewest, going by the given numbers, and in input '
+        'order on ties. Off: Samples are handled in input order.'
     ),
     'SNAKE': (
-        'On: At the very end the second, fourth and further even rows are reversed, blank and unused wells '
-        'included. Off: All rows run from left to right.'
+        'On: As the last step, every second row is reversed, starting with the second, blank and unused wells '
+        'included. Off: All rows are returned in the direction in which they were filled.'
     ),
     'FILL': (
         'On: The rest of the last row is filled with blank wells. Off: The rest of the last row is filled '
         'with unused wells.'
     ),
     'CAP': (
-        "On: After any halving and before any move, a sample's replicates are cut to the number of columns. "
-        'Off: A sample may have more replicates than a row has columns.'
+        "On: A sample's replicates are cut to at most `columns`, after any rule that reduces them and before "
+        'its place is chosen. Off: A sample may take more wells than a row has.'
     ),
 }
 
@@ -83,8 +85,24 @@ def lay_out_plate(samples: list[tuple[str, int]], columns: int, blank: str) -> l
 
 
 # The generator of its calls.
+INPUTS = (
+    '`samples` is a non-empty list of pairs of a lower-case word, which may repeat, and a whole number of '
+    'at least 0, `columns` is a whole number of at least 1, and `blank` is a non-empty text that is not '
+    'the name of a sample.'
+)
+
+
 def generate(rng, size):
     columns = rng.randint(3, 5)
-    names = rng.sample(["a1", "a2", "a3", "b1", "b2", "c1"], min(6, 3 + size // 3))
+    names = rng.sample(["liver", "lung", "lymph", "blood", "bone", "skin"], min(6, 3 + size // 3))
     samples = [(rng.choice(names), rng.choice([1, 1, 1, 2, 2, 3, columns + 1])) for _ in range(size)]
     return dict(samples=samples, columns=columns, blank=rng.choice(["-", "BL"]))
+
+
+def generate_wide(rng, size):
+    columns = rng.choice([1, 2, 3, 4, 6, 6, 7, 8, 10, 12])
+    pool = ["serum", "saliva", "spleen", "stomach", "plasma", "pancreas", "placenta", "kidney", "muscle", "marrow"]
+    names = rng.sample(pool, rng.randint(2, 7))
+    counts = [0, 1, 1, 1, 1, 2, 2, 3, 4, columns - 1, columns, columns + 1]
+    samples = [(rng.choice(names), rng.choice(counts + [rng.randint(5, 2 * columns + 5)] * 2)) for _ in range(size)]
+    return dict(samples=samples, columns=columns, blank=rng.choice(["-", "--", "water", "buffer", "NTC", "Blank", "0"]))

@@ -1,42 +1,45 @@
 # A model wrote this function with switches, from examples/subjects.txt:148.
 SUMMARY = (
-    "Merges address book entries written as 'name:number,number', one by one; empty numbers are "
-    'ignored. An entry that shares a number with an existing contact is merged into one such contact, '
-    'which gains the numbers it lacks at its end; otherwise the entry becomes a new contact at the end. '
-    'Repeats within an entry count once. Returns the contacts as (name, numbers).'
+    "Merges address book `entries`, each written as 'name:number,number', one by one into a list of "
+    'contacts. Empty numbers are ignored, and repeats within an entry count once. Unless a rule says '
+    'otherwise, an entry that shares a number with existing contacts is merged into one of them, and any '
+    'other entry becomes a new contact at the end. In a merge, the numbers that the contact lacks are '
+    'appended to its numbers. Returns the contacts as (name, numbers), each showing at most `limit` '
+    'numbers.'
 )
 RULES = {
     'DASHES': 'Dashes are removed from numbers before anything else.',
     'DITTO': (
-        'An entry with an empty name takes the name of the entry before it, as filled in, if there is one.'
+        'An entry with an empty name takes the name of the nearest earlier entry that has one, if there is '
+        'any.'
     ),
     'BY_NAME': (
-        'An entry that shares no number is merged into a contact that currently has its non-empty name, if '
-        'there is one.'
+        'An entry that finds no contact to merge into by number is merged into a contact that currently has '
+        'the same name, if there is one and the name is not empty.'
     ),
     'BRIDGE': (
-        "After an entry's numbers are added, every other candidate contact that shared a number with the "
-        'entry itself is removed, in list order, and its missing numbers are appended to the merged '
-        'contact; its name is lost.'
+        'After an entry is merged into a contact, every other contact that it could have been merged into by '
+        'a shared number is removed. In list order, their numbers are appended to the merged contact if it '
+        'lacks them. Their names are lost.'
     ),
     'FULL': (
-        'A contact that holds at least limit numbers when an entry arrives is no candidate for any merge or '
-        'absorption by that entry; a merge itself may take a contact beyond limit.'
+        'A contact that holds at least `limit` numbers when an entry arrives takes no part in any merge that '
+        'this entry causes. A merge may still take a contact beyond `limit` numbers.'
     ),
     'RECENT': 'A contact that an entry is merged into moves to the end of the list.',
 }
 CHOICES = {
     'FIRST': (
-        'On: Of several candidate contacts the first in the list is taken. Off: Of several candidate '
-        'contacts the last in the list is taken.'
+        'On: If an entry could be merged into several contacts, the first of them in the list is taken. Off: '
+        'If an entry could be merged into several contacts, the last of them in the list is taken.'
     ),
     'LONGER': (
-        "On: A merge gives the contact the entry's name if that is longer than its own. Off: A merge gives "
-        "the contact the entry's name if that is not empty."
+        "On: A merge gives the contact the entry's name only if that is longer than the contact's own. Off: A "
+        "merge gives the contact the entry's name unless that is empty."
     ),
     'KEEP_NEWEST': (
-        "On: The result shows each contact's last limit numbers. Off: The result shows each contact's first "
-        'limit numbers.'
+        "On: The result shows each contact's last `limit` numbers. Off: The result shows each contact's first "
+        '`limit` numbers.'
     ),
     'DROP_EMPTY': (
         'On: Contacts without numbers are left out of the result. Off: Contacts without numbers stay in the '
@@ -81,12 +84,36 @@ def merge_contacts(entries: list[str], limit: int) -> list[tuple[str, list[str]]
 
 
 # The generator of its calls.
+INPUTS = (
+    "`entries` is a non-empty list of texts 'name:number,number' with one colon, where the name is empty "
+    'or made of capitalised words, and there are zero or more numbers of digits and inner dashes, which '
+    'may repeat or be followed by a stray comma; `limit` is a whole number of at least 1.'
+)
+
+
 def generate(rng, size):
     names = ["Al", "Ann", "Anna", "Bo", "Cyril", "Dee", ""]
-    pool = [str(number) for number in rng.sample(range(100, 1000), 4 + size // 2)]
+    pool = [str(number) for number in rng.sample(range(1000, 10000), 4 + size // 2)]
     entries = []
     for _ in range(size):
         numbers = rng.sample(pool, rng.choice([0, 1, 1, 1, 2, 2, 2]))
-        numbers = [number[0] + "-" + number[1:] if rng.random() < 0.15 else number for number in numbers]
+        numbers = [number[:2] + "-" + number[2:] if rng.random() < 0.15 else number for number in numbers]
         entries.append(rng.choice(names) + ":" + ",".join(numbers))
     return dict(entries=entries, limit=rng.choice([2, 3, 3]))
+
+
+def generate_wide(rng, size):
+    pool = ["Maria", "Maria Silva", "Tom", "Tom Weber", "Christopher", "Noor", "Dr Okafor", "Dentist", "Li", "Yusuf"]
+    names = rng.sample(pool, rng.randint(3, 8)) + [""]
+    limit = rng.choice([1, 2, 3, 4, 4, 5, 6, 8])
+    digits = rng.choice([5, 7, 7, 9])
+    phones = [str(number) for number in rng.sample(range(10 ** (digits - 1), 10 ** digits), 3 + limit + size)]
+    entries = []
+    for _ in range(size):
+        numbers = rng.choices(phones, k=rng.choice([0, 1, 1, 2, 2, 3, min(limit, 5), limit + 1]))
+        numbers = [
+            f"{number[:3]}-{number[3:-2]}-{number[-2:]}".replace("--", "-") if rng.random() < 0.15 else number
+            for number in numbers
+        ]
+        entries.append(rng.choice(names) + ":" + ",".join(numbers) + ("," if numbers and rng.random() < 0.06 else ""))
+    return dict(entries=entries, limit=limit)

@@ -1,9 +1,10 @@
 # A model wrote this function with switches, from examples/subjects.txt:67.
 SUMMARY = (
-    'Decides requests (word, row, column, direction) one by one for an empty square crossword grid of '
-    'side size, with rows and columns from 0. A non-empty word is accepted if it lies inside the grid '
-    'and agrees with all letters already there, even if it adds none, and is then written in. Finally '
-    'the distinct cells where accepted words start, as placed, are numbered from 1. Returns (word, clue '
+    'Decides `requests` (word, row, column, direction) one by one for an empty square crossword grid of '
+    'side `size`, with rows and columns counted from 0. A word is tried from its given cell in its given '
+    'direction, unless a rule says otherwise. A non-empty word is normally accepted and written in if it '
+    'lies inside the grid and agrees with all letters already there, even if it adds none. Finally the '
+    'distinct cells where accepted words start, as placed, are numbered from 1. Returns (word, clue '
     'number) for each request in the order handled, with 0 for a refused one.'
 )
 RULES = {
@@ -16,22 +17,22 @@ RULES = {
         'letter.'
     ),
     'ALTERNATE': (
-        'A word is refused in a direction in which both of the last two accepted words run, as placed.'
+        'A word is refused in a direction if the last two accepted words were both placed in that direction.'
     ),
     'TURN': (
         'A word refused in its given direction is tried once more in the other direction, from its given '
         'cell.'
     ),
     'SLIDE': (
-        'In each try, a word that would run over the far edge is first moved back along its direction until '
-        'it ends at that edge.'
+        'Whenever a word is tried and would run over the right or bottom edge, it is first moved back along '
+        'its direction until it ends at that edge.'
     ),
 }
 CHOICES = {
     'BY_ROWS': 'On: Start cells are numbered row by row. Off: Start cells are numbered column by column.',
     'SEPARATE': (
-        'On: Across and down words are numbered separately, each from 1. Off: Across and down words share '
-        'one numbering.'
+        'On: Words placed across and words placed down are numbered separately, each from 1. Off: Words '
+        'placed across and words placed down share one numbering.'
     ),
     'LONG_FIRST': (
         'On: Requests are handled from longest word to shortest, in list order on ties. Off: Requests are '
@@ -90,14 +91,40 @@ def number_crossword_requests(requests: list[tuple[str, int, int, Literal["acros
 
 
 # The generator of its calls.
+INPUTS = (
+    "`requests` is a non-empty list of (word, row, column, 'across' or 'down'), where a word has at least "
+    '2 lower-case letters, may repeat and may be too long for the grid, and row and column run from 0 to '
+    '`size` - 1; `size` is a whole number of at least 2.'
+)
+
+
 def generate(rng, size):
-    words = ["at", "tat", "ate", "tea", "eat", "tee", "teat", "ta", "eta", "tate"]
+    families = [["at", "ate"], ["tea", "teas"], ["eat", "eats"], ["sea", "seat"], ["tee", "teen"], ["as", "ask"]]
     side = rng.choice([5, 5, 6])
     requests = []
     for _ in range(size):
         if requests and rng.random() < 0.22:
             word, row, column, direction = rng.choice(requests)
-            requests.append((rng.choice([word[:2], word + "s"]), row, column, direction))
+            family = next(family for family in families if word in family)
+            requests.append((family[family[0] == word], row, column, direction))
         else:
-            requests.append((rng.choice(words), rng.randrange(side - 1), rng.randrange(side - 1), rng.choice(["across", "down"])))
+            row, column = rng.randrange(side - 1), rng.randrange(side - 1)
+            requests.append((rng.choice(rng.choice(families)), row, column, rng.choice(["across", "down"])))
+    return dict(requests=requests, size=side)
+
+
+def generate_wide(rng, size):
+    side = rng.choice([2, 3, 4, 7, 7, 8, 9, 10, 11, 13, 15])
+    pool = "on one stone stones to ton tonight no note notebook rain train restrain in inn inner so son lemonade"
+    words = [word for word in pool.split() if len(word) <= side + 1]
+    requests = []
+    for _ in range(size):
+        word, direction = rng.choice(words), rng.choice(["across", "down"])
+        row, column = rng.randrange(side), rng.randrange(side)
+        if requests and rng.random() < 0.5:
+            other, row, column, way = rng.choice(requests)
+            offset = rng.choice([0, 0, rng.randrange(len(other)), len(other)])
+            row, column = (row, column + offset) if way == "across" else (row + offset, column)
+            word = rng.choice([word for word in words if word[0] == other[offset:offset + 1]] or words)
+        requests.append((word, min(row, side - 1), min(column, side - 1), direction))
     return dict(requests=requests, size=side)

@@ -1,48 +1,50 @@
 # A model wrote this function with switches, from examples/formatting.py:1#27.
 SUMMARY = (
-    'Orders people (name, team, credit points) for an acknowledgement that is printed in lines of '
-    'per_line names, per_line being at least 1. At each step the waiting person with the highest points '
-    'is named next. Returns the lines as lists of names.'
+    'Orders `people` (name, team, credit points) for an acknowledgement that is printed in lines. A line '
+    'normally holds `per_line` names, and the next one begins when it is full. People are named one at a '
+    'time. Of the waiting people whom no rule sets aside for this pick, the one with the highest current '
+    'points is named next. Returns the lines as lists of names.'
 )
 RULES = {
     'KEEP_TEAM': (
-        'While the current line is begun and not full, only people of the team of the person named last are '
-        'considered, if any wait; this comes before any other preference.'
+        'While the current line is begun and not full, people outside the team of the person named last are '
+        'set aside, if anyone of that team is waiting. This comes before any other preference.'
     ),
     'NEW_LEAD': (
-        'When the latest line is full, people whose team has already started any line are set aside if '
-        'anyone else waits; this comes before any other preference.'
+        'When the latest line is full, people are set aside if someone of their team stands first in any '
+        'line, unless nobody would remain. This comes before any other preference.'
     ),
     'INITIALS': (
-        'Just before points decide, people with the same first character as the name before, also on the '
-        'previous line, are set aside if anyone else is still considered.'
+        'People whose name has the same first character as the name written last, even on the previous line, '
+        'are set aside unless nobody would remain. This is the last preference before points decide.'
     ),
-    'TEAM_DECAY': 'After a person is named, everyone waiting of that team loses 1 point.',
+    'TEAM_DECAY': 'After a person is named, every waiting person of the same team loses 1 point.',
     'MERGE': (
-        'When a person is named, waiting entries of the same name in any team are removed, and the first '
-        "listed person still waiting of the named person's team, if any, gains 1 point for each."
+        'When a person is named, all waiting entries with the same name are removed, whatever their team. For '
+        "each one removed, the first listed person who is still waiting in the named person's team, if there "
+        'is one, gains 1 point.'
     ),
     'BREAK_ON_DROP': (
-        'A picked person whose current points are more than 2 below those that the person before had when '
-        'named starts a new line; the pick is not made again.'
+        'A picked person starts a new line if their current points are more than 2 below the points that the '
+        'previous person had when named. The pick is not made again for the new line.'
     ),
 }
 CHOICES = {
     'NAME_TIES': (
-        'On: Equal points go to the alphabetically first name, then by list position. Off: Equal points are '
-        'decided by list position alone.'
+        'On: Among people with equal points the alphabetically first name wins, and list position decides '
+        'between equal names. Off: Among people with equal points, list position alone decides.'
     ),
     'FIRST_LISTED': (
-        'On: List position favours the person listed first. Off: List position favours the person listed '
-        'last.'
+        'On: Where list position breaks a tie in points, the person listed first wins. Off: Where list '
+        'position breaks a tie in points, the person listed last wins.'
     ),
     'ZERO_COUNTS': (
-        'On: People who start with no positive points are named too. Off: People who start with no positive '
-        'points are left out.'
+        'On: People who start with 0 points or fewer take part like everyone else. Off: People who start with '
+        '0 points or fewer are left out.'
     ),
     'SHORT_FIRST': (
-        'On: The first line holds one name fewer, but at least 1. Off: The first line is as long as the '
-        'others.'
+        'On: The first line is full at `per_line` - 1 names, but holds at least 1. Off: The first line is '
+        'full at `per_line` names, like the others.'
     ),
 }
 
@@ -97,8 +99,26 @@ def order_credit_lines(people: list[tuple[str, str, int]], per_line: int) -> lis
 
 
 # The generator of its calls.
+INPUTS = (
+    '`people` is a non-empty list of (name, team, points), where a name is a capitalised word that may '
+    'repeat, a team is a lower-case word and points are a whole number that may be 0 or negative, and '
+    '`per_line` is a whole number of at least 1.'
+)
+
+
 def generate(rng, size):
     names = ["Ann", "Abe", "Al", "Bo", "Bea", "Ben", "Cy", "Cal", "Dee", "Dan", "Eli", "Eva"][:min(12, 4 + size)]
     teams = rng.sample(["art", "code", "docs", "test"], rng.randint(2, 3))
     people = [(rng.choice(names), rng.choice(teams), rng.choice([0, 1, 2, 4, 4, 5, 5, 5, 8])) for _ in range(size)]
     return dict(people=people, per_line=rng.randint(2, 4))
+
+
+def generate_wide(rng, size):
+    pool = "Maria Marco Mei Miriam Sam Sofia Sebastian Sven Tom Tara Theodora Jo Jamal Julia Lena Luis Noor Zoe".split()
+    names = rng.sample(pool, min(18, 2 + size))
+    teams = ["design", "sound", "legal", "research", "marketing", "support", "video", "translation"]
+    teams = rng.sample(teams, rng.randint(1, 6))
+    top = rng.choice([4, 7, 12, 25, 60, 150])
+    points = [-2, 0, rng.randint(1, top), rng.randint(1, top), top - 3] + [top - 2, top - 1, top - 1, top, top] * 2
+    people = [(rng.choice(names), rng.choice(teams), rng.choice(points)) for _ in range(size)]
+    return dict(people=people, per_line=rng.choice([1, 2, 3, 4, 5, 5, 6, 8]))

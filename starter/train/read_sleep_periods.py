@@ -1,44 +1,54 @@
 # A model wrote this function with switches, from examples/subjects.txt:203.
 SUMMARY = (
-    "Reads a movement log of space-separated tokens: 'm' is one minute with movement m, and 'mxn' is n "
-    'such minutes, m and n being whole numbers; other tokens are ignored. Minutes count from 0. Runs of '
-    'still minutes, judged by threshold, are periods, and those that are too short for min_length are '
-    'dropped. Returns (first minute, length) of each period.'
+    'Finds the sleep periods in `log`, a movement log of space-separated tokens. With whole numbers m and '
+    "n, the token 'm' is one minute with movement m, and 'mxn' is n such minutes. Any other token is "
+    'unreadable. Minutes count from 0. A minute is still if its movement is low enough for the threshold, '
+    'which is normally `threshold`. A run is a stretch of consecutive still minutes. Unless a rule says '
+    'otherwise, a run is kept as a period if it is long enough for the needed length, `min_length`, and '
+    'dropped if not. Returns (first minute, length) for each period.'
 )
 RULES = {
     'DEEP': 'The threshold is 1 higher for a minute directly after two still minutes.',
     'AFTERSHOCK': (
-        'A minute directly after one whose movement is more than twice the given threshold is never still.'
+        'A minute is never still if the movement in the minute before it is more than twice the given '
+        '`threshold`.'
     ),
     'BRIDGE': (
-        'Before lengths are checked, runs separated by a single minute are joined with it, if the earlier '
-        'run, including anything joined to it, is at least 2 minutes long.'
+        'Two runs with a single minute between them are joined into one, that minute included, if the earlier '
+        'run is at least 2 minutes long. Anything already joined to the earlier run counts for its length. '
+        'This comes before any other rule changes or drops a run.'
     ),
     'ONSET': (
-        'After any joining and before lengths are checked, a run loses its first minute if it is the first '
-        'run or more than 2 minutes lie between it and the run before it; all are judged at once, and an '
-        'emptied run is dropped.'
+        'A run loses its first minute if it is the first run, or if more than 2 minutes lie between it and '
+        'the run before it. All runs are judged at once, after any rule that joins runs and before their '
+        'lengths are checked. A run with no minute left is dropped for good.'
     ),
     'DOZE': (
-        'A run that is too short is kept if at most 2 minutes lie between it, after any loss of its first '
-        'minute, and the latest kept period, even one kept in this way.'
+        'A run that is too short is still kept if at most 2 minutes lie between it and the latest period kept '
+        'before it, even one kept in this way. The gap is measured after any rule that joins or shortens '
+        'runs.'
     ),
-    'UNFINISHED': 'A run that reaches the end of the log needs only half of min_length, rounded down.',
+    'UNFINISHED': (
+        'For a run that reaches the end of the log, the needed length is only half of `min_length`, rounded '
+        'down.'
+    ),
 }
 CHOICES = {
     'AT_THRESHOLD': (
-        'On: Movement equal to the threshold is still. Off: Only movement below the threshold is still.'
+        'On: Movement up to and including the threshold is low enough. Off: Only movement below the threshold '
+        'is low enough.'
     ),
     'AT_LENGTH': (
-        'On: A run of exactly the needed length is long enough. Off: A run must exceed the needed length.'
+        'On: A run is long enough if it has at least the needed length. Off: A run is long enough only if it '
+        'exceeds the needed length.'
     ),
     'KEEP_TIME': (
-        'On: An ignored token is instead one more minute like the minute before it, if there is one. Off: '
-        'An ignored token takes no time.'
+        'On: An unreadable token is one more minute with the same movement as the minute before it, or is '
+        'skipped if there is no such minute. Off: An unreadable token is skipped and takes no time.'
     ),
     'LONGEST_FIRST': (
-        'On: Periods are returned from longest to shortest, in time order on ties. Off: Periods are '
-        'returned in time order.'
+        'On: Periods are returned from longest to shortest, in time order on ties. Off: Periods are returned '
+        'in time order.'
     ),
 }
 
@@ -96,6 +106,13 @@ def read_sleep_periods(log: str, threshold: int, min_length: int) -> list[tuple[
 
 
 # The generator of its calls.
+INPUTS = (
+    '`log` is a non-empty text of tokens with single spaces between them, each a whole number of at least '
+    "0, or such a number with 'x' and a count of at least 2 ('0x12'), or now and then a mark without "
+    "digits such as '?' or 'n/a'; `threshold` and `min_length` are whole numbers of at least 1."
+)
+
+
 def generate(rng, size):
     threshold = rng.randint(2, 3)
     tokens = []
@@ -106,3 +123,20 @@ def generate(rng, size):
             movement, count = rng.choice([threshold, threshold + 1, threshold + 2, 9]), rng.choice([1, 1, 2, 2, 3])
         tokens.append("?" if rng.random() < 0.07 else f"{movement}x{count}" if count > 1 else str(movement))
     return dict(log=" ".join(tokens), threshold=threshold, min_length=rng.randint(3, 4))
+
+
+def generate_wide(rng, size):
+    threshold, needed = rng.choice([1, 2, 4, 5, 8, 12, 20, 50]), rng.choice([1, 2, 3, 5, 6, 8, 10, 15, 30])
+    still, tokens = rng.random() < 0.7, []
+    for _ in range(size):
+        if still:
+            movement = rng.choice([0, rng.randrange(threshold), threshold - 1, threshold])
+            count = rng.choice([1, 2, needed // 2 + 1, needed, needed + 1, rng.randint(1, 2 * needed + 2)])
+        else:
+            movement = rng.choice([threshold, threshold + 1, threshold + 1, 2 * threshold, 2 * threshold + 1, 120])
+            count = rng.choice([1, 1, 1, 2, 2, 3, 4, 12])
+        token = f"{movement}x{count}" if count > 1 else str(movement)
+        tokens.append(rng.choice(["?", "n/a", "--", "error", "off"]) if rng.random() < 0.08 else token)
+        if rng.random() < 0.8:
+            still = not still
+    return dict(log=" ".join(tokens), threshold=threshold, min_length=needed)

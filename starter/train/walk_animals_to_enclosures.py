@@ -1,54 +1,55 @@
 # A model wrote this function with switches, from examples/subjects.txt:194.
 SUMMARY = (
-    'A keeper walks along a ring of enclosures, numbered from 0, each holding at most capacity animals, '
-    'and starts at 0. For each animal, given as a species, she steps round the ring once from her '
-    'position, that one included, and puts it into the first enclosure with room where it gets on with '
-    'every animal; she then stands there. Animals of one species get on, and tolerates lists for a '
-    'species the others it tolerates. If no enclosure will do, she stays where she was. Returns '
-    '(species, enclosure or -1) for each animal.'
+    'A keeper places `animals`, each given as a species, one by one in a ring of `enclosures` enclosures '
+    'numbered from 0. She starts at 0. An enclosure is full at `capacity` animals. An enclosure suits an '
+    'animal if it is not full and the animal gets on with every animal in it. Animals of one species get '
+    'on, and `tolerates` lists for a species the others that it tolerates. For each animal she searches '
+    'once round the ring, beginning where she stands. She normally puts it into the first suitable '
+    'enclosure and then stands there. If she cannot place it, she stays where she was. Returns (species, '
+    'enclosure or -1) for each animal in the order handled.'
 )
 RULES = {
     'RETURN': (
-        'Before her search, she moves to the enclosure where she last put that species, if she has done so '
-        'and it has room.'
+        "Before searching for an animal's place, the keeper moves to the enclosure where she last put that "
+        'species, if there is one and it is not full.'
     ),
     'COMPANY': (
-        'Empty enclosures are passed over if a suitable occupied one exists; this comes before any '
-        'preference about neighbours.'
+        'Empty enclosures are passed over if an occupied one suits the animal. This comes before any other '
+        'preference among enclosures.'
     ),
     'NEIGHBOURS': (
-        'Just before the pick, enclosures next to one that holds an animal the newcomer does not get on '
-        'with are passed over, unless none would remain.'
+        'An enclosure is passed over if one next to it holds an animal that the newcomer does not get on '
+        'with, unless no enclosure would remain to pick. This comes after any other preference among '
+        'enclosures.'
     ),
     'PAIR': (
-        'Once per call, an animal that finds no enclosure may go into a full one that holds its own species '
-        'and only animals it gets on with.'
+        'If no enclosure suits an animal, the full ones that hold its own species and only animals that it '
+        'gets on with count as suitable. Only one animal per call is placed in this way.'
     ),
     'TURN': (
-        'Each time placing an animal makes its enclosure exactly full, or she fails to place an animal, her '
-        'direction is reversed, before any further step.'
+        'The keeper reverses her direction each time she fails to place an animal, and each time placing one '
+        'brings its enclosure to exactly `capacity` animals. She turns before she takes any further step.'
     ),
     'STRIDE': (
-        'After placing an animal of the same species as the animal handled directly before it, placed or '
-        'not, she takes one extra step, after any turn.'
+        'After placing an animal, the keeper takes one extra step if the animal handled directly before it, '
+        'placed or not, was of the same species. The step comes after any change of direction.'
     ),
 }
 CHOICES = {
     'MUTUAL': (
-        'On: Two species get on only if each tolerates the other. Off: Two species get on if either '
-        'tolerates the other.'
+        'On: Two species get on only if each tolerates the other. Off: Two species get on if either tolerates '
+        'the other.'
     ),
     'UPWARD': (
-        'On: She starts out stepping towards higher numbers. Off: She starts out stepping towards lower '
-        'numbers.'
+        "On: At the start, the keeper's direction is towards higher numbers. Off: At the start, the keeper's "
+        'direction is towards lower numbers.'
     ),
     'MOVE_ON': (
-        'On: After placing an animal and any turn, she takes one step on. Off: Placing an animal does not '
-        'itself make her step on.'
+        'On: After placing an animal, and after any change of direction, the keeper takes one step on. Off: '
+        'After placing an animal, the keeper stays at its enclosure unless a rule moves her.'
     ),
     'FROM_END': (
-        'On: The list of animals is reversed before anything else. Off: The list of animals is not '
-        'reversed.'
+        'On: The list of animals is reversed before anything else. Off: The list of animals is not reversed.'
     ),
 }
 
@@ -98,7 +99,27 @@ def walk_animals_to_enclosures(animals: list[str], tolerates: dict[str, list[str
 
 
 # The generator of its calls.
+INPUTS = (
+    '`animals` is a non-empty list of lower-case words, repeats allowed; `tolerates` is a dict from such '
+    'words to possibly empty lists of distinct other ones, and a word of `animals` need not be a key; '
+    '`enclosures` and `capacity` are whole numbers of at least 1.'
+)
+
+
 def generate(rng, size):
     species = rng.sample(["emu", "yak", "fox", "gnu", "owl"], rng.randint(3, 4))
     tolerates = {name: [other for other in species if other != name and rng.random() < 0.5] for name in species}
-    return dict(animals=[rng.choice(species) for _ in range(size)], tolerates=tolerates, enclosures=rng.randint(4, 5), capacity=rng.choice([2, 2, 3]))
+    animals = [rng.choice(species) for _ in range(size)]
+    return dict(animals=animals, tolerates=tolerates, enclosures=rng.randint(4, 5), capacity=rng.choice([2, 2, 3]))
+
+
+def generate_wide(rng, size):
+    pool = ["zebra", "giraffe", "ostrich", "lion", "antelope", "flamingo", "goat", "llama", "rhinoceros", "meerkat"]
+    species = rng.sample(pool, rng.randint(2, 8))
+    share = rng.choice([0.2, 0.5, 0.8])
+    keys = [name for name in species if rng.random() < 0.85]
+    tolerates = {name: [other for other in species if other != name and rng.random() < share] for name in keys}
+    animals = rng.choices(species + species[:1] * 3, k=size)
+    enclosures = rng.choice([1, 2, 3, 3, 4, 6, 6, 7, 9, 12])
+    capacity = rng.randint(1, min(8, 3 + size // enclosures))
+    return dict(animals=animals, tolerates=tolerates, enclosures=enclosures, capacity=capacity)
