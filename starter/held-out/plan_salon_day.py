@@ -1,47 +1,49 @@
 # A model wrote this function with switches, from examples/subjects.txt:200.
 SUMMARY = (
-    "Turns a hairdresser's list of steps into a day plan with one character per slot. In steps, a "
-    'letter is one slot of work on the client of that letter: upper case applies colour, lower case is '
-    "other work. A space is a break, written '-', and other characters are ignored. After colour, a "
-    'client is not ready until wait further slots have passed. The steps are placed in order, each at '
-    "the end of the plan, after as many idle slots '.' as its client needs to be ready. Returns the "
-    'plan.'
+    "Turns a hairdresser's `steps` into a day plan with one character per slot. In `steps`, a letter is one "
+    'slot of work on the client of that letter: upper case applies colour, and lower case is other work. '
+    "Work is written as its letter. A space is normally a break, written '-', and other characters are "
+    'ignored. After colour, a client is not ready until a waiting time has passed, normally `wait` slots. '
+    "The steps are placed in order, normally each at the end of the plan, after as many idle slots '.' as "
+    'its client needs to be ready. Returns the plan as a text.'
 )
 RULES = {
     'BACKFILL': (
-        'A lower-case step instead takes the earliest idle slot, whatever it was added for, that lies after '
-        "its client's latest slot and at which the client is ready, if there is one."
+        "A lower-case step takes the earliest idle slot that lies after all its client's slots and at which "
+        'the client is ready, whatever that slot was added for. It goes at the end of the plan only if there '
+        'is none.'
     ),
     'SECOND_COAT': (
-        'A colour step that directly follows the same character in steps, with nothing between them, not '
-        'even an ignored character, does not wait for its client to be ready.'
+        'A colour step that directly follows the same upper-case letter in `steps`, with not even an ignored '
+        'character between them, does not wait for its client to be ready.'
     ),
-    'SOAK': 'A client\'s waiting time is 1 longer for each earlier colour step of theirs.',
+    'SOAK': "A client's waiting time is 1 longer for each earlier colour step of theirs.",
     'WASH_HANDS': (
-        "If the plan ends in another client's colour slot when a step is to be placed at the end, after any "
-        "added '-', one idle slot is added first; it counts towards any waiting."
+        "When work is to be placed at the end and the plan ends in another client's colour slot, one idle "
+        "slot is added first, which counts towards any waiting. It is not added if another rule puts a '-' "
+        'after that colour slot.'
     ),
     'BREAK_IN_GAP': (
-        "A break takes the latest idle slot after the last '-' in the plan, if there is one, instead of a "
-        'new slot.'
+        "If the plan has an idle slot with no '-' anywhere after it, a break from `steps` takes the latest "
+        'idle slot and adds no new one.'
     ),
     'TIRED': (
-        "Before a step is placed at the end, and before any idle slots for it, a '-' is added if the plan "
-        'ends in 2 slots of work on one other client.'
+        'When work is to be placed at the end and the plan ends in 2 slots of work on one other client, a '
+        "'-' is added first. This comes before any idle slots are added for that work."
     ),
 }
 CHOICES = {
     'COUNT_OWN': (
-        'On: The colour slot itself counts as the first slot of the waiting time. Off: The waiting time '
-        'starts after the colour slot.'
+        "On: A colour slot itself counts as the first slot of the client's waiting time. Off: A client's "
+        'waiting time starts after the colour slot.'
     ),
     'MERGE_BREAKS': (
-        'On: A space directly after a space in steps, with not even an ignored character between them, is '
-        'ignored. Off: Every space is a break.'
+        'On: A space directly after a space in `steps`, with not even an ignored character between them, is '
+        'ignored. Off: Every space in `steps` is a break.'
     ),
     'FINISH': (
-        'On: At the end, idle slots are added until all clients are ready. Off: The plan ends with its last '
-        'step.'
+        'On: After the last step, idle slots are added until all clients are ready. Off: No idle slots are '
+        'added after the last step.'
     ),
     'LOWER': (
         'On: The finished plan is returned in lower case. Off: The finished plan keeps the case of the '
@@ -94,9 +96,35 @@ def plan_salon_day(steps: str, wait: int) -> str:
 
 
 # The generator of its calls.
-def generate(rng, size):
+INPUTS = (
+    '`steps` is a text of English letters in either case, spaces and commas, any of which may repeat, that '
+    'starts and ends with a letter, and `wait` is a whole number of at least 1.'
+)
+
+
+def draw(rng, size, clients, pauses):
+    visits = {client: "" for client in clients}
     steps = ""
+    client = rng.choice(clients)
     while len(steps) < size:
-        char = rng.choice("AABBaabbcc  ")
-        steps += char * rng.choice([1, 1, 2])
-    return {"steps": steps[:size], "wait": rng.randint(2, 3)}
+        if not visits[client]:
+            visit = rng.choice(["Xx", "Xxx", "XXx", "XXxx", "xXx", "XxXx", "xx", "x"])
+            visits[client] = visit.replace("x", client).replace("X", client.upper())
+        if steps and rng.random() < 0.25:
+            steps += rng.choice(pauses)
+        steps += visits[client][0]
+        visits[client] = visits[client][1:]
+        if rng.random() < 0.6:
+            client = rng.choice(clients)
+    return steps
+
+
+def generate(rng, size):
+    steps = draw(rng, size, rng.sample("abc", rng.randint(2, 3)), [" ", " ", "  "])
+    return {"steps": steps, "wait": rng.randint(2, 3)}
+
+
+def generate_wide(rng, size):
+    clients = rng.sample("defghjklmnoprstvwz", rng.randint(1, 6))
+    steps = draw(rng, size, clients, [" ", " ", "  ", "   ", ",", ",", ", ", " , "])
+    return {"steps": steps, "wait": rng.choice([1, 1, 2, 3, 4, 5, 6, 8, 12])}

@@ -1,31 +1,32 @@
 # A model wrote this function with switches, from examples/subjects.txt:143.
 SUMMARY = (
-    "Ranks a search box's completions. history lists (phrase, hits); entries of the same phrase are "
-    'combined into one. A phrase matches if it starts with prefix. Again and again, the scores of the '
-    'remaining matches are worked out afresh, starting from their hits, and the best is listed next, '
-    'until none remains. Returns (phrase, score when it was picked) in that order.'
+    "Ranks a search box's completions. `history` lists (phrase, hits), and entries of the same phrase are "
+    'combined into one. A phrase normally matches if it starts with `prefix`. In each round the scores of '
+    'the remaining matches are worked out afresh, starting from their hits, and one match is picked and '
+    'listed next, normally the one with the highest score. This goes on until none remains. Returns (phrase, '
+    'score when it was picked) in that order.'
 )
 RULES = {
     'INNER': (
-        'A phrase that does not start with prefix also matches if one of its later words does, but scores 1 '
-        'less.'
+        'A phrase that does not start with `prefix` still matches if one of its later words does, but scores '
+        '1 less.'
     ),
-    'VARY': 'A phrase scores 1 less for each listed phrase that has the same first word.',
+    'VARY': 'A phrase scores 1 less for each phrase listed so far that has the same first word.',
     'EXTEND': (
         'A phrase scores 2 more if it starts with the phrase listed last, compared by characters and not by '
         'words.'
     ),
     'SHORT_FIRST': (
-        'A phrase is not considered while it starts with another remaining match, compared by characters '
-        'and not by words; this is the first narrowing.'
+        'A phrase is passed over while it starts with another remaining match, compared by characters and '
+        'not by words. This comes before any other rule passes over phrases.'
     ),
     'SAME_END': (
-        'Just before the pick, phrases with the same last word as the phrase listed last are set aside, '
-        'unless none would remain.'
+        'Phrases with the same last word as the phrase listed last are passed over in a round, unless that '
+        'leaves none to pick. This comes after any other rule has passed over phrases.'
     ),
     'RUNNER_UP': (
-        'A considered phrase that ties for the best score but is not picked gains 1 hit for all later '
-        'rounds.'
+        'A phrase that has the same score as the phrase picked in a round gains 1 hit for all later rounds, '
+        'unless a rule passed it over in that round.'
     ),
 }
 CHOICES = {
@@ -34,12 +35,13 @@ CHOICES = {
         'entry.'
     ),
     'ALPHABETIC': (
-        'On: A tie goes to the phrase that sorts first by character code, capitals before small letters. '
-        'Off: A tie goes to the phrase that appears first in history.'
+        'On: A tie in score goes to the phrase that sorts first by character code, capitals before small '
+        'letters. Off: A tie in score goes to the phrase that appears first in `history`.'
     ),
-    'KEEP_EXACT': 'On: A phrase equal to prefix is a match. Off: A phrase equal to prefix is left out.',
+    'KEEP_EXACT': 'On: A phrase equal to `prefix` is a match. Off: A phrase equal to `prefix` is no match.',
     'IGNORE_CASE': (
-        'On: Phrases and prefix are put in lower case before anything else. Off: Case is kept and matters.'
+        'On: The phrases and `prefix` are put in lower case before anything else. Off: The phrases and '
+        '`prefix` keep their case, and case matters.'
     ),
 }
 
@@ -87,9 +89,34 @@ def rank_completions(history: list[tuple[str, int]], prefix: str) -> list[tuple[
 
 
 # The generator of its calls.
+INPUTS = (
+    '`history` is a non-empty list of pairs of a phrase, which may repeat, and a whole number of at least 1, '
+    'where a phrase is words of letters in any case with single spaces between them, and `prefix` is a '
+    'non-empty text of letters in any case and spaces that starts with a letter.'
+)
+
+
 def generate(rng, size):
     history = []
     for _ in range(size):
         phrase = rng.choice(["car", "car", "cart", "cat", "red"]) + rng.choice(["", "", " toy", " toy", " car"])
         history.append((phrase.capitalize() if rng.random() < 0.08 else phrase, rng.randint(2, 4)))
     return {"history": history, "prefix": rng.choice(["c", "ca", "car", "car"])}
+
+
+def generate_wide(rng, size):
+    words = rng.choice([
+        ["tea", "team", "teapot", "teacher"], ["sun", "sunset", "sunflower", "summer"],
+        ["book", "bookshop", "booking", "boots"], ["water", "waterfall", "watermelon", "watch"],
+        ["photo", "photograph", "photographer", "phone"], ["garden", "gardener", "gardening", "garlic"],
+    ])
+    ends = rng.sample([" ideas", " gifts", " near me", " for kids", " price", " jobs in town"], 2)
+    start = rng.choice(["best ", "cheap ", "my new ", "local "])
+    base, spread = rng.choice([1, 1, 5, 20, 300]), rng.choice([1, 2, 2, 4, 12])
+    history = []
+    for _ in range(size):
+        phrase = rng.choice(["", "", "", start]) + rng.choice(words + words[:1]) + rng.choice(["", ""] + ends)
+        phrase = rng.choice([phrase] * 14 + [phrase.capitalize(), phrase.title(), phrase.upper()])
+        history.append((phrase, base + rng.randint(0, spread)))
+    prefix = rng.choice([words[0]] * 4 + [words[0][:1], words[0][:2], words[0][:4], words[1], words[0] + ends[0][:2]])
+    return {"history": history, "prefix": rng.choice([prefix] * 14 + [prefix.capitalize(), prefix.upper()])}

@@ -1,50 +1,54 @@
 # A model wrote this function with switches, from examples/subjects.txt:179.
 SUMMARY = (
-    'Schedules the digging out of containers. stacks lists the stacks, each a text of one-letter '
-    'containers from bottom to top. Requests (container, earliest minute) are handled one by one by a '
-    'crane that is free from minute 0; a container that is not in any stack is skipped. Its topmost '
-    'copy in the first stack that has it leaves the yard. Each container above it is moved, top first, '
-    'onto the considered other stack with the fewest containers, or, if there is no other stack, put '
-    'back in the same order. A job starts when the crane is free and the earliest minute has come, and '
-    'lasts 1 minute plus 1 per container above. Returns (container, start, end) for each job, and the '
-    'final stacks.'
+    'Schedules the digging out of containers. Each of the `stacks` is a text of one-letter containers from '
+    'bottom to top. A crane that is free from minute 0 handles the `requests` (container, earliest minute) '
+    "one by one, and skips any whose container is in no stack. A job takes the container's topmost copy in "
+    'the first stack that has it out of the yard. The containers above it are moved, top first, each onto a '
+    'destination, normally the other stack with the fewest containers. If there is no other stack, they are '
+    'put back in the same order. A job starts when the crane is free and the earliest minute has come, and '
+    'normally lasts 1 minute plus 1 per container above. Returns (container, start, end) for each job in the '
+    'order handled, and the final stacks.'
 )
 RULES = {
     'PROTECT': (
-        'Stacks holding a container that a waiting request asks for are not considered as destinations, '
-        'unless all other stacks do; this is the first narrowing.'
+        'A stack is ruled out as a destination if it holds a container that a request not yet handled asks '
+        'for, unless that rules out every destination. This comes before any other rule narrows the '
+        'destinations.'
     ),
     'NEAR': (
-        'As the last narrowing, only stacks next to the dug stack are considered as destinations, if any '
-        'such are still considered.'
+        'Of the destinations that no other rule has ruled out, only the stacks directly next to the dug '
+        'stack may be used, if any of them is left.'
     ),
-    'TRAVEL': 'A job lasts 1 minute longer if its stack differs from that of the previous job.',
+    'TRAVEL': 'A job lasts 1 minute longer if there was a previous job and it dug in a different stack.',
     'PRE_DIG': (
-        "If the crane has to wait for a job's earliest minute and there are containers above, the job lasts "
-        '1 minute less.'
+        'A job lasts 1 minute less if the crane has to wait for its earliest minute and there are containers '
+        'above the requested one.'
     ),
     'ON_THE_WAY': (
-        'After a job, the first waiting request for a container that the job had to move, if any, is moved '
-        'up to be handled next.'
+        'After a job, the first request not yet handled that asks for a container that lay above the dug '
+        'one, if any, is moved up to be handled next.'
     ),
-    'REST': 'After a job with at least 2 containers above, the crane is free only 1 minute after its end.',
+    'REST': (
+        'After a job with at least 2 containers above the requested one, the crane rests for 1 minute before '
+        'it is free. The rest is no part of the job.'
+    ),
 }
 CHOICES = {
     'LEFT_TIES': (
-        'On: Of equally low destinations the first is taken. Off: Of equally low destinations the last is '
-        'taken.'
+        'On: Of destinations with equally few containers, the first in `stacks` is taken. Off: Of '
+        'destinations with equally few containers, the last in `stacks` is taken.'
     ),
     'BY_TIME': (
-        'On: Requests are first sorted by earliest minute, in input order on ties. Off: Requests start in '
-        'input order.'
+        'On: The requests start out sorted by earliest minute, in the given order on ties. Off: The requests '
+        'start out in the given order.'
     ),
     'TOGETHER': (
-        "On: The destination found for a job's first moved container takes all the others too. Off: A "
+        'On: All containers that a job moves go to the destination found for the first of them. Off: A '
         'destination is found afresh for each moved container.'
     ),
     'END_INCLUSIVE': (
-        "On: The returned end is the job's last minute, start plus duration minus 1, which does not change "
-        'when the crane is free. Off: The returned end is start plus duration.'
+        "On: A job's returned end is its start plus its duration minus 1, which does not change when the "
+        "crane is free. Off: A job's returned end is its start plus its duration."
     ),
 }
 
@@ -93,6 +97,13 @@ def schedule_digs(requests: list[tuple[str, int]], stacks: list[str]) -> tuple[l
 
 
 # The generator of its calls.
+INPUTS = (
+    '`requests` is a non-empty, unsorted list of pairs of one lower-case letter, which may repeat or be in '
+    'no stack, and a whole number of at least 0, and `stacks` is a non-empty list of texts of lower-case '
+    'letters, which may be empty and in which letters may repeat.'
+)
+
+
 def generate(rng, size):
     names = list("abcdefghijklmnopqrstuvwx"[:max(9, size + 4)])
     rng.shuffle(names)
@@ -101,3 +112,16 @@ def generate(rng, size):
         stacks[rng.randrange(len(stacks))] += name
     requests = [(name, rng.randint(0, 2 * size)) for name in rng.sample(names + ["z", names[0]], size)]
     return {"requests": requests, "stacks": stacks}
+
+
+def generate_wide(rng, size):
+    letters = rng.sample("abcdefghijklmnopqrstuvwxyz", min(26, size + rng.randint(4, 16)))
+    containers = letters[1:] + rng.choices(letters[1:5], k=rng.choice([0, 1, 3, 4 + size // 2]))
+    rng.shuffle(containers)
+    stacks = [""] * rng.choice([1, 2, 3, 4, 5, 5, 6, 7, 9])
+    for name in containers:
+        stacks[rng.randrange(len(stacks))] += name
+    first = rng.choice([0, 0, 0, 60, 480])
+    last = first + size * rng.choice([1, 2, 4, 8])
+    names = rng.sample(containers + letters[:2] + rng.choices(letters, k=size // 4), size)
+    return {"requests": [(name, rng.randint(first, last)) for name in names], "stacks": stacks}

@@ -1,47 +1,47 @@
 # A model wrote this function with switches, from examples/subjects.txt:71.
 SUMMARY = (
-    'Scores one throw of dice, given as faces in the order they fell. Dice are grouped by face, with '
-    "groups in order of first appearance. A group scores the sum of its dice's values, a die's value "
-    'being its face, and a group that is a set, judged against set_size, scores double. Returns (face, '
-    'number of dice, score) for each group.'
+    'Scores one throw of `dice`, given as faces in the order they fell. Dice are normally grouped by face, '
+    "and the groups are formed in order of first appearance. A die's value is normally its face, and a group "
+    "normally scores the sum of its dice's values. A group with enough dice, judged by `set_size`, is a set, "
+    'and its sum is doubled. Returns (face, number of dice, score) for each group.'
 )
 RULES = {
     'WILD': (
-        'A 1 joins the group of the die directly before it, if there is one, however large that group is; '
-        "it counts towards the group's size, but its face stays 1 for its value and for comparisons between "
-        'dice.'
+        'A 1 that is not the first die joins the group of the die directly before it, however large that '
+        "group is. It counts towards the group's size and leaves the group's face as it is. Its own face "
+        'stays 1 for its value and for comparisons between dice.'
     ),
     'STREAK': 'A die with the same face as the die directly before it in the throw has 1 added to its value.',
     'CLIMB': (
-        "A die whose face is exactly 1 above that of the die directly before it also gets that die's final "
-        'value added to its own.'
+        "A die whose face is exactly 1 above that of the die directly before it has the earlier die's value "
+        'added to its own. That value includes everything that any rule has added to it.'
     ),
     'OVERFLOW': (
-        "A die whose face's latest group already has more than set_size dice starts a new group for that "
-        'face.'
+        'A die starts a new group for its face if the latest group of that face already has more than '
+        '`set_size` dice.'
     ),
     'LONER': (
         "A group of one die scores 0, whatever else applies, if another group's face is exactly 1 away from "
         'its own.'
     ),
     'COMBO': (
-        'Going through the groups in order of first appearance, each set scores 1 more for every die in '
-        'earlier sets, after doubling.'
+        'Each set scores 1 more for every die in the sets whose groups were formed before it. This is added '
+        'after the doubling.'
     ),
 }
 CHOICES = {
     'AT_LEAST': (
-        'On: A group with at least set_size dice is a set. Off: Only a group with more than set_size dice '
-        'is a set.'
+        'On: A group with at least `set_size` dice is a set. Off: Only a group with more than `set_size` '
+        'dice is a set.'
     ),
     'FROM_END': 'On: The throw is reversed before anything else. Off: The throw is not reversed.',
     'BY_SCORE': (
-        'On: The finished groups are sorted by falling score, keeping their order on ties. Off: The '
-        'finished groups are not sorted.'
+        'On: The groups are returned by falling score, in the order they were formed on ties. Off: The '
+        'groups are returned in the order they were formed.'
     ),
     'DROP_LOWEST': (
-        'On: The first die with the lowest face is taken out of the throw, after any reversing and before '
-        'all else. Off: No die is taken out.'
+        'On: The first die with the lowest face is taken out of the throw, after any reversing of the throw '
+        'and before all else. Off: No die is taken out of the throw.'
     ),
 }
 
@@ -99,6 +99,21 @@ def score_throw_groups(dice: list[int], set_size: int) -> list[tuple[int, int, i
 
 
 # The generator of its calls.
+INPUTS = (
+    '`dice` is a non-empty list of whole numbers of at least 1, which may repeat and may be above 6, and '
+    '`set_size` is a whole number of at least 1.'
+)
+
+
 def generate(rng, size):
     faces = [1, 2, 3, 4, 5, 6] + rng.sample(range(2, 7), 2) * 4 + [1]
     return dict(dice=[rng.choice(faces) for _ in range(size)], set_size=rng.choice([2, 2, 2, 3]))
+
+
+def generate_wide(rng, size):
+    sides = rng.choice([4, 6, 8, 10, 12, 20, 20, 100])
+    lucky = rng.randint(3, sides)
+    dice = []
+    for _ in range(size):
+        dice.append(rng.choice([1, lucky, lucky, lucky, lucky - 1, lucky - 1, *rng.choices(range(1, sides + 1), k=3)]))
+    return dict(dice=dice, set_size=rng.randint(1, 3 + size // 4))

@@ -1,52 +1,56 @@
 # A model wrote this function with switches, from examples/subjects.txt:221.
 SUMMARY = (
-    'Cuts a sequence of advertising slots, given by their prices, into runs for campaigns with the '
-    'given budgets. The current campaign takes the next slot if it can afford it and its run has fewer '
-    'than max_run slots, max_run being at least 1. Otherwise its run ends, and a new run starts for the '
-    'campaign picked by budget left among those that can afford the slot. A slot that none can afford '
-    'goes to an empty name, and neighbouring unsold slots form one run. Returns (campaign, amounts paid '
-    'or prices unsold) for each run.'
+    'Cuts a sequence of advertising slots, given by their `prices`, into runs for campaigns, which pay from '
+    'their `budgets`. A slot normally costs its price. The campaign that took the slot directly before '
+    'normally continues its run if it can afford the slot and the run has fewer than `max_run` slots. '
+    'Otherwise a new run starts, for a campaign picked by budget left among all that can afford the slot. A '
+    'slot that none can afford goes unsold, and neighbouring unsold slots form one run. Returns runs in '
+    "order, each as (campaign, amounts paid for its slots). An unsold run, if it is listed, is ('', prices "
+    'of its slots).'
 )
 RULES = {
     'HAND_OVER': (
-        'Just before the pick by budget, the campaign that took the slot directly before, if any, is passed '
-        'over if another is still considered.'
+        'For a new run, the campaign that took the slot directly before is passed over if another can still '
+        'be picked. This comes after any other preference, just before budgets are compared.'
     ),
     'VOLUME': (
-        'A slot that continues a run costs 1 less, but at least 1, also when checking whether it is '
-        'affordable.'
+        "A slot that continues a campaign's run costs 1 less than its price, but at least 1. The campaign "
+        'only has to afford this lower cost.'
     ),
     'SETUP': (
-        'After paying for the first slot of a run, a campaign loses 1 more of its budget, not below 0; this '
-        'counts neither for affordability nor among the amounts paid.'
+        'After paying for the first slot of a run, a campaign loses 1 more of its budget, not below 0. It '
+        'does not have to afford this loss, and the loss is not listed among the amounts paid.'
     ),
     'REMNANT': (
-        "When no run continues and no campaign can afford the slot's full price, it is offered to all for a "
-        'new run at half its price, rounded up; if it still goes unsold, its full price is listed.'
+        "If no run continues and no campaign can afford a slot's full price, the slot is offered to all for "
+        'a new run at half its price, rounded up. A slot that still goes unsold keeps its full price.'
     ),
     'PRICE_JUMP': (
         "A campaign's run ends before a slot whose given price is more than 2 above the given price of the "
-        'slot before; a run of unsold slots is never split by this.'
+        'slot before. A run of unsold slots is never split by this.'
     ),
     'NEWCOMERS': (
-        'Campaigns that have had no run yet are preferred for a new run, if any can afford the slot; this '
+        'A new run goes to a campaign that has had no run yet, if any of those can afford the slot. This '
         'comes before any other preference.'
     ),
 }
 CHOICES = {
     'RICHEST': (
-        'On: The campaign with the most budget left is picked. Off: The campaign with the least budget left '
-        'is picked.'
+        'On: Of the campaigns that can be picked for a new run, the one with the most budget left is picked. '
+        'Off: Of the campaigns that can be picked for a new run, the one with the least budget left is '
+        'picked.'
     ),
     'FIRST_TIE': (
-        'On: With equal budgets the campaign listed first is picked. Off: With equal budgets the campaign '
-        'listed last is picked.'
+        'On: Of campaigns with equal budgets left, the one listed first in `budgets` is picked. Off: Of '
+        'campaigns with equal budgets left, the one listed last in `budgets` is picked.'
     ),
     'EXACT': (
         'On: A campaign can afford a cost equal to its budget left. Off: A campaign can afford only costs '
         'below its budget left.'
     ),
-    'SHOW_UNSOLD': 'On: Unsold runs are returned too. Off: Unsold runs are left out at the end.',
+    'SHOW_UNSOLD': (
+        'On: Unsold runs are listed in the result. Off: Unsold runs are left out of the finished result.'
+    ),
 }
 
 def cut_campaign_runs(prices: list[int], budgets: dict[str, int], max_run: int) -> list[tuple[str, list[int]]]:
@@ -89,7 +93,26 @@ def cut_campaign_runs(prices: list[int], budgets: dict[str, int], max_run: int) 
 
 
 # The generator of its calls.
+INPUTS = (
+    '`prices` is a non-empty list of whole numbers of at least 1, `budgets` is a non-empty dict from '
+    'lower-case words to whole numbers of at least 0, and `max_run` is a whole number of at least 1.'
+)
+
+
 def generate(rng, size):
     base = rng.randint(3, 5) + size * 2 // 3
-    budgets = {name: base + rng.choice([0, 0, 0, -2, 3, 7]) for name in rng.sample(["cola", "bank", "shoe", "car"], rng.randint(2, 3))}
-    return dict(prices=[rng.choice([1, 2, 2, 3, 3, 5, 6, 8]) for _ in range(size)], budgets=budgets, max_run=rng.randint(2, 3))
+    names = rng.sample(["cola", "bank", "shoe", "car"], rng.randint(2, 3))
+    budgets = {name: base + rng.choice([0, 0, 0, -2, 3, 7]) for name in names}
+    prices = [rng.choice([1, 2, 2, 3, 3, 5, 6, 8]) for _ in range(size)]
+    return dict(prices=prices, budgets=budgets, max_run=rng.randint(2, 3))
+
+
+def generate_wide(rng, size):
+    pool = ["airline", "pizza", "insurance", "gym", "phone", "toys", "supermarket", "cinema", "tea"]
+    names = rng.sample(pool, rng.randint(1, 6))
+    unit = rng.choice([1, 1, 3, 5, 10, 40])
+    tariff = [unit + extra for extra in (0, 0, 1, 2, 3)] + [2 * unit, rng.randint(2, 6) * unit]
+    prices = [rng.choice(tariff) for _ in range(size)]
+    base = max(tariff) + sum(prices) * rng.choice([1, 2, 3, 4]) // (4 * len(names))
+    budgets = {name: rng.choice([base] * 5 + [0, base // 2, base + unit, sum(prices[:3])]) for name in names}
+    return dict(prices=prices, budgets=budgets, max_run=rng.choice([1, 2, 3, 4, 4, 5, 6, 8]))

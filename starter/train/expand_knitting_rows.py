@@ -1,25 +1,26 @@
 # A model wrote this function with switches, from examples/subjects.txt:16.
 SUMMARY = (
-    'Expands knitting steps (name, count) into rows of stitches. A name in motifs stands for that '
-    "motif's stitches, a text with one letter each; any other name is one stitch if it is a single "
-    'letter, and otherwise knits nothing. A step knits its stitches count times. Stitches fill rows of '
-    'width (at least 1), and a new row starts when a stitch finds the last one full. Returns the rows '
-    'as texts.'
+    'Expands knitting `steps` (name, count) into rows of stitches. A name in `motifs` stands for that '
+    "motif's stitches, a text with one letter each. Any other name is one stitch if it is a single letter, "
+    'and otherwise normally knits nothing. A step normally knits its stitches count times, and each time is '
+    'a repeat. Stitches fill rows, which normally hold `width` stitches, and a new row starts when a stitch '
+    'finds the last one full. Returns the rows as texts.'
 )
 RULES = {
     'INHERIT': (
-        "A name such as 'rib/wide' that is not in motifs is shortened by its last '/' part until it is in "
-        "motifs or has no '/' left."
+        "A name that is not in `motifs`, like 'rib/wide', first loses its last '/' and the part after it. "
+        "This goes on until the name is in `motifs` or has no '/' left."
     ),
     'MIRROR': 'Every second repeat within a step, starting with the second, is knitted backwards.',
     'SHARE_EDGE': (
-        'A repeat of several stitches loses its first one if that equals, ignoring case, the last stitch '
-        'knitted in a row that is not yet full; this is decided after any reversing and before any row '
-        'break.'
+        'A repeat of several stitches loses its first stitch if that equals the last stitch knitted, '
+        'ignoring case, and the current row is not yet full. This is decided after any reversing of the '
+        'repeat and before the repeat starts any new row.'
     ),
     'KEEP_WHOLE': (
-        'A repeat that, after any shortening, does not fit in the rest of a begun row, but would fit in an '
-        'empty one of the current width, starts a new row of that width.'
+        'A repeat that does not fit in the rest of the current row, but would fit in an empty row of the '
+        'same width, starts a new row of that width. A stitch that another rule takes off the repeat is not '
+        'counted.'
     ),
     'STOP_AT_EDGE': (
         "When a repeat ends exactly at the end of a row, the step's remaining repeats are dropped."
@@ -31,19 +32,17 @@ RULES = {
 }
 CHOICES = {
     'TURN': (
-        'On: Every second row, starting with the second, is returned reversed. Off: All rows are returned '
-        'in knitting order.'
+        'On: Every second row knitted, starting with the second, is returned with its stitches reversed. '
+        'Off: Every row is returned with its stitches in knitting order.'
     ),
-    'BOTTOM_UP': (
-        'On: As the last step, the list of rows is reversed. Off: The rows are returned first row first.'
-    ),
+    'BOTTOM_UP': 'On: The rows are returned last row first. Off: The rows are returned first row first.',
     'PAD': (
-        "On: A row with fewer stitches than the given width is filled up with '.' at its right, after any "
-        'reversing. Off: A short row is not filled up.'
+        "On: A row with fewer than `width` stitches is filled up to `width` with '.' at its right, after any "
+        'reversing of the row. Off: A row with fewer than `width` stitches is not filled up.'
     ),
     'MARK_START': (
-        'On: The first stitch knitted by each step is shown in upper case, which affects no comparison. '
-        'Off: Stitches are shown as they are given.'
+        'On: The first stitch knitted by each step is shown in upper case, which affects no comparison. Off: '
+        'All stitches are shown in the case in which they are given.'
     ),
 }
 
@@ -87,8 +86,17 @@ def expand_knitting_rows(steps: list[tuple[str, int]], motifs: dict[str, str], w
 
 
 # The generator of its calls.
+INPUTS = (
+    '`steps` is a non-empty list of pairs of a name and a count of at least 1, where a name is one or more '
+    "lower-case words or single letters joined by '/' and need not be in `motifs`; `motifs` is a dict, "
+    'possibly empty, from names to non-empty texts of lower-case letters; and `width` is a whole number of '
+    'at least 1.'
+)
+
+
 def generate(rng, size):
-    motifs = {"rib": rng.choice(["kp", "kkp"]), "lace": rng.choice(["kyo", "pyok"]), "cable": rng.choice(["pcckkp", "kccpcck"])}
+    motifs = {"rib": rng.choice(["kp", "kkp"]), "lace": rng.choice(["kyo", "pyok"])}
+    motifs["cable"] = rng.choice(["pcckkp", "kccpcck"])
     if rng.random() < 0.5:
         motifs["rib/wide"] = "kkpp"
     names = ["k", "p", "k", "rib", "rib", "lace", "cable", "rib/wide", "lace/top"]
@@ -97,3 +105,19 @@ def generate(rng, size):
         name = rng.choice(names)
         steps.append((name, 1 if name == "cable" else rng.choice([1, 2, 2, 3])))
     return dict(steps=steps, motifs=motifs, width=rng.randint(4, 6))
+
+
+def generate_wide(rng, size):
+    book = {
+        "moss": "kppk", "garter": "kk", "basketweave": "kkkkpppp", "chevron": "ykkkdkkky", "honeycomb": "cckkffkk",
+        "bobble": "ppbp", "eyelet": "kyt", "diamond": "kktykyskkppp", "slip": "ks", "edge": "s", "m": "ktk",
+    }
+    names = rng.sample(list(book), rng.randint(2, 6))
+    motifs = {name: book[name] + rng.choice(["", "", "k", "pp"]) for name in names if rng.random() < 0.85}
+    for name in names[:2]:
+        names += [name + "/left", name + "/left/narrow", name + "/border"]
+        if rng.random() < 0.5:
+            motifs[name + "/left"] = book[name][::-1] + "p"
+    names += list(motifs) + ["k", "p", rng.choice(["s", "y", "k/loose"])]
+    steps = [(rng.choice(names), rng.choice([1, 1, 2, 2, 3, 4, 5, 7, 10])) for _ in range(size)]
+    return dict(steps=steps, motifs=motifs, width=rng.choice([1, 2, 3, 5, 7, 8, 9, 10, 12, 16, 24]))

@@ -1,46 +1,47 @@
 # A model wrote this function with switches, from examples/subjects.txt:123.
 SUMMARY = (
-    'Labels each height of a trail after the first by its change from a reference height, which starts '
-    "as the first height. A rise that is large enough, judged by threshold (at least 1), is 'up', such "
-    "a fall is 'down', and anything else is 'flat'. A point that is not flat becomes the reference. "
-    'Returns (height, label, total) for each labelled point, where total is the running sum of the '
-    "changes labelled 'up'."
+    'Labels the `heights` of a trail, walking from one end to the other. The height at which the walk begins '
+    'is the first reference, and each later height is labelled by its change from the reference. Normally a '
+    "rise that is large enough, judged by `threshold`, is 'up', and a fall that is large enough is 'down'. "
+    "Anything else is 'flat'. A point that is not 'flat' becomes the reference. Returns (height, label, "
+    'total) for each labelled point in walking order, where total is normally the running sum of the changes '
+    "labelled 'up'."
 )
 RULES = {
     'SPIKES': (
-        'Before anything else, each inner height that is more than threshold above both its given '
-        'neighbours is lowered to the higher of them, and is reported so.'
+        'Before any labelling, each inner height that is more than `threshold` above both its given '
+        'neighbours is lowered to the higher of them. The lowered height is used everywhere, also in the '
+        'result.'
     ),
     'MOMENTUM': (
-        'The threshold is 1 lower, but at least 1, for a change in the direction of the label directly '
-        'before.'
+        "For a rise directly after a point labelled 'up', or a fall directly after one labelled 'down', the "
+        'threshold is 1 lower, but at least 1.'
     ),
     'CONFIRM_TURN': (
-        "A change against the latest label that was not 'flat', if there is one, is 'flat' if the next "
-        'height exists and lies strictly back against that change from the current height.'
+        "A fall is 'flat' if the latest label other than 'flat' was 'up' and the next height is above the "
+        "current one. A rise is 'flat' if the latest label other than 'flat' was 'down' and the next height "
+        'is below the current one. This does not apply to the last point.'
     ),
-    'REST': (
-        "A point labelled 'flat' directly after another point labelled 'flat' becomes the reference, also "
-        'for each further one in the run.'
-    ),
-    'STEEP': 'A change labelled \'up\' counts at most twice the given threshold towards the total.',
+    'REST': "Every point labelled 'flat' directly after another point labelled 'flat' becomes the reference.",
+    'STEEP': "A change labelled 'up' counts at most twice the given `threshold` towards the total.",
     'NEW_GROUND': (
-        "A point labelled 'up' that is higher than all heights before it adds 1 more to the total, after "
-        'any cap.'
+        "A point labelled 'up' that is higher than all heights before it adds 1 more to the total, on top of "
+        'whatever its change counts.'
     ),
 }
 CHOICES = {
     'AT_THRESHOLD': (
-        'On: A change equal to the threshold is large enough. Off: Only a change above the threshold is '
-        'large enough.'
+        'On: A rise or fall is large enough if its size is at least the threshold. Off: A rise or fall is '
+        'large enough only if its size is above the threshold.'
     ),
-    'RESET_ON_DOWN': 'On: A \'down\' sets the total back to 0. Off: The total carries on over a \'down\'.',
+    'RESET_ON_DOWN': "On: A 'down' sets the total back to 0. Off: The total carries on over a 'down'.",
     'RETURN_TRIP': (
-        'On: The heights are reversed at the very start. Off: The heights are taken in the given order.'
+        'On: The trail is walked from the last of `heights` to the first. Off: The trail is walked from the '
+        'first of `heights` to the last.'
     ),
     'WITH_START': (
-        "On: The result begins with the first height as 'flat' with total 0, which counts as no label for "
-        'any rule. Off: The first height is not listed.'
+        "On: The result starts with the height at which the walk begins, as 'flat' with total 0. This counts "
+        'as no label for any rule. Off: The height at which the walk begins is not listed.'
     ),
 }
 
@@ -88,6 +89,12 @@ def label_trail_heights(heights: list[int], threshold: int) -> list[tuple[int, s
 
 
 # The generator of its calls.
+INPUTS = (
+    '`heights` is a non-empty list of whole numbers, which may repeat and may be 0 or negative, and '
+    '`threshold` is a whole number of at least 1.'
+)
+
+
 def generate(rng, size):
     threshold = rng.randint(2, 3)
     heights = [rng.randint(50, 80)]
@@ -95,5 +102,18 @@ def generate(rng, size):
     while len(heights) < size:
         if rng.random() < 0.4:
             direction = -direction
-        heights.append(heights[-1] + direction * rng.choice([0, 1, 1, threshold - 1, threshold, threshold + 1, threshold + 2, 2 * threshold + 2]))
+        steps = [0, 1, 1, threshold - 1, threshold, threshold + 1, threshold + 2, 2 * threshold + 2]
+        heights.append(heights[-1] + direction * rng.choice(steps))
+    return dict(heights=heights, threshold=threshold)
+
+
+def generate_wide(rng, size):
+    threshold = rng.choice([1, 1, 2, 4, 5, 6, 8, 10, 15, 25, 50])
+    heights = [rng.choice([0, rng.randint(-40, 40), rng.randint(100, 900), rng.randint(1000, 3500)])]
+    direction = rng.choice([-1, 1])
+    while len(heights) < size:
+        if rng.random() < 0.4:
+            direction = -direction
+        steps = [0, 1, threshold // 2, threshold - 1, threshold, threshold + 1, rng.randint(threshold, 4 * threshold)]
+        heights.append(heights[-1] + direction * rng.choice(steps + [rng.randint(1, 3 * threshold)]))
     return dict(heights=heights, threshold=threshold)

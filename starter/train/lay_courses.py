@@ -1,11 +1,12 @@
 # A model wrote this function with switches, from examples/subjects.txt:100.
 SUMMARY = (
-    "Lays the delivered bricks, 'W' (whole, length 2) and 'H' (half, length 1), in order into courses "
-    'of length width (at least 2). A brick that fits the room left in the current course, and is not '
-    'held back, is laid; any other goes on a pile. A full course is closed and a new one begun. After '
-    'each delivered brick, bricks from the pile are laid for as long as one of those within reach can '
-    'be laid. Returns the courses as texts, including an unfinished one that is not empty, and the pile '
-    'from oldest to newest.'
+    "Lays the delivered `bricks`, 'W' (whole, length 2) and 'H' (half, length 1), into courses of length "
+    '`width`. A brick can be laid if it fits the room left in the current course and no rule holds it back. '
+    'Each delivered brick in turn is laid if it can be, and otherwise normally goes on a pile. A full course '
+    'is closed and a new one begun. After each delivered brick, the pile is tried again and again until a '
+    'try lays nothing. A try starts at one end of the pile and lays one brick at most. Returns the courses '
+    'as a list of texts, including an unfinished one that is not empty, and the pile as a text from oldest '
+    'to newest.'
 )
 RULES = {
     'STAGGER': (
@@ -16,31 +17,35 @@ RULES = {
         'A half is held back directly after a half in the same course, unless it would complete the course.'
     ),
     'CUT': (
-        'A delivered whole brick that meets a room of exactly 1 is cut if the pile is not empty: one half '
-        'goes on the pile, and the other is treated as the delivered brick.'
+        'A delivered whole brick is cut in two if the room left in the course is exactly 1 and the pile is '
+        'not empty. One half goes on the pile, and the other is treated as the delivered brick.'
     ),
     'JOINT': (
-        'A whole brick is held back if it would end, short of the full width, where a brick of the course '
-        'before ends, both measured in laying order.'
+        'A whole brick is held back if it would end, short of the full `width`, where a brick of the course '
+        'before ends. Both courses are measured in laying order.'
     ),
     'FORCE': (
-        'Whenever a brick is tried while the pile has more than 2 bricks, counting that brick only if it '
-        'lies on the pile, it is not held back and only has to fit.'
+        'While the pile has more than 2 bricks, no rule holds a brick back, so it only has to fit. The brick '
+        'being tried is counted only if it lies on the pile.'
     ),
     'SWAP_HALVES': (
-        'When a delivered half that cannot be laid goes on the pile directly on top of another half, the '
-        'two are exchanged for one whole brick; a half put there by cutting sets off no exchange.'
+        "When a delivered half cannot be laid and the pile's newest brick is a half, the two are exchanged "
+        "for one whole brick, which becomes the pile's newest. A half that reaches the pile in any other way "
+        'sets off no exchange.'
     ),
 }
 CHOICES = {
-    'NEWEST': 'On: The pile is tried from its newest brick. Off: The pile is tried from its oldest brick.',
+    'NEWEST': (
+        'On: A try of the pile starts at its newest brick. Off: A try of the pile starts at its oldest '
+        'brick.'
+    ),
     'DIG': (
-        'On: The whole pile is within reach, and the first brick tried that can be laid is taken. Off: Only '
-        'the first brick to be tried is within reach.'
+        'On: A try of the pile goes through all its bricks in turn and lays the first that can be laid. Off: '
+        'A try of the pile looks only at the brick at which it starts.'
     ),
     'SNAKE': (
-        'On: Every second course, starting with the second, is returned reversed. Off: All courses are '
-        'returned in laying order.'
+        'On: Every second course laid, starting with the second, is returned with its bricks reversed. Off: '
+        'Every course is returned with its bricks in laying order.'
     ),
     'TOP_FIRST': (
         'On: The finished list of courses is returned from last to first. Off: The finished list of courses '
@@ -102,6 +107,19 @@ def lay_courses(bricks: list[Literal["W", "H"]], width: int) -> tuple[list[str],
 
 
 # The generator of its calls.
+INPUTS = "`bricks` is a non-empty list of 'W' and 'H', and `width` is a whole number of at least 2."
+
+
 def generate(rng, size):
     share = rng.choice([0.4, 0.55, 0.7])
-    return {"bricks": ["W" if rng.random() < share else "H" for _ in range(size)], "width": rng.choice([3, 4, 5, 5, 6])}
+    bricks = []
+    while len(bricks) < size:
+        bricks += ["W" if rng.random() < share else "H"] * rng.choice([1, 1, 2, 3])
+    return {"bricks": bricks[:size], "width": rng.choice([3, 4, 5, 5, 6])}
+
+
+def generate_wide(rng, size):
+    width = rng.choice([2, 3, 4, 6, 7, 7, 8, 9, 10, 11, 13, 16])
+    share = rng.choice([0.25, 0.4, 0.55, 0.7, 0.85])
+    count = size + rng.choice([0, width])
+    return {"bricks": ["W" if rng.random() < share else "H" for _ in range(count)], "width": width}

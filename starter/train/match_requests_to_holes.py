@@ -1,36 +1,41 @@
 # A model wrote this function with switches, from examples/subjects.txt:158.
 SUMMARY = (
-    "Matches requests (file, blocks) with a disk's holes (start, length), which do not overlap. A "
-    'request with blocks above 0 takes that many from one hole that is long enough; one with 0 blocks '
-    'frees an extent that its file holds, if any, which becomes a hole. Returns (file, start, length) '
-    'for each request, giving the extent taken or freed, or -1 and 0 if there is none.'
+    "Matches `requests` (file, blocks), in order, with a disk's `holes` (start, length). A request with "
+    'blocks above 0 normally takes that many blocks from one end of a hole that is long enough. The file '
+    'then holds these blocks as an extent, and the rest of the hole stays a hole. A request with 0 blocks '
+    'frees an extent that its file holds, if any, which becomes a hole. Holes that touch normally stay '
+    'separate. Returns (file, start, length) for each request, giving the blocks taken or freed, or -1 and 0 '
+    'if there are none.'
 )
 RULES = {
     'COALESCE': (
-        'A freed extent is joined with the holes that directly touch it on either side; the result shows '
-        'the extent alone, and holes are joined at no other time.'
+        'A freed extent is joined with the holes that directly touch it on either side. The result still '
+        'shows the extent alone, and holes are joined at no other time.'
     ),
     'NO_SLIVER': 'A request that would leave exactly 1 block of its hole takes that block too.',
     'NEAR': (
-        'Of the holes long enough, only those that touch an extent the file holds are considered, if there '
-        'are any; this comes before any other preference.'
+        'Of the holes that are long enough, a request may use only those that touch an extent its file '
+        'holds, if there are any. This comes before any other preference.'
     ),
     'PARTIAL': (
-        'A request for which no hole is long enough asks for half its blocks, rounded up, instead; this '
-        'happens only once, before all other rules.'
+        'If no hole is long enough for a request, the request is cut to half its blocks, rounded up. This '
+        'happens only once, before any other rule acts on the request.'
     ),
     'COOL_DOWN': (
-        'Just before the pick, the hole that now contains the first block of the extent most recently freed '
-        'by any file is set aside if another is still considered; this lasts until the next extent is '
-        'freed.'
+        'The hole that now contains the first block of the extent most recently freed, by any file, is '
+        'passed over if the request may use another hole. This comes after any other preference, just before '
+        'the lengths of the holes are compared.'
     ),
     'EXTEND': (
-        'A new extent that touches, on either side, the newest of the extents its file still holds is '
-        'joined with it for later freeing; the result still shows only the new blocks.'
+        'A new extent that touches the newest of the extents its file still holds, on either side, is joined '
+        "with it into one extent. The request's result still shows only the new blocks."
     ),
 }
 CHOICES = {
-    'TIGHTEST': 'On: The shortest considered hole is picked. Off: The longest considered hole is picked.',
+    'TIGHTEST': (
+        'On: Of the holes that a request may use, the shortest is picked. Off: Of the holes that a request '
+        'may use, the longest is picked.'
+    ),
     'LOWEST': (
         'On: Of equally long holes the one with the lowest start is picked. Off: Of equally long holes the '
         'one with the highest start is picked.'
@@ -96,6 +101,13 @@ def match_requests_to_holes(requests: list[tuple[str, int]], holes: list[tuple[i
 
 
 # The generator of its calls.
+INPUTS = (
+    '`requests` is a non-empty list of pairs of a lower-case word, which may repeat, and a whole number of '
+    'at least 0, and `holes` is a non-empty list, in any order, of pairs of a start of at least 0 and a '
+    'length of at least 1, which may touch but do not overlap.'
+)
+
+
 def generate(rng, size):
     lengths = [rng.choice([4, 6, 6, 8]) for _ in range(rng.randint(2, 3))]
     names = rng.sample(["log", "db", "tmp", "img"], rng.choice([2, 2, 3]))
@@ -106,3 +118,24 @@ def generate(rng, size):
         else:
             requests.append((rng.choice(names), rng.choice([1, 2, 2, 2, 3, 3, 4, 5, 7])))
     return dict(requests=requests, holes=[(10 * i, length) for i, length in enumerate(lengths)])
+
+
+def generate_wide(rng, size):
+    pool = ["backup", "mail", "video", "index", "swap", "thumbnails", "music", "cache", "report"]
+    names = rng.sample(pool, rng.randint(1, 5))
+    unit = rng.choice([1, 1, 2, 4, 8, 25])
+    start, holes = rng.choice([0, 0, 5, 64, 1000]), []
+    for _ in range(rng.randint(1, 7)):
+        length = unit * rng.choice([1, 4, 6, 6, 8, 12]) + rng.choice([0, 0, 1])
+        holes.append((start, length))
+        start += length + unit * rng.choice([0, 1, 3, 10])
+    if rng.random() < 0.4:
+        rng.shuffle(holes)
+    requests = []
+    for _ in range(size):
+        if rng.random() < (0.33 if requests else 0.05):
+            requests.append((rng.choice([name for name, _ in requests] + names[:1]), 0))
+        else:
+            blocks = unit * rng.choice([1, 2, 2, 2, 3, 4, 4, 6, 9, 14]) - rng.choice([0, 0, 0, 1])
+            requests.append((rng.choice(names), max(1, blocks)))
+    return dict(requests=requests, holes=holes)

@@ -1,43 +1,47 @@
 # A model wrote this function with switches, from examples/subjects.txt:37.
 SUMMARY = (
-    "Orders a courier's stops (house number, parcels) along one street. Starting at house start with a "
-    'load of capacity parcels, the courier again and again chooses the nearest remaining stop. If the '
-    'load is less than its parcels, the courier first reloads to capacity on the spot, which begins a '
-    'new trip; the visit then takes its parcels off the load. Returns the trips as lists of house '
-    'numbers, leaving out empty trips.'
+    "Orders a courier's `stops` (house number, parcels) along one street. The courier starts at house "
+    '`start` with a load of `capacity` parcels, and again and again chooses a remaining stop, normally the '
+    "nearest by house number. If the load is less than that stop's parcels, the courier first reloads to "
+    '`capacity`, normally on the spot, which begins a new trip. A visit moves the courier to the stop and '
+    'takes its parcels off the load. Returns the trips in order, as lists of house numbers, leaving out '
+    'empty trips.'
 )
 RULES = {
     'MERGE': (
-        'Before the round, stops at the same house are joined into one at the place of the first, adding '
-        'their parcels.'
+        'Before the round, stops at the same house are joined into one stop with the sum of their parcels.'
     ),
     'CROSSING': (
-        "A stop whose house number differs in parity from the courier's position counts as 2 further away."
+        "A stop counts as 2 further away if one of its house number and the courier's is odd and the other "
+        'is even.'
     ),
     'TURNING': (
-        "A stop that lies against the direction of the courier's latest move to a different house counts as "
-        '2 further away; reloading does not reset that direction.'
+        "A stop counts as 2 further away if it lies against the direction of the courier's latest move to a "
+        'stop at a different house. Reloading does not reset that direction.'
     ),
-    'FIT_FIRST': 'If any remaining stops need no more than the current load, only those are considered.',
-    'SHORT_TRIP': 'After a stop that took more than half of capacity, the load is set to 0.',
+    'FIT_FIRST': (
+        'If any remaining stops need no more than the current load, the courier chooses among those only.'
+    ),
+    'SHORT_TRIP': 'After a stop that took more than half of `capacity`, the load is set to 0.',
     'DEPOT': (
-        'A reload moves the courier back to start, without changing the direction of the latest move, and '
-        'the next stop is then chosen afresh from there with the full load.'
+        'A reload takes the courier back to `start`, and the next stop is chosen afresh from there with the '
+        'full load. Going back does not count as a move in any direction.'
     ),
 }
 CHOICES = {
     'LOW': (
-        'On: Of equally near stops the lower house number is taken. Off: Of equally near stops the higher '
-        'house number is taken.'
+        'On: Of equally near stops with equally many parcels, the one with the lower house number is taken. '
+        'Off: Of equally near stops with equally many parcels, the one with the higher house number is '
+        'taken.'
     ),
     'HEAVY': (
         'On: Of equally near stops, before house numbers are compared, the one with more parcels is taken. '
-        'Off: Of equally near stops, before house numbers are compared, the one with fewer parcels is '
-        'taken.'
+        'Off: Of equally near stops, before house numbers are compared, the one with fewer parcels is taken.'
     ),
     'OVERSIZE': (
-        'On: A stop with more parcels than capacity, after any joining, counts as needing exactly capacity. '
-        'Off: A stop with more parcels than capacity, after any joining, is left out.'
+        'On: A stop with more parcels than `capacity`, after any joining of stops, counts as having exactly '
+        '`capacity` parcels. Off: A stop with more parcels than `capacity`, after any joining of stops, is '
+        'left out.'
     ),
     'LOADING_ORDER': (
         'On: Each trip is listed in loading order, last stop first. Off: Each trip is listed in visiting '
@@ -87,8 +91,28 @@ def order_street_round(stops: list[tuple[int, int]], start: int, capacity: int) 
 
 
 # The generator of its calls.
+INPUTS = (
+    '`stops` is a non-empty, unsorted list of pairs of a house number, which may repeat, and a number of '
+    'parcels, which may exceed `capacity`, and these numbers, `start` and `capacity` are all whole numbers '
+    'of at least 1.'
+)
+
+
 def generate(rng, size):
     capacity = rng.randint(4, 6)
     top = 6 + size // 2
-    stops = [(rng.randint(1, top), rng.choice([1, 1, 1, 1, 2, 2, 2, capacity - 1, capacity + 1])) for _ in range(size)]
+    parcels = [1, 1, 1, 1, 2, 2, 2, capacity - 1, capacity + 1]
+    stops = [(rng.randint(1, top), rng.choice(parcels)) for _ in range(size)]
     return dict(stops=stops, start=rng.randint(3, top - 2), capacity=capacity)
+
+
+def generate_wide(rng, size):
+    capacity = rng.choice([1, 2, 3, 7, 8, 10, 12, 20, 35, 60])
+    first = rng.choice([1, 1, 1, 20, 95, 240])
+    last = first + (4 + size // 2) * rng.choice([1, 1, 1, 2, 5])
+    stops = []
+    for _ in range(size):
+        small = rng.randint(1, 1 + capacity // 3)
+        large = rng.choice([capacity // 2 + 1, rng.randint(1, capacity), capacity, capacity + small])
+        stops.append((rng.randint(first, last), small if rng.random() < 0.7 else large))
+    return dict(stops=stops, start=rng.choice([first, *rng.choices(range(first, last + 3), k=4)]), capacity=capacity)

@@ -1,37 +1,46 @@
 # A model wrote this function with switches, from examples/subjects.txt:15.
 SUMMARY = (
-    "Chooses up to count throws (player, mark) for a bowling screen's replay. A mark is 'X' for a "
-    "strike or '/' for a spare, both worth the given pins, digits for that number of pins ('0' is no "
-    'miss), or anything else for a miss worth 0. Throws whose worth does not pass minimum are '
-    'discarded, then the remaining one worth most is picked again and again. Returns (index from 0, '
-    'player, mark) of the picks.'
+    "Chooses up to `count` of the `throws` (player, mark) for a bowling screen's replay. The mark 'X' is a "
+    "strike, normally worth `pins`, and '/' is a spare. A mark of digits is normally worth that number ('0' "
+    'is no miss), and any other mark is a miss, worth 0. Throws whose worth does not pass `minimum` are '
+    'normally discarded. The remaining throws are picked one by one, normally the one worth most first. '
+    'Returns (index from 0, player, mark) for each pick.'
 )
 RULES = {
     'STREAK': (
-        "Before throws are discarded, a strike gains 2 if that player's previous throw was a strike too."
+        "Before throws are discarded, a strike's worth rises by 2 if its player's previous throw was a "
+        'strike too.'
     ),
     'COMEBACK': (
-        "Before throws are discarded, a throw other than a miss gains 2 if that player's previous throw was "
-        'a miss.'
+        "Before throws are discarded, the worth of a throw other than a miss rises by 2 if its player's "
+        'previous throw was a miss.'
     ),
     'SHARE': 'When picking, a throw counts 2 less for each throw of its player picked so far.',
-    'SPACING': 'Each pick discards the throws directly before and after it in the input.',
+    'SPACING': 'Each pick discards the throws directly before and after it in `throws`.',
     'VARIETY': (
-        'Throws with the same mark as the latest pick are passed over for the next pick if another throw '
-        'remains.'
+        'Throws with the same mark as the latest pick are passed over for the next pick if a throw with '
+        'another mark remains.'
     ),
     'EVERYONE': (
-        'Before the first pick, a player none of whose throws passes minimum, with any gains included, '
-        'keeps his or her last throw as an ordinary candidate.'
+        "If none of a player's throws passes `minimum`, with any gains in worth included, that player's last "
+        'throw is kept and can be picked like any other.'
     ),
 }
 CHOICES = {
-    'INCLUSIVE': 'On: A worth equal to minimum passes. Off: Only a worth above minimum passes.',
+    'INCLUSIVE': (
+        'On: A worth equal to `minimum` or above it passes. Off: Only a worth above `minimum` passes.'
+    ),
     'LATE_TIES': (
         'On: Of equally good throws the later is picked. Off: Of equally good throws the earlier is picked.'
     ),
-    'GAME_ORDER': 'On: The result is in input order. Off: The result is in order of picking.',
-    'SPARE_LESS': 'On: A spare is worth 1 less than a strike. Off: A spare is worth as much as a strike.',
+    'GAME_ORDER': (
+        'On: The picks are returned in the order of `throws`. Off: The picks are returned in order of '
+        'picking.'
+    ),
+    'SPARE_LESS': (
+        'On: A spare is worth `pins` minus 1, before any rule adds to it. Off: A spare is worth `pins`, '
+        'before any rule adds to it.'
+    ),
 }
 
 def pick_replay_throws(throws: list[tuple[str, str]], pins: int, minimum: int, count: int) -> list[tuple[int, str, str]]:
@@ -74,6 +83,13 @@ def pick_replay_throws(throws: list[tuple[str, str]], pins: int, minimum: int, c
 
 
 # The generator of its calls.
+INPUTS = (
+    "`throws` is a non-empty list of pairs of a capitalized name and a mark, which is 'X', '/', '-', 'F' or "
+    'the digits of a number from 0 to `pins` minus 1; `pins` is a whole number of at least 3, `minimum` one '
+    'of at least 0 and `count` one of at least 1.'
+)
+
+
 def generate(rng, size):
     players = rng.sample(["Ann", "Bo", "Cy", "Dee"], 3)
     pins = rng.choice([9, 10, 10])
@@ -81,6 +97,23 @@ def generate(rng, size):
     throws = []
     for _ in range(size):
         player = rng.choice(players + players[:2])
-        marks = ["-", "3", "5", str(minimum)] if player == players[2] else ["X", "X", "X", "/", "/", "-", "-", str(pins - 1), str(minimum), "6"]
+        marks = ["X", "X", "X", "/", "/", "-", "-", str(pins - 1), str(minimum), "6"]
+        if player == players[2]:
+            marks = ["-", "3", "5", str(minimum)]
         throws.append((player, rng.choice(marks)))
     return dict(throws=throws, pins=pins, minimum=minimum, count=rng.randint(2, 3 + size // 3))
+
+
+def generate_wide(rng, size):
+    names = ["Maria", "Tom", "Yusuf", "Li", "Christopher", "Eve", "Noor", "Pavel", "Zoe"]
+    players = rng.sample(names, rng.randint(1, 6))
+    pins = rng.choice([3, 5, 6, 9, 10, 12, 15, 21, 28])
+    minimum = max(0, rng.choice([0, pins // 2, pins - 4, pins - 3, pins - 2, pins - 1, pins, pins + 1]))
+    throws = []
+    for _ in range(size):
+        player = rng.choice(players + players[:2])
+        marks = ["-", rng.choice("-F0"), str(rng.randrange(pins)), str(min(minimum, pins - 1))]
+        if player not in players[2::2]:
+            marks += ["X", "X", "X", "/", "/", str(pins - rng.randint(1, 3))]
+        throws.append((player, rng.choice(marks)))
+    return dict(throws=throws, pins=pins, minimum=minimum, count=rng.randint(1, 3 + size * 2 // 3))

@@ -1,32 +1,33 @@
 # A model wrote this function with switches, from examples/subjects.txt:82.
 SUMMARY = (
-    'Seats candidates (name, class), in order, along one row of seats numbered from 0. Layers of '
-    '(class, gap) settings are applied in order, later layers overriding earlier ones, and a class '
-    'without a setting has gap 0. Each candidate takes the first free seat in search order that is far '
-    "enough from every seated classmate, judged by the class's gap. Returns (name, seat or None) for "
-    'each candidate.'
+    'Seats `candidates` (name, class) one by one along a row of `seats` seats, numbered from 0. First the '
+    '`layers` of (class, gap) settings are applied in order. In each layer one setting per class counts, and '
+    'it normally overrides earlier layers. A class without a setting has gap 0. The seats are searched in '
+    'one direction, and each candidate normally takes the first free seat that is far enough from every '
+    "seated classmate, judged by the class's gap. Returns (name, seat) for each candidate, with None for one "
+    'who gets no seat.'
 )
 RULES = {
-    'ONE_STEP': 'A layer\'s setting that would lower a class\'s gap by more than 1 lowers it by exactly 1.',
+    'ONE_STEP': "A layer's setting that would lower a class's gap by more than 1 lowers it by exactly 1.",
     'LOCK': (
-        'Once the setting that counts in a layer, as written, equals the gap that earlier layers left for '
-        'that class, later layers cannot change it; the default gap of a class without an earlier setting '
-        'does not count.'
+        "A class's gap is locked once the setting that counts in a layer, as written, equals the gap that "
+        'earlier layers left for that class. Later layers cannot change a locked gap. The default 0 of a '
+        'class without an earlier setting locks nothing.'
     ),
     'RELAX': (
-        'If no free seat is far enough, the candidate tries once more with a gap 1 lower, for that '
-        'candidate only and with the same preferences.'
+        'If no free seat is far enough, the candidate searches once more in the same way with a gap 1 lower. '
+        'The lower gap holds for that candidate only.'
     ),
     'RESUME': (
-        'The search begins after the most recently given seat and wraps round, instead of beginning at the '
-        'end where it normally starts.'
+        'Once a seat has been given, each search begins directly after the most recently given seat, in the '
+        'direction of the search, and wraps round at the end of the row.'
     ),
     'ELBOW_ROOM': (
-        'Of the seats that are far enough, those with no occupied neighbour are preferred, if there are '
+        'Of the free seats that are far enough, those with no occupied neighbour are preferred, if there are '
         'any.'
     ),
     'SHRINK': (
-        'Each candidate left without a seat lowers the gap of that class by 1 for all later candidates.'
+        'Each candidate left without a seat lowers the gap of their class by 1 for all later candidates.'
     ),
 }
 CHOICES = {
@@ -35,13 +36,16 @@ CHOICES = {
         'class counts.'
     ),
     'SEATS_BETWEEN': (
-        'On: A seat is far enough if the seat numbers differ by more than the gap. Off: A seat is far '
-        'enough if the seat numbers differ by at least the gap.'
+        "On: A seat is far enough from a classmate's if the two seat numbers differ by more than the gap. "
+        "Off: A seat is far enough from a classmate's if the two seat numbers differ by at least the gap."
     ),
-    'FROM_LOW': 'On: Seats are searched in rising order. Off: Seats are searched in falling order.',
+    'FROM_LOW': (
+        'On: Seats are searched in rising order, normally from seat 0. Off: Seats are searched in falling '
+        'order, normally from the highest seat.'
+    ),
     'STRICT_FIRST': (
-        'On: Candidates are handled and returned from the largest layered gap to the smallest, in input '
-        'order on ties. Off: Candidates are handled and returned in input order.'
+        'On: Candidates are handled and returned by the gap that `layers` gave their class, largest first, '
+        'in the given order on ties. Off: Candidates are handled and returned in the given order.'
     ),
 }
 
@@ -86,9 +90,36 @@ def seat_exam_candidates(candidates: list[tuple[str, str]], layers: list[list[tu
 
 
 # The generator of its calls.
+INPUTS = (
+    '`candidates` is a non-empty list of pairs of a unique capitalized name and a class, which is a text of '
+    'digits and a capital letter; `layers` is a list, possibly empty, of lists, possibly empty, of pairs of '
+    'a class, which may repeat or have no candidate, and a whole number of at least 0; and `seats` is a '
+    'whole number of at least 1, which may be below the number of candidates.'
+)
+
+
 def generate(rng, size):
     groups = rng.sample(["7A", "7B", "8A", "8B"], rng.randint(2, 3))
     names = rng.sample("Ann Bo Cy Dee Eli Fay Gus Hal Ida Jo Kit Lu Max Ned Oz Pia Ray Sam Tia Uma".split(), size)
     candidates = [(name, rng.choice(groups + groups[:1])) for name in names]
-    layers = [[(rng.choice(groups + groups[:1]), rng.choice([0, 1, 2, 4, 4, 4])) for _ in range(rng.randint(1, 3))] for _ in range(rng.randint(2, 4))]
+    layers = [
+        [(rng.choice(groups + groups[:1]), rng.choice([0, 1, 2, 4, 4, 4])) for _ in range(rng.randint(1, 3))]
+        for _ in range(rng.randint(2, 4))
+    ]
     return dict(candidates=candidates, layers=layers, seats=size + rng.randint(0, 4))
+
+
+def generate_wide(rng, size):
+    names = (
+        "Maria Tom Yusuf Li Christopher Eve Noor Pavel Zoe Amir Bella Carlos Dana Emil Fatima Greta Hugo Ines Jonas "
+        "Keiko Lars Mona Nadia Omar Priya Rosa Stefan Tariq Vera Wanda Xavier Yara"
+    ).split()
+    groups = rng.sample(["5C", "6D", "9E", "9F", "10A", "10C", "11B", "12D", "13G"], rng.randint(1, 5))
+    candidates = [(name, rng.choice(groups + groups[:1])) for name in rng.sample(names, size)]
+    top = rng.choice([2, 3, 5, 6, 8, 12])
+    layers = []
+    for _ in range(rng.choice([0, 1, 2, 3, 4, 5, 5, 6, 7])):
+        classes = rng.choices(groups * 3 + groups[:1] * 3 + ["4H"], k=rng.randint(0, 6))
+        layers.append([(group, rng.choice([top, rng.randint(0, top)])) for group in classes])
+    seats = rng.choice([max(1, size - 2), size + rng.randint(0, top), 2 * size + top, size * top // 2 + top])
+    return dict(candidates=candidates, layers=layers, seats=seats)

@@ -1,15 +1,16 @@
 # A model wrote this function with switches, from examples/subjects.txt:131.
 SUMMARY = (
-    'Shares a budget of memory among components. settings lists (layer, component, amount); they are '
-    'applied by layer, and a later setting of a component replaces its claim. Components are then '
-    'served one by one, each getting its claim or what is left of the budget. Returns (component, '
-    'claim, granted) in the order served.'
+    'Shares a `budget` of memory among components. `settings` lists (layer, component, amount), and the '
+    "settings are applied layer by layer. A setting normally makes its amount the component's claim, "
+    'replacing any earlier claim. The components are then served one by one. Each is normally granted its '
+    'claim, or what is left of the budget if that is less. Returns (component, claim, granted) for the '
+    'components that are listed, in the order served.'
 )
 RULES = {
-    'DOUBLE_AT_MOST': 'A setting can raise a component\'s positive claim to at most twice that claim.',
+    'DOUBLE_AT_MOST': "A setting can raise a component's positive claim to at most twice that claim.",
     'SAME_LAYER_ADDS': (
-        "A setting in the same layer as that component's previous setting has the current claim added to "
-        'its amount, before any cap.'
+        "A setting in the same layer as its component's previous setting has the component's current claim "
+        'added to its amount, before any other rule limits that amount.'
     ),
     'FINAL_ZERO': (
         "Once a setting has left a component's claim at 0, all its settings applied later, also in the same "
@@ -20,7 +21,8 @@ RULES = {
         'after it, getting 0 if that leaves it nothing.'
     ),
     'HALF_OR_NONE': (
-        'A component that would get less than half its claim gets nothing, checked after all other limits.'
+        'A component that would get less than half its claim gets nothing. This is checked after any other '
+        'rule has limited what it gets.'
     ),
     'THROTTLE': (
         'A component served directly after one that got its whole positive claim gets at most half the '
@@ -29,20 +31,20 @@ RULES = {
 }
 CHOICES = {
     'HIGH_WINS': (
-        'On: Layers are applied in rising order, in input order within a layer. Off: Layers are applied in '
-        'falling order, in input order within a layer.'
+        'On: Layers are applied in rising order, and the settings within a layer in the given order. Off: '
+        'Layers are applied in falling order, and the settings within a layer in the given order.'
     ),
     'SMALL_FIRST': (
         'On: Components are served from the smallest claim to the largest. Off: Components are served from '
         'the largest claim to the smallest.'
     ),
     'NAME_TIES': (
-        'On: Equal claims are served in order of name. Off: Equal claims are served in the order in which '
-        "the components' first settings were applied."
+        'On: Components with equal claims are served in alphabetical order. Off: Components with equal '
+        'claims are served in the order in which their first settings were applied.'
     ),
     'SHOW_EMPTY': (
-        'On: Components that are granted 0 are listed too. Off: Components that are granted 0 are left out '
-        'of the result at the end.'
+        'On: Every component is listed, even one that is granted 0. Off: Components that are granted 0 are '
+        'left out of the finished result.'
     ),
 }
 
@@ -80,7 +82,28 @@ def share_layered_budget(settings: list[tuple[int, str, int]], budget: int) -> l
 
 
 # The generator of its calls.
+INPUTS = (
+    '`settings` is a non-empty, unsorted list of triples of a layer, a lower-case word and an amount, any of '
+    'which may repeat, where layers and amounts are whole numbers of at least 0, and `budget` is a whole '
+    'number of at least 1.'
+)
+
+
 def generate(rng, size):
     names = rng.sample(["cache", "db", "log", "ui", "net", "jobs"], min(6, 2 + size // 3))
-    settings = [(rng.randint(1, 3), rng.choice(names), rng.choice([0, 1, 2, 2, 3, 4, 4, 4, 6, 9])) for _ in range(size)]
+    amounts = [0, 1, 2, 2, 3, 4, 4, 4, 6, 9]
+    settings = [(rng.randint(1, 3), rng.choice(names), rng.choice(amounts)) for _ in range(size)]
     return dict(settings=settings, budget=rng.randint(len(names) + 1, 4 * len(names)))
+
+
+def generate_wide(rng, size):
+    pool = ["search", "mail", "renderer", "queue", "audio", "thumbnails", "auth", "backup", "metrics", "proxy"]
+    names = rng.sample(pool, min(10, rng.randint(1, 3) + size // 4))
+    layers = rng.sample([0, 1, 2, 4, 5, 7, 10, 20, 50], rng.randint(1, 6))
+    unit = rng.choice([1, 1, 3, 5, 16, 64, 100])
+    amounts = [unit * share for share in (0, 1, 2, 2, 3, 4, 4, 4, 6, 9)] + [rng.randint(1, 12 * unit)]
+    settings = [(rng.choice(layers), rng.choice(names), rng.choice(amounts)) for _ in range(size)]
+    budget = unit * rng.randint(1, 5 * len(names)) + rng.choice([0, 0, 1])
+    if rng.random() < 0.06:
+        budget = rng.randint(1, 2)
+    return dict(settings=settings, budget=budget)
