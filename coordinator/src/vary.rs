@@ -40,9 +40,12 @@ pub(crate) struct VaryArgs {
     /// set, which is built in]
     #[arg(id = "datasets", value_name = "DATASET")]
     inputs: Vec<PathBuf>,
-    /// Take the 40 functions that the starter set holds out for `benchmark`, in place of the other 160
+    /// Take the 40 functions that the starter set holds out for `benchmark`, in place of the 140 for training
     #[arg(long, conflicts_with = "datasets")]
     from_held_out: bool,
+    /// Take the 20 functions that the starter set keeps for validation, in place of the 140 for training
+    #[arg(long, conflicts_with_all = ["datasets", "from_held_out"])]
+    from_validation: bool,
     /// Output folder
     #[arg(long, value_name = "DIR")]
     out: PathBuf,
@@ -83,6 +86,7 @@ impl VaryArgs {
         let files = Vec::from_iter(datasets.iter().flat_map(|it| &it.files).map(|file| file.path.clone()));
         let (sources, inputs) = match (datasets.is_empty(), self.from_held_out) {
             (true, true) => (starter::held_out(), json!({ "held_out": VERSION })),
+            _ if self.from_validation => (starter::for_validation(), json!({ "validation": VERSION })),
             (true, false) => (starter::for_training(), json!({ "starter_set": VERSION })),
             _ => (tokio::task::block_in_place(|| Source::all_in(&datasets))?, json!(InputIdentity::of_files(&files)?)),
         };

@@ -4,7 +4,7 @@ use std::{env, fmt::Write as _, fs, io, path::Path};
 
 fn main() -> io::Result<()> {
     let (root, mut source) = (Path::new(env!("CARGO_MANIFEST_DIR")).join("../../starter"), String::new());
-    for (constant, folder) in [("TRAIN", "train"), ("HELD_OUT", "held-out")] {
+    for (constant, folder) in [("TRAIN", "train"), ("VALIDATION", "validation"), ("HELD_OUT", "held-out")] {
         let folder = root.join(folder);
         println!("cargo::rerun-if-changed={}", folder.display());
         let mut files = fs::read_dir(&folder)?.map(|entry| Ok(entry?.path())).collect::<io::Result<Vec<_>>>()?;

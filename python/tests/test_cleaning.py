@@ -39,5 +39,6 @@ class Cleaning(unittest.TestCase):
         for name, (body, expected) in CASES.items():
             with self.subTest(name):
                 program = "def f(items: list[int], n: int):\n" + textwrap.indent(body, " ")
-                task = {"name": "f", "program": program, "switches": ["A"], "rule_count": 1, "fixed": {}, "calls": []}
+                task = {"name": "f", "program": program, "switches": ["A"], "rule_count": 1, "fixed": {}}
+                task |= {"calls": [], "ordinary": 0}
                 self.assertEqual(textwrap.dedent(code_of(Members(task), 0).split("\n", 1)[1]), expected)

@@ -4,8 +4,8 @@ use evaluate::{DEFAULT_TOLERANCE, comparison::Referee, oracle::fresh_calls, rewa
 use python::switches::Switched;
 use queue::stage::StageError;
 use records::{
-    Call, Comparison, Draws, Sample, SandboxInfo,
-    variants::{Effect, Variant},
+    Comparison, Draws, Sample, SandboxInfo,
+    variants::{DrawnCalls, Effect, Variant},
 };
 use review::switched::{Jobs, SEEDS};
 use runtime::random::Random;
@@ -32,14 +32,14 @@ impl Jobs for SwitchJobs<'_> {
         known(self.runner.draw(code, generator, SEEDS, true).await)
     }
 
-    async fn survey(&self, switched: &Switched, calls: &[Call]) -> Result<Result<Vec<Effect>, String>, StageError> {
+    async fn survey(&self, switched: &Switched, calls: &DrawnCalls) -> Result<Result<Vec<Effect>, String>, StageError> {
         Varier::new(self.runner, self.id, switched, calls).survey().await.map_err(stage_error)
     }
 
     async fn vary(
         &self,
         switched: &Switched,
-        calls: &[Call],
+        calls: &DrawnCalls,
         count: Option<usize>,
     ) -> Result<Result<Vec<Variant>, String>, StageError> {
         let mut order = order::in_turns(switched, &(1..=u32::MAX), &mut Random::new(self.seed, self.id));

@@ -88,6 +88,12 @@ pub async fn answer(
             reader: request.generation.reader,
             ..model.empty_generation(seed)
         };
+    } else if answer.is_none() {
+        tracing::warn!(
+            step,
+            id = request.function.id,
+            "a question of a review has got no usable answer, so it is left out"
+        );
     } else if matches!(request.question, SwitchQuestion::Attempt { .. }) {
         request.generation.reader = Some(model.model().to_owned());
     } else {

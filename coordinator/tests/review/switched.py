@@ -37,3 +37,12 @@ def ship(orders: list[tuple[str, int]], stock: int) -> list[tuple[str, int]]:
 def generate(rng, size):
     orders = [(rng.choice(["ann", "bo", "cy"]), rng.randint(1, 5)) for _ in range(size)]
     return dict(orders=orders, stock=rng.randint(1, 3 * size))
+
+
+INPUTS = "`orders` is a non-empty list of pairs of a name and a positive number, and `stock` is positive."
+
+
+def generate_wide(rng, size):
+    names = rng.sample(["dora", "emil", "fay", "gustav", "hana", "ivo"], 3)
+    orders = [(rng.choice(names), rng.randint(1, 30)) for _ in range(size)]
+    return dict(orders=orders, stock=rng.randint(1, 20 * size))

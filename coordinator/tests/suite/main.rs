@@ -49,3 +49,4 @@ mod upgrade;
 mod uploads;
 mod variants;
 mod view;
+mod wide;

@@ -34,6 +34,8 @@ fn vary_needs_no_input_and_keeps_the_held_out_functions_apart() {
     let held_out = vary(folder.path(), "--n 1 --from-held-out", "held").remove(0);
     let file = crate::process::repository().join(format!("starter/held-out/{}.py", held_out.function_name));
     assert!(file.exists() && folder.path().join("held/validation").exists());
+    let for_tuning = vary(folder.path(), "--n 1 --from-validation", "tuning").remove(0);
+    assert!(crate::process::repository().join(format!("starter/validation/{}.py", for_tuning.function_name)).exists());
     let server = Server::start(&[]);
     assert!(samples.iter().all(|sample| server.verify(&json!(sample))["reward"] == 1.0));
 }

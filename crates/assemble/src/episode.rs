@@ -1,9 +1,10 @@
 //! Turns a finished sample into the task of an episode, in which a model may call the function before it answers.
 
+use inputs::wide::inputs_sentence;
 use minijinja::{Environment, context};
 use python::{
     answer::Arguments,
-    literals::repr,
+    literals::{repr, strings::quote},
     presentation::{signature, with_masked_parameters},
     with_module,
 };
@@ -30,7 +31,11 @@ pub fn masked(sample: &Sample) -> Option<Sample> {
     let (code, renames) = with_masked_parameters(&code, &function_name)?;
     let renamed = |it: &Example| Some(Example { input: renames.in_arguments(&it.input)?, ..it.clone() });
     let examples: Vec<Example> = examples.iter().map(renamed).collect::<Option<_>>()?;
-    let generator = sample.traits.generator.as_ref().map(|generator| renames.in_generator(generator));
+    let generator = sample.traits.generator.as_ref().map(|generator| {
+        let sentence =
+            inputs_sentence(generator).map(|it| format!("\n\nINPUTS = {}\n", quote(&renames.in_sentence(&it))));
+        renames.in_generator(generator) + &sentence.unwrap_or_default()
+    });
     // A message may name the function. Where data has that word too, it must keep its meaning.
     let has_name = |it: &Example| mentions(&it.input) || it.output.as_deref().is_some_and(mentions);
     let is_in_data = sample.examples.iter().any(has_name) || generator.as_deref().is_some_and(mentions);
@@ -110,7 +115,8 @@ pub fn prompt(sample: &Sample, calls: u32, checks: u32) -> anyhow::Result<String
     };
     let examples: Vec<String> = sample.shown.iter().filter_map(|at| sample.examples.get(*at)).map(line).collect();
     let given = if sample.given.is_empty() { String::new() } else { code_block(&sample.given) };
-    let values = context! { name, signature => signature.text, given, examples, calls, checks };
+    let inputs = sample.traits.generator.as_deref().and_then(inputs_sentence);
+    let values = context! { name, signature => signature.text, given, examples, calls, checks, inputs };
     Ok(Environment::new().render_str(TEMPLATE, values)?)
 }
 

@@ -1,4 +1,5 @@
-//! What each example reveals about a function. A test is fair if the shown examples reveal all that it does.
+//! What each example reveals about a function. A test is fair if the shown examples reveal all that it does. A wide
+//! call may kill further mutants, and may be longer.
 
 use fixedbitset::FixedBitSet;
 use foldhash::HashMap;
@@ -71,7 +72,8 @@ impl Evidence {
             facts.extend(example.killed.iter().copied().filter(|it| mutants.contains(it)).map(Fact::Mutant));
             for (name, source) in values(example) {
                 facts.extend((0..texts.len()).filter(|at| source.contains(&texts[*at])).map(Fact::Constant));
-                facts.extend(forms(source).map(|form| Fact::Form(name, form)));
+                let forms = forms(source).filter(|form| !(example.is_wide() && *form == "long"));
+                facts.extend(forms.map(|form| Fact::Form(name, form)));
             }
             let number = |fact| {
                 let next = numbers.len();

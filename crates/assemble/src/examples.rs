@@ -39,7 +39,7 @@ pub(crate) struct ExecutedExample<'a> {
     pub context_lines: &'a [u32],
     pub origin: Option<Origin>,
     pub mark: Option<Mark>,
-    /// The mutants that have another outcome.
+    /// The mutants that have another outcome. Those of a wide call do not count.
     pub killed: &'a [u32],
     /// Whether the arguments need no import. Here `float('nan')` is a literal, too.
     pub has_literal_arguments: bool,
@@ -105,12 +105,16 @@ impl<'a> ExecutedExample<'a> {
             has_literal_output: execution.literal,
             outcome_key,
             lines: execution.lines.as_deref(),
-            killed: &execution.killed,
+            killed: if execution.mark == Some(Mark::Wide) { &[] } else { &execution.killed },
             origin: execution.origin,
             mark: execution.mark,
             context_lines: &execution.context_lines,
             has_literal_arguments: execution.arguments.iter().all(|(_, source)| is_literal(source)),
         })
+    }
+
+    pub fn is_wide(&self) -> bool {
+        self.mark == Some(Mark::Wide)
     }
 
     pub fn returns(&self) -> bool {
@@ -218,6 +222,7 @@ pub(crate) fn useful_examples<'a>(
             check_example(&example, max_output_chars)?;
             // The search has not measured it, so nobody knows what it needs.
             if example.origin.is_some()
+                && !(example.is_wide() && example.lines.is_some())
                 && example.killed.is_empty()
                 && executed.mutants.as_ref().is_some_and(|it| !it.is_empty())
             {

@@ -81,7 +81,7 @@ fn rare_result(draft: &Draft) -> Option<String> {
 /// Example: a chain of conditional expressions with 15 cases.
 fn unshown_behaviour(draft: &Draft) -> Option<String> {
     let Draft { candidate, evidence, selection, .. } = draft;
-    let all: Vec<usize> = (0..candidate.examples.len()).collect();
+    let all: Vec<usize> = (0..candidate.examples.len()).filter(|at| !candidate.examples[*at].is_wide()).collect();
     let unshown = evidence
         .of(&all)
         .difference(&evidence.of(&selection.shown))

@@ -74,11 +74,11 @@ pub(crate) fn strict(candidate: &Candidate, evidence: &Evidence, range: ShownRan
     let of_kind = |indices: &[usize], like: usize| {
         indices.iter().filter(|it| examples[**it].kind() == examples[like].kind()).count()
     };
-    let mut others: Vec<usize> = (0..examples.len()).collect();
+    let (wide, mut others): (Vec<usize>, Vec<usize>) = (0..examples.len()).partition(|at| examples[*at].is_wide());
+    let ordinary = others.len();
     let costs: Vec<f64> = examples.iter().map(|it| cost(it) * (1.0 + random.below(30) as f64 / 100.0)).collect();
     let marked = |mark: Mark| examples.iter().filter(|it| it.mark == Some(mark)).count();
-    let max =
-        (range.max + marked(Mark::Needed)).min(examples.len().saturating_sub(MIN_HELD_OUT).max(examples.len().min(3)));
+    let max = (range.max + marked(Mark::Needed)).min(ordinary.saturating_sub(MIN_HELD_OUT).max(ordinary.min(3)));
     // Truth values say little, so a prompt needs many of them.
     let says_little = examples.iter().all(|it| it.kind() != "a value");
     let count = random_count(if says_little { range.min.midpoint(range.max) } else { range.min }, range.max, random);
@@ -96,7 +96,7 @@ pub(crate) fn strict(candidate: &Candidate, evidence: &Evidence, range: ShownRan
             let (example, facts) = (&examples[index], &evidence.facts[index]);
             let essential = || facts.intersection(&evidence.essential);
             let (new, kind_left) = (essential().filter(|it| times_shown[*it] == 0).count(), of_kind(&others, index));
-            if kind_left == 1 && examples.len() > max && !candidate.is_sole_refusal(example) {
+            if kind_left == 1 && ordinary > max && !candidate.is_sole_refusal(example) {
                 return None;
             } else if new > 0 {
                 return Some((true, new as f64 / costs[index]));
@@ -168,6 +168,7 @@ pub(crate) fn strict(candidate: &Candidate, evidence: &Evidence, range: ShownRan
             tests.push(index);
         }
     }
+    tests.extend(wide.into_iter().filter(|index| evidence.facts[*index].is_subset(&revealed)));
     Selection { shown, tests }
 }
 
@@ -185,6 +186,7 @@ pub(crate) fn askable(examples: &[ExecutedExample], random: &mut Random) -> Vec<
     let is_askable =
         |example: &ExecutedExample| example.returns() && example.has_literal_output && example.has_literal_arguments;
     let mut order: Vec<usize> = (0..examples.len()).filter(|index| is_askable(&examples[*index])).collect();
+    order.retain(|index| !examples[*index].is_wide());
     random.shuffle(&mut order);
     order
 }

@@ -1,6 +1,7 @@
 //! Makes the samples of variants. Their examples are chosen already, so this only words them.
 
 use basics::random::Random;
+use inputs::wide::inputs_sentence;
 use minijinja::{Environment, context};
 use python::switches::{Switch, Switched, capitalised};
 use records::{
@@ -75,6 +76,7 @@ pub fn of_variant(shared: &Sample, switched: &Switched, variant: &Variant, assem
         rules: Some(switched.rules_on(variant.setting)),
         ..shared.traits.clone()
     };
+    let inputs = shared.traits.generator.as_deref().and_then(inputs_sentence);
     let mut samples = Vec::new();
     for (task, rendering) in settings.task.iter().flat_map(|task| (0..settings.renderings).map(move |it| (*task, it))) {
         let mut id = executed.function.id.clone();
@@ -87,7 +89,8 @@ pub fn of_variant(shared: &Sample, switched: &Switched, variant: &Variant, assem
             shown.sort_by_key(|at| examples[*at].size_bytes);
             let listed: Vec<&ExecutedExample> = shown.iter().map(|at| &examples[*at]).collect();
             let text = render::examples(&program, &listed, &assembler.wording, &mut random);
-            let prompt = prompt(&program, switched, variant, settings.distractors, &text, &mut random);
+            let prompt =
+                prompt(&program, switched, variant, settings.distractors, (inputs.as_deref(), &text), &mut random);
             (shown, Rendered { prompt, completion: code_block(&program.answer) })
         } else {
             let wording =
@@ -164,7 +167,7 @@ fn prompt(
     switched: &Switched,
     variant: &Variant,
     distractors: Option<usize>,
-    examples: &str,
+    (inputs, examples): (Option<&str>, &str),
     random: &mut Random,
 ) -> String {
     let mut switches: Vec<(usize, &Switch)> = switched.switches.iter().enumerate().collect();
@@ -192,7 +195,7 @@ fn prompt(
         summary => switched.summary.replace(&format!("`{}`", switched.name), &format!("`{}`", program.function_name)),
         are_all_on => distractors == Some(0),
         examples => examples.to_owned(),
-        rules, choices
+        rules, choices, inputs
     };
     Environment::new().render_str(TEMPLATE, values).expect("the template has these variables") + "\n"
 }

@@ -5,6 +5,7 @@
 //! - [`Variations`] changes inputs within their `domain`, and `shrink` makes them simpler.
 //! - [`search`] decides which changed inputs a sandbox tries, and how much work that may take.
 //! - [`generator`] checks the types in the calls of a model's generator, and [`fresh`] has the calls that test answers.
+//! - [`wide`] has the calls that go beyond the examples.
 //! - [`behaviour`] has the fixed inputs on which twins have the same results.
 
 pub mod behaviour;
@@ -22,6 +23,7 @@ mod texts;
 mod topics;
 mod values;
 mod variations;
+pub mod wide;
 
 pub use inference::{Parameter, Type, imports_for_inputs, parameter_types};
 pub use input::Input;

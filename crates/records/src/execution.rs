@@ -111,6 +111,8 @@ pub enum Mark {
     Needed,
     /// It is a test, because it is like a needed call.
     Test,
+    /// It goes beyond the examples, so no prompt shows it. It is a test if it runs only code that the prompt shows.
+    Wide,
     /// It is no test. An answer that fits the prompt has failed it, and the prompt shows nothing like it.
     Unfair,
     /// The reader has asked for it. Only a record in review has this mark.

@@ -191,6 +191,9 @@ pub struct Additions {
     pub calls: Vec<Call>,
     /// See [`Opinion::invalid`].
     pub invalid: Vec<usize>,
+    /// A generator that works, but is too narrow. It is used if its repair fails.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub narrow_generator: Option<String>,
 }
 
 /// What a prompt asks for, and which rows of the table it shows and tests.

@@ -68,6 +68,15 @@ pub struct SwitchReply {
     pub wants_review: bool,
 }
 
+/// The calls of a generator from which all variants of its function take their examples and tests.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub struct DrawnCalls {
+    /// The ordinary calls, the shortest first, and then the wide ones, the most telling first. Their arguments are literals.
+    pub all: Vec<Call>,
+    /// So many are ordinary.
+    pub ordinary: usize,
+}
+
 /// A call that shows what one switch does.
 #[derive(Clone, Debug, PartialEq, Deserialize)]
 pub struct Effect {
@@ -107,7 +116,7 @@ pub struct Variant {
     pub shown: usize,
     /// The number of its mutants.
     pub mutants: u32,
-    /// Those of them that the shown calls kill. No other call kills a further one.
+    /// Those of them that the shown calls kill. Only a wide call may kill a further one.
     pub killed: u32,
     /// A hash of its results on all calls that were drawn.
     pub behaviour: String,

@@ -5,9 +5,9 @@ use std::{
     ops::Range,
 };
 
-use inputs::{fresh, generator::Types};
+use inputs::{fresh, generator::Types, wide};
 use python::keyword_arguments;
-use records::{Call, Draws, ExecutedFunction, Execution, MIN_COMPARED, Origin, Outcome};
+use records::{Call, Draws, ExecutedFunction, Execution, MIN_COMPARED, Mark, Origin, Outcome};
 
 use crate::table::{self, NewCall, is_intended};
 
@@ -28,6 +28,9 @@ const WANTED_KILLS: usize = 4;
 /// So many calls should take each way through the function, and at most so many raise the same exception.
 const WANTED_PER_PATH: usize = 3;
 
+/// So many calls that go beyond the examples join the record.
+const WIDE_CALLS: usize = 24;
+
 /// The calls to try, if the generator is varied and keeps to the types of the function and of the reviewed calls. Also
 /// returns how many of the first ones may become examples.
 pub fn calls_to_try(
@@ -38,6 +41,7 @@ pub fn calls_to_try(
     let reviewed = || executed.executions.iter().filter(|it| it.is_in_use()).map(|it| &it.arguments).chain(added);
     let types = Types::new(&executed.function.program(), &executed.function.name, reviewed());
     let (parameters, count) = (&executed.function.parameters, draws.len());
+    let (ordinary, wide) = wide::split(draws);
     let checked = |call: Result<Call, String>| {
         let mut call = call?;
         call.sort_by_key(|(name, _)| parameters.iter().position(|it| it == name).unwrap_or(usize::MAX));
@@ -45,7 +49,9 @@ pub fn calls_to_try(
             .mismatch(&call)
             .map_or(Ok(call), |what| Err(format!("it passes {what}, which neither a call nor an annotation allows")))
     };
-    let (calls, faults): (Vec<_>, Vec<_>) = draws.into_iter().map(checked).partition(Result::is_ok);
+    let (calls, mut faults): (Vec<_>, Vec<_>) = ordinary.into_iter().map(checked).partition(Result::is_ok);
+    let (wide, wide_faults): (Vec<_>, Vec<_>) = wide.into_iter().map(checked).partition(Result::is_ok);
+    faults.extend(wide_faults);
     if let Some(Err(fault)) = faults.first().filter(|_| faults.len() * CALLS_PER_FAULT > count) {
         return Err(format!("{} of {count} seeds fail. For the first of them, {fault}", faults.len()));
     }
@@ -64,11 +70,27 @@ pub fn calls_to_try(
     calls.get_mut(MAX_SCREENED / 3..).unwrap_or_default().sort_by_cached_key(length);
     let screened = calls.len().min(MAX_SCREENED);
     let new_call = |arguments| NewCall { arguments, origin: Origin::Generator, mark: None };
-    Ok((calls.into_iter().chain(long).map(new_call).collect(), screened))
+    let wide = wide.into_iter().flatten().filter(|call| length(call) <= MAX_CALL_BYTES && seen.insert(call.clone()));
+    let wide = wide.map(|arguments| NewCall { mark: Some(Mark::Wide), ..new_call(arguments) });
+    Ok((calls.into_iter().chain(long).map(new_call).chain(wide).collect(), screened))
+}
+
+/// Says where the calls of a generator have too few values to tell a rule from a list of cases.
+pub fn narrowness(calls: &[NewCall], program: &str) -> Option<String> {
+    let narrow = wide::narrow_parameters(calls.iter().map(|it| &it.arguments), program);
+    let phrases = Vec::from_iter(narrow.into_values()).join("; ");
+    (!phrases.is_empty()).then(|| format!("it is too narrow: {phrases}"))
+}
+
+/// Adds wide calls for the narrow parameters to a generator that draws none.
+pub fn stretched(source: &str, calls: &[NewCall], program: &str) -> String {
+    let calls = Vec::from_iter(calls.iter().map(|it| &it.arguments));
+    let narrow = wide::narrow_parameters(calls.iter().copied(), program);
+    wide::stretched(source, &calls, program, |parameter| narrow.contains_key(parameter))
 }
 
 /// Adds a generator with the results of its calls to the table. The most telling of the first `screened` may become
-/// examples, and all others test answers.
+/// examples. Of the others, those that go farthest beyond the examples become tests, and the rest are fresh calls.
 pub fn add(executed: &mut ExecutedFunction, source: String, mut results: Vec<Execution>, screened: usize) {
     let known: BTreeSet<&str> = executed.executions.iter().map(|it| &*it.input).collect();
     let dropped = table::dropped(executed).filter(|it| it.origin != Some(Origin::Search));
@@ -82,13 +104,26 @@ pub fn add(executed: &mut ExecutedFunction, source: String, mut results: Vec<Exe
     table::drop_where(executed, |_, execution| execution.origin == Some(Origin::Search));
     let chosen = choose(executed, &mut results);
     table::append(executed, chosen.into_iter().chain(returned));
+    results.append(&mut unscreened);
+    let wide = take_wide(executed, &mut results);
+    table::append(executed, wide);
     let example = |it: &Execution| fresh::example(&it.arguments, &it.outcome, Origin::Generator);
-    let mut fresh: Vec<_> = results.iter().chain(&unscreened).filter_map(example).collect();
+    let mut fresh: Vec<_> = results.iter().filter_map(example).collect();
     if fresh.len() >= MIN_COMPARED {
         fresh.sort_by_key(|it| it.input.len());
         table::set_fresh(executed, fresh);
     }
     executed.review.get_or_insert_default().generator = Some(source);
+}
+
+/// Takes the calls out of the candidates that go farthest beyond those in use. Enough stay for a comparison.
+fn take_wide(executed: &ExecutedFunction, candidates: &mut Vec<Execution>) -> Vec<Execution> {
+    let in_use = executed.executions.iter().filter(|it| it.is_in_use()).map(|it| &it.arguments);
+    let mut chosen = wide::most_telling(in_use, &Vec::from_iter(candidates.iter().map(|it| &it.arguments)));
+    chosen.retain(|at| matches!(candidates[*at].outcome, Outcome::Return(_)));
+    chosen.truncate(WIDE_CALLS.min(candidates.len().saturating_sub(MIN_COMPARED)));
+    chosen.sort_unstable();
+    chosen.into_iter().rev().map(|at| Execution { mark: Some(Mark::Wide), ..candidates.remove(at) }).collect()
 }
 
 /// Leaves the generator out, with all its rows.
@@ -110,7 +145,7 @@ pub fn avoid_dropped_calls(executed: &mut ExecutedFunction) {
 }
 
 /// Whether the function takes nearly all calls of a generator.
-pub fn check_results(results: &[Execution]) -> Result<(), String> {
+pub fn check_results(results: &[&Execution]) -> Result<(), String> {
     let (crashes, count) = (results.iter().filter(|it| !is_intended(it)), results.len());
     let values =
         results.iter().filter_map(|it| if let Outcome::Return(value) = &it.outcome { Some(value) } else { None });

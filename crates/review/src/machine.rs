@@ -1,9 +1,9 @@
 //! The order of the steps. Each method is one step, and they stand in that order.
 
 use assemble::{Assembler, review};
-use inputs::search::Extent;
+use inputs::{search::Extent, wide};
 use records::{
-    Comparison, Draws, ExecutedFunction, Execution, Function, GeneratedInputs, ItemOutcome, Origin, Rejection,
+    Comparison, Draws, ExecutedFunction, Execution, Function, GeneratedInputs, ItemOutcome, Mark, Origin, Rejection,
     RepairRequest, Verdict, WriteMethod,
     derive::{Derivation, FailedAnswer, Seed},
     json_size,
@@ -203,14 +203,17 @@ impl Machine {
 
     // 3. The table: the written and the added calls, with those of the generator or else of the search.
 
-    fn draw(&self, executed: Executed, additions: Additions, generator: Option<Generator>) -> Step {
-        let Some(generator) = generator else { return self.fill_without_generator(executed, additions) };
+    fn draw(&self, executed: Executed, mut additions: Additions, generator: Option<Generator>) -> Step {
+        let narrow = || additions.narrow_generator.take().map(|source| Generator { source, is_repaired: true });
+        let Some(generator) = generator.or_else(narrow) else {
+            return self.fill_without_generator(executed, additions);
+        };
         let source = match generator_source::checked(&generator.source, &executed.function) {
             Ok(source) => source,
             Err(problem) => return self.repair_generator(executed, additions, generator, problem),
         };
         let code = review::reference(&executed, &self.assembler).code;
-        let job = Job::Draw { code, generator: source.clone(), seeds: generator::SEEDS };
+        let job = Job::Draw { code, generator: wide::marked(&wide::combined(&source)), seeds: generator::SEEDS };
         run(executed, Phase::Drawing(additions, Generator { source, ..generator }), job)
     }
 
@@ -221,9 +224,21 @@ impl Machine {
         generator: Generator,
         draws: Result<Draws, String>,
     ) -> Step {
-        match draws.and_then(|draws| generator::calls_to_try(draws, &executed, &additions.calls)) {
-            Err(problem) => self.repair_generator(executed, additions, generator, problem),
-            Ok((drawn, screened)) => {
+        let (drawn, screened) = match draws.and_then(|it| generator::calls_to_try(it, &executed, &additions.calls)) {
+            Ok(calls) => calls,
+            Err(problem) => return self.repair_generator(executed, additions, generator, problem),
+        };
+        let program = executed.function.program();
+        match generator::narrowness(&drawn, &program) {
+            Some(problem) if !generator.is_repaired => {
+                let additions = Additions { narrow_generator: Some(generator.source.clone()), ..additions };
+                self.repair_generator(executed, additions, generator, problem)
+            }
+            Some(_) if !wide::is_wide(&generator.source) => {
+                let source = generator::stretched(&generator.source, &drawn, &program);
+                self.draw(executed, additions, Some(Generator { source, ..generator }))
+            }
+            _ => {
                 let batch =
                     Batch { rows: executed.used_indices(), new: [table::added_calls(&additions), drawn].concat() };
                 fill(executed, Filling { additions, generator: Some(generator), batch, screened })
@@ -240,7 +255,7 @@ impl Machine {
     ) -> Step {
         executed.review.get_or_insert_default().refused_generator = Some(problem.clone());
         if is_repaired {
-            return self.fill_without_generator(executed, additions);
+            return self.draw(executed, additions, None);
         }
         let mut listing = review::listing(&executed, |_| true, &self.assembler);
         listing.calls.truncate(CALLS_FOR_REPAIR);
@@ -272,11 +287,13 @@ impl Machine {
                 self.repair_generator(executed, additions, generator, problem)
             }
             (Some(generator), Some((added, generated))) => {
-                if let Err(problem) = generator::check_results(&generated) {
+                // A wide call that crashes is no test, so after the repair it only goes unused.
+                let counts = |it: &&Execution| !generator.is_repaired || it.mark != Some(Mark::Wide);
+                if let Err(problem) = generator::check_results(&Vec::from_iter(generated.iter().filter(counts))) {
                     return self.repair_generator(executed, additions, generator, problem);
                 }
                 table::add_reviewed(&mut filled, added, &additions.invalid);
-                generator::add(&mut filled, generator.source, generated, screened);
+                generator::add(&mut filled, wide::combined(&generator.source), generated, screened);
                 self.check_rewrite(filled)
             }
         }

@@ -11,27 +11,27 @@ use assemble::{
     Assembler, Task,
     variants::{of_variant, shared_columns},
 };
+use inputs::wide;
 use python::{
     answer::{functions_in, generator_in, program_in},
     dict_of, examples_code, keyword_arguments, marshalled_examples,
     switches::Switched,
 };
 use records::{
-    Call, Comparison, Draws, ExecutedFunction, Function, ItemOutcome, Rejection, Sample, SandboxInfo, json_size,
+    Comparison, Draws, ExecutedFunction, Function, ItemOutcome, Rejection, Sample, SandboxInfo, json_size,
     reason::{Reason, StageName},
     review::{Attempt, Fault, Review},
-    variants::{Draft, Effect, SwitchQuestion, SwitchReply, SwitchRequest, Variant, Variants},
+    variants::{Draft, DrawnCalls, Effect, SwitchQuestion, SwitchReply, SwitchRequest, Variant, Variants},
 };
 
 use crate::{derive::Collect, generator_source};
 
-/// The seeds of the calls from which all variants take their examples and tests. Episodes take higher ones.
-pub const SEEDS: Range<u64> = 0..280;
+/// The seeds of the calls from which all variants take their examples and tests.
+pub const SEEDS: Range<u64> = 0..460;
 const MIN_CALLS: usize = 100;
 const MAX_CALL_BYTES: usize = 1_000;
-/// The numbers of entries that a generator is asked for. Tiny calls show one rule alone. In long ones, state ends and
-/// begins again.
-const SIZES: &str = "1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20";
+const MAX_WIDE_CALL_BYTES: usize = 2_000;
+const MAX_WIDE_CALLS: usize = 64;
 const MAX_NOTES_CHARS: usize = 2_000;
 
 /// What the steps need from a sandbox. Each method is one job.
@@ -44,12 +44,13 @@ pub trait Jobs {
     /// Runs a generator after `code` for [`SEEDS`], and checks that it is stable.
     async fn draw(&self, code: &str, generator: &str) -> Result<Result<Draws, String>, Self::Error>;
     /// Tries the function with many settings. The inner error tells the model what is wrong.
-    async fn survey(&self, switched: &Switched, calls: &[Call]) -> Result<Result<Vec<Effect>, String>, Self::Error>;
+    async fn survey(&self, switched: &Switched, calls: &DrawnCalls)
+    -> Result<Result<Vec<Effect>, String>, Self::Error>;
     /// Makes up to `count` variants, or with `None` the one with most rules. The inner error says why there is none.
     async fn vary(
         &self,
         switched: &Switched,
-        calls: &[Call],
+        calls: &DrawnCalls,
         count: Option<usize>,
     ) -> Result<Result<Vec<Variant>, String>, Self::Error>;
     /// Compares an answer with the function of a sample.
@@ -69,7 +70,9 @@ pub enum Next {
 struct Checked {
     switched: Switched,
     generator: String,
-    calls: Vec<Call>,
+    /// Whether the model has written no `generate_wide`.
+    is_stretched: bool,
+    calls: DrawnCalls,
     effects: Vec<Effect>,
 }
 
@@ -103,19 +106,31 @@ impl<J: Jobs> Steps<'_, J> {
     }
 
     async fn take_function(&self, reply: &SwitchReply) -> Result<Next, J::Error> {
-        let answer = reply.answer.clone().unwrap_or_default();
-        let checked = match Switched::read(&answer) {
-            _ if reply.answer.is_none() => Err("it was cut off at the token limit (--max-tokens)".into()),
-            Ok(switched) => self.check(generator_of(&answer, &switched.name), switched).await?,
-            Err(problem) => Err(problem),
+        let mut checked = match &reply.answer {
+            Some(answer) => self.check_answer(answer).await?,
+            None => Err("it was cut off at the token limit (--max-tokens)".into()),
         };
+        if let SwitchQuestion::Repair { answer: first, .. } = &self.request.question {
+            // The first answer may have been only too narrow.
+            if checked.is_err()
+                && let Ok(first) = self.check_answer(first).await?
+            {
+                checked = Ok(first);
+            }
+        } else if let Some(problem) = checked.as_ref().map_or_else(|it| Some(it.clone()), Checked::narrowness) {
+            return Ok(self.ask(SwitchQuestion::Repair { answer: reply.answer.clone().unwrap_or_default(), problem }));
+        }
         match checked {
             Ok(checked) if reply.wants_review => Ok(self.ask_for_review(&checked, false)),
             Ok(checked) => self.finish(checked.draft()).await,
-            Err(problem) if self.request.question == SwitchQuestion::Write => {
-                Ok(self.ask(SwitchQuestion::Repair { answer, problem }))
-            }
             Err(problem) => Ok(self.reject(&format!("the model's answer: {problem}"))),
+        }
+    }
+
+    async fn check_answer(&self, answer: &str) -> Result<Result<Checked, String>, J::Error> {
+        match Switched::read(answer) {
+            Ok(switched) => self.check(generator_in(answer, &switched.name), switched).await,
+            Err(problem) => Ok(Err(problem)),
         }
     }
 
@@ -132,12 +147,15 @@ impl<J: Jobs> Steps<'_, J> {
             Ok(generator) => generator,
             Err(problem) => return Ok(Err(problem)),
         };
-        let calls = match self.jobs.draw("", &generator).await?.and_then(|draws| calls_of(draws, &switched)) {
+        let draws = self.jobs.draw("", &wide::marked(&wide::combined(&generator))).await?;
+        let calls = match draws.and_then(|draws| calls_of(draws, &switched)) {
             Ok(calls) => calls,
             Err(problem) => return Ok(Err(about_generator(problem))),
         };
         let effects = self.jobs.survey(&switched, &calls).await?;
-        Ok(effects.map(|effects| Checked { switched, generator, calls, effects }))
+        let is_stretched = !wide::is_wide(&generator);
+        let generator = with_wide_calls(&generator, &calls, &switched);
+        Ok(effects.map(|effects| Checked { switched, generator, is_stretched, calls, effects }))
     }
 
     fn ask_for_review(&self, checked: &Checked, is_mended: bool) -> Next {
@@ -146,16 +164,29 @@ impl<J: Jobs> Steps<'_, J> {
             let others = switched.switches.iter().enumerate().filter(|(at, _)| base >> at & 1 == 1);
             let others: Vec<&str> = others.map(|(_, it)| &*it.name).collect();
             let beside = if others.is_empty() { String::new() } else { format!(" (with {})", others.join(", ")) };
-            let (name, arguments) = (&switched.switches.get(*switch)?.name, keyword_arguments(calls.get(*call)?));
+            let (name, arguments) = (&switched.switches.get(*switch)?.name, keyword_arguments(calls.all.get(*call)?));
             Some(format!("{name}{beside}: {arguments} gives {on}, and without it {off}"))
         };
-        let evidence = effects.iter().filter_map(line).collect::<Vec<_>>().join("\n");
+        let mut evidence = effects.iter().filter_map(line).collect::<Vec<_>>().join("\n");
+        if let Some(sentence) = wide::inputs_sentence(&checked.generator) {
+            evidence += &format!("\n\nINPUTS: {sentence}");
+        }
+        let mut wide = Vec::from_iter(calls.all[calls.ordinary..].iter().map(|call| keyword_arguments(call)));
+        wide.sort_by_key(String::len);
+        if let Some(call) = wide.get(wide.len() / 3) {
+            evidence += &format!("\n\nA test: {call}");
+        }
         self.ask(SwitchQuestion::Review { draft: Draft { is_mended, ..checked.draft() }, evidence })
     }
 
     async fn take_review(&self, draft: &Draft, fault: Option<Fault>, answer: &str) -> Result<Next, J::Error> {
         let (mut switched, mut draft) = (switched_of(draft), Draft { is_reviewed: true, ..draft.clone() });
         switched.amend(answer);
+        if let Some(generator) = generator_in(answer, &switched.name).filter(|it| wide::is_wide(it))
+            && let Ok(checked) = self.check(Some(generator), switched.clone()).await?
+        {
+            draft.generator = checked.generator;
+        }
         if let Some(fault) = fault {
             let may_mend =
                 fault.reason == Reason::Buggy && !draft.is_mended && program_in(answer, &switched.name).is_some();
@@ -217,7 +248,7 @@ impl<J: Jobs> Steps<'_, J> {
 
     async fn vary(&self, draft: &Draft, count: Option<usize>) -> Result<Result<Vec<Variant>, String>, J::Error> {
         let switched = switched_of(draft);
-        match self.jobs.draw("", &draft.generator).await?.and_then(|draws| calls_of(draws, &switched)) {
+        match self.jobs.draw("", &wide::marked(&draft.generator)).await?.and_then(|draws| calls_of(draws, &switched)) {
             Ok(calls) => self.jobs.vary(&switched, &calls, count).await,
             Err(problem) => Ok(Err(about_generator(problem))),
         }
@@ -257,6 +288,18 @@ impl<J: Jobs> Steps<'_, J> {
 }
 
 impl Checked {
+    /// Says why the tests could not tell a rule from a list of cases.
+    fn narrowness(&self) -> Option<String> {
+        if self.is_stretched {
+            return Some("it has no function `generate_wide`".into());
+        }
+        let narrow = Vec::from_iter(wide::narrow_parameters(&self.calls.all, &self.switched.program).into_values());
+        if !narrow.is_empty() {
+            return Some(format!("`generate_wide` is too narrow: {}", narrow.join("; ")));
+        }
+        wide::inputs_sentence(&self.generator).is_none().then(|| "it has no sentence INPUTS".into())
+    }
+
     fn draft(&self) -> Draft {
         Draft { switched_code: self.switched.source(), generator: self.generator.clone(), ..Draft::default() }
     }
@@ -275,53 +318,56 @@ fn about_generator(problem: String) -> String {
     format!("`generate` is of no use: {problem}")
 }
 
-/// The generator of an answer. If it takes a size, a second function chooses that.
-fn generator_of(answer: &str, name: &str) -> Option<String> {
-    let source = generator_in(answer, name)?;
-    if !functions_in(&source).iter().any(|it| it.name == "generate" && it.parameters.len() == 2) {
-        return Some(source);
+/// The combined generator. If it draws no wide calls, it gets some that are stretched from its `calls`.
+pub fn with_wide_calls(generator: &str, calls: &DrawnCalls, switched: &Switched) -> String {
+    if wide::is_wide(generator) {
+        return wide::combined(generator);
     }
-    let source = source.replacen("def generate(", "def call_of_size(", 1);
-    Some(format!("{source}\n\ndef generate(rng):\n    return call_of_size(rng, rng.choice([{SIZES}]))\n"))
+    wide::combined(&wide::stretched(generator, &Vec::from_iter(&calls.all), &switched.program, |_| true))
 }
 
-/// The different calls among the draws, the shortest first.
+/// The different calls among the draws of a marked generator.
 ///
 /// # Errors
 /// There are too few. The text tells the model why.
-pub fn calls_of(draws: Draws, switched: &Switched) -> Result<Vec<Call>, String> {
+pub fn calls_of(draws: Draws, switched: &Switched) -> Result<DrawnCalls, String> {
     let parameters = functions_in(&switched.program)
         .into_iter()
         .rfind(|it| it.name == switched.name)
         .map(|it| it.parameters)
         .unwrap_or_default();
-    let (mut calls, mut fault) = (BTreeSet::new(), None);
-    for draw in draws {
-        let mut call = match draw {
-            Ok(call) => call,
-            Err(problem) => {
-                fault.get_or_insert(problem);
-                continue;
+    let (mut seen, mut fault) = (BTreeSet::new(), None);
+    let mut usable = |draws: Draws, max_bytes: usize| {
+        let mut calls = Vec::new();
+        for draw in draws {
+            match draw {
+                Err(problem) => _ = fault.get_or_insert(problem),
+                Ok(call) if keyword_arguments(&call).len() > max_bytes => {}
+                Ok(call) if marshalled_examples(&examples_code([dict_of(&call)])).is_none() => {
+                    fault.get_or_insert("it passes more than plain data".into());
+                }
+                Ok(mut call) => {
+                    call.sort_by_key(|(name, _)| parameters.iter().position(|it| it == name));
+                    calls.extend(seen.insert(call.clone()).then_some(call));
+                }
             }
-        };
-        call.sort_by_key(|(name, _)| parameters.iter().position(|it| it == name));
-        match keyword_arguments(&call).len() {
-            length if length > MAX_CALL_BYTES => {}
-            _ if marshalled_examples(&examples_code([dict_of(&call)])).is_none() => {
-                _ = fault.get_or_insert("it passes more than plain data".into())
-            }
-            length => _ = calls.insert((length, call)),
         }
-    }
-    if calls.len() < MIN_CALLS {
+        calls
+    };
+    let (ordinary, wide) = wide::split(draws);
+    let (mut all, wide) = (usable(ordinary, MAX_CALL_BYTES), usable(wide, MAX_WIDE_CALL_BYTES));
+    if all.len() < MIN_CALLS {
         let why = fault.map(|fault| format!("; for some seeds, {fault}")).unwrap_or_default();
         return Err(format!(
             "{} seeds give only {} different calls of at most {MAX_CALL_BYTES} characters{why}",
             SEEDS.end,
-            calls.len()
+            all.len()
         ));
     }
-    Ok(calls.into_iter().map(|(_, call)| call).collect())
+    all.sort_by_cached_key(|call| (keyword_arguments(call).len(), call.clone()));
+    let (ordinary, telling) = (all.len(), wide::most_telling(&all, &Vec::from_iter(&wide)));
+    all.extend(telling.into_iter().take(MAX_WIDE_CALLS).map(|at| wide[at].clone()));
+    Ok(DrawnCalls { all, ordinary })
 }
 
 /// What the blind reader has listed after `open:`. Empty if that is nothing.

@@ -104,7 +104,7 @@ pub fn apply(executed: &mut ExecutedFunction, opinion: &Opinion) -> Additions {
     // The model's imports are those of the inputs.
     executed.generation.completion += &format!("\n{examples}");
     let calls = entries(examples).into_iter().flatten().flatten().take(MAX_ADDED).collect();
-    Additions { calls, invalid: opinion.invalid.clone() }
+    Additions { calls, invalid: opinion.invalid.clone(), narrow_generator: None }
 }
 
 /// The calls that the reviewer has added. The prompt must show the first ones.
@@ -119,7 +119,11 @@ pub fn added_calls(additions: &Additions) -> Vec<NewCall> {
 
 /// Lets the reviewer's added calls become tests if no generator has given calls. Otherwise too few tests might be left.
 pub fn release_for_tests(executed: &mut ExecutedFunction) {
-    if !executed.executions.iter().any(|it| it.is_in_use() && it.origin == Some(Origin::Generator)) {
+    if !executed
+        .executions
+        .iter()
+        .any(|it| it.is_in_use() && it.origin == Some(Origin::Generator) && it.mark != Some(Mark::Wide))
+    {
         let added = executed.executions.iter_mut().filter(|it| it.origin != Some(Origin::Question));
         added.for_each(|it| _ = it.mark.take_if(|mark| *mark == Mark::Needed));
     }

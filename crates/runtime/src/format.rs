@@ -5,7 +5,7 @@ use std::fmt::Display;
 use crate::error::Failure;
 
 /// The format that this program writes. It also reads all older ones.
-pub const FORMAT: u64 = 6;
+pub const FORMAT: u64 = 7;
 
 /// The version of this program.
 pub const VERSION: &str = env!("CARGO_PKG_VERSION");

@@ -4,7 +4,7 @@ use std::fmt::Write as _;
 
 use evaluate::runner::ProgramRunner;
 use python::{dict_of, examples_code, literals::strings::quote, marshalled_examples, switches::Switched};
-use records::{Call, variants::Skip};
+use records::variants::{DrawnCalls, Skip};
 use runtime::error::Failure;
 use serde::de::DeserializeOwned;
 use serde_json::{Map, Value, json};
@@ -46,15 +46,14 @@ pub struct Lab<'a> {
 }
 
 impl<'a> Lab<'a> {
-    /// The arguments of `calls` must be literals.
-    pub fn new(runner: &'a ProgramRunner, id: &'a str, switched: &Switched, calls: &[Call]) -> Self {
+    pub fn new(runner: &'a ProgramRunner, id: &'a str, switched: &Switched, calls: &DrawnCalls) -> Self {
         let hexadecimal = |bytes: Vec<u8>| {
             let mut text = String::with_capacity(2 * bytes.len());
             bytes.iter().for_each(|byte| _ = write!(text, "{byte:02x}"));
             text
         };
         let marshalled =
-            marshalled_examples(&examples_code(calls.iter().map(|call| dict_of(call)))).unwrap_or_default();
+            marshalled_examples(&examples_code(calls.all.iter().map(|call| dict_of(call)))).unwrap_or_default();
         let task = json!({
             "name": switched.name,
             "program": switched.program,
@@ -62,6 +61,7 @@ impl<'a> Lab<'a> {
             "rule_count": switched.rule_count(),
             "fixed": Map::from_iter(switched.fixed.iter().map(|(name, is_on)| (name.clone(), json!(is_on)))),
             "calls": Vec::from_iter(marshalled.into_iter().map(hexadecimal)),
+            "ordinary": calls.ordinary,
         });
         Self { runner, id, task, limit_factor: LIMIT_FACTOR + ((1_u32 << switched.switches.len()) / 8192) as u8 }
     }

@@ -19,8 +19,8 @@ use evaluate::runner::ProgramRunner;
 use mutants::{Mutants, mutants_of};
 use python::{presentation::tidy, reformatted, switches::Switched};
 use records::{
-    Call, MutantKind,
-    variants::{Effect, Setting, Skip, Variant},
+    MutantKind,
+    variants::{DrawnCalls, Effect, Setting, Skip, Variant},
 };
 use runtime::{error::Failure, random::Random};
 use serde::Deserialize;
@@ -73,12 +73,12 @@ pub struct Varier<'a> {
     lab: Lab<'a>,
     id: &'a str,
     switched: &'a Switched,
-    calls: &'a [Call],
+    calls: &'a DrawnCalls,
 }
 
 impl<'a> Varier<'a> {
-    /// `calls` are those of the function's generator, the shortest first. Their arguments are literals.
-    pub fn new(runner: &'a ProgramRunner, id: &'a str, switched: &'a Switched, calls: &'a [Call]) -> Self {
+    /// `calls` are those of the function's generator.
+    pub fn new(runner: &'a ProgramRunner, id: &'a str, switched: &'a Switched, calls: &'a DrawnCalls) -> Self {
         Self { lab: Lab::new(runner, id, switched, calls), id, switched, calls }
     }
 
@@ -172,7 +172,7 @@ impl<'a> Varier<'a> {
                 parts.push((Random::of(&text).below(usize::MAX) as u64, !chosen.survivors.contains(&at)));
             }
         }
-        let with_arguments = |(call, result): (usize, String)| Some((self.calls.get(call)?.clone(), result));
+        let with_arguments = |(call, result): (usize, String)| Some((self.calls.all.get(call)?.clone(), result));
         let calls: Vec<_> = chosen.calls.into_iter().map(with_arguments).collect::<Option<_>>().ok_or(Skip::Limit)?;
         let count = mutants.changes.len() as u32;
         let variant = Variant {

@@ -8,9 +8,10 @@ use std::{
 use assemble::{Assembler, variants::of_variant};
 use dataset::input::Dataset;
 use evaluate::runner::{NotRun, ProgramRunner};
+use inputs::wide;
 use python::switches::Switched;
 use records::{Sample, variants::Setting};
-use review::switched::{SEEDS, calls_of};
+use review::switched::{SEEDS, calls_of, with_wide_calls};
 use runtime::{error::Failure, print_note, random::Random};
 use serde_json::json;
 
@@ -96,9 +97,17 @@ impl Source {
         progress: &mut Progress,
     ) -> Result<Vec<Vec<Sample>>, Failure> {
         let Self { shared, switched, taken, .. } = self;
-        let generator = shared.traits.generator.as_deref().unwrap_or_default();
-        let draws = runner.draw("", generator, SEEDS, false).await?.ok_or(NotRun::SandboxFailed)?;
-        let calls = match draws.and_then(|draws| calls_of(draws, switched)) {
+        let draw = async |generator: &str| {
+            let draws = runner.draw("", &wide::marked(generator), SEEDS, false).await?.ok_or(NotRun::SandboxFailed)?;
+            Ok::<_, Failure>(draws.and_then(|draws| calls_of(draws, switched)))
+        };
+        let mut generator = shared.traits.generator.clone().unwrap_or_default();
+        let mut calls = draw(&generator).await?;
+        if let (Ok(ordinary), false) = (&calls, wide::is_wide(&generator)) {
+            generator = with_wide_calls(&generator, ordinary, switched);
+            calls = draw(&generator).await?;
+        }
+        let calls = match calls {
             Ok(calls) => calls,
             Err(problem) => {
                 tracing::warn!(id = shared.id, "a function gives no variants; its generator is of no use: {problem}");
@@ -109,6 +118,7 @@ impl Source {
         order.retain(|setting| !taken.contains(setting));
         let variants = Varier::new(runner, &shared.id, switched, &calls).make(&order, count, seed, progress).await?;
         let mut shared = shared.clone();
+        shared.traits.generator = Some(generator);
         shared.provenance.insert("run_seed".into(), json!(seed));
         shared.provenance.insert("python".into(), json!(runner.environment().sandbox.python));
         Ok(variants.iter().map(|variant| of_variant(&shared, switched, variant, assembler)).collect())

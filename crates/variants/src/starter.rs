@@ -1,5 +1,6 @@
 //! The functions with switches that are built into the program. `starter/README.md` says how they were made.
 
+use inputs::wide;
 use python::switches::Switched;
 use records::{Sample, Traits};
 use runtime::format::VERSION;
@@ -7,7 +8,7 @@ use serde_json::{Map, json};
 
 use crate::source::Source;
 
-// The name and the text of each file, in `TRAIN` and `HELD_OUT`.
+// The name and the text of each file, in `TRAIN`, `VALIDATION` and `HELD_OUT`.
 include!(concat!(env!("OUT_DIR"), "/starter.rs"));
 
 /// In a file, this line stands between the function and its generator.
@@ -16,6 +17,11 @@ const GENERATOR_MARK: &str = "# The generator of its calls.\n";
 /// The functions for training.
 pub fn for_training() -> Vec<Source> {
     TRAIN.iter().map(|(name, text)| source(name, text, false)).collect()
+}
+
+/// The functions on which users tune their training. Their samples are in the validation split.
+pub fn for_validation() -> Vec<Source> {
+    VALIDATION.iter().map(|(name, text)| source(name, text, true)).collect()
 }
 
 /// The functions of the benchmark. Their samples are in the validation split.
@@ -30,7 +36,7 @@ fn source(name: &str, text: &str, is_held_out: bool) -> Source {
         reviewed: true,
         level: 1,
         family: Some(blake3::hash(id.as_bytes()).to_hex()[..16].to_owned()),
-        generator: Some(generator.to_owned()),
+        generator: Some(wide::combined(generator)),
         switched_code: Some(switched.source()),
         ..Traits::default()
     };
@@ -46,11 +52,13 @@ mod tests {
     use super::*;
 
     #[test]
-    fn all_files_are_read_and_no_function_is_in_both_parts() {
-        let (training, held_out) = (for_training(), held_out());
-        assert_eq!((training.len(), held_out.len()), (160, 40));
-        let all = || training.iter().chain(&held_out);
+    fn all_files_are_read_and_no_function_is_in_two_parts() {
+        let (training, validation, held_out) = (for_training(), for_validation(), held_out());
+        assert_eq!((training.len(), validation.len(), held_out.len()), (140, 20, 40));
+        let all = || training.iter().chain(&validation).chain(&held_out);
         assert_eq!(all().map(|it| &it.switched.name).collect::<HashSet<_>>().len(), 200);
         assert!(all().all(|it| it.switched.rule_count() >= 5 && !it.switched.summary.is_empty()));
+        let mut generators = all().filter_map(|it| it.shared.traits.generator.as_deref());
+        assert!(generators.all(|it| wide::is_wide(it) && wide::inputs_sentence(it).is_some()));
     }
 }

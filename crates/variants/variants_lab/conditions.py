@@ -61,7 +61,7 @@ class Conditions:
     def has_decided_one(self, setting: int) -> bool:
         self.seen.clear()
         # Most settings need only the first few calls.
-        for calls in self.members.repeated_calls(), range(len(self.members.calls)):
+        for calls in self.members.repeated_calls(), self.members.ordinary:
             self.run(setting, calls)
             if all(it ^ 1 in self.seen for it in self.seen & self.open):
                 return False

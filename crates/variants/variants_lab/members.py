@@ -7,6 +7,7 @@ import zlib
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
+    from collections.abc import Iterable
     from typing import Any
 
 # Stands for a result that has not been computed, and for a call that raises an exception.
@@ -28,8 +29,9 @@ class Members:
         self.switches: list[str] = task["switches"]
         self.rule_count: int = task["rule_count"]
         self.fixed: dict[str, bool] = task["fixed"]
-        # The shortest come first.
         self.calls = [bytes.fromhex(call) for call in task["calls"]]
+        # Of the ordinary calls, the shortest come first. Of the wide ones, the most telling do.
+        self.ordinary, self.wide = range(task["ordinary"]), range(task["ordinary"], len(self.calls))
         self.names: dict[str, Any] = dict(self.fixed)
         exec(compile(self.program, "<switched>", "exec"), self.names)
         self.function = self.names[self.name]
@@ -78,16 +80,16 @@ class Members:
         return self.result(setting ^ 1 << bit, call) != self.result(setting, call)
 
     def acts_often(self, setting: int, bit: int) -> bool:
-        wanted = max(1, round(MIN_EFFECT * len(self.calls)))
+        wanted = max(1, round(MIN_EFFECT * len(self.ordinary)))
         # The calls in the middle are cheap, and long enough for most rules.
-        start = len(self.calls) // 3
-        for call in [*range(start, len(self.calls)), *range(start)]:
+        start = len(self.ordinary) // 3
+        for call in [*self.ordinary[start:], *range(start)]:
             wanted -= self.acts(setting, bit, call)
             if not wanted:
                 return True
         return False
 
-    def results_of(self, code: str, calls: range) -> list[object]:
+    def results_of(self, code: str, calls: Iterable[int]) -> list[object]:
         """The results of a variant's own code."""
         names: dict[str, Any] = {}
         try:
@@ -98,7 +100,7 @@ class Members:
             raise Skip("crashes") from None
 
     def repeated_calls(self) -> range:
-        return range(0, len(self.calls), max(1, len(self.calls) // REPEATED_CALLS))
+        return self.ordinary[:: max(1, len(self.ordinary) // REPEATED_CALLS)]
 
 
 def unordered(value: object) -> str:

@@ -54,7 +54,7 @@ def survey(members: Members) -> dict[str, Any]:
         if base is None:
             idle.append(name)
             continue
-        call = next(call for call in range(len(members.calls)) if members.acts(base, bit, call))
+        call = next(call for call in members.ordinary if members.acts(base, bit, call))
         off, on = (repr(members.result(it, call))[:300] for it in (base, base | 1 << bit))
         effects.append({"switch": bit, "base": base, "call": call, "off": off, "on": on})
     if idle:

@@ -48,7 +48,7 @@ pub struct State {
     checks_left: u32,
     /// Those that checks have given. They are further tests.
     counterexamples: Vec<Example>,
-    /// The model's ordinary calls.
+    /// The model's ordinary calls. Empty if the prompt says which inputs count.
     own_calls: Vec<Example>,
     /// Each use of a tool, for the log.
     pub turns: Vec<Value>,
@@ -112,6 +112,7 @@ impl Episode {
         let is_comparable = |output: &&String| output.len() <= MAX_OUTPUT_CHARS && !output.contains(" at 0x");
         if let (Some(output), Some(call)) = (result.iter().find(is_comparable), call)
             && self.state.own_calls.len() < MAX_OWN_CALLS
+            && !self.row.names_its_inputs()
             && self.row.is_ordinary(&call)
         {
             let (input, output) = (keyword_arguments(&call), Some(output.clone()));

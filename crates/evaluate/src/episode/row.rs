@@ -235,6 +235,11 @@ impl Row {
         self.pools().clear();
     }
 
+    /// Whether the prompt says which inputs count. Nobody knows then whether a model's own call is among them.
+    pub(super) fn names_its_inputs(&self) -> bool {
+        self.sample.traits.generator.as_deref().and_then(inputs::wide::inputs_sentence).is_some()
+    }
+
     /// Whether a call is like the examples, in its types and its evident properties.
     pub(super) fn is_ordinary(&self, call: &Call) -> bool {
         let of_examples =

@@ -10,7 +10,7 @@ use crate::{
     literals::Literal,
     presentation::{
         syntax::{assignment, function},
-        tidy,
+        tidy, without_statements_of,
     },
     with_module,
 };
@@ -86,7 +86,8 @@ pub fn value_in(answer: &str, name: &str) -> Option<Literal> {
     with_module(&piece.source, |module| Literal::of(assignment(module.statements.first()?.node)?.1)).ok()?
 }
 
-/// Source that defines `generate`, a generator of calls for the function `name`. It may have a syntax error.
+/// Source that defines `generate`, a generator of calls for the function `name`, with `generate_wide` and the sentence
+/// `INPUTS` if the answer has them. It may have a syntax error.
 pub fn generator_in(answer: &str, name: &str) -> Option<String> {
     let mut functions = functions_in(answer);
     functions.retain(|it| it.name != name);
@@ -94,7 +95,11 @@ pub fn generator_in(answer: &str, name: &str) -> Option<String> {
     let looks_like_one =
         |it: &&WrittenFunction| (it.parameters == ["rng"] || it.name.contains("generat")) && !is_helper(it);
     if let Some(generator) = functions.iter().find(|it| it.name == "generate") {
-        return Some(generator.program.clone());
+        let wide = functions.iter().find(|it| it.name == "generate_wide");
+        let wide = wide.map(|it| without_statements_of(&it.program, &generator.program)).unwrap_or_default();
+        let sentence = value_in(answer, "INPUTS").filter(|it| matches!(it, Literal::Str(_)));
+        let sentence = sentence.map(|it| format!("INPUTS = {}\n", it.source())).unwrap_or_default();
+        return Some(tidy(&format!("{sentence}{}{wide}", generator.program)));
     }
     let other = functions.iter().rfind(looks_like_one).filter(|_| name != "generate")?;
     let is_helper_of_rewrite = program_in(answer, name).is_some_and(|it| it.contains(&format!("def {}(", other.name)));

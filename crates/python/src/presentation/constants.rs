@@ -40,6 +40,17 @@ pub fn constants(program: &str) -> Vec<Constant> {
     .unwrap_or_default()
 }
 
+/// All texts of a program, with those in its annotations.
+pub fn texts_in(program: &str) -> Vec<String> {
+    let texts = with_module(program, |module| {
+        let tokens = module.tokens.iter().filter(|token| token.kind() == TokenKind::String);
+        let mut texts: Vec<TextRange> = tokens.map(Ranged::range).collect();
+        texts.retain(|text| !module.statements.iter().any(|it| it.facts().docstrings.contains(text)));
+        texts.into_iter().map(|text| program[text].to_owned()).collect()
+    });
+    texts.unwrap_or_default()
+}
+
 /// The texts, numbers and names that code shows to a reader, with spaces between them. Comments, docstrings and the
 /// variables inside of functions do not count.
 pub fn vocabulary(source: &str) -> String {

@@ -23,7 +23,7 @@ mod tests;
 mod triviality;
 mod unreachable;
 
-pub use constants::{Constant, constants, new_numbers, vocabulary};
+pub use constants::{Constant, constants, new_numbers, texts_in, vocabulary};
 pub use effects::{changing_statements, printing_work};
 pub use environment::{interpreter_detail, scrambling_module};
 pub use given::{Given, given};

@@ -34,6 +34,15 @@ impl Renames {
         )
     }
 
+    /// Renames the parameters in a sentence, where they stand in backticks.
+    pub fn in_sentence(&self, sentence: &str) -> String {
+        let renamed = |(at, part): (usize, &str)| match at % 2 {
+            0 => part.to_owned(),
+            _ => self.new_name(part).unwrap_or_else(|| part.to_owned()),
+        };
+        sentence.split('`').enumerate().map(renamed).collect::<Vec<_>>().join("`")
+    }
+
     /// Renames the keywords in the arguments of a call, such as `year=4`. `None` if they do not parse.
     pub fn in_arguments(&self, arguments: &str) -> Option<String> {
         let source = format!("f({arguments}\n)");

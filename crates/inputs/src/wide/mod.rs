@@ -1,0 +1,105 @@
+//! Wide calls: valid calls with larger and smaller numbers, other words and longer lists than the examples have. They
+//! test answers, so that an answer loses if it is right only for the shown values.
+//!
+//! A model writes `generate` for the examples, and `generate_wide` for these calls. [`combined`] makes one generator of
+//! both, so whoever draws fresh inputs gets both kinds. [`marked`] and [`split`] tell them apart again.
+
+mod ranges;
+mod stretch;
+
+use python::{answer::value_in, literals::Literal, presentation::syntax::function, with_module};
+use records::Draws;
+
+pub use self::{
+    ranges::{most_telling, narrow_parameters},
+    stretch::stretched,
+};
+
+/// The name that the model's `generate` has in a combined generator.
+const EXAMPLE: &str = "generate_example";
+const WIDE: &str = "generate_wide";
+/// The numbers of entries that a generator with a `size` is asked for. Tiny calls show one rule alone. In long ones,
+/// state ends and begins again.
+const EXAMPLE_SIZES: &str = "1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20";
+const WIDE_SIZES: &str = "1, 2, 3, 4, 6, 8, 12, 16, 24, 32";
+/// A marked call has this keyword. No parameter can have such a name.
+const MARK: &str = "is wide";
+
+/// The number of parameters without a default that a function of the source has. `None` if there is no such function.
+fn parameter_count(source: &str, name: &str) -> Option<usize> {
+    let count = with_module(source, |module| {
+        let parameters = function(module, name)?.parameters.iter_non_variadic_params();
+        Some(parameters.filter(|it| it.default().is_none()).count())
+    });
+    count.ok()?
+}
+
+/// Whether the generator draws wide calls.
+pub fn is_wide(source: &str) -> bool {
+    parameter_count(source, WIDE).is_some()
+}
+
+/// The source with another name for `generate`. That name may be followed by a `size`.
+fn with_example_name(source: &str) -> String {
+    let renamed = with_module(source, |module| module.renamed("generate", EXAMPLE)).ok().flatten();
+    renamed.unwrap_or_else(|| format!("{}\n\n\n{EXAMPLE} = generate\n", source.trim_end()))
+}
+
+/// One `generate(rng)` that draws both kinds of calls, and chooses their sizes. A generator that is one already stays.
+pub fn combined(source: &str) -> String {
+    let takes_size = |name| parameter_count(source, name) == Some(2);
+    let is_combined = is_wide(source) && source.contains(&format!("return {EXAMPLE}(rng"));
+    if is_combined || !is_wide(source) && !takes_size("generate") {
+        return source.to_owned();
+    }
+    let size = |name, sizes| if takes_size(name) { format!(", rng.choice([{sizes}])") } else { String::new() };
+    let mut body = String::new();
+    if is_wide(source) {
+        body += &format!("    if rng.random() < 0.4:\n        return {WIDE}(rng{})\n", size(WIDE, WIDE_SIZES));
+    }
+    body += &format!("    return {EXAMPLE}(rng{})\n", size("generate", EXAMPLE_SIZES));
+    format!("{}\n\n\ndef generate(rng):\n{body}", with_example_name(source).trim_end())
+}
+
+/// A combined generator whose wide calls have a mark.
+pub fn marked(source: &str) -> String {
+    if !is_wide(source) {
+        return source.to_owned();
+    }
+    format!("{source}\n\ndef {WIDE}(*given, unmarked={WIDE}):\n    return {{**unmarked(*given), '{MARK}': True}}\n")
+}
+
+/// Divides the draws of a marked generator into ordinary and wide ones. A failed draw counts as ordinary.
+pub fn split(draws: Draws) -> (Draws, Draws) {
+    let is_marked = |call: &records::Call| call.iter().any(|(name, _)| name == MARK);
+    let (mut wide, ordinary): (Draws, Draws) = draws.into_iter().partition(|it| it.as_ref().is_ok_and(is_marked));
+    wide.iter_mut().flatten().for_each(|call| call.retain(|(name, _)| name != MARK));
+    (ordinary, wide)
+}
+
+/// The generator's sentence `INPUTS`, which says which inputs count.
+pub fn inputs_sentence(generator: &str) -> Option<String> {
+    let Literal::Str(text) = value_in(generator, "INPUTS")? else { return None };
+    Some(text.split_whitespace().collect::<Vec<_>>().join(" ")).filter(|it| !it.is_empty())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn both_functions_become_one_generator_once() {
+        let plain = "def generate(rng):\n    return dict(n=1)\n";
+        assert_eq!(combined(plain), plain);
+        let source = "INPUTS = 'Any  `n`.'\ndef generate(rng, size):\n    return dict(n=size)\n\
+                      def generate_wide(rng):\n    return generate(rng, 50)\n";
+        let one = combined(source);
+        assert!(
+            one.contains("return generate_example(rng, 50)") && one.contains("return generate_wide(rng)\n"),
+            "{one}"
+        );
+        assert!(one.contains("return generate_example(rng, rng.choice([1, 2, 2,"), "{one}");
+        assert_eq!(combined(&one), one);
+        assert_eq!(inputs_sentence(&one).as_deref(), Some("Any `n`."));
+    }
+}
