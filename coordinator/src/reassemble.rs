@@ -31,7 +31,10 @@ pub fn reassemble(from: &Path, out: &Path, settings: &AssembleSettings, seed: Op
     }
     let run: RunManifest = read_manifest(from)?;
     let seed = seed.unwrap_or(run.identity.seed);
-    let (assembler, layout) = (Assembler::new(settings, seed)?, Layout::of(settings).for_run(&run.identity));
+    let (assembler, layout) = (
+        Assembler::new(settings, seed)?.with_variants(variants::samples::of_record),
+        Layout::of(settings).for_run(&run.identity),
+    );
     let parts = stages::outcome_parts(from)?;
     if parts.is_empty() {
         return Err(without_stages(from));

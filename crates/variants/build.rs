@@ -4,15 +4,16 @@ use std::{env, fmt::Write as _, fs, io, path::Path};
 
 fn main() -> io::Result<()> {
     let (root, mut source) = (Path::new(env!("CARGO_MANIFEST_DIR")).join("../../starter"), String::new());
-    for (constant, folder) in [("TRAIN", "train"), ("VALIDATION", "validation"), ("HELD_OUT", "held-out")] {
+    let folders = [("TRAIN", "train"), ("VALIDATION", "validation"), ("HELD_OUT", "held-out"), ("SURVEYS", "surveys")];
+    for (constant, folder) in folders {
         let folder = root.join(folder);
         println!("cargo::rerun-if-changed={}", folder.display());
         let mut files = fs::read_dir(&folder)?.map(|entry| Ok(entry?.path())).collect::<io::Result<Vec<_>>>()?;
-        files.retain(|file| file.extension().is_some_and(|it| it == "py"));
+        files.retain(|file| file.extension().is_some_and(|it| it == "py" || it == "bin"));
         files.sort();
-        source += &format!("const {constant}: &[(&str, &str)] = &[\n");
+        source += &format!("static {constant}: &[(&str, &[u8])] = &[\n");
         for file in files {
-            let _ = writeln!(source, "({:?}, include_str!({file:?})),", file.file_stem().unwrap_or_default());
+            let _ = writeln!(source, "({:?}, include_bytes!({file:?})),", file.file_stem().unwrap_or_default());
         }
         source += "];\n";
     }

@@ -38,5 +38,5 @@ everywhere = trainer.accelerator.gather_for_metrics([seen], use_gather_object=Tr
 assert len(seen) == STEPS and all(other == seen for other in everywhere), everywhere
 assert all(len(set(keys)) == len(set(ids)) == 1 for keys, ids in seen), seen
 assert json.loads(Path("curriculum.json").read_text())["scored"] == before + STEPS * processes
-assert tasks.functions_by_level()[0] < 160, tasks.functions_by_level()
+assert tasks.functions_by_level()[0] < 140, tasks.functions_by_level()
 print("functions by level:", tasks.functions_by_level())

@@ -1,34 +1,26 @@
-"""Runs the program ``case2code``, and loads the samples that it writes."""
+"""Gives tasks and scores answers. Also runs the program ``case2code``, and loads the samples that it writes."""
 
 from __future__ import annotations
 
 import contextlib
 import os
-import shutil
 import subprocess
 import sys
-import sysconfig
 from pathlib import Path
 from typing import TYPE_CHECKING, Iterable, NoReturn, Sequence, Union
 
+from ._program import program
+from ._tasks import Episode, Task, Tasks, score, tasks
 from .inputs import Code, Row, Samples, as_arguments, code_of, samples_of
 
 if TYPE_CHECKING:
     from datasets import Dataset
 
-__all__ = ["load", "make_episodes", "program", "run", "select", "solve", "vary"]
+__all__ = [
+    "Episode", "Task", "Tasks", "load", "make_episodes", "program", "run", "score", "select", "solve", "tasks", "vary",
+]  # fmt: skip
 
 Option = Union[str, int, float, bool, "os.PathLike[str]", None]
-
-
-def program() -> str:
-    """The path of the program ``case2code``."""
-    own = Path(sysconfig.get_path("scripts"), "case2code")
-    # With `pip install --user` or `--target`, the program is elsewhere.
-    path = own if own.exists() else shutil.which("case2code")
-    if path is None:
-        raise FileNotFoundError(f"there is no program case2code in {own.parent} or on the PATH")
-    return str(path)
 
 
 def run(
@@ -77,7 +69,7 @@ def vary(
     """Makes ``n`` variants of functions with switches, as ``case2code vary`` does, and returns the output folder.
 
     It needs no model. Without an input, it takes the starter set: ``vary(n=1000, rules=(2, 4), out="OUT")``.
-    Inputs, options and errors are as in ``select``.
+    An input may also be a Python file with such a function, or a folder of them. The rest is as in ``select``.
     """
     rules = options.get("rules")
     if isinstance(rules, (list, tuple)):

@@ -15,7 +15,7 @@ import urllib.request
 from collections.abc import Sequence
 from typing import Any
 
-from . import program
+from ._program import program
 
 # How long to go on if the server is busy or cannot be reached.
 RETRY_S = 600
@@ -51,6 +51,12 @@ class Unavailable(RuntimeError):
     """No server has given a result. That is no fault of the model, so its reward is unknown."""
 
 
+class Refused(RuntimeError):
+    """The request is wrong. ``reason`` has the server's words."""
+
+    reason = ""
+
+
 def post(path: str, body: bytes, flags: Sequence[str] = ()) -> Any:
     """Returns the response. Every request may be repeated, also at another server.
 
@@ -74,9 +80,12 @@ def post(path: str, body: bytes, flags: Sequence[str] = ()) -> Any:
             return result
         except urllib.error.HTTPError as error:
             with error:
-                problem = f"{error.code} {error.read().decode(errors='replace')}"
+                text = error.read().decode(errors="replace")
+            problem = f"{error.code} {text}"
             if error.code < 500 and error.code not in (408, 429):
-                raise RuntimeError(f"{path}: {problem}") from error
+                refusal = Refused(f"{path}: {problem}")
+                refusal.reason = json.loads(text).get("error", text) if text.startswith('{"error"') else problem
+                raise refusal from error
             broken_sandboxes += BROKEN_SANDBOX in problem
         except (OSError, ValueError, http.client.HTTPException) as error:
             problem = str(error)
@@ -107,7 +116,8 @@ def _address(flags: Sequence[str]) -> str:
         if _server is None or _server.poll() is not None:
             # The server ends when its stdin is closed, so it does not outlive this process.
             command = [program(), "serve", "--address", "127.0.0.1:0", "--until-eof", *_flags]
-            _server = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
+            variables = {"CASE2CODE_LOG": "error", **os.environ}
+            _server = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True, env=variables)
             atexit.register(_server.terminate)
             line = _server.stdout.readline()  # type: ignore[union-attr]
             if not line:

@@ -28,8 +28,9 @@ class AdaptiveTasks:
     """Gives new variants of functions with switches, as hard as the trainee can just manage.
 
     ``state`` is the file that keeps the level of each function. All processes of a training must name the same one,
-    and a restarted training goes on from it. ``functions`` is the output of ``run(…, variants=N)``; the default is the
-    starter set. If ``CASE2CODE_URL`` names a server, its flags ``--curriculum`` and ``--curriculum-from`` count.
+    and a restarted training goes on from it. ``functions`` is a Python file, a folder of such files, or the output of
+    ``run(…, variants=N)``. The default is the starter set.
+    If ``CASE2CODE_URL`` names a server, its flags ``--curriculum`` and ``--curriculum-from`` count.
 
     With ``episodes``, the tasks are rows for ``case2code.episodes.HiddenFunction``. Without ``chat``, prompts are text.
     """
@@ -55,7 +56,9 @@ class AdaptiveTasks:
         """The ``train_dataset``. A row is made when it is loaded. This needs the package ``datasets``."""
         from datasets import Dataset
 
-        return Dataset.from_dict({"index": range(LENGTH)}).with_transform(self._columns)
+        from ._dataset import AdaptiveDataset
+
+        return AdaptiveDataset.of(Dataset.from_dict({"index": range(LENGTH)}).with_transform(self._columns))
 
     def task(self, index: int) -> dict[str, Any]:
         """One row. Every process that asks for this index gets the same one, so the rollouts of a group agree."""

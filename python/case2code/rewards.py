@@ -27,6 +27,8 @@ def held_out_tests(prompts: Any = None, completions: Any = (), **columns: Any) -
     process starts a server for itself. A reward is ``None`` if it is unknown, because no server has answered.
     TRL leaves it out only if all reward functions return ``None``; ``with_bonus`` sees to that.
     """
+    if prompts is not None and len(prompts) and not len(completions):
+        raise TypeError("the first argument is the prompts: pass the answers as `completions`, or use case2code.score")
     known = {name: columns[name] for name in COLUMNS if columns.get(name) is not None}
     answers = [
         {"completion": sendable(completion), **{name: values[index] for name, values in known.items()}}

@@ -7,7 +7,7 @@ from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "crates" / "variants"))
 from variants_lab.members import Members
-from variants_lab.prepare import code_of
+from variants_lab.prepare import prepare
 
 # The body of `f(items: list[int], n: int)` with the switch A, and what is left of it when A is off.
 CASES = {
@@ -39,6 +39,6 @@ class Cleaning(unittest.TestCase):
         for name, (body, expected) in CASES.items():
             with self.subTest(name):
                 program = "def f(items: list[int], n: int):\n" + textwrap.indent(body, " ")
-                task = {"name": "f", "program": program, "switches": ["A"], "rule_count": 1, "fixed": {}}
-                task |= {"calls": [], "ordinary": 0}
-                self.assertEqual(textwrap.dedent(code_of(Members(task), 0).split("\n", 1)[1]), expected)
+                task = {"name": "f", "program": program, "switches": ["A"], "rule_count": 1, "fixed": {}, "calls": []}
+                code = prepare(Members(task), (0, True))
+                self.assertEqual(textwrap.dedent(code.split("\n", 1)[1]), expected)

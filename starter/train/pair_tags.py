@@ -127,7 +127,7 @@ def draw_tags(rng, size, names, linked, opening):
 
 
 def generate(rng, size):
-    aliases = rng.choice([{"b": "em", "em": "i"}, {"b": "em", "em": "i", "i": "b"}, {"b": "i", "em": "i", "i": "em"}])
+    aliases = rng.choice([{"b": "em", "em": "i"}] * 6 + [{"b": "i"}, {"em": "i"}, {"b": "i", "em": "i", "i": "em"}])
     tags = draw_tags(rng, size, ["b", "em", "i", "p", "li"], ["b", "em", "i"], 0.85)
     return {"tags": tags, "aliases": aliases}
 
@@ -137,7 +137,7 @@ def generate_wide(rng, size):
     names = rng.sample(names, rng.randint(3, 8))
     linked = names[:rng.randint(2, len(names))]
     links = list(zip(linked, linked[1:]))
-    if rng.random() < 0.4:
+    if rng.random() < 0.15:
         links.append((linked[-1], rng.choice(linked[:-1])))
     if len(linked) < len(names) and rng.random() < 0.4:
         links.append((names[-1], rng.choice(linked)))

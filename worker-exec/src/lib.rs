@@ -11,5 +11,4 @@ pub mod metrics;
 pub mod process;
 pub mod samples;
 pub mod stage;
-mod switches;
 pub mod task;

@@ -14,16 +14,16 @@ use records::{
     review::ReviewReply,
     variants::{SwitchQuestion, SwitchReply},
 };
-use review::{Event, Job, Phase, Record, Request, Step, switched::Next};
+use review::{Event, Job, Phase, Record, Request, Step};
 use runtime::telemetry::Collectors;
 use sandbox::Executor;
 use tracing::Instrument;
+use variants::{Lab, Workshop, review::Next};
 
 use crate::{
     failures::{known, stage_error},
     metrics::CheckMetrics,
     samples::{Machines, SampleSettings},
-    switches::SwitchJobs,
 };
 
 /// A task for a worker.
@@ -56,6 +56,7 @@ pub struct ExecWorker {
     executor: Arc<Executor>,
     runner: ProgramRunner,
     machines: Machines,
+    lab: Lab,
     metrics: CheckMetrics,
 }
 
@@ -66,7 +67,8 @@ impl ExecWorker {
     /// Never in practice, because the names of the metrics are valid constants.
     pub fn new(executor: &Arc<Executor>, samples: SampleSettings) -> prometheus::Result<Self> {
         let (executor, runner) = (Arc::clone(executor), ProgramRunner::local(Arc::clone(executor)));
-        Ok(Self { executor, runner, machines: Machines::new(samples), metrics: CheckMetrics::unregistered()? })
+        let (machines, lab) = (Machines::new(samples), Lab::default());
+        Ok(Self { executor, runner, machines, lab, metrics: CheckMetrics::unregistered()? })
     }
 
     /// The metrics of the worker and its sandboxes.
@@ -111,8 +113,9 @@ impl ExecWorker {
 
     async fn advance_switches(&self, reply: &SwitchReply, seed: u64) -> Result<Verdict<ExecResult>, StageError> {
         let machine = self.machines.get(reply.wants_review, seed).await.map_err(stage_error)?;
-        let jobs = SwitchJobs { runner: &self.runner, id: &reply.request.function.id, seed };
-        let next = machine.next_for_switches(reply, &jobs).await?;
+        let (assembler, sandbox) = (machine.assembler(), &self.runner.environment().sandbox);
+        let machine = variants::review::Machine { reply, assembler, collect: collect::derived::function_in, sandbox };
+        let next = machine.run(Workshop { runner: &self.runner, lab: &self.lab }, seed).await.map_err(stage_error)?;
         if matches!(reply.request.question, SwitchQuestion::Write | SwitchQuestion::Repair { .. }) {
             self.metrics.count_derivation(match &next {
                 Next::Ask(request) => !matches!(request.question, SwitchQuestion::Repair { .. }),

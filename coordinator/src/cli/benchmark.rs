@@ -6,7 +6,6 @@ use assemble::{AssembleSettings, Assembler};
 use clap::Args;
 use dataset::{input::sample_of, output::episodes::episode_row};
 use evaluate::{json_lines, make_episodes::default_row, prompt::QuestionTemplate, runner::ProgramRunner};
-use futures_util::{StreamExt, TryStreamExt, stream};
 use llm::{Metrics, budget::Usage, settings::LlmSettings};
 use records::Sample;
 use runtime::{
@@ -19,7 +18,11 @@ use runtime::{
 use sandbox::ExecSettings;
 use serde_json::json;
 use solve::{model::Model, scorecard::Scorecard};
-use variants::{source::Workshop, starter};
+use variants::{
+    Lab, Workshop,
+    sequence::Sequence,
+    starter::{self, Split},
+};
 
 use crate::{
     command::{Context, print},
@@ -75,26 +78,20 @@ impl BenchmarkArgs {
     }
 
     async fn tasks(&self, runner: &ProgramRunner) -> Result<Vec<Sample>, Failure> {
-        let (sources, assembler) = (starter::held_out(), Assembler::new(&AssembleSettings::default(), 0)?);
-        let workshop = Workshop { runner, assembler: &assembler, seed: 0 };
-        let made = stream::iter(&sources).map(|source| source.one_of_each(workshop, &RULES));
-        let mut made = made.buffered(2 * self.exec.slots());
-        let (mut tasks, mut progress) = (Vec::new(), Progress::start("tasks made"));
-        while let Some(samples) = made.try_next().await? {
-            if samples.is_empty() {
-                return Err(Failure::Usage("no task can be made for a function; is --timeout too low?".into()));
-            }
-            if samples.len() < RULES.count() {
-                tracing::warn!("a task cannot be made with this Python or --timeout, so the version is another one");
-            }
-            for task in samples {
-                tasks.push(if self.episodes {
-                    sample_of(default_row(task).map_err(anyhow::Error::msg)?)?
-                } else {
-                    task
-                });
-            }
-            progress.update(tasks.len() as u64, (sources.len() * RULES.count()) as u64, String::new());
+        let (sources, assembler) =
+            (starter::functions(Split::HeldOut), Assembler::new(&AssembleSettings::default(), 0)?);
+        let lab = Lab::default();
+        let sequence = Sequence::new(Workshop { runner, lab: &lab }, &sources, RULES, &assembler);
+        // In its first variants, a function has each number of rules once.
+        let (count, mut progress) = ((sources.len() * RULES.count()) as u64, Progress::start("tasks made"));
+        let made = sequence
+            .tasks(&Vec::from_iter(0..count), |made| progress.update(made as u64, count, String::new()))
+            .await?;
+        let mut tasks = Vec::new();
+        for task in made {
+            let unmade = |cause| Failure::Usage(format!("a task of {} cannot be made: {cause}", task.source.shared.id));
+            let task = task.samples.map_err(unmade)?.remove(0);
+            tasks.push(if self.episodes { sample_of(default_row(task).map_err(anyhow::Error::msg)?)? } else { task });
         }
         Ok(tasks)
     }

@@ -122,10 +122,12 @@ impl ReportArgs {
             return Err(Failure::Usage(format!("{}: a report needs a whole output folder; {remedy}", out.display())));
         }
         let run: RunManifest = read_manifest(out)?;
-        let page = match (self.json, run.identity.is_solved(), run.identity.is_selection()) {
+        let page = match (self.json, run.identity.is_solved(), run.identity.is_selection() || run.identity.is_varied())
+        {
             (true, false, false) => return print(&format!("{:#}\n", report::numbers(&run, out)?)),
             (true, ..) => return print(&read_manifest::<serde_json::Value>(out)?.to_text()),
             (false, true, _) => solve::pages::report(&read_manifest(out)?, out)?,
+            (false, ..) if run.identity.is_varied() => variants::pages::report(&read_manifest(out)?, out)?,
             (false, _, true) => select::pages::report(&read_manifest(out)?, out)?,
             (false, ..) => report::render(&run, out)?,
         };

@@ -191,7 +191,7 @@ impl AssembleArgs {
                     return Err(Failure::Usage(message.into()));
                 }
             }
-            let assembler = Assembler::new(&settings, seed.unwrap_or(0))?;
+            let assembler = Assembler::new(&settings, seed.unwrap_or(0))?.with_variants(variants::samples::of_record);
             let mut input = open_input(files.file.as_deref())?;
             let mut rejected = files.create_rejected()?;
             let rejected = rejected.as_mut().map(|file| file as &mut dyn Write);

@@ -72,7 +72,8 @@ pub(super) fn shorten(command: Command) -> Command {
     let command = command.mut_subcommand("doctor", |doctor| doctor.mut_arg("llm_url", |url| url.env(None::<&str>)));
     let command = command.mut_args(group).mut_args(shorten_option).mut_subcommands(shorten_command);
     // A variant shows as many examples as it takes to rule out the others.
-    let command = command.mut_subcommand("vary", |it| it.mut_arg("shown", |shown| shown.help_heading(WITHOUT_EFFECT)));
+    let idle = |option: Arg| option.help_heading(WITHOUT_EFFECT);
+    let command = command.mut_subcommand("vary", |it| it.mut_arg("shown", idle).mut_arg("max_output_chars", idle));
     let command = command.mut_subcommand("benchmark", |it| it.mut_arg("max_tokens", for_answers));
     command.mut_subcommand("solve", adapt_solve).mut_subcommand("eval", |eval| {
         eval.mut_arg("prompt", |arg| arg.default_value(evaluate::prompt::DEFAULT).help(prompt)).mut_args(group_for_eval)

@@ -37,7 +37,7 @@ pub fn of_run(command: &str, given: &ArgMatches) -> Result<Map<String, Value>, F
         _ => Ok(None),
     };
     let identity = match saved {
-        Ok(Some(identity)) if !identity.is_solved() && !identity.is_selection() => identity,
+        Ok(Some(identity)) if !identity.is_solved() && !identity.is_selection() && !identity.is_varied() => identity,
         Err(newer @ Failure::Usage(_)) => return Err(newer),
         _ => return Ok(Map::new()), // the command itself reports files that it cannot use
     };

@@ -3,7 +3,6 @@
 use std::{io::Read, net::SocketAddr, path::PathBuf};
 
 use clap::Args;
-use dataset::input::Dataset;
 use evaluate::runner::ProgramRunner;
 use queue::rabbitmq::BrokerSettings;
 use runtime::{
@@ -13,9 +12,13 @@ use runtime::{
     telemetry::register,
 };
 use sandbox::settings::{ExecSettings, ImportsArg};
-use serve::{EpisodeLog, ServeMetrics, Server, Tasks};
+use serve::{EpisodeLog, ServeMetrics, Server};
 use tokio::net::TcpListener;
-use variants::{source::Source, starter};
+use variants::{
+    curriculum::Tasks,
+    source::{Inputs, Source},
+    starter::{self, Split},
+};
 
 use crate::command::{Context, print};
 
@@ -44,7 +47,8 @@ pub(crate) struct ServeArgs {
     /// Give new tasks whose difficulty follows the trainee. This file keeps the level of each function
     #[arg(long, value_name = "FILE")]
     curriculum: Option<PathBuf>,
-    /// Take the functions for these tasks from the output of `run --derive --variants` [default: the starter set]
+    /// Take the functions for these tasks from a Python file, a folder of such files, or the output of `run --derive
+    /// --variants` [default: the starter set]
     #[arg(long, value_name = "DATASET", requires = "curriculum")]
     curriculum_from: Option<PathBuf>,
     /// End when stdin is closed, which also happens when the process that started the server ends
@@ -104,8 +108,8 @@ impl ServeArgs {
 
     fn sources(&self) -> Result<Vec<Source>, Failure> {
         match &self.curriculum_from {
-            Some(dataset) => Source::all_in(&[Dataset::open_finished(dataset)?]),
-            None => Ok(starter::for_training()),
+            Some(path) => Inputs::open(std::slice::from_ref(path))?.sources(),
+            None => Ok(starter::functions(Split::Train)),
         }
     }
 }

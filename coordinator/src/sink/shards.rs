@@ -354,7 +354,7 @@ impl Shards {
             records: self.open[&shard].records()?,
             by_worker: self.open[&shard].by_worker.clone(),
             derived: self.derived.clone().map(|derived| (derived, shard * run.shard_size)),
-            assembler: Assembler::new(&self.settings, run.seed)?,
+            assembler: Assembler::new(&self.settings, run.seed)?.with_variants(variants::samples::of_record),
             layout: Layout::of(&self.settings).for_run(&self.identity()?),
         }))
     }

@@ -79,9 +79,12 @@ def in_source() -> Iterator[str]:
     for path in SOURCE.glob("python/case2code/*.py"):
         module, text = f"case2code.{path.stem}".removesuffix(".__init__"), path.read_text()
         yield from (f"variable {name}" for name in re.findall(r'"(CASE2CODE_\w+)"', text))
-        for node in [] if "._" in module else ast.parse(text).body:
+        exported = re.search(r"__all__ = \[[^\]]*", path.with_name("__init__.py").read_text())
+        for node in ast.parse(text).body:
             if isinstance(node, ast.FunctionDef) and not node.name.startswith("_"):
-                function, arguments = f"python {module}.{node.name}", node.args
+                if "._" in module and not (exported and f'"{node.name}"' in exported[0]):
+                    continue
+                function, arguments = f"python {module.partition('._')[0]}.{node.name}", node.args
                 yield function
                 yield from (f"{function} {at} {it.arg}" for at, it in enumerate(arguments.args, 1))
                 yield from (f"{function} {it.arg}=" for it in arguments.kwonlyargs)

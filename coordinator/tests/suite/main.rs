@@ -37,6 +37,7 @@ mod run;
 mod samples;
 mod saved_tables;
 mod scripts;
+mod sequence;
 mod serve;
 mod solve;
 mod spending;

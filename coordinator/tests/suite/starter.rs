@@ -60,7 +60,9 @@ fn each_line_of_a_text_file_is_a_subject() {
 fn servers_share_a_curriculum_that_follows_the_rewards() {
     let folder = tempfile::tempdir().expect("a folder");
     let flag = format!("--curriculum={}", folder.path().join("state/levels.json").display());
-    let (first, second) = (Server::start(&[&flag]), Server::start(&[&flag]));
+    let link = folder.path().join("link.json");
+    std::os::unix::fs::symlink("state/levels.json", &link).expect("a link");
+    let (first, second) = (Server::start(&[&format!("--curriculum={}", link.display())]), Server::start(&[&flag]));
     let post = |server: &Server, path: &str, body: Value| {
         let (status, response) = server.post(path, &body.to_string());
         assert_eq!(status, 200, "{response}");

@@ -81,6 +81,8 @@ fn a_seed_is_paid_once_and_gives_clean_variants() {
     assert!(String::from_utf8_lossy(&shown).contains("--- function with switches: 12 variants"));
     let page = Viewer::start(scene.path(), "out").expect("/samples?where=rules+%3D%3D+2", "variant, rules on: 2");
     assert!(page.contains("if RESTOCK:") && !page.contains("rules on: 1"));
+    // Each has two rules and two choices.
+    assert_eq!(page.matches("<span class=\"on\">").count(), 4 * page.matches("variant, rules on: 2").count());
 
     scene.run("again", &format!("{flags} --slots 1"));
     assert_eq!(parts(&scene.path().join("again")), parts(&scene.path().join("out")));
@@ -132,6 +134,15 @@ fn vary_never_repeats_a_variant_and_needs_no_model() {
     // A rule that cannot act is never on.
     assert!(rest.iter().all(|it| setting_of(it) & 6 != 6));
     assert_eq!(scene.asked("switches").len(), 1);
+
+    // A curriculum also gives the variants that its dataset has.
+    let flags = ["--curriculum", "--curriculum-from"].into_iter().zip(["levels.json", "all"]);
+    scene.run("all", "--derive --variants 64 --review off");
+    let flags = Vec::from_iter(flags.map(|(flag, name)| format!("{flag}={}", scene.path().join(name).display())));
+    let server = Server::start(&[&flags[0], &flags[1]]);
+    server.post("/task", r#"{"key": "a"}"#);
+    (0..6).for_each(|_| _ = server.post("/task_rewards", r#"{"key": "a", "rewards": [1]}"#));
+    assert_eq!(server.post("/task", r#"{"key": "b"}"#).1["rules"], 1);
 
     let easy = vary(&scene, "out --n 2 --rules 1 --distractors 1 --task induction,deduction,abduction", "easy");
     assert_eq!(Vec::from_iter(easy.iter().map(|it| &it.task[..3])), ["ind", "ded", "abd"].repeat(2));

@@ -26,7 +26,11 @@ pub struct Assembler {
     pub(crate) skipped_rules: Vec<Reason>,
     pub(crate) wording: Wording,
     pub(crate) seed: u64,
+    pub(crate) of_variants: Option<OfVariants>,
 }
+
+/// Makes the samples of a function with switches. The crate `variants` has it.
+pub type OfVariants = fn(&ExecutedFunction, &Assembler) -> Result<Vec<Sample>, Box<Rejection>>;
 
 impl Assembler {
     /// Checks the settings and reads the wording of prompts. `seed` is the seed of the run.
@@ -48,7 +52,17 @@ impl Assembler {
         settings.task.sort_unstable();
         settings.task.dedup();
         let wording = Wording::load(settings.wording.as_deref(), settings.profile)?;
-        Ok(Self { settings, skipped_rules, wording, seed })
+        Ok(Self { settings, skipped_rules, wording, seed, of_variants: None })
+    }
+
+    /// The same, which also takes functions with switches.
+    pub fn with_variants(self, of_variants: OfVariants) -> Self {
+        Self { of_variants: Some(of_variants), ..self }
+    }
+
+    /// The seed of the run.
+    pub fn seed(&self) -> u64 {
+        self.seed
     }
 
     /// Whether `--skip-filters` keeps functions that would be rejected for this reason.
@@ -254,7 +268,7 @@ fn cleaned(candidate: &Candidate, plan: &mut Plan) -> String {
 }
 
 /// The content of the column `provenance`. Nothing in it may depend on the time or the machine.
-pub(crate) fn provenance(executed: &ExecutedFunction, run_seed: u64) -> Map<String, Value> {
+pub fn provenance(executed: &ExecutedFunction, run_seed: u64) -> Map<String, Value> {
     let (generation, sandbox) = (&executed.generation, &executed.sandbox);
     let licence = LICENCE_COLUMNS.iter().find_map(|column| executed.function.meta.get(*column));
     let entries = [

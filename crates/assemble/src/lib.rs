@@ -11,10 +11,11 @@
 //! 6. `finish` adds the examples and the measurements.
 //!
 //! [`with_counterexample`] improves a finished sample by the same rules. [`review`] prepares a function for a model.
-//! [`episode`] makes a task in which the model may call the function. [`variants`] words the variants of a function with switches.
+//! [`episode`] makes a task in which the model may call the function. [`chosen`] words examples that are chosen already.
 
 mod assembler;
 mod candidate;
+pub mod chosen;
 mod counterexample;
 mod coverage;
 mod draft;
@@ -35,10 +36,9 @@ mod samples;
 mod select;
 mod settings;
 mod side_effects;
-pub mod variants;
 mod wording;
 
-pub use assembler::Assembler;
+pub use assembler::{Assembler, OfVariants, provenance};
 pub use counterexample::with_counterexample;
 pub use samples::assemble;
 pub use settings::{AnswerForm, AssembleSettings, Format, Names, ShownRange, Task};

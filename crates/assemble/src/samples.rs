@@ -2,7 +2,7 @@
 
 use basics::profile::Profile;
 use python::presentation::with_imports;
-use records::{ExecutedFunction, Mark, Rejection, Sample, Traits, review::Review};
+use records::{ExecutedFunction, Mark, Rejection, Sample, Traits, reason::Reason, review::Review};
 
 use super::{
     assembler::{Assembled, Assembler, samples_of},
@@ -13,8 +13,9 @@ use super::{
 
 /// Makes samples from an executed function, or rejects it. The result depends only on the arguments.
 pub fn assemble(executed: ExecutedFunction, assembler: &Assembler) -> Result<Vec<Sample>, Box<Rejection>> {
-    if let Some(variants) = &executed.variants {
-        return super::variants::samples(&executed, variants, assembler);
+    if executed.variants.is_some() {
+        let unknown = || Box::new(Rejection::of(&executed, Reason::BadSwitches, "this command makes no variants"));
+        return assembler.of_variants.ok_or_else(unknown)?(&executed, assembler);
     }
     Ok(assemble_calls(executed.in_use(), assembler)?.into_iter().map(|(sample, _)| sample).collect())
 }

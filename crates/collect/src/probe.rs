@@ -145,7 +145,7 @@ fn check_table(table: tables::Table, settings: &CollectSettings) -> Result<(), P
     let (content, is_typed) = (settings.content_column.as_str(), table.is_typed);
     let missing = |names: Vec<String>| Problem::Column {
         message: format!(
-            "no column `{content}`, only {:.300}; leave this file out, or set --content-column",
+            "no column `{content}`, only {:.300}; leave this file out, or set --content-column. A .txt file of subjects needs --derive",
             names.join(", ")
         ),
         is_certain: is_typed,

@@ -9,7 +9,6 @@
 //! - [`examples_block`] finds the example inputs in a model's answer.
 //! - [`answer`] reads the answer to a task, and [`equality`] compares its results with the expected ones.
 //! - [`literals`] reads and writes literals and the output of `repr`.
-//! - [`switches`] reads and writes a function with switches.
 //! - [`highlight`] finds the keywords and literals that a page colours.
 //! - [`presentation`] tidies a program, and finds what a prompt must show of it.
 
@@ -41,7 +40,6 @@ mod source;
 mod star_imports;
 mod statement;
 mod stdlib;
-pub mod switches;
 mod versions;
 
 pub use anatomy::{CodeSpan, CoveragePoint, CoveragePoints};

@@ -68,30 +68,6 @@ pub struct SwitchReply {
     pub wants_review: bool,
 }
 
-/// The calls of a generator from which all variants of its function take their examples and tests.
-#[derive(Clone, Debug, Default, PartialEq)]
-pub struct DrawnCalls {
-    /// The ordinary calls, the shortest first, and then the wide ones, the most telling first. Their arguments are literals.
-    pub all: Vec<Call>,
-    /// So many are ordinary.
-    pub ordinary: usize,
-}
-
-/// A call that shows what one switch does.
-#[derive(Clone, Debug, PartialEq, Deserialize)]
-pub struct Effect {
-    /// The index of the switch.
-    pub switch: usize,
-    /// The values of the others.
-    pub base: Setting,
-    /// The index of the call.
-    pub call: usize,
-    /// The `repr` of the result without the switch.
-    pub off: String,
-    /// The same with it.
-    pub on: String,
-}
-
 /// The variants of an executed function.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct Variants {
@@ -118,39 +94,6 @@ pub struct Variant {
     pub mutants: u32,
     /// Those of them that the shown calls kill. Only a wide call may kill a further one.
     pub killed: u32,
-    /// A hash of its results on all calls that were drawn.
+    /// A hash of its results on the calls of the survey.
     pub behaviour: String,
-}
-
-/// Why a setting gives no variant.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Deserialize)]
-#[serde(rename_all = "snake_case")]
-#[expect(missing_docs, reason = "`describe` explains them")]
-pub enum Skip {
-    IdleRule,
-    Leftover,
-    Twin,
-    TooManyExamples,
-    Crashes,
-    Unstable,
-    Changed,
-    Limit,
-    Failed,
-}
-
-impl Skip {
-    /// The reason in words.
-    pub fn describe(self) -> &'static str {
-        match self {
-            Self::IdleRule => "a rule hardly acts",
-            Self::Leftover => "the code has leftovers of other rules",
-            Self::Twin => "another setting has the same results",
-            Self::TooManyExamples => "the prompt would need too many examples",
-            Self::Crashes => "it crashes on a call",
-            Self::Unstable => "its results differ in another process",
-            Self::Changed => "cleaning the code has changed a result",
-            Self::Limit => "it hits a limit of the sandbox",
-            Self::Failed => "its analysis has failed; see the log",
-        }
-    }
 }

@@ -15,20 +15,19 @@
 //! - `attempt`: what a blind reader shows about the prompt, and which calls the prompt gains
 //! - `older`: in which phase a message of an older release is
 //!
-//! A function with switches takes other steps, which [`switched`] has.
+//! A function with switches takes other steps, which the crate `variants` has.
 
 mod attempt;
 pub mod builtin;
 mod derive;
 mod generator;
-mod generator_source;
+pub mod generator_source;
 mod machine;
 mod mend;
 mod older;
 mod repair;
 mod rewrite;
 mod step;
-pub mod switched;
 mod table;
 pub mod writing;
 

@@ -9,7 +9,6 @@ use records::{
     json_size,
     reason::{Reason, StageName},
     review::{Additions, Asked, Opinion, PromptPlan, Question, Review, ReviewAnswer, ReviewRequest, Rewrite},
-    variants::SwitchReply,
 };
 
 use crate::{
@@ -17,7 +16,6 @@ use crate::{
     derive::{self, Collect},
     generator, generator_source, mend, older, repair, rewrite,
     step::{Answer, Event, Filling, Generator, Job, Phase, Record, Request, Step},
-    switched::{Jobs, Next, Steps},
     table::{self, Batch, NewCall},
 };
 
@@ -91,12 +89,9 @@ impl Machine {
         }
     }
 
-    /// What follows an answer about a function with switches.
-    ///
-    /// # Errors
-    /// A job has failed.
-    pub async fn next_for_switches<J: Jobs>(&self, reply: &SwitchReply, jobs: &J) -> Result<Next, J::Error> {
-        Steps { assembler: &self.assembler, collect: self.collect, jobs, request: &reply.request }.take(reply).await
+    /// Makes the samples that the review is about.
+    pub fn assembler(&self) -> &Assembler {
+        &self.assembler
     }
 
     fn take_answer(&self, executed: Executed, asked: Asked, answer: ReviewAnswer) -> Step {

@@ -9,7 +9,7 @@
 
 mod counts;
 mod ids;
-pub mod output;
+mod output;
 pub mod pages;
 mod pass_rates;
 mod screens;

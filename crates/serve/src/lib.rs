@@ -44,11 +44,12 @@ use self::{
     rows::Rows,
     sessions::{SessionId, Sessions},
 };
-pub use self::{log::EpisodeLog, metrics::ServeMetrics, tasks::Tasks};
+pub use self::{log::EpisodeLog, metrics::ServeMetrics};
 use evaluate::{
     reward::{CheckedTask, Reward, Task, is_about_import},
     runner::ProgramRunner,
 };
+use variants::{Lab, catalog::Catalog, curriculum::Tasks};
 
 /// Largest body of a request.
 const MAX_BODY_BYTES: usize = 32 << 20;
@@ -81,6 +82,8 @@ pub struct Server {
     finished: Finished,
     log: Option<EpisodeLog>,
     tasks: Option<Tasks>,
+    catalog: Catalog,
+    lab: Lab,
     throttle: LogThrottle,
     sessions: Sessions,
     metrics: ServeMetrics,
@@ -148,6 +151,8 @@ impl Server {
             token: token.map(|token| blake3::hash(token.as_bytes())),
             sessions: Sessions::new(metrics.episodes.clone()),
             rows: Rows::default(),
+            catalog: Catalog::default(),
+            lab: Lab::default(),
             throttle: LogThrottle::default(),
             log,
             tasks,
@@ -170,6 +175,8 @@ impl Server {
             .route("/call", post(episodes::call))
             .route("/check", post(episodes::check))
             .route("/close_session", post(episodes::close_session))
+            .route("/sequence", post(tasks::serve))
+            .route("/episode_row", post(tasks::serve))
             .route("/task", post(tasks::serve))
             .route("/task_rewards", post(tasks::serve))
             .route("/curriculum", post(tasks::serve))

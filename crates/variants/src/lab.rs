@@ -1,151 +1,136 @@
 //! Runs the Python package `variants_lab` on one function, inside a sandbox.
 
-use std::fmt::Write as _;
+use std::collections::BTreeMap;
 
 use evaluate::runner::ProgramRunner;
-use python::{dict_of, examples_code, literals::strings::quote, marshalled_examples, switches::Switched};
-use records::variants::{DrawnCalls, Skip};
+use python::{dict_of, examples_code, literals::strings::quote, marshalled_examples};
+use records::Call;
 use runtime::error::Failure;
 use serde::de::DeserializeOwned;
 use serde_json::{Map, Value, json};
+use tokio::sync::OnceCell;
+
+use crate::switches::Switched;
 
 macro_rules! modules {
-    ($($name:literal),+) => { &[$(include_str!(concat!("../variants_lab/", $name, ".py"))),+] };
+    ($($name:literal),+) => { &[$(($name, include_str!(concat!("../variants_lab/", $name, ".py")))),+] };
 }
 
-/// A function of the lab, and the modules that it needs.
+const MODULES: &[(&str, &str)] =
+    modules!("members", "survey", "trees", "fold", "branches", "variables", "detours", "prepare", "measure");
+const LOADER: &str = include_str!("loader.py");
+/// A step calls the function some thousand times, so it gets this multiple of `--timeout`.
+const LIMIT_FACTOR: u8 = 3;
+
+/// A function of the lab, and the modules that it needs. Each comes after those that it imports, and the last has the function.
 pub struct Work {
-    call: &'static str,
+    function: &'static str,
     modules: &'static [&'static str],
     has_other_seed: bool,
 }
 
-pub const SURVEY: Work =
-    Work { call: "survey(MEMBERS)", modules: modules!("members", "survey"), has_other_seed: false };
+const SURVEY: &[&str] = &["members", "survey"];
+pub const TRY_CALLS: Work = Work { function: "try_calls", modules: SURVEY, has_other_seed: false };
+/// Another hash seed shows whether a result depends on the order of a set.
+pub const TRY_CALLS_AGAIN: Work = Work { has_other_seed: true, ..TRY_CALLS };
+pub const EFFECT: Work = Work { function: "effect_of", ..TRY_CALLS };
+pub const CLASSES: Work = Work { function: "classes", ..TRY_CALLS };
 pub const PREPARE: Work = Work {
-    call: "prepare(MEMBERS, TASK['steps'][index])",
-    modules: modules!("members", "trees", "fold", "branches", "variables", "detours", "conditions", "prepare"),
+    function: "prepare",
+    modules: &["members", "trees", "fold", "branches", "variables", "detours", "prepare"],
     has_other_seed: false,
 };
-/// It has another hash seed, which shows whether a variant depends on the order of a set.
-pub const CHOOSE: Work = Work {
-    call: "choose(MEMBERS, TASK['steps'][index])",
-    modules: modules!("members", "choose"),
-    has_other_seed: true,
-};
+pub const MEASURE: Work = Work { function: "measure", modules: &["members", "measure"], has_other_seed: false };
 
-/// A step calls the function some thousand times. It gets this multiple of `--timeout`, and more beyond 10 switches.
-const LIMIT_FACTOR: u8 = 3;
-
-/// One function with the calls of its generator.
-pub struct Lab<'a> {
-    runner: &'a ProgramRunner,
-    id: &'a str,
-    task: Value,
-    limit_factor: u8,
+/// Keeps the modules of the lab, as the Python of one runner has compiled them.
+#[derive(Default)]
+pub struct Lab {
+    compiled: OnceCell<BTreeMap<&'static str, String>>,
 }
 
-impl<'a> Lab<'a> {
-    pub fn new(runner: &'a ProgramRunner, id: &'a str, switched: &Switched, calls: &DrawnCalls) -> Self {
-        let hexadecimal = |bytes: Vec<u8>| {
-            let mut text = String::with_capacity(2 * bytes.len());
-            bytes.iter().for_each(|byte| _ = write!(text, "{byte:02x}"));
-            text
-        };
-        let marshalled =
-            marshalled_examples(&examples_code(calls.all.iter().map(|call| dict_of(call)))).unwrap_or_default();
-        let task = json!({
-            "name": switched.name,
-            "program": switched.program,
-            "switches": Vec::from_iter(switched.switches.iter().map(|it| &it.name)),
-            "rule_count": switched.rule_count(),
-            "fixed": Map::from_iter(switched.fixed.iter().map(|(name, is_on)| (name.clone(), json!(is_on)))),
-            "calls": Vec::from_iter(marshalled.into_iter().map(hexadecimal)),
-            "ordinary": calls.ordinary,
-        });
-        Self { runner, id, task, limit_factor: LIMIT_FACTOR + ((1_u32 << switched.switches.len()) / 8192) as u8 }
+/// Where variants are made.
+#[derive(Clone, Copy)]
+pub struct Workshop<'a> {
+    /// Where programs run.
+    pub runner: &'a ProgramRunner,
+    /// It must always be used with this runner.
+    pub lab: &'a Lab,
+}
+
+fn steps(count: usize, has_other_seed: bool) -> records::Work {
+    records::Work::Steps { count, limit_factor: LIMIT_FACTOR, has_other_seed }
+}
+
+impl Workshop<'_> {
+    /// So many jobs at once keep the sandboxes busy.
+    pub(crate) fn concurrency(self) -> usize {
+        self.runner.concurrency(1).clamp(1, 256)
     }
 
-    /// Does the work once for each of `steps`.
-    pub async fn run<T: DeserializeOwned>(
-        &self,
+    async fn compile(self) -> Result<BTreeMap<&'static str, String>, Failure> {
+        let sources = quote(&json!(MODULES).to_string());
+        let program = format!(
+            "import json, marshal\nMODULES = json.loads({sources})\ndef step(index):\n    name, source = MODULES[index]\n    \
+             return marshal.dumps(compile(source, f'variants_lab/{{name}}.py', 'exec', optimize=2)).hex()\n"
+        );
+        let codes = self.runner.run_steps("lab", &program, steps(MODULES.len(), false)).await?;
+        let compiled =
+            BTreeMap::from_iter(MODULES.iter().zip(codes).filter_map(|((name, _), code)| Some((*name, code?))));
+        if compiled.len() < MODULES.len() {
+            return Err(Failure::Usage(
+                "the sandbox cannot load the code that makes variants; is --timeout too low?".into(),
+            ));
+        }
+        Ok(compiled)
+    }
+
+    /// Does the work once for each of `inputs`, with these `calls` and their indices. The error of a step gives its cause.
+    pub(crate) async fn run<'c, T: DeserializeOwned>(
+        self,
         work: &Work,
-        steps: Vec<Value>,
-    ) -> Result<Vec<Result<T, Skip>>, Failure> {
-        if steps.is_empty() {
+        switched: &Switched,
+        calls: Vec<(usize, &'c Call)>,
+        inputs: Vec<Value>,
+    ) -> Result<Vec<Result<T, String>>, Failure> {
+        let count = inputs.len();
+        if count == 0 {
             return Ok(Vec::new());
         }
-        let (count, mut task) = (steps.len(), self.task.clone());
-        task["steps"] = steps.into();
-        let library: String = work.modules.iter().map(|module| without_own_imports(module)).collect();
-        let (task, call) = (quote(&task.to_string()), work.call);
-        let program = format!(
-            "from __future__ import annotations
-import json
-{library}
-TASK = json.loads({task})
-MEMBERS = Members(TASK)
-
-def step(index):
-    try:
-        return json.dumps({{'Ok': {call}}})
-    except Skip as skip:
-        return json.dumps({{'Err': str(skip)}})
-    except (MemoryError, RecursionError):
-        raise
-    except Exception as error:
-        return repr(error)
-"
-        );
-        let steps =
-            records::Work::Steps { count, limit_factor: self.limit_factor, has_other_seed: work.has_other_seed };
-        let mut texts = self.runner.run_steps(self.id, &program, steps).await?;
+        let compiled = self.lab.compiled.get_or_try_init(|| self.compile()).await?;
+        let modules: String = work.modules.iter().map(|name| format!("('{name}', '{}'), ", compiled[name])).collect();
+        let job = json!({ "work": work.function, "function": described(switched, &calls), "steps": inputs });
+        let program = format!("{LOADER}\n\nbegin([{modules}], {})\n", quote(&job.to_string()));
+        let mut texts = self.runner.run_steps(&switched.name, &program, steps(count, work.has_other_seed)).await?;
         texts.resize(count, None);
-        Ok(texts.into_iter().map(|text| read_step(self.id, text)).collect())
+        Ok(texts.into_iter().map(read_step).collect())
     }
 }
 
-/// Reads the output of one step. It is JSON if the step has ended, the `repr` of the exception if it has crashed, and
-/// `None` if it has hit a limit of the sandbox.
-fn read_step<T: DeserializeOwned>(id: &str, text: Option<String>) -> Result<T, Skip> {
-    let text = text.ok_or(Skip::Limit)?;
-    serde_json::from_str(&text).unwrap_or_else(|_| {
-        tracing::warn!(id, error = format!("{text:.300}"), "the analysis of a function with switches has failed");
-        Err(Skip::Failed)
+/// The argument of the lab's class `Members`.
+fn described(switched: &Switched, calls: &[(usize, &Call)]) -> Value {
+    let marshalled = marshalled_examples(&examples_code(calls.iter().map(|(_, call)| dict_of(call))));
+    let with_index = |((index, _), bytes): (&(usize, &Call), Vec<u8>)| json!([index, hexadecimal(&bytes)]);
+    json!({
+        "name": switched.name,
+        "program": switched.program,
+        "switches": Vec::from_iter(switched.switches.iter().map(|it| &it.name)),
+        "rule_count": switched.rule_count(),
+        "fixed": Map::from_iter(switched.fixed.iter().map(|(name, is_on)| (name.clone(), json!(is_on)))),
+        "calls": Vec::from_iter(calls.iter().zip(marshalled.unwrap_or_default()).map(with_index)),
     })
 }
 
-/// The modules are joined into one program, so their imports of each other must go.
-fn without_own_imports(module: &str) -> String {
-    let (mut kept, mut is_in_import) = (String::new(), false);
-    for line in module.split_inclusive('\n') {
-        if is_in_import {
-            is_in_import = !line.contains(')');
-        } else if line.starts_with("from .") || line.starts_with("from __future__") {
-            is_in_import = line.trim_end().ends_with('(');
-        } else {
-            kept += line;
-        }
+fn hexadecimal(bytes: &[u8]) -> String {
+    let mut text = String::with_capacity(2 * bytes.len());
+    for byte in bytes {
+        text.push(b"0123456789abcdef"[usize::from(byte >> 4)].into());
+        text.push(b"0123456789abcdef"[usize::from(byte & 15)].into());
     }
-    kept
+    text
 }
 
-#[cfg(test)]
-mod tests {
-    use super::{Skip, read_step};
-
-    #[test]
-    fn an_exception_of_the_lab_is_not_called_a_limit() {
-        let read = |text: Option<&str>| read_step::<u8>("f", text.map(str::to_owned));
-        assert_eq!(read(Some(r#"{"Ok": 1}"#)), Ok(1));
-        assert_eq!(read(Some(r#"{"Err": "twin"}"#)), Err(Skip::Twin));
-        assert_eq!(read(Some("KeyError('x')")), Err(Skip::Failed));
-        assert_eq!(read(None), Err(Skip::Limit));
-    }
-
-    #[test]
-    fn an_import_of_several_lines_goes_whole() {
-        let module = "import ast\nfrom .a import b\nfrom .c import (\n    d,\n)\nx = (1)\n";
-        assert_eq!(super::without_own_imports(module), "import ast\nx = (1)\n");
-    }
+/// Reads the output of one step, which is `None` if the step has hit a limit.
+fn read_step<T: DeserializeOwned>(text: Option<String>) -> Result<T, String> {
+    let text = text.ok_or("it hits a limit of the sandbox, such as --timeout")?;
+    serde_json::from_str(&text).map_err(|error| format!("the lab's output cannot be read: {error}"))?
 }

@@ -1,21 +1,43 @@
-//! A function with switches from which further variants are made.
+//! Reads functions with switches from Python files and from datasets.
 
 use std::{
-    collections::{BTreeMap, HashMap, HashSet},
+    collections::{HashMap, HashSet},
+    fs,
     ops::RangeInclusive,
+    path::{Path, PathBuf},
 };
 
-use assemble::{Assembler, variants::of_variant};
 use dataset::input::Dataset;
-use evaluate::runner::{NotRun, ProgramRunner};
-use inputs::wide;
-use python::switches::Switched;
-use records::{Sample, variants::Setting};
-use review::switched::{SEEDS, calls_of, with_wide_calls};
-use runtime::{error::Failure, print_note, random::Random};
-use serde_json::json;
+use python::{answer::generator_in, with_module};
+use records::{Sample, Traits, variants::Setting};
+use runtime::{error::Failure, output_folder::is_written_by_us, print_note};
+use serde::{Deserialize, Serialize};
+use tokio::sync::OnceCell;
 
-use crate::{Progress, Varier, order};
+use crate::{
+    check::Fault,
+    lab::Workshop,
+    survey::{Packed, Survey, key_of},
+    switches::Switched,
+};
+
+/// A Python file with one function with switches, and its generator.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct File {
+    /// Messages name it. Its last part without `.py` is the id of the function.
+    pub path: String,
+    /// Its content.
+    pub text: String,
+}
+
+impl File {
+    /// Names the fault with its place in the file.
+    fn blame(&self, fault: &Fault) -> Failure {
+        let is_line = |text: &str| fault.line.as_deref() == Some(text.trim());
+        let line = self.text.lines().position(is_line).map(|at| format!(":{}", at + 1)).unwrap_or_default();
+        Failure::Usage(format!("{}{line}: {fault}", self.path))
+    }
+}
 
 /// A function with switches.
 pub struct Source {
@@ -25,124 +47,198 @@ pub struct Source {
     pub switched: Switched,
     /// The split of its samples.
     pub is_for_validation: bool,
-    /// The settings of which there are samples already.
+    /// The settings of which its datasets have samples.
     taken: HashSet<Setting>,
-}
-
-/// What variants are made and worded with.
-#[derive(Clone, Copy)]
-pub struct Workshop<'a> {
-    /// Where programs run.
-    pub runner: &'a ProgramRunner,
-    /// Words the samples.
-    pub assembler: &'a Assembler,
-    /// Chooses the settings and the examples.
-    pub seed: u64,
+    /// A fault in a file ends the command. A function of a dataset is only left out.
+    file: Option<File>,
+    /// `None` if the function is left out.
+    survey: OnceCell<Option<Packed>>,
 }
 
 impl Source {
-    pub(crate) fn new(shared: Sample, switched: Switched, is_for_validation: bool) -> Self {
-        Self { shared, switched, is_for_validation, taken: HashSet::new() }
-    }
-
-    /// The functions of some datasets, in the order of their first samples.
+    /// Reads a file.
     ///
     /// # Errors
-    /// A dataset cannot be read, or no sample is a variant.
-    pub fn all_in(datasets: &[Dataset]) -> Result<Vec<Self>, Failure> {
-        let (mut sources, mut places, mut ids, mut others) = (Vec::new(), HashMap::new(), HashSet::new(), 0);
-        for sample in datasets.iter().flat_map(Dataset::samples) {
+    /// The message names the file and what is wrong with it.
+    pub fn read(file: File) -> Result<Self, Failure> {
+        let file = File { text: python::normalize(&file.text).into_owned(), ..file };
+        let refusal = |problem: String| file.blame(&problem.into());
+        if let Err(error) = with_module(&file.text, |_| ()) {
+            let line = error.line.map(|line| format!(":{line}")).unwrap_or_default();
+            return Err(Failure::Usage(format!("{}{line}: it is not valid Python: {}", file.path, error.message)));
+        }
+        let switched = Switched::read(&file.text).map_err(refusal)?;
+        let generator = generator_in(&file.text, &switched.name);
+        let generator = generator.ok_or_else(|| refusal("it has no function `generate`".into()))?;
+        let id = Path::new(&file.path).file_stem().unwrap_or_default().to_string_lossy().into_owned();
+        let traits = Traits {
+            level: 1,
+            family: Some(blake3::hash(switched.program.as_bytes()).to_hex()[..16].to_owned()),
+            generator: Some(generator),
+            switched_code: Some(switched.source()),
+            ..Traits::default()
+        };
+        Ok(Self { file: Some(file), ..Self::new(Sample { id, traits, ..Sample::default() }, switched, false) })
+    }
+
+    fn new(shared: Sample, switched: Switched, is_for_validation: bool) -> Self {
+        Self { shared, switched, is_for_validation, taken: HashSet::new(), file: None, survey: OnceCell::new() }
+    }
+
+    pub(crate) fn generator(&self) -> &str {
+        self.shared.traits.generator.as_deref().unwrap_or_default()
+    }
+
+    /// Takes a stored survey, unless it is stale.
+    pub(crate) fn offer(&self, survey: Packed) {
+        if survey.has_key(&key_of(&self.switched, self.generator())) {
+            let _ = self.survey.set(Some(survey));
+        }
+    }
+
+    /// Whether it is from a file, and no survey has shown yet that it has no fault.
+    pub(crate) fn is_unchecked_file(&self) -> bool {
+        self.file.is_some() && !self.survey.initialized()
+    }
+
+    /// The first call takes a few seconds. `None` if the function is of no use.
+    pub(crate) async fn survey(&self, workshop: Workshop<'_>) -> Result<Option<&Packed>, Failure> {
+        let survey = async || match (Survey::of(workshop, &self.switched, self.generator()).await?, &self.file) {
+            (Ok(survey), _) => Ok(Some(Packed::new(&key_of(&self.switched, self.generator()), &survey)?)),
+            (Err(fault), Some(file)) => Err(file.blame(&fault)),
+            (Err(fault), None) => {
+                tracing::warn!(id = self.shared.id, "a function gives no variants: {fault}");
+                Ok(None)
+            }
+        };
+        Ok(self.survey.get_or_try_init(survey).await?.as_ref())
+    }
+
+    /// The settings with so many rules on that give a variant, without those that are taken.
+    pub(crate) async fn settings(
+        &self,
+        workshop: Workshop<'_>,
+        rules: &RangeInclusive<u32>,
+    ) -> Result<Vec<Setting>, Failure> {
+        let mut settings = self.survey(workshop).await?.map(Packed::distinct_settings).unwrap_or_default();
+        let rule_bits: Setting = (1 << self.switched.rule_count()) - 1;
+        settings.retain(|it| rules.contains(&(it & rule_bits).count_ones()) && !self.taken.contains(it));
+        Ok(settings)
+    }
+
+    /// Lets it give the variants that its datasets have, too.
+    pub fn forget_taken(&mut self) {
+        self.taken.clear();
+    }
+}
+
+/// What some arguments of a command name.
+#[derive(Default)]
+pub struct Inputs {
+    /// The Python files.
+    pub files: Vec<File>,
+    /// The datasets.
+    pub datasets: Vec<Dataset>,
+}
+
+impl Inputs {
+    /// Each path is a Python file, a folder of such files, or a dataset.
+    ///
+    /// # Errors
+    /// One of them cannot be read.
+    pub fn open(paths: &[PathBuf]) -> Result<Self, Failure> {
+        let mut inputs = Self::default();
+        for path in paths {
+            let files = python_files(path);
+            if files.is_empty() {
+                inputs.datasets.push(Dataset::open_finished(path)?);
+            }
+            for file in files {
+                let path = file.display().to_string();
+                let bytes = fs::read(&file).map_err(|error| Failure::Unavailable(format!("{path}: {error}")))?;
+                let text = python::decode(&bytes).map_err(|error| Failure::Usage(format!("{path}: {error}")))?;
+                inputs.files.push(File { text: text.into_owned(), path });
+            }
+        }
+        Ok(inputs)
+    }
+
+    /// The functions of the files, and then those of the datasets in the order of their first samples. Each comes once.
+    ///
+    /// # Errors
+    /// A file has a fault, a dataset cannot be read, or there is no function.
+    pub fn sources(&self) -> Result<Vec<Source>, Failure> {
+        let mut found = Found::default();
+        for file in &self.files {
+            let source = Source::read(file.clone())?;
+            found.place_of(&source.switched.source(), || Ok(source))?;
+        }
+        let mut others = 0;
+        for sample in self.datasets.iter().flat_map(Dataset::samples) {
             let (sample, is_for_validation) = sample?;
             let invalid = |problem: String| Failure::Usage(format!("{}: {problem}", sample.id));
             let (Some(code), Some(_)) = (&sample.traits.switched_code, &sample.traits.generator) else {
                 others += 1;
                 continue;
             };
-            let place = *places.entry(blake3::hash(code.as_bytes())).or_insert(sources.len());
-            if place == sources.len() {
+            let Source { switched, taken, .. } = found.place_of(code, || {
                 let switched =
                     Switched::read(code).map_err(|problem| invalid(format!("`switched_code`: {problem}")))?;
-                // Two runs may have given one id to different functions.
-                let id = sample.function_id();
-                let id = if ids.insert(id.to_owned()) { id.to_owned() } else { format!("{id}@{place}") };
-                let Sample { traits, meta, provenance, .. } = sample.clone();
-                let shared = Sample { id, traits, meta, provenance, ..Sample::default() };
-                sources.push(Self::new(shared, switched, is_for_validation));
-            }
+                let (id, Sample { traits, meta, provenance, .. }) = (sample.function_id().to_owned(), sample.clone());
+                Ok(Source::new(
+                    Sample { id, traits, meta, provenance, ..Sample::default() },
+                    switched,
+                    is_for_validation,
+                ))
+            })?;
             let values = sample.traits.switches.as_ref().ok_or_else(|| invalid("`switches` is empty".into()))?;
-            let Self { switched, taken, .. } = &mut sources[place];
             let is_on = |bit: &usize| values.get(&switched.switches[*bit].name).is_some_and(|it| *it == true);
             taken.insert((0..switched.switches.len()).filter(is_on).map(|bit| 1 << bit).sum());
         }
-        if sources.is_empty() {
+        if found.sources.is_empty() {
             let remedy = "`case2code run INPUT --derive --variants N` makes such samples";
             return Err(Failure::Usage(format!("no sample has `switched_code` and `generator`; {remedy}")));
         }
         if others > 0 {
             print_note!("{others} samples are no variants, and are not used");
         }
-        Ok(sources)
+        Ok(found.sources)
     }
+}
 
-    /// Makes up to `count` variants with so many `rules` on, and returns the samples of each. With the same `progress`, a
-    /// further call gives other variants. None of them is in the datasets.
-    ///
-    /// # Errors
-    /// The sandboxes failed.
-    pub async fn vary(
-        &self,
-        Workshop { runner, assembler, seed }: Workshop<'_>,
-        rules: &RangeInclusive<u32>,
-        count: usize,
-        progress: &mut Progress,
-    ) -> Result<Vec<Vec<Sample>>, Failure> {
-        let Self { shared, switched, taken, .. } = self;
-        let draw = async |generator: &str| {
-            let draws = runner.draw("", &wide::marked(generator), SEEDS, false).await?.ok_or(NotRun::SandboxFailed)?;
-            Ok::<_, Failure>(draws.and_then(|draws| calls_of(draws, switched)))
-        };
-        let mut generator = shared.traits.generator.clone().unwrap_or_default();
-        let mut calls = draw(&generator).await?;
-        if let (Ok(ordinary), false) = (&calls, wide::is_wide(&generator)) {
-            generator = with_wide_calls(&generator, ordinary, switched);
-            calls = draw(&generator).await?;
-        }
-        let calls = match calls {
-            Ok(calls) => calls,
-            Err(problem) => {
-                tracing::warn!(id = shared.id, "a function gives no variants; its generator is of no use: {problem}");
-                return Ok(Vec::new());
-            }
-        };
-        let mut order = order::in_turns(switched, rules, &mut Random::new(seed, &shared.id));
-        order.retain(|setting| !taken.contains(setting));
-        let variants = Varier::new(runner, &shared.id, switched, &calls).make(&order, count, seed, progress).await?;
-        let mut shared = shared.clone();
-        shared.traits.generator = Some(generator);
-        shared.provenance.insert("run_seed".into(), json!(seed));
-        shared.provenance.insert("python".into(), json!(runner.environment().sandbox.python));
-        Ok(variants.iter().map(|variant| of_variant(&shared, switched, variant, assembler)).collect())
+/// The file itself, or the files directly in a folder that is no output. Their names begin with neither `_` nor a dot.
+fn python_files(path: &Path) -> Vec<PathBuf> {
+    let is_python = |path: &Path| path.extension().is_some_and(|it| it == "py") && !path.is_dir();
+    if is_python(path) {
+        return vec![path.to_owned()];
     }
+    let entries = fs::read_dir(path).into_iter().flatten().flatten();
+    let visible = entries.filter(|it| !it.file_name().to_string_lossy().starts_with(['_', '.']));
+    let mut files: Vec<PathBuf> = visible.map(|it| it.path()).filter(|it| is_python(it)).collect();
+    files.sort();
+    if is_written_by_us(path) { Vec::new() } else { files }
+}
 
-    /// One sample for each number of `rules`, in their order. A number without any variant is left out.
-    ///
-    /// # Errors
-    /// The sandboxes failed.
-    pub async fn one_of_each(
-        &self,
-        workshop: Workshop<'_>,
-        rules: &RangeInclusive<u32>,
-    ) -> Result<Vec<Sample>, Failure> {
-        let (mut found, mut progress, wanted) = (BTreeMap::new(), Progress::default(), rules.clone().count());
-        while found.len() < wanted {
-            let variants = self.vary(workshop, rules, wanted, &mut progress).await?;
-            if variants.is_empty() {
-                break;
+/// The functions so far.
+#[derive(Default)]
+struct Found {
+    sources: Vec<Source>,
+    /// By the hash of `switched_code`.
+    places: HashMap<blake3::Hash, usize>,
+    ids: HashSet<String>,
+}
+
+impl Found {
+    fn place_of(&mut self, code: &str, read: impl FnOnce() -> Result<Source, Failure>) -> Result<&mut Source, Failure> {
+        let place = *self.places.entry(blake3::hash(code.as_bytes())).or_insert(self.sources.len());
+        if place == self.sources.len() {
+            let mut source = read()?;
+            // Two runs or folders may have given one id to different functions.
+            if !self.ids.insert(source.shared.id.clone()) {
+                source.shared.id += &format!("@{place}");
             }
-            for sample in variants.into_iter().flatten() {
-                found.entry(sample.traits.rules).or_insert(sample);
-            }
+            self.sources.push(source);
         }
-        Ok(found.into_values().collect())
+        Ok(&mut self.sources[place])
     }
 }

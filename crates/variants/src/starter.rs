@@ -1,64 +1,115 @@
 //! The functions with switches that are built into the program. `starter/README.md` says how they were made.
 
-use inputs::wide;
-use python::switches::Switched;
-use records::{Sample, Traits};
-use runtime::format::VERSION;
-use serde_json::{Map, json};
+use runtime::{format::VERSION, parallel};
+use serde::Deserialize;
+use serde_json::json;
 
-use crate::source::Source;
+use crate::{
+    source::{File, Source},
+    survey::Packed,
+};
 
-// The name and the text of each file, in `TRAIN`, `VALIDATION` and `HELD_OUT`.
+// The name and the content of each file, in `TRAIN`, `VALIDATION`, `HELD_OUT` and `SURVEYS`.
 include!(concat!(env!("OUT_DIR"), "/starter.rs"));
 
-/// In a file, this line stands between the function and its generator.
-const GENERATOR_MARK: &str = "# The generator of its calls.\n";
-
-/// The functions for training.
-pub fn for_training() -> Vec<Source> {
-    TRAIN.iter().map(|(name, text)| source(name, text, false)).collect()
+/// A part of the starter set.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Split {
+    /// The functions for training.
+    #[default]
+    Train,
+    /// Those on which users tune their training.
+    Validation,
+    /// Those of the benchmark.
+    HeldOut,
 }
 
-/// The functions on which users tune their training. Their samples are in the validation split.
-pub fn for_validation() -> Vec<Source> {
-    VALIDATION.iter().map(|(name, text)| source(name, text, true)).collect()
-}
-
-/// The functions of the benchmark. Their samples are in the validation split.
-pub fn held_out() -> Vec<Source> {
-    HELD_OUT.iter().map(|(name, text)| source(name, text, true)).collect()
-}
-
-fn source(name: &str, text: &str, is_held_out: bool) -> Source {
-    let (code, generator) = text.split_once(GENERATOR_MARK).expect("a test reads all files");
-    let (switched, id) = (Switched::read(code).expect("a test reads all files"), format!("starter/{name}"));
-    let traits = Traits {
-        reviewed: true,
-        level: 1,
-        family: Some(blake3::hash(id.as_bytes()).to_hex()[..16].to_owned()),
-        generator: Some(wide::combined(generator)),
-        switched_code: Some(switched.source()),
-        ..Traits::default()
+/// The functions of a split. The samples of all but the first are in the validation split.
+pub fn functions(split: Split) -> Vec<Source> {
+    let files = match split {
+        Split::Train => TRAIN,
+        Split::Validation => VALIDATION,
+        Split::HeldOut => HELD_OUT,
     };
-    let meta = Map::from_iter([("license".to_owned(), json!("Apache-2.0"))]);
-    let provenance = Map::from_iter([("starter_set".to_owned(), json!(VERSION))]);
-    Source::new(Sample { id, traits, meta, provenance, ..Sample::default() }, switched, is_held_out)
+    let threads = std::thread::available_parallelism().map_or(1, usize::from);
+    parallel::map(threads, files, |(name, text)| source(name, text, split))
+}
+
+fn source(name: &str, text: &[u8], split: Split) -> Source {
+    let file = File { path: format!("{name}.py"), text: String::from_utf8_lossy(text).into_owned() };
+    let mut source = Source::read(file).expect("a test reads all files");
+    let shared = &mut source.shared;
+    shared.id = format!("starter/{name}");
+    shared.traits.reviewed = true;
+    shared.traits.family = Some(blake3::hash(shared.id.as_bytes()).to_hex()[..16].to_owned());
+    shared.meta.insert("license".into(), json!("Apache-2.0"));
+    shared.provenance.insert("starter_set".into(), json!(VERSION));
+    source.is_for_validation = split != Split::Train;
+    if let Some((_, survey)) = SURVEYS.iter().find(|(own, _)| *own == name) {
+        source.offer(Packed((*survey).into()));
+    }
+    source
 }
 
 #[cfg(test)]
 mod tests {
-    use std::collections::HashSet;
+    use std::{collections::HashSet, fs, path::Path, sync::Arc};
+
+    use clap::{Args, FromArgMatches};
+    use evaluate::runner::ProgramRunner;
+    use futures_util::{StreamExt, TryStreamExt, stream};
+    use inputs::wide;
+    use sandbox::{ExecSettings, Executor};
 
     use super::*;
+    use crate::{
+        Lab, Workshop,
+        survey::{Survey, key_of},
+    };
+
+    const REMEDY: &str = "`UPDATE_SURVEYS=stale cargo test --workspace --lib starter` makes them again, or `all`";
+
+    fn all() -> Vec<Source> {
+        [Split::Train, Split::Validation, Split::HeldOut].into_iter().flat_map(functions).collect()
+    }
 
     #[test]
-    fn all_files_are_read_and_no_function_is_in_two_parts() {
-        let (training, validation, held_out) = (for_training(), for_validation(), held_out());
-        assert_eq!((training.len(), validation.len(), held_out.len()), (140, 20, 40));
-        let all = || training.iter().chain(&validation).chain(&held_out);
-        assert_eq!(all().map(|it| &it.switched.name).collect::<HashSet<_>>().len(), 200);
-        assert!(all().all(|it| it.switched.rule_count() >= 5 && !it.switched.summary.is_empty()));
-        let mut generators = all().filter_map(|it| it.shared.traits.generator.as_deref());
-        assert!(generators.all(|it| wide::is_wide(it) && wide::inputs_sentence(it).is_some()));
+    fn all_files_are_read_and_no_function_is_in_two_splits() {
+        let all = all();
+        assert_eq!((TRAIN.len(), VALIDATION.len(), HELD_OUT.len()), (140, 20, 40));
+        assert_eq!(all.iter().map(|it| &it.switched.name).collect::<HashSet<_>>().len(), 200);
+        assert!(all.iter().all(|it| it.switched.rule_count() >= 5 && !it.switched.summary.is_empty()));
+        assert!(all.iter().all(|it| wide::is_wide(it.generator()) && wide::inputs_sentence(it.generator()).is_some()));
+    }
+
+    #[tokio::test(flavor = "multi_thread")]
+    async fn the_stored_surveys_are_current() -> anyhow::Result<()> {
+        let flags =
+            ExecSettings::augment_args(clap::Command::new("test")).get_matches_from(["test", "--sandbox=namespace"]);
+        let settings = ExecSettings::from_arg_matches(&flags)?;
+        let (runner, lab) = (ProgramRunner::local(Arc::new(Executor::start(&settings).await?)), Lab::default());
+        let (workshop, all) = (Workshop { runner: &runner, lab: &lab }, all());
+        let survey_of = async |source: &Source| {
+            let survey = Survey::of(workshop, &source.switched, source.generator()).await?;
+            survey.map_err(|fault| anyhow::anyhow!("{}: {fault}", source.shared.id))
+        };
+        if let Ok(wanted) = std::env::var("UPDATE_SURVEYS") {
+            let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../starter/surveys");
+            let update = async |source: &Source| {
+                let packed = Packed::new(&key_of(&source.switched, source.generator()), &survey_of(source).await?)?;
+                anyhow::Ok(fs::write(folder.join(format!("{}.bin", source.switched.name)), packed.0)?)
+            };
+            let stale = all.iter().filter(|it| wanted == "all" || it.is_unchecked_file());
+            return stream::iter(stale).map(update).buffer_unordered(3).try_collect().await;
+        }
+        let stale = Vec::from_iter(all.iter().filter(|it| it.is_unchecked_file()).map(|it| &it.shared.id));
+        assert!(stale.is_empty() && SURVEYS.len() == all.len(), "these surveys are stale: {stale:?}; {REMEDY}");
+        // The keys show changed functions. These two show a changed method.
+        for source in all.iter().step_by(100) {
+            let stored = source.survey(workshop).await?.map(Packed::unpack).transpose()?;
+            assert!(stored == Some(survey_of(source).await?), "the surveys are stale; {REMEDY}");
+        }
+        Ok(())
     }
 }

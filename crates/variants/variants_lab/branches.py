@@ -5,7 +5,7 @@ from __future__ import annotations
 import ast
 
 from .fold import is_number
-from .trees import JUMPS, LOOPS, are_same, blocks_of, is_pure, joined, leaves_loop, negated, walk
+from .trees import JUMPS, LOOPS, are_same, blocks_of, is_pure, joined, leaves_loop, negated
 
 
 def simplify_block(block: list[ast.stmt], ends_loop: bool = False) -> None:
@@ -33,8 +33,9 @@ def simplified(statement: ast.stmt) -> list[ast.stmt]:
         return statement.orelse
     if isinstance(statement, ast.AugAssign) and isinstance(statement.op, (ast.Add, ast.Sub)):
         return [] if is_number(statement.value, 0) else [statement]
-    if isinstance(statement, ast.Assign) and ast.unparse(statement.targets[0]) == ast.unparse(statement.value):
-        return [statement] if statement.targets[1:] else []
+    if isinstance(statement, ast.Assign) and type(statement.targets[0]) is type(statement.value):
+        is_idle = ast.unparse(statement.targets[0]) == ast.unparse(statement.value) and not statement.targets[1:]
+        return [] if is_idle else [statement]
     return [] if isinstance(statement, ast.Pass) else [statement]
 
 
@@ -72,16 +73,3 @@ def only_element(items: ast.expr) -> ast.expr | None:
     if isinstance(items, (ast.List, ast.Tuple)) and len(items.elts) == 1:
         return None if isinstance(items.elts[0], ast.Starred) else items.elts[0]
     return ast.Constant(0) if isinstance(items, ast.Call) and ast.unparse(items) == "range(1)" else None
-
-
-def has_short_loop(function: ast.FunctionDef) -> bool:
-    """Whether a loop is left that can have only one turn."""
-    for node in walk(function):
-        if isinstance(node, LOOPS) and isinstance(node.body[-1], ast.Break):
-            if not leaves_loop(node.body, (ast.Continue,)):
-                return True
-        if isinstance(node, ast.For) and ast.unparse(node.iter).endswith(("[:1]", "[-1:]")):
-            return True
-        if isinstance(node, (ast.For, ast.comprehension)) and only_element(node.iter):
-            return True
-    return False

@@ -88,8 +88,8 @@ def join_steps(function: ast.FunctionDef) -> None:
 
 def split_names(function: ast.FunctionDef) -> None:
     """If a name is used for unrelated values in several blocks, gives each its own name until `join_names`."""
-    uses = Counter(it.id for it in walk_all(function.body) if isinstance(it, ast.Name))
-    stores = Counter(filter(None, map(stored_by, walk_all(function.body))))
+    names = [it for it in walk_all(function.body) if isinstance(it, ast.Name)]
+    uses, stores = Counter(it.id for it in names), Counter(filter(None, map(stored_by, names)))
     spans: dict[str, list[list[ast.Name]]] = {}
     for block in all_blocks(function.body):
         for at, statement in enumerate(block):
@@ -119,10 +119,11 @@ def updates_in(function: ast.FunctionDef) -> Counter[str]:
 def remove_needless_variables(function: ast.FunctionDef, updates_with_switches: Counter[str]) -> None:
     """Finds variables that only other settings update. If only one statement of its block reads such a variable, it
     gets the value itself. If the variable is a copy of a parameter, it becomes an alias."""
-    updates = updates_in(function)
-    uses = Counter(it.id for it in walk_all(function.body) if isinstance(it, ast.Name))
-    types = {it.arg: ast.unparse(it.annotation).split("[")[0] for it in function.args.args if it.annotation}
-    returned = {getattr(it.value, "id", "") for it in walk_all(function.body) if isinstance(it, ast.Return)}
+    updates, nodes = updates_in(function), walk_all(function.body)
+    uses = Counter(it.id for it in nodes if isinstance(it, ast.Name))
+    outer = {it.arg: getattr(it.annotation, "value", it.annotation) for it in function.args.args}
+    types = {name: annotation.id for name, annotation in outer.items() if isinstance(annotation, ast.Name)}
+    returned = {getattr(it.value, "id", "") for it in nodes if isinstance(it, ast.Return)}
     for block in all_blocks(function.body):
         for at in range(len(block) - 2, -1, -1):
             name, value = assigned(block[at]) or ("", ast.Constant(None))
@@ -160,7 +161,8 @@ def remove_empty(function: ast.FunctionDef) -> None:
     """Finds collections that begin empty, and of which the function only asks whether they contain something."""
     nodes = [*walk_all(function.body)]
     stores = filter(None, (assigned(it) for it in nodes if isinstance(it, ast.stmt)))
-    small = [(name, value) for name, value in stores if not names_in(value) - {"set"}]
+    small = [(name, value) for name, value in stores if isinstance(value, (ast.List, ast.Dict, ast.Tuple, ast.Call))]
+    small = [(name, value) for name, value in small if len(walk(value)) <= 2]
     empty = [name for name, value in small if ast.unparse(value) in EMPTY_VALUES]
     tests = [it for it in nodes if isinstance(it, ast.Compare) and isinstance(it.ops[-1], (ast.In, ast.NotIn))]
     for name in set(empty) - {it.arg for it in function.args.args}:

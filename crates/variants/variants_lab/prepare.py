@@ -4,20 +4,13 @@ from __future__ import annotations
 
 import ast
 from collections import Counter
-from collections.abc import Iterable, Iterator, Sized
-from functools import cache
 
-from .branches import has_short_loop, simplify_block
-from .conditions import Conditions
+from .branches import simplify_block
 from .detours import join_names, join_steps, remove_empty, remove_needless_variables, split_names, updates_in
 from .fold import Fold
-from .members import Members, Skip, digest
+from .members import Members
 from .trees import are_same, changed_by, is_pure, names_in, negated, stored_by, walk_all
 from .variables import all_blocks, captured, remove_alias, remove_dead_stores, remove_unread, remove_unread_targets
-
-TYPE_CHECKING = False
-if TYPE_CHECKING:
-    from typing import Any
 
 # Each simplification may allow another. A few rounds are enough.
 MAX_ROUNDS = 12
@@ -75,57 +68,39 @@ def clean(function: ast.FunctionDef, updates_with_switches: Counter[str]) -> Non
     join_names(function)
 
 
-class CountTurns(ast.NodeTransformer):
-    """Lets each `for` loop report its items to `_count_`."""
+class SetSwitches(ast.NodeTransformer):
+    """Sets the switches, and makes no change that could alter a result."""
 
-    def visit_For(self, node: ast.For) -> ast.For:
+    def __init__(self, values: dict[str, bool]) -> None:
+        self.values = values
+
+    def visit_Name(self, node: ast.Name) -> ast.expr:
+        return ast.Constant(self.values[node.id]) if node.id in self.values else node
+
+    def visit_If(self, node: ast.If) -> ast.If | list[ast.stmt]:
         self.generic_visit(node)
-        node.iter = ast.Call(ast.Name("_count_", ast.Load()), [ast.Constant(node.lineno), node.iter], [])
-        return node
+        if not isinstance(node.test, ast.Constant):
+            return node
+        return (node.body if node.test.value else node.orelse) or [ast.Pass()]
+
+    def visit_IfExp(self, node: ast.IfExp) -> ast.expr:
+        self.generic_visit(node)
+        if not isinstance(node.test, ast.Constant):
+            return node
+        return node.body if node.test.value else node.orelse
 
 
-def has_loop_without_second_turn(members: Members, code: str) -> bool:
-    """Finds loops such as `for name in targets`, where `targets` never has two elements in this variant."""
-    longest: dict[int, int] = {}
-
-    def count(line: int, items: Iterable[object]) -> Iterator[object]:
-        longest[line] = max(longest.get(line, 0), len(items) if isinstance(items, Sized) else 2)
-        return iter(items)
-
-    names: dict[str, Any] = {"_count_": count}
-    exec(compile(ast.fix_missing_locations(CountTurns().visit(ast.parse(code))), "<loops>", "exec"), names)
-    for call in reversed(members.repeated_calls()):
-        names[members.name](**members.arguments(call))
-    return 1 in longest.values()
-
-
-def code_of(members: Members, setting: int) -> str:
-    """Raises `Skip` if the variant would not read well."""
+def prepare(members: Members, step: tuple[int, bool]) -> str:
+    """The code of a setting. Unless it `is_cleaned`, only the dead code is deleted."""
+    setting, is_cleaned = step
     values = {**members.fixed, **members.values_of(setting)}
     module = ast.parse(members.program)
+    if not is_cleaned:
+        SetSwitches(values).visit(module)
+        return ast.unparse(module)
     functions = {it: updates_in(it) for it in module.body if isinstance(it, ast.FunctionDef)}
     Fold({name: ast.Constant(value) for name, value in values.items()}).visit(module)
     for function, updates in functions.items():
         clean(function, updates)
         module.body[:0] = take_imports(function)
-        unread = {it.arg for it in function.args.args}.difference(*map(names_in, function.body))
-        if unread or has_short_loop(function):
-            raise Skip("leftover")
-    return ast.unparse(ast.fix_missing_locations(module))
-
-
-@cache
-def conditions_of(members: Members) -> Conditions:
-    return Conditions(members)
-
-
-def prepare(members: Members, setting: int) -> dict[str, Any]:
-    """Returns a `Prepared` of `src/lib.rs`."""
-    members.forget()
-    code = code_of(members, setting)
-    if not all(members.acts_often(setting, bit) for bit in members.rules_on(setting)):
-        raise Skip("idle_rule")
-    results = members.results_of(code, members.repeated_calls())
-    if has_loop_without_second_turn(members, code) or conditions_of(members).has_decided_one(setting):
-        raise Skip("leftover")
-    return {"code": code, "digest": digest(results)}
+    return ast.unparse(module)

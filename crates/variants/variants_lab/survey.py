@@ -1,17 +1,24 @@
-"""Tries a new function with many settings. Finds its faults, and for each switch a call that shows what it does."""
+"""Tries a function with many settings. Finds its faults, and the calls that show what its switches do."""
 
 from __future__ import annotations
 
+from functools import cache
+from itertools import islice
 from random import Random
 
-from .members import Members
+from .members import CRASH, FILE, Members, digest
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
+    from collections.abc import Iterable, Iterator
     from typing import Any
 
 RANDOM_SETTINGS = 14
 PLAIN_TYPES = (type(None), bool, int, str, list, tuple, dict, set)
+# In some setting, each switch must change this share of the results.
+MIN_EFFECT = 0.03
+# For so many settings, the table gets so many short calls on which each switch acts.
+TELLING_SETTINGS, TELLING_CALLS = 6, 2
 
 
 def odd_type(value: Any) -> str | None:
@@ -25,38 +32,96 @@ def odd_type(value: Any) -> str | None:
     return None
 
 
-def fault_of(members: Members, setting: int, call: int) -> str | None:
+def tried_settings(members: Members) -> list[int]:
+    count, random = len(members.switches), Random(0)
+    rules = (1 << members.rule_count) - 1
+    return [0, rules, (1 << count) - 1, *(random.getrandbits(count) for _ in range(RANDOM_SETTINGS))]
+
+
+def failing_line(members: Members, error: Exception) -> str | None:
+    line, frames = None, error.__traceback__
+    while frames:
+        if frames.tb_frame.f_code.co_filename == FILE:
+            line = members.program.split("\n")[frames.tb_lineno - 1].strip()
+        frames = frames.tb_next
+    return line
+
+
+def try_call(members: Members, setting: int, call: int) -> int | dict[str, Any]:
+    """The digest of the result, or a `Fault` of `src/check.rs`."""
     members.switch_to(setting)
-    arguments = members.arguments(call)
+    arguments, line = members.arguments(call), None
     try:
         result = members.function(**arguments)
     except Exception as error:
-        return f"raises {type(error).__name__}: {str(error)[:200]}"
-    if arguments != members.arguments(call):
-        return "changes an argument"
-    odd = odd_type(result)
-    return odd and f"returns a {odd}, which is no plain data"
+        fault, line = f"raises {type(error).__name__}: {str(error)[:200]}", failing_line(members, error)
+    else:
+        if arguments != members.arguments(call):
+            fault = "changes an argument"
+        elif odd := odd_type(result):
+            fault = f"returns a {odd}, which is no plain data"
+        else:
+            return digest(result)
+    on = ", ".join(name for name, value in members.values_of(setting).items() if value) or "no switch"
+    given = ", ".join(f"{name}={value!r}" for name, value in members.arguments(call).items())
+    return {"problem": f"with {on} on, {members.name}({given[:400]}) {fault}", "line": line}
 
 
-def survey(members: Members) -> dict[str, Any]:
-    """Returns `effects`, which are those of the crate `records`, or a `problem` for the model."""
-    count, random = len(members.switches), Random(0)
-    rules = (1 << members.rule_count) - 1
-    settings = [0, rules, (1 << count) - 1, *(random.getrandbits(count) for _ in range(RANDOM_SETTINGS))]
-    for turn, setting in enumerate(settings):
-        for call in range(turn % 2, len(members.calls), 2):
-            if fault := fault_of(members, setting, call):
-                on = ", ".join(name for name, value in members.values_of(setting).items() if value) or "no switch"
-                return {"problem": f"with {on} on, it {fault}, for {repr(members.arguments(call))[:400]}"}
-    effects, idle = [], []
-    for bit, name in enumerate(members.switches):
-        base = next((it & ~(1 << bit) for it in settings if members.acts_often(it, bit)), None)
-        if base is None:
-            idle.append(name)
-            continue
-        call = next(call for call in members.ordinary if members.acts(base, bit, call))
-        off, on = (repr(members.result(it, call))[:300] for it in (base, base | 1 << bit))
-        effects.append({"switch": bit, "base": base, "call": call, "off": off, "on": on})
-    if idle:
-        return {"problem": f"these switches change fewer than 3 results in 100 calls of `generate`: {', '.join(idle)}"}
-    return {"effects": effects}
+def try_calls(members: Members, _: None) -> dict[str, Any]:
+    """Returns a `Result` of Rust: a digest of the results of each call, or the fault of the shortest one."""
+    settings, digests = tried_settings(members), []
+    for call in members.calls:
+        results = [try_call(members, setting, call) for setting in settings[call % 2 :: 2]]
+        if fault := next((it for it in results if isinstance(it, dict)), None):
+            return {"Err": fault}
+        digests.append(digest(results))
+    return {"Ok": digests}
+
+
+@cache
+def result_of(members: Members, setting: int, call: int) -> object:
+    return members.run(setting, call)
+
+
+def acting(members: Members, setting: int, bit: int, calls: Iterable[int]) -> Iterator[int]:
+    """The calls on which the other value of one switch gives another result."""
+    return (it for it in calls if result_of(members, setting ^ 1 << bit, it) != result_of(members, setting, it))
+
+
+def effect_of(members: Members, step: tuple[int, int]) -> dict[str, Any] | None:
+    """Returns an `Effect` of `src/check.rs`, or None if the switch hardly acts."""
+    bit, count = step
+    calls, settings = range(count), tried_settings(members)
+    wanted = max(1, round(MIN_EFFECT * count))
+    base = next((it for it in settings if len([*islice(acting(members, it, bit, calls), wanted)]) == wanted), None)
+    if base is None:
+        return None
+    base &= ~(1 << bit)
+    call = next(acting(members, base, bit, calls))
+    off, on = (repr(result_of(members, it, call))[:300] for it in (base, base | 1 << bit))
+    telling = {call}
+    for setting in [base, *settings[:TELLING_SETTINGS]]:
+        telling.update(islice(acting(members, setting, bit, calls), TELLING_CALLS))
+    return {"base": base, "call": call, "off": off, "on": on, "telling": sorted(telling)}
+
+
+def classes(members: Members, step: tuple[int, int, int]) -> str:
+    """A byte for each setting of a range: 0 for a crash, and otherwise a hash of the result of the call."""
+    call, first, end = step
+    arguments, untouched = members.arguments(call), members.arguments(call)
+    known: dict[str, int] = {}
+    found = bytearray(end - first)
+    for setting in range(first, end):
+        members.switch_to(setting)
+        try:
+            result = members.function(**arguments)
+        except Exception:
+            result = CRASH
+        if arguments != untouched:
+            arguments = members.arguments(call)
+        elif result is not CRASH:
+            text = repr(result)
+            if text not in known:
+                known[text] = 1 + digest(result) % 255
+            found[setting - first] = known[text]
+    return found.hex()

@@ -9,6 +9,7 @@ if TYPE_CHECKING:
     from collections.abc import Sequence
 
 JUMPS = (ast.Return, ast.Raise, ast.Break, ast.Continue)
+SIMPLE_STATEMENTS = frozenset([ast.Assign, ast.AugAssign, ast.Expr, *JUMPS])
 LOOPS = (ast.For, ast.While)
 COMPREHENSIONS = (ast.ListComp, ast.SetComp, ast.DictComp, ast.GeneratorExp)
 CHANGING_METHODS = frozenset(
@@ -18,17 +19,32 @@ CHANGING_METHODS = frozenset(
 CHANGING_FUNCTIONS = frozenset("heapify heappop heappush heappushpop heapreplace insort next".split())
 
 
+LEAVES = frozenset([ast.Name, ast.Constant, ast.Break, ast.Continue, ast.Pass])
+# The fields that hold operators, say whether a name is read, or hold no node at all.
+SKIPPED_FIELDS = frozenset("arg asname attr conversion ctx is_async level module name op ops simple type_comment".split())
+# The lists in the most frequent nodes hold nothing but nodes.
+ONLY_NODES = frozenset([ast.Assign, ast.BoolOp, ast.Call, ast.Compare, ast.For, ast.If, ast.List, ast.Tuple])
+CHILD_FIELDS: dict[type, list[str]] = {}
+
+
 def walk_all(roots: Sequence[ast.AST]) -> list[ast.AST]:
-    """All nodes, without those that only say whether a name is read. It is several times as fast as `ast.walk`."""
+    """All nodes, without operators and those that say whether a name is read. It is several times as fast as `ast.walk`."""
     nodes = list(roots)
     for node in nodes:
-        if type(node) is ast.Name or type(node) is ast.Constant:
+        kind = type(node)
+        if kind in LEAVES:
             continue
-        for value in node.__dict__.values():
-            if type(value) is list:
+        if kind not in CHILD_FIELDS:
+            CHILD_FIELDS[kind] = [it for it in node._fields if it not in SKIPPED_FIELDS]
+        for field in CHILD_FIELDS[kind]:
+            value = getattr(node, field, None)
+            if type(value) is not list:
+                if isinstance(value, ast.AST):
+                    nodes.append(value)
+            elif kind in ONLY_NODES:
+                nodes += value
+            else:
                 nodes += [it for it in value if isinstance(it, ast.AST)]
-            elif isinstance(value, ast.AST):
-                nodes.append(value)
     return nodes
 
 
@@ -37,7 +53,7 @@ def walk(root: ast.AST) -> list[ast.AST]:
 
 
 def names_in(node: ast.AST) -> set[str]:
-    return {it.id for it in walk(node) if isinstance(it, ast.Name)}
+    return {it.id for it in walk(node) if type(it) is ast.Name}
 
 
 def root_name(node: ast.AST) -> str | None:
@@ -87,6 +103,10 @@ def assigned(statement: ast.stmt) -> tuple[str, ast.expr] | None:
 
 def blocks_of(statement: ast.stmt) -> list[list[ast.stmt]]:
     """The lists of statements directly inside it."""
+    if type(statement) in SIMPLE_STATEMENTS:
+        return []
+    if type(statement) is ast.If or type(statement) is ast.For:
+        return [statement.body, statement.orelse]
     parts = [statement, *getattr(statement, "handlers", ()), *getattr(statement, "cases", ())]
     blocks = (getattr(part, field, None) for part in parts for field in ("body", "orelse", "finalbody"))
     return [block for block in blocks if isinstance(block, list)]

@@ -70,6 +70,8 @@ def remove_unread(function: ast.FunctionDef) -> None:
         if isinstance(node, ast.Name) and node.id not in needed:
             needed.add(node.id)
             pending += [part for it, name in updates.items() if name == node.id for part in ast.iter_child_nodes(it)]
+        elif isinstance(node, ast.expr):
+            pending += [it for it in walk(node) if type(it) is ast.Name and it.id not in needed]
         elif node not in updates:
             pending += ast.iter_child_nodes(node)
     for block in blocks:

@@ -4,7 +4,7 @@ use dataset::{
     input::{Columns, Condition},
     output::pages,
 };
-use python::highlight;
+use python::highlight::{self, Piece};
 use runtime::error::Failure;
 use serde_json::{Value, json};
 use url::form_urlencoded;
@@ -95,13 +95,45 @@ pub(crate) fn render(viewer: &Viewer, table: &str, store: &Store, query: &Query)
     Ok((pages::render(include_str!("view.html"), &values)?, error.is_none()))
 }
 
+/// For a variant, the sentences of its rules and choices.
+fn sentences_that_hold(row: &Columns) -> Option<Vec<String>> {
+    let values = match row.get("switches")? {
+        Value::String(text) => serde_json::from_str(text).ok()?,
+        other => other.as_object()?.clone(),
+    };
+    Some(variants::samples::sentences_that_hold(row.get("switched_code")?.as_str()?, &values))
+}
+
+/// Gives these sentences the kind `on`. A choice has them after a colon, and a rule after a dash.
+fn marked<'a>((kind, mut rest): Piece<'a>, sentences: &[String]) -> Vec<Piece<'a>> {
+    let mut pieces = Vec::new();
+    loop {
+        let place = |sentence: &String| {
+            let is_whole = |at: &usize| {
+                let after = &rest[at + sentence.len()..];
+                (rest[..*at].ends_with("- ") || rest[..*at].ends_with(": "))
+                    && (after.starts_with('\n') || after.starts_with(" Or: "))
+            };
+            Some((rest.match_indices(sentence.as_str()).map(|(at, _)| at).find(is_whole)?, sentence.len()))
+        };
+        let Some((start, length)) = sentences.iter().filter(|it| !it.is_empty()).filter_map(place).min() else { break };
+        pieces.extend([(kind, &rest[..start]), ("on", &rest[start..start + length])]);
+        rest = &rest[start + length..];
+    }
+    pieces.push((kind, rest));
+    pieces
+}
+
 fn card(viewer: &Viewer, table: &str, row: &Columns) -> Value {
-    let mut texts = Columns::new();
+    let (mut texts, holding) = (Columns::new(), sentences_that_hold(row).unwrap_or_default());
     for (name, is_code) in TEXTS {
         if let Some(whole) = row.get(name).and_then(Value::as_str) {
             let text = whole[..whole.floor_char_boundary(MAX_TEXT_BYTES)].trim_end();
             let is_code = is_code || name != "prompt" && !text.contains("```") && text.contains("def ");
             let mut pieces = if is_code { highlight::of_code(text) } else { highlight::of_text(text) };
+            if name == "prompt" {
+                pieces = pieces.into_iter().flat_map(|piece| marked(piece, &holding)).collect();
+            }
             pieces.extend((whole.len() > MAX_TEXT_BYTES).then_some(("comment", "\n… the rest is not shown")));
             texts.insert(name.into(), json!(pieces));
         }

@@ -7,7 +7,13 @@
 mod ranges;
 mod stretch;
 
-use python::{answer::value_in, literals::Literal, presentation::syntax::function, with_module};
+use python::{
+    Statement,
+    answer::value_in,
+    literals::Literal,
+    presentation::syntax::{function, reads},
+    with_module,
+};
 use records::Draws;
 
 pub use self::{
@@ -48,7 +54,8 @@ fn with_example_name(source: &str) -> String {
 /// One `generate(rng)` that draws both kinds of calls, and chooses their sizes. A generator that is one already stays.
 pub fn combined(source: &str) -> String {
     let takes_size = |name| parameter_count(source, name) == Some(2);
-    let is_combined = is_wide(source) && source.contains(&format!("return {EXAMPLE}(rng"));
+    let draws_wide = |it: &Statement| it.bound_names(source).contains(&"generate") && reads(it).contains(WIDE);
+    let is_combined = with_module(source, |module| module.statements.iter().any(draws_wide)).unwrap_or(false);
     if is_combined || !is_wide(source) && !takes_size("generate") {
         return source.to_owned();
     }

@@ -113,9 +113,14 @@ impl Identity {
         self.command.as_deref() == Some("solve")
     }
 
-    /// Whether it belongs to the output of `select`, or of `vary`, which writes the same files.
+    /// Whether it belongs to the output of `vary`.
+    pub fn is_varied(&self) -> bool {
+        self.command.as_deref() == Some("vary")
+    }
+
+    /// Whether it belongs to the output of `select`.
     pub fn is_selection(&self) -> bool {
-        matches!(self.command.as_deref(), Some("select" | "vary"))
+        self.command.as_deref() == Some("select")
     }
 
     /// The name of the release that has stored it, if that release stored no version.

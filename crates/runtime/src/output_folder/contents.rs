@@ -25,6 +25,8 @@ pub const RUN_EVENTS: &str = "run.jsonl";
 pub(super) const SINK_IDENTITY: &str = "sink.json";
 /// The state file with the identity of an unfinished `solve`.
 pub(super) const SOLVE_IDENTITY: &str = "solve.json";
+/// The same for `vary`.
+pub(super) const VARY_IDENTITY: &str = "vary.json";
 const EVALUATION_FILES: [&str; 3] = [".state/generation.json", ".state/identity.json", "verdicts.jsonl"];
 /// The folders with the samples and the rejections.
 pub const PART_FOLDERS: [&str; 3] = ["data", "validation", "rejected"];
@@ -36,11 +38,12 @@ pub const UNFINISHED: &str = "the run in this folder is not finished; run its co
 pub(super) enum Contents {
     /// No output, but perhaps the state of a command that has ended before it began to work.
     Nothing,
-    /// The output of `run`, `sink`, `assemble`, `select` or `solve`.
+    /// The output of `run`, `sink`, `assemble`, `select`, `vary` or `solve`.
     Finished(Identity),
     /// A stopped `run` or `sink`. Its settings may change until it has an identity.
     StoppedRun(Option<Identity>),
     StoppedSolve(Identity),
+    StoppedVary(Identity),
     /// A stopped `assemble` or `select`, which keeps no state and so is known by its files alone.
     StoppedAssemble {
         has_parts: bool,
@@ -61,6 +64,8 @@ impl Contents {
             Identity::in_file(&out.join(MANIFEST), out.display())?.map_or(Self::Foreign, Self::Finished)
         } else if let Some(identity) = state_identity(out, SOLVE_IDENTITY)? {
             Self::StoppedSolve(identity)
+        } else if let Some(identity) = state_identity(out, VARY_IDENTITY)? {
+            Self::StoppedVary(identity)
         } else if is_unfinished(out) {
             Self::StoppedRun(run_identity(out)?)
         } else if names(out).all(|name| name == STATE) {
@@ -75,9 +80,10 @@ impl Contents {
 
     pub fn identity(&self) -> Option<&Identity> {
         match self {
-            Self::Finished(identity) | Self::StoppedSolve(identity) | Self::StoppedRun(Some(identity)) => {
-                Some(identity)
-            }
+            Self::Finished(identity)
+            | Self::StoppedSolve(identity)
+            | Self::StoppedVary(identity)
+            | Self::StoppedRun(Some(identity)) => Some(identity),
             _ => None,
         }
     }
@@ -149,7 +155,9 @@ pub fn read_manifest<C: DeserializeOwned + Default>(out: &Path) -> Result<Manife
     }
     Err(match Contents::of(out)? {
         Contents::Evaluation => Failure::Usage(message("this folder holds an evaluation, not a run")),
-        Contents::StoppedRun(_) | Contents::StoppedSolve(_) => Failure::Unavailable(message(UNFINISHED)),
+        Contents::StoppedRun(_) | Contents::StoppedSolve(_) | Contents::StoppedVary(_) => {
+            Failure::Unavailable(message(UNFINISHED))
+        }
         _ => Failure::Unavailable(message("holds no finished run")),
     })
 }

@@ -9,7 +9,8 @@ use anyhow::Context as _;
 use serde::Serialize;
 
 use super::contents::{
-    Contents, MANIFEST, PART_FOLDERS, SINK_IDENTITY, SOLVE_IDENTITY, STATE, UNFINISHED, is_part, state_file,
+    Contents, MANIFEST, PART_FOLDERS, SINK_IDENTITY, SOLVE_IDENTITY, STATE, UNFINISHED, VARY_IDENTITY, is_part,
+    state_file,
 };
 use crate::{
     error::Failure,
@@ -29,6 +30,8 @@ const OTHER_PART_FOLDERS: [&str; 8] = [
     "dpo/validation",
 ];
 
+const FROM_VARY: &str = "the folder has the output of `vary`; choose another folder";
+
 /// A command that writes an output folder.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[expect(missing_docs, reason = "the variants have the names of the commands")]
@@ -37,6 +40,7 @@ pub enum Command {
     Sink,
     Assemble,
     Select,
+    Vary,
     Solve,
     /// An evaluation is never finished for good, because the same command repeats programs that could not be run.
     Eval,
@@ -49,11 +53,16 @@ impl Command {
             (_, Contents::Nothing)
             | (Self::Eval, Contents::Evaluation)
             | (Self::Solve, Contents::StoppedSolve(_))
-            | (Self::Assemble | Self::Select, Contents::StoppedAssemble { .. })
+            | (Self::Vary, Contents::StoppedVary(_))
+            | (Self::Assemble | Self::Select | Self::Vary, Contents::StoppedAssemble { .. })
             | (Self::Run | Self::Sink, Contents::StoppedRun(_) | Contents::StoppedAssemble { has_parts: false }) => {
                 None
             }
             (Self::Solve, Contents::Finished(identity)) if identity.is_solved() => None,
+            (Self::Vary, Contents::Finished(identity)) if identity.is_varied() => None,
+            (Self::Vary, _) => Some("the folder has files that are not from `vary`; choose another folder"),
+            (_, Contents::StoppedVary(_)) => Some(FROM_VARY),
+            (_, Contents::Finished(identity)) if identity.is_varied() => Some(FROM_VARY),
             (Self::Select, Contents::Finished(identity)) if identity.is_selection() => None,
             (Self::Select, _) => Some("the folder has files that are not from `select`; choose another folder"),
             (_, Contents::Finished(identity)) if identity.is_selection() => {
@@ -166,6 +175,8 @@ impl OutputFolder {
         Ok(match self.command {
             Command::Sink => save(SINK_IDENTITY),
             Command::Solve => save(SOLVE_IDENTITY),
+            Command::Vary if self.saved_identity().is_some() => Ok(()),
+            Command::Vary => self.remove_parts().and_then(|()| save(VARY_IDENTITY)),
             Command::Assemble | Command::Select => self.remove_parts(),
             // A run has all its settings in its events, so those of an earlier sink must not count.
             Command::Run if sink_file.exists() => fs::remove_file(sink_file).map_err(Into::into),

@@ -1,0 +1,103 @@
+//! Gives a server's clients the tasks of any sequence.
+
+use std::{
+    collections::{HashMap, VecDeque},
+    sync::{Arc, Mutex, PoisonError},
+};
+
+use assemble::{AssembleSettings, Assembler};
+use runtime::error::Failure;
+use serde::Deserialize;
+use serde_json::{Value, json};
+
+use crate::{
+    lab::Workshop,
+    sequence::Sequence,
+    source::{File, Inputs, Source},
+    starter::{self, Split},
+};
+
+/// The functions of so many clients stay in memory.
+const KEPT_COLLECTIONS: usize = 16;
+const MAX_INDICES: usize = 256;
+
+/// Names a sequence, and some of its tasks.
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Request {
+    /// The built-in functions, unless there are `files` or a `name`.
+    #[serde(default)]
+    split: Split,
+    files: Option<Vec<File>>,
+    /// Stands for the files of an earlier request.
+    name: Option<String>,
+    /// The least and the most rules that are on.
+    rules: Option<(u32, u32)>,
+    #[serde(default)]
+    seed: u64,
+    distractors: Option<usize>,
+    #[serde(default)]
+    indices: Vec<u64>,
+}
+
+type Functions = Arc<Vec<Source>>;
+
+/// The functions that clients have asked for, with their surveys.
+#[derive(Default)]
+pub struct Catalog {
+    built_in: Mutex<HashMap<Split, Functions>>,
+    /// By their names, the newest first.
+    sent: Mutex<VecDeque<(String, Functions)>>,
+}
+
+impl Catalog {
+    /// Returns the `tasks`, or without `indices` the `length` of the sequence, and the `name` of its files. If a name is not
+    /// known, the response is `{"needs_files": true}`.
+    ///
+    /// # Errors
+    /// [`Failure::Usage`] if the request or a file has a fault. Otherwise the sandboxes failed.
+    pub async fn answer(&self, workshop: Workshop<'_>, request: Request) -> Result<Value, Failure> {
+        let Request { split, files, name, rules, seed, distractors, indices } = request;
+        if indices.len() > MAX_INDICES {
+            return Err(Failure::Usage(format!("indices: there may be at most {MAX_INDICES}")));
+        }
+        let name = files.as_ref().map(|files| blake3::hash(json!(files).to_string().as_bytes()).to_string()).or(name);
+        let Some(functions) = tokio::task::block_in_place(|| self.functions(split, name.as_deref(), files))? else {
+            return Ok(json!({ "needs_files": true }));
+        };
+        let assembler = Assembler::new(&AssembleSettings { distractors, ..AssembleSettings::default() }, seed)?;
+        let (least, most) = rules.unwrap_or((1, u32::MAX));
+        let sequence = Sequence::new(workshop, &functions, least..=most, &assembler);
+        if indices.is_empty() {
+            return Ok(json!({ "name": name, "length": sequence.length_up_to(u64::MAX).await? }));
+        }
+        let mut rows = Vec::new();
+        for (index, task) in indices.iter().zip(sequence.tasks(&indices, |_| ()).await?) {
+            let unmade =
+                |cause| Failure::Usage(format!("task {index}, of {}, cannot be made: {cause}", task.source.shared.id));
+            rows.push(json!(task.samples.map_err(unmade)?.first()));
+        }
+        Ok(json!({ "name": name, "tasks": rows }))
+    }
+
+    fn functions(
+        &self,
+        split: Split,
+        name: Option<&str>,
+        files: Option<Vec<File>>,
+    ) -> Result<Option<Functions>, Failure> {
+        let Some(name) = name else {
+            let mut known = self.built_in.lock().unwrap_or_else(PoisonError::into_inner);
+            return Ok(Some(Arc::clone(known.entry(split).or_insert_with(|| starter::functions(split).into()))));
+        };
+        let mut sent = self.sent.lock().unwrap_or_else(PoisonError::into_inner);
+        if let Some((_, functions)) = sent.iter().find(|(known, _)| known == name) {
+            return Ok(Some(Arc::clone(functions)));
+        }
+        let Some(files) = files else { return Ok(None) };
+        let functions = Arc::new(Inputs { files, datasets: Vec::new() }.sources()?);
+        sent.push_front((name.to_owned(), Arc::clone(&functions)));
+        sent.truncate(KEPT_COLLECTIONS);
+        Ok(Some(functions))
+    }
+}

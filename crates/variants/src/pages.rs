@@ -1,0 +1,50 @@
+//! Writes `report.html` and the dataset card for the output of `vary`.
+
+use std::{collections::BTreeMap, path::Path};
+
+use dataset::output::{Layout, card, pages, recipes::recipe, report::with_samples};
+use runtime::manifest::Manifest;
+use serde_json::json;
+
+use crate::output::Counts;
+
+/// The report lists so many functions.
+const MAX_FUNCTIONS: usize = 1_000;
+
+/// Returns the dataset card.
+///
+/// # Errors
+/// The folder cannot be read.
+pub fn card(run: &Manifest<Counts>, layout: Layout, out: &Path) -> anyhow::Result<String> {
+    let text = format!(
+        "\n# Case2Code samples\n\nEach sample shows what a Python function returns for some inputs and asks for the function. All \
+         outputs were recorded by\nrunning the function in a sandbox.{}\n\n## Training\n\nTRL takes the samples as they are:\n\n{}\n\
+         `PATH` is this folder. `run.json` contains the settings and counts, and `report.html` explains them.\n",
+        card::about_variants(run.counts.functions_with_switches, run.counts.samples),
+        recipe("sft"),
+    );
+    card::of_tables(run, layout, out, "Case2Code samples", &text)
+}
+
+/// Returns the page.
+///
+/// # Errors
+/// The samples cannot be read.
+pub fn report(run: &Manifest<Counts>, out: &Path) -> anyhow::Result<String> {
+    let (counts, mut totals) = (&run.counts, BTreeMap::<u32, u64>::new());
+    for (rules, count) in counts.by_function.values().flatten() {
+        *totals.entry(*rules).or_default() += count;
+    }
+    let row = |(name, own): (&String, &BTreeMap<u32, u64>)| {
+        let cells = Vec::from_iter(totals.keys().map(|rules| own.get(rules).copied().unwrap_or(0)));
+        json!({ "name": name, "all": cells.iter().sum::<u64>(), "cells": cells })
+    };
+    let values = json!({
+        "counts": counts,
+        "rules": Vec::from_iter(totals.keys()),
+        "total": row((&"all functions".to_owned(), &totals)),
+        "functions": Vec::from_iter(counts.by_function.iter().take(MAX_FUNCTIONS).map(row)),
+        "identity": serde_json::to_string_pretty(&run.identity)?,
+    });
+    pages::render(include_str!("report.html"), &with_samples(values, out)?)
+}
