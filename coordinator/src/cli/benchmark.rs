@@ -89,7 +89,7 @@ impl BenchmarkArgs {
             .await?;
         let mut tasks = Vec::new();
         for task in made {
-            let unmade = |cause| Failure::Usage(format!("a task of {} cannot be made: {cause}", task.source.shared.id));
+            let unmade = |cause| Failure::Usage(format!("a task of {} cannot be made: {cause}", task.source.id));
             let task = task.samples.map_err(unmade)?.remove(0);
             tasks.push(if self.episodes { sample_of(default_row(task).map_err(anyhow::Error::msg)?)? } else { task });
         }

@@ -60,7 +60,7 @@ impl Server {
         if key.len() > MAX_KEY_BYTES {
             return Err(Refusal::invalid(format!("key: it may have at most {MAX_KEY_BYTES} bytes")));
         }
-        let functions = Vec::from_iter(tasks.sources().iter().map(|it| &*it.shared.id));
+        let functions = Vec::from_iter(tasks.sources().iter().map(|it| &*it.id));
         let (assignment, _) = self.update_curriculum(tasks, |it| it.assign(&key, &functions))?;
         let sample =
             self.in_turn(async { tasks.sample_for(self.workshop(), &assignment).await.map_err(blamed) }).await?;

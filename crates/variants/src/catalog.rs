@@ -74,7 +74,7 @@ impl Catalog {
         let mut rows = Vec::new();
         for (index, task) in indices.iter().zip(sequence.tasks(&indices, |_| ()).await?) {
             let unmade =
-                |cause| Failure::Usage(format!("task {index}, of {}, cannot be made: {cause}", task.source.shared.id));
+                |cause| Failure::Usage(format!("task {index}, of {}, cannot be made: {cause}", task.source.id));
             rows.push(json!(task.samples.map_err(unmade)?.first()));
         }
         Ok(json!({ "name": name, "tasks": rows }))

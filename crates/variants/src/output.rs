@@ -51,7 +51,7 @@ impl Counts {
     fn add(&mut self, task: &Task) {
         let samples = task.samples.as_deref().unwrap_or_default();
         for sample in samples {
-            self.add_samples(&task.source.shared.id, sample.traits.rules.unwrap_or(0), 1);
+            self.add_samples(&task.source.id, sample.traits.rules.unwrap_or(0), 1);
             self.validation += u64::from(task.source.is_for_validation);
             self.reviewed += u64::from(sample.traits.reviewed);
         }

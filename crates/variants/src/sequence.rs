@@ -15,7 +15,7 @@ use crate::{
     lab::Workshop,
     make::{BATCH, Maker, in_turns},
     samples::Wording,
-    source::Source,
+    source::{Function, Source},
 };
 
 /// The variants of some functions that have so many rules on.
@@ -54,7 +54,7 @@ impl<'a> Sequence<'a> {
     /// # Errors
     /// The first fault, or the sandboxes failed. So it is for all methods.
     pub async fn check_files(&self) -> Result<(), Failure> {
-        let files = self.sources.iter().filter(|it| it.is_unchecked_file());
+        let files = self.sources.iter().filter(|it| it.is_file());
         let surveys = Vec::from_iter(files.map(|source| source.survey(self.workshop)));
         stream::iter(surveys).buffered(self.workshop.concurrency()).try_for_each(async |_| Ok(())).await
     }
@@ -109,13 +109,12 @@ impl<'a> Sequence<'a> {
     /// Makes the variants that a function gives in some rounds. Each round comes with a number, which its task keeps.
     async fn make(&self, source: &'a Source, rounds: &[(usize, usize)]) -> Result<Vec<(usize, Task<'a>)>, Failure> {
         let Self { workshop, assembler, .. } = *self;
-        let (Source { shared, switched, .. }, seed) = (source, assembler.seed());
-        let order =
-            in_turns(source.settings(workshop, &self.rules).await?, switched, &mut Random::new(seed, &shared.id));
+        let (Function { shared, switched }, id, seed) = (&*source.function, &source.id, assembler.seed());
+        let order = in_turns(source.settings(workshop, &self.rules).await?, switched, &mut Random::new(seed, id));
         let settings: Vec<Setting> = rounds.iter().map(|(_, round)| order[*round]).collect();
         let survey = source.survey(workshop).await?.expect("it has settings").unpack()?;
-        let variants = Maker { workshop, id: &shared.id, switched, survey: &survey, seed }.make(&settings).await?;
-        let mut shared = shared.clone();
+        let variants = Maker { workshop, id, switched, survey: &survey, seed }.make(&settings).await?;
+        let mut shared = Sample { id: id.clone(), ..shared.clone() };
         shared.traits.generator = Some(survey.generator);
         shared.provenance.insert("run_seed".into(), json!(seed));
         shared.provenance.insert("python".into(), json!(workshop.runner.environment().sandbox.python));

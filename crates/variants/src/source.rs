@@ -5,6 +5,7 @@ use std::{
     fs,
     ops::RangeInclusive,
     path::{Path, PathBuf},
+    sync::LazyLock,
 };
 
 use dataset::input::Dataset;
@@ -17,7 +18,7 @@ use tokio::sync::OnceCell;
 use crate::{
     check::Fault,
     lab::Workshop,
-    survey::{Packed, Survey, key_of},
+    survey::{Packed, Survey},
     switches::Switched,
 };
 
@@ -39,38 +40,23 @@ impl File {
     }
 }
 
-/// A function with switches.
-pub struct Source {
-    /// The columns that all its samples share. The id is that of the function.
+/// The code of a function with switches, and the columns that all its samples share.
+pub(crate) struct Function {
     pub shared: Sample,
-    /// Its code and its sentences.
     pub switched: Switched,
-    /// The split of its samples.
-    pub is_for_validation: bool,
-    /// The settings of which its datasets have samples.
-    taken: HashSet<Setting>,
-    /// A fault in a file ends the command. A function of a dataset is only left out.
-    file: Option<File>,
-    /// `None` if the function is left out.
-    survey: OnceCell<Option<Packed>>,
 }
 
-impl Source {
-    /// Reads a file.
-    ///
-    /// # Errors
-    /// The message names the file and what is wrong with it.
-    pub fn read(file: File) -> Result<Self, Failure> {
-        let file = File { text: python::normalize(&file.text).into_owned(), ..file };
-        let refusal = |problem: String| file.blame(&problem.into());
-        if let Err(error) = with_module(&file.text, |_| ()) {
+impl Function {
+    /// Reads a file. The error names it and what is wrong with it.
+    pub fn read(file: &File) -> Result<Self, Failure> {
+        let (text, refusal) = (python::normalize(&file.text), |problem: String| file.blame(&problem.into()));
+        if let Err(error) = with_module(&text, |_| ()) {
             let line = error.line.map(|line| format!(":{line}")).unwrap_or_default();
             return Err(Failure::Usage(format!("{}{line}: it is not valid Python: {}", file.path, error.message)));
         }
-        let switched = Switched::read(&file.text).map_err(refusal)?;
-        let generator = generator_in(&file.text, &switched.name);
+        let switched = Switched::read(&text).map_err(refusal)?;
+        let generator = generator_in(&text, &switched.name);
         let generator = generator.ok_or_else(|| refusal("it has no function `generate`".into()))?;
-        let id = Path::new(&file.path).file_stem().unwrap_or_default().to_string_lossy().into_owned();
         let traits = Traits {
             level: 1,
             family: Some(blake3::hash(switched.program.as_bytes()).to_hex()[..16].to_owned()),
@@ -78,37 +64,52 @@ impl Source {
             switched_code: Some(switched.source()),
             ..Traits::default()
         };
-        Ok(Self { file: Some(file), ..Self::new(Sample { id, traits, ..Sample::default() }, switched, false) })
+        Ok(Self { shared: Sample { traits, ..Sample::default() }, switched })
     }
 
-    fn new(shared: Sample, switched: Switched, is_for_validation: bool) -> Self {
-        Self { shared, switched, is_for_validation, taken: HashSet::new(), file: None, survey: OnceCell::new() }
-    }
-
-    pub(crate) fn generator(&self) -> &str {
+    pub fn generator(&self) -> &str {
         self.shared.traits.generator.as_deref().unwrap_or_default()
     }
+}
 
-    /// Takes a stored survey, unless it is stale.
-    pub(crate) fn offer(&self, survey: Packed) {
-        if survey.has_key(&key_of(&self.switched, self.generator())) {
-            let _ = self.survey.set(Some(survey));
-        }
+/// A function with switches, from which variants are made.
+pub struct Source {
+    /// The ids of its samples begin with this.
+    pub id: String,
+    /// The split of its samples.
+    pub is_for_validation: bool,
+    /// A built-in function is parsed only once it is needed.
+    pub(crate) function: LazyLock<Function, Box<dyn FnOnce() -> Function + Send>>,
+    /// The settings of which its datasets have samples.
+    taken: HashSet<Setting>,
+    /// A fault in a file ends the command. Any other function is only left out.
+    file: Option<File>,
+    /// `None` if the function is left out.
+    pub(crate) survey: OnceCell<Option<Packed>>,
+}
+
+impl Source {
+    pub(crate) fn new(id: String, is_for_validation: bool, read: impl FnOnce() -> Function + Send + 'static) -> Self {
+        let (function, survey) = (LazyLock::new(Box::new(read) as _), OnceCell::new());
+        Self { id, is_for_validation, function, taken: HashSet::new(), file: None, survey }
     }
 
-    /// Whether it is from a file, and no survey has shown yet that it has no fault.
-    pub(crate) fn is_unchecked_file(&self) -> bool {
-        self.file.is_some() && !self.survey.initialized()
+    /// Whether it is from a user's file.
+    pub(crate) fn is_file(&self) -> bool {
+        self.file.is_some()
     }
 
     /// The first call takes a few seconds. `None` if the function is of no use.
     pub(crate) async fn survey(&self, workshop: Workshop<'_>) -> Result<Option<&Packed>, Failure> {
-        let survey = async || match (Survey::of(workshop, &self.switched, self.generator()).await?, &self.file) {
-            (Ok(survey), _) => Ok(Some(Packed::new(&key_of(&self.switched, self.generator()), &survey)?)),
-            (Err(fault), Some(file)) => Err(file.blame(&fault)),
-            (Err(fault), None) => {
-                tracing::warn!(id = self.shared.id, "a function gives no variants: {fault}");
-                Ok(None)
+        let survey = async || {
+            let (switched, generator) = (&self.function.switched, self.function.generator());
+            match (Survey::of(workshop, switched, generator).await?, &self.file) {
+                (Ok(survey), _) => Ok(Some(Packed::new(&survey, switched)?)),
+                (Err(fault), Some(file)) => Err(file.blame(&fault)),
+                (Err(fault), None) => {
+                    tracing::warn!(id = self.id, "a function gives no variants: {fault}");
+                    Ok(None)
+                }
             }
         };
         Ok(self.survey.get_or_try_init(survey).await?.as_ref())
@@ -120,9 +121,10 @@ impl Source {
         workshop: Workshop<'_>,
         rules: &RangeInclusive<u32>,
     ) -> Result<Vec<Setting>, Failure> {
-        let mut settings = self.survey(workshop).await?.map(Packed::distinct_settings).unwrap_or_default();
-        let rule_bits: Setting = (1 << self.switched.rule_count()) - 1;
-        settings.retain(|it| rules.contains(&(it & rule_bits).count_ones()) && !self.taken.contains(it));
+        let mut settings = self.survey(workshop).await?.map(|it| it.settings_with(rules)).unwrap_or_default();
+        if !self.taken.is_empty() {
+            settings.retain(|setting| !self.taken.contains(setting));
+        }
         Ok(settings)
     }
 
@@ -170,8 +172,10 @@ impl Inputs {
     pub fn sources(&self) -> Result<Vec<Source>, Failure> {
         let mut found = Found::default();
         for file in &self.files {
-            let source = Source::read(file.clone())?;
-            found.place_of(&source.switched.source(), || Ok(source))?;
+            let id = Path::new(&file.path).file_stem().unwrap_or_default().to_string_lossy().into_owned();
+            let function = Function::read(file)?;
+            let code = function.switched.source();
+            found.place_of(&code, || Ok(Source { file: Some(file.clone()), ..Source::new(id, false, || function) }))?;
         }
         let mut others = 0;
         for sample in self.datasets.iter().flat_map(Dataset::samples) {
@@ -181,17 +185,15 @@ impl Inputs {
                 others += 1;
                 continue;
             };
-            let Source { switched, taken, .. } = found.place_of(code, || {
+            let Source { function, taken, .. } = found.place_of(code, || {
                 let switched =
                     Switched::read(code).map_err(|problem| invalid(format!("`switched_code`: {problem}")))?;
                 let (id, Sample { traits, meta, provenance, .. }) = (sample.function_id().to_owned(), sample.clone());
-                Ok(Source::new(
-                    Sample { id, traits, meta, provenance, ..Sample::default() },
-                    switched,
-                    is_for_validation,
-                ))
+                let shared = Sample { traits, meta, provenance, ..Sample::default() };
+                Ok(Source::new(id, is_for_validation, || Function { shared, switched }))
             })?;
             let values = sample.traits.switches.as_ref().ok_or_else(|| invalid("`switches` is empty".into()))?;
+            let switched = &function.switched;
             let is_on = |bit: &usize| values.get(&switched.switches[*bit].name).is_some_and(|it| *it == true);
             taken.insert((0..switched.switches.len()).filter(is_on).map(|bit| 1 << bit).sum());
         }
@@ -234,8 +236,8 @@ impl Found {
         if place == self.sources.len() {
             let mut source = read()?;
             // Two runs or folders may have given one id to different functions.
-            if !self.ids.insert(source.shared.id.clone()) {
-                source.shared.id += &format!("@{place}");
+            if !self.ids.insert(source.id.clone()) {
+                source.id += &format!("@{place}");
             }
             self.sources.push(source);
         }

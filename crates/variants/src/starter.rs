@@ -1,11 +1,11 @@
 //! The functions with switches that are built into the program. `starter/README.md` says how they were made.
 
-use runtime::{format::VERSION, parallel};
+use runtime::format::VERSION;
 use serde::Deserialize;
 use serde_json::json;
 
 use crate::{
-    source::{File, Source},
+    source::{File, Function, Source},
     survey::Packed,
 };
 
@@ -32,24 +32,30 @@ pub fn functions(split: Split) -> Vec<Source> {
         Split::Validation => VALIDATION,
         Split::HeldOut => HELD_OUT,
     };
-    let threads = std::thread::available_parallelism().map_or(1, usize::from);
-    parallel::map(threads, files, |(name, text)| source(name, text, split))
+    files.iter().map(|(name, text)| source(name, text, split)).collect()
 }
 
-fn source(name: &str, text: &[u8], split: Split) -> Source {
-    let file = File { path: format!("{name}.py"), text: String::from_utf8_lossy(text).into_owned() };
-    let mut source = Source::read(file).expect("a test reads all files");
-    let shared = &mut source.shared;
-    shared.id = format!("starter/{name}");
-    shared.traits.reviewed = true;
-    shared.traits.family = Some(blake3::hash(shared.id.as_bytes()).to_hex()[..16].to_owned());
-    shared.meta.insert("license".into(), json!("Apache-2.0"));
-    shared.provenance.insert("starter_set".into(), json!(VERSION));
-    source.is_for_validation = split != Split::Train;
-    if let Some((_, survey)) = SURVEYS.iter().find(|(own, _)| *own == name) {
-        source.offer(Packed((*survey).into()));
+fn source(name: &'static str, text: &'static [u8], split: Split) -> Source {
+    let id = format!("starter/{name}");
+    let family = blake3::hash(id.as_bytes()).to_hex()[..16].to_owned();
+    let source = Source::new(id, split != Split::Train, move || {
+        let file = File { path: format!("{name}.py"), text: String::from_utf8_lossy(text).into_owned() };
+        let Function { mut shared, switched } = Function::read(&file).expect("a test reads all files");
+        (shared.traits.reviewed, shared.traits.family) = (true, Some(family));
+        shared.meta.insert("license".into(), json!("Apache-2.0"));
+        shared.provenance.insert("starter_set".into(), json!(VERSION));
+        Function { shared, switched }
+    });
+    let stored = SURVEYS.iter().find(|(own, _)| *own == name);
+    if let Some(survey) = stored.and_then(|(_, stored)| stored.strip_prefix(first_line(text).as_bytes())) {
+        let _ = source.survey.set(Some(Packed(survey.into())));
     }
     source
+}
+
+/// A stored survey begins with a hash of its function's file. So a stale one is not used.
+fn first_line(text: &[u8]) -> String {
+    format!("{}\n", blake3::hash(text))
 }
 
 #[cfg(test)]
@@ -63,10 +69,7 @@ mod tests {
     use sandbox::{ExecSettings, Executor};
 
     use super::*;
-    use crate::{
-        Lab, Workshop,
-        survey::{Survey, key_of},
-    };
+    use crate::{Lab, Workshop, survey::Survey};
 
     const REMEDY: &str = "`UPDATE_SURVEYS=stale cargo test --workspace --lib starter` makes them again, or `all`";
 
@@ -78,6 +81,7 @@ mod tests {
     fn all_files_are_read_and_no_function_is_in_two_splits() {
         let all = all();
         assert_eq!((TRAIN.len(), VALIDATION.len(), HELD_OUT.len()), (140, 20, 40));
+        let all = Vec::from_iter(all.iter().map(|it| &*it.function));
         assert_eq!(all.iter().map(|it| &it.switched.name).collect::<HashSet<_>>().len(), 200);
         assert!(all.iter().all(|it| it.switched.rule_count() >= 5 && !it.switched.summary.is_empty()));
         assert!(all.iter().all(|it| wide::is_wide(it.generator()) && wide::inputs_sentence(it.generator()).is_some()));
@@ -91,21 +95,25 @@ mod tests {
         let (runner, lab) = (ProgramRunner::local(Arc::new(Executor::start(&settings).await?)), Lab::default());
         let (workshop, all) = (Workshop { runner: &runner, lab: &lab }, all());
         let survey_of = async |source: &Source| {
-            let survey = Survey::of(workshop, &source.switched, source.generator()).await?;
-            survey.map_err(|fault| anyhow::anyhow!("{}: {fault}", source.shared.id))
+            let survey = Survey::of(workshop, &source.function.switched, source.function.generator()).await?;
+            survey.map_err(|fault| anyhow::anyhow!("{}: {fault}", source.id))
         };
         if let Ok(wanted) = std::env::var("UPDATE_SURVEYS") {
             let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../starter/surveys");
-            let update = async |source: &Source| {
-                let packed = Packed::new(&key_of(&source.switched, source.generator()), &survey_of(source).await?)?;
-                anyhow::Ok(fs::write(folder.join(format!("{}.bin", source.switched.name)), packed.0)?)
+            let update = async |(source, (name, text)): (&Source, &(&str, &[u8]))| {
+                let packed = Packed::new(&survey_of(source).await?, &source.function.switched)?;
+                anyhow::Ok(fs::write(
+                    folder.join(format!("{name}.bin")),
+                    [first_line(text).as_bytes(), &packed.0].concat(),
+                )?)
             };
-            let stale = all.iter().filter(|it| wanted == "all" || it.is_unchecked_file());
+            let files = all.iter().zip([TRAIN, VALIDATION, HELD_OUT].into_iter().flatten());
+            let stale = files.filter(|(source, _)| wanted == "all" || !source.survey.initialized());
             return stream::iter(stale).map(update).buffer_unordered(3).try_collect().await;
         }
-        let stale = Vec::from_iter(all.iter().filter(|it| it.is_unchecked_file()).map(|it| &it.shared.id));
+        let stale = Vec::from_iter(all.iter().filter(|it| !it.survey.initialized()).map(|it| &it.id));
         assert!(stale.is_empty() && SURVEYS.len() == all.len(), "these surveys are stale: {stale:?}; {REMEDY}");
-        // The keys show changed functions. These two show a changed method.
+        // The hashes show changed functions. These two show a changed method.
         for source in all.iter().step_by(100) {
             let stored = source.survey(workshop).await?.map(Packed::unpack).transpose()?;
             assert!(stored == Some(survey_of(source).await?), "the surveys are stale; {REMEDY}");

@@ -4,6 +4,7 @@
 use std::{
     borrow::Cow,
     collections::{BTreeSet, HashMap},
+    ops::RangeInclusive,
 };
 
 use anyhow::Context as _;
@@ -117,20 +118,20 @@ impl Survey {
     }
 }
 
-/// A survey in about 10 KB: its key, a line with `1` for each distinct setting, and the compressed rest.
+/// A survey in about 13 KB. The first line has a letter for each setting, and the rest is compressed.
 #[derive(Clone, Debug)]
 pub struct Packed(pub Cow<'static, [u8]>);
 
-/// A hash of all that a survey depends on. The sentences of the switches are not part of that.
-pub fn key_of(switched: &Switched, generator: &str) -> String {
-    let names = Vec::from_iter(switched.switches.iter().map(|it| (&it.name, it.off.is_some())));
-    blake3::hash(json!([switched.program, names, switched.fixed, generator]).to_string().as_bytes()).to_string()
-}
+/// The letter of a setting without a variant, and of one without a rule. Each rule that is on gives the next letter.
+const NO_VARIANT: u8 = b'-';
+const NO_RULE: u8 = b'a';
 
 impl Packed {
-    pub fn new(key: &str, survey: &Survey) -> anyhow::Result<Self> {
-        let mut distinct = vec![b'0'; survey.settings() as usize];
-        survey.distinct_settings().into_iter().for_each(|setting| distinct[setting as usize] = b'1');
+    pub fn new(survey: &Survey, switched: &Switched) -> anyhow::Result<Self> {
+        let mut letters = vec![NO_VARIANT; survey.settings() as usize];
+        for setting in survey.distinct_settings() {
+            letters[setting as usize] = NO_RULE + switched.rules_on(setting) as u8;
+        }
         // Neighbouring settings mostly have the same result on a call, so this order compresses best.
         let mut rest = serde_json::to_vec(survey)?;
         rest.push(b'\n');
@@ -138,24 +139,21 @@ impl Packed {
             rest.extend(survey.classes.iter().skip(call).step_by(survey.tabled));
         }
         let rest = zstd::encode_all(&rest[..], COMPRESSION_LEVEL)?;
-        Ok(Self([key.as_bytes(), &distinct, &rest].join(&b'\n').into()))
+        Ok(Self([letters, rest].join(&b'\n').into()))
     }
 
     fn part(&self, number: usize) -> &[u8] {
-        self.0.splitn(3, |byte| *byte == b'\n').nth(number).unwrap_or_default()
+        self.0.splitn(2, |byte| *byte == b'\n').nth(number).unwrap_or_default()
     }
 
-    pub fn has_key(&self, key: &str) -> bool {
-        self.part(0) == key.as_bytes()
-    }
-
-    /// See [`Survey::distinct_settings`].
-    pub fn distinct_settings(&self) -> Vec<Setting> {
-        (0..).zip(self.part(1)).filter(|(_, mark)| **mark == b'1').map(|(setting, _)| setting).collect()
+    /// Those of [`Survey::distinct_settings`] that have so many rules on.
+    pub fn settings_with(&self, rules: &RangeInclusive<u32>) -> Vec<Setting> {
+        let is_wanted = |letter: u8| letter.checked_sub(NO_RULE).is_some_and(|on| rules.contains(&on.into()));
+        (0..).zip(self.part(0)).filter(|(_, letter)| is_wanted(**letter)).map(|(setting, _)| setting).collect()
     }
 
     pub fn unpack(&self) -> anyhow::Result<Survey> {
-        let rest = zstd::decode_all(self.part(2))?;
+        let rest = zstd::decode_all(self.part(1))?;
         let end = rest.iter().position(|byte| *byte == b'\n').context("a survey has no table")?;
         let (mut survey, by_call): (Survey, _) = (serde_json::from_slice(&rest[..end])?, &rest[end + 1..]);
         let settings = by_call.len() / survey.tabled;

@@ -75,7 +75,7 @@ impl Tasks {
         saved_state::replace(&self.file, &serde_json::to_vec(&saved)?)?;
         let mut functions = [0; LEVELS.len()];
         for source in &self.sources {
-            functions[saved.curriculum.level_of(&source.shared.id).round() as usize] += 1;
+            functions[saved.curriculum.level_of(&source.id).round() as usize] += 1;
         }
         Ok((result, functions))
     }
@@ -89,8 +89,7 @@ impl Tasks {
         let &Assignment { seed, level, ref function, .. } = assignment;
         let mut levels: Vec<usize> = (0..LEVELS.len()).collect();
         levels.sort_by_key(|other| other.abs_diff(level));
-        let (before, after) =
-            self.sources.split_at(self.sources.iter().position(|it| it.shared.id == *function).unwrap_or(0));
+        let (before, after) = self.sources.split_at(self.sources.iter().position(|it| it.id == *function).unwrap_or(0));
         for source in after.iter().chain(before) {
             for level in &levels {
                 let (rules, distractors) = LEVELS[*level];
@@ -103,7 +102,7 @@ impl Tasks {
                     return Ok(samples.remove(0));
                 }
             }
-            tracing::warn!(function = source.shared.id, "a function gives no variant, so another one takes its turn");
+            tracing::warn!(function = source.id, "a function gives no variant, so another one takes its turn");
         }
         Err(Failure::Unavailable("no function gives a variant".into()))
     }
