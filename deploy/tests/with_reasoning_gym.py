@@ -2,12 +2,11 @@
 
 import json
 
+import case2code
+import case2code.reasoning_gym
 import reasoning_gym
 from reasoning_gym.composite import DatasetSpec
 from reasoning_gym.factory import create_curriculum
-
-import case2code
-import case2code.reasoning_gym
 
 case2code.reasoning_gym.register()
 case2code.reasoning_gym.register()

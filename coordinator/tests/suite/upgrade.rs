@@ -13,7 +13,7 @@ use crate::{
 };
 
 const DEADLINE: Duration = Duration::from_secs(900);
-const RELEASES: [&str; 5] = ["a76d395", "8f9fe95", "962db55", "ea1dbf7", "878960a"];
+const RELEASES: [&str; 6] = ["a76d395", "8f9fe95", "962db55", "ea1dbf7", "878960a", "f286289"];
 /// The command of `releases/record`.
 const RUN: &str = "run corpus --writer builtin --sandbox namespace --shard-size 4";
 
@@ -71,6 +71,7 @@ fn a_stopped_run_of_a_release_continues_with_the_same_command() {
         );
         let run = run_json(&stopped);
         let (version, answer, later_column) = match release {
+            "f286289" => ("0.5.0".to_owned(), "clean", "no later column"),
             "878960a" => ("0.4.0".to_owned(), "clean", "switched_code"),
             "ea1dbf7" => ("0.3.0".to_owned(), "clean", "episodes_only"),
             "962db55" => ("0.2.0".to_owned(), "no-comments", "blind_attempt"),

@@ -15,7 +15,7 @@ JOB: dict[str, Any] = {}
 
 
 def begin(modules: list[tuple[str, str]], job: str) -> None:
-    """Loads the compiled modules, each after those that it imports. The last one has the function that does the work."""
+    """Loads the compiled modules, each after those that it imports. The last one does the work."""
     # Syntax trees have many objects, and nearly no cycles.
     gc.set_threshold(50_000)
     JOB.update(json.loads(job))

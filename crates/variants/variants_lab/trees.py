@@ -21,14 +21,14 @@ CHANGING_FUNCTIONS = frozenset("heapify heappop heappush heappushpop heapreplace
 
 LEAVES = frozenset([ast.Name, ast.Constant, ast.Break, ast.Continue, ast.Pass])
 # The fields that hold operators, say whether a name is read, or hold no node at all.
-SKIPPED_FIELDS = frozenset("arg asname attr conversion ctx is_async level module name op ops simple type_comment".split())
+SKIPPED_FIELDS = frozenset("arg asname attr ctx level module name op ops type_comment".split())
 # The lists in the most frequent nodes hold nothing but nodes.
 ONLY_NODES = frozenset([ast.Assign, ast.BoolOp, ast.Call, ast.Compare, ast.For, ast.If, ast.List, ast.Tuple])
 CHILD_FIELDS: dict[type, list[str]] = {}
 
 
 def walk_all(roots: Sequence[ast.AST]) -> list[ast.AST]:
-    """All nodes, without operators and those that say whether a name is read. It is several times as fast as `ast.walk`."""
+    """All nodes, without operators and contexts such as `Load`. It is several times as fast as `ast.walk`."""
     nodes = list(roots)
     for node in nodes:
         kind = type(node)
