@@ -79,9 +79,11 @@ impl VaryArgs {
         let (sources, functions) = tokio::task::block_in_place(|| self.sources(&inputs))?;
         let imports = Vec::from_iter(inputs.datasets.iter().flat_map(|it| it.identity.imports.clone()));
         let layout = Layout::of(&self.assemble);
+        // The card says then that a model has written functions.
+        let derive = u32::from(inputs.files.is_empty() || !inputs.datasets.is_empty());
         let identity = Identity::new(json!({
             "command": "vary", "functions": functions, "n": self.count, "start": self.start, "rules": self.rules,
-            "seed": self.seed, "derive": 1, "imports": imports, "first_format": layout.first_format,
+            "seed": self.seed, "derive": derive, "imports": imports, "first_format": layout.first_format,
         }))?;
         let identity = identity.with(identity::of_samples(&self.assemble)?)?;
         let Some(folder) = OutputFolder::open(&self.out, Command::Vary)?.resume(&identity)? else { return Ok(()) };
@@ -118,9 +120,12 @@ impl VaryArgs {
         if self.inputs.is_empty() {
             return Ok((starter::functions(split), json!({ name: VERSION })));
         }
-        let tables = inputs.datasets.iter().flat_map(|it| &it.files).map(|file| file.path.clone());
-        let files = Vec::from_iter(inputs.files.iter().map(|file| PathBuf::from(&file.path)).chain(tables));
-        Ok((inputs.sources()?, json!(InputIdentity::of_files(&files)?)))
+        let tables = Vec::from_iter(inputs.datasets.iter().flat_map(|it| &it.files).map(|file| file.path.clone()));
+        let mut identity = if tables.is_empty() { json!({}) } else { json!(InputIdentity::of_files(&tables)?) };
+        for file in &inputs.files {
+            identity[format!("the text of {}", file.path)] = json!(blake3::hash(file.text.as_bytes()).to_hex()[..8]);
+        }
+        Ok((inputs.sources()?, identity))
     }
 
     async fn write(
@@ -134,13 +139,13 @@ impl VaryArgs {
         let end = sequence.length_up_to(wanted).await?;
         if end <= self.start {
             return Err(Failure::Usage(match end {
-                0 => "no function has a further variant with these --rules (most functions have 6 rules)".into(),
+                0 => "no function has a further variant with so many --rules".into(),
                 _ => format!("--start {}: the functions have only {end} variants with these --rules", self.start),
             }));
         }
         if end < wanted {
             let made = end - self.start;
-            tracing::warn!("the functions have only {made} further variants with these --rules, not {}", self.count);
+            tracing::warn!("the functions have only {made} further variants, not {}", self.count);
         }
         folder.begin(identity)?;
         let show =

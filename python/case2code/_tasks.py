@@ -46,11 +46,14 @@ def tasks(
         raise ValueError(f"split must be one of {', '.join(SPLITS)}, and is only for the built-in functions")
     options: dict[str, Any] = {"split": split, "seed": seed, "distractors": distractors}
     if rules is not None:
-        options["rules"] = [rules, rules] if isinstance(rules, int) else rules
+        bounds = (rules, rules) if isinstance(rules, int) else rules
+        if not isinstance(bounds, (tuple, list)) or len(bounds) != 2:
+            raise ValueError(f"rules must be a number or a pair such as (2, 4), not {rules!r}")
+        options["rules"] = bounds
     source = _Source(options, None if functions is None else _read(Path(functions)))
     length = source.ask([])["length"]
     if not length:
-        raise ValueError(f"no function has a variant with rules={rules}; most functions have 6 rules")
+        raise ValueError(f"no function has a variant with rules={rules}")
     return Tasks(source, range(length))
 
 
@@ -102,12 +105,13 @@ class Task:
 
 
 class Episode(HiddenFunction):
-    """One episode, with its ``prompt``, its ``row``, and the tools ``call`` and ``check``."""
+    """One episode, with its ``prompt``, a right ``answer``, its ``row``, and the tools ``call`` and ``check``."""
 
     def __init__(self, row: dict[str, Any]) -> None:
         super().__init__()
         self.reset(**row)
         self.row = row
+        self.answer = f"```python\n{row['code'].rstrip()}\n```"
         self.prompt: str = row["prompt"] if isinstance(row["prompt"], str) else row["prompt"][-1]["content"]
 
     def score(self, answer: Any) -> float | None:

@@ -22,7 +22,7 @@ assert case2code.tasks(rules=(1, 3), seed=1)[17] != task
 
 episode = task.episode()
 assert "func(" in episode.prompt and '"output"' in episode.call(episode.row["examples"][0]["input"])
-assert episode.score(episode.row["code"]) == 1 and case2code.score(episode.row, "No idea.") == 0
+assert episode.score(episode.answer) == 1 and case2code.score(episode.row, "No idea.") == 0
 
 check.assertRaisesRegex(IndexError, "only", lambda: tasks[len(tasks)])
 check.assertRaisesRegex(ValueError, "rules=9", case2code.tasks, rules=9)

@@ -36,6 +36,9 @@ fn a_file_and_its_folder_and_the_server_give_the_same_sequence() {
     let all = vary("mine --n 1000", "all");
     assert!(all.len() > 30 && all.iter().map(|it| &it["code"]).collect::<HashSet<_>>().len() == all.len());
     assert_eq!(vary("mine/ship.py --start 7 --n 5 --slots 1", "some"), all[7..12]);
+    fs::write(folder.path().join("mine/ship.py"), fs::read(folder.path().join("mine/ship.py")).expect("a file"))
+        .expect("a file");
+    assert_eq!(vary("mine --n 1000", "all"), all);
     let refusal = expect_exit(2, folder.path(), "vary mine --start 99 --n 1 --sandbox namespace --out none");
     assert!(refusal.contains(&format!("only {} variants", all.len())), "{refusal}");
     let report = fs::read_to_string(folder.path().join("all/report.html")).expect("a page");
@@ -63,6 +66,14 @@ fn a_fault_is_named_with_its_place_and_a_call() {
         ("if RESTOCK:", "if RESTOCK and stock > 99:", vec!["mine/bad.py: these switches", ": RESTOCK"]),
         ("    return sent", "    return sent + list(served)", vec!["mine/bad.py: ship(orders=", "another process"]),
         ("stock: int)", "stock: Count)", vec!["mine/bad.py: it cannot be tried: NameError: name 'Count'"]),
+        (
+            "    return sent",
+            "    while ONCE: pass\n    return sent",
+            vec!["ONCE", "ship(orders=", "does not end", "`while ONCE: pass`"],
+        ),
+        ("    return sent", "    print(sent)", vec!["always returns None"]),
+        ("\"ivo\"], 3)", "\"ivo\"], 7)", vec!["`generate_wide` is of no use", "ValueError"]),
+        ("SUMMARY", "SUMARY", vec!["no text SUMMARY"]),
         ("def generate(", "def other(", vec!["mine/bad.py: ", "generate"]),
     ] {
         let folder = folder_with("bad.py", &SWITCHED.replace(old, new));
@@ -74,7 +85,8 @@ fn a_fault_is_named_with_its_place_and_a_call() {
 #[test]
 fn a_variant_keeps_its_dead_code_if_cleaning_would_change_a_result() {
     // Cleaning takes `x * 1` for `x`, but here it makes a copy.
-    let text = "RULES = {'TWICE': 'It repeats the list.', 'ZERO': 'It adds a 0.'}
+    let text = "SUMMARY = 'It pads.'
+RULES = {'TWICE': 'It repeats the list.', 'ZERO': 'It adds a 0.'}
 def pad(numbers):
     other = numbers[:]
     own = other * (2 if TWICE else 1)

@@ -95,6 +95,16 @@ fn a_narrow_generator_is_stretched_if_its_repair_fails() {
 }
 
 #[test]
+fn a_stretched_call_that_crashes_is_only_left_out() {
+    let function =
+        COLLECTED.replace("    return [", "    if AGAIN:\n        found.append('abcde'[limit])\n    return [");
+    let answer = fenced(&[SWITCHES, &function, NARROW].concat());
+    let scene = Scene::new(SEED, move |_, _| answer.clone());
+    let inputs = json!(scene.run("out", "--derive --variants 1 --review off").remove(0).examples).to_string();
+    assert!(inputs.contains("limit=4") && !inputs.contains("limit=5"), "{inputs}");
+}
+
+#[test]
 fn variants_have_wide_tests_also_if_the_model_writes_none() {
     let function = COLLECTED.replace(
         "append(name)\n",

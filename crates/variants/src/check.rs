@@ -18,6 +18,7 @@ use crate::{
 /// The seeds of the calls from which all variants take their examples and tests.
 const SEEDS: Range<u64> = 0..460;
 const MIN_CALLS: usize = 100;
+const MIN_WIDE_CALLS: usize = 20;
 const MAX_CALL_BYTES: usize = 1_000;
 const MAX_WIDE_CALL_BYTES: usize = 2_000;
 const MAX_WIDE_CALLS: usize = 48;
@@ -92,22 +93,23 @@ pub async fn check(
     switched: &Switched,
     generator: &str,
 ) -> Result<Result<Checked, Fault>, Failure> {
-    let (mut combined, is_stretched) = (wide::combined(generator), !wide::is_wide(generator));
+    let mut combined = wide::combined(generator);
     let mut drawn = draw(workshop, switched, &combined).await?;
-    if let (Ok(calls), true) = (&drawn, is_stretched) {
+    if let (Ok(calls), true) = (&drawn, !wide::is_wide(generator)) {
         combined =
             wide::combined(&wide::stretched(generator, &Vec::from_iter(&calls.all), &switched.program, |_| true));
         drawn = draw(workshop, switched, &combined).await?;
     }
+    let is_stretched = wide::is_stretched(&combined);
     let calls = match drawn {
         Ok(calls) => calls,
-        Err(problem) => return Ok(Err(format!("`generate` is of no use: {problem}").into())),
+        Err(problem) => return Ok(Err(problem.into())),
     };
     // Nobody has promised that a stretched call is valid. If it crashes, it is no test.
     let tried = calls.at(0..if is_stretched { calls.ordinary } else { calls.all.len() });
     let mut digests: Vec<Vec<u32>> = Vec::new();
     for work in [&TRY_CALLS, &TRY_CALLS_AGAIN] {
-        match workshop.run(work, switched, tried.clone(), vec![json!(null)]).await?.remove(0) {
+        match workshop.run(work, switched, tried.clone(), vec![json!(calls.ordinary)]).await?.remove(0) {
             Ok(Ok(own)) => digests.push(own),
             Ok(Err(fault)) => return Ok(Err(fault)),
             Err(cause) => return Ok(Err(format!("it cannot be tried: {cause}").into())),
@@ -137,11 +139,13 @@ pub async fn check(
 async fn draw(workshop: Workshop<'_>, switched: &Switched, generator: &str) -> Result<Result<Calls, String>, Failure> {
     let draws = workshop.runner.draw("", &wide::marked(generator), SEEDS, true).await?;
     let draws = draws.ok_or_else(|| anyhow::anyhow!("{}: {}", switched.name, NotRun::SandboxFailed))?;
-    Ok(draws.and_then(|draws| calls_of(draws, switched)))
+    let has_own_wide_calls = wide::is_wide(generator) && !wide::is_stretched(generator);
+    let draws = draws.map_err(|problem| format!("`generate` is of no use: {problem}"));
+    Ok(draws.and_then(|draws| calls_of(draws, switched, has_own_wide_calls)))
 }
 
 /// The different calls among the draws of a marked generator. The error says why they are too few.
-fn calls_of(draws: Draws, switched: &Switched) -> Result<Calls, String> {
+fn calls_of(draws: Draws, switched: &Switched, has_own_wide_calls: bool) -> Result<Calls, String> {
     let parameters = functions_in(&switched.program)
         .into_iter()
         .rfind(|it| it.name == switched.name)
@@ -167,13 +171,17 @@ fn calls_of(draws: Draws, switched: &Switched) -> Result<Calls, String> {
     };
     let (ordinary, wide) = wide::split(draws);
     let (mut all, wide) = (usable(ordinary, MAX_CALL_BYTES), usable(wide, MAX_WIDE_CALL_BYTES));
+    let why = fault.map(|fault| format!("for some seeds, {fault}; ")).unwrap_or_default();
+    let too_few = |name: &str, count: usize, least: usize, bytes: usize| {
+        format!(
+            "`{name}` is of no use: {why}it gives only {count} of the {least} different calls that are needed, of at most {bytes} characters"
+        )
+    };
     if all.len() < MIN_CALLS {
-        let why = fault.map(|fault| format!("; for some seeds, {fault}")).unwrap_or_default();
-        return Err(format!(
-            "{} seeds give only {} different calls of at most {MAX_CALL_BYTES} characters{why}",
-            SEEDS.end,
-            all.len()
-        ));
+        return Err(too_few("generate", all.len(), MIN_CALLS, MAX_CALL_BYTES));
+    }
+    if has_own_wide_calls && wide.len() < MIN_WIDE_CALLS {
+        return Err(too_few("generate_wide", wide.len(), MIN_WIDE_CALLS, MAX_WIDE_CALL_BYTES));
     }
     all.sort_by_cached_key(|call| (keyword_arguments(call).len(), call.clone()));
     let (ordinary, telling) = (all.len(), wide::most_telling(&all, &Vec::from_iter(&wide)));

@@ -9,6 +9,7 @@ use std::{
 };
 
 use dataset::input::Dataset;
+use inputs::wide;
 use python::{answer::generator_in, with_module};
 use records::{Sample, Traits, variants::Setting};
 use runtime::{error::Failure, output_folder::is_written_by_us, print_note};
@@ -55,10 +56,12 @@ impl Function {
             return Err(Failure::Usage(format!("{}{line}: it is not valid Python: {}", file.path, error.message)));
         }
         let switched = Switched::read(&text).map_err(refusal)?;
+        if switched.summary.is_empty() {
+            return Err(refusal("it has no text SUMMARY, which says what all variants do".into()));
+        }
         let generator = generator_in(&text, &switched.name);
         let generator = generator.ok_or_else(|| refusal("it has no function `generate`".into()))?;
         let traits = Traits {
-            level: 1,
             family: Some(blake3::hash(switched.program.as_bytes()).to_hex()[..16].to_owned()),
             generator: Some(generator),
             switched_code: Some(switched.source()),
@@ -175,6 +178,9 @@ impl Inputs {
             let id = Path::new(&file.path).file_stem().unwrap_or_default().to_string_lossy().into_owned();
             let function = Function::read(file)?;
             let code = function.switched.source();
+            if !wide::is_wide(function.generator()) {
+                tracing::warn!("{} has no `generate_wide`, so its wide tests are stretched from `generate`", file.path);
+            }
             found.place_of(&code, || Ok(Source { file: Some(file.clone()), ..Source::new(id, false, || function) }))?;
         }
         let mut others = 0;

@@ -41,7 +41,7 @@ fn source(name: &'static str, text: &'static [u8], split: Split) -> Source {
     let source = Source::new(id, split != Split::Train, move || {
         let file = File { path: format!("{name}.py"), text: String::from_utf8_lossy(text).into_owned() };
         let Function { mut shared, switched } = Function::read(&file).expect("a test reads all files");
-        (shared.traits.reviewed, shared.traits.family) = (true, Some(family));
+        (shared.traits.reviewed, shared.traits.level, shared.traits.family) = (true, 1, Some(family));
         shared.meta.insert("license".into(), json!("Apache-2.0"));
         shared.provenance.insert("starter_set".into(), json!(VERSION));
         Function { shared, switched }

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import signal
 from functools import cache
 from itertools import islice
 from random import Random
@@ -15,6 +16,8 @@ if TYPE_CHECKING:
 
 RANDOM_SETTINGS = 14
 PLAIN_TYPES = (type(None), bool, int, str, list, tuple, dict, set)
+# A call that takes so many CPU seconds is taken for one that never ends.
+MAX_CALL_S = 2
 # In some setting, each switch must change this share of the results.
 MIN_EFFECT = 0.03
 # For so many settings, the table gets so many short calls on which each switch acts.
@@ -47,12 +50,20 @@ def failing_line(members: Members, error: Exception) -> str | None:
     return line
 
 
+def interrupt(*_: object) -> None:
+    raise TimeoutError(f"the call does not end within {MAX_CALL_S} seconds")
+
+
 def try_call(members: Members, setting: int, call: int) -> int | dict[str, Any]:
     """The digest of the result, or a `Fault` of `src/check.rs`."""
     members.switch_to(setting)
     arguments, line = members.arguments(call), None
     try:
-        result = members.function(**arguments)
+        signal.setitimer(signal.ITIMER_VIRTUAL, MAX_CALL_S)
+        try:
+            result = members.function(**arguments)
+        finally:
+            signal.setitimer(signal.ITIMER_VIRTUAL, 0)
     except Exception as error:
         fault, line = f"raises {type(error).__name__}: {str(error)[:200]}", failing_line(members, error)
     else:
@@ -67,14 +78,18 @@ def try_call(members: Members, setting: int, call: int) -> int | dict[str, Any]:
     return {"problem": f"with {on} on, {members.name}({given[:400]}) {fault}", "line": line}
 
 
-def try_calls(members: Members, _: None) -> dict[str, Any]:
+def try_calls(members: Members, ordinary: int) -> dict[str, Any]:
     """Returns a `Result` of Rust: a digest of the results of each call, or the fault of the shortest one."""
     settings, digests = tried_settings(members), []
+    signal.signal(signal.SIGVTALRM, interrupt)
     for call in members.calls:
         results = [try_call(members, setting, call) for setting in settings[call % 2 :: 2]]
         if fault := next((it for it in results if isinstance(it, dict)), None):
+            fault["problem"] += "" if call < ordinary else "; `generate_wide` has made this call"
             return {"Err": fault}
         digests.append(digest(results))
+    if all(members.run(0, call) is None for call in members.calls):
+        return {"Err": {"problem": f"{members.name} always returns None; it must return its result", "line": None}}
     return {"Ok": digests}
 
 

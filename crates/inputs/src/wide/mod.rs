@@ -18,7 +18,7 @@ use records::Draws;
 
 pub use self::{
     ranges::{most_telling, narrow_parameters},
-    stretch::stretched,
+    stretch::{is_stretched, stretched},
 };
 
 /// The name that the model's `generate` has in a combined generator.

@@ -12,8 +12,13 @@ use super::{
 };
 
 const TEMPLATE: &str = include_str!("stretch.txt");
-const INPUTS: &str = "INPUTS = 'The inputs are like those of the examples, also with larger and smaller positive numbers, \
-                      other words and longer lists.'\n";
+/// It replaces the author's sentence, to which a stretched call need not keep.
+const INPUTS: &str = "The inputs are like those of the examples, also with larger and smaller positive numbers, other words and longer lists.";
+
+/// Whether [`stretched`] has made the wide calls of a generator.
+pub fn is_stretched(generator: &str) -> bool {
+    super::inputs_sentence(generator).is_some_and(|sentence| sentence == INPUTS)
+}
 
 /// Adds a `generate_wide` to a generator that has none. `calls` are its draws, and `program` is the function. Only the
 /// parameters that are `wanted` change.
@@ -43,8 +48,7 @@ pub fn stretched(generator: &str, calls: &[&Call], program: &str, wanted: impl F
         .replace("NUMBERS", &list(&(&numbers - &coded)))
         .replace("LONGER", &list(&longer))
         .replace("WORDS", &list(&words));
-    let sentence = if super::inputs_sentence(generator).is_some() { "" } else { INPUTS };
-    format!("{sentence}{}\n\n\n{wide}", generator.trim_end())
+    format!("{}\n\n\nINPUTS = '{INPUTS}'\n\n\n{wide}", generator.trim_end())
 }
 
 /// Whether some call shows that the entries of a list, or the words of a text, may repeat.
