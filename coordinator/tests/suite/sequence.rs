@@ -68,8 +68,8 @@ fn a_fault_is_named_with_its_place_and_a_call() {
         ("stock: int)", "stock: Count)", vec!["mine/bad.py: it cannot be tried: NameError: name 'Count'"]),
         (
             "    return sent",
-            "    while ONCE: pass\n    return sent",
-            vec!["ONCE", "ship(orders=", "does not end", "`while ONCE: pass`"],
+            "    while ONCE: stock += 1\n    return sent",
+            vec!["ONCE", "ship(orders=", "does not end", "`while ONCE: stock += 1`"],
         ),
         ("    return sent", "    print(sent)", vec!["always returns None"]),
         ("\"ivo\"], 3)", "\"ivo\"], 7)", vec!["`generate_wide` is of no use", "ValueError"]),

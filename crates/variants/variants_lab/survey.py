@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-import signal
+import sys
 from functools import cache
 from itertools import islice
 from random import Random
@@ -12,12 +12,13 @@ from .members import CRASH, FILE, Members, digest
 TYPE_CHECKING = False
 if TYPE_CHECKING:
     from collections.abc import Iterable, Iterator
+    from types import FrameType
     from typing import Any
 
 RANDOM_SETTINGS = 14
 PLAIN_TYPES = (type(None), bool, int, str, list, tuple, dict, set)
-# A call that takes so many CPU seconds is taken for one that never ends.
-MAX_CALL_S = 2
+# A call that runs so many lines is taken for one that never ends.
+MAX_LINES = 500_000
 # In some setting, each switch must change this share of the results.
 MIN_EFFECT = 0.03
 # For so many settings, the table gets so many short calls on which each switch acts.
@@ -50,8 +51,20 @@ def failing_line(members: Members, error: Exception) -> str | None:
     return line
 
 
-def interrupt(*_: object) -> None:
-    raise TimeoutError(f"the call does not end within {MAX_CALL_S} seconds")
+def call_with_limit(members: Members, arguments: dict[str, Any]) -> object:
+    lines_left = iter(range(MAX_LINES, 0, -1))
+
+    def trace(frame: FrameType, event: str, argument: object) -> Any:
+        if not next(lines_left, 0):
+            raise TimeoutError(f"the call does not end within {MAX_LINES} lines")
+        return trace
+
+    before = sys.gettrace()
+    sys.settrace(trace)
+    try:
+        return members.function(**arguments)
+    finally:
+        sys.settrace(before)
 
 
 def try_call(members: Members, setting: int, call: int) -> int | dict[str, Any]:
@@ -59,11 +72,7 @@ def try_call(members: Members, setting: int, call: int) -> int | dict[str, Any]:
     members.switch_to(setting)
     arguments, line = members.arguments(call), None
     try:
-        signal.setitimer(signal.ITIMER_VIRTUAL, MAX_CALL_S)
-        try:
-            result = members.function(**arguments)
-        finally:
-            signal.setitimer(signal.ITIMER_VIRTUAL, 0)
+        result = call_with_limit(members, arguments)
     except Exception as error:
         fault, line = f"raises {type(error).__name__}: {str(error)[:200]}", failing_line(members, error)
     else:
@@ -81,7 +90,6 @@ def try_call(members: Members, setting: int, call: int) -> int | dict[str, Any]:
 def try_calls(members: Members, ordinary: int) -> dict[str, Any]:
     """Returns a `Result` of Rust: a digest of the results of each call, or the fault of the shortest one."""
     settings, digests = tried_settings(members), []
-    signal.signal(signal.SIGVTALRM, interrupt)
     for call in members.calls:
         results = [try_call(members, setting, call) for setting in settings[call % 2 :: 2]]
         if fault := next((it for it in results if isinstance(it, dict)), None):
