@@ -65,7 +65,7 @@ fn a_fault_is_named_with_its_place_and_a_call() {
         ("stock -= amount", "stock -= = amount", vec![&*syntax]),
         ("if RESTOCK:", "if RESTOCK and stock > 99:", vec!["mine/bad.py: these switches", ": RESTOCK"]),
         ("    return sent", "    return sent + list(served)", vec!["mine/bad.py: ship(orders=", "another process"]),
-        ("stock: int)", "stock: Count)", vec!["mine/bad.py: it cannot be tried: NameError: name 'Count'"]),
+        ("stock: int)", "stock: int = START)", vec!["mine/bad.py: it cannot be tried: NameError: name 'START'"]),
         (
             "    return sent",
             "    while ONCE: stock += 1\n    return sent",
