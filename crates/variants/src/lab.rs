@@ -85,11 +85,11 @@ impl Workshop<'_> {
     }
 
     /// Does the work once for each of `inputs`, with these `calls` and their indices. The error of a step gives its cause.
-    pub(crate) async fn run<'c, T: DeserializeOwned>(
+    pub(crate) async fn run<T: DeserializeOwned>(
         self,
         work: &Work,
         switched: &Switched,
-        calls: Vec<(usize, &'c Call)>,
+        calls: Vec<(usize, &Call)>,
         inputs: Vec<Value>,
     ) -> Result<Vec<Result<T, String>>, Failure> {
         let count = inputs.len();
