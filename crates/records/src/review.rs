@@ -191,7 +191,7 @@ pub struct Additions {
     pub calls: Vec<Call>,
     /// See [`Opinion::invalid`].
     pub invalid: Vec<usize>,
-    /// A generator that works, but is too narrow. It is used if its repair fails.
+    /// A generator that works, but is too narrow. It is used if its repair or its stretching fails.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub narrow_generator: Option<String>,
 }

@@ -30,6 +30,8 @@ const WANTED_PER_PATH: usize = 3;
 
 /// So many calls that go beyond the examples join the record.
 const WIDE_CALLS: usize = 24;
+/// Without wide calls, a parameter with at most so many values is stretched. That costs no tokens.
+const STRETCHED_VALUES: usize = 6;
 
 /// The calls to try, if the generator is varied and keeps to the types of the function and of the reviewed calls. Also
 /// returns how many of the first ones may become examples.
@@ -77,16 +79,19 @@ pub fn calls_to_try(
 
 /// Says where the calls of a generator have too few values to tell a rule from a list of cases.
 pub fn narrowness(calls: &[NewCall], program: &str) -> Option<String> {
-    let narrow = wide::narrow_parameters(calls.iter().map(|it| &it.arguments), program);
+    let narrow = wide::narrow_parameters(calls.iter().map(|it| &it.arguments), program, wide::FEW_VALUES);
     let phrases = Vec::from_iter(narrow.into_values()).join("; ");
     (!phrases.is_empty()).then(|| format!("it is too narrow: {phrases}"))
 }
 
-/// Adds wide calls for the narrow parameters to a generator that draws none.
-pub fn stretched(source: &str, calls: &[NewCall], program: &str) -> String {
+/// Adds wide calls for the narrow parameters to a generator. `None` if it has its own, or needs none.
+pub fn stretched(source: &str, calls: &[NewCall], program: &str) -> Option<String> {
+    if wide::is_wide(source) {
+        return None;
+    }
     let calls = Vec::from_iter(calls.iter().map(|it| &it.arguments));
-    let narrow = wide::narrow_parameters(calls.iter().copied(), program);
-    wide::stretched(source, &calls, program, |parameter| narrow.contains_key(parameter))
+    let narrow = wide::narrow_parameters(calls.iter().copied(), program, STRETCHED_VALUES);
+    (!narrow.is_empty()).then(|| wide::stretched(source, &calls, program, |parameter| narrow.contains_key(parameter)))
 }
 
 /// Adds a generator with the results of its calls to the table. The most telling of the first `screened` may become

@@ -97,9 +97,11 @@ impl Machine {
     fn take_answer(&self, executed: Executed, asked: Asked, answer: ReviewAnswer) -> Step {
         match (asked, answer) {
             (Asked::Review, ReviewAnswer::Review(opinion)) => self.take_review(executed, opinion),
-            (Asked::Generator(additions), ReviewAnswer::Generator(source)) => {
-                self.draw(executed, additions, source.map(|source| Generator { source, is_repaired: true }))
-            }
+            (Asked::Generator(additions), ReviewAnswer::Generator(source)) => self.draw(
+                executed,
+                additions,
+                source.map(|source| Generator { source, is_repaired: true, is_last: false }),
+            ),
             (Asked::Finds, ReviewAnswer::Calls(kept)) => self.take_finds(executed, &kept.unwrap_or_default()),
             (Asked::Attempt(plan), ReviewAnswer::Attempt(text)) => self.take_attempt(executed, plan, text),
             (Asked::Evidence, ReviewAnswer::Questions(opinion)) => self.take_second_review(executed, opinion),
@@ -193,13 +195,18 @@ impl Machine {
         }
         let additions = table::apply(&mut executed, &opinion);
         executed.review.get_or_insert_default().proposed_rewrite = opinion.rewrite;
-        self.draw(executed, additions, opinion.generator.map(|source| Generator { source, is_repaired: false }))
+        self.draw(
+            executed,
+            additions,
+            opinion.generator.map(|source| Generator { source, is_repaired: false, is_last: false }),
+        )
     }
 
     // 3. The table: the written and the added calls, with those of the generator or else of the search.
 
     fn draw(&self, executed: Executed, mut additions: Additions, generator: Option<Generator>) -> Step {
-        let narrow = || additions.narrow_generator.take().map(|source| Generator { source, is_repaired: true });
+        let narrow =
+            || additions.narrow_generator.take().map(|source| Generator { source, is_repaired: true, is_last: false });
         let Some(generator) = generator.or_else(narrow) else {
             return self.fill_without_generator(executed, additions);
         };
@@ -224,33 +231,32 @@ impl Machine {
             Err(problem) => return self.repair_generator(executed, additions, generator, problem),
         };
         let program = executed.function.program();
-        match generator::narrowness(&drawn, &program) {
-            Some(problem) if !generator.is_repaired => {
-                let additions = Additions { narrow_generator: Some(generator.source.clone()), ..additions };
-                self.repair_generator(executed, additions, generator, problem)
-            }
-            Some(_) if !wide::is_wide(&generator.source) => {
-                let source = generator::stretched(&generator.source, &drawn, &program);
-                self.draw(executed, additions, Some(Generator { source, ..generator }))
-            }
-            _ => {
-                let batch =
-                    Batch { rows: executed.used_indices(), new: [table::added_calls(&additions), drawn].concat() };
-                fill(executed, Filling { additions, generator: Some(generator), batch, screened })
-            }
+        let with_fallback = Additions { narrow_generator: Some(generator.source.clone()), ..additions.clone() };
+        if !generator.is_repaired
+            && let Some(problem) = generator::narrowness(&drawn, &program)
+        {
+            return self.repair_generator(executed, with_fallback, generator, problem);
         }
+        if !generator.is_last
+            && let Some(source) = generator::stretched(&generator.source, &drawn, &program)
+        {
+            return self.draw(executed, with_fallback, Some(Generator { source, is_repaired: true, is_last: true }));
+        }
+        let batch = Batch { rows: executed.used_indices(), new: [table::added_calls(&additions), drawn].concat() };
+        fill(executed, Filling { additions, generator: Some(generator), batch, screened })
     }
 
     fn repair_generator(
         &self,
         mut executed: Executed,
-        additions: Additions,
-        Generator { source, is_repaired }: Generator,
+        mut additions: Additions,
+        Generator { source, is_repaired, is_last }: Generator,
         problem: String,
     ) -> Step {
         executed.review.get_or_insert_default().refused_generator = Some(problem.clone());
         if is_repaired {
-            return self.draw(executed, additions, None);
+            let narrow = additions.narrow_generator.take().map(|source| Generator { source, is_repaired, is_last });
+            return self.draw(executed, additions, narrow);
         }
         let mut listing = review::listing(&executed, |_| true, &self.assembler);
         listing.calls.truncate(CALLS_FOR_REPAIR);

@@ -68,6 +68,8 @@ pub struct Generator {
     pub(crate) source: String,
     /// Whether it is the model's second one.
     pub(crate) is_repaired: bool,
+    /// Whether stretching has been tried.
+    pub(crate) is_last: bool,
 }
 
 /// The job that fills the table.

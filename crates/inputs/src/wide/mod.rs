@@ -17,7 +17,7 @@ use python::{
 use records::Draws;
 
 pub use self::{
-    ranges::{most_telling, narrow_parameters},
+    ranges::{FEW_VALUES, most_telling, narrow_parameters},
     stretch::{is_stretched, stretched},
 };
 

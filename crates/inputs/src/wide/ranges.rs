@@ -5,8 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use python::{literals::Literal, presentation::constants};
 use records::Call;
 
-/// A place is narrow if all calls together have at most so many numbers or words there.
-const FEW_VALUES: usize = 6;
+/// A generator is worth a repair if all its calls together have at most so many numbers or words at some place.
+pub const FEW_VALUES: usize = 4;
 /// The same for the lengths of a list.
 const FEW_LENGTHS: usize = 4;
 /// If fewer calls go beyond the ordinary ones in some direction, the nearest ones count too. A prompt shows only some of
@@ -161,21 +161,25 @@ impl Named {
     }
 }
 
-/// The parameters of which some part has only a few values in all these calls, each with a phrase that says so.
-pub fn narrow_parameters<'a>(calls: impl IntoIterator<Item = &'a Call>, program: &str) -> BTreeMap<String, String> {
+/// The parameters of which some part has at most `few` values in all these calls, each with a phrase that says so.
+pub fn narrow_parameters<'a>(
+    calls: impl IntoIterator<Item = &'a Call>,
+    program: &str,
+    few: usize,
+) -> BTreeMap<String, String> {
     let (named, mut narrow) = (Named::in_program(program), BTreeMap::new());
     for ((parameter, way), values) in Ranges::of(calls).0 {
         let (numbers, lengths) = (distinct(&values.numbers), distinct(&values.lengths));
-        let few = if named.has_free_numbers(&values) && numbers <= FEW_VALUES {
+        let what = if named.has_free_numbers(&values) && numbers <= few {
             format!("{numbers} different numbers")
-        } else if named.has_free_words(&values) && values.words.len() <= FEW_VALUES {
+        } else if named.has_free_words(&values) && values.words.len() <= few {
             format!("{} different words", values.words.len())
         } else if values.has_list && (2..=FEW_LENGTHS).contains(&lengths) {
             format!("{lengths} different lengths")
         } else {
             continue;
         };
-        let phrase = format!("`{parameter}{way}` has only {few}");
+        let phrase = format!("`{parameter}{way}` has only {what}");
         narrow.entry(parameter).or_insert(phrase);
     }
     narrow
@@ -192,7 +196,7 @@ mod tests {
     #[test]
     fn few_values_are_narrow_unless_the_program_names_them() {
         let calls = Vec::from_iter((0..9).map(|at| call(&format!("[('buy', {at})]"), 2 + at % 2)));
-        let narrow = |program| Vec::from_iter(narrow_parameters(&calls, program).into_values());
+        let narrow = |program| Vec::from_iter(narrow_parameters(&calls, program, FEW_VALUES).into_values());
         let few_numbers = "`limit` has only 2 different numbers";
         assert_eq!(narrow("def f(visits, limit): pass"), [few_numbers, "`visits[*][0]` has only 1 different words"]);
         assert_eq!(narrow("def f(visits: list[Literal['buy']], limit): pass"), [few_numbers]);

@@ -290,7 +290,8 @@ fn narrowness(switched: &Switched, checked: &Checked) -> Option<String> {
     if checked.is_stretched {
         return Some("it has no function `generate_wide`".into());
     }
-    let narrow = Vec::from_iter(wide::narrow_parameters(&checked.calls.all, &switched.program).into_values());
+    let narrow =
+        Vec::from_iter(wide::narrow_parameters(&checked.calls.all, &switched.program, wide::FEW_VALUES).into_values());
     if !narrow.is_empty() {
         return Some(format!("`generate_wide` is too narrow: {}", narrow.join("; ")));
     }
