@@ -358,7 +358,10 @@ fn the_calls_run_together_once_and_answers_are_compared_with_them() {
     assert_eq!(steps, "execute REVIEW draw execute compare execute ATTEMPT compare");
     let [_, table, for_rewrite, _, for_attempt] = &jobs.borrow()[..] else { panic!("{jobs:?}") };
     assert_eq!((table.len(), &*table[0], &*table[15]), (15 + 1 + 80, "2", "200"));
-    assert!(for_rewrite == for_attempt && for_rewrite.len() == 50 && for_rewrite.iter().all(|it| table.contains(it)));
+    assert!(for_rewrite == for_attempt && for_rewrite.iter().all(|it| table.contains(it)));
+    // The wide calls have joined the tests, so they are no longer fresh.
+    let wide = executed.executions.iter().filter(|it| it.mark == Some(records::Mark::Wide)).count();
+    assert!(wide > 0 && for_rewrite.len() + wide == 50, "{wide} wide and {} fresh calls", for_rewrite.len());
     assert_eq!(review_of(&executed).fresh, None);
 }
 
