@@ -360,7 +360,7 @@ fn the_calls_run_together_once_and_answers_are_compared_with_them() {
     assert_eq!((table.len(), &*table[0], &*table[15]), (15 + 1 + 80, "2", "200"));
     assert!(for_rewrite == for_attempt && for_rewrite.iter().all(|it| table.contains(it)));
     // The wide calls have joined the tests, so they are no longer fresh.
-    let wide = executed.executions.iter().filter(|it| it.mark == Some(records::Mark::Wide)).count();
+    let wide = executed.executions.iter().filter(|it| it.mark == Some(Mark::Wide)).count();
     assert!(wide > 0 && for_rewrite.len() + wide == 50, "{wide} wide and {} fresh calls", for_rewrite.len());
     assert_eq!(review_of(&executed).fresh, None);
 }
