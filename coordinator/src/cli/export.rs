@@ -79,7 +79,12 @@ impl ExportArgs {
         let tools: Value = chat_tools(1, 1).into_iter().map(tool).collect();
         fs::write(out.join("tools.yaml"), format!("{:#}\n", json!({ "tools": tools })))?;
         let path = |name: &str| json!(out.join(name)).to_string();
+        // A power of two suits the usual numbers of GPUs. Half of the tasks may be left out for their length.
+        let batch = 1_u64 << (if train > 0 { train } else { validation } / 2).clamp(1, 64).ilog2();
         let settings = VERL_SETTINGS
+            .replace("$BATCH", &batch.to_string())
+            .replace("$MINI_BATCH", &batch.min(32).to_string())
+            .replace("$TEST_FREQ", if validation > 0 { "50" } else { "-1" })
             .replace("$TRAIN", &path(if train > 0 { "train.parquet" } else { "validation.parquet" }))
             .replace("$VALIDATION", &path(if validation > 0 { "validation.parquet" } else { "train.parquet" }))
             .replace("$VALIDATES", &(train > 0 && validation > 0).to_string())

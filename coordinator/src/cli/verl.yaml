@@ -9,14 +9,14 @@ data:
   max_prompt_length: 4096
   max_response_length: 8192 # for all turns, with the results of the tools
   filter_overlong_prompts: true # otherwise a long prompt ends the training
-  train_batch_size: 64
+  train_batch_size: $BATCH # verl needs at least one whole batch, also after it has left out long prompts
 
 algorithm:
   adv_estimator: grpo
 
 actor_rollout_ref:
   actor:
-    ppo_mini_batch_size: 32
+    ppo_mini_batch_size: $MINI_BATCH
     use_dynamic_bsz: true
     ppo_max_token_len_per_gpu: 12288
   rollout:
@@ -36,4 +36,8 @@ reward:
     name: compute_score
 
 trainer:
+  total_epochs: 1 # verl's default is 30
+  save_freq: 50 # steps; it also saves after the last one. verl's default saves no model
+  max_actor_ckpt_to_keep: 2
   val_before_train: $VALIDATES
+  test_freq: $TEST_FREQ

@@ -33,9 +33,18 @@ fn slime_and_verl_get_their_files_and_slime_its_rewards() {
         (400, 401)
     );
 
+    for (response, wanted) in [(CODE.to_owned(), 0.0), (format!("Yes.</think>\n{CODE}"), 1.0)] {
+        let message = json!({ "prompt": "assistant\n<think>\n", "response": response, "label": line["label"] });
+        assert_eq!(server.post("/slime?token=secret", &message.to_string()), (200, json!(wanted)));
+    }
+
     expect_exit(0, path, "make-episodes episodes.jsonl --from out --checks 0");
     expect_exit(0, path, "export out episodes.jsonl --for verl --out files");
     assert!(!path.join("files/train.jsonl").exists() && path.join("files/case2code.yaml").exists());
+    let settings = fs::read_to_string(path.join("files/case2code.yaml")).expect("a file");
+    for setting in ["train_batch_size: 1 ", "ppo_mini_batch_size: 1\n", "save_freq: 50", "test_freq: -1"] {
+        assert!(settings.contains(setting), "{setting}");
+    }
     let rows = Vec::from_iter(
         dataset::input::rows(&path.join("files/train.parquet"), None).map(|it| json!(it.expect("a row").1)),
     );

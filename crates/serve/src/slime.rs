@@ -7,6 +7,7 @@ use axum::{
     http::StatusCode,
     response::Response,
 };
+use python::answer::opening_of_thoughts;
 use serde_json::{Value, json};
 
 use crate::{Refusal, Server, episodes, sessions::SessionId, verify_answers};
@@ -21,11 +22,17 @@ pub(crate) async fn reward(State(server): State<Arc<Server>>, request: Request) 
         let Value::Object(mut row) = label.unwrap_or_else(|| message["label"].clone()) else {
             return Err(Refusal::invalid("label: it must hold a sample, as `case2code export --for slime` writes it"));
         };
+        // A response that was cut off may have no sign of its own that it consists of thoughts.
+        let opening = message["prompt"].as_str().and_then(opening_of_thoughts);
+        let response = match (opening, &message["response"]) {
+            (Some(opening), Value::String(text)) => json!(format!("{opening}\n{text}")),
+            (_, response) => response.clone(),
+        };
         let reward = if row.contains_key("max_calls") {
-            let message = json!({ "episode": { "row": row }, "completion": message["response"] });
+            let message = json!({ "episode": { "row": row }, "completion": response });
             episodes::verify(&server, None, message).await?
         } else {
-            row.insert("completion".into(), message["response"].clone());
+            row.insert("completion".into(), response);
             verify_answers(&server, row.into()).await?
         };
         Ok(reward["reward"].clone())

@@ -321,6 +321,18 @@ mod tests {
     }
 
     #[test]
+    fn a_prompt_may_end_with_the_beginning_of_thoughts() {
+        for end in ["<think>\n", "<seed:think>", "[THINK]", "◁think▷", "<|channel|>analysis<|message|>"] {
+            let opening =
+                crate::answer::opening_of_thoughts(&format!("Write f.<｜Assistant｜>{end}")).map(str::to_owned);
+            assert_eq!(Parts::of(&format!("{}\ndef f(): pass", opening.expect(end))).text.trim(), "", "{end}");
+        }
+        for prompt in ["<think>\n\n</think>\n\n", "Use <think> tags.<|im_start|>assistant\n", "[/THINK]", ""] {
+            assert_eq!(crate::answer::opening_of_thoughts(prompt), None, "{prompt}");
+        }
+    }
+
+    #[test]
     fn plain_words_are_no_marks_and_open_thoughts_are_no_text() {
         for answer in ["analysis = 1", "finally, 4", "Here is my response: 4", "a<sep and b>c", "<answer>4</answer>"] {
             assert_eq!(Parts::of(answer), Parts { text: answer.into(), ..Parts::default() });

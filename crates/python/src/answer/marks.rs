@@ -129,6 +129,17 @@ pub(super) fn is_end(answer: &str, rest: &str) -> bool {
     rest.starts_with('<') && NEXT_TURNS.iter().any(|it| rest.starts_with(it)) && !is_transcript()
 }
 
+/// The mark at the end of a prompt with which its chat template has begun the model's thoughts.
+pub fn opening_of_thoughts(prompt: &str) -> Option<&str> {
+    let prompt = prompt.trim_end().trim_end_matches("<|message|>");
+    let mut ends = prompt.char_indices().rev().take(MAX_CHARS).map(|(at, _)| &prompt[at..]);
+    let is_opening_tag = |end: &str| {
+        let name = end.strip_prefix(['<', '[']).and_then(|it| it.strip_suffix(['>', ']'])).unwrap_or_default();
+        !name.contains(['/', '<', '>', ' ']) && is_thought_tag(&name.to_lowercase())
+    };
+    ends.find(|end| mark_at(end, false, false).map_or(is_opening_tag(end), |mark| mark == (Open, end.len())))
+}
+
 pub(super) fn is_thought_tag(name: &str) -> bool {
     THOUGHT_TAGS.contains(&name) || name.split([':', '_', '|']).any(|part| part == "think")
 }

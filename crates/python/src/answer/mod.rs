@@ -22,6 +22,7 @@ pub use data::Arguments;
 pub use equations::Asked;
 pub use finals::{final_arguments, final_value};
 pub use functions::{WrittenFunction, functions_in, generator_in, program_in, value_in};
+pub use marks::opening_of_thoughts;
 pub use program::Program;
 pub use turns::BETWEEN_TURNS;
 
