@@ -13,7 +13,8 @@ from pathlib import Path
 SANDBOX_INIT = Path("crates/sandbox/sandbox-init")
 # These programs are input for the product. Many are wrong on purpose.
 TEST_INPUT = re.compile(
-    r"^examples/|^starter/(train|validation|held-out)/|/tests/(cases|attacks|leaks|builtin|completions|answers|review)/"
+    r"^examples/|^starter/(small/)?(train|validation|held-out)/"
+    r"|/tests/(cases|attacks|leaks|builtin|completions|answers|review)/"
 )
 
 

@@ -20,6 +20,7 @@ use sandbox::ExecSettings;
 use serde_json::{Value, json};
 use variants::{
     Lab, Workshop,
+    form::{Form, Size},
     output::{self, Counts},
     pages,
     sequence::Sequence,
@@ -38,12 +39,18 @@ pub(crate) struct VaryArgs {
     /// --variants`. No variant that these samples have is made again [default: the starter set, which is built in]
     #[arg(id = "datasets", value_name = "DATASET")]
     inputs: Vec<PathBuf>,
-    /// Take the 40 functions that the starter set holds out for `benchmark`, in place of the 140 for training
+    /// Take the functions that the starter set holds out for `benchmark`, in place of those for training
     #[arg(long, conflicts_with = "datasets")]
     from_held_out: bool,
-    /// Take the 20 functions that the starter set keeps for validation, in place of the 140 for training
+    /// Take the functions that the starter set keeps for validation, in place of those for training
     #[arg(long, conflicts_with_all = ["datasets", "from_held_out"])]
     from_validation: bool,
+    /// The size of the tasks. For a DATASET, it only decides how short the prompts are
+    #[arg(long, value_enum, default_value_t = Size::Normal)]
+    size: Size,
+    /// With `--size small`, show only the signature and the examples, without the list of rules
+    #[arg(long, conflicts_with = "distractors")]
+    hide_rules: bool,
     /// Output folder
     #[arg(long, value_name = "DIR")]
     out: PathBuf,
@@ -73,6 +80,8 @@ pub(crate) fn rule_range(text: &str) -> Result<RangeInclusive<u32>, &'static str
 
 impl VaryArgs {
     pub(crate) async fn run(mut self, context: &Context) -> Result<(), Failure> {
+        let unfair = || Failure::Usage("--hide-rules: only tasks of --size small are fair without their list".into());
+        let form = Form::new(self.size, !self.hide_rules).ok_or_else(unfair)?;
         download(&mut self.inputs, remote::Needed::Samples, context).await?;
         self.warn_of_idle_flags();
         let (assembler, inputs) = (Assembler::new(&self.assemble, self.seed)?, Inputs::open(&self.inputs)?);
@@ -85,11 +94,14 @@ impl VaryArgs {
             "command": "vary", "functions": functions, "n": self.count, "start": self.start, "rules": self.rules,
             "seed": self.seed, "derive": derive, "imports": imports, "first_format": layout.first_format,
         }))?;
+        let small = json!({ "size": "small", "hide_rules": self.hide_rules });
+        let identity = if self.size == Size::Small { identity.with(small)? } else { identity };
         let identity = identity.with(identity::of_samples(&self.assemble)?)?;
         let Some(folder) = OutputFolder::open(&self.out, Command::Vary)?.resume(&identity)? else { return Ok(()) };
         let runner = ProgramRunner::start_local(&self.exec.clone().with_imports(&imports), &context.telemetry).await?;
         let lab = Lab::default();
-        let sequence = Sequence::new(Workshop { runner: &runner, lab: &lab }, &sources, self.rules.clone(), &assembler);
+        let sequence =
+            Sequence::new(Workshop { runner: &runner, lab: &lab }, &sources, self.rules.clone(), form, &assembler);
         let counts = unless_stopped(&context.stop, self.write(&sequence, &folder, &identity)).await;
         runner.shutdown().await;
         let run = Manifest::new(identity, counts?);
@@ -118,7 +130,7 @@ impl VaryArgs {
             _ => (Split::Train, "starter_set"),
         };
         if self.inputs.is_empty() {
-            return Ok((starter::functions(split), json!({ name: VERSION })));
+            return Ok((starter::functions(split, self.size), json!({ name: VERSION })));
         }
         let tables = Vec::from_iter(inputs.datasets.iter().flat_map(|it| &it.files).map(|file| file.path.clone()));
         let mut identity = if tables.is_empty() { json!({}) } else { json!(InputIdentity::of_files(&tables)?) };

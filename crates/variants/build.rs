@@ -2,16 +2,19 @@
 
 use std::{env, fmt::Write as _, fs, io, path::Path};
 
+const FOLDERS: [&str; 7] =
+    ["train", "validation", "held-out", "small/train", "small/validation", "small/held-out", "surveys"];
+
 fn main() -> io::Result<()> {
     let (root, mut source) = (Path::new(env!("CARGO_MANIFEST_DIR")).join("../../starter"), String::new());
-    let folders = [("TRAIN", "train"), ("VALIDATION", "validation"), ("HELD_OUT", "held-out"), ("SURVEYS", "surveys")];
-    for (constant, folder) in folders {
+    for folder in FOLDERS {
+        let constant = folder.to_uppercase().replace(['/', '-'], "_");
         let folder = root.join(folder);
         println!("cargo::rerun-if-changed={}", folder.display());
         let mut files = fs::read_dir(&folder)?.map(|entry| Ok(entry?.path())).collect::<io::Result<Vec<_>>>()?;
         files.retain(|file| file.extension().is_some_and(|it| it == "py" || it == "bin"));
         files.sort();
-        source += &format!("static {constant}: &[(&str, &[u8])] = &[\n");
+        source += &format!("static {constant}: Files = &[\n");
         for file in files {
             let _ = writeln!(source, "({:?}, include_bytes!({file:?})),", file.file_stem().unwrap_or_default());
         }

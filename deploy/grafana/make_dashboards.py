@@ -207,7 +207,7 @@ REWARDS = [
      [(f"sum by (level, tool, outcome) (rate(case2code_serve_tool_uses_total{{{I}}}[$__rate_interval])) / on (level) group_left () ({BY_LEVEL} > 0)", "level {{level}}: {{tool}} {{outcome}}")]),
     ("Time to score an answer, 90 %", "s", "timeseries", "It grows if answers hang, or if the sandboxes are busy.",
      [(f"histogram_quantile(0.9, sum by (level, le) (rate(case2code_serve_scoring_seconds_bucket{{{I}}}[$__rate_interval])))", "level {{level}}")]),
-    ("Curriculum: functions at each level", "short", "timeseries", "With --curriculum. Level 0 has no rule, and level 8 has six. If all stay at 0, fine-tune the trainee first.",
+    ("Curriculum: functions at each level", "short", "timeseries", "With --curriculum. Levels -6 to -1 have small functions. Level 0 has no rule, and level 8 has six. If all small ones stay at -6, fine-tune the trainee first.",
      [(f"max by (level) (case2code_curriculum_functions{{{I}}})", "level {{level}}")]),
     ("Curriculum: groups of rewards", "ops", "timeseries", "GRPO learns only from groups that are `mixed`.",
      [(f"sum by (outcome) (rate(case2code_curriculum_groups_total{{{I}}}[$__rate_interval]))", "{{outcome}}")]),

@@ -6,6 +6,7 @@ import atexit
 import http.client
 import json
 import os
+import socket
 import subprocess
 import sys
 import threading
@@ -28,10 +29,8 @@ THREADS = 16
 # The server refuses larger requests.
 MAX_BODY_BYTES = 32 << 20
 
-_server: subprocess.Popen[str] | None = None
-_url = ""
-# The further flags that this server was started with.
-_flags: list[str] = []
+# The local servers, by their further flags.
+_servers: dict[tuple[str, ...], _LocalServer] = {}
 # When the first request failed after the last one that worked.
 _failing_since: float | None = None
 # Trainers call reward functions from several threads.
@@ -72,7 +71,8 @@ def post(path: str, body: bytes, flags: Sequence[str] = ()) -> Any:
     opener = urllib.request.build_opener(urllib.request.ProxyHandler(None if os.environ.get("CASE2CODE_URL") else {}))
     started, pause_s, broken_sandboxes = time.monotonic(), 0.05, 0
     while True:
-        address = _address(flags)
+        server = _local_server(flags)
+        address = server.address() if server else os.environ["CASE2CODE_URL"].rstrip("/")
         try:
             with opener.open(urllib.request.Request(address + path, body, headers), timeout=TIMEOUT_S) as response:
                 result = json.load(response)
@@ -89,8 +89,8 @@ def post(path: str, body: bytes, flags: Sequence[str] = ()) -> Any:
             broken_sandboxes += BROKEN_SANDBOX in problem
         except (OSError, ValueError, http.client.HTTPException) as error:
             problem = str(error)
-            if "timed out" in problem and _server is not None and address == _url:
-                _server.kill()
+            if server:
+                server.note_failure(address, getattr(error, "reason", error))
         if _failing_since is None:
             _failing_since = time.monotonic()
             print(f"case2code: {address} gives no result ({problem}); trying for {RETRY_S} s", file=sys.stderr)
@@ -102,25 +102,67 @@ def post(path: str, body: bytes, flags: Sequence[str] = ()) -> Any:
         pause_s = min(2 * pause_s, 2.0)
 
 
-def _address(flags: Sequence[str]) -> str:
-    """The URL of the server. Starts one if there is none."""
-    global _server, _url, _flags
+def local_address(flags: Sequence[str]) -> str:
+    """The URL of the local server with these flags, for ``borrow``. It is empty if there is none."""
+    server = _servers.get(tuple(flags))
+    return server.url if server else ""
+
+
+def borrow(flags: Sequence[str], url: str) -> None:
+    """Uses the server of another process, for as long as that server runs."""
+    _servers.setdefault(tuple(flags), _LocalServer(flags, url))
+
+
+class _LocalServer:
+    """A server of this process, or of the one that has started it."""
+
+    def __init__(self, flags: Sequence[str], url: str = "") -> None:
+        self.flags, self.url = flags, url
+        # None while the server is borrowed.
+        self.process: subprocess.Popen[str] | None = None
+
+    def address(self) -> str:
+        """Starts the server if it does not run."""
+        with _starting:
+            if not self.url or (self.process and self.process.poll() is not None):
+                # The server ends when its stdin is closed, so it does not outlive this process.
+                command = [program(), "serve", "--address", "127.0.0.1:0", "--until-eof", *self.flags]
+                variables = {"CASE2CODE_LOG": "error", **os.environ}
+                pipe = subprocess.PIPE
+                self.process = subprocess.Popen(command, stdin=pipe, stdout=pipe, text=True, env=variables)
+                atexit.register(self.process.terminate)
+                line = self.process.stdout.readline()  # type: ignore[union-attr]
+                if not line:
+                    raise RuntimeError("case2code serve did not start; it has printed the reason")
+                self.url = line.split()[-1]
+            return self.url
+
+    def note_failure(self, address: str, cause: object) -> None:
+        """Gives up an own server that hangs, and a borrowed one that has ended."""
+        with _starting:
+            if address != self.url:
+                return
+            if self.process and isinstance(cause, socket.timeout):
+                self.process.kill()
+            elif not self.process and isinstance(cause, ConnectionRefusedError):
+                self.url = ""
+
+
+def _local_server(flags: Sequence[str]) -> _LocalServer | None:
+    """Any server can take a request that needs no flags."""
     if os.environ.get("CASE2CODE_URL"):
-        return os.environ["CASE2CODE_URL"].rstrip("/")
+        return None
     with _starting:
-        if flags and list(flags) != _flags:
-            _flags = list(flags)
-            if _server is not None:
-                _server.terminate()
-                _server.wait()
-        if _server is None or _server.poll() is not None:
-            # The server ends when its stdin is closed, so it does not outlive this process.
-            command = [program(), "serve", "--address", "127.0.0.1:0", "--until-eof", *_flags]
-            variables = {"CASE2CODE_LOG": "error", **os.environ}
-            _server = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True, env=variables)
-            atexit.register(_server.terminate)
-            line = _server.stdout.readline()  # type: ignore[union-attr]
-            if not line:
-                raise RuntimeError("case2code serve did not start; it has printed the reason")
-            _url = line.split()[-1]
-        return _url
+        if not flags and _servers:
+            return next(iter(_servers.values()))
+        return _servers.setdefault(tuple(flags), _LocalServer(flags))
+
+
+def _borrow_after_fork() -> None:
+    global _starting
+    _starting = threading.Lock()
+    for server in _servers.values():
+        server.process = None
+
+
+os.register_at_fork(after_in_child=_borrow_after_fork)

@@ -33,18 +33,24 @@ def tasks(
     seed: int = 0,
     distractors: int | None = None,
     split: str = "train",
+    size: str = "normal",
+    hide_rules: bool = False,
 ) -> Tasks:
     """The sequence of tasks that ``case2code vary`` writes with the same options. A task is made when it is read.
 
     ``functions`` is a Python file with a function with switches, or a folder of such files. Without it, the functions
     are the built-in ones of the ``split``: ``"train"``, ``"validation"`` or ``"held-out"``. ``rules`` is the number of
     rules that are on, or the least and the most. A prompt lists at most ``distractors`` rules that are off.
+    With ``size="small"``, functions and prompts have only a few lines, and ``hide_rules`` leaves out the list of rules.
 
     Raises ``ValueError`` if an option or a function has a fault.
     """
     if split not in SPLITS or (functions is not None and split != "train"):
         raise ValueError(f"split must be one of {', '.join(SPLITS)}, and is only for the built-in functions")
+    if hide_rules and distractors is not None:
+        raise ValueError("with hide_rules, a prompt lists no rules, so it has no distractors")
     options: dict[str, Any] = {"split": split, "seed": seed, "distractors": distractors}
+    options.update(size=size, hide_rules=hide_rules)
     if rules is not None:
         bounds = (rules, rules) if isinstance(rules, int) else rules
         if not isinstance(bounds, (tuple, list)) or len(bounds) != 2:

@@ -1,34 +1,110 @@
-"""Trains a model on the starter set, and scores it on the held-out functions before and after.
+"""Trains a model and a control on small tasks, and draws their learning curves.
 
-    python -m case2code.recipe --model Qwen/Qwen2.5-Coder-1.5B-Instruct --out TRIAL
+    python -m case2code.recipe --out TRIAL
 
-It first fine-tunes on the answers of some variants, so that a small model earns rewards at all. Then it trains with
-GRPO on tasks whose difficulty follows the model. The same command goes on after the last finished stage. It needs TRL.
+The model is fine-tuned, and then trained with GRPO on tasks whose difficulty follows it. The control is fine-tuned on
+the same answers, but each with the examples of another variant. So it can learn everything except induction.
+The same command goes on after a stop. It needs the packages trl and matplotlib.
 """
 
 from __future__ import annotations
 
 import argparse
-import gc
 import json
+import os
 import subprocess
-from collections.abc import Callable
+import sys
+from importlib.util import find_spec
 from pathlib import Path
 from typing import Any
 
-import torch
-from transformers import AutoModelForCausalLM, AutoTokenizer
-from trl import GRPOConfig, GRPOTrainer, SFTConfig, SFTTrainer
-
 from . import load, program, vary
-from .adaptive import AdaptiveTasks
-from .rewards import COLUMNS, held_out_tests
 
 Row = dict[str, Any]
-HAS_GPU = torch.cuda.is_available()
-# Settings of both trainers.
-COMMON = {"use_cpu": not HAS_GPU, "bf16": HAS_GPU and torch.cuda.is_bf16_supported(), "report_to": "none"}
-COMMON.update(save_strategy="no", logging_steps=1, per_device_train_batch_size=1)
+# Format 1 has only the stages' scores, on functions of normal size.
+FORMAT = 2
+MODEL = "HuggingFaceTB/SmolLM2-135M-Instruct"
+
+
+def parse_options() -> argparse.Namespace:
+    formatter = argparse.RawDescriptionHelpFormatter
+    parser = argparse.ArgumentParser("python -m case2code.recipe", description=__doc__, formatter_class=formatter)
+    add = parser.add_argument
+    add("--model", default=MODEL, help="a model with a chat template: a name on the Hub or a folder (%(default)s)")
+    add("--out", required=True, type=Path, help="folder for the models, scores.json and curve.png")
+    add("--sft-steps", type=int, default=600, help="0 leaves out fine-tuning and the control (%(default)s)")
+    add("--grpo-steps", type=int, default=25, help="0 leaves out GRPO (%(default)s)")
+    add("--batch", type=int, choices=[2, 4, 8, 16, 32, 64], help="answers in a step (4 in fine-tuning, 16 in GRPO)")
+    add("--max-tokens", type=int, default=96, help="longest answer (%(default)s)")
+    add("--tasks", type=int, default=132, help="most tasks in each of the three scored sets (%(default)s)")
+    add("--test-set", type=Path, metavar="FILE", help="also score this Case2Code test set, before and after")
+    options = parser.parse_args()
+    if min(options.tasks, options.max_tokens) < 1 or min(options.sft_steps, options.grpo_steps) < 0:
+        parser.error("--tasks and --max-tokens must be at least 1, and the steps at least 0")
+    if missing := [name for name in ("trl", "matplotlib") if not find_spec(name)]:
+        parser.error(f"it needs further packages: pip install {' '.join(missing)}")
+    return options
+
+
+def _check_folder(file: Path, settings: dict[str, Any]) -> None:
+    """Ends the program unless the folder is new, or has this trial."""
+    saved: Row = json.loads(file.read_text()) if file.exists() else {"format": FORMAT, "settings": settings}
+    if "format" not in saved:
+        for stage, it in saved["scores"].items():
+            print(f"{stage}: {it['solved']} of {it['tasks']} held-out tasks solved, loss {it['loss']:.3f}")
+        print(f"Release 0.5.0 has trained {file.parent} on other tasks. To train again, choose another folder.")
+        sys.exit(0)
+    other = [name for name, value in settings.items() if saved["settings"].get(name) != value]
+    if saved["format"] != FORMAT or other:
+        flags = ", ".join("--" + name.replace("_", "-") for name in other) or "version"
+        sys.exit(f"{file.parent} was begun with another {flags}; choose another folder")
+
+
+def _check_inputs(options: argparse.Namespace) -> None:
+    """Finds at once what would end the trial much later."""
+    from transformers import AutoTokenizer
+
+    from ._recipe.scoring import read_test_set
+
+    try:
+        if not AutoTokenizer.from_pretrained(options.model).chat_template:
+            raise ValueError(f"{options.model} has no chat template")
+        if options.test_set:
+            read_test_set(options.test_set)
+    except (OSError, ValueError) as error:
+        sys.exit(f"error: {error}")
+
+
+def main() -> None:
+    options = parse_options()
+    # The test set may be added later.
+    settings = {name: value for name, value in vars(options).items() if name not in ("out", "test_set")}
+    file, header = options.out / "scores.json", {"format": FORMAT, "settings": settings}
+    _check_folder(file, settings)
+    for name in ("HF_HUB_DISABLE_PROGRESS_BARS", "HF_DATASETS_DISABLE_PROGRESS_BARS"):
+        os.environ.setdefault(name, "1")
+    os.environ.setdefault("TRANSFORMERS_VERBOSITY", "error")
+    os.environ.setdefault("CASE2CODE_LOG", "error")
+    _check_inputs(options)
+    # These take seconds to import, so `--help` does not wait for them.
+    from ._recipe import report, training, workers
+    from ._recipe.stages import Stages, save
+
+    options.out.mkdir(parents=True, exist_ok=True)
+    if not file.exists():
+        save(file, {**header, "scores": {}})
+    stages = Stages(options)
+    print("making the tasks", flush=True)
+    stages.lessons()
+    for jobs in stages.rounds():
+        workers.run(jobs, training.HAS_GPU)
+    results = stages.results()
+    save(file, {**header, **results})
+    report.plot(results, options.out / "curve.png")
+    print(f"\n{report.table(results)}\nThe plot is {options.out / 'curve.png'}, and the model is in {stages.final}.")
+
+
+# These functions train and score on tasks of normal size. The command does not use them, but other programs may.
 
 
 def benchmark_tasks(out: Path, count: int) -> list[Row]:
@@ -37,94 +113,40 @@ def benchmark_tasks(out: Path, count: int) -> list[Row]:
     if not file.exists():
         subprocess.run([program(), "benchmark", "--out", str(file.parent)], check=True)
     tasks = [json.loads(line) for line in file.read_text().splitlines()]
-    # Each function has five tasks in a row.
-    order = sorted(range(len(tasks)), key=lambda at: ((at - at // 5) % 5, at))
-    return [tasks[at] for at in order[:count]]
+    # The 40 functions take turns.
+    return tasks[:count]
 
 
 def score(name: str, tasks: list[Row], max_tokens: int) -> Row:
-    """The number of solved tasks, and the loss on the true answers, which shows smaller changes."""
-    tokenizer, model = AutoTokenizer.from_pretrained(name), AutoModelForCausalLM.from_pretrained(name)
-    model = (model.to("cuda") if HAS_GPU else model.float()).requires_grad_(False)
-    answers, losses = [], []
-    for task in tasks:
-        question = [{"role": "user", "content": task["prompt"].rstrip()}]
-        prompt = tokenizer.apply_chat_template(question, add_generation_prompt=True, return_tensors="pt")
-        prompt = prompt.to(model.device)
-        length = prompt["input_ids"].shape[1]
-        generated = model.generate(**prompt, max_new_tokens=max_tokens, do_sample=False)
-        answers.append(tokenizer.decode(generated[0, length:]))
-        truth = tokenizer(task["completion"], add_special_tokens=False, return_tensors="pt")["input_ids"]
-        truth = truth.to(model.device)
-        logits = model(torch.cat([prompt["input_ids"], truth], dim=1), logits_to_keep=truth.shape[1] + 1).logits
-        losses.append(torch.nn.functional.cross_entropy(logits[0, :-1].float(), truth[0]).item())
-    rewards = held_out_tests(completions=answers, **{it: [task.get(it) for task in tasks] for it in COLUMNS})
-    known = [reward for reward in rewards if reward is not None]
-    return {"solved": int(sum(known)), "tasks": len(known), "loss": sum(losses) / len(losses), "answers": answers}
+    """The number of tasks that a model solves, and its loss on the true answers."""
+    from ._recipe import scoring, training
+
+    examiner = scoring.Examiner(*training.load(name), max_tokens)
+    return {**examiner.score(tasks), "loss": examiner.loss(tasks)}
 
 
 def fine_tune(model: str, folder: Path, options: argparse.Namespace) -> None:
-    samples = load(vary(n=options.sft_steps * options.batch, chat=True, out=options.out / "samples"))
-    settings = SFTConfig(
-        str(folder), max_length=None, num_train_epochs=1, learning_rate=5e-5, gradient_accumulation_steps=options.batch,
-        **COMMON,
-    )  # fmt: skip
-    trainer = SFTTrainer(model, train_dataset=samples.select_columns(["prompt", "completion"]), args=settings)
-    trainer.train()
-    trainer.save_model()
+    from ._recipe import stages, training
+
+    batch = options.batch or stages.SFT_BATCH
+    samples = load(vary(n=options.sft_steps * batch, chat=True, out=options.out / "samples"))
+    rows = samples.select_columns(["prompt", "completion"]).to_list()
+    training.train(training.fine_tuner(*training.load(model), rows, folder, batch), folder, lambda *_: None)
 
 
 def reinforce(model: str, folder: Path, options: argparse.Namespace) -> None:
-    tasks = AdaptiveTasks(options.out / "curriculum.json")
-    settings = GRPOConfig(
-        str(folder), max_steps=options.grpo_steps, max_completion_length=options.max_tokens,
-        num_generations=min(8, options.batch), gradient_accumulation_steps=options.batch, **COMMON,
-    )  # fmt: skip
-    trainer = GRPOTrainer(model, reward_funcs=tasks.reward, train_dataset=tasks.dataset, args=settings)
-    trainer.train()
-    trainer.save_model()
+    from ._recipe import data, stages, training
 
-
-def parse_options() -> argparse.Namespace:
-    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("--model", required=True, help="a model with a chat template: its name on the Hub, or a folder")
-    parser.add_argument("--out", required=True, type=Path, help="folder for the models and scores.json")
-    parser.add_argument("--sft-steps", type=int, default=100, help="0 leaves the stage out (default: 100)")
-    parser.add_argument("--grpo-steps", type=int, default=200, help="0 leaves the stage out (default: 200)")
-    parser.add_argument("--batch", type=int, default=16, choices=[2, 4, 8, 16, 32, 64], help="answers in a step")
-    parser.add_argument("--max-tokens", type=int, default=1024, help="longest answer (default: 1024)")
-    parser.add_argument("--tasks", type=int, default=200, help="held-out tasks to score on (default: all 200)")
-    options = parser.parse_args()
-    if min(options.tasks, options.max_tokens) < 1 or min(options.sft_steps, options.grpo_steps) < 0:
-        parser.error("--tasks and --max-tokens must be at least 1, and the steps at least 0")
-    return options
-
-
-def main() -> None:
-    options = parse_options()
-    options.out.mkdir(parents=True, exist_ok=True)
-    file, settings = options.out / "scores.json", {**vars(options), "out": None}
-    saved: Row = json.loads(file.read_text()) if file.exists() else {"settings": settings, "scores": {}}
-    if saved["settings"] != settings:
-        raise SystemExit(f"{options.out} was begun with other options; choose another folder")
-    tasks, model = benchmark_tasks(options.out, options.tasks), options.model
-    stages: dict[str, Callable[[str, Path, argparse.Namespace], None] | None] = {"before": None}
-    stages.update({"sft": fine_tune} if options.sft_steps else {})
-    stages.update({"grpo": reinforce} if options.grpo_steps else {})
-    for stage, train in stages.items():
-        trained = str(options.out / stage) if train else model
-        if stage not in saved["scores"]:
-            if train:
-                train(model, Path(trained), options)
-                gc.collect()
-            saved["scores"][stage] = score(trained, tasks, options.max_tokens)
-            file.write_text(json.dumps(saved, indent=1))
-        model = trained
-    print(f"\n{'stage':8}{'held-out tasks solved':>24}{'loss on the true answers':>28}")
-    for stage, result in saved["scores"].items():
-        print(f"{stage:8}{result['solved']:>17} of {result['tasks']:<3}{result['loss']:>28.3f}")
-    print(f"The model is in {model}. `case2code benchmark` gives its score with intervals, by the number of rules.")
+    network, tokenizer = training.load(model)
+    nothing = data.Reserved({"seen": [], "unseen": []})
+    tasks = data.UnreservedTasks(str(options.out / "curriculum.json"), nothing, tokenizer)
+    batch = options.batch or stages.GRPO_BATCH
+    trainer = training.reinforcer(network, tasks, folder, options.grpo_steps, batch, options.max_tokens)
+    training.train(trainer, folder, lambda *_: None)
 
 
 if __name__ == "__main__":
-    main()
+    try:
+        main()
+    except KeyboardInterrupt:
+        sys.exit("stopped; the same command goes on")

@@ -20,6 +20,13 @@ assert len(tasks) > 50_000 and list(tasks[15:20:2])[1] == task and tasks[-1] == 
 assert pickle.loads(pickle.dumps(task)) == task and pickle.loads(pickle.dumps(tasks[17:]))[0] == task
 assert case2code.tasks(rules=(1, 3), seed=1)[17] != task
 
+small, bare = (case2code.tasks(size="small", hide_rules=it)[3] for it in (False, True))
+assert "\n- " in small.prompt and "\n- " not in bare.prompt and bare.score(small.answer) == 1
+check.assertRaisesRegex(ValueError, "hide_rules", case2code.tasks, hide_rules=True)
+check.assertRaisesRegex(ValueError, "size", case2code.tasks, size="tiny")
+cut_off = {name: [value] for name, value in small.row.items()}
+assert held_out_tests([small.prompt + "<think>\n"], [small.answer], **cut_off) == [0]
+
 episode = task.episode()
 assert "func(" in episode.prompt and '"output"' in episode.call(episode.row["examples"][0]["input"])
 assert episode.score(episode.answer) == 1 and case2code.score(episode.row, "No idea.") == 0

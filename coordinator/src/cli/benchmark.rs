@@ -20,6 +20,7 @@ use serde_json::json;
 use solve::{model::Model, scorecard::Scorecard};
 use variants::{
     Lab, Workshop,
+    form::Size,
     sequence::Sequence,
     starter::{self, Split},
 };
@@ -29,8 +30,6 @@ use crate::{
     vary::rule_range,
 };
 
-/// Each function has one task for each of these numbers of rules.
-const RULES: RangeInclusive<u32> = 1..=5;
 const MIN_CONCURRENCY: usize = 16;
 
 #[derive(Debug, Args)]
@@ -42,6 +41,9 @@ pub(crate) struct BenchmarkArgs {
     /// Play episodes in place of answering prompts. The server must support tools
     #[arg(long)]
     episodes: bool,
+    /// The size of the tasks. Each size is a benchmark of its own
+    #[arg(long, value_enum, default_value_t = Size::Normal)]
+    size: Size,
     /// Take only the tasks with so many rules on: a number, or a range such as 2-4
     #[arg(long, value_name = "N|A-B", default_value = "1-5", value_parser = rule_range)]
     rules: RangeInclusive<u32>,
@@ -54,10 +56,27 @@ pub(crate) struct BenchmarkArgs {
     exec: ExecSettings,
 }
 
+/// Each function of a benchmark has `repeats` tasks for each number of rules from 1 to `most_rules`.
+struct Shape {
+    name: &'static str,
+    most_rules: u32,
+    repeats: u32,
+}
+
+impl Shape {
+    fn of(size: Size) -> Self {
+        match size {
+            Size::Small => Self { name: "small", most_rules: 3, repeats: 5 },
+            Size::Normal => Self { name: "starter", most_rules: 5, repeats: 1 },
+        }
+    }
+}
+
 impl BenchmarkArgs {
     pub(crate) async fn run(self, context: &Context) -> Result<(), Failure> {
-        if !RULES.into_iter().any(|rules| self.rules.contains(&rules)) {
-            return Err(Failure::Usage("--rules: the tasks have 1 to 5 rules".into()));
+        let Shape { name, most_rules, .. } = Shape::of(self.size);
+        if !(1..=most_rules).any(|rules| self.rules.contains(&rules)) {
+            return Err(Failure::Usage(format!("--rules: the tasks have 1 to {most_rules} rules")));
         }
         let folder = OutputFolder::open(&self.out, Command::Eval)?;
         let asking = Asking { llm: &self.llm, template: QuestionTemplate::load("plain", None)?, seed: 0 };
@@ -66,7 +85,7 @@ impl BenchmarkArgs {
         let work = async {
             let mut tasks = self.tasks(&runner).await?;
             let form = if self.episodes { "episodes" } else { "prompts" };
-            let title = format!("The starter benchmark {}, {form}", version_of(&tasks));
+            let title = format!("The {name} benchmark {}, {form}", version_of(&tasks));
             tasks.retain(|task| task.traits.rules.is_some_and(|rules| self.rules.contains(&rules)));
             score(&folder, title, &tasks, (&self.llm, model.as_ref(), 0), self.attempts.get(), &runner).await?;
             let rows = tasks.iter().map(|task| if self.episodes { episode_row(task) } else { json!(task) });
@@ -79,11 +98,13 @@ impl BenchmarkArgs {
 
     async fn tasks(&self, runner: &ProgramRunner) -> Result<Vec<Sample>, Failure> {
         let (sources, assembler) =
-            (starter::functions(Split::HeldOut), Assembler::new(&AssembleSettings::default(), 0)?);
-        let lab = Lab::default();
-        let sequence = Sequence::new(Workshop { runner, lab: &lab }, &sources, RULES, &assembler);
-        // In its first variants, a function has each number of rules once.
-        let (count, mut progress) = ((sources.len() * RULES.count()) as u64, Progress::start("tasks made"));
+            (starter::functions(Split::HeldOut, self.size), Assembler::new(&AssembleSettings::default(), 0)?);
+        let (lab, Shape { most_rules, repeats, .. }) = (Lab::default(), Shape::of(self.size));
+        let sequence =
+            Sequence::new(Workshop { runner, lab: &lab }, &sources, 1..=most_rules, self.size.into(), &assembler);
+        // In the variants of a function, the numbers of rules take turns.
+        let count = sources.len() as u64 * u64::from(most_rules * repeats);
+        let mut progress = Progress::start("tasks made");
         let made = sequence
             .tasks(&Vec::from_iter(0..count), |made| progress.update(made as u64, count, String::new()))
             .await?;

@@ -27,8 +27,10 @@ const COMMON: [(&str, &str); 20] = [
 ];
 
 /// Options that `-h` also shows, with their whole text, except for `run`.
-const COMMON_ELSEWHERE: [&str; 15] = [
+const COMMON_ELSEWHERE: [&str; 17] = [
     "episodes",
+    "size",
+    "hide_rules",
     "rules",
     "distractors",
     "address",

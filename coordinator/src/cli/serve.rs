@@ -17,7 +17,6 @@ use tokio::net::TcpListener;
 use variants::{
     curriculum::Tasks,
     source::{Inputs, Source},
-    starter::{self, Split},
 };
 
 use crate::command::{Context, print};
@@ -75,7 +74,7 @@ impl ServeArgs {
         let listener = TcpListener::bind(self.address).await;
         let listener = listener.map_err(|error| Failure::Usage(format!("--address {}: {error}", self.address)))?;
         let log = self.episode_log.as_deref().map(EpisodeLog::open).transpose()?;
-        let tasks = self.curriculum.as_deref().map(|file| Tasks::open(file, self.sources()?)).transpose()?;
+        let tasks = self.curriculum.as_deref().map(|file| Tasks::open(file, self.own_sources()?)).transpose()?;
         let (telemetry, stop) = (&context.telemetry, &context.stop);
         let metrics = ServeMetrics::unregistered()?;
         register(&telemetry.registry, metrics.collectors())?;
@@ -106,11 +105,8 @@ impl ServeArgs {
         Ok(server.run(listener, stop.clone()).await?)
     }
 
-    fn sources(&self) -> Result<Vec<Source>, Failure> {
-        match &self.curriculum_from {
-            Some(path) => Inputs::open(std::slice::from_ref(path))?.sources(),
-            None => Ok(starter::functions(Split::Train)),
-        }
+    fn own_sources(&self) -> Result<Option<Vec<Source>>, Failure> {
+        self.curriculum_from.as_ref().map(|path| Inputs::open(std::slice::from_ref(path))?.sources()).transpose()
     }
 }
 

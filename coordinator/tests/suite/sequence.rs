@@ -126,12 +126,22 @@ fn a_killed_vary_keeps_its_parts_and_two_halves_give_the_same_bytes() {
 
 #[test]
 fn python_gives_a_task_and_scores_an_answer() {
+    run_python("python/tests/use_tasks.py");
+}
+
+#[test]
+fn adaptive_tasks_suit_the_processes_of_a_trainer() {
+    run_python("python/tests/adapt_tasks.py");
+}
+
+fn run_python(script: &str) {
     let program = Path::new(env!("CARGO_BIN_EXE_case2code")).parent().expect("a folder").display();
     let output = Command::new("python3")
-        .args(["-B", "python/tests/use_tasks.py"])
+        .args(["-B", script])
         .current_dir(repository())
         .env("PATH", format!("{program}:{}", std::env::var("PATH").unwrap_or_default()))
-        .envs([("PYTHONPATH", "python"), ("CASE2CODE_SANDBOX", "namespace")])
+        .env("PYTHONPATH", repository().join("python"))
+        .env("CASE2CODE_SANDBOX", "namespace")
         .output()
         .expect("it starts");
     let printed = [output.stdout, output.stderr].map(|bytes| String::from_utf8_lossy(&bytes).into_owned());

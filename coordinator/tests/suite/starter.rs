@@ -41,6 +41,47 @@ fn vary_needs_no_input_and_keeps_the_held_out_functions_apart() {
 }
 
 #[test]
+fn small_tasks_are_short_and_their_answers_win() {
+    let folder = tempfile::tempdir().expect("a folder");
+    let listed = vary(folder.path(), "--size small --n 88", "listed");
+    let bare = vary(folder.path(), "--size small --n 88 --hide-rules", "bare");
+    assert_eq!(listed.iter().map(|it| &it.traits.family).collect::<HashSet<_>>().len(), 44);
+    let server = Server::start(&[]);
+    for (listed, bare) in listed.iter().zip(&bare) {
+        assert!((3..=6).contains(&bare.shown.len()) && bare.code.trim().lines().count() <= 7, "{}", bare.id);
+        // The signature, an empty line, and the examples.
+        assert_eq!(bare.prompt.lines().count(), 2 + bare.shown.len(), "{}", bare.prompt);
+        assert_eq!((listed.prompt.matches("\n- ").count(), &listed.examples), (5, &bare.examples));
+        assert_eq!(server.verify(&json!(bare))["reward"], 1.0);
+    }
+    assert!(expect_exit(2, folder.path(), "vary --n 1 --hide-rules --out unfair").contains("--size small"));
+    expect_exit(2, folder.path(), "vary --n 88 --sandbox namespace --out listed");
+}
+
+#[test]
+fn a_curriculum_of_format_1_keeps_its_levels_and_sinks_to_the_small_functions() {
+    let folder = tempfile::tempdir().expect("a folder");
+    let (file, function) = (folder.path().join("levels.json"), "starter/fill_column_cells");
+    let saved = json!({
+        "format": 1, "skill": 1.0, "offsets": { function: 2.0 }, "issued": 1, "scored": 1,
+        "latest": [{ "key": "old", "seed": 0, "function": function, "level": 3 }],
+    });
+    fs::write(&file, saved.to_string()).expect("a file");
+    let server = Server::start(&[&format!("--curriculum={}", file.display())]);
+    let post = |path: &str, body: Value| server.post(path, &body.to_string()).1;
+    assert_eq!(post("/curriculum", json!({}))["functions_by_level"], json!([0, 139, 0, 1, 0, 0, 0, 0, 0]));
+    let old = post("/task", json!({ "key": "old" }));
+    assert_eq!(json!([old["function_name"], old["rules"]]), json!(["fill_column_cells", 2]));
+    let is_small = |key: &String| {
+        let task = post("/task", json!({ "key": key }));
+        post("/task_rewards", json!({ "key": key, "rewards": [0, 0] }));
+        task["id"].as_str().is_some_and(|id| id.starts_with("small/"))
+    };
+    let losses = (0..12).map(|key| key.to_string()).position(|key| is_small(&key));
+    assert!(losses.is_some_and(|count| count >= 5), "{losses:?}");
+}
+
+#[test]
 fn each_line_of_a_text_file_is_a_subject() {
     let scene = Scene::new("", |_, _| fenced(include_str!("../review/switched.py")));
     let lines = b"\xef\xbb\xbf# trades\r\nA ferry, with \"lanes\"\r\n\r\na FERRY,  with \"lanes\"\r\ncaf\xe9\r\n";
@@ -70,7 +111,8 @@ fn servers_share_a_curriculum_that_follows_the_rewards() {
     };
     let task = post(&first, "/task", json!({ "key": "a" }));
     assert_eq!(post(&second, "/task", json!({ "key": "a" })), task);
-    assert_eq!((&task["rules"], &first.verify(&task)["reward"]), (&json!(0), &json!(1.0)));
+    assert_eq!((&task["rules"], &first.verify(&task)["reward"]), (&json!(1), &json!(1.0)));
+    assert!(task["id"].as_str().is_some_and(|id| id.starts_with("small/")), "{task}");
     for _ in 0..6 {
         assert_eq!(post(&second, "/task_rewards", json!({ "key": "a", "rewards": [1, 1, null] }))["learned"], true);
     }
@@ -80,10 +122,23 @@ fn servers_share_a_curriculum_that_follows_the_rewards() {
 
     let restarted = Server::start(&[&flag]);
     let state = post(&restarted, "/curriculum", json!({}));
-    assert_eq!((&state["scored"], &state["functions_by_level"][2]), (&json!(6), &json!(1)), "{state}");
+    assert_eq!((&state["scored"], &state["small_functions_by_level"][2]), (&json!(6), &json!(1)), "{state}");
     let episode = post(&restarted, "/task", json!({ "key": "b", "episodes": true }));
     assert!(episode["max_checks"] == 3 && episode["family"] != task["family"]);
     assert_eq!(Server::start(&[]).post("/task", r#"{"key": "a"}"#).0, 400);
+}
+
+#[test]
+fn the_small_benchmark_has_its_own_tasks() {
+    let folder = tempfile::tempdir().expect("a folder");
+    expect_exit(0, folder.path(), "benchmark --size small --rules 1 --sandbox namespace --out out");
+    let summary = fs::read(folder.path().join("out/summary.json")).expect("a file");
+    let summary: Value = serde_json::from_slice(&summary).expect("JSON");
+    assert!(summary["title"].as_str().is_some_and(|it| it.starts_with("The small benchmark")));
+    for baseline in summary["players"].as_array().expect("a list") {
+        let all = &baseline["all"];
+        assert_eq!(json!([all["functions"], all["answers"], all["score"]]), json!([12, 60, 0.0]));
+    }
 }
 
 #[test]

@@ -24,16 +24,25 @@ pub struct PromptParts<'a> {
     pub examples: &'a str,
 }
 
-/// A sample for each task and rendering, unless its prompt is too long. An induction shows the first `shown` executions,
+/// The examples of an induction.
+#[derive(Clone, Copy)]
+pub struct Shown {
+    /// They are so many of the first executions.
+    pub count: usize,
+    /// Whether they get the shortest format, and not a random one.
+    pub is_brief: bool,
+}
+
+/// A sample for each task and rendering, unless its prompt is too long. An induction shows its examples
 /// in the words of `prompt`. `shared` has the columns that do not depend on the examples.
 pub fn samples(
     shared: &Sample,
     executed: &ExecutedFunction,
-    shown: usize,
+    Shown { count, is_brief }: Shown,
     assembler: &Assembler,
     prompt: impl Fn(PromptParts, &mut Random) -> String,
 ) -> Vec<Sample> {
-    let (settings, count) = (&assembler.settings, shown);
+    let settings = &assembler.settings;
     let examples: Vec<ExecutedExample> =
         executed.executions.iter().enumerate().filter_map(ExecutedExample::new).collect();
     let program = Program::new(executed, &examples, settings);
@@ -49,7 +58,10 @@ pub fn samples(
             let mut shown: Vec<usize> = (0..count).collect();
             shown.sort_by_key(|at| examples[*at].size_bytes);
             let listed: Vec<&ExecutedExample> = shown.iter().map(|at| &examples[*at]).collect();
-            let text = render::examples(&program, &listed, &assembler.wording, &mut random);
+            let brief =
+                is_brief.then(|| render::shortest_examples(&executed.function, &program, &listed, &assembler.wording));
+            let text =
+                brief.flatten().unwrap_or_else(|| render::examples(&program, &listed, &assembler.wording, &mut random));
             let (function_name, signature) = (&*program.function_name, &*program.signature.text);
             let prompt = prompt(PromptParts { function_name, signature, examples: &text }, &mut random);
             (shown, Rendered { prompt, completion: code_block(&program.answer) })

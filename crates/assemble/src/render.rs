@@ -79,6 +79,23 @@ pub(crate) fn examples(
     writer.examples(shown, choose_format(&wording.formats, shown, random))
 }
 
+/// The same in the shortest format that shows the calls, if one suits them.
+pub(crate) fn shortest_examples(
+    function: &Function,
+    program: &Program,
+    shown: &[&ExecutedExample],
+    wording: &Wording,
+) -> Option<String> {
+    let write = |format| {
+        let positional = allows_positional(function, &program.signature, shown, format);
+        ExampleWriter { function_name: &program.function_name, positional, quoting: wording.quoting }
+            .examples(shown, format)
+    };
+    let formats =
+        wording.formats.iter().filter(|it| it.weight > 0 && it.returns.contains("{call}") && suits(it, shown));
+    formats.map(write).min_by_key(String::len)
+}
+
 fn allows_positional(
     function: &Function,
     signature: &Signature,

@@ -166,7 +166,7 @@ impl Server {
     pub async fn run(self, listener: TcpListener, stop: CancellationToken) -> std::io::Result<()> {
         let server = Arc::new(self);
         // This sets the metrics of the levels.
-        server.tasks.iter().for_each(|tasks| _ = server.update_curriculum(tasks, |_| ()));
+        server.tasks.iter().for_each(|tasks| _ = server.curriculum_status(tasks, ""));
         let app = Router::new()
             .route("/run_code", post(scripts::run_code))
             .route("/verify", post(verify))

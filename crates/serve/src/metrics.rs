@@ -51,7 +51,8 @@ impl ServeMetrics {
         );
         let levels = Opts::new(
             "case2code_curriculum_functions",
-            "With --curriculum: the functions at each level, from 0 to 8. If all are at 0, the trainee solves too little.",
+            "With --curriculum: the functions at each level. The small ones have the levels -6 to -1, and the others 0 to 8. If all \
+             small ones are at -6, the trainee solves too little.",
         );
         let groups = Opts::new(
             "case2code_curriculum_groups_total",
@@ -98,8 +99,8 @@ impl ServeMetrics {
         self.scoring.with_label_values(&[&level]).observe(time.as_secs_f64());
     }
 
-    pub(super) fn set_levels(&self, functions: &[u64]) {
-        for (level, count) in functions.iter().enumerate() {
+    pub(super) fn set_levels(&self, small: &[u64], normal: &[u64]) {
+        for (level, count) in (-(small.len() as i64)..).zip(small.iter().chain(normal)) {
             self.levels.with_label_values(&[&level.to_string()]).set(*count as i64);
         }
     }

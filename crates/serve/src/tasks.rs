@@ -1,7 +1,7 @@
 //! The paths that give tasks. `/sequence` gives them by their indices. With a curriculum, `/task` gives a new one, and
 //! `/task_rewards` takes its rewards.
 
-use std::{sync::Arc, time::Instant};
+use std::{collections::BTreeMap, sync::Arc, time::Instant};
 
 use axum::{
     extract::{Request, State},
@@ -14,7 +14,7 @@ use serde::Deserialize;
 use serde_json::{Value, json};
 use variants::{
     Workshop,
-    curriculum::{Curriculum, LEVELS, Tasks},
+    curriculum::{Groups, Reporter, Status, Tasks},
 };
 
 use crate::{Refusal, Server, messages::read, sessions::SessionId};
@@ -28,11 +28,22 @@ struct TaskRequest {
     episodes: bool,
 }
 
+/// Null is an unknown reward.
+type Rewards = Vec<Option<f64>>;
+
+/// One whole group.
 #[derive(Deserialize)]
-struct Rewards {
+struct Group {
     key: String,
-    /// Null is an unknown reward.
-    rewards: Vec<Option<f64>>,
+    rewards: Rewards,
+}
+
+/// What one process has scored in a round, by the keys of the tasks.
+#[derive(Deserialize)]
+struct Share {
+    groups: BTreeMap<String, Rewards>,
+    #[serde(flatten)]
+    reporter: Reporter,
 }
 
 impl Server {
@@ -45,47 +56,48 @@ impl Server {
         self.in_turn(async { self.catalog.answer(self.workshop(), request).await.map_err(blamed) }).await
     }
 
-    pub(crate) fn update_curriculum<T>(
-        &self,
-        tasks: &Tasks,
-        change: impl FnOnce(&mut Curriculum) -> T,
-    ) -> Result<(T, [u64; LEVELS.len()]), Refusal> {
-        let (result, functions) = tokio::task::block_in_place(|| tasks.update(change)).map_err(Failure::from)?;
-        self.metrics.set_levels(&functions);
-        Ok((result, functions))
+    /// Also sets the metrics of the levels.
+    pub(crate) fn curriculum_status(&self, tasks: &Tasks, training: &str) -> Result<Status, Refusal> {
+        let status = tokio::task::block_in_place(|| tasks.status(training)).map_err(Failure::from)?;
+        self.metrics.set_levels(&status.small_functions_by_level, &status.functions_by_level);
+        Ok(status)
     }
 
     async fn task(&self, tasks: &Tasks, message: Value) -> Result<Value, Refusal> {
         let TaskRequest { key, episodes } = read(message).map_err(Refusal::invalid)?;
-        if key.len() > MAX_KEY_BYTES {
-            return Err(Refusal::invalid(format!("key: it may have at most {MAX_KEY_BYTES} bytes")));
-        }
-        let functions = Vec::from_iter(tasks.sources().iter().map(|it| &*it.id));
-        let (assignment, _) = self.update_curriculum(tasks, |it| it.assign(&key, &functions))?;
-        let sample =
-            self.in_turn(async { tasks.sample_for(self.workshop(), &assignment).await.map_err(blamed) }).await?;
+        check_length("key", &key)?;
+        let sample = self.in_turn(async { tasks.task(self.workshop(), &key).await.map_err(blamed) }).await?;
         if episodes { default_row(sample).map_err(Refusal::TryAgain) } else { Ok(json!(sample)) }
     }
 
     fn take_rewards(&self, tasks: &Tasks, message: Value) -> Result<Value, Refusal> {
-        let Rewards { key, rewards } = read(message).map_err(Refusal::invalid)?;
-        let rewards: Vec<f64> = rewards.into_iter().flatten().collect();
-        if !rewards.iter().all(|reward| (0.0..=1.0).contains(reward)) {
+        let (groups, reporter) = if message.get("groups").is_some() {
+            let Share { groups, reporter } = read(message).map_err(Refusal::invalid)?;
+            check_length("training", &reporter.training)?;
+            if reporter.rank >= reporter.processes {
+                return Err(Refusal::invalid("rank: it must be less than `processes`"));
+            }
+            (groups, Some(reporter))
+        } else {
+            let Group { key, rewards } = read(message).map_err(Refusal::invalid)?;
+            (BTreeMap::from([(key, rewards)]), None)
+        };
+        let groups: Groups = groups.into_iter().map(|(key, own)| (key, own.into_iter().flatten().collect())).collect();
+        if !groups.values().flatten().all(|reward| (0.0..=1.0).contains(reward)) {
             return Err(Refusal::invalid("rewards: each must be from 0 to 1, or null"));
         }
-        if rewards.is_empty() {
-            return Ok(json!({ "learned": false }));
-        }
-        let mean = rewards.iter().sum::<f64>() / rewards.len() as f64;
-        let (learned, _) = self.update_curriculum(tasks, |it| it.learn(&key, mean))?;
-        self.metrics.count_group(mean);
-        Ok(json!({ "learned": learned }))
+        let counted = tokio::task::block_in_place(|| tasks.learn(groups, reporter.as_ref())).map_err(Failure::from)?;
+        counted.iter().for_each(|(mean, _)| self.metrics.count_group(*mean));
+        self.curriculum_status(tasks, "")?;
+        Ok(json!({ "learned": counted.iter().any(|(_, is_known)| *is_known) }))
     }
+}
 
-    fn summary(&self, tasks: &Tasks) -> Result<Value, Refusal> {
-        let (scored, functions) = self.update_curriculum(tasks, |it| it.scored)?;
-        Ok(json!({ "scored": scored, "functions_by_level": functions }))
+fn check_length(field: &str, name: &str) -> Result<(), Refusal> {
+    if name.len() > MAX_KEY_BYTES {
+        return Err(Refusal::invalid(format!("{field}: it may have at most {MAX_KEY_BYTES} bytes")));
     }
+    Ok(())
 }
 
 /// Asking again does not mend a fault in a function or in an option.
@@ -107,7 +119,7 @@ pub(crate) async fn serve(State(server): State<Arc<Server>>, request: Request) -
             "/episode_row" => read(message).and_then(default_row).map_err(Refusal::invalid),
             "/task" => server.task(tasks()?, message).await,
             "/task_rewards" => server.take_rewards(tasks()?, message),
-            _ => server.summary(tasks()?),
+            _ => Ok(json!(server.curriculum_status(tasks()?, message["training"].as_str().unwrap_or_default())?)),
         }
     });
     server.respond(&path, started, StatusCode::SERVICE_UNAVAILABLE, result.await)

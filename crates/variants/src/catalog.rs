@@ -11,6 +11,7 @@ use serde::Deserialize;
 use serde_json::{Value, json};
 
 use crate::{
+    form::{Form, Size},
     lab::Workshop,
     sequence::Sequence,
     source::{File, Inputs, Source},
@@ -28,6 +29,11 @@ pub struct Request {
     /// The built-in functions, unless there are `files` or a `name`.
     #[serde(default)]
     split: Split,
+    #[serde(default)]
+    size: Size,
+    /// Leaves the list of rules out of a small task.
+    #[serde(default)]
+    hide_rules: bool,
     files: Option<Vec<File>>,
     /// Stands for the files of an earlier request.
     name: Option<String>,
@@ -45,7 +51,7 @@ type Functions = Arc<Vec<Source>>;
 /// The functions that clients have asked for, with their surveys.
 #[derive(Default)]
 pub struct Catalog {
-    built_in: Mutex<HashMap<Split, Functions>>,
+    built_in: Mutex<HashMap<(Split, Size), Functions>>,
     /// By their names, the newest first.
     sent: Mutex<VecDeque<(String, Functions)>>,
 }
@@ -57,17 +63,20 @@ impl Catalog {
     /// # Errors
     /// [`Failure::Usage`] if the request or a file has a fault. Otherwise the sandboxes failed.
     pub async fn answer(&self, workshop: Workshop<'_>, request: Request) -> Result<Value, Failure> {
-        let Request { split, files, name, rules, seed, distractors, indices } = request;
+        let Request { split, size, hide_rules, files, name, rules, seed, distractors, indices } = request;
+        let unfair = || Failure::Usage("hide_rules: only tasks of the size small are fair without their list".into());
+        let form = Form::new(size, !hide_rules).ok_or_else(unfair)?;
         if indices.len() > MAX_INDICES {
             return Err(Failure::Usage(format!("indices: there may be at most {MAX_INDICES}")));
         }
         let name = files.as_ref().map(|files| blake3::hash(json!(files).to_string().as_bytes()).to_string()).or(name);
-        let Some(functions) = tokio::task::block_in_place(|| self.functions(split, name.as_deref(), files))? else {
+        let Some(functions) = tokio::task::block_in_place(|| self.functions((split, size), name.as_deref(), files))?
+        else {
             return Ok(json!({ "needs_files": true }));
         };
         let assembler = Assembler::new(&AssembleSettings { distractors, ..AssembleSettings::default() }, seed)?;
         let (least, most) = rules.unwrap_or((1, u32::MAX));
-        let sequence = Sequence::new(workshop, &functions, least..=most, &assembler);
+        let sequence = Sequence::new(workshop, &functions, least..=most, form, &assembler);
         if indices.is_empty() {
             return Ok(json!({ "name": name, "length": sequence.length_up_to(u64::MAX).await? }));
         }
@@ -82,13 +91,15 @@ impl Catalog {
 
     fn functions(
         &self,
-        split: Split,
+        (split, size): (Split, Size),
         name: Option<&str>,
         files: Option<Vec<File>>,
     ) -> Result<Option<Functions>, Failure> {
         let Some(name) = name else {
             let mut known = self.built_in.lock().unwrap_or_else(PoisonError::into_inner);
-            return Ok(Some(Arc::clone(known.entry(split).or_insert_with(|| starter::functions(split).into()))));
+            return Ok(Some(Arc::clone(
+                known.entry((split, size)).or_insert_with(|| starter::functions(split, size).into()),
+            )));
         };
         let mut sent = self.sent.lock().unwrap_or_else(PoisonError::into_inner);
         if let Some((_, functions)) = sent.iter().find(|(known, _)| known == name) {

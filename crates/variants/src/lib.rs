@@ -4,7 +4,7 @@
 //! - `check` draws the calls of a function, and finds its faults.
 //! - `survey` records which settings have the same result on each of some calls. That is done once for each function.
 //! - `plan` chooses from this the examples and the tests of a variant.
-//! - `make` writes and runs its code, and [`samples`] words it.
+//! - `make` writes and runs its code, and [`samples`] words it in some [`form`].
 //! - [`output`] writes a part of the sequence to a folder, with the [`pages`] about it.
 //! - A server gives tasks by their indices from a [`catalog`], or by the rewards from a [`curriculum`].
 //! - [`review`] has the steps in which a model writes a function with switches.
@@ -14,6 +14,7 @@
 pub mod catalog;
 mod check;
 pub mod curriculum;
+pub mod form;
 mod lab;
 mod make;
 pub mod output;

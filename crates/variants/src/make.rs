@@ -10,6 +10,7 @@ use serde::Deserialize;
 use serde_json::json;
 
 use crate::{
+    form::Size,
     lab::{MEASURE, PREPARE, Workshop},
     plan::Plan,
     survey::Survey,
@@ -35,6 +36,7 @@ pub struct Maker<'a> {
     pub id: &'a str,
     pub switched: &'a Switched,
     pub survey: &'a Survey,
+    pub size: Size,
     pub seed: u64,
 }
 
@@ -53,7 +55,7 @@ impl Maker<'_> {
     }
 
     async fn try_making(self, settings: &[Setting], is_cleaned: bool) -> Result<Vec<Result<Variant, String>>, Failure> {
-        let Self { workshop, id, switched, survey, seed } = self;
+        let Self { workshop, id, switched, survey, size, seed } = self;
         let inputs = settings.iter().map(|setting| json!([setting, is_cleaned])).collect();
         let codes = workshop.run::<String>(&PREPARE, switched, Vec::new(), inputs).await?;
         let (mut programs, mut plans, mut needed) = (Vec::new(), Vec::new(), BTreeSet::new());
@@ -61,7 +63,7 @@ impl Maker<'_> {
             programs.push(code.map(|code| {
                 let code = tidy(&reformatted(&code).unwrap_or(code));
                 let mut random = Random::new(seed, &format!("{id}/{setting}"));
-                let plan = Plan::new(survey, switched, setting, &mut random);
+                let plan = Plan::new(survey, switched, setting, size, &mut random);
                 let mutants = mutants_of(&code, &switched.name, MAX_MUTANTS, &mut random);
                 let (program, count) = mutants.map(|it| (it.program, it.changes.len())).unwrap_or_default();
                 needed.extend(plan.calls());

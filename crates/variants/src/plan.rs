@@ -1,15 +1,19 @@
 //! Chooses the calls that the prompt of a variant shows, and those that test an answer. It runs no code.
 
+use std::{cmp::Reverse, ops::Range};
+
 use records::variants::Setting;
 use runtime::random::Random;
 use serde::Serialize;
 
-use crate::{survey::Survey, switches::Switched};
+use crate::{form::Size, survey::Survey, switches::Switched};
 
 /// So many shown examples tell each switch from its other value, and so many tests.
 const SHOWN_PER_SWITCH: usize = 2;
 const TESTS_PER_SWITCH: usize = 2;
 const MIN_SHOWN: usize = 10;
+/// A small task shows a short call, a middling one and a long one. These are their places among all, in tenths.
+const SMALL_EXAMPLES: [Range<usize>; 3] = [0..3, 3..7, 8..10];
 /// The number of ordinary tests, and of the long ones among them. In those, state ends and begins again.
 const TESTS: usize = 20;
 const LONG_TESTS: usize = 4;
@@ -23,28 +27,35 @@ const SPARE_CALLS: usize = 40;
 #[derive(Debug, Serialize)]
 pub struct Plan {
     pub setting: Setting,
-    /// They rule out every other setting, except the twins. The first ones show each rule alone.
+    /// They rule out every other setting, except the twins. The rules act on the first ones.
     pub shown: Vec<usize>,
     /// The shortest come first.
     pub tests: Vec<usize>,
     pub wide: Vec<usize>,
     /// Further calls that a prompt could show.
     pub spare: Vec<usize>,
-    /// The settings that have the same results on all calls of the table.
+    /// The other settings that no call of the table tells from this one. A test that does so must be shown.
     pub twins: Vec<Setting>,
 }
 
 impl Plan {
-    pub fn new(survey: &Survey, switched: &Switched, setting: Setting, random: &mut Random) -> Self {
+    pub fn new(survey: &Survey, switched: &Switched, setting: Setting, size: Size, random: &mut Random) -> Self {
         // Short calls come first, in an order that differs from variant to variant.
         let mut order = Vec::from_iter((0..survey.tabled).map(|at| (at + random.below(1 + survey.tabled / 3), at)));
         order.sort_unstable();
         let order = order.into_iter().map(|(_, at)| at).collect();
         let mut choice = Choice { survey, setting, order, shown: Vec::new() };
-        choice.show_each_rule_alone(switched.rule_count());
-        (0..switched.switches.len()).for_each(|bit| choice.show_switch(bit));
+        if size == Size::Small {
+            choice.show_few(switched.switches.len(), random);
+        } else {
+            choice.show_each_rule_alone(switched.rule_count());
+            (0..switched.switches.len()).for_each(|bit| choice.show_switch(bit));
+        }
         let twins = (0..survey.settings()).filter(|rival| *rival != setting && !choice.rule_out(*rival)).collect();
-        while choice.shown.len() < MIN_SHOWN && choice.show_first(survey.tabled / 3, |_, _| true) {}
+        while size == Size::Normal
+            && choice.shown.len() < MIN_SHOWN
+            && choice.show_first(survey.tabled / 3, |_, _| true)
+        {}
 
         let mut wide = Vec::from_iter(survey.calls.ordinary..survey.calls.all.len());
         random.shuffle(wide.get_mut(TELLING_TESTS..).unwrap_or_default());
@@ -98,6 +109,37 @@ impl Choice<'_> {
         }
         // A call on which no rule acts shows what all variants do. The very shortest ones say too little.
         self.show_first(self.order.len() / 3, |choice, call| acting(choice, call) == 0);
+    }
+
+    /// Shows a few calls of different lengths. Most of the switches that are on act on each, and it rules out many settings.
+    fn show_few(&mut self, switch_count: usize, random: &mut Random) {
+        let on = Vec::from_iter((0..switch_count).filter(|bit| self.setting >> bit & 1 == 1));
+        let mut rivals = Vec::from_iter(0..self.survey.settings());
+        for tenths in SMALL_EXAMPLES {
+            let mut calls =
+                Vec::from_iter(tenths.start * self.survey.tabled / 10..tenths.end * self.survey.tabled / 10);
+            random.shuffle(&mut calls);
+            let is_last = tenths.end == 10;
+            let best = calls.into_iter().min_by_key(|call| {
+                let acting = on.iter().filter(|bit| self.acts(**bit, *call)).count();
+                let repeats_length = self.shown.iter().all(|shown| self.items(*shown) == self.items(*call));
+                (
+                    is_last && repeats_length,
+                    Reverse(acting),
+                    rivals.iter().filter(|rival| !self.differs(**rival, *call)).count(),
+                )
+            });
+            rivals.retain(|rival| best.is_none_or(|call| !self.differs(*rival, call)));
+            self.shown.extend(best);
+        }
+        on.into_iter().for_each(|bit| self.show_switch(bit));
+    }
+
+    /// About how many words and numbers a call passes. If all examples had as many, `[:2]` could pass for `[:-1]`.
+    fn items(&self, call: usize) -> usize {
+        let parts =
+            self.survey.calls.all[call].iter().flat_map(|(_, source)| source.split(|it: char| !it.is_alphanumeric()));
+        parts.filter(|part| !part.is_empty()).count()
     }
 
     fn show_switch(&mut self, bit: usize) {

@@ -2,7 +2,7 @@
 
 use assemble::{
     Assembler,
-    chosen::{self, PromptParts},
+    chosen::{self, PromptParts, Shown},
     provenance,
 };
 use inputs::wide::inputs_sentence;
@@ -15,7 +15,10 @@ use records::{
 };
 use runtime::random::Random;
 
-use crate::switches::{Switch, Switched, capitalised};
+use crate::{
+    form::Form,
+    switches::{Switch, Switched, capitalised},
+};
 
 const TEMPLATE: &str = include_str!("../../../prompts/variant.jinja");
 
@@ -32,7 +35,7 @@ pub fn of_record(executed: &ExecutedFunction, assembler: &Assembler) -> Result<V
     let switched =
         Switched::read(&variants.switched_code).map_err(|problem| rejection(Reason::BadSwitches, problem))?;
     let shared = shared_columns(executed, &variants, assembler.seed());
-    let wording = Wording::new(shared, &switched);
+    let wording = Wording::new(shared, &switched, Form::Normal);
     let samples: Vec<Sample> = variants.all.iter().flat_map(|it| wording.samples(it, assembler)).collect();
     if samples.is_empty() {
         return Err(rejection(Reason::PromptTooLong, "the prompts of all its variants are too long".into()));
@@ -62,15 +65,18 @@ pub(crate) struct Wording<'a> {
     /// The columns of the function.
     shared: Sample,
     switched: &'a Switched,
+    form: Form,
+    /// The sentence about the valid inputs.
     inputs: Option<String>,
     template: Environment<'static>,
 }
 
 impl<'a> Wording<'a> {
-    pub fn new(shared: Sample, switched: &'a Switched) -> Self {
+    pub fn new(shared: Sample, switched: &'a Switched, form: Form) -> Self {
         let mut template = Environment::new();
         template.add_template("prompt", TEMPLATE).expect("the template is valid");
-        Self { inputs: shared.traits.generator.as_deref().and_then(inputs_sentence), shared, switched, template }
+        let inputs = shared.traits.generator.as_deref().filter(|_| form == Form::Normal).and_then(inputs_sentence);
+        Self { shared, switched, form, inputs, template }
     }
 
     /// The samples of one variant.
@@ -83,7 +89,8 @@ impl<'a> Wording<'a> {
         shared.traits.switches = Some(switched.switches.iter().enumerate().map(is_on).collect());
         shared.traits.rules = Some(switched.rules_on(variant.setting));
         let distractors = assembler.settings().distractors;
-        let mut samples = chosen::samples(&shared, &executed, variant.shown, assembler, |parts, random| {
+        let shown = Shown { count: variant.shown, is_brief: self.form != Form::Normal };
+        let mut samples = chosen::samples(&shared, &executed, shown, assembler, |parts, random| {
             self.prompt(parts, variant, distractors, random)
         });
         for Sample { measures, task, .. } in &mut samples {
@@ -119,6 +126,7 @@ impl<'a> Wording<'a> {
         let values = context! {
             signature => parts.signature,
             summary => switched.summary.replace(&format!("`{}`", switched.name), &format!("`{}`", parts.function_name)),
+            is_listed => self.form != Form::Unlisted,
             are_all_on => distractors == Some(0),
             examples => parts.examples,
             inputs => inputs.clone(),

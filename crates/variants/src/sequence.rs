@@ -12,6 +12,7 @@ use runtime::{error::Failure, random::Random};
 use serde_json::json;
 
 use crate::{
+    form::Form,
     lab::Workshop,
     make::{BATCH, Maker, in_turns},
     samples::Wording,
@@ -24,6 +25,7 @@ pub struct Sequence<'a> {
     /// In the order of their turns.
     sources: Vec<&'a Source>,
     rules: RangeInclusive<u32>,
+    form: Form,
     /// Words the samples. Its seed is that of the sequence.
     assembler: &'a Assembler,
 }
@@ -42,11 +44,12 @@ impl<'a> Sequence<'a> {
         workshop: Workshop<'a>,
         sources: &'a [Source],
         rules: RangeInclusive<u32>,
+        form: Form,
         assembler: &'a Assembler,
     ) -> Self {
         let mut sources = Vec::from_iter(sources);
         Random::new(assembler.seed(), "turns").shuffle(&mut sources);
-        Self { workshop, sources, rules, assembler }
+        Self { workshop, sources, rules, form, assembler }
     }
 
     /// Looks for faults in all functions that come from files.
@@ -108,17 +111,18 @@ impl<'a> Sequence<'a> {
 
     /// Makes the variants that a function gives in some rounds. Each round comes with a number, which its task keeps.
     async fn make(&self, source: &'a Source, rounds: &[(usize, usize)]) -> Result<Vec<(usize, Task<'a>)>, Failure> {
-        let Self { workshop, assembler, .. } = *self;
+        let Self { workshop, form, assembler, .. } = *self;
         let (Function { shared, switched }, id, seed) = (&*source.function, &source.id, assembler.seed());
         let order = in_turns(source.settings(workshop, &self.rules).await?, switched, &mut Random::new(seed, id));
         let settings: Vec<Setting> = rounds.iter().map(|(_, round)| order[*round]).collect();
         let survey = source.survey(workshop).await?.expect("it has settings").unpack()?;
-        let variants = Maker { workshop, id, switched, survey: &survey, seed }.make(&settings).await?;
+        let variants =
+            Maker { workshop, id, switched, survey: &survey, size: form.size(), seed }.make(&settings).await?;
         let mut shared = Sample { id: id.clone(), ..shared.clone() };
         shared.traits.generator = Some(survey.generator);
         shared.provenance.insert("run_seed".into(), json!(seed));
         shared.provenance.insert("python".into(), json!(workshop.runner.environment().sandbox.python));
-        let (wording, mut tasks) = (Wording::new(shared, switched), Vec::new());
+        let (wording, mut tasks) = (Wording::new(shared, switched, form), Vec::new());
         for ((at, _), variant) in rounds.iter().zip(variants) {
             let samples = variant.map(|variant| wording.samples(&variant, assembler));
             let samples =

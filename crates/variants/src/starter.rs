@@ -5,11 +5,15 @@ use serde::Deserialize;
 use serde_json::json;
 
 use crate::{
+    form::Size,
     source::{File, Function, Source},
     survey::Packed,
 };
 
-// The name and the content of each file, in `TRAIN`, `VALIDATION`, `HELD_OUT` and `SURVEYS`.
+/// The name and the content of each file in a folder.
+type Files = &'static [(&'static str, &'static [u8])];
+
+// A constant for each folder, such as `SMALL_TRAIN`.
 include!(concat!(env!("OUT_DIR"), "/starter.rs"));
 
 /// A part of the starter set.
@@ -26,22 +30,26 @@ pub enum Split {
 }
 
 /// The functions of a split. The samples of all but the first are in the validation split.
-pub fn functions(split: Split) -> Vec<Source> {
-    let files = match split {
-        Split::Train => TRAIN,
-        Split::Validation => VALIDATION,
-        Split::HeldOut => HELD_OUT,
-    };
-    files.iter().map(|(name, text)| source(name, text, split)).collect()
+pub fn functions(split: Split, size: Size) -> Vec<Source> {
+    files(split, size).iter().map(|(name, text)| source(name, text, split, size)).collect()
 }
 
-fn source(name: &'static str, text: &'static [u8], split: Split) -> Source {
-    let id = format!("starter/{name}");
+fn files(split: Split, size: Size) -> Files {
+    let (small, normal) = match split {
+        Split::Train => (SMALL_TRAIN, TRAIN),
+        Split::Validation => (SMALL_VALIDATION, VALIDATION),
+        Split::HeldOut => (SMALL_HELD_OUT, HELD_OUT),
+    };
+    if size == Size::Small { small } else { normal }
+}
+
+fn source(name: &'static str, text: &'static [u8], split: Split, size: Size) -> Source {
+    let id = format!("{}/{name}", if size == Size::Small { "small" } else { "starter" });
     let family = blake3::hash(id.as_bytes()).to_hex()[..16].to_owned();
     let source = Source::new(id, split != Split::Train, move || {
         let file = File { path: format!("{name}.py"), text: String::from_utf8_lossy(text).into_owned() };
         let Function { mut shared, switched } = Function::read(&file).expect("a test reads all files");
-        (shared.traits.reviewed, shared.traits.level, shared.traits.family) = (true, 1, Some(family));
+        (shared.traits.reviewed, shared.traits.level, shared.traits.family) = (size == Size::Normal, 1, Some(family));
         shared.meta.insert("license".into(), json!("Apache-2.0"));
         shared.provenance.insert("starter_set".into(), json!(VERSION));
         Function { shared, switched }
@@ -73,16 +81,21 @@ mod tests {
 
     const REMEDY: &str = "`UPDATE_SURVEYS=stale cargo test --workspace --lib starter` makes them again, or `all`";
 
+    fn folders() -> impl Iterator<Item = (Split, Size)> {
+        let splits = |size| [Split::Train, Split::Validation, Split::HeldOut].map(|split| (split, size));
+        [Size::Normal, Size::Small].into_iter().flat_map(splits)
+    }
+
     fn all() -> Vec<Source> {
-        [Split::Train, Split::Validation, Split::HeldOut].into_iter().flat_map(functions).collect()
+        folders().flat_map(|(split, size)| functions(split, size)).collect()
     }
 
     #[test]
     fn all_files_are_read_and_no_function_is_in_two_splits() {
         let all = all();
-        assert_eq!((TRAIN.len(), VALIDATION.len(), HELD_OUT.len()), (140, 20, 40));
+        assert_eq!(Vec::from_iter(folders().map(|(split, size)| files(split, size).len())), [140, 20, 40, 44, 6, 12]);
         let all = Vec::from_iter(all.iter().map(|it| &*it.function));
-        assert_eq!(all.iter().map(|it| &it.switched.name).collect::<HashSet<_>>().len(), 200);
+        assert_eq!(all.iter().map(|it| &it.switched.name).collect::<HashSet<_>>().len(), 262);
         assert!(all.iter().all(|it| it.switched.rule_count() >= 5 && !it.switched.summary.is_empty()));
         assert!(all.iter().all(|it| wide::is_wide(it.generator()) && wide::inputs_sentence(it.generator()).is_some()));
     }
@@ -107,13 +120,13 @@ mod tests {
                     [first_line(text).as_bytes(), &packed.0].concat(),
                 )?)
             };
-            let files = all.iter().zip([TRAIN, VALIDATION, HELD_OUT].into_iter().flatten());
+            let files = all.iter().zip(folders().flat_map(|(split, size)| files(split, size)));
             let stale = files.filter(|(source, _)| wanted == "all" || !source.survey.initialized());
             return stream::iter(stale).map(update).buffer_unordered(3).try_collect().await;
         }
         let stale = Vec::from_iter(all.iter().filter(|it| !it.survey.initialized()).map(|it| &it.id));
         assert!(stale.is_empty() && SURVEYS.len() == all.len(), "these surveys are stale: {stale:?}; {REMEDY}");
-        // The hashes show changed functions. These two show a changed method.
+        // The hashes show changed functions. These three show a changed method.
         for source in all.iter().step_by(100) {
             let stored = source.survey(workshop).await?.map(Packed::unpack).transpose()?;
             assert!(stored == Some(survey_of(source).await?), "the surveys are stale; {REMEDY}");

@@ -23,6 +23,9 @@ use crate::{
 /// Beside the telling calls, the table has so many from the shorter two thirds, and so many longer ones.
 const SHORT_CALLS: usize = 30;
 const LONG_CALLS: usize = 4;
+/// With at most so many settings, a table is cheap. It then has so many times more calls, and prompts repeat them less.
+const FEW_SETTINGS: usize = 32;
+const MORE_CALLS: usize = 5;
 /// So many further ordinary calls are kept for tests.
 const FURTHER_CALLS: usize = 48;
 /// The results of a step must fit into one frame of the sandbox.
@@ -66,14 +69,15 @@ impl Survey {
         let ordinary = Vec::from_iter(0..drawn.ordinary);
         let (short, long) = ordinary.split_at(2 * ordinary.len() / 3);
         let mut chosen: BTreeSet<usize> = effects.into_iter().flat_map(|it| it.telling).collect();
-        chosen.extend(spread(short, SHORT_CALLS).chain(spread(long, LONG_CALLS)));
+        let settings = 1_usize << switched.switches.len();
+        let times = if settings <= FEW_SETTINGS { MORE_CALLS } else { 1 };
+        chosen.extend(spread(short, times * SHORT_CALLS).chain(spread(long, times * LONG_CALLS)));
         let others = Vec::from_iter(ordinary.iter().copied().filter(|at| !chosen.contains(at)));
         let (tabled, mut kept) = (chosen.len(), Vec::from_iter(chosen));
         kept.extend(spread(&others, FURTHER_CALLS));
         let (ordinary, wide) = (kept.len(), drawn.ordinary..drawn.all.len());
         let calls = Calls { all: kept.into_iter().chain(wide).map(|at| drawn.all[at].clone()).collect(), ordinary };
 
-        let settings = 1_usize << switched.switches.len();
         let per_step = settings.min(SETTINGS_PER_STEP);
         let starts = |call| (0..settings).step_by(per_step).map(move |first| (call, first));
         let steps: Vec<(usize, usize)> = (0..tabled).flat_map(starts).collect();

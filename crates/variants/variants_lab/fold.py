@@ -19,6 +19,10 @@ def is_empty(node: ast.expr) -> bool:
     return isinstance(node, (ast.List, ast.Tuple)) and not node.elts
 
 
+def is_text(node: ast.expr) -> bool:
+    return isinstance(node, ast.JoinedStr) or isinstance(node, ast.Constant) and isinstance(node.value, str)
+
+
 def only_argument(node: ast.AST | None, function: str) -> ast.expr | None:
     """The `x` of `function(x)`."""
     if isinstance(node, ast.Call) and getattr(node.func, "id", None) == function and not node.keywords:
@@ -81,6 +85,19 @@ class Fold(ast.NodeTransformer):
             return ast.Call(ast.Name("list", ast.Load()), [other], []) if is_copy else other
         if isinstance(node.op, ast.Add) and isinstance(node.left, ast.List) and isinstance(node.right, ast.List):
             return ast.List(node.left.elts + node.right.elts, ast.Load())
+        return self.joined_texts(node) if isinstance(node.op, ast.Add) else node
+
+    def joined_texts(self, node: ast.BinOp) -> ast.expr:
+        """Simplifies `'a' + ('b' + c)`, `a + 'b' + 'c'` and `'a' + f'{b}'`."""
+        left, right = node.left, node.right
+        if is_text(left) and isinstance(right, ast.BinOp) and isinstance(right.op, ast.Add):
+            return ast.BinOp(self.joined_texts(ast.BinOp(left, ast.Add(), right.left)), ast.Add(), right.right)
+        if is_text(right) and isinstance(left, ast.BinOp) and isinstance(left.op, ast.Add) and is_text(left.right):
+            return ast.BinOp(left.left, ast.Add(), self.joined_texts(ast.BinOp(left.right, ast.Add(), right)))
+        if is_text(left) and is_text(right):
+            parts = [part for it in (left, right) for part in getattr(it, "values", [it])]
+            text = self.visit_JoinedStr(ast.JoinedStr(parts))
+            return text.values[0] if len(text.values) == 1 and is_text(text.values[0]) else text
         return node
 
     def visit_AugAssign(self, node: ast.AugAssign) -> ast.stmt:
@@ -109,6 +126,8 @@ class Fold(ast.NodeTransformer):
         copied = only_argument(inner, "list") or only_argument(inner, name)
         if name in ("list", "set", "dict", "sorted", "tuple") and copied and not (name == "sorted" and node.keywords):
             node.args = [copied]
+        if (name == "sum" or getattr(node.func, "attr", "") == "join") and (items := only_argument(inner, "list")):
+            node.args = [items]
         return inner if name == "list" and isinstance(inner, (ast.List, ast.ListComp)) else node
 
     def visit_Subscript(self, node: ast.Subscript) -> ast.expr:
@@ -118,7 +137,7 @@ class Fold(ast.NodeTransformer):
             return ast.BinOp(count, ast.Sub(), ast.Constant(1))
         return node.slice if count and is_number(node.slice, 0) else node
 
-    def visit_JoinedStr(self, node: ast.JoinedStr) -> ast.expr:
+    def visit_JoinedStr(self, node: ast.JoinedStr) -> ast.JoinedStr:
         self.generic_visit(node)
         parts: list[ast.expr] = []
         for part in (inner for outer in node.values for inner in flattened(outer)):

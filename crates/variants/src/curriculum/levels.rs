@@ -1,17 +1,18 @@
 //! Chooses tasks that a trainee solves about half of the time, by the rewards that come back.
 //!
-//! The level of a function is the trainee's skill plus an offset for that function. A group of rewards moves both. So a
-//! function that has not come up yet begins near the right level.
+//! The trainee's skill is a place on the ladder, and decides the size of a task. The level of a function is that skill
+//! plus an offset for the function. A group of rewards moves both. So a function that has not come up yet begins near
+//! the right level.
 
 use std::collections::{BTreeMap, VecDeque};
 
 use runtime::random::Random;
 use serde::{Deserialize, Serialize};
 
-/// From easy to hard: the number of rules that are on, and the most rules that a prompt lists besides.
-pub const LEVELS: [(u32, usize); 9] = [(0, 0), (1, 0), (1, 2), (2, 1), (2, 16), (3, 16), (4, 16), (5, 16), (6, 16)];
-const TOP: f64 = (LEVELS.len() - 1) as f64;
+use super::ladder::{LEVELS, SMALL_LEVELS, levels_of};
+use crate::form::Size;
 
+const TOP: f64 = (LEVELS.len() - 1) as f64;
 /// If all answers to a task are right, the trainee is taken to be so many levels above it. If none is, so many below.
 const REACH: f64 = 2.0;
 /// The shares of an error by which the skill and the offset move.
@@ -20,7 +21,23 @@ const OFFSET_RATE: f64 = 0.3;
 /// So many tasks are remembered, for the processes that ask for them later, and for their rewards.
 const REMEMBERED: usize = 4_096;
 
-/// All that is needed to go on after a restart.
+/// The ids of the functions that a server has. Only the small ones may be missing.
+pub struct Functions<'a> {
+    pub small: Vec<&'a str>,
+    pub normal: Vec<&'a str>,
+}
+
+impl Functions<'_> {
+    pub fn of(&self, size: Size) -> &[&str] {
+        if size == Size::Small { &self.small } else { &self.normal }
+    }
+
+    fn lowest_level(&self) -> f64 {
+        if self.small.is_empty() { SMALL_LEVELS as f64 } else { 0.0 }
+    }
+}
+
+/// What is known about a trainee.
 #[derive(Debug, Default, Serialize, Deserialize)]
 pub struct Curriculum {
     skill: f64,
@@ -37,7 +54,7 @@ pub struct Curriculum {
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Assignment {
     /// The client's name for it.
-    key: String,
+    pub key: String,
     /// Its number among all tasks.
     pub seed: u64,
     /// The id of the function.
@@ -46,23 +63,52 @@ pub struct Assignment {
     pub level: usize,
 }
 
+impl Assignment {
+    pub fn size(&self) -> Size {
+        LEVELS.get(self.level).map_or(Size::Normal, |level| level.form.size())
+    }
+}
+
+/// The lowest and the highest level of a size.
+fn bounds(size: Size) -> (f64, f64) {
+    let levels = levels_of(size);
+    (levels.start as f64, (levels.end - 1) as f64)
+}
+
+/// One of the two nearest whole levels. The nearer one is the likelier.
+fn rounded(level: f64, mut random: Random) -> usize {
+    level as usize + usize::from(random.with_probability(level.fract()))
+}
+
 impl Curriculum {
-    /// The level at which the trainee solves about half of the tasks of a function.
-    pub fn level_of(&self, function: &str) -> f64 {
-        (self.skill + self.offsets.get(function).unwrap_or(&0.0)).clamp(0.0, TOP)
+    /// Keeps the meaning of levels that were counted from the first one of normal size.
+    pub fn put_small_levels_below(&mut self) {
+        self.skill += SMALL_LEVELS as f64;
+        self.latest.iter_mut().for_each(|it| it.level += SMALL_LEVELS);
     }
 
-    /// The task that has this key, or else a new one. The `functions` take turns; there must be one.
-    pub fn assign(&mut self, key: &str, functions: &[&str]) -> Assignment {
-        if let Some(known) = self.latest.iter().rfind(|it| it.key == key && functions.contains(&&*it.function)) {
+    /// The level at which the trainee solves about half of the tasks of a function.
+    pub fn level_of(&self, function: &str, size: Size) -> f64 {
+        let (lowest, highest) = bounds(size);
+        (self.skill + self.offsets.get(function).unwrap_or(&0.0)).clamp(lowest, highest)
+    }
+
+    fn find(&self, key: &str, functions: &Functions) -> Option<&Assignment> {
+        self.latest.iter().rfind(|it| it.key == key && functions.of(it.size()).contains(&&*it.function))
+    }
+
+    /// The task that has this key, or else a new one. The functions of a size take turns.
+    pub fn assign(&mut self, key: &str, functions: &Functions) -> Assignment {
+        if let Some(known) = self.find(key, functions) {
             return known.clone();
         }
-        let (seed, count) = (self.issued, functions.len() as u64);
-        let mut order = functions.to_vec();
+        let (seed, skill) = (self.issued, self.skill.clamp(functions.lowest_level(), TOP));
+        let size = LEVELS[rounded(skill, Random::new(seed, "size"))].form.size();
+        let mut order = functions.of(size).to_vec();
+        let count = order.len() as u64;
         Random::new(seed / count, "round").shuffle(&mut order);
         let function = order[(seed % count) as usize].to_owned();
-        let level = self.level_of(&function);
-        let level = level as usize + usize::from(Random::new(seed, "level").with_probability(level.fract()));
+        let level = rounded(self.level_of(&function, size), Random::new(seed, "level"));
         let assignment = Assignment { key: key.to_owned(), seed, function, level };
         self.issued += 1;
         self.latest.push_back(assignment.clone());
@@ -70,17 +116,26 @@ impl Curriculum {
         assignment
     }
 
+    /// Notes that another function or level was given than the assigned one, so that the rewards count for it.
+    pub fn replace(&mut self, given: &Assignment) {
+        self.latest.iter_mut().filter(|it| it.seed == given.seed).for_each(|it| it.clone_from(given));
+    }
+
     /// Learns from the mean reward of some answers to a task. Returns false if the key is not known.
-    pub fn learn(&mut self, key: &str, mean_reward: f64) -> bool {
-        let Some(Assignment { function, level, .. }) = self.latest.iter().rfind(|it| it.key == key).cloned() else {
+    pub fn learn(&mut self, key: &str, mean_reward: f64, functions: &Functions) -> bool {
+        let Some(task) = self.find(key, functions).cloned() else {
             return false;
         };
+        let (floor, size) = (functions.lowest_level(), task.size());
+        self.skill = self.skill.max(floor);
         // The task may be some steps old, so its own level counts, and not today's.
-        let estimate = level as f64 + REACH * (2.0 * mean_reward - 1.0);
-        let error = estimate.clamp(0.0, TOP) - self.level_of(&function);
-        self.skill = (self.skill + SKILL_RATE * error).clamp(0.0, TOP);
-        let offset = self.offsets.entry(function).or_default();
-        *offset = (*offset + OFFSET_RATE * error).clamp(-self.skill, TOP - self.skill);
+        let estimate = task.level as f64 + REACH * (2.0 * mean_reward - 1.0);
+        let error = estimate.clamp(floor, TOP) - self.level_of(&task.function, size);
+        self.skill = (self.skill + SKILL_RATE * error).clamp(floor, TOP);
+        let (lowest, highest) = bounds(size);
+        let (least, most) = ((lowest - self.skill).min(0.0), (highest - self.skill).max(0.0));
+        let offset = self.offsets.entry(task.function).or_default();
+        *offset = (*offset + OFFSET_RATE * error).clamp(least, most);
         self.scored += 1;
         true
     }
@@ -90,21 +145,52 @@ impl Curriculum {
 mod tests {
     use super::*;
 
-    #[test]
-    fn each_function_finds_its_level_although_rewards_come_late() {
-        let (mut curriculum, functions) = (Curriculum::default(), ["easy", "hard"]);
-        for (limits, step) in [[7, 3], [2, 0]].into_iter().flat_map(|limits| (0..20).map(move |step| (limits, step))) {
-            let keys = (0..16).map(|at| format!("{limits:?}/{step}/{at}"));
-            let batch: Vec<Assignment> = keys.map(|key| curriculum.assign(&key, &functions)).collect();
+    /// Trains for 20 steps, in which the rewards come after 16 tasks. Half of the answers win at the `limit` of a function.
+    fn train(curriculum: &mut Curriculum, functions: &Functions, limit: impl Fn(&str) -> f64) -> Vec<Assignment> {
+        let mut batch = Vec::new();
+        for _ in 0..20 {
+            let first = curriculum.issued;
+            batch = Vec::from_iter((first..first + 16).map(|key| curriculum.assign(&key.to_string(), functions)));
             for task in &batch {
-                assert_eq!(curriculum.assign(&task.key, &functions), *task);
-                let limit: usize = limits[usize::from(task.function == "hard")];
-                assert!(curriculum.learn(&task.key, (0.5 + (limit as f64 - task.level as f64) / 4.0).clamp(0.0, 1.0)));
-            }
-            if step == 19 {
-                assert_eq!(functions.map(|it| curriculum.level_of(it).round() as usize), limits);
+                assert_eq!(curriculum.assign(&task.key, functions), *task);
+                let reward = (0.5 + (limit(&task.function) - task.level as f64) / 4.0).clamp(0.0, 1.0);
+                assert!(curriculum.learn(&task.key, reward, functions));
             }
         }
-        assert!(!curriculum.learn("unknown", 1.0));
+        batch
+    }
+
+    #[test]
+    fn each_function_finds_its_level_although_rewards_come_late() {
+        let mut curriculum = Curriculum::default();
+        let functions = Functions { small: Vec::new(), normal: vec!["easy", "hard"] };
+        for limits in [[13.0, 9.0], [8.0, 6.0]] {
+            train(&mut curriculum, &functions, |function| limits[usize::from(function == "hard")]);
+            assert_eq!(["easy", "hard"].map(|it| curriculum.level_of(it, Size::Normal).round()), limits);
+        }
+        assert!(!curriculum.learn("unknown", 1.0, &functions));
+    }
+
+    #[test]
+    fn a_trainee_climbs_from_the_small_functions_and_sinks_back_to_them() {
+        let mut curriculum = Curriculum::default();
+        let functions = Functions { small: vec!["a", "b"], normal: vec!["c", "d"] };
+        assert_eq!(curriculum.assign("first", &functions).level, 0);
+        for limit in [10, 2, 0] {
+            let last = train(&mut curriculum, &functions, |_| limit as f64);
+            assert!(last.iter().all(|task| task.level.abs_diff(limit) <= 1), "{limit}: {last:?}");
+        }
+    }
+
+    #[test]
+    fn rewards_count_for_the_task_that_was_given() {
+        let mut curriculum = Curriculum::default();
+        let functions = Functions { small: vec!["a", "b"], normal: vec!["c"] };
+        let assigned = curriculum.assign("key", &functions);
+        let other = if assigned.function == "a" { "b" } else { "a" };
+        curriculum.replace(&Assignment { function: other.into(), level: 1, ..assigned });
+        assert!(!curriculum.learn("key", 0.5, &Functions { small: Vec::new(), normal: vec!["own"] }));
+        assert!(curriculum.learn("key", 0.5, &functions));
+        assert_eq!(curriculum.offsets, BTreeMap::from([(other.to_owned(), OFFSET_RATE)]));
     }
 }

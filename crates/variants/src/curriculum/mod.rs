@@ -1,6 +1,8 @@
 //! Gives tasks whose difficulty follows the trainee. `levels` decides, and this module keeps its state in a file.
 
+mod ladder;
 mod levels;
+mod rounds;
 
 use std::{
     fs::{self, File},
@@ -14,14 +16,27 @@ use records::Sample;
 use runtime::{error::Failure, saved_state};
 use serde::{Deserialize, Serialize};
 
-pub use self::levels::{Assignment, Curriculum, LEVELS};
-use crate::{lab::Workshop, sequence::Sequence, source::Source};
+pub use self::rounds::{Groups, Reporter};
+use self::{
+    ladder::{LEVELS, Level, levels_of},
+    levels::{Assignment, Curriculum, Functions},
+    rounds::Rounds,
+};
+use crate::{
+    form::Size,
+    lab::Workshop,
+    sequence::Sequence,
+    source::Source,
+    starter::{self, Split},
+};
 
-const FORMAT: u64 = 1;
+/// Format 1 had no small functions.
+const FORMAT: u64 = 2;
 
 /// Functions, and the file that says how hard their tasks should be. Several servers may share that file.
 pub struct Tasks {
-    sources: Vec<Source>,
+    small: Vec<Source>,
+    normal: Vec<Source>,
     file: PathBuf,
 }
 
@@ -30,6 +45,21 @@ struct Saved {
     format: u64,
     #[serde(flatten)]
     curriculum: Curriculum,
+    #[serde(default)]
+    rounds: Rounds,
+}
+
+/// How far the trainee has come.
+#[derive(Debug, Serialize)]
+pub struct Status {
+    /// The number of groups of rewards so far.
+    pub scored: u64,
+    /// The round with which the training that has asked begins.
+    pub round: u64,
+    /// The number of small functions at each of their levels.
+    pub small_functions_by_level: Vec<u64>,
+    /// The same for the functions of normal size.
+    pub functions_by_level: Vec<u64>,
 }
 
 /// The file at the end of any links, which need not exist yet. Saving replaces a file, and would replace a link.
@@ -39,67 +69,113 @@ fn behind_links(file: &Path) -> PathBuf {
 }
 
 impl Tasks {
-    /// Opens or creates the file. Functions of the validation split are left out.
+    /// Opens or creates the file. Without `own` functions, it takes the starter set in both sizes. Functions of the
+    /// validation split are left out.
     ///
     /// # Errors
     /// The file cannot be used, or no function is left.
-    pub fn open(file: &Path, mut sources: Vec<Source>) -> Result<Self, Failure> {
-        sources.retain(|source| !source.is_for_validation);
-        sources.iter_mut().for_each(Source::forget_taken);
-        if sources.is_empty() {
+    pub fn open(file: &Path, own: Option<Vec<Source>>) -> Result<Self, Failure> {
+        let built_in = |size| starter::functions(Split::Train, size);
+        let (small, mut normal) = match own {
+            Some(own) => (Vec::new(), own),
+            None => (built_in(Size::Small), built_in(Size::Normal)),
+        };
+        normal.retain(|source| !source.is_for_validation);
+        normal.iter_mut().for_each(Source::forget_taken);
+        if normal.is_empty() {
             return Err(Failure::Usage("--curriculum-from: all functions are in the validation split".into()));
         }
-        let tasks = Self { sources, file: behind_links(file) };
+        let tasks = Self { small, normal, file: behind_links(file) };
         let folder = fs::create_dir_all(tasks.file.parent().unwrap_or(file));
-        let opened = folder.map_err(Into::into).and_then(|()| tasks.update(|_| ()));
+        let opened = folder.map_err(Into::into).and_then(|()| tasks.update(|_, _| ()));
         opened.map_err(|error| Failure::Usage(format!("--curriculum {}: {error:#}", file.display())))?;
         Ok(tasks)
     }
 
-    /// The functions.
-    pub fn sources(&self) -> &[Source] {
-        &self.sources
+    /// Changes the file under a lock.
+    fn update<T>(&self, change: impl FnOnce(&mut Saved, &Functions) -> T) -> anyhow::Result<T> {
+        let lock = File::create(self.file.with_added_extension("lock")).context("creating its lock")?;
+        lock.lock()?;
+        let new = || Saved { format: FORMAT, curriculum: Curriculum::default(), rounds: Rounds::default() };
+        let mut saved = saved_state::read_json::<Saved>(&self.file)?.unwrap_or_else(new);
+        anyhow::ensure!(saved.format <= FORMAT, "a newer version has written it");
+        if saved.format == 1 {
+            saved.curriculum.put_small_levels_below();
+        }
+        saved.format = FORMAT;
+        let [small, normal] = [&self.small, &self.normal].map(|sources| sources.iter().map(|it| &*it.id).collect());
+        let result = change(&mut saved, &Functions { small, normal });
+        saved_state::replace(&self.file, &serde_json::to_vec(&saved)?)?;
+        Ok(result)
     }
 
-    /// Changes the curriculum under a lock. Also returns the number of functions at each level.
+    /// The status, as a training with this name gets it.
     ///
     /// # Errors
     /// The file cannot be read or written.
-    pub fn update<T>(&self, change: impl FnOnce(&mut Curriculum) -> T) -> anyhow::Result<(T, [u64; LEVELS.len()])> {
-        let lock = File::create(self.file.with_added_extension("lock")).context("creating its lock")?;
-        lock.lock()?;
-        let saved = saved_state::read_json::<Saved>(&self.file)?;
-        let mut saved = saved.unwrap_or(Saved { format: FORMAT, curriculum: Curriculum::default() });
-        anyhow::ensure!(saved.format <= FORMAT, "a newer version has written it");
-        let result = change(&mut saved.curriculum);
-        saved_state::replace(&self.file, &serde_json::to_vec(&saved)?)?;
-        let mut functions = [0; LEVELS.len()];
-        for source in &self.sources {
-            functions[saved.curriculum.level_of(&source.id).round() as usize] += 1;
-        }
-        Ok((result, functions))
+    pub fn status(&self, training: &str) -> anyhow::Result<Status> {
+        self.update(|Saved { curriculum, rounds, .. }, functions| {
+            let [small_functions_by_level, functions_by_level] = [Size::Small, Size::Normal].map(|size| {
+                let levels = Vec::from_iter(functions.of(size).iter().map(|id| curriculum.level_of(id, size).round()));
+                levels_of(size).map(|level| levels.iter().filter(|it| **it == level as f64).count() as u64).collect()
+            });
+            let (scored, round) = (curriculum.scored, rounds.next(training));
+            Status { scored, round, small_functions_by_level, functions_by_level }
+        })
     }
 
-    /// The first task of the sequence that an assignment names, so every server makes the same one. A function that lacks the
-    /// level gets the nearest one. If it gives no variant at all, the next function takes its place, so that the training goes on.
+    /// Takes rewards. With a `reporter`, they wait for the rest of their round. Returns the mean reward of each group
+    /// that has counted, and whether its key was known.
     ///
     /// # Errors
-    /// The sandboxes failed, or no function gives a variant.
-    pub async fn sample_for(&self, workshop: Workshop<'_>, assignment: &Assignment) -> Result<Sample, Failure> {
-        let &Assignment { seed, level, ref function, .. } = assignment;
-        let mut levels: Vec<usize> = (0..LEVELS.len()).collect();
-        levels.sort_by_key(|other| other.abs_diff(level));
-        let (before, after) = self.sources.split_at(self.sources.iter().position(|it| it.id == *function).unwrap_or(0));
+    /// The file cannot be read or written.
+    pub fn learn(&self, groups: Groups, reporter: Option<&Reporter>) -> anyhow::Result<Vec<(f64, bool)>> {
+        self.update(|Saved { curriculum, rounds, .. }, functions| {
+            let complete = match reporter {
+                Some(reporter) => rounds.add(reporter, groups),
+                None => vec![groups],
+            };
+            let mut counted = Vec::new();
+            for (key, rewards) in complete.into_iter().flatten().filter(|(_, rewards)| !rewards.is_empty()) {
+                let mean = rewards.iter().sum::<f64>() / rewards.len() as f64;
+                counted.push((mean, curriculum.learn(&key, mean, functions)));
+            }
+            counted
+        })
+    }
+
+    /// The task that has this key. Every server makes the same one.
+    ///
+    /// # Errors
+    /// The file cannot be used, the sandboxes failed, or no function gives a variant.
+    pub async fn task(&self, workshop: Workshop<'_>, key: &str) -> Result<Sample, Failure> {
+        let assign = || self.update(|saved, functions| saved.curriculum.assign(key, functions));
+        let assigned = tokio::task::block_in_place(assign)?;
+        let (given, sample) = self.nearest(workshop, &assigned).await?;
+        if given != assigned {
+            tokio::task::block_in_place(|| self.update(|saved, _| saved.curriculum.replace(&given)))?;
+        }
+        Ok(sample)
+    }
+
+    /// The first task of the sequence that an assignment names. A function that lacks the level gets the nearest one. If it
+    /// gives no variant at all, the next function takes its place, so that the training goes on.
+    async fn nearest(&self, workshop: Workshop<'_>, assigned: &Assignment) -> Result<(Assignment, Sample), Failure> {
+        let sources = if assigned.size() == Size::Small { &self.small } else { &self.normal };
+        let mut levels = Vec::from_iter(levels_of(assigned.size()));
+        levels.sort_by_key(|other| other.abs_diff(assigned.level));
+        let (before, after) = sources.split_at(sources.iter().position(|it| it.id == assigned.function).unwrap_or(0));
         for source in after.iter().chain(before) {
-            for level in &levels {
-                let (rules, distractors) = LEVELS[*level];
+            for level in levels.iter().copied() {
+                let Level { form, rules, distractors } = LEVELS[level];
                 let settings = AssembleSettings { distractors: Some(distractors), ..AssembleSettings::default() };
-                let assembler = Assembler::new(&settings, seed)?;
-                let sequence = Sequence::new(workshop, slice::from_ref(source), rules..=rules, &assembler);
+                let assembler = Assembler::new(&settings, assigned.seed)?;
+                let sequence = Sequence::new(workshop, slice::from_ref(source), rules..=rules, form, &assembler);
                 if sequence.length_up_to(1).await? == 1
                     && let Ok(mut samples) = sequence.tasks(&[0], |_| ()).await?.remove(0).samples
                 {
-                    return Ok(samples.remove(0));
+                    let given = Assignment { function: source.id.clone(), level, ..assigned.clone() };
+                    return Ok((given, samples.remove(0)));
                 }
             }
             tracing::warn!(function = source.id, "a function gives no variant, so another one takes its turn");

@@ -10,6 +10,7 @@ use super::{
 };
 use crate::{
     check::check,
+    form::Size,
     lab::Workshop,
     make::{BATCH, Maker, in_turns},
     survey::Survey,
@@ -35,8 +36,9 @@ impl Machine<'_> {
                 Job::Make(switched, generator, count) => {
                     Event::Made(match Survey::of(workshop, &switched, &generator).await? {
                         Ok(survey) => {
-                            let maker = Maker { workshop, id: self.id(), switched: &switched, survey: &survey, seed };
-                            make(maker, count).await?
+                            let (id, size) = (self.id(), Size::Normal);
+                            make(Maker { workshop, id, switched: &switched, survey: &survey, size, seed }, count)
+                                .await?
                         }
                         Err(fault) => Err(fault.to_string()),
                     })

@@ -17,6 +17,7 @@ use review::{Collect, generator_source};
 use super::step::{Event, Job, Next, Phase, Step};
 use crate::{
     check::{Checked, Effect},
+    form::Form,
     samples::{Wording, shared_columns},
     switches::{Switch, Switched},
 };
@@ -238,7 +239,7 @@ impl Machine<'_> {
     /// The sample that asks for this variant.
     fn sample(&self, draft: &Draft, variant: &Variant) -> Option<Box<Sample>> {
         let (executed, switched) = (self.executed(draft, Vec::new(), None), switched_of(draft));
-        let wording = Wording::new(shared_columns(&executed, executed.variants.as_ref()?, 0), &switched);
+        let wording = Wording::new(shared_columns(&executed, executed.variants.as_ref()?, 0), &switched, Form::Normal);
         wording.samples(variant, &self.assembler.for_tasks(vec![Task::Induction])).into_iter().next().map(Box::new)
     }
 

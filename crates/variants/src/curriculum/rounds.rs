@@ -1,0 +1,102 @@
+//! Puts together the groups of rewards that the processes of a training report in shares.
+//!
+//! In a round, each process reports once. A trainer may spread a group over several of them, so a round counts only when
+//! it is complete. A report that comes again counts once.
+
+use std::collections::{BTreeMap, VecDeque};
+
+use serde::{Deserialize, Serialize};
+
+/// So many rounds are remembered.
+const REMEMBERED: usize = 256;
+/// A round that is so many behind the newest one of its training counts as it is. Some process has failed to report.
+const PATIENCE: u64 = 2;
+
+/// The rewards of answers, by the keys of their tasks.
+pub type Groups = BTreeMap<String, Vec<f64>>;
+
+/// Says whose report it is.
+#[derive(Clone, Debug, Deserialize)]
+pub struct Reporter {
+    /// The same name in all processes of a training.
+    pub training: String,
+    /// The number of the round.
+    pub round: u64,
+    /// The number of the process, from 0.
+    pub rank: usize,
+    /// So many processes report.
+    pub processes: usize,
+}
+
+/// The latest rounds of all trainings.
+#[derive(Debug, Default, Serialize, Deserialize)]
+pub struct Rounds(VecDeque<Round>);
+
+#[derive(Debug, Serialize, Deserialize)]
+struct Round {
+    training: String,
+    number: u64,
+    /// By the rank. `None` once the round has counted.
+    shares: Option<BTreeMap<usize, Groups>>,
+}
+
+impl Rounds {
+    /// The round with which a training begins. Its processes agree on it, because no round counts before all have begun.
+    pub fn next(&self, training: &str) -> u64 {
+        let counted = self.0.iter().filter(|it| it.training == training && it.shares.is_none());
+        counted.map(|it| it.number.saturating_add(1)).max().unwrap_or(0)
+    }
+
+    /// Returns the groups of each round that counts now.
+    pub fn add(&mut self, reporter: &Reporter, share: Groups) -> Vec<Groups> {
+        let Reporter { training, round: number, rank, processes } = reporter;
+        let at = self.0.iter().position(|it| it.training == *training && it.number == *number).unwrap_or_else(|| {
+            self.0.push_back(Round { training: training.clone(), number: *number, shares: Some(BTreeMap::new()) });
+            self.0.len() - 1
+        });
+        if let Some(shares) = &mut self.0[at].shares {
+            shares.insert(*rank, share);
+        }
+        let mut counting = Vec::new();
+        for round in self.0.iter_mut().filter(|it| it.training == *training) {
+            let is_late = number.saturating_sub(round.number) >= PATIENCE;
+            counting.extend(round.shares.take_if(|shares| is_late || shares.len() >= *processes).map(joined));
+        }
+        self.0.drain(..self.0.len().saturating_sub(REMEMBERED));
+        counting
+    }
+}
+
+fn joined(shares: BTreeMap<usize, Groups>) -> Groups {
+    let mut groups = Groups::new();
+    for (key, rewards) in shares.into_values().flatten() {
+        groups.entry(key).or_default().extend(rewards);
+    }
+    groups
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn group(rewards: &[f64]) -> Groups {
+        Groups::from([("key".to_owned(), rewards.to_vec())])
+    }
+
+    #[test]
+    fn a_round_counts_once_when_it_is_complete_or_late() {
+        let mut rounds = Rounds::default();
+        let mut report = |training: &str, round, rank, reward| {
+            rounds.add(&Reporter { training: training.into(), round, rank, processes: 2 }, group(&[reward]))
+        };
+        assert_eq!(report("a", 0, 0, 1.0), []);
+        assert_eq!(report("a", 0, 0, 1.0), []);
+        assert_eq!(report("b", 0, 1, 0.5), []);
+        assert_eq!(report("a", 0, 1, 0.0), [group(&[1.0, 0.0])]);
+        assert_eq!(report("a", 0, 1, 0.0), []);
+        assert_eq!(report("a", 1, 0, 1.0), []);
+        assert_eq!(report("a", 2, 0, 0.0), []);
+        assert_eq!(report("a", 3, 0, 0.0), [group(&[1.0])]);
+        assert_eq!((rounds.next("a"), rounds.next("b")), (2, 0));
+    }
+}

@@ -1,0 +1,121 @@
+"""Lets a model answer, and scores the answers."""
+
+from __future__ import annotations
+
+import json
+import math
+import statistics
+import subprocess
+from pathlib import Path
+from typing import Any
+
+import torch
+
+from .._program import program
+from ..rewards import COLUMNS, held_out_tests
+from .data import Row, conversation
+
+# So many answers are written at once.
+BATCH = 24
+Z_95 = 1.96
+
+
+def wilson(share: float, count: int) -> tuple[float, float]:
+    """Wilson's 95% interval for a share of so many trials."""
+    weight = Z_95**2 / count
+    middle = (share + weight / 2) / (1 + weight)
+    half = Z_95 * math.sqrt(share * (1 - share) / count + weight / (4 * count)) / (1 + weight)
+    return max(0.0, middle - half), min(1.0, middle + half)
+
+
+def rewards_of(rows: list[Row], answers: list[str]) -> list[float]:
+    rewards = held_out_tests(completions=answers, **{name: [row.get(name) for row in rows] for name in COLUMNS})
+    known = [reward for reward in rewards if reward is not None]
+    if len(known) < len(rewards):
+        raise RuntimeError("no server has scored the answers; the same command tries again")
+    return known
+
+
+class Examiner:
+    """Asks one model."""
+
+    def __init__(self, model: Any, tokenizer: Any, max_tokens: int) -> None:
+        self.model, self.tokenizer, self.max_tokens = model, tokenizer, max_tokens
+
+    def tokens(self, prompt: str) -> list[int]:
+        messages = conversation(prompt, self.tokenizer)
+        return list(self.tokenizer.apply_chat_template(messages, add_generation_prompt=True)["input_ids"])
+
+    def answers(self, prompts: list[str], is_sampled: bool = False) -> list[str]:
+        """The likeliest answers, or random ones as GRPO draws them."""
+        self.model.eval()
+        settings = {"temperature": 1.0, "top_k": 0, "top_p": 1.0} if is_sampled else {}
+        tokens = [self.tokens(prompt) for prompt in prompts]
+        answers: dict[int, str] = {}
+        order = sorted(range(len(prompts)), key=lambda at: len(tokens[at]))
+        for first in range(0, len(order), BATCH):
+            own = order[first : first + BATCH]
+            batch = self.tokenizer.pad([{"input_ids": tokens[at]} for at in own], padding_side="left")
+            batch = batch.convert_to_tensors("pt").to(self.model.device)
+            written = self.model.generate(
+                **batch, max_new_tokens=self.max_tokens, do_sample=is_sampled, use_cache=True, **settings
+            )
+            texts = self.tokenizer.batch_decode(written[:, batch["input_ids"].shape[1] :], skip_special_tokens=True)
+            answers.update(zip(own, texts))
+        return [answers[at] for at in range(len(prompts))]
+
+    def score(self, rows: list[Row]) -> Row:
+        """The share of solved tasks. As in ``case2code benchmark``, it and its interval count functions."""
+        answers = self.answers([row["prompt"] for row in rows])
+        rewards = rewards_of(rows, answers)
+        by_function: dict[str, list[float]] = {}
+        for row, reward in zip(rows, rewards):
+            by_function.setdefault(row.get("family") or row["function_name"], []).append(reward)
+        share = statistics.mean(map(statistics.mean, by_function.values()))
+        low, high = wilson(share, len(by_function))
+        counts = {"solved": int(sum(rewards)), "tasks": len(rows)}
+        return {**counts, "share": share, "low": low, "high": high, "answers": answers}
+
+    def loss(self, rows: list[Row]) -> float:
+        """The mean loss of a token in the true answers."""
+        losses = []
+        for row in rows:
+            truth = self.tokenizer(row["completion"], add_special_tokens=False)["input_ids"]
+            tokens = torch.tensor([self.tokens(row["prompt"]) + truth], device=self.model.device)
+            with torch.no_grad():
+                logits = self.model(tokens, logits_to_keep=len(truth) + 1).logits[0, :-1]
+            losses.append(float(torch.nn.functional.cross_entropy(logits.float(), tokens[0, -len(truth) :])))
+        return statistics.mean(losses)
+
+    def groups(self, rows: list[Row], size: int) -> list[list[float]]:
+        """The rewards of so many random answers to each task."""
+        torch.manual_seed(0)
+        repeated = [row for row in rows for _ in range(size)]
+        rewards = rewards_of(repeated, self.answers([row["prompt"] for row in repeated], is_sampled=True))
+        return [rewards[first : first + size] for first in range(0, len(rewards), size)]
+
+    def test_set(self, file: Path, folder: Path) -> Row:
+        """pass@1 on a test set in the published form. ``case2code eval`` writes its report to the folder."""
+        items = read_test_set(file)
+        answers = self.answers([item["prompt"] for item in items])
+        completions = folder.with_suffix(".jsonl")
+        lines = [json.dumps({"id": item["id"], "completion": text}) + "\n" for item, text in zip(items, answers)]
+        completions.write_text("".join(lines))
+        flags = [f"--data={file}", f"--completions={completions}", f"--out={folder}"]
+        subprocess.run([program(), "eval", *flags], check=True, stdout=subprocess.DEVNULL)
+        score = json.loads((folder / "summary.json").read_text())["pass_at"]["1"]["clean"]
+        low, high = wilson(score["unbiased"], score["items"])
+        counts = {"solved": score["passed"], "tasks": score["items"]}
+        return {**counts, "share": score["unbiased"], "low": low, "high": high}
+
+
+def read_test_set(file: Path) -> list[Row]:
+    """Raises ``ValueError`` if the file is none."""
+    try:
+        rows = [json.loads(line) for line in file.read_text(encoding="utf-8-sig").splitlines() if line.strip()]
+        items = [{name: row[name] for name in ("id", "prompt", "example_outputs")} for row in rows]
+    except (OSError, ValueError, KeyError, TypeError) as error:
+        raise ValueError(f"{file} is no test set in JSON Lines, as `case2code eval` takes it: {error!r}") from error
+    if not items:
+        raise ValueError(f"{file} is empty")
+    return items
