@@ -93,9 +93,8 @@ impl VaryArgs {
         let identity = Identity::new(json!({
             "command": "vary", "functions": functions, "n": self.count, "start": self.start, "rules": self.rules,
             "seed": self.seed, "derive": derive, "imports": imports, "first_format": layout.first_format,
+            "size": self.size, "hide_rules": self.hide_rules,
         }))?;
-        let small = json!({ "size": "small", "hide_rules": self.hide_rules });
-        let identity = if self.size == Size::Small { identity.with(small)? } else { identity };
         let identity = identity.with(identity::of_samples(&self.assemble)?)?;
         let Some(folder) = OutputFolder::open(&self.out, Command::Vary)?.resume(&identity)? else { return Ok(()) };
         let runner = ProgramRunner::start_local(&self.exec.clone().with_imports(&imports), &context.telemetry).await?;

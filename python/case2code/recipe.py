@@ -19,8 +19,8 @@ from pathlib import Path
 from typing import Any
 
 from . import load, program, vary
+from ._recipe.data import Row, read_test_set
 
-Row = dict[str, Any]
 # Format 1 has only the stages' scores, on functions of normal size.
 FORMAT = 2
 MODEL = "HuggingFaceTB/SmolLM2-135M-Instruct"
@@ -36,8 +36,8 @@ def parse_options() -> argparse.Namespace:
     add("--grpo-steps", type=int, default=25, help="0 leaves out GRPO (%(default)s)")
     add("--batch", type=int, choices=[2, 4, 8, 16, 32, 64], help="answers in a step (4 in fine-tuning, 16 in GRPO)")
     add("--max-tokens", type=int, default=96, help="longest answer (%(default)s)")
-    add("--tasks", type=int, default=132, help="most tasks in each of the three scored sets (%(default)s)")
-    add("--test-set", type=Path, metavar="FILE", help="also score this Case2Code test set, before and after")
+    add("--tasks", type=int, default=132, help="most tasks to score on: seen, unseen and held-out (%(default)s)")
+    add("--test-set", type=Path, metavar="FILE", help="also score this test set (JSON Lines), before and after")
     options = parser.parse_args()
     if min(options.tasks, options.max_tokens) < 1 or min(options.sft_steps, options.grpo_steps) < 0:
         parser.error("--tasks and --max-tokens must be at least 1, and the steps at least 0")
@@ -62,15 +62,13 @@ def _check_folder(file: Path, settings: dict[str, Any]) -> None:
 
 def _check_inputs(options: argparse.Namespace) -> None:
     """Finds at once what would end the trial much later."""
-    from transformers import AutoTokenizer
-
-    from ._recipe.scoring import read_test_set
-
     try:
-        if not AutoTokenizer.from_pretrained(options.model).chat_template:
-            raise ValueError(f"{options.model} has no chat template")
         if options.test_set:
             read_test_set(options.test_set)
+        from transformers import AutoTokenizer
+
+        if not AutoTokenizer.from_pretrained(options.model).chat_template:
+            raise ValueError(f"{options.model} has no chat template")
     except (OSError, ValueError) as error:
         sys.exit(f"error: {error}")
 

@@ -71,6 +71,9 @@ impl Server {
     }
 
     fn take_rewards(&self, tasks: &Tasks, message: Value) -> Result<Value, Refusal> {
+        if message.get("groups").is_some() && message.get("key").is_some() {
+            return Err(Refusal::invalid("give either `key` and `rewards`, or `groups`"));
+        }
         let (groups, reporter) = if message.get("groups").is_some() {
             let Share { groups, reporter } = read(message).map_err(Refusal::invalid)?;
             check_length("training", &reporter.training)?;

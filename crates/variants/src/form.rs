@@ -1,9 +1,9 @@
 //! How long a task is, and what its prompt tells.
 
-use serde::Deserialize;
+use serde::{Deserialize, Serialize};
 
 /// The size of a task. Each has its own built-in functions.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Deserialize, clap::ValueEnum)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize, clap::ValueEnum)]
 #[serde(rename_all = "lowercase")]
 pub enum Size {
     /// Functions of a few lines, with three to six examples. Very small models can learn from these

@@ -16,12 +16,13 @@ const MAX_FUNCTIONS: usize = 1_000;
 /// # Errors
 /// The folder cannot be read.
 pub fn card(run: &Manifest<Counts>, layout: Layout, out: &Path) -> anyhow::Result<String> {
+    let split = if out.join("data").exists() { "train" } else { "validation" };
     let text = format!(
         "\n# Case2Code samples\n\nEach sample shows what a Python function returns for some inputs and asks for the function. All \
          outputs were recorded by\nrunning the function in a sandbox.{}\n\n## Training\n\nTRL takes the samples as they are:\n\n{}\n\
          `PATH` is this folder. `run.json` contains the settings and counts, and `report.html` explains them.\n",
         card::about_variants(run.counts.functions_with_switches, run.counts.samples),
-        recipe("sft"),
+        recipe("sft").replace("split=\"train\"", &format!("split=\"{split}\"")),
     );
     card::of_tables(run, layout, out, "Case2Code samples", &text)
 }

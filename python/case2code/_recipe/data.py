@@ -2,9 +2,11 @@
 
 from __future__ import annotations
 
+import json
 import random
 from collections.abc import Iterator
 from itertools import count, islice
+from pathlib import Path
 from typing import Any
 
 from .._tasks import tasks
@@ -88,6 +90,19 @@ def uniform_tasks(size: int) -> list[Row]:
     kinds = [{"rules": rules, "hide_rules": hidden} for rules in (1, 2, 3) for hidden in (False, True)]
     streams = [endless(options, UNIFORM_SEED + at) for at, options in enumerate(kinds)]
     return [next(streams[at % len(streams)]) for at in range(size)]
+
+
+def read_test_set(file: Path) -> list[Row]:
+    """Raises ``OSError``, or ``ValueError`` if the file is no test set."""
+    columns = ("id", "prompt", "example_outputs")
+    try:
+        rows = [json.loads(line) for line in file.read_text(encoding="utf-8-sig").splitlines() if line.strip()]
+    except ValueError:
+        rows = []
+    if not rows or not all(isinstance(row, dict) and row.keys() >= set(columns) for row in rows):
+        form = f"JSON Lines with the columns {', '.join(columns)} and others, as `case2code make-test` writes them"
+        raise ValueError(f"{file} is no test set. That is {form}")
+    return rows
 
 
 def conversation(prompt: str, tokenizer: Any) -> list[Row]:

@@ -13,7 +13,7 @@ import torch
 
 from .._program import program
 from ..rewards import COLUMNS, held_out_tests
-from .data import Row, conversation
+from .data import Row, conversation, read_test_set
 
 # So many answers are written at once.
 BATCH = 24
@@ -107,15 +107,3 @@ class Examiner:
         low, high = wilson(score["unbiased"], score["items"])
         counts = {"solved": score["passed"], "tasks": score["items"]}
         return {**counts, "share": score["unbiased"], "low": low, "high": high}
-
-
-def read_test_set(file: Path) -> list[Row]:
-    """Raises ``ValueError`` if the file is none."""
-    try:
-        rows = [json.loads(line) for line in file.read_text(encoding="utf-8-sig").splitlines() if line.strip()]
-        items = [{name: row[name] for name in ("id", "prompt", "example_outputs")} for row in rows]
-    except (OSError, ValueError, KeyError, TypeError) as error:
-        raise ValueError(f"{file} is no test set in JSON Lines, as `case2code eval` takes it: {error!r}") from error
-    if not items:
-        raise ValueError(f"{file} is empty")
-    return items

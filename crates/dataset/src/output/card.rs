@@ -22,7 +22,7 @@ const TAGS: &str = "task_categories:\n- text-generation\ntags:\n- code\n- synthe
 const DERIVED: &str = "
 
 A model wrote the functions whose `level` is above 0. Each is derived from the code that `parent` names, and has its licence.
-No trained model has shown their effect yet. Unless you train with episodes, leave out the rows with `episodes_only`.";
+A trained model has shown only the effect of the small built-in tasks. Unless you train with episodes, leave out the rows with `episodes_only`.";
 
 /// A paragraph that counts functions and variants apart. Empty without variants.
 pub fn about_variants(functions: u64, samples: u64) -> String {
