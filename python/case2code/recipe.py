@@ -32,8 +32,8 @@ def parse_options() -> argparse.Namespace:
     add = parser.add_argument
     add("--model", default=MODEL, help="a model with a chat template: a name on the Hub or a folder (%(default)s)")
     add("--out", required=True, type=Path, help="folder for the models, scores.json and curve.png")
-    add("--sft-steps", type=int, default=600, help="0 leaves out fine-tuning and the control (%(default)s)")
-    add("--grpo-steps", type=int, default=25, help="0 leaves out GRPO (%(default)s)")
+    add("--sft-steps", type=int, default=450, help="0 leaves out fine-tuning and the control (%(default)s)")
+    add("--grpo-steps", type=int, default=16, help="0 leaves out GRPO (%(default)s)")
     add("--batch", type=int, choices=[2, 4, 8, 16, 32, 64], help="answers in a step (4 in fine-tuning, 16 in GRPO)")
     add("--max-tokens", type=int, default=96, help="longest answer (%(default)s)")
     add("--tasks", type=int, default=132, help="most tasks to score on: seen, unseen and held-out (%(default)s)")

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import fcntl
+import hashlib
 import json
 import statistics
 from argparse import Namespace
@@ -18,7 +19,7 @@ from .scoring import Examiner
 # The answers in a step, without ``--batch``.
 SFT_BATCH, GRPO_BATCH = 4, 16
 # The curve has so many points within fine-tuning. Each is scored on this share of the tasks.
-INNER_POINTS, INNER_SHARE = 3, 1 / 3
+INNER_POINTS, INNER_SHARE = 2, 1 / 3
 
 
 def save(file: Path, value: object) -> None:
@@ -137,13 +138,14 @@ class Stages:
 
     def test_set(self, when: str) -> Any:
         """The score ``before`` or ``after`` all training."""
+        name = f"test-set-{hashlib.sha256(self.options.test_set.read_bytes()).hexdigest()[:8]}-{when}"
 
         def compute() -> Row:
             print(f"{when}: answering the test set", flush=True)
             examiner = self.examiner(self.options.model if when == "before" else self.final)
-            return examiner.test_set(self.options.test_set, self.out / f"test-set-{when}")
+            return examiner.test_set(self.options.test_set, self.out / name)
 
-        return self.once(f"test-set-{when}", compute)
+        return self.once(name, compute)
 
     def rounds(self) -> list[list[Callable[[], Any]]]:
         """The jobs of one round do not depend on each other. The longest come first."""
