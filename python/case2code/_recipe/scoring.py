@@ -15,8 +15,8 @@ from .._program import program
 from ..rewards import COLUMNS, held_out_tests
 from .data import Row, conversation, read_test_set
 
-# So many answers are written at once.
-BATCH = 24
+# So many answers are written at once, to prompts of so many tokens with their padding.
+BATCH, BATCH_TOKENS = 24, 6_000
 Z_95 = 1.96
 
 
@@ -36,6 +36,16 @@ def rewards_of(rows: list[Row], answers: list[str]) -> list[float]:
     return known
 
 
+def batches(lengths: list[int]) -> list[list[int]]:
+    """The indices of prompts, with those of similar lengths together."""
+    result: list[list[int]] = []
+    for at in sorted(range(len(lengths)), key=lengths.__getitem__):
+        if not result or len(result[-1]) == BATCH or (len(result[-1]) + 1) * lengths[at] > BATCH_TOKENS:
+            result.append([])
+        result[-1].append(at)
+    return result
+
+
 class Examiner:
     """Asks one model."""
 
@@ -52,9 +62,7 @@ class Examiner:
         settings = {"temperature": 1.0, "top_k": 0, "top_p": 1.0} if is_sampled else {}
         tokens = [self.tokens(prompt) for prompt in prompts]
         answers: dict[int, str] = {}
-        order = sorted(range(len(prompts)), key=lambda at: len(tokens[at]))
-        for first in range(0, len(order), BATCH):
-            own = order[first : first + BATCH]
+        for own in batches([len(it) for it in tokens]):
             batch = self.tokenizer.pad([{"input_ids": tokens[at]} for at in own], padding_side="left")
             batch = batch.convert_to_tensors("pt").to(self.model.device)
             written = self.model.generate(
