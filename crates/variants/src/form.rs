@@ -20,7 +20,7 @@ pub enum Form {
     Unlisted,
     /// A small task that also has the summary and the list of rules.
     Small,
-    /// Many examples, with the summary, the list and the valid inputs.
+    /// A task with ten or more examples, the summary, the list of rules, and a sentence on the valid inputs.
     #[default]
     Normal,
 }

@@ -27,7 +27,7 @@ MIXTURE: list[tuple[float, Row]] = [
     (0.04, {"rules": 1}),
     (0.04, {"rules": 2}),
 ]
-# The scored tasks have the seed 0, and each kind for fine-tuning has a thousand seeds.
+# These seeds differ from those of the scored tasks (0) and of fine-tuning (below 5,000), so they give other calls.
 SPARE_SEED, UNIFORM_SEED = 9_000, 10_000
 
 

@@ -33,7 +33,7 @@ class Stages:
         self.options = options
         self.out: Path = options.out
         self.sft_batch, self.grpo_batch = options.batch or SFT_BATCH, options.batch or GRPO_BATCH
-        # A stage that is left out hands on the model that it would have got.
+        # If a stage has no steps, the next one begins with the model of the stage before.
         self.tuned = str(self.out / "sft") if options.sft_steps else options.model
         self.final = str(self.out / "grpo") if options.grpo_steps else self.tuned
 

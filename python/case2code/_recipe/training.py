@@ -15,7 +15,7 @@ from trl import GRPOConfig, GRPOTrainer, SFTConfig, SFTTrainer
 from .data import Row, UnreservedTasks
 
 HAS_GPU = torch.cuda.is_available()
-# The learning rates, as shares of a typical weight. The weights of SmolLM2 are several times those of most models.
+# A learning rate is this factor times the standard deviation of the weights, which differs between models.
 SFT_RATE, GRPO_RATE = 7e-4, 1e-4
 # The answers to one task in GRPO.
 GROUP = 4
@@ -63,7 +63,7 @@ def train(trainer: Any, folder: Path, after_step: Callable[[int, Row], None]) ->
     """Saves the model in the folder, and returns the figures of each step."""
     trainer.remove_callback(PrinterCallback)
     trainer.add_callback(AfterStep(after_step))
-    # A checkpoint without this file was not written to its end.
+    # The trainer writes trainer_state.json last. A checkpoint without it is incomplete.
     whole = [it.parent for it in folder.glob("checkpoint-*/trainer_state.json") if it.stat().st_size]
     last = max(whole, key=lambda it: int(it.name.rpartition("-")[2]), default=None)
     trainer.train(resume_from_checkpoint=last and str(last))

@@ -10,7 +10,7 @@ pub struct Level {
     pub form: Form,
     /// The number of rules that are on.
     pub rules: u32,
-    /// The most rules that a prompt lists besides.
+    /// A prompt lists at most so many rules that are off.
     pub distractors: usize,
 }
 

@@ -47,7 +47,7 @@ impl Rounds {
         counted.map(|it| it.number.saturating_add(1)).max().unwrap_or(0)
     }
 
-    /// Returns the groups of each round that counts now.
+    /// Stores one report. Returns the joined groups of each round that is now complete, or has waited too long.
     pub fn add(&mut self, reporter: &Reporter, share: Groups) -> Vec<Groups> {
         let Reporter { training, round: number, rank, processes } = reporter;
         let at = self.0.iter().position(|it| it.training == *training && it.number == *number).unwrap_or_else(|| {
