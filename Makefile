@@ -24,7 +24,7 @@ test: cargo ## the tests, in a few minutes; installs what is missing, such as Ra
 	./deploy/tests/services
 	cargo test --locked --workspace
 
-test-all: cargo ## also the long tests, the Python package, a browser, S3, gVisor, and fleets with Compose and Kubernetes
+test-all: cargo ## also the long tests, the Python package, a browser, S3, Ollama, Slurm, gVisor, and fleets with Compose and Kubernetes
 	./deploy/tests/services
 	cargo test --locked --workspace --no-fail-fast -- --include-ignored
 	./deploy/tests/files
@@ -32,6 +32,8 @@ test-all: cargo ## also the long tests, the Python package, a browser, S3, gViso
 	./deploy/tests/viewer
 	./deploy/tests/hub
 	./deploy/tests/s3
+	./deploy/tests/ollama
+	./deploy/tests/slurm
 	./deploy/tests/gvisor
 	./deploy/tests/fleet
 	./deploy/tests/cluster

@@ -12,6 +12,10 @@ use worker_llm::{roles::RoleArgs, settings::WriterSettings, trial::try_server};
 
 use crate::command::print;
 
+const FOR_THE_ADMINISTRATOR: &str = "see above for what is missing. Without Docker and root, you need Python 3.9 or later. \
+    Then ask the administrator for Linux 5.12 or later with user namespaces (sysctl user.max_user_namespaces=15000), or for \
+    Linux 6.2 or later with `landlock` in the kernel parameter lsm=";
+
 #[derive(Debug, Args)]
 pub(crate) struct DoctorArgs {
     #[command(flatten)]
@@ -68,8 +72,7 @@ impl DoctorArgs {
             }
         }
         let Some(best) = working.first() else {
-            let message = "this machine has no working sandbox; see above for what is missing";
-            return Err(Failure::Unavailable(message.into()));
+            return Err(Failure::Unavailable(format!("this machine has no working sandbox; {FOR_THE_ADMINISTRATOR}")));
         };
         // Only Docker has runtimes, so no other backend can replace it here.
         if exec.runtime.is_some() && *best != "docker" {

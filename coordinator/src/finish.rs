@@ -85,6 +85,10 @@ impl FinishedRun {
         if accepted > 0 {
             print_note!("{}", run.counts.review);
         }
+        // The last part writes the report.
+        if run.identity.parts > 1 {
+            return Ok(());
+        }
         let report = destination.join("report.html");
         match samples {
             0 => print_note!("no samples; the report says why: {}", report.display()),

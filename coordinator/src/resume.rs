@@ -7,7 +7,7 @@
 use std::path::Path;
 
 use collect::{CollectSettings, Collector, Division, Index, Input, Item, Share};
-use records::{Rejection, message::ItemKey, reason::Reason};
+use records::{Rejection, SkippedRows, message::ItemKey, reason::Reason};
 use runtime::{error::Failure, format::VERSION, manifest::Identity};
 use serde_json::json;
 
@@ -62,6 +62,16 @@ impl Corpus {
     pub fn divided(mut self, division: &Division, report: impl Fn(&[u32])) -> Result<Self, Failure> {
         self.share = Some(division.run(std::mem::take(&mut self.inputs), &self.settings, &self.index, report)?);
         Ok(self)
+    }
+
+    /// See [`Division::prepare`].
+    pub fn prepare(self, division: &Division) -> Result<Vec<u32>, Failure> {
+        division.prepare(self.inputs, &self.settings, &self.index)
+    }
+
+    /// The rows that were no items, so far.
+    pub fn skipped_rows(&self) -> SkippedRows {
+        self.share.as_ref().map_or_else(|| self.index.progress().skipped, |share| share.skipped)
     }
 
     /// The items of the part, from the last checkpoint that is not after `item`. Also returns the number of the first.

@@ -4,6 +4,7 @@ use std::{
     collections::{BTreeMap, BTreeSet},
     fmt::{self, Display, Formatter},
     io::IsTerminal,
+    path::PathBuf,
     time::Duration,
 };
 
@@ -20,6 +21,7 @@ use serde_json::{Value, json};
 
 use crate::{
     command::{Context, print},
+    folder_status::FolderStatus,
     run_status::RunStatus,
 };
 
@@ -29,6 +31,9 @@ const MAX_DEAD_LETTERS: usize = 1000;
 
 #[derive(Debug, Args)]
 pub(crate) struct StatusArgs {
+    /// The --out of `run --parts`. Without it, the broker is asked about --run
+    #[arg(id = "folder", value_name = "OUT")]
+    out: Option<PathBuf>,
     /// Print JSON
     #[arg(long)]
     json: bool,
@@ -43,19 +48,23 @@ impl StatusArgs {
     /// Shows the queues of a run, how far its sink is, and what keeps the run from going on.
     pub(crate) async fn run(self, context: &Context) -> Result<(), Failure> {
         let stop = &context.stop;
-        let queues = connect(&self.broker, "status").await?;
+        let queues = if self.out.is_none() { connect(&self.broker, "status").await? } else { Vec::new() };
         let read = async || {
-            let mut parts = try_join_all(queues.iter().map(FleetStatus::read)).await?;
+            if let Some(out) = &self.out {
+                let status = FolderStatus::read(out).await?;
+                return Ok(if self.json { self.json_text(&json!(status)) } else { status.to_string() });
+            }
+            let mut parts = try_join_all(queues.iter().map(FleetStatus::read)).await.map_err(anyhow::Error::from)?;
             parts[0].problems.splice(0..0, wrong_settings(&queues[0], &self.broker).await);
-            Ok::<_, QueueError>(parts)
+            Ok::<_, Failure>(self.text(&parts))
         };
         if !self.watch {
-            return print(&self.text(&read().await.map_err(anyhow::Error::from)?));
+            return print(&read().await?);
         }
         let clear_screen = if std::io::stdout().is_terminal() { "\x1b[H\x1b[2J" } else { "" };
         while let Some(status) = stop.run_until_cancelled(read()).await {
             match status {
-                Ok(status) => print(&format!("{clear_screen}{}", self.text(&status)))?,
+                Ok(text) => print(&format!("{clear_screen}{text}"))?,
                 Err(error) => tracing::warn!(%error, "cannot read the status; trying again"),
             }
             stop.run_until_cancelled(tokio::time::sleep(WATCH_INTERVAL)).await;
@@ -70,6 +79,10 @@ impl StatusArgs {
             ([only], true) => self.json_of(only),
             (_, true) => parts.iter().map(|part| self.json_of(part)).collect(),
         };
+        self.json_text(&json)
+    }
+
+    fn json_text(&self, json: &Value) -> String {
         if self.watch { format!("{json}\n") } else { format!("{json:#}\n") }
     }
 

@@ -38,10 +38,23 @@ pub struct RunUsage {
 
 impl RunUsage {
     pub fn new(budget: &Budget, model: String, accepted: u64, adaptations: Vec<String>) -> Self {
-        let total = budget.total();
+        Self::of(budget.total(), budget.cost(), model, accepted, adaptations)
+    }
+
+    /// Adds the usage of another part. `accepted` counts the functions of both.
+    pub fn with(mut self, other: Self, accepted: u64) -> Self {
+        self.total.add(&other.total);
+        self.adaptations.extend(other.adaptations);
+        self.adaptations.sort();
+        self.adaptations.dedup();
+        let cost = self.cost.zip(other.cost).map(|(own, other)| own + other);
+        Self::of(self.total, cost, self.model, accepted, self.adaptations)
+    }
+
+    fn of(total: Usage, cost: Option<f64>, model: String, accepted: u64, adaptations: Vec<String>) -> Self {
         let (seconds_waiting, tokens_per_accepted) =
             (total.waiting_ms as f64 / 1000.0, total.tokens().checked_div(accepted));
-        Self { total, model, seconds_waiting, cost: budget.cost(), tokens_per_accepted, adaptations }
+        Self { total, model, seconds_waiting, cost, tokens_per_accepted, adaptations }
     }
 }
 

@@ -169,7 +169,27 @@ impl Estimate {
         Ok(Some(cost))
     }
 
-    /// The estimate as text for the user, with what it leaves out.
+    /// Makes it the estimate for an input that is so many times as large.
+    pub fn scale(&mut self, factor: f64) {
+        for requests in self.likely.iter_mut().chain(&mut self.at_most) {
+            requests.calls *= factor;
+            requests.prompt_tokens *= factor;
+            requests.completion_tokens *= factor;
+        }
+        self.likely_samples *= factor;
+    }
+
+    /// What the figures of [`Self::describe`] leave out.
+    pub fn limits(&self) -> &'static str {
+        if self.prompts.is_none() {
+            return "";
+        }
+        "`likely` is from runs of a strong model on scripts and small applications. `at most` is reached if every function \
+         takes every step, and every answer has the maximum length. Both leave out thinking, retries, repairs and the test \
+         of --review auto, and subtract nothing for caches or earlier work.\n"
+    }
+
+    /// The estimate as a table.
     ///
     /// # Errors
     /// [`Failure::Usage`] for a wrong price.
@@ -194,9 +214,6 @@ impl Estimate {
         if costs.is_none() && self.settings.models().iter().any(|model| model.price.is_some()) {
             text += "The cost is unknown, because one of the models has no --price.\n";
         }
-        Ok(text
-            + "`likely` is from runs of a strong model on scripts and small applications. `at most` is reached if every \
-               function takes every step, and every answer has the maximum length. Both leave out thinking, retries, \
-               repairs and the test of --review auto, and subtract nothing for caches or earlier work.\n")
+        Ok(text)
     }
 }

@@ -16,7 +16,7 @@ use crate::{
     metrics::Metrics,
     opinion::declined,
     prompt::{PromptTemplate, PromptVariables, RELEASES, easy_function},
-    settings::{Structured, WriterSettings},
+    settings::{ReviewMode, Structured, WriterSettings},
     structured::{ExtractedInputs, InputsSchema},
 };
 
@@ -392,8 +392,8 @@ impl ModelWriter {
     ) -> Result<Vec<Answer<'t>>, CallError> {
         let template = if schema.is_some() { question.json_template } else { question.python_template };
         let begins_block = self.settings.llm.api == Api::Completion && schema.is_none();
-        let request_of = |release: Option<&'static str>, seed: u64, answer_count: usize| {
-            let variables = PromptVariables { structured: schema.is_some(), release, ..question.variables };
+        let request_of = |variables: PromptVariables, seed: u64, answer_count: usize| {
+            let variables = PromptVariables { structured: schema.is_some(), ..variables };
             let prompt = template.render(question.function, variables).map_err(|error| {
                 CallError::Service(StageError::Failed(format!("prompt template {}: {error:#}", template.name)))
             })?;
@@ -420,10 +420,18 @@ impl ModelWriter {
             while answers.len() < question.answer_count {
                 let missing = question.answer_count - answers.len();
                 let seed = question.seed + attempt + SEEDS_PER_ANSWER * answers.len() as u64;
+                let mut request = request_of(question.variables, seed, missing)?;
+                // It may have been asked in the batch with the test for reviews, which the model has then failed.
+                if self.settings.review == ReviewMode::Auto && !question.variables.may_decline {
+                    let ahead = request_of(PromptVariables { may_decline: true, ..question.variables }, seed, missing)?;
+                    if self.client.is_answered_in_batch(&ahead).await {
+                        request = ahead;
+                    }
+                }
                 // A cache may have the answer to the question of an earlier release.
-                let mut request = request_of(None, seed, missing)?;
                 for release in RELEASES {
-                    let released = request_of(Some(release), seed, missing)?;
+                    let variables = PromptVariables { release: Some(release), ..question.variables };
+                    let released = request_of(variables, seed, missing)?;
                     if self.settings.ignores_calls || self.client.is_cached(&released).await {
                         request = released;
                         break;

@@ -129,13 +129,14 @@ impl WriterSettings {
         check_range("inputs", self.inputs, 0..=1_000)
     }
 
-    /// Lets all models remember their batches in this folder.
-    pub fn set_state(&mut self, folder: &Path) {
+    /// Lets all models remember their batches in this folder. `waits` says whether the process waits for their results.
+    pub fn set_state(&mut self, folder: &Path, waits: bool) {
         // While the run waits for a batch, all its functions are unfinished. A model without batches must keep its answers too.
         let answers = folder.join("direct-answers");
         let keeps_answers = answers.exists() || self.models().iter().any(|model| model.batch.is_some());
         for settings in self.own_models.iter_mut().map(|(_, settings)| settings).chain([&mut self.llm]) {
             settings.state = Some(folder.to_owned());
+            settings.leaves_batches = !waits;
             if keeps_answers && settings.batch.is_none() {
                 settings.cache.get_or_insert_with(|| answers.clone());
             }

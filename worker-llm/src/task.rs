@@ -114,12 +114,17 @@ impl LlmWorker {
         Some(format!("--review auto is off, because the model has failed its test: {}", grade.explanation))
     }
 
-    /// Checks that the model may derive functions. The result of a failed test is not kept.
+    /// Checks that the model may derive functions, unless its test waits for a batch. The result of a failed test is not kept.
     ///
     /// # Errors
     /// [`Failure::Usage`] if it may not.
     pub async fn ensure_derives(&self) -> Result<(), Failure> {
-        let model = self.deriver(Role::Writer).await.map_err(|error| Failure::Unavailable(error.to_string()))?;
+        match self.reviews().await {
+            Ok(_) => {}
+            Err(StageError::Deferred) => return Ok(()),
+            Err(error) => return Err(Failure::Unavailable(error.to_string())),
+        }
+        let model = self.deriver(Role::Writer);
         if let (Err(_), Some(state)) = (&model, &self.state) {
             _ = std::fs::remove_file(state.join(GRADE_FILE));
         }
@@ -127,16 +132,50 @@ impl LlmWorker {
     }
 
     /// The model that has this role, or why no functions may be derived.
-    async fn deriver(&self, role: Role) -> Result<Result<&ModelWriter, String>, StageError> {
-        let Some(model) = self.writer.model(role) else { return Ok(Err(NEEDS_MODEL.into())) };
-        self.reviews().await?;
+    fn deriver(&self, role: Role) -> Result<&ModelWriter, String> {
+        let model = self.writer.model(role).ok_or(NEEDS_MODEL)?;
         let failed = self.grade.get().filter(|it| !it.has_passed && self.writer.settings.review == ReviewMode::Auto);
-        Ok(failed.map_or(Ok(model), |Grade { explanation, .. }| {
+        failed.map_or(Ok(model), |Grade { explanation, .. }| {
             Err(format!(
-                "--derive needs a strong model, and this one has failed the test of --review auto: {explanation}. No seed was \
-                 sent. Take another model or another --reviewer, or choose --review on or --review off to go on with this one"
+                "--derive needs a strong model, and this one has failed the test of --review auto: {explanation}. Take \
+                 another model or another --reviewer, or choose --review on or --review off to go on with this one"
             ))
-        }))
+        })
+    }
+
+    /// Whether the first requests of all functions can go into the same batch as the test of `--review auto`.
+    pub fn asks_ahead(&self) -> bool {
+        self.writer.model(Role::Writer).is_some_and(|model| model.client().sends_batches())
+    }
+
+    /// Does a task. `reviews` says whether its function is reviewed.
+    async fn work(&self, task: LlmTask, seed: u64, reviews: bool) -> Result<Verdict<LlmResult>, StageError> {
+        // The seeds wait for a worker that can take them.
+        let refuse = |problem| StageError::Unavailable(self.refusal.get_or_init(|| problem).clone());
+        let role = task.role();
+        Ok(match task {
+            LlmTask::Switches(request) => {
+                let model = self.deriver(role).map_err(refuse)?;
+                let reply = switches::answer(model, *request, seed, reviews).await?;
+                reply.map(|reply| LlmResult::Switches(Box::new(reply)))
+            }
+            LlmTask::Derive(request) => {
+                let model = self.deriver(role).map_err(refuse)?;
+                let verdict = derive(model, *request, seed, reviews).await?;
+                verdict.map(|derivation| LlmResult::Derivation(Box::new(derivation)))
+            }
+            LlmTask::Write(task, _) => {
+                let verdict = self.writer.write(*task, seed, reviews).await?;
+                verdict.map(|inputs| LlmResult::Inputs(Box::new(GeneratedInputs { wants_review: reviews, ..inputs })))
+            }
+            LlmTask::Review(request) => {
+                let reply = match self.writer.model(role).filter(|_| reviews) {
+                    Some(model) => questions::answer(model, self.writer.metrics(), *request, seed).await?,
+                    None => questions::unanswered(*request),
+                };
+                Verdict::Pass(LlmResult::Reply(Box::new(reply)))
+            }
+        })
     }
 
     /// Whether functions are reviewed. A worker without the reviewer leaves the test to the one that has it.
@@ -239,33 +278,13 @@ impl Stage for LlmWorker {
     const OUTCOMES: &[&str] = &["pass", "repair", "review"];
 
     async fn process(&self, task: LlmTask, seed: u64) -> Result<Verdict<LlmResult>, StageError> {
-        // The seeds wait for a worker that can take them.
-        let refuse = |problem| StageError::Unavailable(self.refusal.get_or_init(|| problem).clone());
-        let role = task.role();
-        Ok(match task {
-            LlmTask::Switches(request) => {
-                let model = self.deriver(role).await?.map_err(refuse)?;
-                let reply = switches::answer(model, *request, seed, self.reviews().await?).await?;
-                reply.map(|reply| LlmResult::Switches(Box::new(reply)))
-            }
-            LlmTask::Derive(request) => {
-                let model = self.deriver(role).await?.map_err(refuse)?;
-                let verdict = derive(model, *request, seed, self.reviews().await?).await?;
-                verdict.map(|derivation| LlmResult::Derivation(Box::new(derivation)))
-            }
-            LlmTask::Write(task, reviewable) => {
-                let wants_review = reviewable && self.reviews().await?;
-                let verdict = self.writer.write(*task, seed, wants_review).await?;
-                verdict.map(|inputs| LlmResult::Inputs(Box::new(GeneratedInputs { wants_review, ..inputs })))
-            }
-            LlmTask::Review(request) => {
-                let reply = match (self.writer.model(role), self.reviews().await?) {
-                    (Some(model), true) => questions::answer(model, self.writer.metrics(), *request, seed).await?,
-                    _ => questions::unanswered(*request),
-                };
-                Verdict::Pass(LlmResult::Reply(Box::new(reply)))
-            }
-        })
+        let reviews = if matches!(task, LlmTask::Write(_, false)) { Ok(false) } else { self.reviews().await };
+        if matches!(reviews, Err(StageError::Deferred)) && self.asks_ahead() {
+            // This only defers the task's request, as if the model had passed its test.
+            let _ = self.work(task, seed, true).await;
+            return Err(StageError::Deferred);
+        }
+        self.work(task, seed, reviews?).await
     }
 
     fn belongs_in(&self, task: &LlmTask) -> Option<QueueName> {

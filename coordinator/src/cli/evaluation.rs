@@ -144,7 +144,7 @@ impl EvalArgs {
             None => {
                 scoring.check(n.get() as usize)?; // before any answer is paid for
                 let template = QuestionTemplate::load(&self.model.prompt, self.model.prompts_dir.as_deref())?;
-                (generate(&items, &data_hash, n.get(), (&self.model.llm, &template), seed, out, stop).await?, None)
+                (generate(&mut items, &data_hash, n.get(), (&self.model.llm, &template), seed, out, stop).await?, None)
             }
         };
         let model = match (&self.completions, self.model.llm.model) {

@@ -58,7 +58,7 @@ enum Command {
     Submit(submit::SubmitArgs),
     /// Fleet: receive the results of the workers and write samples
     Sink(fleet::SinkArgs),
-    /// Fleet: show the progress and the queues of a run
+    /// Show the progress of a fleet, or of a run in parts
     Status(status::StatusArgs),
     /// Fleet: list messages that belong to no item of a run, with the reason
     Dead(status::DeadArgs),
@@ -100,7 +100,7 @@ pub fn main() -> Result<(), Failure> {
         _ => {}
     }
     // The name of the run or its part is a label of all metrics in a fleet.
-    let part = saved_settings::part_of(name, matches).map(|(name, _)| name);
+    let part = saved_settings::part_of(name, matches).filter(|_| name != "run").map(|(name, _)| name);
     let run = part.as_ref().or(matches.try_get_one::<String>("run").ok().flatten());
     let runtime = tokio::runtime::Builder::new_multi_thread().enable_all().build().map_err(anyhow::Error::from)?;
     let result = runtime.block_on(async {

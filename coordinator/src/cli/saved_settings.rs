@@ -12,7 +12,7 @@ use serde_json::{Map, Value};
 use crate::{
     destination::local_folder,
     part::Part,
-    run,
+    run::part_job::{PartArgs, work_name},
     submit::{CURSOR_FILE, state_folder},
 };
 
@@ -28,8 +28,9 @@ pub fn of_run(command: &str, given: &ArgMatches) -> Result<Map<String, Value>, F
     }
     let saved = match (command, path("out"), part_of(command, given)) {
         ("show" | "report", Some(out), _) => saved_identity(out).map(|_| None),
-        ("run", Some(out), _) => saved_identity(&local_folder(out, path("work_dir"), run::WORK_NAME, Part::WHOLE)),
-        ("sink", Some(out), Some((name, part))) => saved_identity(&local_folder(out, path("work_dir"), &name, part)),
+        ("run" | "sink", Some(out), Some((name, part))) => {
+            saved_identity(&local_folder(out, path("work_dir"), &name, part))
+        }
         ("submit", _, Some((name, _))) => {
             let state = state_folder(path("state"), &name);
             Identity::in_file(&state.join(CURSOR_FILE), state.display())
@@ -61,8 +62,12 @@ fn of_evaluation(out: &Path, prompts: Option<&Path>) -> Map<String, Value> {
     is_published.then(|| ("prompt".to_owned(), prompt::PUBLISHED.into())).into_iter().collect()
 }
 
-/// The part of a `submit` or a sink, and its name.
+/// The part of a `run`, a `submit` or a sink, and its name.
 pub fn part_of(command: &str, given: &ArgMatches) -> Option<(String, Part)> {
+    if command == "run" {
+        let part = PartArgs::from_arg_matches(given).ok()?.part().ok()?;
+        return Some((work_name(part), part));
+    }
     let broker = matches!(command, "submit" | "sink").then(|| BrokerSettings::from_arg_matches(given).ok())??;
     Some((broker.part_name().ok()?, Part::of(&broker).ok()?))
 }

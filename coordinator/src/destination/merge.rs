@@ -2,6 +2,10 @@
 
 use anyhow::ensure;
 use dataset::output::counts::RunManifest;
+use serde::Deserialize as _;
+use serde_json::json;
+
+use crate::usage::RunUsage;
 
 /// Adds another part to `run`. Fails if it has other input or settings, because shards would be missing or overlap.
 pub fn add(run: &mut RunManifest, other: RunManifest) -> anyhow::Result<()> {
@@ -14,6 +18,13 @@ pub fn add(run: &mut RunManifest, other: RunManifest) -> anyhow::Result<()> {
         other.identity.part
     );
     run.counts.add(&other.counts);
+    // Otherwise each part has read all rows.
+    if run.identity.shared_index {
+        run.counts.skipped_rows += other.counts.skipped_rows;
+    }
+    if let (Ok(own), Ok(more)) = (RunUsage::deserialize(&run.usage), RunUsage::deserialize(&other.usage)) {
+        run.usage = json!(own.with(more, run.counts.accepted));
+    }
     for counted in other.workers.iter().cloned() {
         match run.workers.iter_mut().find(|known| known.worker == counted.worker) {
             Some(known) => known.functions += counted.functions,

@@ -1,6 +1,7 @@
 //! Where the output of a run goes. With a URL or with parts, it is written to a work folder. Each finished file is
 //! uploaded from there and then deleted, so whatever is left in the folder is what has to be uploaded.
 
+pub mod board;
 mod merge;
 mod multipart;
 mod remote;
@@ -25,7 +26,7 @@ use runtime::{
     failpoint,
     log_throttle::LogThrottle,
     manifest::Identity,
-    output_folder::{OutputFolder, is_unfinished, read_manifest},
+    output_folder::{OutputFolder, PARTS, is_unfinished, read_manifest},
     saved_state,
 };
 
@@ -43,8 +44,6 @@ const UPLOADS_AT_ONCE: usize = 8;
 const MARK: &str = ".uploaded-to.json";
 /// The folder in the work folder to which the shards for the report are downloaded.
 const COPIES: &str = ".report";
-/// The folder that has the `run.json` of each part, and the list of its files.
-const PARTS: &str = "parts";
 
 pub struct Destination {
     /// The folder to write to.
@@ -67,6 +66,23 @@ pub fn local_folder(out: &Path, work_dir: Option<&Path>, name: &str, part: Part)
     }
 }
 
+/// Gives an empty work folder the state of its part if that is finished. So a part that runs twice does nothing twice.
+pub async fn recall_finished_part(out: &Path, folder: &Path, part: Part) -> Result<(), Failure> {
+    if folder.join("run.json").exists() || is_unfinished(folder) {
+        return Ok(());
+    }
+    let remote = Remote::new(out)?;
+    let recall = async {
+        let Some(manifest) = remote.read_json::<RunManifest>(&manifest_name(part.number)).await? else { return Ok(()) };
+        let uploaded: Sizes = remote.read_json(&list_name(part.number)).await?.unwrap_or_default();
+        fs::create_dir_all(folder)?;
+        Uploads::restore(folder, &uploaded)?;
+        saved_state::replace(&folder.join(MARK), &serde_json::to_vec(&remote.url())?)?;
+        saved_state::replace(&folder.join("run.json"), manifest.to_text().as_bytes())
+    };
+    recall.await.map_err(|error| unavailable(&remote, error))
+}
+
 impl Destination {
     /// Fails if the place cannot be reached or has other files. The user then learns that before the run, not after it.
     pub async fn open(out: &Path, work_dir: Option<&Path>, name: &str, part: Part) -> Result<Self, Failure> {
@@ -86,6 +102,7 @@ impl Destination {
                 let is_foreign = |(name, _): &(String, u64)| {
                     std::future::ready(
                         !is_of_other_part(name, part)
+                            && *name != board::status_name(part.number)
                             && !(is_unopened && (name == "README.md" || name.starts_with(".state/"))),
                     )
                 };
@@ -190,7 +207,10 @@ impl Destination {
                 anyhow!("part {number}: {problem}; put them back, or make the part again, as docs/fleet.md says")
             })?;
         }
-        self.publish(remote, &run, stored).await
+        self.publish(remote, &run, stored).await?;
+        let (items, samples) = (run.counts.items, run.counts.samples);
+        runtime::print_note!("all {} parts are finished: {samples} samples from {items} items", self.part.count);
+        Ok(())
     }
 
     /// Writes the report, the dataset card and `run.json` of the whole run.

@@ -3,7 +3,7 @@
 use std::{collections::BTreeMap, fs, path::Path};
 
 use anyhow::ensure;
-use runtime::saved_state::Journal;
+use runtime::saved_state::{self, Journal};
 
 /// The file in the work folder. Each line has the name and the size of a file.
 const FILE: &str = ".uploads.jsonl";
@@ -25,6 +25,12 @@ impl<'a> Uploads<'a> {
     pub fn open(folder: &'a Path) -> anyhow::Result<Self> {
         let (journal, files) = Journal::open_records::<(String, u64)>(&folder.join(FILE))?;
         Ok(Self { folder, journal, earlier: files.into_iter().collect() })
+    }
+
+    /// Notes the files that another work folder has uploaded.
+    pub fn restore(folder: &Path, uploaded: &Sizes) -> anyhow::Result<()> {
+        let lines: String = uploaded.iter().map(|file| format!("{}\n", serde_json::json!(file))).collect();
+        saved_state::replace(&folder.join(FILE), lines.as_bytes())
     }
 
     /// Notes an uploaded file and deletes its own copy.

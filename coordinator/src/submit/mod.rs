@@ -1,7 +1,6 @@
 //! `case2code submit`: publishes items to the workers of a fleet. After a restart it continues at its cursor on disk.
 
 mod cursor;
-mod division;
 mod remaining;
 
 use std::{
@@ -34,11 +33,11 @@ use tokio::time::sleep;
 pub(crate) use self::cursor::CURSOR_FILE;
 use self::{
     cursor::{Cursor, Numbered},
-    division::Waiting,
     remaining::{CHECK_INTERVAL, SinkProgress},
 };
 use crate::{
     command::{Context, InputArgs, StayArgs},
+    division::{self, Waiting},
     feed,
     identity::{self, SharedSettings},
     metrics::CoordinatorMetrics,

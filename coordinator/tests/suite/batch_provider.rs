@@ -5,6 +5,7 @@ use std::sync::{Arc, Mutex, MutexGuard};
 use axum::{
     Router,
     extract::{Path, RawQuery, State},
+    http::StatusCode,
     routing::{get, post},
 };
 use serde_json::{Value, json};
@@ -17,18 +18,24 @@ pub enum Fate {
     Expired,
     Cancelled,
     Status(u16),
+    /// HTTP 400 with this error.
+    Error(Value),
 }
 
 /// Gets the number of the batch, from 0, and the prompt.
 type Fates = Box<dyn Fn(usize, &str) -> Fate + Send>;
 
 pub struct Books {
-    files: Vec<String>,
+    /// A deleted file is empty.
+    pub files: Vec<String>,
     pub batches: Vec<Value>,
     /// The body of each answered request of a batch.
     pub paid: Vec<String>,
     /// A batch with more requests fails, because the queue is too short.
     pub max_requests: usize,
+    /// It refuses direct requests and `temperature`, checks files for a while, and writes statuses with a capital.
+    pub is_azure: bool,
+    has_unchecked_file: bool,
     fates: Fates,
     complete: Arc<dyn Fn(String) -> String + Send + Sync>,
 }
@@ -45,18 +52,41 @@ impl Provider {
     pub fn start(scene: &Scene, fates: impl Fn(usize, &str) -> Fate + Send + 'static) -> Self {
         let (files, batches, paid) = Default::default();
         let (fates, complete) = (Box::new(fates), Arc::clone(&scene.complete));
-        let books = Arc::new(Mutex::new(Books { files, batches, paid, max_requests: 50_000, fates, complete }));
-        let direct = async |State(books): Shared, body: String| (books.lock().expect("no panic").complete)(body);
+        let books = Arc::new(Mutex::new(Books {
+            files,
+            batches,
+            paid,
+            max_requests: 50_000,
+            is_azure: false,
+            has_unchecked_file: false,
+            fates,
+            complete,
+        }));
+        let direct = async |State(books): Shared, body: String| match &*books.lock().expect("no panic") {
+            Books { is_azure: true, .. } => refusal("OperationNotSupported"),
+            books => (StatusCode::OK, (books.complete)(body)),
+        };
+        let delete =
+            async |State(books): Shared, Path(id): Path<usize>| books.lock().expect("no panic").files[id].clear();
+        let check = async |State(books): Shared| {
+            books.lock().expect("no panic").has_unchecked_file = false;
+            json!({ "status": "Processed" }).to_string()
+        };
         let content =
             async |State(books): Shared, Path(id): Path<usize>| books.lock().expect("no panic").files[id].clone();
         let status =
             async |State(books): Shared, Path(id): Path<usize>| books.lock().expect("no panic").batches[id].to_string();
+        let routes = Router::new()
+            .route("/files", post(upload))
+            .route("/files/{id}", get(check).delete(delete))
+            .route("/files/{id}/content", get(content))
+            .route("/batches", post(create).get(list))
+            .route("/batches/{id}", get(status));
         let app = Router::new()
             .route("/v1/chat/completions", post(direct))
-            .route("/v1/files", post(upload))
-            .route("/v1/files/{id}/content", get(content))
-            .route("/v1/batches", post(create).get(list))
-            .route("/v1/batches/{id}", get(status));
+            .route("/openai/deployments/any/chat/completions", post(direct))
+            .nest("/v1", routes.clone())
+            .nest("/openai", routes);
         Self { url: serve_app(app.with_state(Arc::clone(&books))) + "/v1", books }
     }
 
@@ -79,7 +109,12 @@ impl Books {
             let id = request["custom_id"].as_str().filter(|id| id.len() <= 64).expect("a short id");
             assert_eq!([&request["method"], &request["url"]], ["POST", "/v1/chat/completions"]);
             let prompt = request["body"]["messages"][0]["content"].as_str().expect("a prompt");
-            let (response, error) = match (self.fates)(number, prompt) {
+            let fate = match request["body"].get("temperature").filter(|_| self.is_azure) {
+                Some(_) => Fate::Error(json!({ "code": "unsupported_value", "param": "temperature" })),
+                None => (self.fates)(number, prompt),
+            };
+            let (response, error) = match fate {
+                Fate::Error(error) => (json!({ "status_code": 400, "body": { "error": error } }), Value::Null),
                 Fate::Answered => {
                     self.paid.push(request["body"].to_string());
                     let body: Value =
@@ -102,28 +137,39 @@ impl Books {
 async fn upload(State(books): Shared, form: String) -> String {
     assert!(form.contains("name=\"purpose\"\r\n\r\nbatch\r\n") && form.contains(".jsonl\""), "{form:.300}");
     let content = form.rsplit("\r\n\r\n").next().and_then(|rest| rest.split("\r\n--").next()).expect("a file");
-    json!({ "id": books.lock().expect("no panic").store(content.to_owned()), "created_at": 1 }).to_string()
+    let mut books = books.lock().expect("no panic");
+    books.has_unchecked_file = books.is_azure;
+    let status = if books.is_azure { "pending" } else { "processed" };
+    json!({ "id": books.store(content.to_owned()), "created_at": 1, "status": status }).to_string()
 }
 
-async fn create(State(books): Shared, body: String) -> String {
+fn refusal(code: &str) -> (StatusCode, String) {
+    (StatusCode::BAD_REQUEST, json!({ "error": { "code": code } }).to_string())
+}
+
+async fn create(State(books): Shared, body: String) -> (StatusCode, String) {
     let (mut books, mut batch) = (books.lock().expect("no panic"), serde_json::from_str::<Value>(&body).expect("JSON"));
     assert_eq!([&batch["endpoint"], &batch["completion_window"]], ["/v1/chat/completions", "24h"]);
+    if books.has_unchecked_file {
+        return refusal("invalidPayload");
+    }
     let file: usize = batch["input_file_id"].as_str().and_then(|id| id.parse().ok()).expect("a file");
     let (number, requests) = (books.batches.len(), books.files[file].clone());
     (batch["id"], batch["created_at"]) = (number.to_string().into(), 1.into());
+    batch["requests"] = requests.lines().count().into();
     if requests.lines().count() > books.max_requests {
         batch["status"] = "failed".into();
         batch["errors"] = json!({ "data": [{ "code": "token_limit_exceeded" }] });
     } else {
         let [output, errors] = books.results_for(number, &requests);
         let early_end = ["expired", "cancelled"].into_iter().find(|end| errors.contains(&format!("batch_{end}")));
-        batch["status"] = early_end.unwrap_or("completed").into();
+        batch["status"] = early_end.unwrap_or(if books.is_azure { "Completed" } else { "completed" }).into();
         for (name, lines) in [("output_file_id", output), ("error_file_id", errors)] {
             batch[name] = if lines.is_empty() { Value::Null } else { books.store(lines) };
         }
     }
     books.batches.push(batch);
-    json!({ "id": number.to_string(), "status": "validating" }).to_string()
+    (StatusCode::OK, json!({ "id": number.to_string(), "status": "validating" }).to_string())
 }
 
 /// The newest batch of the account is somebody else's, and a page has only one.

@@ -44,7 +44,7 @@ pub fn usage(out: &Path) -> Value {
     serde_json::from_slice::<Value>(&fs::read(out.join("run.json")).expect("run.json")).expect("JSON")["usage"].take()
 }
 
-fn assert_same_as_direct(scene: &Scene, flags: &str) {
+pub fn assert_same_as_direct(scene: &Scene, flags: &str) {
     assert!(!scene.run("direct", flags).is_empty());
     assert!(parts(&scene.path().join("out")) == parts(&scene.path().join("direct")), "the data differs");
 }
@@ -67,12 +67,24 @@ fn a_run_that_is_killed_at_each_step_of_each_round_pays_once() {
     }
     expect_exit(0, scene.path(), &line);
     assert_paid_once(&provider);
+    assert!(provider.books().files.concat().is_empty(), "the provider still has files");
     let (usage, paid) = (usage(&scene.path().join("out")), provider.books().paid.len());
     assert_eq!(usage["completion_tokens"], 900 * paid);
     // Each process has also sent one direct request to test the server.
     let direct = (usage["prompt_tokens"].as_f64().expect("tokens") - 100.0 * paid as f64) / 1000.0;
     assert!((usage["cost"].as_f64().expect("a cost") - direct - 0.95 * paid as f64).abs() < 1e-6, "{usage}");
     assert_same_as_direct(&scene, "--review on");
+}
+
+#[test]
+fn a_deployment_that_takes_only_batches_gives_its_samples() {
+    let scene = scene();
+    let provider = Provider::start(&scene, |_, _| Fate::Answered);
+    provider.books().is_azure = true;
+    expect_exit(0, scene.path(), &line(&provider, "").replace("/v1", "/openai/deployments/any?api-version=1"));
+    let out = scene.path().join("out");
+    assert_eq!(read_samples(&out).expect("samples").len(), 2);
+    assert_eq!(usage(&out)["adaptations"], json!(["temperature is left out"]));
 }
 
 #[test]
@@ -99,6 +111,8 @@ fn a_short_queue_gets_smaller_batches() {
     let flags = "--review off --writer openai --mutants 0";
     expect_exit(0, scene.path(), &line(&provider, flags).replace("--review on", ""));
     assert_eq!(provider.books().batches[0]["status"], "failed");
+    let sizes = [1, 2].map(|number| provider.books().batches[number]["requests"].as_u64());
+    assert!(sizes[0] < sizes[1], "the rounds do not grow again: {sizes:?}");
     assert_paid_once(&provider);
     assert_same_as_direct(&scene, flags);
 }

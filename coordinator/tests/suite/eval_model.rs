@@ -8,10 +8,13 @@ use std::{
     time::Duration,
 };
 
-use axum::{Router, extract::State, routing};
+use axum::{Router, extract::State, http::StatusCode, routing};
 use serde_json::{Value, json};
 
-use crate::process::{Running, case2code, program, succeed, wait_until};
+use crate::{
+    objects::serve_app,
+    process::{Running, case2code, expect_exit, program, succeed, wait_until},
+};
 
 /// The requests that the model has received, in order.
 type Requests = Arc<Mutex<Vec<Value>>>;
@@ -84,6 +87,22 @@ fn test_set(folder: &Path) -> String {
 fn rows(path: &Path) -> Vec<Value> {
     let text = fs::read_to_string(path).expect("it was written");
     text.lines().map(|line| serde_json::from_str(line).expect("JSON")).collect()
+}
+
+#[test]
+fn an_item_that_does_not_fit_into_the_context_is_not_scored() {
+    let folder = tempfile::tempdir().expect("a folder");
+    let complete = async |body: String| match body.contains("item 1") {
+        true => (StatusCode::BAD_REQUEST, json!({ "error": { "code": "context_length_exceeded" } }).to_string()),
+        false => (StatusCode::OK, json!({ "choices": [{ "message": { "content": RIGHT } }] }).to_string()),
+    };
+    let url = serve_app(Router::new().route("/v1/chat/completions", routing::post(complete)));
+    let line =
+        format!("eval --data {} --out out --model m --llm-url {url}/v1 --sandbox namespace", test_set(folder.path()));
+    assert!(expect_exit(0, folder.path(), &line).contains("prompts of 1 of 3 items"));
+    let verdicts: Vec<_> =
+        rows(&folder.path().join("out/verdicts.jsonl")).iter().map(|row| row["clean"].clone()).collect();
+    assert_eq!(verdicts, ["correct", "correct"]);
 }
 
 #[test]

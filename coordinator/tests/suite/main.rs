@@ -9,6 +9,7 @@ mod broker;
 mod process;
 
 mod answer_files;
+mod batch_files;
 mod batch_provider;
 mod batches;
 mod corpora;
@@ -28,6 +29,7 @@ mod metrics_doc;
 mod mistakes;
 mod objects;
 mod own_completion;
+mod part_jobs;
 mod parts;
 mod playing;
 mod review;

@@ -56,6 +56,7 @@ impl Run {
     /// With `waits` false, it stops when it would have to wait.
     fn part(&self, part: u32, parts: u32, state: &str, waits: bool) -> Result<Vec<Item>, Failure> {
         let division = Division {
+            compares_for_others: false,
             part,
             parts,
             own_folder: self.path(&format!("{state}-{part}")),

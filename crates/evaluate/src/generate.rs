@@ -1,6 +1,6 @@
 //! Asks a model for answers to a test set.
 
-use std::path::Path;
+use std::{cell::RefCell, collections::HashSet, path::Path};
 
 use futures_util::{StreamExt, stream};
 use llm::{
@@ -23,8 +23,10 @@ use super::{
 
 /// Asks a model for `n` answers to each item and writes them to `out/completions.jsonl`. Saves each answer as soon as it
 /// arrives, so that the same command later asks only for the missing ones.
+///
+/// Removes the items whose prompts the server refuses or cuts, because their answers say nothing about the model.
 pub async fn generate(
-    items: &[Item],
+    items: &mut Vec<Item>,
     data_hash: &str,
     n: u32,
     (settings, template): (&LlmSettings, &QuestionTemplate),
@@ -56,13 +58,18 @@ pub async fn generate(
             store.put(&key, None)?;
         }
     }
+    let refused = RefCell::new(HashSet::new());
     let requests = wanted.clone().map(async |(item, key)| {
-        model.ask(&model.request(&template.render(&item.prompt, &item.func_name)?, &key), &key, &store).await
+        let request = model.request(&template.render(&item.prompt, &item.func_name)?, &key);
+        if model.ask(&request, &key, &store).await?.is_some_and(|answer| answer.is_refused) {
+            refused.borrow_mut().insert(item.id.clone());
+        }
+        Ok::<_, Failure>(())
     });
     // After a failure no further request is sent. The answers to those already sent are paid for, so they are saved.
     let (has_failed, mut result, mut done) = (CancellationToken::new(), Ok(()), 0);
     let requests = stream::iter(requests).take_until(has_failed.cancelled()).buffer_unordered(settings.max_in_flight());
-    let mut requests = std::pin::pin!(requests);
+    let mut requests = Box::pin(requests);
     let mut progress = Progress::start("answers");
     progress.waits_for(Some("the model"));
     progress.update(0, items.len() as u64 * u64::from(n), String::new());
@@ -75,10 +82,20 @@ pub async fn generate(
         progress.update(done, items.len() as u64 * u64::from(n), String::new());
     }
     result?;
-    let mut completions = Vec::new();
-    for (item, key) in wanted {
+    drop(requests);
+    let (refused, mut completions) = (refused.into_inner(), Vec::new());
+    for (item, key) in wanted.filter(|(item, _)| !refused.contains(&item.id)) {
         let text = store.get(&key)?.flatten().filter(|answer| !answer.is_filtered).as_ref().map(completion_text);
         completions.extend(text.map(|completions| Completion { gen_answer_id: item.id.clone(), completions }));
+    }
+    if !refused.is_empty() {
+        let problem =
+            format!("the server has refused or cut the prompts of {} of {} items", refused.len(), items.len());
+        if refused.len() == items.len() {
+            return Err(Failure::Unavailable(format!("{problem}; see the warning above")));
+        }
+        tracing::warn!("{problem}; the scores leave these items out");
+        items.retain(|item| !refused.contains(&item.id));
     }
     json_lines::write(&out.join("completions.jsonl"), &completions)?;
     Ok(completions)

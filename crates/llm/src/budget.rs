@@ -104,7 +104,8 @@ impl Usage {
         Self { waiting_ms: u64::try_from(time.as_millis()).unwrap_or(u64::MAX), ..Self::default() }
     }
 
-    pub(crate) fn add(&mut self, other: &Self) {
+    /// Adds another usage to this one.
+    pub fn add(&mut self, other: &Self) {
         self.calls += other.calls;
         self.retries += other.retries;
         self.cache_hits += other.cache_hits;

@@ -6,6 +6,9 @@ use std::collections::BTreeSet;
 
 use crate::{protocol::Request, schema};
 
+/// Fields that a run can do without. If a server takes only one of two, it gets the earlier one.
+pub(crate) const OPTIONAL_FIELDS: [&str; 5] = ["temperature", "top_p", "seed", "stop", "n"];
+
 /// How the requests to one server differ from the usual ones.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Dialect {
@@ -27,6 +30,14 @@ impl Dialect {
             format["strict"] = schema::make_portable(&mut format["schema"]).into();
         }
         Request { body, ..*request }
+    }
+
+    /// Does without a field that the server does not support. Returns false if a run cannot.
+    pub fn avoid(&mut self, field: &str) -> bool {
+        let optional = OPTIONAL_FIELDS.into_iter().find(|name| *name == field);
+        self.omitted.extend(optional);
+        self.renames_limit |= field == "max_tokens";
+        optional.is_some() || field == "max_tokens"
     }
 
     /// The differences, in words.

@@ -1,7 +1,6 @@
-//! Sends one request to one server and classifies its failure.
+//! Sends one request to one server.
 
 use std::{
-    io::ErrorKind,
     sync::{Mutex, PoisonError, atomic::AtomicBool},
     time::{Duration, Instant, SystemTime},
 };
@@ -12,11 +11,12 @@ use reqwest::{
     Method, RequestBuilder, Response,
     header::{AUTHORIZATION, HeaderMap},
 };
-use runtime::{attempt::StageError, error::Failure};
+use runtime::error::Failure;
 use serde_json::Value;
 
 use crate::{
     dialect::Dialect,
+    error::{MAX_RETRY_AFTER, RequestError},
     protocol::{Reply, Request},
     settings::KEY_VARIABLE,
 };
@@ -33,25 +33,20 @@ const MAX_SERVER_MESSAGE_CHARS: usize = 300;
 /// The metrics in which vLLM and SGLang report their queues, on one line for each engine.
 const QUEUE_METRICS: [&str; 3] = ["vllm:num_requests_waiting", "sglang:num_queue_reqs", "sglang_num_queue_reqs"];
 
-/// Codes and types of errors that say that an account has no money left.
-const QUOTA_CODES: [&str; 5] = [
-    "insufficient_quota",
-    "billing_hard_limit_reached",
-    "billing_not_active",
-    "budget_exceeded",
-    "exceeded_current_quota_error",
-];
-
-/// Anthropic has no code for an empty account. It answers HTTP 400, and its message starts like this.
-const QUOTA_MESSAGES: [&str; 2] =
-    ["Your credit balance is too low", "You have reached your specified API usage limits"];
-
 /// How long a request may take, from its start.
 #[derive(Clone, Copy)]
 pub(crate) struct Timeouts {
     pub connect: Duration,
     pub first_byte: Duration,
     pub answer: Duration,
+}
+
+/// An entry in a server's list of models.
+#[derive(Debug)]
+pub(crate) struct ListedModel {
+    pub name: String,
+    /// The number of tokens in its context. vLLM and SGLang say it.
+    pub context: Option<u64>,
 }
 
 /// One OpenAI-compatible server.
@@ -83,144 +78,6 @@ pub(crate) struct Endpoint {
 impl std::fmt::Debug for Endpoint {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         f.debug_struct("Endpoint").field("url", &self.url).finish_non_exhaustive()
-    }
-}
-
-/// Why a request got no answer.
-#[derive(Debug)]
-pub enum CallError {
-    /// The server works, but refuses this request. The text says how, without times or addresses.
-    Refused(String),
-    /// No server works ([`StageError::Unavailable`]), or a server works but fails on this request
-    /// ([`StageError::Failed`]).
-    Service(StageError),
-}
-
-/// Why one attempt got no answer.
-#[derive(Debug, Default)]
-pub(crate) struct RequestError {
-    /// The HTTP status, or 0 if the server sent none or if its answer is invalid.
-    status: u16,
-    /// What happened. It can become part of a record, so it contains nothing that the server said.
-    description: String,
-    /// The server's message, for logs and errors.
-    server_message: String,
-    /// How long the server wants the client to wait.
-    pub retry_after: Option<Duration>,
-    /// Whether the account has no money or quota left, so that waiting does not help.
-    pub is_out_of_quota: bool,
-    /// Whether no connection was made.
-    pub is_unreachable: bool,
-    /// Whether the host exists, but has refused or reset the connection.
-    pub is_port_closed: bool,
-    /// The variable that a message tells the user to check. `None` stands for the usual one.
-    key_variable: Option<&'static str>,
-    /// Whether the request was sent without a key.
-    lacks_key: bool,
-}
-
-impl RequestError {
-    /// Whether the status is 503.
-    pub fn is_unavailable(&self) -> bool {
-        self.status == 503
-    }
-
-    /// Whether the status is 501.
-    pub fn is_unimplemented(&self) -> bool {
-        self.status == 501
-    }
-
-    pub fn new(description: impl Into<String>) -> Self {
-        Self { description: description.into(), ..Self::default() }
-    }
-
-    /// The error for a response with this status and this body.
-    pub fn of_response(status: u16, body: &str, retry_after: Option<Duration>) -> Self {
-        // A quota that returns within minutes is a rate limit.
-        let is_out_of_quota =
-            (status == 402 || reports_used_up_quota(body)) && retry_after.is_none_or(|pause| pause == MAX_RETRY_AFTER);
-        let what = match status {
-            _ if is_out_of_quota => "says that the quota is used up",
-            429 => "limits the rate of requests",
-            400..500 => "refused the request",
-            _ => "failed",
-        };
-        Self { status, retry_after, is_out_of_quota, ..Self::new(format!("the LLM server {what} (HTTP {status})")) }
-    }
-
-    /// Whether the client sends too many requests.
-    pub fn is_rate_limit(&self) -> bool {
-        self.status == 429 && !self.is_out_of_quota
-    }
-
-    /// Whether the server may accept the request with other fields.
-    pub fn is_about_body(&self) -> bool {
-        matches!(self.status, 400 | 422) && !self.is_out_of_quota
-    }
-
-    pub fn may_be_about_model(&self) -> bool {
-        self.is_about_body() || self.status == 404
-    }
-
-    /// Adds what the server said about another form of the same request.
-    pub fn with_message_of(mut self, other: &Self) -> Self {
-        if self.server_message != other.server_message {
-            self.server_message = format!("{}; then {}", self.server_message, other.server_message);
-        }
-        self
-    }
-
-    /// Whether the server refuses the request. Otherwise it failed, did not answer in time, or sent no valid answer.
-    pub fn is_refusal(&self) -> bool {
-        matches!(self.status, 400..500) && !matches!(self.status, 408 | 409 | 425 | 429) && !self.is_out_of_quota
-    }
-
-    /// The error for a request that failed `times` times, while the server answered other requests.
-    pub fn blamed_on_request(self, times: u32) -> CallError {
-        if self.is_refusal() {
-            return CallError::Refused(self.description);
-        }
-        CallError::Service(StageError::Failed(format!(
-            "the LLM server answers other requests, but failed {times} times on this one: {}",
-            self.description
-        )))
-    }
-}
-
-/// What happened, what the server said, and which settings to check.
-impl std::fmt::Display for RequestError {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.write_str(&self.description)?;
-        if !self.server_message.is_empty() {
-            write!(f, " ({})", self.server_message)?;
-        }
-        let key = self.key_variable.unwrap_or(KEY_VARIABLE);
-        match self.status {
-            _ if self.is_out_of_quota => write!(f, ": add credit or change {key}, then run the same command again"),
-            401..=403 if self.lacks_key => write!(f, ": check {key}, which is not set"),
-            401..=403 => write!(f, ": check {key}"),
-            _ if self.is_refusal() => write!(
-                f,
-                ": check --llm-url, --model, --api, {key}, --max-tokens, --temperature, --top-p and --extra-body",
-            ),
-            _ => Ok(()),
-        }
-    }
-}
-
-/// Says what went wrong, without the URL, so that records do not depend on it.
-impl From<reqwest::Error> for RequestError {
-    fn from(error: reqwest::Error) -> Self {
-        let description = match error {
-            _ if error.is_timeout() => "timed out",
-            _ if error.is_connect() => "connection failed",
-            _ => "connection broken off",
-        };
-        let causes = std::iter::successors(Some(&error as &dyn std::error::Error), |cause| cause.source());
-        let mut kinds = causes.filter_map(|cause| cause.downcast_ref::<std::io::Error>()).map(std::io::Error::kind);
-        let is_port_closed =
-            kinds.any(|kind| matches!(kind, ErrorKind::ConnectionRefused | ErrorKind::ConnectionReset));
-        Self { is_unreachable: error.is_connect(), is_port_closed, ..Self::new(description) }
     }
 }
 
@@ -302,8 +159,8 @@ impl Endpoint {
         *until = (Instant::now() + time).max(*until);
     }
 
-    /// The names of the server's models, or `None` if it has no list of them.
-    pub async fn models(&self) -> Result<Option<Vec<String>>, RequestError> {
+    /// The server's models, or `None` if it has no list of them.
+    pub async fn models(&self) -> Result<Option<Vec<ListedModel>>, RequestError> {
         let response = self.request(Method::GET, "/models").timeout(INFO_TIMEOUT).send().await?;
         let models = match self.read_json(response).await {
             Err(error) if matches!(error.status, 404 | 405) => return Ok(None),
@@ -314,7 +171,25 @@ impl Endpoint {
             .unwrap_or(&models)
             .as_array()
             .ok_or_else(|| RequestError::new("it is not OpenAI-compatible"))?;
-        Ok(Some(models.iter().filter_map(|model| model["id"].as_str()).map(str::to_owned).collect()))
+        let read = |model: &Value| {
+            Some(ListedModel { name: model["id"].as_str()?.to_owned(), context: model["max_model_len"].as_u64() })
+        };
+        Ok(Some(models.iter().filter_map(read).collect()))
+    }
+
+    /// The number of tokens in the context with which Ollama has loaded a model.
+    pub async fn context_of_ollama(&self, model: &str) -> Option<u64> {
+        let response = self.at_root("/api/ps").send().await.ok()?;
+        let loaded = self.read_json(response).await.ok()?;
+        let names = [model.to_owned(), format!("{model}:latest")];
+        let own = loaded["models"].as_array()?.iter().find(|it| names.iter().any(|name| it["name"] == *name))?;
+        own["context_length"].as_u64().filter(|tokens| *tokens > 0)
+    }
+
+    /// A request for a path beside `/v1`.
+    fn at_root(&self, path: &str) -> RequestBuilder {
+        let root = self.url_with_login.strip_suffix("/v1").unwrap_or(&self.url_with_login);
+        self.http.get(format!("{root}{path}{}", self.query)).timeout(INFO_TIMEOUT)
     }
 
     /// Sends a request once. If the caller drops the future, the connection is closed, and a server such as vLLM stops
@@ -332,9 +207,7 @@ impl Endpoint {
     /// report it.
     pub async fn queue_length(&self) -> Result<Option<usize>, RequestError> {
         self.wait_out_pause().await;
-        // vLLM serves its metrics at /metrics, not at /v1/metrics.
-        let root = self.url_with_login.strip_suffix("/v1").unwrap_or(&self.url_with_login);
-        let response = self.http.get(format!("{root}/metrics{}", self.query)).timeout(INFO_TIMEOUT).send().await?;
+        let response = self.at_root("/metrics").send().await?;
         if response.status().is_server_error() {
             return Err(RequestError::new("it is busy or restarting"));
         }
@@ -346,8 +219,20 @@ impl Endpoint {
     }
 
     /// A request for a path below the base URL, with the key.
-    pub fn request(&self, method: Method, path: &str) -> RequestBuilder {
-        let request = self.http.request(method, format!("{}{path}{}", self.url_with_login, self.query));
+    fn request(&self, method: Method, path: &str) -> RequestBuilder {
+        self.request_below(&self.url_with_login, method, path)
+    }
+
+    /// The same for files and batches. At Azure, they belong to no deployment.
+    pub fn batch_request(&self, method: Method, path: &str) -> RequestBuilder {
+        match self.url_with_login.rsplit_once("/openai/deployments/") {
+            Some((resource, _)) => self.request_below(&format!("{resource}/openai"), method, path),
+            None => self.request(method, path),
+        }
+    }
+
+    fn request_below(&self, base: &str, method: Method, path: &str) -> RequestBuilder {
+        let request = self.http.request(method, format!("{base}{path}{}", self.query));
         match &self.api_key {
             Some(key) => request.bearer_auth(key),
             None => request,
@@ -415,17 +300,6 @@ fn secrets(keys: impl Iterator<Item = String>, headers: &HeaderMap, query: &str)
     secrets
 }
 
-/// Goes by the error's codes, because Gemini describes a limit per minute in the same words as OpenAI an empty account.
-fn reports_used_up_quota(body: &str) -> bool {
-    let body: Value = serde_json::from_str(body).unwrap_or_default();
-    let error = &body.get(0).unwrap_or(&body)["error"];
-    let details = error["details"].as_array().into_iter().flatten();
-    let mut violations = details.filter_map(|detail| detail["violations"].as_array()).flatten();
-    QUOTA_CODES.iter().any(|code| error["code"] == *code || error["type"] == *code)
-        || QUOTA_MESSAGES.iter().any(|start| error["message"].as_str().is_some_and(|it| it.starts_with(start)))
-        || violations.any(|violation| violation["quotaId"].as_str().is_some_and(|id| id.contains("PerDay")))
-}
-
 async fn read_body(mut response: Response) -> Result<String, RequestError> {
     let mut body = Vec::new();
     while let Some(chunk) = response.chunk().await? {
@@ -437,9 +311,6 @@ async fn read_body(mut response: Response) -> Result<String, RequestError> {
     // The token limit can cut an answer within a character.
     Ok(String::from_utf8_lossy(&body).into_owned())
 }
-
-/// Maximum pause that a server can ask for. Some ask for days when a quota is used up, but a new key may help earlier.
-const MAX_RETRY_AFTER: Duration = Duration::from_secs(300);
 
 /// The pause in the header `retry-after-ms`, or else in `Retry-After`, which may be a date.
 fn retry_after(response: &Response) -> Option<Duration> {

@@ -2,7 +2,8 @@
 //!
 //! - [`Client`] decides whether the request or the server is at fault when a request fails, and retries.
 //! - `pool` chooses the server for a request, and `concurrency` decides how many it gets at once.
-//! - `http` and `protocol` send one request to one server. `dialect` and `schema` adapt it to that server.
+//! - `http` and `protocol` send one request to one server. `dialect` and `schema` adapt it to that server, and `error`
+//!   says why it has failed.
 //! - `cache` keeps replies on disk, and `recent` in memory.
 //! - [`batch`] collects requests, and has them answered in batches.
 //! - [`budget`] counts tokens and cost, and stops the work at a limit. [`price`] says what tokens cost.
@@ -15,6 +16,7 @@ mod cache;
 mod client;
 mod concurrency;
 mod dialect;
+mod error;
 mod http;
 mod metrics;
 mod pool;
@@ -27,7 +29,7 @@ pub mod store;
 
 pub use answer::Answer;
 pub use client::{Client, MAX_WAIT};
-pub use http::CallError;
+pub use error::CallError;
 pub use metrics::Metrics;
 pub use protocol::{Choice, Reply, Request, request_seed};
 pub use recent::RecentReplies;

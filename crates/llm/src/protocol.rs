@@ -71,6 +71,23 @@ impl Request {
         Self { body, ..*self }
     }
 
+    /// The same request for one answer, with a text in front of its prompt. It belongs to no step.
+    pub(crate) fn with_start(&self, text: &str) -> Self {
+        let mut body = Value::Object(self.body.clone());
+        let pointer = if self.api == Api::Chat { "/messages/0/content" } else { "/prompt" };
+        if let Some(Value::String(prompt)) = body.pointer_mut(pointer) {
+            prompt.insert_str(0, text);
+        }
+        let mut body = body.as_object_mut().map(std::mem::take).unwrap_or_default();
+        body.shift_remove("n");
+        Self { api: self.api, body, step: None }
+    }
+
+    /// Whether it has more than one message.
+    pub(crate) fn is_conversation(&self) -> bool {
+        self.body.get("messages").is_some_and(|messages| messages.get(1).is_some())
+    }
+
     /// Identifies the API and the whole body. Files of the cache have this name.
     pub fn hash(&self) -> blake3::Hash {
         // Format 3 of the cache has the same names as format 2.
@@ -188,6 +205,9 @@ pub struct Reply {
     /// The tools that the first answer calls, as the server has sent them.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub tool_calls: Vec<Value>,
+    /// Whether the server has named itself as Ollama.
+    #[serde(skip)]
+    pub is_from_ollama: bool,
 }
 
 /// One of several answers to a request.
@@ -308,6 +328,7 @@ impl Reply {
             cache_write_tokens: tokens("/usage/prompt_tokens_details/cache_write_tokens")
                 .max(tokens("/usage/cache_creation_input_tokens")),
             completion_tokens,
+            is_from_ollama: body["system_fingerprint"] == "fp_ollama",
             ..Self::of(choices.into_iter().filter_map(Choice::read))?
         })
     }

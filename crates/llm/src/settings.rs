@@ -17,6 +17,16 @@ use crate::{
 /// The highest number of concurrent requests to a server, unless the user sets another.
 pub const MAX_CONCURRENCY: usize = 512;
 
+/// The hosts and names of providers that answer single requests as OpenAI does, but not batches.
+const OTHER_BATCH_APIS: [(&str, &str); 6] = [
+    ("api.anthropic.com", "Anthropic"),
+    ("api.mistral.ai", "Mistral"),
+    ("api.together.ai", "Together"),
+    ("api.together.xyz", "Together"),
+    ("api.x.ai", "xAI"),
+    ("generativelanguage.googleapis.com", "Gemini"),
+];
+
 /// Which API of the server to use.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, ValueEnum)]
 #[serde(rename_all = "lowercase")]
@@ -158,6 +168,10 @@ pub struct LlmSettings {
     #[arg(skip)]
     #[serde(skip)]
     pub batch: Option<BatchMode>,
+    /// Whether the process ends when a batch has no results yet.
+    #[arg(skip)]
+    #[serde(skip)]
+    pub leaves_batches: bool,
     /// The folder in which a run remembers its batches.
     #[arg(skip)]
     #[serde(skip)]
@@ -194,6 +208,19 @@ impl LlmSettings {
         }
         if self.stop.iter().any(String::is_empty) {
             return Err(Failure::Usage("--stop: an empty text would end every answer at once".into()));
+        }
+        Ok(())
+    }
+
+    /// Refuses `--batch` for a provider whose batch API is not that of OpenAI.
+    pub(crate) fn check_batch_provider(&self) -> Result<(), Failure> {
+        let urls = self.llm_url.iter().filter_map(|url| reqwest::Url::parse(url).ok());
+        for url in urls.filter(|_| self.batch == Some(BatchMode::Api)) {
+            if let Some((_, name)) = OTHER_BATCH_APIS.iter().find(|(host, _)| url.host_str() == Some(host)) {
+                return Err(Failure::Usage(format!(
+                    "--batch: the batch API of {name} differs from OpenAI's, and is not supported; leave out --batch"
+                )));
+            }
         }
         Ok(())
     }
@@ -319,4 +346,23 @@ pub fn check_range<T: PartialOrd + Display>(flag: &str, value: T, range: RangeIn
         return Ok(());
     }
     Err(Failure::Usage(format!("--{flag} {value}: must be between {} and {}", range.start(), range.end())))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn another_batch_api_is_refused() -> Result<(), clap::Error> {
+        let matches = LlmSettings::augment_args(Command::new("run")).try_get_matches_from(["run"])?;
+        let settings = LlmSettings::from_arg_matches(&matches)?;
+        let check = |url: &str, batch| {
+            LlmSettings { llm_url: vec![url.to_owned()], batch, ..settings.clone() }.check_batch_provider()
+        };
+        let refusal = check("https://api.together.xyz/v1", Some(BatchMode::Api));
+        assert!(refusal.is_err_and(|failure| failure.to_string().contains("batch API of Together")));
+        assert!(check("https://api.together.xyz/v1", None).is_ok());
+        assert!(check("https://api.openai.com/v1", Some(BatchMode::Api)).is_ok());
+        Ok(())
+    }
 }

@@ -13,6 +13,7 @@ use std::{
 use runtime::{
     attempt::{MAX_ATTEMPTS, StageError},
     error::Failure,
+    log_throttle::LogThrottle,
     saved_state::Journal,
 };
 use serde::Deserialize;
@@ -22,7 +23,7 @@ use crate::{
     answer::Answer,
     budget::Budget,
     client::Client,
-    http::CallError,
+    error::CallError,
     metrics::Metrics,
     protocol::{Reply, Request, request_seed},
     settings::LlmSettings,
@@ -42,6 +43,7 @@ pub struct Model {
     answered: Notify,
     /// Why no further request is sent.
     outage: RefCell<Option<String>>,
+    refusals: LogThrottle,
 }
 
 impl Model {
@@ -56,8 +58,8 @@ impl Model {
         seed: u64,
     ) -> Result<Self, Failure> {
         let client = Client::connect(settings, metrics, &budget).await?;
-        let (queue, in_flight, answered, outage) = Default::default();
-        Ok(Self { client, budget, seed, queue, in_flight, answered, outage })
+        let (queue, in_flight, answered, outage, refusals) = Default::default();
+        Ok(Self { client, budget, seed, queue, in_flight, answered, outage, refusals })
     }
 
     /// The name of the model.
@@ -95,7 +97,10 @@ impl Model {
             self.outage.replace(Some(reason.clone()));
         }
         let answer = answer?;
-        store.put(key, answer.as_ref())?;
+        // A server with a larger context may answer later.
+        if !answer.as_ref().is_some_and(|answer| answer.is_refused) {
+            store.put(key, answer.as_ref())?;
+        }
         Ok(answer)
     }
 
@@ -113,7 +118,9 @@ impl Model {
                 }
                 Err(CallError::Service(StageError::Failed(_))) if attempt < MAX_ATTEMPTS => attempt += 1,
                 Err(CallError::Refused(reason)) => {
-                    tracing::warn!(reason, "the server refuses a request");
+                    if self.refusals.allows(&reason) {
+                        tracing::warn!(reason, "the server refuses a request");
+                    }
                     return Ok(Some(Answer {
                         is_cut_off: true,
                         is_filtered: true,

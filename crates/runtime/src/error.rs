@@ -26,6 +26,9 @@ pub enum Failure {
     /// code 5.
     #[error("{0}")]
     Limit(String),
+    /// The process has done what it can until answers come, and was told not to wait for them. Exit code 4.
+    #[error("{0}; run the same command again when they are answered")]
+    Waiting(String),
     /// Anything else. Exit code 1.
     #[error("{0:#}")]
     Other(#[from] anyhow::Error),
@@ -56,6 +59,7 @@ impl Failure {
             Self::Usage(_) => 2,
             Self::Unavailable(_) => 3,
             Self::Interrupted | Self::Stopped(_) | Self::InputCut => 130,
+            Self::Waiting(_) => 4,
             Self::Limit(_) => 5,
             Self::Other(error) if error.is::<UsageError>() => 2,
             Self::Other(error) => error.downcast_ref().map_or(1, Self::exit_code),
@@ -68,7 +72,8 @@ pub fn exit(result: Result<(), Failure>) -> ExitCode {
     match result {
         Ok(()) => ExitCode::SUCCESS,
         Err(failure) => {
-            crate::print_note!("error: {failure}");
+            let kind = if matches!(failure, Failure::Waiting(_)) { "paused" } else { "error" };
+            crate::print_note!("{kind}: {failure}");
             ExitCode::from(failure.exit_code())
         }
     }

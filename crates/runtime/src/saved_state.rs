@@ -11,7 +11,11 @@ use anyhow::Context;
 use serde::{Serialize, de::DeserializeOwned};
 use serde_json::Value;
 
-use crate::{error::Failure, failpoint, format, lock_file::LockFile};
+use crate::{
+    error::Failure,
+    failpoint, format,
+    lock_file::{LockFile, means_no_locks},
+};
 
 /// Replaces a file in one step. After a crash it has either the old content or the new one.
 pub fn replace(path: &Path, content: &[u8]) -> anyhow::Result<()> {
@@ -138,6 +142,10 @@ pub fn lock_folder(folder: &Path, location: impl Display) -> Result<LockFile, Fa
     fs::create_dir_all(folder).map_err(|error| usage_error(&error))?;
     LockFile::take(&folder.join("lock")).map_err(|error| match error {
         TryLockError::WouldBlock => usage_error(&"another process uses this folder"),
+        TryLockError::Error(error) if means_no_locks(&error) => usage_error(&format!(
+            "this file system has no locks ({error}); choose another folder, or ask the administrator to mount Lustre with \
+             `flock`, and NFS in version 4 or with its lock service"
+        )),
         TryLockError::Error(error) => usage_error(&error),
     })
 }

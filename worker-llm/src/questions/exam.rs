@@ -2,6 +2,7 @@
 //! functions and keep bad ones, and so make a dataset worse.
 
 use futures_util::future::join_all;
+use llm::CallError;
 use queue::stage::StageError;
 use records::review::{Listing, Opinion};
 use serde::{Deserialize, Serialize};
@@ -13,6 +14,7 @@ use crate::{model::ModelWriter, prompt::PromptVariables};
 const MAX_MISSES: usize = 1;
 
 const CUT_OFF: &str = "was cut off at the token limit";
+const REFUSED: &str = "is missing";
 
 struct Case {
     name: &'static str,
@@ -81,6 +83,9 @@ impl Case {
         };
         Ok(match opinion {
             None if conversation.is_cut_off => Some(format!("its review of `{name}` {CUT_OFF}")),
+            None if let Some(CallError::Refused(why)) = conversation.failure => {
+                Some(format!("its review of `{name}` {REFUSED}, because {why}"))
+            }
             None => Some(format!("its review of `{name}` is unusable")),
             Some(Opinion { fault: Some(_), .. }) => {
                 self.is_good.then(|| format!("it rejects the good function `{name}`"))
@@ -105,6 +110,8 @@ impl Grade {
     pub fn advice(&self) -> &'static str {
         if self.explanation.contains(CUT_OFF) {
             "Start a new run with a higher --max-tokens"
+        } else if self.explanation.contains(REFUSED) {
+            "Mend that, and start a new run"
         } else {
             "Take a stronger model, or insist with --review on"
         }

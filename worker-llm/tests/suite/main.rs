@@ -11,6 +11,7 @@ mod builtin;
 mod cache;
 mod client;
 mod completions;
+mod engines;
 mod known_calls;
 mod providers;
 mod published;

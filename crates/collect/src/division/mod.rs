@@ -51,6 +51,8 @@ pub struct Division {
     pub shared_folder: SharedFolder,
     /// Identifies the program. Another one may find other items.
     pub collector: String,
+    /// Whether it does the second step for parts that have not done it, instead of waiting for them.
+    pub compares_for_others: bool,
     /// Ends the work between two items.
     pub stop: CancellationToken,
 }
@@ -63,6 +65,8 @@ struct Progress {
     segment_ends: Vec<u64>,
     sent: Sent,
     is_complete: bool,
+    #[serde(default)]
+    skipped: SkippedRows,
 }
 
 impl Progress {
@@ -84,16 +88,13 @@ impl Division {
         index: &Index,
         report: impl Fn(&[u32]),
     ) -> Result<Share, Failure> {
-        let mail = Mail { folder: &self.shared_folder, part: self.part, parts: self.parts };
+        let mail = self.mail_of(self.part);
         let (folder, verdicts_file) = (&self.own_folder, self.own_folder.join(VERDICTS_FILE));
-        fs::create_dir_all(folder).with_context(|| format!("creating {}", folder.display()))?;
-        let mut progress: Progress = saved_state::read_json(&folder.join(PROGRESS_FILE))?.unwrap_or_default();
+        let mut progress = self.saved_progress()?;
         if !verdicts_file.exists() {
             self.collect(&mail, &mut progress, inputs, settings, index)?;
             index.remove()?;
-            if mail.sent_by(Round::Verdicts, self.part)?.is_none() {
-                self.compare(&mail, &self.wait_for_all(&mail, Round::Keys, &report)?, settings)?;
-            }
+            self.compare_all(&self.wait_for_all(&mail, Round::Keys, &report)?, settings)?;
             let mut verdicts = vec![0; progress.items() as usize];
             for letter in mail.received(Round::Verdicts, &self.wait_for_all(&mail, Round::Verdicts, &report)?) {
                 Verdict::note_all(&letter?, &mut verdicts)?;
@@ -101,7 +102,36 @@ impl Division {
             saved_state::replace(&verdicts_file, &verdicts)?;
         }
         let verdicts = fs::read(&verdicts_file).with_context(|| format!("reading {}", verdicts_file.display()))?;
-        Ok(Share::new(self.part, folder.clone(), progress.segment_ends, verdicts))
+        Ok(Share::new(self.part, folder.clone(), progress.segment_ends, verdicts, progress.skipped))
+    }
+
+    /// Does as much of [`Self::run`] as needs no waiting. Returns the parts that have not collected their files yet.
+    ///
+    /// # Errors
+    /// See there.
+    pub fn prepare(&self, inputs: Vec<Input>, settings: &CollectSettings, index: &Index) -> Result<Vec<u32>, Failure> {
+        let mail = self.mail_of(self.part);
+        self.collect(&mail, &mut self.saved_progress()?, inputs, settings, index)?;
+        index.remove()?;
+        let (mut sent, mut missing) = (Vec::new(), Vec::new());
+        for part in 0..self.parts {
+            match mail.sent_by(Round::Keys, part)? {
+                Some(keys) => sent.push(keys),
+                None => missing.push(part),
+            }
+        }
+        if missing.is_empty() {
+            self.compare_all(&sent, settings)?;
+        }
+        Ok(missing)
+    }
+
+    fn mail_of(&self, part: u32) -> Mail<'_> {
+        Mail { folder: &self.shared_folder, part, parts: self.parts }
+    }
+
+    fn saved_progress(&self) -> anyhow::Result<Progress> {
+        Ok(saved_state::read_json(&self.own_folder.join(PROGRESS_FILE))?.unwrap_or_default())
     }
 
     fn check_stop(&self) -> Result<(), Failure> {
@@ -117,6 +147,7 @@ impl Division {
         settings: &CollectSettings,
         index: &Index,
     ) -> Result<(), Failure> {
+        fs::create_dir_all(&self.own_folder).with_context(|| format!("creating {}", self.own_folder.display()))?;
         let earlier = mail.sent_by(Round::Keys, self.part)?;
         let are_keys_lost = earlier.is_none() && !mail.has_last_letter(Round::Keys, &progress.sent)?;
         if are_keys_lost || !progress.is_complete && progress.collector != self.collector {
@@ -124,15 +155,15 @@ impl Division {
         }
         if !progress.is_complete {
             let mut outbox = Outbox::new(mail, Round::Keys, progress.sent.clone(), earlier.is_some());
-            let skipped = self.fill_spool(&mut outbox, progress, inputs, settings, index)?;
-            skipped.line().inspect(|line| runtime::print_note!("{line}"));
+            self.fill_spool(&mut outbox, progress, inputs, settings, index)?;
+            progress.skipped.line().inspect(|line| runtime::print_note!("{line}"));
         }
         match earlier {
             None => mail.finish(Round::Keys, &progress.sent),
             Some(earlier) if earlier == progress.sent => Ok(()),
             Some(_) => Err(Failure::Usage(format!(
                 "part {} finds other functions than it has stored in {}; use the version of case2code that stored them \
-                 with a new --state, or begin the run anew with another --shared-index",
+                 with a new --state or --work-dir, or begin the run anew with another --shared-index",
                 self.part,
                 self.shared_folder.url()
             ))),
@@ -146,7 +177,7 @@ impl Division {
         inputs: Vec<Input>,
         settings: &CollectSettings,
         index: &Index,
-    ) -> Result<SkippedRows, Failure> {
+    ) -> Result<(), Failure> {
         let files = files_of(self.part, self.parts, &inputs.iter().map(Input::size_bytes).collect::<Vec<_>>());
         let advice =
             if files.is_empty() { "; files are not split, so more and smaller ones divide better" } else { "" };
@@ -173,15 +204,27 @@ impl Division {
             }
             segment.finish()?;
             progress.segment_ends.push(end);
+            progress.skipped = collector.skipped_rows();
             progress.sent = outbox.flush()?;
             failpoint::pass("division.segment_sent");
             let text = serde_json::to_vec(progress).map_err(anyhow::Error::from)?;
             saved_state::replace(&self.own_folder.join(PROGRESS_FILE), &text)?;
         }
-        Ok(collector.skipped_rows())
+        Ok(())
     }
 
-    /// The second step.
+    /// The second step. Its result is the same whoever does it, so two parts may do it at once.
+    fn compare_all(&self, sent: &[Sent], settings: &CollectSettings) -> Result<(), Failure> {
+        let count = if self.compares_for_others { self.parts } else { 1 };
+        for part in (0..count).map(|offset| (self.part + offset) % self.parts) {
+            let mail = self.mail_of(part);
+            if mail.sent_by(Round::Verdicts, part)?.is_none() {
+                self.compare(&mail, sent, settings)?;
+            }
+        }
+        Ok(())
+    }
+
     fn compare(&self, mail: &Mail, sent: &[Sent], settings: &CollectSettings) -> Result<(), Failure> {
         let mut comparison = Comparison::new(&self.own_folder.join("keys"))?;
         for letter in mail.received(Round::Keys, sent) {

@@ -3,7 +3,7 @@
 use std::{path::PathBuf, sync::Arc};
 
 use anyhow::Context as _;
-use records::{Function, Rejection, reason::Reason};
+use records::{Function, Rejection, SkippedRows, reason::Reason};
 use runtime::error::Failure;
 
 use super::{
@@ -52,11 +52,19 @@ pub struct Share {
     segment_ends: Vec<u64>,
     /// A byte for each item.
     verdicts: Arc<Vec<u8>>,
+    /// The rows of the part's files that were no items.
+    pub skipped: SkippedRows,
 }
 
 impl Share {
-    pub(super) fn new(part: u32, folder: PathBuf, segment_ends: Vec<u64>, verdicts: Vec<u8>) -> Self {
-        Self { part, folder, segment_ends, verdicts: Arc::new(verdicts) }
+    pub(super) fn new(
+        part: u32,
+        folder: PathBuf,
+        segment_ends: Vec<u64>,
+        verdicts: Vec<u8>,
+        skipped: SkippedRows,
+    ) -> Self {
+        Self { part, folder, segment_ends, verdicts: Arc::new(verdicts), skipped }
     }
 
     /// Number of items.

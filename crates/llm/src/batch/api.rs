@@ -12,7 +12,7 @@ use runtime::{error::Failure, failpoint, log_throttle::LogThrottle, print_note};
 use serde_json::{Value, json};
 
 use super::saved::{Batch, Ending};
-use crate::http::{Endpoint, RequestError};
+use crate::{error::RequestError, http::Endpoint};
 
 /// The pause between two looks, or after a failure, doubles from the first value to the second.
 const FIRST_PAUSE: Duration = Duration::from_millis(250);
@@ -24,9 +24,14 @@ const TRANSFER_TIMEOUT: Duration = Duration::from_secs(3600);
 /// So long a provider may need until it lists a batch whose creation was cut off.
 const LISTING_DELAY: Duration = Duration::from_secs(2);
 
+/// The code with which a provider says that too many tokens are waiting.
+const QUEUE_FULL: &str = "token_limit_exceeded";
+
 /// Why a step has to be repeated, or cannot be done.
 enum StepError {
     Provider(RequestError),
+    /// The provider's response does not have OpenAI's form.
+    OtherApi(&'static str),
     Local(anyhow::Error),
 }
 
@@ -52,15 +57,27 @@ impl From<std::io::Error> for StepError {
 pub(super) async fn wait_for_results(
     batch: &mut Batch,
     provider: &Endpoint,
+    waits: bool,
 ) -> Result<(Ending, Vec<PathBuf>), Failure> {
     let (mut pause, throttle) = (FIRST_PAUSE, LogThrottle::default());
     print_note!("{}: waiting for the provider to answer {} requests", batch.name, batch.requests.len());
     loop {
         provider.wait_out_pause().await;
-        match advance(batch, provider).await {
+        match advance(batch, provider, &throttle).await {
             Ok(Some(end)) => return Ok(end),
+            Ok(None) if !waits && batch.id.is_some() => {
+                return Err(Failure::Waiting("the provider has the requests of this round".into()));
+            }
             Ok(None) => {}
             Err(StepError::Local(error)) => return Err(error.context(format!("saving {}", batch.name)).into()),
+            Err(StepError::OtherApi(problem)) => {
+                return Err(Failure::Usage(format!(
+                    "--batch: {problem}, so the provider's batch API is not that of OpenAI. Cancel {} there, and start a \
+                     new run without --batch",
+                    batch.name
+                )));
+            }
+            Err(StepError::Provider(error)) if error.code == QUEUE_FULL => return Ok((Ending::QueueFull, Vec::new())),
             Err(StepError::Provider(error))
                 if error.is_refusal() || error.is_out_of_quota || error.is_unimplemented() =>
             {
@@ -81,19 +98,33 @@ pub(super) async fn wait_for_results(
 }
 
 /// Does the steps that are left. Returns `None` while the provider works. It can be repeated after any failure.
-async fn advance(batch: &mut Batch, provider: &Endpoint) -> Result<Option<(Ending, Vec<PathBuf>)>, StepError> {
-    let id = match batch.id.clone() {
-        Some(id) => id,
-        None => start(batch, provider).await?,
-    };
-    let status = call(provider, provider.request(Method::GET, &format!("/batches/{id}"))).await?;
+async fn advance(
+    batch: &mut Batch,
+    provider: &Endpoint,
+    throttle: &LogThrottle,
+) -> Result<Option<(Ending, Vec<PathBuf>)>, StepError> {
+    if batch.id.is_none() {
+        start(batch, provider).await?;
+    }
+    let Some(id) = batch.id.clone() else { return Ok(None) };
+    let status = call(provider, provider.batch_request(Method::GET, &format!("/batches/{id}"))).await?;
     let error = &status["errors"]["data"][0];
-    let ending = match status["status"].as_str().unwrap_or_default() {
+    let ending = match status_of(&status).as_str() {
         "completed" | "expired" => Ending::Done,
-        "failed" if error["code"] == "token_limit_exceeded" => Ending::QueueFull,
+        "failed" if error["code"] == QUEUE_FULL => Ending::QueueFull,
         "failed" => Ending::Stopped(format!("has failed at the provider: {}", provider.printable(&error.to_string()))),
-        "cancelled" => Ending::Stopped("was cancelled at the provider".into()),
-        _ => return Ok(None),
+        "cancelled" | "canceled" => Ending::Stopped("was cancelled at the provider".into()),
+        "validating" | "in_progress" | "finalizing" | "cancelling" => return Ok(None),
+        unknown => {
+            if throttle.allows(unknown) {
+                let status = provider.printable(&status["status"].to_string());
+                tracing::warn!(
+                    batch = batch.name,
+                    "the provider reports the unknown status {status}; waiting for another"
+                );
+            }
+            return Ok(None);
+        }
     };
     let mut results = Vec::new();
     for kind in ["output", "error"] {
@@ -101,13 +132,19 @@ async fn advance(batch: &mut Batch, provider: &Endpoint) -> Result<Option<(Endin
             let path = batch.path(&format!("{kind}.jsonl"));
             download(provider, file, &path).await?;
             results.push(path);
+            batch.stored_files.push(file.to_owned());
         }
     }
     Ok(Some((ending, results)))
 }
 
-/// Creates the batch, unless an attempt that was cut off has done so. Returns its id.
-async fn start(batch: &mut Batch, provider: &Endpoint) -> Result<String, StepError> {
+/// Providers differ in their capitals.
+fn status_of(object: &Value) -> String {
+    object["status"].as_str().unwrap_or_default().to_lowercase()
+}
+
+/// Creates the batch, unless an attempt that was cut off has done so. It has no id while the provider checks its file.
+async fn start(batch: &mut Batch, provider: &Endpoint) -> Result<(), StepError> {
     let (file, found) = match batch.file.clone() {
         Some(file) => (file.clone(), find(provider, &file).await?),
         None => (upload(batch, provider).await?, None),
@@ -118,25 +155,48 @@ async fn start(batch: &mut Batch, provider: &Endpoint) -> Result<String, StepErr
             batch.file = Some(file.clone());
             batch.save().map_err(StepError::Local)?;
             failpoint::pass("batch-uploaded");
+            if is_being_checked(provider, &file).await? {
+                return Ok(());
+            }
             let body = json!({ "input_file_id": file["id"], "endpoint": batch.url, "completion_window": "24h" });
-            let created = call(provider, provider.request(Method::POST, "/batches").json(&body)).await;
+            let created = call(provider, provider.batch_request(Method::POST, "/batches").json(&body)).await;
             if created.as_ref().is_err_and(|error| error.is_refusal() || error.is_out_of_quota) {
                 batch.file = None;
                 batch.save().map_err(StepError::Local)?;
+                delete_files(batch, provider).await;
             }
             created?
         }
     };
     failpoint::pass("batch-sent");
-    let id = created["id"].as_str().ok_or_else(|| RequestError::new("the new batch has no id"))?;
-    batch.id = Some(id.to_owned());
-    batch.save().map_err(StepError::Local)?;
-    Ok(id.to_owned())
+    batch.id = Some(created["id"].as_str().ok_or(StepError::OtherApi("the new batch has no id"))?.to_owned());
+    batch.save().map_err(StepError::Local)
 }
 
-async fn upload(batch: &Batch, provider: &Endpoint) -> Result<Value, StepError> {
+/// Azure checks an uploaded file, and refuses a batch until it has done so.
+async fn is_being_checked(provider: &Endpoint, uploaded: &Value) -> Result<bool, RequestError> {
+    let is_pending = |file: &Value| ["pending", "running"].contains(&status_of(file).as_str());
+    let path = format!("/files/{}", uploaded["id"].as_str().unwrap_or_default());
+    Ok(is_pending(uploaded) && is_pending(&call(provider, provider.batch_request(Method::GET, &path)).await?))
+}
+
+/// Deletes the requests and results of a batch at the provider. A later process tries again with those that stay.
+pub(super) async fn delete_files(batch: &mut Batch, provider: &Endpoint) {
+    for id in std::mem::take(&mut batch.stored_files) {
+        let error = match provider.batch_request(Method::DELETE, &format!("/files/{id}")).send().await {
+            Ok(response) if response.status().is_success() || response.status() == 404 => continue,
+            Ok(response) => provider.failure(response).await,
+            Err(error) => error.into(),
+        };
+        tracing::warn!(batch = batch.name, file = id, %error, "cannot delete a file at the provider");
+        batch.stored_files.push(id);
+    }
+    let _ = batch.save(); // otherwise a later process deletes them again
+}
+
+async fn upload(batch: &mut Batch, provider: &Endpoint) -> Result<Value, StepError> {
     // No line of JSON begins like this.
-    let (boundary, name) = (format!("case2code-{}", batch.name), &batch.name);
+    let (boundary, name) = (format!("case2code-{}", batch.name), batch.name.clone());
     let mut body = format!(
         "--{boundary}\r\nContent-Disposition: form-data; name=\"purpose\"\r\n\r\nbatch\r\n\
          --{boundary}\r\nContent-Disposition: form-data; name=\"file\"; filename=\"{name}.jsonl\"\r\n\
@@ -148,10 +208,12 @@ async fn upload(batch: &Batch, provider: &Endpoint) -> Result<Value, StepError> 
     let _turn = UPLOADING.lock().await;
     std::io::copy(&mut File::open(batch.path("requests.jsonl"))?, &mut body)?;
     write!(body, "\r\n--{boundary}--\r\n")?;
-    let request = provider.request(Method::POST, "/files").timeout(TRANSFER_TIMEOUT);
+    let request = provider.batch_request(Method::POST, "/files").timeout(TRANSFER_TIMEOUT);
     let request = request.header(CONTENT_TYPE, format!("multipart/form-data; boundary={boundary}"));
     let file = call(provider, request.body(body)).await?;
-    if file["id"].is_string() { Ok(file) } else { Err(RequestError::new("the uploaded file has no id").into()) }
+    let id = file["id"].as_str().ok_or(StepError::OtherApi("the uploaded file has no id"))?;
+    batch.stored_files.push(id.to_owned());
+    Ok(file)
 }
 
 /// The batch that was made from this file, if there is one.
@@ -159,7 +221,7 @@ async fn find(provider: &Endpoint, file: &Value) -> Result<Option<Value>, StepEr
     tokio::time::sleep(LISTING_DELAY).await;
     let mut after: Option<String> = None;
     loop {
-        let (client, request) = provider.request(Method::GET, "/batches").build_split();
+        let (client, request) = provider.batch_request(Method::GET, "/batches").build_split();
         let mut request = request?;
         request
             .url_mut()
@@ -182,7 +244,7 @@ async fn find(provider: &Endpoint, file: &Value) -> Result<Option<Value>, StepEr
 }
 
 async fn download(provider: &Endpoint, id: &str, path: &Path) -> Result<(), StepError> {
-    let request = provider.request(Method::GET, &format!("/files/{id}/content")).timeout(TRANSFER_TIMEOUT);
+    let request = provider.batch_request(Method::GET, &format!("/files/{id}/content")).timeout(TRANSFER_TIMEOUT);
     let mut response = request.send().await?;
     if !response.status().is_success() {
         return Err(provider.failure(response).await.into());

@@ -14,7 +14,7 @@ mod files;
 mod saved;
 
 use std::{
-    collections::HashMap,
+    collections::{BTreeSet, HashMap, HashSet},
     path::PathBuf,
     sync::{Mutex, MutexGuard, PoisonError},
 };
@@ -25,12 +25,14 @@ use runtime::{error::Failure, failpoint, print_note};
 
 use self::{
     deferred::DeferredRequests,
+    files::ResultFile,
     saved::{Batch, Ending, Outcome, StoredAnswer},
 };
 use crate::{
     budget::{Allowance, Budget, Usage},
     cache,
-    http::{CallError, Endpoint, RequestError},
+    error::{CallError, RequestError},
+    http::Endpoint,
     price::Price,
     protocol::{Reply, Request},
     settings::LlmSettings,
@@ -85,6 +87,8 @@ impl BatchArgs {
 pub(crate) struct Batches {
     /// `None` if the run goes on without batches, and only uses the earlier ones.
     pub mode: Option<BatchMode>,
+    /// Whether the process waits for results.
+    waits: bool,
     role: Option<&'static str>,
     price: Option<Price>,
     folder: PathBuf,
@@ -95,20 +99,30 @@ pub(crate) struct Batches {
 struct State {
     deferred: DeferredRequests,
     unfinished: Vec<Batch>,
+    /// Finished batches whose files the provider still has.
+    undeleted: Vec<Batch>,
     /// Number of all batches so far.
     count: u64,
     /// For the hash of a request: how often it has failed, and its last status.
     failures: HashMap<String, (u32, u16)>,
+    /// The hashes of those that do not fit into the model's context.
+    too_long: HashSet<String>,
+    unsupported_fields: BTreeSet<String>,
+    /// The files that lacked results when they were taken.
+    unfinished_files: Vec<ResultFile>,
     /// Whether a request has gone without an answer. Each batch then has a harmless one, to show who is at fault.
     needs_canary: bool,
     empty_rounds: u32,
-    /// Set after the provider's queue was too short for a round.
+    /// Set after the provider's queue was too short for a round. It doubles after each round that fits.
     max_round: Option<usize>,
 }
 
 impl State {
     fn note(&mut self, outcome: &Outcome) {
         self.needs_canary |= outcome.unanswered > 0;
+        self.too_long.extend(outcome.too_long.iter().cloned());
+        self.unsupported_fields.extend(outcome.unsupported_fields.iter().cloned());
+        self.unfinished_files.extend(outcome.unfinished_file.clone());
         for (hash, status) in &outcome.failed {
             let failure = self.failures.entry(hash.clone()).or_default();
             *failure = (failure.0 + 1, *status);
@@ -132,6 +146,13 @@ impl Batches {
                     if !counted.contains_key(&batch.name) {
                         budget.spend(&outcome.usage);
                     }
+                    // A script that starts one process for each round must also come to an end.
+                    if settings.leaves_batches {
+                        state.empty_rounds = if outcome.has_progress() { 0 } else { state.empty_rounds + 1 };
+                    }
+                    if !batch.stored_files.is_empty() {
+                        state.undeleted.push(batch);
+                    }
                 }
                 // No provider has it. Its requests are deferred again, under today's flags and limits.
                 None if batch.exchange_folder.is_none() && batch.file.is_none() => batch.discard(),
@@ -140,6 +161,7 @@ impl Batches {
         }
         Ok(Some(Self {
             mode: settings.batch.clone(),
+            waits: !settings.leaves_batches,
             role,
             price: settings.billed_price()?,
             folder,
@@ -159,9 +181,17 @@ impl Batches {
             return Some(Ok(stored.into_reply()));
         }
         let (times, status) = *self.state().failures.get(hash.to_hex().as_str())?;
+        if self.state().too_long.contains(hash.to_hex().as_str()) {
+            return Some(Err(RequestError::too_long(status).blamed_on_request(times)));
+        }
         let error = RequestError::of_response(status, "", None);
         let max_times = if error.is_refusal() { MAX_REFUSALS } else { MAX_FAILURES };
         (times >= max_times).then(|| Err(error.blamed_on_request(times)))
+    }
+
+    /// The fields that the provider has refused in a batch.
+    pub fn unsupported_fields(&self) -> BTreeSet<String> {
+        self.state().unsupported_fields.clone()
     }
 
     /// Keeps a request for the next round. `sent` is its form for the server.
@@ -207,10 +237,19 @@ impl Batches {
         model: &str,
         spend: impl Fn(&Usage),
     ) -> Result<(), Failure> {
+        if let Some(provider) = provider {
+            let undeleted = std::mem::take(&mut self.state().undeleted);
+            for mut batch in undeleted {
+                api::delete_files(&mut batch, provider).await;
+            }
+        }
         let batches = std::mem::take(&mut self.state().unfinished);
+        if batches.is_empty() {
+            return Ok(());
+        }
         let requests: usize = batches.iter().map(|batch| batch.requests.len()).sum();
         let results = join_all(batches.into_iter().map(|batch| self.finish(batch, provider, model, &spend))).await;
-        let results = results.into_iter().collect::<Result<Vec<_>, _>>()?;
+        let results = all_or_worst(results)?;
         let state = &mut *self.state();
         if requests > 1 && results.iter().any(|(ending, _)| *ending == Ending::QueueFull) {
             tracing::warn!("the provider's queue is too short for {requests} requests; sending half as many at a time");
@@ -218,10 +257,11 @@ impl Batches {
             if requests > 2 {
                 return Ok(());
             }
+        } else {
+            // Other people's batches may have filled the queue.
+            state.max_round = state.max_round.map(|max| max.saturating_mul(2));
         }
-        // The canary belongs to no step, so its answer alone is no progress.
-        let has_progress = |outcome: &Outcome| !outcome.usage.steps.is_empty() || !outcome.failed.is_empty();
-        let is_empty = requests > 0 && !results.iter().any(|(_, outcome)| has_progress(outcome));
+        let is_empty = !results.iter().any(|(_, outcome)| outcome.has_progress());
         state.empty_rounds = if is_empty { state.empty_rounds + 1 } else { 0 };
         match results.iter().find(|_| state.empty_rounds >= MAX_EMPTY_ROUNDS) {
             Some((_, Outcome { problem, .. })) => Err(Failure::Unavailable(format!(
@@ -238,21 +278,26 @@ impl Batches {
         model: &str,
         spend: &impl Fn(&Usage),
     ) -> Result<(Ending, Outcome), Failure> {
+        let earlier = self.state().unfinished_files.clone();
         let (ending, results) = match (batch.exchange_folder.clone(), provider) {
-            (Some(folder), _) => (Ending::Done, vec![files::wait_for_results(&batch, &folder, model).await?]),
-            (None, Some(provider)) => api::wait_for_results(&mut batch, provider).await?,
+            (Some(folder), _) => {
+                let file = files::wait_for_results(&batch, &folder, model, &earlier, self.waits).await?;
+                (Ending::Done, Vec::from_iter(file.map(|file| file.path)))
+            }
+            (None, Some(provider)) => api::wait_for_results(&mut batch, provider, self.waits).await?,
             (None, None) => {
                 let message = format!("a provider still has {}: go on with --batch and its --llm-url", batch.name);
                 return Err(Failure::Usage(message));
             }
         };
         let (name, requests) = (batch.name.clone(), batch.requests.len());
-        let mut outcome = tokio::task::block_in_place(|| batch.finish(&results, self.role))?;
+        let mut outcome = tokio::task::block_in_place(|| batch.finish(&results, &earlier, self.role))?;
         failpoint::pass("batch-taken");
         spend(&outcome.usage);
         self.state().note(&outcome);
         if let Some(provider) = provider {
             outcome.problem = provider.printable(&outcome.problem);
+            api::delete_files(&mut batch, provider).await;
         }
         match (&ending, outcome.unanswered) {
             (Ending::Stopped(why), _) => {
@@ -268,4 +313,13 @@ impl Batches {
         }
         Ok((ending, outcome))
     }
+}
+
+/// All values, or else the first failure. That answers are still missing counts last.
+///
+/// # Errors
+/// One of the results is a failure.
+pub fn all_or_worst<T>(mut results: Vec<Result<T, Failure>>) -> Result<Vec<T>, Failure> {
+    results.sort_by_key(|result| matches!(result, Err(Failure::Waiting(_))));
+    results.into_iter().collect()
 }

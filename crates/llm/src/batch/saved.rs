@@ -1,9 +1,9 @@
 //! What a run saves of a batch, and how its results become stored answers.
 
 use std::{
-    collections::BTreeMap,
+    collections::{BTreeMap, BTreeSet},
     fs::{self, File},
-    io::{BufRead, BufReader, BufWriter, Write},
+    io::{BufWriter, Write},
     path::{Path, PathBuf},
 };
 
@@ -15,11 +15,13 @@ use serde_json::Value;
 use super::{
     BatchMode,
     deferred::{DeferredRequests, Line},
+    files::{ResultFile, results_in},
 };
 use crate::{
     budget::Usage,
     cache,
-    http::RequestError,
+    dialect::Dialect,
+    error::RequestError,
     protocol::{Reply, Request},
     settings::Api,
 };
@@ -43,6 +45,9 @@ pub(super) struct Batch {
     pub file: Option<Value>,
     /// The provider's name for the batch.
     pub id: Option<String>,
+    /// The ids of its files at the provider that are still to be deleted.
+    #[serde(default)]
+    pub stored_files: Vec<String>,
     pub outcome: Option<Outcome>,
 }
 
@@ -73,9 +78,25 @@ pub(super) struct Outcome {
     pub unanswered: usize,
     /// The status of those among them that are at fault themselves.
     pub failed: BTreeMap<String, u16>,
+    /// Those of `failed` that do not fit into the model's context.
+    #[serde(default)]
+    pub too_long: BTreeSet<String>,
+    /// The fields that the provider does not support, and that later batches do without.
+    #[serde(default)]
+    pub unsupported_fields: BTreeSet<String>,
+    /// The file of the results, if it was taken before it was complete.
+    #[serde(default)]
+    pub unfinished_file: Option<ResultFile>,
     /// One of the errors. It may repeat a secret.
     #[serde(skip)]
     pub problem: String,
+}
+
+impl Outcome {
+    /// Whether the next round can get further. The canary belongs to no step, so its answer alone is no progress.
+    pub fn has_progress(&self) -> bool {
+        !self.usage.steps.is_empty() || !self.failed.is_empty() || !self.unsupported_fields.is_empty()
+    }
 }
 
 /// The answer to one request of a batch.
@@ -160,20 +181,39 @@ impl Batch {
         }
     }
 
-    /// Stores the answers in the files of `results`, and then the outcome.
-    pub fn finish(mut self, results: &[PathBuf], role: Option<&str>) -> anyhow::Result<Outcome> {
-        let mut outcome = Outcome { problem: "the results lack them".into(), ..Outcome::default() };
+    /// Whether a file of results answers one of its requests.
+    pub fn has_answer_in(&self, file: &Path) -> bool {
+        let is_own = |result: &Value| result["custom_id"].as_str().is_some_and(|id| self.requests.contains_key(id));
+        let mut results = results_in(file).into_iter().flatten().map_while(Result::ok);
+        results.any(|result| is_own(&result) && reply_in(&result).is_some())
+    }
+
+    /// Stores the answers in the files of `results`, and then the outcome. The `earlier` files belong to other batches, so
+    /// their errors do not count.
+    pub fn finish(
+        &mut self,
+        results: &[PathBuf],
+        earlier: &[ResultFile],
+        role: Option<&str>,
+    ) -> anyhow::Result<Outcome> {
+        let own_file = self.exchange_folder.as_ref().map(|folder| ResultFile::of(self, folder));
+        let unfinished_file = own_file.filter(|file| !file.is_complete());
+        let mut outcome = Outcome { problem: "the results lack them".into(), unfinished_file, ..Outcome::default() };
         for path in results {
-            let file = File::open(path).with_context(|| format!("reading {}", path.display()))?;
             let mut has_own_result = false;
-            for line in BufReader::new(file).split(b'\n') {
-                let line = line?;
-                let text = String::from_utf8_lossy(&line);
-                let result = serde_json::from_str(text.trim_start_matches('\u{feff}')).unwrap_or_default();
-                has_own_result |= self.take(&result, &mut outcome)?;
+            for result in results_in(path).with_context(|| format!("reading {}", path.display()))? {
+                has_own_result |= self.take(&result?, &mut outcome)?;
             }
             if !has_own_result && self.exchange_folder.is_some() {
                 bail!("{} has no result for a request of {}; replace it", path.display(), self.name);
+            }
+        }
+        for file in earlier {
+            // The user may have deleted it.
+            for result in results_in(&file.path).into_iter().flatten().map_while(Result::ok) {
+                if reply_in(&result).is_some() {
+                    self.take(&result, &mut outcome)?;
+                }
             }
         }
         outcome.unanswered = std::mem::take(&mut self.requests).len();
@@ -181,6 +221,7 @@ impl Batch {
         // Without any answer, the provider is at fault.
         if outcome.usage.calls == 0 {
             outcome.failed.clear();
+            outcome.too_long.clear();
         }
         outcome.usage = outcome.usage.booked(&self.name, role, self.exchange_folder.is_none());
         self.outcome = Some(outcome.clone());
@@ -202,8 +243,7 @@ impl Batch {
         let Some(sent) = self.requests.get(hash).filter(|_| !response.is_null() || !error.is_null()) else {
             return Ok(false);
         };
-        // Older versions of vLLM have no wrapper around the body.
-        if let Some(reply) = Reply::read(response.get("body").unwrap_or(response)) {
+        if let Some(reply) = reply_in(result) {
             outcome.usage.add(&Usage { calls: 1, ..reply.usage(sent.step.as_deref(), || sent.estimated_tokens) });
             let reply = Reply { sent: Some(sent.sampling.clone()), ..reply };
             let stored = StoredAnswer { reasoning_tokens: reply.reasoning_tokens, reply };
@@ -218,9 +258,18 @@ impl Batch {
         let status = status.filter(|status| *status >= 400).unwrap_or(500);
         let failure = RequestError::of_response(status, &said, None);
         let has_not_run = error["code"] == "batch_expired" || error["code"] == "batch_cancelled";
-        if !has_not_run && !failure.is_rate_limit() && !failure.is_out_of_quota {
+        if let Some(field) = failure.unsupported_field.clone().filter(|field| Dialect::default().avoid(field)) {
+            outcome.unsupported_fields.insert(field);
+        } else if !has_not_run && !failure.is_rate_limit() && !failure.is_out_of_quota {
             outcome.failed.insert(hash.to_owned(), status);
+            outcome.too_long.extend(failure.is_too_long.then(|| hash.to_owned()));
         }
         Ok(true)
     }
+}
+
+fn reply_in(result: &Value) -> Option<Reply> {
+    // Older versions of vLLM have no wrapper around the body.
+    let response = &result["response"];
+    Reply::read(response.get("body").unwrap_or(response))
 }

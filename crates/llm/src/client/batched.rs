@@ -1,20 +1,24 @@
 //! The client's part in a run with batches.
 
+use std::sync::atomic::Ordering;
+
 use runtime::{attempt::StageError, error::Failure};
 use serde_json::Value;
 
-use super::{CallError, Client, Reply, Request, unavailable};
+use super::{CallError, Client, FIRST_PAUSE, Reply, Request, unavailable};
 use crate::{
     batch::{BatchMode, TEST_STEP},
     budget::Allowance,
+    dialect::Dialect,
+    error::RequestError,
     http::Endpoint,
 };
 
 /// So many functions look for their answers at once. They only wait for the disk.
 pub(super) const CONCURRENCY: usize = 32;
 
-/// The canary of a batch only has to be accepted.
-const CANARY_TOKENS: u64 = 16;
+/// How often the provider is asked which fields it accepts, while it fails.
+const MAX_CHECKS: u32 = 4;
 
 impl Client {
     /// Whether a request without an answer ends in [`StageError::Deferred`].
@@ -27,6 +31,29 @@ impl Client {
         self.pool.endpoints().next()
     }
 
+    /// Finds out which fields the provider accepts. A batch would need hours to show that.
+    pub(super) async fn check_batch_provider(&self, provider: &Endpoint) -> Result<(), RequestError> {
+        for failures in 0..MAX_CHECKS {
+            match self.negotiate(provider).await {
+                Err(error) if error.code.eq_ignore_ascii_case("OperationNotSupported") => {
+                    self.takes_only_batches.store(true, Ordering::Relaxed);
+                    break;
+                }
+                Err(error) if !error.is_refusal() && !error.is_out_of_quota => {
+                    tokio::time::sleep(FIRST_PAUSE * 3u32.pow(failures)).await;
+                }
+                result => return result,
+            }
+        }
+        Ok(())
+    }
+
+    /// Whether a batch has answered this request.
+    pub async fn is_answered_in_batch(&self, request: &Request) -> bool {
+        let Some(batches) = &self.batches else { return false };
+        matches!(batches.answer(request).await, Some(Ok(_)))
+    }
+
     /// The answer from an earlier batch, or else the note that it will be in the next one. `None` if a server is to be asked.
     pub(super) async fn ask_batches(&self, request: &Request) -> Option<Result<Reply, CallError>> {
         let batches = self.batches.as_ref()?;
@@ -35,7 +62,7 @@ impl Client {
         }
         // The few requests that test the model hold up all others.
         let is_test = request.step.is_none_or(|step| step == TEST_STEP);
-        if *batches.mode.as_ref()? == BatchMode::Api && is_test {
+        if *batches.mode.as_ref()? == BatchMode::Api && is_test && !self.takes_only_batches.load(Ordering::Relaxed) {
             return None;
         }
         Some(Err(match batches.defer(request, &self.as_sent(request)) {
@@ -45,7 +72,16 @@ impl Client {
     }
 
     fn as_sent(&self, request: &Request) -> Request {
-        self.provider().map(Endpoint::dialect).unwrap_or_default().apply(request, &self.removed_fields)
+        self.dialect_of_batches().apply(request, &self.removed_fields)
+    }
+
+    /// What the provider accepts, by its direct answers and by the results of earlier batches.
+    pub(super) fn dialect_of_batches(&self) -> Dialect {
+        let mut dialect = self.provider().map(Endpoint::dialect).unwrap_or_default();
+        for field in self.batches.iter().flat_map(|batches| batches.unsupported_fields()) {
+            dialect.avoid(&field);
+        }
+        dialect
     }
 
     /// Writes batches with as many deferred requests as the allowance pays for, and returns their number. The others are
@@ -55,11 +91,11 @@ impl Client {
     /// The files cannot be written.
     pub fn write_batches(&self, allowance: &mut Allowance, first_steps: &[&str]) -> Result<usize, Failure> {
         let Some(batches) = &self.batches else { return Ok(0) };
+        let dialect = self.dialect_of_batches();
         let canary = |seed: u64| {
             let mut canary = self.canary.clone();
             canary.body.insert("seed".into(), Value::from(seed));
-            canary.change_limit(|limit| limit.min(CANARY_TOKENS));
-            self.as_sent(&canary)
+            dialect.apply(&canary, &self.removed_fields)
         };
         Ok(batches.write_round(allowance, first_steps, canary)?)
     }
@@ -67,7 +103,8 @@ impl Client {
     /// Sends the written batches, also those of an earlier process, and waits for their answers.
     ///
     /// # Errors
-    /// The provider refuses or cancels a batch, or has answered no request for several rounds.
+    /// The provider refuses or cancels a batch, or has answered no request for several rounds. With `--no-wait`,
+    /// [`Failure::Waiting`] says that answers are missing.
     pub async fn wait_for_batches(&self) -> Result<(), Failure> {
         let Some(batches) = &self.batches else { return Ok(()) };
         let place = self.provider().map_or("batch-dir", |endpoint| &endpoint.url);

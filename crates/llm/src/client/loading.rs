@@ -15,8 +15,12 @@ use crate::{http::Endpoint, settings::LlmSettings};
 
 const MAX_LOADING_TIME: Duration = Duration::from_secs(30 * 60);
 
-/// vLLM needs about so long to reserve its port. If a port on this machine is still free then, the URL is wrong.
+/// If a port on this machine is still free after so long, and no server is starting, the URL is wrong.
 const MAX_STARTING_TIME: Duration = Duration::from_secs(30);
+
+/// The programs of servers. On a cold machine, they need minutes until they reserve their port.
+const SERVERS: [&str; 4] = ["vllm", "sglang", "llama-server", "ollama"];
+const USUAL_PORTS: [u16; 4] = [8000, 30000, 8080, 11434];
 
 /// Returns when one of the servers is ready, or when none seems to be loading any more.
 pub(super) async fn wait_while_loading(endpoints: &[Endpoint], settings: &LlmSettings) {
@@ -51,7 +55,7 @@ async fn sign_of_loading(endpoint: &Endpoint, settings: &LlmSettings) -> Option<
     Some((max_wait, format!("the LLM server at {} refuses connections", endpoint.url)))
 }
 
-/// Whether the URL names a port of this machine that no process has reserved.
+/// Whether the URL names a port of this machine that no process has reserved, or is about to.
 fn is_free_local_port(url: &str) -> bool {
     let Ok(url) = reqwest::Url::parse(url) else { return false };
     let host = url.host_str().unwrap_or_default();
@@ -61,12 +65,40 @@ fn is_free_local_port(url: &str) -> bool {
         let bound = TcpSocket::new_v4().and_then(|socket| socket.bind(address));
         bound.is_err_and(|error| error.kind() == std::io::ErrorKind::AddrInUse)
     };
-    is_local && !is_reserved()
+    is_local && !is_reserved() && !command_lines().any(|line| is_starting_server(&line, address.port()))
+}
+
+/// The command lines of this machine's processes, with a zero after each word.
+fn command_lines() -> impl Iterator<Item = String> {
+    let processes = std::fs::read_dir("/proc").into_iter().flatten().flatten();
+    processes.filter_map(|process| std::fs::read_to_string(process.path().join("cmdline")).ok())
+}
+
+/// Whether a command is told to listen on this port, or starts a known server on its usual one.
+fn is_starting_server(command_line: &str, port: u16) -> bool {
+    let words: Vec<&str> = command_line.split(['\0', '=']).collect();
+    if let Some(at) = words.iter().position(|word| *word == "--port") {
+        return words.get(at + 1).is_some_and(|word| word.parse() == Ok(port));
+    }
+    // Python comes first, and perhaps `-m` with a module.
+    let mut programs = words.iter().take(3).filter_map(|word| word.rsplit('/').next()?.split('.').next());
+    USUAL_PORTS.contains(&port) && programs.any(|program| SERVERS.contains(&program))
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_starting_server_is_known_by_its_command() {
+        let starts = |line: &str, port| is_starting_server(&line.replace(' ', "\0"), port);
+        assert!(starts("/env/bin/python /env/bin/vllm serve model", 8000));
+        assert!(starts("python3 -m sglang.launch_server", 30000));
+        assert!(starts("apptainer exec image.sif engine --port=4711", 4711));
+        assert!(!starts("vllm serve model --port 8001", 8000));
+        assert!(!starts("vllm serve model", 8001));
+        assert!(!starts("case2code run corpus --llm-url http://localhost:8000/v1 --out vllm", 8000));
+    }
 
     #[tokio::test]
     async fn only_an_unreserved_port_of_this_machine_is_free() -> std::io::Result<()> {

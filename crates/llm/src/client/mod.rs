@@ -1,13 +1,14 @@
 //! Sends requests to the servers, with a concurrency limit and retries.
 
 mod batched;
+mod context;
 mod loading;
 mod negotiation;
 mod thinking;
 
 use std::{
     hash::{BuildHasher, RandomState},
-    sync::atomic::{AtomicU64, Ordering},
+    sync::atomic::{AtomicBool, AtomicU64, Ordering},
     time::{Duration, Instant},
 };
 
@@ -24,7 +25,8 @@ use crate::{
     budget::{Budget, Usage},
     cache::Cache,
     dialect::Dialect,
-    http::{CallError, Endpoint, RequestError, Timeouts},
+    error::{CallError, RequestError},
+    http::{Endpoint, ListedModel, Timeouts},
     metrics::Metrics,
     pool::{Lease, Pool},
     protocol::{Reply, Request},
@@ -72,6 +74,9 @@ pub struct Client {
     /// Whether the model answers that request. Known only after another one got nothing but thoughts.
     answers_easy_request: OnceCell<bool>,
     waits_for_quota: bool,
+    context: context::Context,
+    /// Whether the provider answers only batches, as Azure's deployments for them do.
+    takes_only_batches: AtomicBool,
     pool: Pool,
     max_wait: Duration,
     cache: Option<Cache>,
@@ -93,6 +98,7 @@ impl Client {
     /// # Errors
     /// [`Failure::Unavailable`] if no server can be used, [`Failure::Usage`] for a wrong setting.
     pub async fn connect(settings: &LlmSettings, metrics: &Metrics, budget: &Budget) -> Result<Self, Failure> {
+        settings.check_batch_provider()?;
         let key_variable = settings.key_variable();
         let key = std::env::var(key_variable).ok().map(|key| key.trim().to_owned()).filter(|key| !key.is_empty());
         let timeout = |seconds| Duration::from_secs(seconds).min(MAX_WAIT);
@@ -112,7 +118,7 @@ impl Client {
         let cache = settings.cache.as_deref().map(Cache::open).transpose()?;
         loading::wait_while_loading(&endpoints, settings).await;
         let (model, other_models) = match settings.model.clone() {
-            wanted if has_server => choose_model(&endpoints, wanted).await?,
+            wanted if has_server => choose_model(&endpoints, wanted, Request::canary(settings, "")?.limit()).await?,
             Some(model) => (model, None),
             None => return Err(Failure::Usage("--batch-dir needs --model, because no server is asked".into())),
         };
@@ -136,6 +142,8 @@ impl Client {
             easy_request: None,
             answers_easy_request: OnceCell::new(),
             waits_for_quota: settings.waits_for_quota,
+            context: context::Context::default(),
+            takes_only_batches: false.into(),
             pool: Pool::new(endpoints, settings.fixed_concurrency()?, metrics),
             max_wait: settings.max_wait.unwrap_or(MAX_WAIT),
             cache,
@@ -169,6 +177,7 @@ impl Client {
     /// How the requests differ from what the settings say, in words.
     pub fn adaptations(&self) -> Vec<String> {
         let mut changes: Vec<_> = self.pool.endpoints().flat_map(|endpoint| endpoint.dialect().changes()).collect();
+        changes.extend(self.dialect_of_batches().changes());
         if let (factor @ 2.., Some(limit)) = (self.limit_factor.load(Ordering::Relaxed), self.canary.limit()) {
             changes.push(format!("--max-tokens is raised to {}", limit.saturating_mul(factor)));
         }
@@ -192,6 +201,9 @@ impl Client {
     }
 
     async fn check_server(&self, endpoint: &Endpoint, request: &Request) -> Result<(), RequestError> {
+        if self.sends_batches() {
+            return self.check_batch_provider(endpoint).await;
+        }
         match tokio::time::timeout(STARTUP_TIMEOUT, self.send(endpoint, request)).await {
             Ok(Err(error)) if error.is_about_body() => self.negotiate(endpoint).await,
             Ok(result) => result.map(drop),
@@ -323,24 +335,24 @@ impl Client {
             }
             let (sent, dialect) = (Instant::now(), lease.endpoint().dialect());
             let error = match self.send_in(&dialect, lease.endpoint(), request).await {
-                Ok(reply) if !reply.is_empty(request) || self.is_server_working(&lease, sent).await => {
+                Ok(reply) if !reply.is_empty(request) || self.is_server_working(&lease, sent, deadline).await => {
                     lease.record_answer(sent);
-                    return Ok(reply);
+                    return self.unless_cut(lease.endpoint(), request, reply).await;
                 }
                 Ok(_) => RequestError::new("the LLM server gives empty answers"),
+                Err(error) if error.is_too_long => {
+                    return Err(self.refuse_too_long(lease.endpoint(), request, error).await);
+                }
                 Err(error) => error,
             };
             waiting_since = Instant::now();
             // The test request at the start may have been left out, or the server was not ready for it.
-            if error.is_about_body()
-                && !lease.is_resting()
-                && matches!(
-                    tokio::time::timeout_at(deadline.into(), self.negotiate(lease.endpoint())).await,
-                    Ok(Ok(()))
-                )
-                && lease.endpoint().dialect() != dialect
-            {
-                continue;
+            if error.is_about_body() && !lease.is_resting() {
+                match tokio::time::timeout_at(deadline.into(), self.negotiate(lease.endpoint())).await {
+                    Ok(Ok(())) if lease.endpoint().dialect() != dialect => continue,
+                    Ok(Err(error)) if error.is_too_long => return Err(self.halt_for_limit(&error.to_string())),
+                    _ => {}
+                }
             }
             if error.is_out_of_quota {
                 if self.is_out_of_quota() && !self.waits_for_quota {
@@ -354,7 +366,7 @@ impl Client {
                     tracing::warn!(endpoint = lease.endpoint().url, %error, "waiting and sending fewer requests");
                 }
                 lease.record_rate_limit();
-            } else if self.is_server_working(&lease, sent).await {
+            } else if self.is_server_working(&lease, sent, deadline).await {
                 failures += 1;
                 // A quick failure after a long wait for a free server says nothing about the request.
                 let is_slow = !error.is_refusal() && sent.elapsed() >= SLOW_FAILURE;
@@ -377,8 +389,8 @@ impl Client {
     }
 
     /// Finds out whether a server works that failed on a request sent at `failed`. It does if it answers the canary or a
-    /// later request; a busy one may take long for the canary. Otherwise the server rests.
-    async fn is_server_working(&self, lease: &Lease<'_>, failed: Instant) -> bool {
+    /// later request. Otherwise the server rests.
+    async fn is_server_working(&self, lease: &Lease<'_>, failed: Instant, deadline: Instant) -> bool {
         if lease.is_resting() {
             return false;
         }
@@ -387,17 +399,25 @@ impl Client {
         // A gateway with a cache would answer the same canary even while the server behind it fails.
         let mut canary = self.canary.clone();
         canary.body.insert("seed".into(), Value::from(RandomState::new().hash_one(sent) >> 33));
+        // A server that reports its queue is alive, and may only be busy.
+        let patience = async {
+            tokio::time::sleep(CANARY_TIMEOUT).await;
+            while Instant::now() < deadline && matches!(lease.endpoint().queue_length().await, Ok(Some(_))) {
+                tokio::time::sleep(MAX_PAUSE).await;
+            }
+        };
         let answer = tokio::select! {
-            answer = tokio::time::timeout(CANARY_TIMEOUT, self.send(lease.endpoint(), &canary)) => answer,
+            answer = self.send(lease.endpoint(), &canary) => answer,
+            () = patience => Err(RequestError::new("timed out")),
             () = lease.wait_for_answer_to_request_after(failed) => return true,
         };
         let error = match answer {
-            Ok(Ok(reply)) if reply.is_empty(&canary) => "it gives empty answers".to_owned(),
-            Ok(Ok(_)) => {
+            Ok(reply) if reply.is_empty(&canary) => "it gives empty answers".to_owned(),
+            Ok(_) => {
                 lease.record_answer(sent);
                 return true;
             }
-            Ok(Err(error)) => {
+            Err(error) => {
                 // Another model or version may be behind the address now.
                 if let (true, Ok(mut is_known)) = (error.is_about_body(), lease.endpoint().is_dialect_known.try_lock())
                 {
@@ -405,7 +425,6 @@ impl Client {
                 }
                 error.to_string()
             }
-            Err(_) => "timed out".to_owned(),
         };
         lease.rest(&error);
         false
@@ -425,6 +444,7 @@ impl Client {
         endpoint.is_out_of_quota.store(result.as_ref().is_err_and(|error| error.is_out_of_quota), Ordering::Relaxed);
         let (mut reply, first_byte) = result?;
         reply.sent = Some(adapted.sampling());
+        self.context.note(&reply);
         self.metrics.first_byte_s.with_label_values(&[&endpoint.url]).observe(first_byte.as_secs_f64());
         self.metrics.answer_s.with_label_values(&[&endpoint.url]).observe(sent.elapsed().as_secs_f64());
         self.record(endpoint, &reply.usage(request.step, || request.estimated_tokens()));
@@ -456,7 +476,12 @@ fn unavailable(reason: String) -> CallError {
 ///
 /// If the server's list of models fails or lacks `wanted`, the listed names are returned too. Only a request can tell
 /// then whether the model exists.
-async fn choose_model(endpoints: &[Endpoint], wanted: Option<String>) -> Result<(String, Option<String>), Failure> {
+/// Fails if the model's context cannot hold the token `limit`.
+async fn choose_model(
+    endpoints: &[Endpoint],
+    wanted: Option<String>,
+    limit: Option<u64>,
+) -> Result<(String, Option<String>), Failure> {
     let mut failure = Failure::Usage(
         "no LLM server: give --llm-url URL, set OPENAI_BASE_URL, or use --writer builtin, which needs no model".into(),
     );
@@ -475,6 +500,12 @@ async fn choose_model(endpoints: &[Endpoint], wanted: Option<String>) -> Result<
                 continue;
             }
         };
+        let is_wanted = |model: &&ListedModel| wanted.as_ref().map_or(models.len() == 1, |name| *name == model.name);
+        let context = models.iter().find(is_wanted).and_then(|model| model.context);
+        if let Some((limit, context)) = limit.zip(context).filter(|(limit, context)| limit >= context) {
+            return Err(Failure::Usage(context::limit_too_high(limit, context)));
+        }
+        let models: Vec<String> = models.into_iter().map(|model| model.name).collect();
         let listed = models.join(", ");
         return match (wanted, &models[..]) {
             (Some(wanted), _) if models.is_empty() || models.contains(&wanted) => Ok((wanted, None)),

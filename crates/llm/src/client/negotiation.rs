@@ -4,12 +4,10 @@ use std::time::Duration;
 
 use super::{Client, FIRST_PAUSE, MAX_FAILURES};
 use crate::{
-    dialect::Dialect,
-    http::{Endpoint, RequestError},
+    dialect::{Dialect, OPTIONAL_FIELDS},
+    error::RequestError,
+    http::Endpoint,
 };
-
-/// Fields that a run can do without. If a server takes only one of two, it gets the earlier one.
-const OPTIONAL_FIELDS: [&str; 5] = ["temperature", "top_p", "seed", "stop", "n"];
 
 /// Time for all trials together. It includes pauses for rate limits.
 const TRIALS_TIMEOUT: Duration = Duration::from_secs(180);
@@ -54,7 +52,7 @@ impl Client {
             if self.refusal_of(endpoint, &bare).await?.is_none() {
                 accepted = bare;
             } else if self.send_in(&bare, endpoint, &short).await.is_ok() {
-                return Err(refusal);
+                return Err(RequestError { is_too_long: true, ..refusal });
             }
         }
         for name in fields {

@@ -28,6 +28,8 @@ pub(super) const SOLVE_IDENTITY: &str = "solve.json";
 /// The same for `vary`.
 pub(super) const VARY_IDENTITY: &str = "vary.json";
 const EVALUATION_FILES: [&str; 3] = [".state/generation.json", ".state/identity.json", "verdicts.jsonl"];
+/// The folder in which the parts of a run say how far they are.
+pub const PARTS: &str = "parts";
 /// The folders with the samples and the rejections.
 pub const PART_FOLDERS: [&str; 3] = ["data", "validation", "rejected"];
 
@@ -138,7 +140,13 @@ pub fn is_unfinished(out: &Path) -> bool {
 /// Whether `case2code` wrote this folder: as the output of a command, or as the state of `submit`.
 pub fn is_written_by_us(path: &Path) -> bool {
     let has = |name: &str| path.join(name).exists();
-    state_file(path, "lock").exists() || (has("cursor.json") && has("lock")) || has_manifest(path)
+    state_file(path, "lock").exists() || (has("cursor.json") && has("lock")) || has_manifest(path) || has_parts(path)
+}
+
+/// Whether `run --parts` writes to this folder.
+fn has_parts(out: &Path) -> bool {
+    let mut entries = fs::read_dir(out.join(PARTS)).into_iter().flatten().flatten();
+    entries.any(|entry| entry.file_name().to_string_lossy().ends_with(".status.json"))
 }
 
 /// The identity of the work in a folder, finished or not. Refuses a newer format.
@@ -158,6 +166,7 @@ pub fn read_manifest<C: DeserializeOwned + Default>(out: &Path) -> Result<Manife
         Contents::StoppedRun(_) | Contents::StoppedSolve(_) | Contents::StoppedVary(_) => {
             Failure::Unavailable(message(UNFINISHED))
         }
+        _ if has_parts(out) => Failure::Unavailable(message("parts are missing; `case2code status` names them")),
         _ => Failure::Unavailable(message("holds no finished run")),
     })
 }

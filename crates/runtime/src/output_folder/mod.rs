@@ -10,7 +10,7 @@ mod sample_files;
 pub mod saved_dataset;
 
 pub use contents::{
-    PART_FOLDERS, RUN_EVENTS, UNFINISHED, is_evaluation, is_unfinished, is_written_by_us, numbered_files,
+    PART_FOLDERS, PARTS, RUN_EVENTS, UNFINISHED, is_evaluation, is_unfinished, is_written_by_us, numbered_files,
     read_manifest, saved_identity, state_file,
 };
 pub use owner::{Command, OutputFolder};

@@ -163,7 +163,7 @@ impl OutputFolder {
             return Ok(Some(self));
         }
         crate::print_note!("{} is complete already; nothing to do", self.path.display());
-        self.remove_state()?;
+        self.remove_state();
         Ok(None)
     }
 
@@ -195,13 +195,19 @@ impl OutputFolder {
         self.write("report.html", report)?;
         self.write("README.md", card)?;
         self.write(MANIFEST, &manifest.to_text())?;
-        self.remove_state()
+        self.remove_state();
+        Ok(())
     }
 
-    fn remove_state(self) -> anyhow::Result<()> {
+    fn remove_state(self) {
         let state = self.path.join(STATE);
-        let removed = if self.lock.is_some() { fs::remove_dir_all(&state) } else { Ok(()) };
-        removed.with_context(|| format!("deleting {}", state.display()))
+        if self.lock.is_some() && fs::remove_dir_all(&state).is_err() {
+            // NFS keeps a deleted file under another name for as long as it is open.
+            drop(self.lock);
+            if let Err(error) = fs::remove_dir_all(&state) {
+                tracing::warn!(%error, "cannot delete {}, which is no longer needed", state.display());
+            }
+        }
     }
 
     fn remove_parts(&self) -> anyhow::Result<()> {

@@ -1,5 +1,9 @@
 //! `case2code run`: all stages of a fleet in one process, with queues in memory.
 
+mod dry_run;
+pub mod part_job;
+mod rounds;
+
 use std::{path::PathBuf, sync::Arc};
 
 use assemble::{AssembleSettings, Assembler};
@@ -28,15 +32,17 @@ use worker_llm::{
     task::{LlmWorker, NEEDS_MODEL},
 };
 
+use self::{
+    part_job::{PartArgs, PartJob, work_name},
+    rounds::Rounds,
+};
 use crate::{
     command::{Context, InputArgs, print},
-    destination::Destination,
-    dry_run, feed,
+    destination::{Destination, board::Stage, local_folder, recall_finished_part},
+    feed,
     finish::{self, FinishedRun},
     identity::{self, SharedSettings},
-    part::Part,
     resume::Corpus,
-    rounds::Rounds,
     sink::{
         BATCH_SIZE, drain,
         monitor::RunMonitor,
@@ -45,9 +51,6 @@ use crate::{
     usage::{self, RunUsage},
 };
 
-/// Stands for the name of the run in its work folder.
-pub(crate) const WORK_NAME: &str = "run";
-
 #[derive(Debug, Args)]
 pub(crate) struct RunArgs {
     #[command(flatten)]
@@ -55,11 +58,11 @@ pub(crate) struct RunArgs {
     /// Output folder, or an s3:// or gs:// URL. To resume a stopped run, run the same command again
     #[arg(long, value_name = "DIR|URL")]
     out: PathBuf,
-    /// With a URL as --out, each shard is written to DIR/run and uploaded from there [default: ./.case2code-sink/URL]
+    /// With a URL as --out, or with --parts, the state and the unfinished shards are kept below DIR [default: ./.case2code-sink/URL]
     #[arg(long, value_name = "DIR")]
     work_dir: Option<PathBuf>,
-    /// Only extract the functions, then print three prompts and an estimate of calls, tokens and cost. No model
-    /// is called and nothing is written
+    /// Only extract the functions, then print three prompts and an estimate of calls, tokens, cost, CPU time and disk.
+    /// With --sample or --max-functions, it also estimates the whole input. No model is called and nothing is written
     #[arg(long)]
     dry_run: bool,
     #[command(flatten)]
@@ -72,12 +75,17 @@ pub(crate) struct RunArgs {
     roles: RoleArgs,
     #[command(flatten)]
     batch: BatchArgs,
+    /// Do not wait for the results of a batch, but exit with 4. The same command goes on when they are there
+    #[arg(long, help_heading = "Writing inputs")]
+    no_wait: bool,
     #[command(flatten)]
     exec: ExecSettings,
     #[command(flatten)]
     pub assemble: AssembleSettings,
     #[command(flatten)]
     stages: StageSettings,
+    #[command(flatten)]
+    parts: PartArgs,
 }
 
 impl RunArgs {
@@ -95,25 +103,52 @@ impl RunArgs {
             return Err(Failure::Usage(NEEDS_MODEL.into()));
         }
         self.shared.check()?;
+        if self.no_wait && self.writer.models().iter().all(|model| model.batch.is_none()) {
+            return Err(Failure::Usage("--no-wait needs --batch-dir or --batch".into()));
+        }
+        let part = self.parts.part()?;
         if self.dry_run {
             let estimate =
                 move || dry_run::estimate(&self.inputs.paths, &self.collect, &self.writer, self.shared.variants);
             let text = tokio::task::spawn_blocking(estimate).await.map_err(anyhow::Error::from)??;
             return print(&text);
         }
-        let destination = Destination::open(&self.out, self.work_dir.as_deref(), WORK_NAME, Part::WHOLE).await?;
-        let result = self.run_all(&destination, context).await;
-        destination.finish_after(result).await
+        let (name, work_dir) = (work_name(part), self.work_dir.clone());
+        let work_folder = local_folder(&self.out, work_dir.as_deref(), &name, part);
+        let job = PartJob::begin(&self.parts, &self.out, &work_folder).await?;
+        if job.is_some() {
+            recall_finished_part(&self.out, &work_folder, part).await?;
+        }
+        let destination = Destination::open(&self.out, work_dir.as_deref(), &name, part).await?;
+        let mut result = self.run_all(&destination, job.as_ref(), context).await;
+        if !self.parts.collect_only {
+            result = destination.finish_after(result).await;
+        }
+        match (&job, &result) {
+            (Some(job), Err(failure)) => job.board.tell_stopped(failure).await,
+            (Some(job), Ok(())) if !self.parts.collect_only => job.finish(&work_folder).await?,
+            _ => {}
+        }
+        result
     }
 
     /// Runs all stages until everything is written, or until the process is stopped.
-    async fn run_all(&mut self, destination: &Destination, context: &Context) -> Result<(), Failure> {
+    async fn run_all(
+        &mut self,
+        destination: &Destination,
+        job: Option<&PartJob>,
+        context: &Context,
+    ) -> Result<(), Failure> {
         let (out, stop) = (&destination.folder, &context.stop);
         Assembler::new(&self.assemble, self.shared.seed)?; // reports invalid settings before anything is paid for
-        let (Listing { inputs, skipped }, identity) =
-            identity::list_inputs(&self.inputs.paths, &mut self.collect, &self.shared, saved_identity(out)?, stop)
-                .await?;
-        let identity = identity
+        // A part that begins late reads the same commits of the Hub as the others.
+        let saved = saved_identity(out)?.or_else(|| job?.board.earlier.clone());
+        let (Listing { inputs, skipped }, mut collected) =
+            identity::list_inputs(&self.inputs.paths, &mut self.collect, &self.shared, saved, stop).await?;
+        if let Some(job) = job {
+            collected = job.identity(collected)?;
+        }
+        let identity = collected
             .with(self.writer.identity())?
             .with(self.exec.identity())?
             .with(json!({ "prompts_dir": self.writer.prompts_dir }))?
@@ -124,6 +159,15 @@ impl RunArgs {
             content_identity::comparable(&identity, folder.saved_identity(), &self.inputs.paths, &self.collect)
         })?;
         let Some(folder) = folder.resume(&comparable)? else { return Ok(()) };
+        let mut share = None;
+        if let Some(job) = job {
+            job.board.join(&collected, Stage::Collecting).await?;
+            if self.parts.collect_only {
+                return job.collect(&inputs, &self.collect, &collected, stop).await;
+            }
+            share = job.share(&inputs, &self.collect, &collected, stop).await?;
+            job.board.tell(Stage::Running).await;
+        }
         let budget = self.writer.budget(usage::saved(out)?)?;
         let mut shards = Shards::open(folder, self.assemble.clone(), self.stages)?;
         // Earlier processes may have spent the whole budget. The run can then be finished only without the model.
@@ -134,11 +178,11 @@ impl RunArgs {
         }
         let registry = &context.telemetry.registry;
         let state = shards.folder().state_file("");
-        self.writer.set_state(&state);
+        self.writer.set_state(&state, !self.no_wait);
         let writer = unless_stopped(stop, Writer::start(&self.writer, budget.clone())).await?;
         let llm_worker = Arc::new(LlmWorker::resume(Arc::clone(&writer), &state)?);
-        let rounds = Rounds::new(&writer, &state);
-        let prepared = unless_stopped(stop, rounds.prepare(&llm_worker)).await;
+        let rounds = Rounds::new(&writer, &llm_worker, self.shared.derive > 0, &state);
+        let prepared = unless_stopped(stop, rounds.prepare()).await;
         usage::save(out, &budget);
         prepared?;
         if self.shared.derive > 0 && has_budget {
@@ -148,8 +192,11 @@ impl RunArgs {
         }
         let executor = Arc::new(Executor::start(&self.exec).await?);
         let services = service_identity(&writer, &executor)?;
-        finish::begin(shards.folder(), &comparable.with(&services)?)?;
-        let identity = identity.with(services)?;
+        let identity = identity.with(&services)?;
+        if let Some(job) = job {
+            job.board.join(&identity, Stage::Running).await?;
+        }
+        finish::begin(shards.folder(), &comparable.with(services)?)?;
         let run = RunOpen {
             run_id: shards.run().map_or_else(|| identity::derive_run_id(&identity), |run| run.run_id.clone()),
             seed: self.shared.seed,
@@ -166,10 +213,14 @@ impl RunArgs {
         context.telemetry.ready_while(|| true);
         let stop_or_limit = if has_budget { budget.stops(stop) } else { stop.child_token() };
         let queue = self.start_workers(Arc::clone(&llm_worker), (exec_worker, &executor), metrics, &stop_or_limit);
-        let corpus = Corpus::open(inputs, self.collect.clone(), &identity, &shards.folder().state_file("index"))?;
-        let index = corpus.index.clone();
+        monitor.update(&shards);
+        job.inspect(|job| job.board.follow(monitor.status.subscribe()));
+        let corpus = match share {
+            Some(share) => share,
+            None => Corpus::open(inputs, self.collect.clone(), &identity, &shards.folder().state_file("index"))?,
+        };
         let result = tokio::select! {
-            result = process_items(&queue, (&run, &rounds), corpus, shards, &monitor, &stop_or_limit) => result,
+            result = process_items(&queue, (&run, &rounds), corpus.clone(), shards, &monitor, &stop_or_limit) => result,
             Err(error) = rounds.keep_deferred(&queue) => Err(error.context("saving a record for the next batch").into()),
             never = monitor.watch(out, Some((&budget, &writer.metrics().client))) => match never {},
             never = destination.keep_uploading() => match never {},
@@ -188,8 +239,8 @@ impl RunArgs {
         let adaptations = writer.adaptations().into_iter().chain(llm_worker.failed_test()).collect();
         let usage = json!(RunUsage::new(&budget, model, total.accepted, adaptations));
         skipped.print();
-        let skipped_rows = index.progress().skipped;
-        index.remove()?;
+        let skipped_rows = corpus.skipped_rows();
+        corpus.index.remove()?;
         FinishedRun { identity, versions, total, skipped_rows, workers: Vec::new(), usage, status }
             .write(shards.into_folder(), &self.out)
     }
@@ -236,7 +287,6 @@ async fn process_items(
     monitor: &RunMonitor,
     stop: &CancellationToken,
 ) -> Result<Shards, Failure> {
-    monitor.update(&shards);
     let resumed = tokio::task::spawn_blocking(move || Ok((corpus.remaining(&mut shards)?, shards)));
     let (remaining, shards) = unless_stopped(stop, async { resumed.await? }).await?;
     let first_index = shards.state().first_index();

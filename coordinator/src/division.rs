@@ -15,6 +15,9 @@ use crate::{
     resume::{Corpus, collector_id},
 };
 
+/// The folder in a part's state that has its items.
+pub const OWN_FOLDER: &str = "share";
+
 /// Prepares the work of this part. The shared folder gets a subfolder for each input and set of settings.
 pub fn open(shared: &Path, identity: &Identity, state: &Path, stop: &CancellationToken) -> Result<Division, Failure> {
     let Part { number, count } = Part::in_identity(identity);
@@ -23,8 +26,16 @@ pub fn open(shared: &Path, identity: &Identity, state: &Path, stop: &Cancellatio
     }
     let shared_folder = SharedFolder::open(shared, &derive_run_id(identity.common_to_parts()).0)
         .map_err(|error| Failure::Usage(format!("--shared-index {}: {error}", shared.display())))?;
-    let (part, parts, own_folder) = (number as u32, count as u32, state.join("share"));
-    Ok(Division { part, parts, own_folder, shared_folder, collector: collector_id(), stop: stop.clone() })
+    let (part, parts, own_folder) = (number as u32, count as u32, state.join(OWN_FOLDER));
+    Ok(Division {
+        part,
+        parts,
+        own_folder,
+        shared_folder,
+        collector: collector_id(),
+        compares_for_others: false,
+        stop: stop.clone(),
+    })
 }
 
 /// Says which parts this one waits for. Clones share that.
@@ -44,8 +55,8 @@ pub async fn divide(corpus: Corpus, division: Division, waiting: Waiting) -> Res
         let parts = parts.iter().map(u32::to_string).collect::<Vec<_>>().join(", ");
         let problem = (!parts.is_empty()).then(|| {
             format!(
-                "it waits until these parts have collected and compared their files: {parts}. Each needs a running \
-                 `submit` with the same input, settings and --shared-index ({url})"
+                "it waits until these parts have collected and compared their files: {parts}. Each needs a `submit` or \
+                 a `run` with the same input, settings and --shared-index ({url})"
             )
         });
         if let Some(problem) = problem.as_ref().filter(|problem| log_throttle.allows(problem)) {

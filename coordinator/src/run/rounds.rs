@@ -12,8 +12,8 @@ use std::{
     sync::{Mutex, PoisonError},
 };
 
-use futures_util::future::try_join_all;
-use llm::Client;
+use futures_util::future::join_all;
+use llm::{Client, batch::all_or_worst};
 use queue::{Consumer, Queue, QueueName, memory::MemoryQueue};
 use records::{
     RecordType,
@@ -28,6 +28,9 @@ const FIRST_STEPS: [&str; 2] = ["inputs", "derive"];
 /// Sends the batches of a run.
 pub struct Rounds<'a> {
     writer: &'a Writer,
+    worker: &'a LlmWorker,
+    /// Whether the run has `--derive`, which stops if the model fails its test.
+    derives: bool,
     /// Two lines for each deferred message: its [`Envelope`] and its body.
     deferred: Mutex<Option<File>>,
     folder: &'a Path,
@@ -38,21 +41,26 @@ type Envelope = (RecordType, u64, u64, u32);
 
 impl<'a> Rounds<'a> {
     /// The temporary file will be in `folder`.
-    pub fn new(writer: &'a Writer, folder: &'a Path) -> Self {
-        Self { writer, deferred: Mutex::default(), folder }
+    pub fn new(writer: &'a Writer, worker: &'a LlmWorker, derives: bool, folder: &'a Path) -> Self {
+        Self { writer, worker, derives, deferred: Mutex::default(), folder }
     }
 
     fn has_batches(&self) -> bool {
         self.writer.clients().any(Client::sends_batches)
     }
 
-    /// Waits for the batches that an earlier process has left, and for those of the reviewer's test.
-    pub async fn prepare(&self, worker: &LlmWorker) -> Result<(), Failure> {
-        try_join_all(self.writer.clients().map(Client::wait_for_batches)).await?;
-        while self.has_batches() && !worker.is_tested().await {
+    /// Waits for the batches that an earlier process has left. If the writer is asked directly, the reviewer's test needs
+    /// a round before it.
+    pub async fn prepare(&self) -> Result<(), Failure> {
+        self.wait_for_batches().await?;
+        while self.has_batches() && !self.worker.asks_ahead() && !self.worker.is_tested().await {
             self.get_answers().await?;
         }
         Ok(())
+    }
+
+    async fn wait_for_batches(&self) -> Result<(), Failure> {
+        all_or_worst(join_all(self.writer.clients().map(Client::wait_for_batches)).await).map(drop)
     }
 
     /// Moves deferred messages from their queue into the file.
@@ -81,6 +89,9 @@ impl<'a> Rounds<'a> {
             queue.wait_until_idle().await;
             let Some(file) = self.deferred.lock().unwrap_or_else(PoisonError::into_inner).take() else { break };
             self.get_answers().await?;
+            if self.derives {
+                self.worker.ensure_derives().await?;
+            }
             publish_again(file, queue, run).await?;
         }
         Ok(())
@@ -100,7 +111,7 @@ impl<'a> Rounds<'a> {
                 self.writer.budget().total().tokens()
             )));
         }
-        try_join_all(self.writer.clients().map(Client::wait_for_batches)).await.map(drop)
+        self.wait_for_batches().await
     }
 }
 

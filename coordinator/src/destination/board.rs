@@ -1,0 +1,178 @@
+//! What the jobs of a run in parts say about themselves, in `parts/K.status.json`. Other jobs and `status` read it.
+
+use std::{
+    collections::BTreeMap,
+    convert::Infallible,
+    path::Path,
+    sync::{Arc, OnceLock},
+    time::Duration,
+};
+
+use dataset::output::counts::RunManifest;
+use futures_util::{StreamExt as _, TryStreamExt as _, stream};
+use runtime::{error::Failure, manifest::Identity, output_folder::PARTS};
+use serde::{Deserialize, Serialize};
+use tokio::{
+    sync::{Mutex, watch},
+    task::JoinSet,
+};
+
+use super::{UPLOADS_AT_ONCE, remote::Remote, unavailable};
+use crate::{
+    part::Part,
+    run_status::{RunStatus, unix_time},
+};
+
+const TELL_INTERVAL: Duration = Duration::from_secs(15);
+/// A job that has said nothing for so long was killed. NFS may show a file a minute late.
+const MAX_SILENCE_S: f64 = 120.0;
+/// A job that is told to stop must end soon, even if the store is down.
+const TELL_TIMEOUT: Duration = Duration::from_secs(10);
+
+/// How far a part is.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Stage {
+    /// It reads its files, or waits for other parts to read theirs.
+    Collecting,
+    /// `--collect-only` has ended.
+    Collected,
+    Running,
+    Stopped,
+    Finished,
+}
+
+/// The content of a status file.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct PartStatus {
+    pub stage: Stage,
+    pub outcomes: u64,
+    /// `None` until all items are collected.
+    pub items: Option<u64>,
+    /// Why it has stopped.
+    pub problem: Option<String>,
+    told_unix_s: f64,
+    pub identity: Identity,
+}
+
+pub(super) fn status_name(part: u64) -> String {
+    format!("{PARTS}/{part}.status.json")
+}
+
+/// The status of each part that has begun, by its number.
+pub async fn read_all(out: &Path) -> Result<BTreeMap<u64, PartStatus>, Failure> {
+    let folder = Remote::new(&out.join(PARTS))?;
+    let read = async |name: String| {
+        let status: Option<PartStatus> = folder.read_json(&name).await?;
+        anyhow::Ok(status.map(|status| (status.identity.part, status)))
+    };
+    let names = folder.sizes().await.map_err(|error| unavailable(&folder, error.into()))?.into_keys();
+    let reads = stream::iter(names.filter(|name| name.ends_with(".status.json"))).map(read);
+    let all: Vec<_> = reads.buffered(UPLOADS_AT_ONCE).try_collect().await.map_err(|it| unavailable(&folder, it))?;
+    let mut all: BTreeMap<u64, PartStatus> = all.into_iter().flatten().collect();
+    for status in all.values_mut().filter(|it| matches!(it.stage, Stage::Collecting | Stage::Running)) {
+        if unix_time() - status.told_unix_s > MAX_SILENCE_S {
+            (status.stage, status.problem) = (Stage::Stopped, Some("its job was killed".into()));
+        }
+    }
+    Ok(all)
+}
+
+/// Whether all parts are finished, and `run.json` is written.
+pub async fn is_published(out: &Path) -> Result<bool, Failure> {
+    let remote = Remote::new(out)?;
+    let manifest = remote.read_json::<serde::de::IgnoredAny>("run.json").await;
+    Ok(manifest.map_err(|error| unavailable(&remote, error))?.is_some())
+}
+
+/// Keeps the status file of one part up to date.
+pub struct Board {
+    writer: Arc<Writer>,
+    out: Box<Path>,
+    /// The identity of some part, if one had begun before this process.
+    pub earlier: Option<Identity>,
+    _heartbeat: JoinSet<Infallible>,
+}
+
+struct Writer {
+    remote: Remote,
+    part: Part,
+    /// `None` until the job knows that it belongs to this run. It is locked while it is written.
+    status: Mutex<Option<PartStatus>>,
+    progress: OnceLock<watch::Receiver<RunStatus>>,
+}
+
+impl Writer {
+    /// A failure is only logged, because the part can go on without its status.
+    async fn tell(&self, change: impl FnOnce(&mut PartStatus)) {
+        let mut status = self.status.lock().await;
+        let Some(status) = status.as_mut() else { return };
+        change(status);
+        if let Some(progress) = self.progress.get() {
+            let progress = progress.borrow();
+            (status.outcomes, status.items) = (progress.outcomes, progress.items);
+        }
+        status.told_unix_s = unix_time().round();
+        let (name, text) = (status_name(self.part.number), serde_json::json!(status).to_string());
+        if !matches!(tokio::time::timeout(TELL_TIMEOUT, self.remote.put(&name, text)).await, Ok(Ok(()))) {
+            tracing::warn!("cannot write {name} to {}", self.remote.url());
+        }
+    }
+}
+
+impl Board {
+    pub async fn open(out: &Path, part: Part) -> Result<Self, Failure> {
+        let (status, progress) = Default::default();
+        let writer = Arc::new(Writer { remote: Remote::new(out)?, part, status, progress });
+        let (mut heartbeat, own) = (JoinSet::new(), Arc::clone(&writer));
+        heartbeat.spawn(async move {
+            loop {
+                tokio::time::sleep(TELL_INTERVAL).await;
+                own.tell(|_| {}).await;
+            }
+        });
+        let earlier = read_all(out).await?.into_values().next().map(|status| status.identity);
+        Ok(Self { writer, out: out.into(), earlier, _heartbeat: heartbeat })
+    }
+
+    /// Says that the part has reached a stage with these settings. Fails if another part has other ones.
+    pub async fn join(&self, identity: &Identity, stage: Stage) -> Result<(), Failure> {
+        let mut all = read_all(&self.out).await?;
+        let own = all.remove(&self.writer.part.number);
+        for (number, other) in all {
+            let differences = other.identity.differences_to_part(identity).join(", ");
+            if !differences.is_empty() {
+                return Err(Failure::Usage(format!(
+                    "--out {}: part {number} was begun with different inputs or settings: {differences}; use the same ones, \
+                     or choose another place",
+                    self.out.display()
+                )));
+            }
+        }
+        let (outcomes, items) = own.map_or((0, None), |own| (own.outcomes, own.items));
+        let status = PartStatus { stage, outcomes, items, problem: None, told_unix_s: 0.0, identity: identity.clone() };
+        *self.writer.status.lock().await = Some(status);
+        self.tell(stage).await;
+        Ok(())
+    }
+
+    /// The status has these counts from now on.
+    pub fn follow(&self, progress: watch::Receiver<RunStatus>) {
+        self.writer.progress.get_or_init(|| progress);
+    }
+
+    pub async fn tell(&self, stage: Stage) {
+        self.writer.tell(|status| status.stage = stage).await;
+    }
+
+    pub async fn tell_finished(&self, RunManifest { identity, counts, .. }: RunManifest) {
+        let (stage, outcomes, items) = (Stage::Finished, counts.items, Some(counts.items));
+        let status = PartStatus { stage, outcomes, items, problem: None, told_unix_s: 0.0, identity };
+        *self.writer.status.lock().await = Some(status);
+        self.tell(stage).await;
+    }
+
+    pub async fn tell_stopped(&self, failure: &Failure) {
+        self.writer.tell(|status| (status.stage, status.problem) = (Stage::Stopped, Some(failure.to_string()))).await;
+    }
+}

@@ -1,0 +1,81 @@
+//! `case2code status OUT`: how far a run in parts is, by its folder alone.
+
+use std::{fmt, path::Path};
+
+use runtime::{
+    error::Failure,
+    output_folder::{UNFINISHED, is_unfinished},
+};
+use serde::Serialize;
+
+use crate::destination::board::{self, PartStatus, Stage};
+
+/// What `status --json` prints for a folder.
+#[derive(Serialize)]
+pub struct FolderStatus {
+    /// Whether `run.json` is written.
+    complete: bool,
+    parts: Vec<PartLine>,
+    /// The parts that are neither finished nor running.
+    missing: Vec<u64>,
+}
+
+#[derive(Serialize)]
+struct PartLine {
+    part: u64,
+    /// `None` if no job has begun it.
+    stage: Option<Stage>,
+    outcomes: u64,
+    items: Option<u64>,
+    problem: Option<String>,
+}
+
+impl FolderStatus {
+    pub async fn read(out: &Path) -> Result<Self, Failure> {
+        let (mut begun, complete) = (board::read_all(out).await?, board::is_published(out).await?);
+        let count = begun.values().map(|status| status.identity.parts).max().unwrap_or(0);
+        if count == 0 && !complete {
+            let problem = if is_unfinished(out) { UNFINISHED } else { "no part of a run has begun here" };
+            return Err(Failure::Unavailable(format!("{}: {problem}", out.display())));
+        }
+        let line = |part| match begun.remove(&part) {
+            Some(PartStatus { stage, outcomes, items, problem, .. }) if !complete => {
+                PartLine { part, stage: Some(stage), outcomes, items, problem }
+            }
+            Some(PartStatus { outcomes, items, .. }) => {
+                PartLine { part, stage: Some(Stage::Finished), outcomes, items, problem: None }
+            }
+            None => PartLine { part, stage: None, outcomes: 0, items: None, problem: None },
+        };
+        let parts: Vec<PartLine> = (0..count).map(line).collect();
+        let is_missing = |line: &&PartLine| matches!(line.stage, None | Some(Stage::Collected | Stage::Stopped));
+        let missing = parts.iter().filter(is_missing).map(|line| line.part).collect();
+        Ok(Self { complete, parts, missing })
+    }
+}
+
+impl fmt::Display for FolderStatus {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        for PartLine { part, stage, outcomes, items, problem } in &self.parts {
+            let stage = stage.map_or("not begun".into(), |stage| format!("{stage:?}").to_lowercase());
+            let progress = match items {
+                Some(items) => format!("{outcomes} of {items} items"),
+                None if *outcomes > 0 => format!("{outcomes} items so far"),
+                None => String::new(),
+            };
+            // An LLM server may have written a part of it, and control codes must not reach the terminal.
+            let problem = problem.as_deref().unwrap_or_default().replace(char::is_control, " ");
+            writeln!(f, "{}", format!("part {part:<5}{stage:<12}{progress:<26}{problem}").trim_end())?;
+        }
+        let missing: Vec<String> = self.missing.iter().map(u64::to_string).collect();
+        if self.complete {
+            writeln!(f, "the dataset is complete")
+        } else if !missing.is_empty() {
+            writeln!(f, "missing parts: {}", missing.join(","))
+        } else if self.parts.iter().all(|line| line.stage == Some(Stage::Finished)) {
+            writeln!(f, "run.json is missing; run any part again to write it")
+        } else {
+            writeln!(f, "no part is missing")
+        }
+    }
+}
