@@ -1,6 +1,6 @@
 """Lints what is outside the cargo workspace: Python files, and the Rust of sandbox-init. `make lint` runs it.
 
-usage: target/lint/bin/python .ci/lint.py [ruff] [mypy] [rustfmt] [clippy]     (default: all)
+usage: target/lint/bin/python .ci/lint.py [ruff] [mypy] [rustfmt] [clippy] [imports]     (default: all)
 """
 
 import json
@@ -9,6 +9,8 @@ import re
 import subprocess
 import sys
 from pathlib import Path
+
+import cycles
 
 SANDBOX_INIT = Path("crates/sandbox/sandbox-init")
 # These programs are input for the product. Many are wrong on purpose.
@@ -66,9 +68,13 @@ def clippy(files: list[Path]) -> bool:
     return done.returncode == 0 and not problems
 
 
+def imports(_: list[Path]) -> bool:
+    return cycles.report()
+
+
 def main() -> None:
     os.chdir(Path(__file__).resolve().parent.parent)
-    checks = {check.__name__: check for check in (ruff, mypy, rustfmt, clippy)}
+    checks = {check.__name__: check for check in (ruff, mypy, rustfmt, clippy, imports)}
     if set(sys.argv[1:]) - set(checks):
         sys.exit(__doc__)
     files = checked_files()

@@ -17,6 +17,7 @@ jobs:
     runs-on: ${{ matrix.runner }}
     steps:
       - uses: actions/checkout@v4
+      - run: python3 .ci/pypi_links.py README.md "$GITHUB_SERVER_URL/$GITHUB_REPOSITORY" "$GITHUB_REF_NAME"
       - uses: PyO3/maturin-action@v1
         with:
           target: ${{ matrix.target }}

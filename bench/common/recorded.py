@@ -21,7 +21,7 @@ OPENINGS = {path.stem: path.read_text()[:30] for path in (replay.ROOT / "prompts
 
 def key_of(prompt: str) -> str:
     step = next((name for name, opening in sorted(OPENINGS.items()) if prompt.startswith(opening)), "attempt")
-    return " ".join([step, *sorted(set(re.findall(r"\bdef (\w+)\(", prompt)) - {"generate"})])
+    return " ".join([step, *sorted(set(re.findall(r"\bdef (\w+)\(", prompt)) - {"generate", "generate_wide"})])
 
 
 class Model:

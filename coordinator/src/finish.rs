@@ -87,6 +87,9 @@ impl FinishedRun {
         }
         // The last part writes the report.
         if run.identity.parts > 1 {
+            if items == 0 && !run.identity.shared_index {
+                print_note!("the parts take shards in turn, so a lower --shard-size would give this one work too");
+            }
             return Ok(());
         }
         let report = destination.join("report.html");

@@ -20,7 +20,7 @@ pub struct SharedSettings {
     /// Seed for all random choices: requests to the model, which examples are shown, and how they are worded
     #[arg(long, default_value_t = 0)]
     pub seed: u64,
-    /// Number of items per shard. Each shard becomes one part of the output
+    /// Number of items per shard. Each shard becomes one file of the output
     #[arg(long, default_value = "1000")]
     pub shard_size: NonZeroU64,
     /// Let the model derive harder functions from those of the input: N from each, or 1. A finished dataset as input gives

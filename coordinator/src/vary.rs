@@ -24,8 +24,9 @@ use variants::{
     output::{self, Counts},
     pages,
     sequence::Sequence,
-    source::{Inputs, Source},
+    source::Source,
     starter::{self, Split},
+    user_input::Inputs,
 };
 
 use crate::{
@@ -83,7 +84,6 @@ impl VaryArgs {
         let unfair = || Failure::Usage("--hide-rules: only tasks of --size small are fair without their list".into());
         let form = Form::new(self.size, !self.hide_rules).ok_or_else(unfair)?;
         download(&mut self.inputs, remote::Needed::Samples, context).await?;
-        self.warn_of_idle_flags();
         let (assembler, inputs) = (Assembler::new(&self.assemble, self.seed)?, Inputs::open(&self.inputs)?);
         let (sources, functions) = tokio::task::block_in_place(|| self.sources(&inputs))?;
         let imports = Vec::from_iter(inputs.datasets.iter().flat_map(|it| it.identity.imports.clone()));
@@ -108,17 +108,6 @@ impl VaryArgs {
         let (out, report) = (self.out.display(), self.out.join("report.html"));
         print_note!("{}\nreport: {}\nto read them: case2code view {out}", run.counts, report.display());
         Ok(())
-    }
-
-    fn warn_of_idle_flags(&self) {
-        let (own, usual) = (&self.assemble, AssembleSettings::default());
-        let flags = [
-            ("--max-output-chars", own.max_output_chars != usual.max_output_chars),
-            ("--shown", own.shown != usual.shown),
-        ];
-        for (flag, _) in flags.into_iter().filter(|(_, is_set)| *is_set) {
-            tracing::warn!("{flag} has no effect here, because a variant needs the examples that rule out the others");
-        }
     }
 
     /// The functions, and what identifies them.

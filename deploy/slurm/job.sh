@@ -9,12 +9,13 @@
 #SBATCH --job-name=case2code --cpus-per-task=16 --mem=64G --time=4:00:00
 #SBATCH --signal=B:USR1@300 --requeue --open-mode=append
 
+part=${SLURM_ARRAY_TASK_ID:?submit this script with --array}
+
 # Slurm sends this signal five minutes before the time limit.
 trap 'time_is_up=1' USR1
 
 if [ -n "$SERVER" ]; then
-  port=$((20000 + SLURM_JOB_ID % 10000))
-  while (: <"/dev/tcp/127.0.0.1/$port") 2>/dev/null; do port=$((port + 1)); done
+  port=$(python3 -c 'import socket; s = socket.socket(); s.bind(("127.0.0.1", 0)); print(s.getsockname()[1])') || exit 3
   # The key keeps other jobs on this node away from the server.
   key=$(od -An -N16 -tx1 /dev/urandom | tr -d ' ')
   export OPENAI_BASE_URL=http://127.0.0.1:$port/v1 OPENAI_API_KEY=$key VLLM_API_KEY=$key
@@ -24,22 +25,21 @@ if [ -n "$SERVER" ]; then
 fi
 
 # It waits for the server by itself.
-${CASE2CODE:-case2code} run --part "${SLURM_ARRAY_TASK_ID:?submit this script with --array}" "$@" &
+${CASE2CODE:-case2code} run --part "$part" "$@" &
 run=$!
 
 # This returns when the run or the server ends, or when the time is up.
 wait -n
 status=$?
-if kill -0 $run 2>/dev/null; then
-  [ -n "$time_is_up" ] || echo "the server has ended before the run; see server-$SLURM_JOB_ID.log" >&2
-  # The first signal lets it save the answers that are on their way. The second ends it at once.
-  kill $run
-  (sleep 120 && kill $run) 2>/dev/null &
-  wait $run
-  status=$?
-  if [ -n "$time_is_up" ] && [ $status -ne 0 ]; then
-    # The plain id of the last job stands for the whole array.
-    scontrol requeue "${SLURM_ARRAY_JOB_ID}_$SLURM_ARRAY_TASK_ID"
-  fi
+kill -0 $run 2>/dev/null || exit $status
+
+# The first signal lets the run save the answers that are on their way. The second ends it at once.
+kill $run
+(sleep 120 && kill $run) 2>/dev/null &
+wait $run && exit 0
+if [ -z "$time_is_up" ]; then
+  echo "the server has ended before the run; see server-$SLURM_JOB_ID.log" >&2
+  exit 3
 fi
-exit $status
+# The plain id of the last job would stand for the whole array.
+scontrol requeue "${SLURM_ARRAY_JOB_ID}_$part"

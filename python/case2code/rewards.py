@@ -31,7 +31,8 @@ def held_out_tests(prompts: Any = None, completions: Any = (), **columns: Any) -
         raise TypeError("the first argument is the prompts: pass the answers as `completions`, or use case2code.score")
     known = {name: columns[name] for name in COLUMNS if columns.get(name) is not None}
     if prompts is not None and len(prompts) == len(completions):
-        completions = list(map(_with_opening, prompts, completions))
+        # The server needs it to see whether a chat template has begun the model's thoughts.
+        known["prompt_end"] = [sendable(prompt[-100:]) if isinstance(prompt, str) else None for prompt in prompts]
     answers = [
         {"completion": sendable(completion), **{name: values[index] for name, values in known.items()}}
         for index, completion in enumerate(completions)
@@ -54,13 +55,6 @@ def with_bonus(
 
     total.__name__ = getattr(reward, "__name__", "reward") + "_with_bonus"
     return total
-
-
-def _with_opening(prompt: Any, completion: Any) -> Any:
-    """If the text of a prompt begins the model's thoughts, an answer that is cut off consists of thoughts."""
-    if isinstance(prompt, str) and isinstance(completion, str) and prompt.rstrip().endswith("<think>"):
-        return "<think>\n" + completion
-    return completion
 
 
 def _reward(answer: dict[str, Any]) -> float | None:

@@ -20,7 +20,7 @@ def compute_score(
 ) -> dict[str, float]:
     """Scores the last turn of a rollout.
 
-    verl needs a number, so an unknown reward counts as 0. ``unknown`` is then 1, and verl logs it beside the score.
+    verl needs a number, so an unknown reward counts as 0. ``unknown`` is then 1, and verl reports it in validation.
     """
     row = json.loads(ground_truth)
     # The snippet of the dataset card has each value in a list.

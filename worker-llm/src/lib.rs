@@ -33,6 +33,7 @@ pub mod process;
 pub mod prompt;
 pub mod published;
 mod questions;
+mod role;
 pub mod roles;
 pub mod settings;
 pub mod structured;

@@ -1,67 +1,15 @@
-//! The roles that a model can have, and the settings of a role that has its own model.
+//! The settings of a role that has its own model.
 
-use clap::{ArgMatches, Args, Command, FromArgMatches, ValueEnum, parser::ValueSource};
+use clap::{ArgMatches, Args, Command, FromArgMatches, parser::ValueSource};
 use llm::{
     batch::BatchArgs,
     settings::{KEY_VARIABLE, LlmSettings, RoleOfModel},
 };
-use queue::{QueueName, consume::Route};
 use runtime::error::Failure;
 use serde_json::{Value, json};
 
+pub use crate::role::Role;
 use crate::settings::{ReviewMode, WriterKind, WriterSettings};
-
-/// What a model does in a run.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, ValueEnum)]
-pub enum Role {
-    /// Writes and repairs inputs, and derives functions.
-    Writer,
-    /// Reviews functions, their calls and their generators.
-    Reviewer,
-    /// Answers the finished prompt, without having seen the function.
-    Reader,
-}
-
-impl Role {
-    /// All roles, in the order of their steps.
-    pub const ALL: [Self; 3] = [Self::Writer, Self::Reviewer, Self::Reader];
-
-    /// Its name in flags and messages.
-    pub fn name(self) -> &'static str {
-        match self {
-            Self::Writer => "writer",
-            Self::Reviewer => "reviewer",
-            Self::Reader => "reader",
-        }
-    }
-
-    /// The queue in which its tasks wait if another worker has received them.
-    pub fn queue(self) -> QueueName {
-        match self {
-            Self::Writer => QueueName::Functions,
-            Self::Reviewer => QueueName::Reviews,
-            Self::Reader => QueueName::Attempts,
-        }
-    }
-
-    /// The route of a worker that serves only this role. All questions reach the writers first, who pass them on.
-    pub fn route(self) -> Route {
-        let from: &[QueueName] = match self {
-            Self::Writer => &[QueueName::Repairs, QueueName::Functions],
-            Self::Reviewer => &[QueueName::Reviews],
-            Self::Reader => &[QueueName::Attempts],
-        };
-        Route { from, ..Route::WRITE_INPUTS }
-    }
-
-    fn key_variable(self) -> &'static str {
-        match self {
-            Self::Writer => KEY_VARIABLE,
-            Self::Reviewer => "CASE2CODE_REVIEWER_API_KEY",
-            Self::Reader => "CASE2CODE_READER_API_KEY",
-        }
-    }
-}
 
 /// The flags that give a role its own model.
 #[derive(Clone, Default, Args)]

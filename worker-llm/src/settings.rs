@@ -13,7 +13,7 @@ use runtime::{error::Failure, profile::Profile};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
-use crate::roles::Role;
+use crate::role::Role;
 
 /// Number of functions that the builtin writer receives at once. It still uses only one core.
 const BUILTIN_CONCURRENCY: usize = 32;

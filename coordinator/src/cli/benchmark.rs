@@ -5,19 +5,21 @@ use std::{num::NonZeroU32, ops::RangeInclusive, path::PathBuf};
 use assemble::{AssembleSettings, Assembler};
 use clap::Args;
 use dataset::{input::sample_of, output::episodes::episode_row};
-use evaluate::{json_lines, make_episodes::default_row, prompt::QuestionTemplate, runner::ProgramRunner};
-use llm::{Metrics, budget::Usage, settings::LlmSettings};
+use evaluate::{
+    DEFAULT_TOLERANCE, comparison::Referee, json_lines, make_episodes::default_row, prompt::QuestionTemplate,
+    runner::ProgramRunner, score::Scoring,
+};
+use llm::{budget::Usage, settings::LlmSettings};
 use records::Sample;
 use runtime::{
     error::Failure,
     output_folder::{Command, OutputFolder},
-    print_note,
     progress::Progress,
     shutdown::unless_stopped,
 };
 use sandbox::ExecSettings;
 use serde_json::json;
-use solve::{model::Model, scorecard::Scorecard};
+use solve::scorecard::{Scorecard, version_of};
 use variants::{
     Lab, Workshop,
     form::Size,
@@ -25,12 +27,8 @@ use variants::{
     starter::{self, Split},
 };
 
-use crate::{
-    command::{Context, print},
-    vary::rule_range,
-};
-
-const MIN_CONCURRENCY: usize = 16;
+use super::scoring;
+use crate::{command::Context, vary::rule_range};
 
 #[derive(Debug, Args)]
 #[command(after_help = "Without --llm-url, only the baselines are scored.")]
@@ -44,7 +42,7 @@ pub(crate) struct BenchmarkArgs {
     /// The size of the tasks. Each size is a benchmark of its own
     #[arg(long, value_enum, default_value_t = Size::Normal)]
     size: Size,
-    /// Take only the tasks with so many rules on: a number, or a range such as 2-4
+    /// Take only the tasks with so many rules on: a number, or a range such as 2-4. Small tasks have at most 3
     #[arg(long, value_name = "N|A-B", default_value = "1-5", value_parser = rule_range)]
     rules: RangeInclusive<u32>,
     /// Number of answers to each task
@@ -79,15 +77,21 @@ impl BenchmarkArgs {
             return Err(Failure::Usage(format!("--rules: the tasks have 1 to {most_rules} rules")));
         }
         let folder = OutputFolder::open(&self.out, Command::Eval)?;
-        let asking = Asking { llm: &self.llm, template: QuestionTemplate::load("plain", None)?, seed: 0 };
-        let model = asking.connect(context).await?;
+        let model = if self.llm.llm_url.is_empty() {
+            None
+        } else {
+            let (template, budget) = (QuestionTemplate::load("plain", None)?, self.llm.budget(Usage::default())?);
+            Some(scoring::connect(&self.llm, template, 0, budget, context).await?)
+        };
         let runner = ProgramRunner::start_local(&self.exec, &context.telemetry).await?;
         let work = async {
             let mut tasks = self.tasks(&runner).await?;
             let form = if self.episodes { "episodes" } else { "prompts" };
             let title = format!("The {name} benchmark {}, {form}", version_of(&tasks));
             tasks.retain(|task| task.traits.rules.is_some_and(|rules| self.rules.contains(&rules)));
-            score(&folder, title, &tasks, (&self.llm, model.as_ref(), 0), self.attempts.get(), &runner).await?;
+            let (referee, model) = (Referee { runner: &runner, float_tolerance: DEFAULT_TOLERANCE }, model.as_ref());
+            let (attempts, scoring) = (self.attempts.get(), Scoring::default());
+            scoring::score(Scorecard { title, tasks: &tasks, referee, model, attempts, scoring }, &folder).await?;
             let rows = tasks.iter().map(|task| if self.episodes { episode_row(task) } else { json!(task) });
             Ok(json_lines::write(&self.out.join("tasks.jsonl"), rows)?)
         };
@@ -116,48 +120,4 @@ impl BenchmarkArgs {
         }
         Ok(tasks)
     }
-}
-
-/// The benchmark's version: a hash of its prompts and tests. Only scores with the same version can be compared.
-pub(super) fn version_of(tasks: &[Sample]) -> String {
-    let content = |it: &Sample| json!([it.id, it.prompt, it.examples, it.traits.generator, it.published]);
-    blake3::hash(tasks.iter().map(content).collect::<serde_json::Value>().to_string().as_bytes()).to_hex()[..8]
-        .to_owned()
-}
-
-/// How a model is asked.
-pub(super) struct Asking<'a> {
-    pub llm: &'a LlmSettings,
-    pub template: QuestionTemplate,
-    pub seed: u64,
-}
-
-impl Asking<'_> {
-    /// `None` if no server is given.
-    pub async fn connect(self, context: &Context) -> Result<Option<Model>, Failure> {
-        if self.llm.llm_url.is_empty() {
-            return Ok(None);
-        }
-        let (metrics, budget) = (Metrics::unregistered()?, self.llm.budget(Usage::default())?);
-        let model = llm::store::Model::connect(self.llm, &metrics, budget, self.seed);
-        Ok(Some(Model { model: unless_stopped(&context.stop, model).await?, template: self.template }))
-    }
-}
-
-/// Writes the scores to the folder, and prints them.
-pub(super) async fn score(
-    folder: &OutputFolder,
-    title: String,
-    tasks: &[Sample],
-    (settings, model, seed): (&LlmSettings, Option<&Model>, u64),
-    attempts: u32,
-    runner: &ProgramRunner,
-) -> Result<(), Failure> {
-    let mut identity = model.map_or(json!({}), |model| model.identity(settings, seed));
-    (identity["data"], identity["n"]) = (version_of(tasks).into(), attempts.into());
-    let concurrency = (2 * settings.max_in_flight() / attempts as usize).max(MIN_CONCURRENCY);
-    let summary = Scorecard { title, tasks, runner, model, attempts, concurrency }.write(folder, identity).await?;
-    print(&summary.to_string())?;
-    print_note!("report: {}", folder.path().join("report.html").display());
-    Ok(())
 }

@@ -4,21 +4,25 @@ use std::{
     fs::File,
     io::{ErrorKind, Write},
     num::{NonZeroU32, NonZeroUsize},
-    path::PathBuf,
+    path::{Path, PathBuf},
 };
 
 use clap::Args;
+use dataset::input::{Columns, Dataset};
 use evaluate::{
     compare::compare,
+    comparison::Referee,
     completion::read_completions,
     evaluation::Evaluation,
     generate::generate,
     item::read_items,
     make_test::{TestSet, make_test},
+    model::Model,
     prompt::QuestionTemplate,
     runner::ProgramRunner,
     score::{RESAMPLES, Scoring},
 };
+use llm::budget::Usage;
 use queue::rabbitmq::BrokerSettings;
 use runtime::{
     error::Failure,
@@ -28,19 +32,16 @@ use runtime::{
 };
 use sandbox::settings::{ExecSettings, ImportsArg, SandboxChoice};
 use serde::{Deserialize, Serialize};
+use solve::scorecard::Scorecard;
 use worker_llm::settings::WriterSettings;
 
-use super::{
-    benchmark::{Asking, score},
-    filters::SeedArg,
-};
+use super::{filters::SeedArg, idle, scoring};
 use crate::command::{Context, download, print, shell_word};
-use dataset::input::Dataset;
 
 #[derive(Debug, Args)]
 pub(crate) struct EvalArgs {
-    /// Test set in the published form (a table: id, prompt, func_name, example_str, example_outputs, code), or rows of
-    /// `make-episodes`
+    /// Test set in the published form (a table: id, prompt, func_name, example_str, example_outputs, code), samples, or
+    /// rows of `make-episodes`
     #[arg(long, value_name = "TEST")]
     data: PathBuf,
     /// Output folder for verdicts.jsonl, summary.json and report.html. To continue a stopped evaluation, run the same
@@ -56,7 +57,7 @@ pub(crate) struct EvalArgs {
     /// Score only the first N items of the test set
     #[arg(long, value_name = "N")]
     max_items: Option<NonZeroUsize>,
-    /// Values of k for pass@k [default: 1, 2, 5, 10, 20, 50 and 100 as far as there are completions, and their number]
+    /// For a test set: values of k for pass@k [default: 1, 2, 5, 10, 20, 50 and 100 as far as there are completions, and their number]
     #[arg(long, value_name = "K,…", value_delimiter = ',')]
     k: Vec<usize>,
     /// Number of resamples of the items for the 95% confidence intervals
@@ -89,90 +90,127 @@ struct ScoreSettings {
 }
 
 impl EvalArgs {
-    /// Lets the model play the rows of `make-episodes`.
-    async fn play(self, title: String, context: &Context) -> Result<(), Failure> {
-        let (llm, seed) = (&self.model.llm, self.seed.seed.unwrap_or(0));
-        if self.completions.is_some() || llm.llm_url.is_empty() || !self.k.is_empty() {
-            return Err(Failure::Usage("episodes need --llm-url, and take neither --completions nor --k".into()));
-        }
-        let dataset = Dataset::open(&self.data)?;
-        let tasks = dataset.samples().take(self.max_items.map_or(usize::MAX, usize::from));
-        let tasks = tasks.map(|task| Ok(task?.0)).collect::<Result<Vec<_>, Failure>>()?;
-        let folder = OutputFolder::open(&self.out, Command::Eval)?;
-        let model = Asking { llm, template: QuestionTemplate::load("plain", None)?, seed }.connect(context).await?;
-        let runner = match &self.broker.run {
-            Some(_) => unless_stopped(&context.stop, ProgramRunner::connect(&self.broker, &context.telemetry)).await?,
-            None => ProgramRunner::start_local(&self.exec, &context.telemetry).await?,
-        };
-        let work = score(&folder, title, &tasks, (llm, model.as_ref(), seed), self.score.n.get(), &runner);
-        let result = unless_stopped(&context.stop, work).await;
-        runner.shutdown().await;
-        result
-    }
-
     pub(crate) async fn run(mut self, context: &Context) -> Result<(), Failure> {
-        let name = |file: &PathBuf| match file.to_str() {
-            Some(url) if remote::is_url(url) => url.to_owned(),
-            _ => file.file_name().unwrap_or_default().display().to_string(),
-        };
-        let test_set = name(&self.data);
+        let data_name = name_of(&self.data);
         download([&mut self.data].into_iter().chain(&mut self.completions), remote::Needed::All, context).await?;
-        if self.data.is_file()
-            && dataset::input::rows(&self.data, None).flatten().take(1).any(|(_, row)| row.contains_key("max_calls"))
-        {
-            return self.play(test_set, context).await;
-        }
-        let ScoreSettings { float_tolerance, n } = self.score;
-        let saved_tolerance = evaluate::format::float_tolerance(&self.out)?;
-        let float_tolerance = float_tolerance.or(saved_tolerance).unwrap_or(evaluate::DEFAULT_TOLERANCE);
+        let float_tolerance = self.score.float_tolerance.or(evaluate::format::float_tolerance(&self.out)?);
+        let float_tolerance = float_tolerance.unwrap_or(evaluate::DEFAULT_TOLERANCE);
         if !(0.0..1.0).contains(&float_tolerance) {
             let message = format!("--float-tolerance {float_tolerance}: must be at least 0 and less than 1");
             return Err(Failure::Usage(message));
         }
-        let (seed, broker) = (self.seed.seed.unwrap_or(0), self.broker);
-        let (out, stop) = (&self.out, &context.stop);
-        evaluate::format::check(out)?;
+        evaluate::format::check(&self.out)?;
+        let scoring = Scoring { k: self.k.clone(), resamples: self.bootstrap, seed: self.seed.seed.unwrap_or(0) };
+        if self.has_samples() {
+            self.score_samples(data_name, float_tolerance, scoring, context).await
+        } else {
+            self.score_test_set(&data_name, float_tolerance, scoring, context).await
+        }
+    }
+
+    /// Whether `--data` holds samples or episodes, and no test set.
+    fn has_samples(&self) -> bool {
+        let is_sample = |row: &Columns| row.contains_key("max_calls") || row.contains_key("shown");
+        let mut rows = self.data.is_file().then(|| dataset::input::rows(&self.data, None)).into_iter().flatten();
+        let first = rows.find_map(Result::ok).map(|(_, row)| row);
+        self.data.join("run.json").exists()
+            || first.is_some_and(|row| is_sample(&row) && !row.contains_key("example_str"))
+    }
+
+    async fn connect(&self, template: QuestionTemplate, seed: u64, context: &Context) -> Result<Model, Failure> {
+        let llm = &self.model.llm;
+        scoring::connect(llm, template, seed, llm.budget(Usage::default())?, context).await
+    }
+
+    async fn start_runner(&self, context: &Context) -> Result<ProgramRunner, Failure> {
+        let runner = scoring::start_runner(&self.broker, &self.exec, context).await?;
+        Ok(runner.with_max_in_flight(self.programs_in_flight as usize))
+    }
+
+    async fn score_samples(
+        &self,
+        title: String,
+        float_tolerance: f64,
+        scoring: Scoring,
+        context: &Context,
+    ) -> Result<(), Failure> {
+        if !self.k.is_empty() {
+            return Err(Failure::Usage(
+                "--k is for test sets; samples and episodes take neither --completions nor --k".into(),
+            ));
+        }
+        if self.completions.is_some() || self.model.llm.llm_url.is_empty() {
+            let message = "samples and episodes need --llm-url; `solve` scores answers from a file";
+            return Err(Failure::Usage(message.into()));
+        }
+        idle::warn_of(["prompt", "prompts-dir"], "for samples and episodes, whose prompts are sent as they are");
+        let dataset = Dataset::open(&self.data)?;
+        let tasks = dataset.samples().take(self.max_items.map_or(usize::MAX, usize::from));
+        let tasks = tasks.map(|task| Ok(task?.0)).collect::<Result<Vec<_>, Failure>>()?;
+        let folder = OutputFolder::open(&self.out, Command::Eval)?;
+        let model = self.connect(QuestionTemplate::load("plain", None)?, scoring.seed, context).await?;
+        let runner = self.start_runner(context).await?;
+        let (referee, attempts) = (Referee { runner: &runner, float_tolerance }, self.score.n.get());
+        let scorecard = Scorecard { title, tasks: &tasks, referee, model: Some(&model), attempts, scoring };
+        let result = unless_stopped(&context.stop, scoring::score(scorecard, &folder)).await;
+        runner.shutdown().await;
+        result
+    }
+
+    async fn score_test_set(
+        &self,
+        name: &str,
+        float_tolerance: f64,
+        scoring: Scoring,
+        context: &Context,
+    ) -> Result<(), Failure> {
         if self.completions.as_ref().is_some_and(|file| *file == self.data && file.as_os_str() == "-") {
             return Err(Failure::Usage("--data and --completions cannot both be read from stdin".into()));
         }
-        let folder = OutputFolder::open(out, Command::Eval)?;
+        let (folder, n) = (OutputFolder::open(&self.out, Command::Eval)?, self.score.n.get());
         let (mut items, data_hash) = read_items(&self.data)?;
         items.truncate(self.max_items.map_or(usize::MAX, usize::from));
-        let scoring = Scoring { k: self.k, resamples: self.bootstrap, seed };
-        let (completions, completions_file_hash) = match &self.completions {
-            Some(file) => read_completions(file, &items).map(|(completions, hash)| (completions, Some(hash)))?,
+        let (author, completions, completions_file_hash) = match &self.completions {
+            Some(file) => {
+                let (completions, hash) = read_completions(file, &items)?;
+                let author =
+                    self.model.llm.model.clone().unwrap_or_else(|| format!("The answers in {}", name_of(file)));
+                (author, completions, Some(hash))
+            }
             None => {
-                scoring.check(n.get() as usize)?; // before any answer is paid for
+                scoring.check(n as usize)?; // before any answer is paid for
                 let template = QuestionTemplate::load(&self.model.prompt, self.model.prompts_dir.as_deref())?;
-                (generate(&mut items, &data_hash, n.get(), (&self.model.llm, &template), seed, out, stop).await?, None)
+                let model = self.connect(template, scoring.seed, context).await?;
+                let completions = generate(&mut items, &data_hash, n, &model, &self.out, &context.stop).await?;
+                (model.model.name().to_owned(), completions, None)
             }
         };
-        let model = match (&self.completions, self.model.llm.model) {
-            (None, _) => evaluate::format::generation_setting(out, "model")?.unwrap_or_default(),
-            (Some(file), model) => model.unwrap_or_else(|| format!("The answers in {}", name(file))),
-        };
-        let title = format!("{model} on {test_set}");
+        let title = format!("{author} on {name}");
         let evaluation =
             Evaluation { title, items, data_hash, completions, completions_file_hash, float_tolerance, scoring };
-        let runner = match &broker.run {
-            Some(_) => unless_stopped(stop, ProgramRunner::connect(&broker, &context.telemetry)).await?,
-            None => ProgramRunner::start_local(&self.exec, &context.telemetry).await?,
-        };
-        let runner = runner.with_max_in_flight(self.programs_in_flight as usize);
-        let summary = evaluation.run(&runner, &folder, stop).await;
+        let runner = self.start_runner(context).await?;
+        let summary = evaluation.run(&runner, &folder, &context.stop).await;
         runner.shutdown().await;
         print(&summary?.to_string())?;
-        runtime::print_note!("{}; report: {}", evaluation.title, out.join("report.html").display());
+        runtime::print_note!("{}; report: {}", evaluation.title, self.out.join("report.html").display());
         Ok(())
+    }
+}
+
+/// How a report names a file or a URL.
+fn name_of(file: &Path) -> String {
+    match file.to_str() {
+        Some(url) if remote::is_url(url) => url.to_owned(),
+        _ => file.file_name().unwrap_or_default().display().to_string(),
     }
 }
 
 #[derive(Debug, Args)]
 pub(crate) struct CompareArgs {
-    /// Output folder of the first evaluation
+    /// Output folder of `eval` or `benchmark`
     #[arg(value_name = "A")]
     first: PathBuf,
-    /// Output folder of the second evaluation, with the same test set
+    /// Output folder of the second evaluation, with the same tasks
     #[arg(value_name = "B")]
     second: PathBuf,
     /// Print JSON

@@ -13,23 +13,17 @@ use dataset::{
 };
 use evaluate::{make_episodes::chat_tools, reward::Task};
 use records::Sample;
-use runtime::{error::Failure, print_note};
+use runtime::{error::Failure, lock_file::LockFile, print_note};
 use serde_json::{Value, json};
 
 use crate::command::{Context, download, print, run_blocking, shell_word};
 
 /// verl's settings, with placeholders for our files.
 const VERL_SETTINGS: &str = include_str!("verl.yaml");
-const OWN_FILES: [&str; 7] = [
-    "train.parquet",
-    "validation.parquet",
-    "tools.yaml",
-    "case2code.yaml",
-    "train.jsonl",
-    "validation.jsonl",
-    UNFINISHED,
-];
-const UNFINISHED: &str = ".unfinished";
+const OWN_FILES: [&str; 6] =
+    ["train.parquet", "validation.parquet", "tools.yaml", "case2code.yaml", "train.jsonl", "validation.jsonl"];
+/// The new files are written to this subfolder, so that a failure leaves the earlier ones as they are.
+const UNFINISHED: &str = ".new";
 /// An empty file by which the folder of an export is known.
 const MARK: &str = ".case2code-export";
 
@@ -61,23 +55,41 @@ impl ExportArgs {
     fn write(&self) -> Result<(), Failure> {
         let datasets: Vec<Dataset> =
             self.inputs.iter().map(|path| Dataset::open_finished(path)).collect::<Result<_, _>>()?;
-        let out = self.empty_folder()?;
-        let [train, validation] = [false, true].map(|split| self.write_split(&datasets, split, &out));
-        let (train, validation) = (train?, validation?);
+        let (out, _lock) = self.open_folder()?;
+        let new = out.join(UNFINISHED);
+        let _ = fs::remove_dir_all(&new); // only a killed process leaves it
+        fs::create_dir(&new)?;
+        let result = self.write_files(&datasets, &new, &out).and_then(|advice| {
+            for name in OWN_FILES {
+                match (new.join(name), out.join(name)) {
+                    (new, old) if new.exists() => fs::rename(new, old)?,
+                    (_, old) if old.exists() => fs::remove_file(old)?,
+                    _ => {}
+                }
+            }
+            print(&advice)
+        });
+        fs::remove_dir_all(new)?;
+        result
+    }
+
+    /// Writes the files to `new`. They name each other as they will stand in `out`. Returns how to use them.
+    fn write_files(&self, datasets: &[Dataset], new: &Path, out: &Path) -> Result<String, Failure> {
+        let (train, validation) = (self.write_split(datasets, false, new)?, self.write_split(datasets, true, new)?);
         if train + validation == 0 {
-            return Err(Failure::Usage("the input has no samples".into()));
+            return Err(Failure::Usage("the input has no samples that are fit for training".into()));
         }
         print_note!("{train} tasks for training and {validation} for validation are in {}", self.out.display());
         if self.trainer == Trainer::Slime {
             let data = shell_word(&out.join(if train > 0 { "train.jsonl" } else { "validation.jsonl" }));
-            return print(&format!(
+            return Ok(format!(
                 "Start `case2code serve`, and give slime these flags:\n  --prompt-data {data} --input-key prompt \
                  --label-key label --apply-chat-template --rm-type remote_rm --rm-url http://127.0.0.1:8080/slime\n"
             ));
         }
         let tool = |schema| json!({ "class_name": "case2code.verl_tool.HiddenFunctionTool", "config": { "type": "native" }, "tool_schema": schema });
         let tools: Value = chat_tools(1, 1).into_iter().map(tool).collect();
-        fs::write(out.join("tools.yaml"), format!("{:#}\n", json!({ "tools": tools })))?;
+        fs::write(new.join("tools.yaml"), format!("{:#}\n", json!({ "tools": tools })))?;
         let path = |name: &str| json!(out.join(name)).to_string();
         // A power of two suits the usual numbers of GPUs. Half of the tasks may be left out for their length.
         let batch = 1_u64 << (if train > 0 { train } else { validation } / 2).clamp(1, 64).ilog2();
@@ -89,36 +101,35 @@ impl ExportArgs {
             .replace("$VALIDATION", &path(if validation > 0 { "validation.parquet" } else { "train.parquet" }))
             .replace("$VALIDATES", &(train > 0 && validation > 0).to_string())
             .replace("$TOOLS", &path("tools.yaml"));
-        fs::write(out.join("case2code.yaml"), settings)?;
-        print(&format!(
+        fs::write(new.join("case2code.yaml"), settings)?;
+        Ok(format!(
             "Add your model and GPUs to this command:\n  python -m verl.trainer.main_ppo --config-path {} --config-name case2code \
              actor_rollout_ref.model.path=MODEL\n",
-            shell_word(&out)
+            shell_word(out)
         ))
     }
 
-    /// Returns its whole path. Only files of an earlier export are deleted.
-    fn empty_folder(&self) -> Result<PathBuf, Failure> {
+    /// Returns its whole path. It must be new, or hold an earlier export.
+    fn open_folder(&self) -> Result<(PathBuf, LockFile), Failure> {
         let refusal = |problem: String| Failure::Usage(format!("--out {}: {problem}", self.out.display()));
-        let entries =
-            fs::create_dir_all(&self.out).and_then(|()| fs::read_dir(&self.out)?.collect::<Result<Vec<_>, _>>());
-        let entries = entries.map_err(|error| refusal(error.to_string()))?;
-        let is_export = entries.is_empty() || self.out.join(MARK).exists();
-        if !is_export {
+        let entries = fs::create_dir_all(&self.out).and_then(|()| fs::read_dir(&self.out));
+        if entries.map_err(|error| refusal(error.to_string()))?.next().is_some() && !self.out.join(MARK).exists() {
             return Err(refusal("it has other files; choose a new folder".into()));
         }
-        fs::write(self.out.join(MARK), "")?;
-        for entry in entries.iter().filter(|entry| OWN_FILES.iter().any(|name| entry.file_name() == *name)) {
-            fs::remove_file(entry.path())?;
-        }
-        Ok(self.out.canonicalize()?)
+        let lock = LockFile::take(&self.out.join(MARK)).map_err(|error| refusal(error.to_string()))?;
+        Ok((self.out.canonicalize()?, lock))
     }
 
     /// Returns the number of its tasks. A split without any gets no file.
     fn write_split(&self, datasets: &[Dataset], is_for_validation: bool, out: &Path) -> Result<u64, Failure> {
-        let (unfinished, mut count) = (out.join(UNFINISHED), 0);
+        let (unfinished, mut count, mut unfair) = (out.join("split"), 0, 0);
         let samples = datasets.iter().flat_map(Dataset::samples);
         let samples = samples.filter(|it| it.as_ref().map_or(true, |(_, split)| *split == is_for_validation));
+        let samples = samples.filter(|it| {
+            let is_unfair = it.as_ref().is_ok_and(|(sample, _)| sample.traits.episodes_only && !sample.is_episode());
+            unfair += u64::from(is_unfair);
+            !is_unfair
+        });
         let samples = samples.map(|sample| checked(sample?.0)).inspect(|_| count += 1);
         let file = File::create(&unfinished)?;
         let extension = match self.trainer {
@@ -146,6 +157,11 @@ impl ExportArgs {
                 writer.into_inner().map_err(anyhow::Error::from)?.sync_all().map(|()| "jsonl")?
             }
         };
+        if unfair > 0 {
+            print_note!(
+                "{unfair} samples are left out, because they are fit only for episodes; `make-episodes` takes them"
+            );
+        }
         let name = format!("{}.{extension}", if is_for_validation { "validation" } else { "train" });
         if count > 0 { fs::rename(unfinished, out.join(name)) } else { fs::remove_file(unfinished) }?;
         Ok(count)

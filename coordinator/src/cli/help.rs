@@ -1,54 +1,52 @@
-//! Arranges the help texts. `--help` lists every option, in groups. `-h` shows the common ones.
+//! Arranges the help texts. `--help` lists every option, in groups. `-h` shows an example and the common ones.
 
 use clap::{Arg, Command};
 
-/// Options that `-h` shows, with a text that fits on a line.
-const COMMON: [(&str, &str); 20] = [
-    ("raw", "Python files, notebooks or tables, or folders of them; also hf://, s3:// and gs://"),
-    ("config", "Settings file (TOML)"),
-    ("out", "Output folder; the same command continues a stopped run"),
-    ("dry_run", "Estimate requests, tokens and cost; send nothing"),
-    ("seed", "Seed for all random choices"),
-    ("max_functions", "Stop after this many collected functions"),
-    ("writer", "Who writes the inputs"),
-    ("review", "Whether the model reviews the samples"),
-    ("llm_url", "URL of the LLM server"),
-    ("model", "Name of the model"),
-    ("reviewer", "Flags of another model for reviews"),
-    ("batch", "Use the batch API, at half the price"),
-    ("cache", "Folder that keeps the model's answers"),
-    ("price", "Price of a million prompt and completion tokens"),
-    ("max_cost", "Stop at this cost"),
-    ("sandbox", "How programs are isolated"),
-    ("timeout", "CPU seconds for one call"),
-    ("profile", "Rules for samples: our own, or the published ones"),
-    ("format", "Format of the output"),
-    ("task", "Kinds of samples"),
-];
+use super::idle;
 
-/// Options that `-h` also shows, with their whole text, except for `run`.
-const COMMON_ELSEWHERE: [&str; 17] = [
-    "episodes",
-    "size",
-    "hide_rules",
-    "rules",
-    "distractors",
-    "address",
-    "amqp_url",
-    "attempts",
-    "completions",
-    "explain",
-    "imports",
-    "k",
-    "pass_rate",
-    "rejected",
-    "requests",
-    "run",
-    "slots",
-];
+/// A command, the arguments of its example, and the options that `-h` shows besides the required ones.
+type Entry = (&'static str, &'static str, &'static str);
 
-/// For a command with at most this many options, `-h` shows all.
-const FEW_OPTIONS: usize = 10;
+/// The commands under their headings, in the order of the help.
+#[rustfmt::skip]
+const COMMANDS: [(&str, &[Entry]); 5] = [
+    ("Making tasks", &[
+        ("vary", "--n 1000 --out OUT", "size hide-rules rules distractors seed chat format sandbox"),
+        ("run", "corpus/ --llm-url http://localhost:8000/v1 --out OUT",
+            "dry-run max-functions derive variants imports validation chat format llm-url model reviewer batch cache price max-cost parts part sandbox"),
+        ("view", "OUT", "where port"),
+        ("select", "OUT1 OUT2 --where 'lines>4' --out TRAIN", "where exclude max-per-behaviour chat format"),
+        ("doctor", "--llm-url http://localhost:8000/v1", "llm-url model python amqp-url"),
+    ]),
+    ("Training and scoring", &[
+        ("serve", "--address 127.0.0.1:8080", "address token curriculum episode-log imports sandbox slots run"),
+        ("export", "OUT --for verl --out FILES", ""),
+        ("make-episodes", "episodes.jsonl --from OUT", "examples calls checks names"),
+        ("benchmark", "--llm-url http://localhost:8000/v1 --out SCORES", "llm-url model size episodes rules attempts max-tokens"),
+        ("eval", "--data test.jsonl --llm-url http://localhost:8000/v1 --out SCORES", "llm-url model completions n max-tokens"),
+        ("compare", "SCORES1 SCORES2", "json"),
+        ("make-test", "test.jsonl --from OUT", "n held-out seed"),
+        ("solve", "OUT --llm-url http://localhost:8000/v1 --out SOLVED",
+            "out llm-url model attempts pass-rate completions requests dry-run price max-cost"),
+    ]),
+    ("Looking at a run", &[
+        ("show", "OUT my_function", ""),
+        ("report", "OUT", "json"),
+        ("status", "--run demo", "run parts watch json amqp-url"),
+    ]),
+    ("A fleet", &[
+        ("submit", "corpus/ --run demo", "run amqp-url parts part derive imports max-functions validation"),
+        ("sink", "--run demo --out OUT", "run amqp-url parts part chat format"),
+        ("dead", "--run demo", "run amqp-url limit json"),
+        ("purge", "--run demo --yes", "run amqp-url yes force"),
+    ]),
+    ("Single stages", &[
+        ("collect", "corpus/ > functions.jsonl", "explain rejected imports max-functions"),
+        ("write-inputs", "functions.jsonl --llm-url http://localhost:8000/v1 > inputs.jsonl", "rejected llm-url model writer cache"),
+        ("execute", "inputs.jsonl > executed.jsonl", "rejected imports sandbox timeout"),
+        ("assemble", "OUT --chat --out CHAT", "out rejected chat format task"),
+    ]),
+];
 
 /// An option is in the group that its settings struct names, or else in that of the struct before it. These options
 /// belong to no such struct, and would end up in a group that has nothing to do with them.
@@ -60,91 +58,94 @@ const GROUPS: [(&str, &[&str]); 2] = [
     ),
 ];
 
-/// Settings of the writer that `eval` and `solve` do not use.
-const NOT_FOR_EVAL: [&str; 8] =
-    ["writer", "review", "structured", "structured_prompt", "rounds", "repair", "repair_prompt", "inputs"];
+/// The commands in the order of the help.
+#[cfg(test)]
+pub(super) fn commands(program: &Command) -> impl Iterator<Item = &Command> {
+    COMMANDS.iter().flat_map(|(_, entries)| *entries).filter_map(|(name, ..)| program.find_subcommand(name))
+}
 
-pub(super) const WITHOUT_EFFECT: &str = "Accepted, but without effect here";
-
-/// Groups the options of all commands, shortens `-h`, and adapts the settings of the writer for `eval`.
-pub(super) fn shorten(command: Command) -> Command {
-    let prompt = "`code-block` adds to the item's prompt what the answer must look like, and `evaluate` does so in the \
+/// Gives the program its help texts, and the commands that score answers their defaults.
+pub(super) fn arrange(program: Command) -> Command {
+    let prompt = "For a test set: `code-block` adds to the item's prompt what the answer must look like, and `evaluate` does so in the \
                   published wording. `plain` is the item's prompt alone, for models that were tuned on such prompts";
-    // A trial costs money, so OPENAI_BASE_URL, which may be meant for other programs, does not start one.
-    let command = command.mut_subcommand("doctor", |doctor| doctor.mut_arg("llm_url", |url| url.env(None::<&str>)));
-    let command = command.mut_args(group).mut_args(shorten_option).mut_subcommands(shorten_command);
-    // A variant shows as many examples as it takes to rule out the others.
-    let idle = |option: Arg| option.help_heading(WITHOUT_EFFECT);
-    let command = command.mut_subcommand("vary", |it| it.mut_arg("shown", idle).mut_arg("max_output_chars", idle));
-    let command = command.mut_subcommand("benchmark", |it| it.mut_arg("max_tokens", for_answers));
-    command.mut_subcommand("solve", adapt_solve).mut_subcommand("eval", |eval| {
-        eval.mut_arg("prompt", |arg| arg.default_value(evaluate::prompt::DEFAULT).help(prompt)).mut_args(group_for_eval)
-    })
+    let program = program
+        // A trial costs money, so OPENAI_BASE_URL, which may be meant for other programs, does not start one.
+        .mut_subcommand("doctor", |doctor| doctor.mut_arg("llm_url", |url| url.env(None::<&str>)))
+        .mut_subcommand("benchmark", |benchmark| benchmark.mut_arg("max_tokens", for_answers))
+        .mut_subcommand("eval", |eval| {
+            eval.mut_arg("prompt", |it| it.default_value(evaluate::prompt::DEFAULT).help(prompt))
+                .mut_arg("max_tokens", |it| it.help("Maximum number of tokens in one answer"))
+        })
+        .mut_subcommand("solve", adapt_solve);
+    let program = idle::hide(program.mut_args(|option| group(option).hide_short_help(true)));
+    let template =
+        format!("{{about}}\n\n{{usage-heading}} {{usage}}\n{}\nOptions:\n{{options}}{{after-help}}", list(&program));
+    let program = program.help_template(template).after_help("`case2code COMMAND -h` shows an example.");
+    program.mut_subcommands(arrange_command)
+}
+
+/// The commands under their headings.
+fn list(program: &Command) -> String {
+    let mut text = String::new();
+    for (heading, entries) in COMMANDS {
+        text += &format!("\n{heading}:\n");
+        for command in entries.iter().filter_map(|(name, ..)| program.find_subcommand(name)) {
+            text += &format!("  {:<15}{}\n", command.get_name(), command.get_about().cloned().unwrap_or_default());
+        }
+    }
+    text
 }
 
 /// Attempts must differ from each other, and need room for reasoning.
 fn adapt_solve(solve: Command) -> Command {
     let prompt = "`plain` is the sample's prompt alone. A template in --prompts-dir can add to it";
-    let without_effect = |option: Arg| option.help_heading(WITHOUT_EFFECT).hide_short_help(true);
     solve
         .mut_arg("prompt", |arg| arg.default_value("plain").help(prompt))
         .mut_arg("temperature", |arg| arg.default_value("0.8"))
         .mut_arg("max_tokens", for_answers)
-        .mut_args(group_for_eval)
-        .mut_arg("n", without_effect)
-        .mut_arg("frugal", without_effect)
 }
 
 fn for_answers(max_tokens: Arg) -> Arg {
     max_tokens.default_value("4096").help("Maximum number of tokens in one answer")
 }
 
-fn shorten_command(command: Command) -> Command {
-    let command = command.mut_args(group);
-    if command.get_arguments().count() <= FEW_OPTIONS {
-        return command;
-    }
-    let is_run = command.get_name() == "run";
-    let command = command.after_help("`--help` lists all options.");
-    command.after_long_help("docs/providers.md explains environment variables and settings files.").mut_args(|option| {
-        let name = option.get_id().as_str();
-        let is_needed = option.is_positional() || option.is_required_set() || name == "out";
-        if !is_run && (is_needed || COMMON_ELSEWHERE.contains(&name)) { option } else { shorten_option(option) }
+fn arrange_command(command: Command) -> Command {
+    let mut entries = COMMANDS.iter().flat_map(|(_, entries)| *entries);
+    let Some(&(name, example, common)) = entries.find(|(name, ..)| *name == command.get_name()) else { return command };
+    let note = command.get_after_help().map(|note| format!("{note}\n\n")).unwrap_or_default();
+    let example = format!("{note}Example:\n  case2code {name} {example}\n\n");
+    let command = command.after_help(format!("{example}`--help` lists all options."));
+    let command =
+        command.after_long_help(example + "docs/providers.md explains environment variables and settings files.");
+    command.mut_args(|mut option| {
+        if matches!(name, "benchmark" | "eval" | "solve") && option.get_help_heading() == Some("Writing inputs") {
+            option = option.help_heading("Asking a model");
+        }
+        let is_common = common.split(' ').any(|flag| option.get_long() == Some(flag));
+        let is_needed = option.is_positional() || option.is_required_set();
+        if is_common || is_needed { with_short_text(group(option)) } else { group(option).hide_short_help(true) }
     })
 }
 
 fn group(option: Arg) -> Arg {
-    let option = option.hide(false);
     match GROUPS.iter().find(|(_, names)| names.contains(&option.get_id().as_str())) {
         Some((heading, _)) if !option.is_positional() => option.help_heading(*heading),
         _ => option,
     }
 }
 
-fn group_for_eval(option: Arg) -> Arg {
-    if NOT_FOR_EVAL.contains(&option.get_id().as_str()) {
-        option.help_heading(WITHOUT_EFFECT).hide_short_help(true)
-    } else if option.get_help_heading() == Some("Writing inputs") {
-        option.help_heading("Asking a model")
-    } else {
-        option
-    }
-}
-
-fn shorten_option(option: Arg) -> Arg {
-    let name = option.get_id().as_str();
-    let Some((_, short)) = COMMON.iter().find(|(common, _)| *common == name) else {
-        return option.hide_short_help(true);
-    };
-    let long = option.get_long_help().or(option.get_help()).cloned().unwrap_or_default();
-    option.help(*short).long_help(long)
+/// Lets `-h` show only the first sentence.
+fn with_short_text(option: Arg) -> Arg {
+    let long = option.get_long_help().or(option.get_help()).map(ToString::to_string).unwrap_or_default();
+    let end = long.match_indices(". ").map(|(at, _)| at).find(|at| !long[..*at].ends_with("e.g"));
+    option.help(long[..end.unwrap_or(long.len())].to_owned()).long_help(long)
 }
 
 #[cfg(test)]
 mod tests {
     use clap::CommandFactory;
 
-    use super::{super::Cli, shorten};
+    use super::{super::Cli, COMMANDS, arrange};
 
     /// The options that have an entry of their own. Descriptions, which may name others, are indented further.
     fn listed(help: &str) -> Vec<&str> {
@@ -152,17 +153,21 @@ mod tests {
     }
 
     #[test]
-    fn long_help_lists_every_option_and_short_help_few() {
-        let mut program = shorten(Cli::command());
+    fn each_command_has_a_valid_example_and_its_common_options() {
+        let mut program = arrange(Cli::command());
+        let entries = Vec::from_iter(COMMANDS.iter().flat_map(|(_, entries)| *entries));
+        assert_eq!(entries.len(), program.get_subcommands().count());
         program.build();
-        for command in program.get_subcommands_mut() {
+        for (name, example, common) in entries {
+            let line = format!("case2code {name} {}", example.split(" > ").next().unwrap_or_default());
+            assert!(program.clone().try_get_matches_from(line.split(' ')).is_ok(), "{line}");
+            let command = program.find_subcommand_mut(name).expect("a command");
             let (long, short) = (command.render_long_help().to_string(), command.render_help().to_string());
-            for option in command.get_arguments().filter_map(clap::Arg::get_long) {
-                assert!(listed(&long).contains(&option), "`{command} --help` lacks --{option}");
+            for option in command.get_arguments().filter(|it| !it.is_hide_set()).filter_map(clap::Arg::get_long) {
+                assert!(listed(&long).contains(&option), "`{name} --help` lacks --{option}");
             }
-            let without_group = command.get_arguments().filter(|option| option.get_help_heading().is_none());
-            assert!(without_group.count() <= 15, "{long}");
-            assert!(listed(&short).len() <= 22, "{short}");
+            assert!(common.split_whitespace().all(|option| listed(&short).contains(&option)), "{short}");
+            assert!(listed(&short).len() <= 22 && short.contains("Example:"), "{short}");
         }
     }
 }

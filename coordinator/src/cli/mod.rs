@@ -7,9 +7,11 @@ mod evaluation;
 mod export;
 mod filters;
 mod help;
+mod idle;
 #[cfg(test)]
 mod reference;
 mod saved_settings;
+mod scoring;
 mod serve;
 mod solve;
 
@@ -20,7 +22,7 @@ use runtime::{error::Failure, settings, telemetry::Telemetry};
 
 use crate::{command::Context, doctor, run, show, sink::fleet, status, submit, vary};
 
-/// Turns raw Python code into Case2Code training data, and scores models on it.
+/// Makes tasks in which a model sees what a Python function returns, and writes the function.
 #[derive(Debug, Parser)]
 #[command(name = "case2code", version, propagate_version = true, max_term_width = 100)]
 struct Cli {
@@ -36,11 +38,11 @@ struct Cli {
 
 #[derive(Debug, Subcommand)]
 enum Command {
-    /// Make samples without a corpus or a model: variants of built-in functions, or of your own
+    /// Make tasks without a model: variants of built-in functions, or of your own
     Vary(Box<vary::VaryArgs>),
     /// Turn raw code into training samples, with all stages in one process
     Run(Box<run::RunArgs>),
-    /// Let a model answer the samples of a run: pass rates, better tests, and data for SFT and DPO
+    /// Let a model answer samples: pass rates, better tests, and data for SFT and DPO
     Solve(Box<solve::SolveArgs>),
     /// Filter, merge or convert datasets, without a model
     Select(datasets::SelectArgs),
@@ -54,27 +56,27 @@ enum Command {
     Execute(filters::ExecuteArgs),
     /// Make samples from executed functions (JSON Lines)
     Assemble(filters::AssembleArgs),
-    /// Fleet: extract functions and send them to the workers
+    /// Extract functions and send them to the workers
     Submit(submit::SubmitArgs),
-    /// Fleet: receive the results of the workers and write samples
+    /// Receive the results of the workers and write samples
     Sink(fleet::SinkArgs),
     /// Show the progress of a fleet, or of a run in parts
     Status(status::StatusArgs),
-    /// Fleet: list messages that belong to no item of a run, with the reason
+    /// List messages that belong to no item of a run, with the reason
     Dead(status::DeadArgs),
-    /// Fleet: delete the queues of a run and all messages in them
+    /// Delete the queues of a run and all messages in them
     Purge(status::PurgeArgs),
     /// Score a model on the held-out functions of the starter set
     Benchmark(Box<benchmark::BenchmarkArgs>),
-    /// Score a model's answers to a Case2Code test set with pass@k
+    /// Score a model on a test set, on samples or on episodes
     Eval(Box<evaluation::EvalArgs>),
-    /// Serve rewards and episodes for reinforcement learning over HTTP, and run scripts as SandboxFusion does
+    /// Serve rewards, episodes and scripts for reinforcement learning over HTTP
     Serve(Box<serve::ServeArgs>),
-    /// Compare two evaluations, and test whether the difference may be chance
+    /// Test whether two results of `eval` or `benchmark` differ by more than chance
     Compare(evaluation::CompareArgs),
     /// Build a test set from samples
     MakeTest(evaluation::MakeTestArgs),
-    /// Make prompts from samples for a model that may call the function before it answers
+    /// Make prompts for a model that may call the function before it answers
     MakeEpisodes(episodes::MakeEpisodesArgs),
     /// Write the files with which verl or slime train on samples or episodes
     Export(export::ExportArgs),
@@ -82,18 +84,19 @@ enum Command {
     Report(datasets::ReportArgs),
     /// Print what became of one function or one file, by default the first sample
     Show(show::ShowArgs),
-    /// Check which sandboxes work on this machine and whether the broker can be reached
+    /// Check the sandboxes of this machine, an LLM server and the broker
     Doctor(doctor::DoctorArgs),
 }
 
 /// Parses the command line and runs the command.
 pub fn main() -> Result<(), Failure> {
-    let matches = settings::read_with_saved(help::shorten(Cli::command()), saved_settings::of_run)?;
+    let matches = settings::read_with_saved(help::arrange(Cli::command()), saved_settings::of_run)?;
     let mut cli = Cli::from_arg_matches(&matches).map_err(|error| Failure::Usage(error.to_string()))?;
     if let Some(file) = &cli.config {
         settings::check_keys(file, &known_keys())?;
     }
     let (name, matches) = matches.subcommand().ok_or_else(|| Failure::Usage("no command given; see --help".into()))?;
+    idle::warn(name, matches);
     match (&mut cli.command, saved_settings::shown_of_run(name, matches)) {
         (Command::Run(args), Some(shown)) => args.assemble.shown = shown,
         (Command::Sink(args), Some(shown)) => args.assemble.shown = shown,
@@ -105,15 +108,7 @@ pub fn main() -> Result<(), Failure> {
     let runtime = tokio::runtime::Builder::new_multi_thread().enable_all().build().map_err(anyhow::Error::from)?;
     let result = runtime.block_on(async {
         let telemetry = Telemetry::of(name, run.map(String::as_str))?;
-        // The others may run in the container of a process that already uses the port (`kubectl exec`).
-        if let Command::Run(_)
-        | Command::WriteInputs(_)
-        | Command::Submit(_)
-        | Command::Sink(_)
-        | Command::Eval(_)
-        | Command::Solve(_)
-        | Command::Serve(_) = &cli.command
-        {
+        if idle::serves_metrics(name) {
             telemetry.serve(cli.metrics_addr)?;
         }
         let stop = runtime::shutdown::on_signals().map_err(anyhow::Error::from)?;

@@ -26,13 +26,13 @@ fn row(option: &Arg) -> String {
 }
 
 fn page() -> String {
-    let (program, mut page) = (help::shorten(Cli::command()), format!("{INTRODUCTION}\n"));
+    let (program, mut page) = (help::arrange(Cli::command()), format!("{INTRODUCTION}\n"));
     // Each row stands once, under the commands that have it.
     let mut rows: Vec<(String, Vec<&str>)> = Vec::new();
-    for command in program.get_subcommands() {
+    for command in help::commands(&program) {
         let about = command.get_about().map(ToString::to_string).unwrap_or_default();
         page += &format!("- `{}`: {about}\n", command.get_name());
-        for option in command.get_arguments().filter(|it| it.get_help_heading() != Some(help::WITHOUT_EFFECT)) {
+        for option in command.get_arguments().filter(|it| !it.is_hide_set()) {
             let row = row(option);
             match rows.iter_mut().find(|(known, _)| *known == row) {
                 Some((_, commands)) => commands.push(command.get_name()),
@@ -40,7 +40,7 @@ fn page() -> String {
             }
         }
     }
-    rows.splice(..0, program.get_arguments().map(|option| (row(option), vec!["all commands"])));
+    rows.splice(..0, program.get_arguments().map(|option| (row(option), vec!["general"])));
     while let Some((_, commands)) = rows.first().cloned() {
         page += &format!("\n## {}\n\n| Flag | Default | Meaning |\n|---|---|---|\n", commands.join(", "));
         page.extend(rows.extract_if(.., |(_, own)| *own == commands).map(|(row, _)| format!("| {row} |\n")));

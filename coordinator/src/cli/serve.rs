@@ -3,22 +3,14 @@
 use std::{io::Read, net::SocketAddr, path::PathBuf};
 
 use clap::Args;
-use evaluate::runner::ProgramRunner;
 use queue::rabbitmq::BrokerSettings;
-use runtime::{
-    error::Failure,
-    settings::finite,
-    shutdown::{CancellationToken, unless_stopped},
-    telemetry::register,
-};
+use runtime::{error::Failure, settings::finite, shutdown::CancellationToken, telemetry::register};
 use sandbox::settings::{ExecSettings, ImportsArg};
 use serve::{EpisodeLog, ServeMetrics, Server};
 use tokio::net::TcpListener;
-use variants::{
-    curriculum::Tasks,
-    source::{Inputs, Source},
-};
+use variants::{curriculum::Tasks, source::Source, user_input::Inputs};
 
+use super::scoring::start_runner;
 use crate::command::{Context, print};
 
 /// Without `--slots`, there are at least this many sandboxes, so that a few answers that hang do not occupy all of them.
@@ -43,7 +35,7 @@ pub(crate) struct ServeArgs {
     /// Append a line of JSON for each finished episode to this file. `view` shows it, and `select --pass-rates` reads it
     #[arg(long, value_name = "FILE")]
     episode_log: Option<PathBuf>,
-    /// Give new tasks whose difficulty follows the trainee. This file keeps the level of each function
+    /// Give new tasks whose difficulty follows the trainee. This file keeps the difficulty of each function
     #[arg(long, value_name = "FILE")]
     curriculum: Option<PathBuf>,
     /// Take the functions for these tasks from a Python file, a folder of such files, or the output of `run --derive
@@ -78,15 +70,9 @@ impl ServeArgs {
         let (telemetry, stop) = (&context.telemetry, &context.stop);
         let metrics = ServeMetrics::unregistered()?;
         register(&telemetry.registry, metrics.collectors())?;
-        let runner = match &self.broker.run {
-            Some(_) => unless_stopped(stop, ProgramRunner::connect(&self.broker, telemetry)).await,
-            None => {
-                let mut settings = self.exec.clone().with_imports(&self.imports.imports);
-                settings.slots = settings.slots.or(Some(settings.slots().max(MIN_DEFAULT_SLOTS)));
-                ProgramRunner::start_local(&settings, telemetry).await
-            }
-        };
-        let runner = match runner {
+        let mut settings = self.exec.clone().with_imports(&self.imports.imports);
+        settings.slots = settings.slots.or(Some(settings.slots().max(MIN_DEFAULT_SLOTS)));
+        let runner = match start_runner(&self.broker, &settings, context).await {
             // The server was stopped before it had any request.
             Err(Failure::Interrupted) => return Ok(()),
             runner => runner?,

@@ -13,8 +13,8 @@ use dataset::{
     input::Dataset,
     output::{Format, Layout},
 };
-use evaluate::{prompt::QuestionTemplate, runner::ProgramRunner};
-use llm::{Metrics, budget::Budget, settings::Api};
+use evaluate::prompt::QuestionTemplate;
+use llm::{budget::Budget, settings::Api};
 use queue::rabbitmq::BrokerSettings;
 use records::ExecutionEnvironment;
 use runtime::{
@@ -22,7 +22,6 @@ use runtime::{
     manifest::{Identity, Manifest},
     output_folder::{Command, OutputFolder},
     shutdown::unless_stopped,
-    telemetry::register,
     usage::share,
 };
 use sandbox::settings::{ExecSettings, ImportsArg};
@@ -33,14 +32,13 @@ use solve::{
     estimate,
     file::AnswerFile,
     input::{self, Part},
-    model::Model,
     output::Output,
     pages,
     solver::{DEFAULT_ATTEMPTS, Solver, Source},
 };
 use worker_llm::settings::WriterSettings;
 
-use super::filters::SeedArg;
+use super::{filters::SeedArg, scoring};
 use crate::{
     command::{Context, download, print},
     usage::{self, SolveUsage},
@@ -178,24 +176,16 @@ impl SolveArgs {
         let source = match file {
             Some(file) => Source::File(file),
             None => {
-                let metrics = Metrics::unregistered()?;
-                register(&context.telemetry.registry, metrics.collectors())?;
-                let (settings, template, seed) = (&self.model.llm, self.template()?, self.seed.seed.unwrap_or(0));
-                let model = llm::store::Model::connect(settings, &metrics, budget.clone(), seed);
-                let model = Model { model: unless_stopped(&context.stop, model).await?, template };
-                identity = identity.with(model.identity(settings, seed))?;
+                let seed = self.seed.seed.unwrap_or(0);
+                let model = scoring::connect(&self.model.llm, self.template()?, seed, budget.clone(), context).await?;
+                identity = identity.with(&model.identity)?;
                 Source::Model(Box::new(model))
             }
         };
         let Some(folder) = folder.resume(&identity)? else { return Ok(()) };
         let assembler = input::assembler(&run.identity)?;
-        let runner = match &self.broker.run {
-            Some(_) => unless_stopped(&context.stop, ProgramRunner::connect(&self.broker, &context.telemetry)).await?,
-            None => {
-                let exec = self.exec.clone().with_imports(&self.imports.imports);
-                ProgramRunner::start_local(&exec, &context.telemetry).await?
-            }
-        };
+        let exec = self.exec.clone().with_imports(&self.imports.imports);
+        let runner = scoring::start_runner(&self.broker, &exec, context).await?;
         let runner = runner.with_max_in_flight(self.programs_in_flight as usize);
         let solver = Solver {
             runner: &runner,

@@ -52,6 +52,8 @@ pub struct PartStatus {
     /// Why it has stopped.
     pub problem: Option<String>,
     told_unix_s: f64,
+    /// The URL of `--shared-index`, until the part is finished.
+    shared_index: Option<String>,
     pub identity: Identity,
 }
 
@@ -89,6 +91,7 @@ pub async fn is_published(out: &Path) -> Result<bool, Failure> {
 pub struct Board {
     writer: Arc<Writer>,
     out: Box<Path>,
+    shared_index: Option<String>,
     /// The identity of some part, if one had begun before this process.
     pub earlier: Option<Identity>,
     _heartbeat: JoinSet<Infallible>,
@@ -121,7 +124,14 @@ impl Writer {
 }
 
 impl Board {
-    pub async fn open(out: &Path, part: Part) -> Result<Self, Failure> {
+    /// Fails if the run in `out` has another number of parts.
+    pub async fn open(out: &Path, part: Part, shared_index: Option<&Path>) -> Result<Self, Failure> {
+        let earlier = read_all(out).await?.into_values().next().map(|status| status.identity);
+        if let Some(parts) = earlier.as_ref().map(|it| it.parts).filter(|parts| *parts != part.count) {
+            return Err(Failure::Usage(format!("--out {}: its run has --parts {parts}", out.display())));
+        }
+        // Opening the index reports a wrong URL.
+        let shared_index = shared_index.and_then(|place| Some(Remote::new(place).ok()?.url()));
         let (status, progress) = Default::default();
         let writer = Arc::new(Writer { remote: Remote::new(out)?, part, status, progress });
         let (mut heartbeat, own) = (JoinSet::new(), Arc::clone(&writer));
@@ -131,8 +141,7 @@ impl Board {
                 own.tell(|_| {}).await;
             }
         });
-        let earlier = read_all(out).await?.into_values().next().map(|status| status.identity);
-        Ok(Self { writer, out: out.into(), earlier, _heartbeat: heartbeat })
+        Ok(Self { writer, out: out.into(), shared_index, earlier, _heartbeat: heartbeat })
     }
 
     /// Says that the part has reached a stage with these settings. Fails if another part has other ones.
@@ -140,7 +149,12 @@ impl Board {
         let mut all = read_all(&self.out).await?;
         let own = all.remove(&self.writer.part.number);
         for (number, other) in all {
-            let differences = other.identity.differences_to_part(identity).join(", ");
+            let mut differences = other.identity.differences_to_part(identity);
+            if let Some((was, is)) = other.shared_index.as_ref().zip(self.shared_index.as_ref()).filter(|(a, b)| a != b)
+            {
+                differences.push(format!("shared_index (was {was}, is {is})"));
+            }
+            let differences = differences.join(", ");
             if !differences.is_empty() {
                 return Err(Failure::Usage(format!(
                     "--out {}: part {number} was begun with different inputs or settings: {differences}; use the same ones, \
@@ -150,7 +164,8 @@ impl Board {
             }
         }
         let (outcomes, items) = own.map_or((0, None), |own| (own.outcomes, own.items));
-        let status = PartStatus { stage, outcomes, items, problem: None, told_unix_s: 0.0, identity: identity.clone() };
+        let (identity, shared_index) = (identity.clone(), self.shared_index.clone());
+        let status = PartStatus { stage, outcomes, items, problem: None, told_unix_s: 0.0, shared_index, identity };
         *self.writer.status.lock().await = Some(status);
         self.tell(stage).await;
         Ok(())
@@ -167,7 +182,8 @@ impl Board {
 
     pub async fn tell_finished(&self, RunManifest { identity, counts, .. }: RunManifest) {
         let (stage, outcomes, items) = (Stage::Finished, counts.items, Some(counts.items));
-        let status = PartStatus { stage, outcomes, items, problem: None, told_unix_s: 0.0, identity };
+        let status =
+            PartStatus { stage, outcomes, items, problem: None, told_unix_s: 0.0, shared_index: None, identity };
         *self.writer.status.lock().await = Some(status);
         self.tell(stage).await;
     }

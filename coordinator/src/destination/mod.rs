@@ -191,7 +191,7 @@ impl Destination {
         for number in 0..self.part.count {
             let Some(part) = remote.read_json(&manifest_name(number)).await? else {
                 runtime::print_note!(
-                    "part {number} is not finished in this --out, which all parts must share; the last part writes run.json"
+                    "this part is done. Part {number} is not finished in this --out yet; the last part writes run.json"
                 );
                 return Ok(());
             };

@@ -66,7 +66,9 @@ pub fn estimate(
         let from_sample = collect::items_beyond(0, &inputs, &unlimited).unwrap_or(0);
         factor *= index.progress().expected_items(from_sample, None).max(items) as f64 / items as f64;
     }
-    if factor > 1.0 && functions > 0 {
+    if factor > 1.0 && functions == 0 {
+        text += "\nThe sample has no function, so it says nothing about the whole input. Raise --sample.\n";
+    } else if factor > 1.0 {
         estimate.scale(factor);
         let (items, functions) = (factor * items as f64, factor * functions as f64);
         text += &format!(

@@ -83,14 +83,14 @@ impl PartJob {
             return Err(Failure::Usage("--shared-index and --work-dir must be outside --out".into()));
         }
         let folder = work_folder.with_added_extension("job");
-        let lock = lock_folder(&folder, format!("part {} in {}", part.number, work_folder.display()))?;
+        let lock = lock_folder(&folder, format!("cannot begin part {} in {}", part.number, work_folder.display()))?;
         if let Some(option) = local_lock_option(&folder) {
             tracing::warn!(
                 "{} is mounted with `{option}`, so its locks hold only on this node; never run one part twice at once",
                 folder.display()
             );
         }
-        let board = Board::open(out, part).await?;
+        let board = Board::open(out, part, args.shared_index.as_deref()).await?;
         Ok(Some(Self { part, shared_index: args.shared_index.clone(), folder, board, _lock: lock }))
     }
 

@@ -74,7 +74,7 @@ struct SubmitSettings {
     /// Pause while this many messages wait in the queues
     #[arg(long, default_value = "100000")]
     in_flight: NonZeroU32,
-    /// Publish everything once more, after the broker lost its queues or the sink lost part of its journals. The sink
+    /// Publish everything once more, after the broker lost its queues or the sink lost some of its journals. The sink
     /// drops what it has already
     #[arg(long)]
     again: bool,

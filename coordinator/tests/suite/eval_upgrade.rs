@@ -42,6 +42,27 @@ fn eval(out: &Path, flags: &[&str], exit_code: i32) -> Output {
     output
 }
 
+fn released_columns(verdicts: &str) -> Vec<Value> {
+    let row = |line| {
+        let mut row: serde_json::Map<_, _> = serde_json::from_str(line).expect("JSON");
+        row.retain(|name, _| name != "id" && name != "reward");
+        row.into()
+    };
+    verdicts.lines().map(row).collect()
+}
+
+/// The releases had empty intervals at 0 and 1.
+fn released_scores(summary: &Value) -> Value {
+    let mut scores = summary["pass_at"].clone();
+    let of_each_k = scores.as_object_mut().expect("a table").values_mut();
+    for score in of_each_k.flat_map(|kinds| kinds.as_object_mut().expect("a table").values_mut()) {
+        if score["unbiased"] == 0.0 || score["unbiased"] == 1.0 {
+            score["ci95"].take();
+        }
+    }
+    scores
+}
+
 fn compare(first: &Path, second: &Path) -> Output {
     program("case2code").args(["compare", "--json"]).args([first, second]).output().expect("it starts")
 }
@@ -70,8 +91,8 @@ fn evaluations_of_the_releases_continue_without_the_model() {
                 }
                 let (journal, new) = (text(&out, ".state/items.jsonl"), table(&out, "summary.json"));
                 assert!(journal.starts_with(&kept) && journal.lines().count() == 3, "{out:?}");
-                assert_eq!(text(&out, "verdicts.jsonl"), verdicts, "{out:?}");
-                assert_eq!((&new["format"], &new["pass_at"]), (&json!(3), &summary["pass_at"]));
+                assert_eq!(released_columns(&text(&out, "verdicts.jsonl")), released_columns(&verdicts), "{out:?}");
+                assert_eq!((&new["format"], released_scores(&new)), (&json!(3), released_scores(&summary)));
             }
         }
     }

@@ -23,6 +23,7 @@ mod fleet;
 mod folders;
 mod generators;
 mod hub;
+mod idle_flags;
 mod interface;
 mod machine;
 mod metrics_doc;

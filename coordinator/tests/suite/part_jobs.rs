@@ -65,6 +65,8 @@ fn parts_collect_first_and_then_wait_for_nobody() {
     assert_eq!(status(folder)["parts"][1]["stage"], "stopped");
 
     assert!(expect_exit(0, folder, &part(1, "--collect-only")).contains("1 other parts are not yet"));
+    let elsewhere = part(0, "--collect-only").replace("-index index", "-index other");
+    assert!(expect_exit(2, folder, &elsewhere).contains("shared_index (was"));
     assert!(expect_exit(0, folder, &part(0, "--collect-only")).contains("all parts are collected"));
     expect_exit(0, folder, &part(0, execute));
     expect_exit(0, folder, &part(1, execute));

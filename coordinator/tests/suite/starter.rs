@@ -142,6 +142,48 @@ fn the_small_benchmark_has_its_own_tasks() {
 }
 
 #[test]
+fn two_runs_of_the_benchmark_are_compared() {
+    let folder = tempfile::tempdir().expect("a folder");
+    let path = |name: &str| folder.path().join(name);
+    let model = |answers: Vec<Value>| {
+        let complete = move |body: String| {
+            let request: Value = serde_json::from_str(&body).expect("JSON");
+            let is_asked = |task: &&Value| {
+                task["prompt"].as_str().map(str::trim_end)
+                    == request["messages"][0]["content"].as_str().map(str::trim_end)
+            };
+            let text = answers.iter().find(is_asked).map_or(json!("No."), |task| task["completion"].clone());
+            std::future::ready(json!({ "choices": [{ "message": { "content": text } }] }).to_string())
+        };
+        let url = serve_app(Router::new().route("/v1/chat/completions", routing::post(complete)));
+        format!("--sandbox namespace --llm-url {url}/v1 --model m")
+    };
+    let benchmark = "benchmark --size small --rules 1";
+    expect_exit(0, folder.path(), &format!("{benchmark} {} --out weak", model(Vec::new())));
+    let tasks = fs::read_to_string(path("weak/tasks.jsonl")).expect("tasks");
+    let known = Vec::from_iter(tasks.lines().take(8).map(|line| serde_json::from_str(line).expect("a row")));
+    // `eval` takes the same tasks as samples, which saves making them again.
+    fs::write(path("tasks.jsonl"), &tasks).expect("a file");
+    expect_exit(0, folder.path(), &format!("eval --data tasks.jsonl {} --out strong", model(known)));
+
+    // The rows of 0.5.0 have no index.
+    let rows = fs::read_to_string(path("weak/verdicts.jsonl")).expect("verdicts");
+    fs::write(path("weak/verdicts.jsonl"), rows.replace("\"index\":0,", "")).expect("a file");
+    let output = command(folder.path(), "compare weak strong --json").output().expect("it starts");
+    let comparison: Value = serde_json::from_slice(&output.stdout).expect("JSON");
+    let paired = &comparison["paired"][0];
+    assert_eq!(
+        json!([paired["kind"], paired["first"], paired["second"], paired["neither"]]),
+        json!(["reward", 0, 8, 52])
+    );
+    assert!(paired["p"].as_f64() < Some(0.01), "{comparison}");
+    assert_eq!(comparison["differs"], json!({ "max_tokens": [4096, 1024] }));
+
+    fs::write(path("weak/verdicts.jsonl"), rows.replace("\"id\":\"", "\"id\":\"other/")).expect("a file");
+    assert!(expect_exit(2, folder.path(), "compare weak strong").contains("no task has a known reward in both"));
+}
+
+#[test]
 #[ignore = "it makes all 200 tasks twice"]
 fn the_benchmark_scores_a_model_and_the_baselines_by_rules() {
     let folder = tempfile::tempdir().expect("a folder");

@@ -94,3 +94,24 @@ fn token_ids_come_back_and_too_many_values_are_refused() {
     assert!(reply["reward"] == 1.0 && reply["response"] == request["response"]);
     assert_eq!(server.post("/verify", &request.to_string().replace("prompt_token_ids", "other")).0, 413);
 }
+
+#[test]
+fn an_export_leaves_out_unfair_prompts_and_survives_a_failed_one() {
+    let folder = tempfile::tempdir().expect("a folder");
+    let path = folder.path();
+    run(path, "out", &[("code.py", CODE)], "");
+    let fair = json!(dataset::output::read_samples(&path.join("out")).expect("samples")[0]);
+    let mut unfair = fair.clone();
+    (unfair["id"], unfair["episodes_only"]) = ("unfair".into(), true.into());
+    fs::write(path.join("rows.jsonl"), format!("{fair}\n{unfair}\n")).expect("a file");
+    assert!(expect_exit(0, path, "export rows.jsonl --for slime --out files").contains("1 samples are left out"));
+    let exported = || fs::read_to_string(path.join("files/train.jsonl")).expect("a file");
+    let before = exported();
+    assert_eq!(before.lines().count(), 1);
+
+    fs::write(path.join("rows.jsonl"), format!("{unfair}\n")).expect("a file");
+    expect_exit(0, path, "make-episodes episodes.jsonl --from rows.jsonl");
+    expect_exit(2, path, "export episodes.jsonl --for slime --out files");
+    assert_eq!(exported(), before);
+    assert!(expect_exit(0, path, "export episodes.jsonl --for verl --out files").contains("1 tasks for training"));
+}

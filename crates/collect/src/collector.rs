@@ -6,10 +6,10 @@ use runtime::error::Failure;
 use super::{
     CollectSettings, Input, Progress,
     benchmarks::Benchmarks,
-    candidates::{Hashes, ParsedFunction, Similarity, short},
     excluded_ids::ExcludedIds,
     index::{Checkpoint, Index, Kind},
     near_duplicates::MinHashIndex,
+    parsed::{Hashes, ParsedFunction, Similarity, short},
     parser::{self, Parsed},
     reader, secrets,
     size_limit::{limited, shortened_rejection},

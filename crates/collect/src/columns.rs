@@ -5,7 +5,7 @@ use records::Meta;
 use serde_json::Value;
 use tables::Columns;
 
-use super::{CollectSettings, seeds};
+use super::{CollectSettings, ancestor};
 
 /// The default name of a column, and its other names. They count if there is no column with the default name.
 const OTHER_NAMES: [(&str, &[&str]); 7] = [
@@ -103,7 +103,7 @@ impl CollectSettings {
     pub(super) fn table_options(&self) -> tables::Options {
         let mut columns = vec![self.content_column.as_str(), &self.id_column, &self.license_column, "import_code"];
         columns.extend(self.kept_columns().chain([LANGUAGE, VENDORED, BLOB_ID, BLOB_ENCODING]));
-        columns.extend(seeds::SAMPLE_COLUMNS.into_iter().filter(|_| self.derive > 0));
+        columns.extend(ancestor::SAMPLE_COLUMNS.into_iter().filter(|_| self.derive > 0));
         let others: Vec<&str> = columns.iter().flat_map(|column| other_names(column)).copied().collect();
         columns.extend(others);
         columns.sort_unstable();

@@ -9,11 +9,12 @@ use serde::Deserialize;
 
 use super::{
     Benchmarks, CollectSettings, Index, InputIdentity,
-    candidates::{candidates_of, short},
+    candidates::candidates_of,
     entry::LocatedCode,
     index::Kind,
     location::SourceLocation,
     near_duplicates::{self, MinHashIndex},
+    parsed::short,
     secrets,
 };
 

@@ -16,7 +16,7 @@ use runtime::{
 };
 use serde_json::Value;
 
-use super::{candidates::Candidate, secrets::MASK, unique_ids::hash};
+use super::{parsed::Candidate, secrets::MASK, unique_ids::hash};
 
 /// For the hash of each id, the digests of its code. Without any, the id alone decides.
 pub(super) struct ExcludedIds(HashMap<u64, Vec<u64>>);

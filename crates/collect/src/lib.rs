@@ -19,6 +19,7 @@
 //! [`run_filter`] and [`explain`] are the command `case2code collect`. [`InputIdentity`] tells whether the input of an
 //! interrupted run is still the same.
 
+mod ancestor;
 mod benchmarks;
 mod blobs;
 mod candidates;
@@ -43,6 +44,7 @@ mod location;
 mod near_duplicates;
 mod notebook;
 mod objects;
+mod parsed;
 mod parser;
 mod probe;
 mod progress;

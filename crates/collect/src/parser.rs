@@ -19,10 +19,11 @@ use runtime::{error::Failure, parallel};
 use super::{
     CollectSettings,
     benchmarks::Benchmarks,
-    candidates::{Candidate, candidates_of},
+    candidates::candidates_of,
     entry::Entry,
     excluded_ids::ExcludedIds,
     location::Position,
+    parsed::Candidate,
     reader::{MIN_ROW_BYTES, Row},
     repository::{Project, RepositoryPath},
     secrets, seeds,

@@ -12,7 +12,7 @@ use records::{Function, KnownCall, Rejection, reason::Reason};
 use serde_json::Value;
 
 use self::text::Finding;
-use super::{CollectProfile, CollectSettings, candidates::Candidate};
+use super::{CollectProfile, CollectSettings, parsed::Candidate};
 
 pub(super) const MASK: &str = "<masked>";
 

@@ -1,6 +1,6 @@
 //! With `--derive`, finds the seeds in raw code and in the rows of finished datasets.
 
-use std::sync::{Arc, Once};
+use std::sync::Arc;
 
 use python::{Module, SeedSource};
 use records::{
@@ -8,45 +8,15 @@ use records::{
     derive::{Ancestor, Lineage},
     reason::Reason,
 };
-use runtime::output_folder::SampleFiles;
-use serde_json::Value;
-use tables::Columns;
 
 use super::{
     CollectSettings,
     benchmarks::Benchmarks,
-    candidates::{Candidate, Hashes, ParsedFunction, Problem, Similarity, Source},
-    location::SourceLocation,
+    parsed::{Candidate, Hashes, ParsedFunction, Problem, Similarity, Source},
 };
-
-/// The columns of a sample that say more about its seed.
-pub(super) const SAMPLE_COLUMNS: [&str; 7] =
-    ["switched_code", "function_name", "task", "level", "family", "meta", "split"];
 
 /// The model sees so much of a seed.
 const MAX_SEED_BYTES: usize = 4_000;
-
-/// What a row says about its function, if it is a sample.
-pub(super) fn ancestor_in(row: &Columns, location: &SourceLocation) -> Option<Ancestor> {
-    let text = |name: &str| row.get(name).and_then(Value::as_str).filter(|text| !text.is_empty());
-    let level = row.get("level").and_then(Value::as_f64).or_else(|| text("level")?.parse().ok());
-    let mut names = location.file.rsplit('/').take(2).chain(text("split"));
-    let is_sample = text("family").is_some() || text("task").and(text("function_name")).is_some();
-    if !is_sample {
-        static WARNING: Once = Once::new();
-        if level.is_some() || text("split").is_some_and(SampleFiles::is_held_out) {
-            let needs = "a row counts as a sample only with `family`, or with `function_name` and `task`";
-            WARNING.call_once(|| tracing::warn!(file = location.file, "`level` and `split` are ignored: {needs}"));
-        }
-        return None;
-    }
-    Some(Ancestor {
-        name: text("function_name").unwrap_or_default().to_owned(),
-        level: level.unwrap_or_default() as u32,
-        family: text("family").map(str::to_owned),
-        validation: names.any(SampleFiles::is_held_out),
-    })
-}
 
 /// One candidate for each function and method. A sample has only its own function.
 pub(super) fn seeds_of(source: &Arc<Source>, benchmarks: &Benchmarks, settings: &CollectSettings) -> Vec<Candidate> {

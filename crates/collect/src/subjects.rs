@@ -8,10 +8,11 @@ use runtime::{error::Failure, random::Random};
 
 use super::{
     CollectSettings, Input,
-    candidates::{Candidate, Hashes, ParsedFunction, Similarity, Source},
     entry::LocatedCode,
     location::SourceLocation,
-    near_duplicates, probe,
+    near_duplicates,
+    parsed::{Candidate, Hashes, ParsedFunction, Similarity, Source},
+    probe,
 };
 
 const MAX_SUBJECT_CHARS: usize = 1_000;

@@ -16,11 +16,11 @@ use super::{
     completion::{self, Completion},
     format, html_report,
     item::Item,
-    json_lines,
     runner::ProgramRunner,
     score::Scoring,
     summary::Summary,
     verdict::{JudgedItem, Verdict, judge},
+    verdict_file::{self, Row},
 };
 
 /// What to evaluate, and how.
@@ -107,7 +107,12 @@ impl Evaluation {
             rows.extend(positions.zip(&judged.verdicts));
         }
         rows.sort_by_key(|(position, _)| *position);
-        json_lines::write(&out.join("verdicts.jsonl"), rows.into_iter().map(|(_, row)| row))?;
+        let rows = Vec::from_iter(rows.into_iter().map(|(_, verdict)| Row {
+            id: &verdict.gen_answer_id,
+            reward: verdict.clean.is_correct().map(f64::from),
+            details: verdict,
+        }));
+        verdict_file::write(out, &rows)?;
         let summary = Summary::new(&judged, identity, environment.sandbox.clone(), unknown, &self.scoring);
         let json = serde_json::to_string_pretty(&summary).map_err(anyhow::Error::from)? + "\n";
         folder.write("summary.json", &json)?;

@@ -3,22 +3,21 @@
 use std::{cell::RefCell, collections::HashSet, path::Path};
 
 use futures_util::{StreamExt, stream};
-use llm::{
-    Answer, Metrics,
-    budget::Usage,
-    settings::LlmSettings,
-    store::{AnswerStore, Model},
-};
+use llm::{Answer, store::AnswerStore};
 use python::without_reasoning;
 use runtime::{
     error::Failure,
     progress::Progress,
     shutdown::{CancellationToken, unless_stopped},
 };
-use serde_json::json;
 
 use super::{
-    answer_file::TRUNCATED_MARK, completion::Completion, format, item::Item, json_lines, prompt::QuestionTemplate,
+    answer_file::TRUNCATED_MARK,
+    completion::Completion,
+    format,
+    item::Item,
+    json_lines,
+    model::{Model, attempt_key},
 };
 
 /// Asks a model for `n` answers to each item and writes them to `out/completions.jsonl`. Saves each answer as soon as it
@@ -29,30 +28,15 @@ pub async fn generate(
     items: &mut Vec<Item>,
     data_hash: &str,
     n: u32,
-    (settings, template): (&LlmSettings, &QuestionTemplate),
-    seed: u64,
+    Model { model, template, identity, max_in_flight }: &Model,
     out: &Path,
     stop: &CancellationToken,
 ) -> Result<Vec<Completion>, Failure> {
-    if settings.llm_url.is_empty() {
-        let message =
-            "there are no answers to score: give --completions FILE, or the server of a model with --llm-url URL";
-        return Err(Failure::Usage(message.into()));
-    }
-    let budget = settings.budget(Usage::default())?;
-    let metrics = Metrics::unregistered().map_err(anyhow::Error::from)?;
-    let model = unless_stopped(stop, Model::connect(settings, &metrics, budget, seed)).await?;
-    let identity = settings.with_sampling(json!({
-        "data": data_hash,
-        "model": model.name(),
-        "n": n,
-        "seed": seed,
-        "prompt_blake3": template.hash,
-        "prompt": template.name,
-    }));
+    let mut identity = identity.clone();
+    (identity["data"], identity["n"], identity["prompt"]) = (data_hash.into(), n.into(), template.name.as_str().into());
     format::begin_generation(out, &identity)?;
     let store = AnswerStore::open(&out.join(".state/completions.jsonl"))?;
-    let wanted = items.iter().flat_map(|item| (0..n).map(move |index| (item, format!("{}/{index}", item.id))));
+    let wanted = items.iter().flat_map(|item| (0..n).map(move |index| (item, attempt_key(&item.id, index))));
     for (_, key) in wanted.clone().take(format::items_asked_in_format_1(out)?.saturating_mul(n as usize)) {
         if store.get(&key)?.is_none() {
             store.put(&key, None)?;
@@ -68,7 +52,7 @@ pub async fn generate(
     });
     // After a failure no further request is sent. The answers to those already sent are paid for, so they are saved.
     let (has_failed, mut result, mut done) = (CancellationToken::new(), Ok(()), 0);
-    let requests = stream::iter(requests).take_until(has_failed.cancelled()).buffer_unordered(settings.max_in_flight());
+    let requests = stream::iter(requests).take_until(has_failed.cancelled()).buffer_unordered(*max_in_flight);
     let mut requests = Box::pin(requests);
     let mut progress = Progress::start("answers");
     progress.waits_for(Some("the model"));

@@ -5,11 +5,11 @@
 //!
 //! The steps of an evaluation:
 //!
-//! 1. [`item`] reads the test set. [`completion`] takes the answers from an [`answer_file`], or [`generate`] asks a model for them.
+//! 1. [`item`] reads the test set. [`completion`] takes the answers from an [`answer_file`], or [`generate`] asks a [`model`] for them.
 //! 2. [`runner`] runs programs, either in sandboxes of this process or on the workers of a fleet.
 //! 3. [`verdict`] judges the answers to an item: raw by the [`published`] rule, clean by value. First [`reference`](mod@reference) runs
 //!    the item's reference solution to find out which inputs can be scored.
-//! 4. [`evaluation`] does this for every item and writes the results.
+//! 4. [`evaluation`] does this for every item and writes the results, with a [`verdict_file`].
 //! 5. `score` computes pass@k, and [`summary`] the totals. `html_report` shows them.
 //!
 //! [`compare`] compares two evaluations. [`make_test`] builds a test set from samples. Each answer gets a
@@ -31,6 +31,7 @@ pub mod item;
 pub mod json_lines;
 pub mod make_episodes;
 pub mod make_test;
+pub mod model;
 pub mod oracle;
 pub mod prompt;
 pub mod published;
@@ -42,6 +43,7 @@ mod similarity;
 pub mod summary;
 pub mod table;
 pub mod verdict;
+pub mod verdict_file;
 
 pub use python::equality::DEFAULT_TOLERANCE;
 

@@ -36,6 +36,20 @@ impl Scoring {
         }
     }
 
+    /// The mean of some scores from 0 to 1 that are independent of each other, with its 95% confidence interval.
+    pub fn mean_of(&self, scores: &[f64]) -> Option<(f64, [f64; 2])> {
+        let count = Some(scores.len() as f64).filter(|count| *count > 0.0)?;
+        let mean = scores.iter().sum::<f64>() / count;
+        // At both ends, all resamples are alike. There the bound is the chance at which this result comes once in 40 times.
+        let bound = 0.025_f64.powf(1.0 / count);
+        let interval = match mean {
+            0.0 => [0.0, 1.0 - bound],
+            1.0 => [bound, 1.0],
+            _ => confidence_interval(scores, self.resamples, self.seed),
+        };
+        Some((mean, interval))
+    }
+
     /// The values of k for this many answers to each item.
     pub(super) fn ks(&self, answers: usize) -> Vec<usize> {
         if !self.k.is_empty() {
@@ -74,13 +88,8 @@ pub fn pass_at_k(items: &[Vec<bool>], k: usize, scoring: &Scoring) -> Score {
     let estimates: Vec<f64> =
         items.iter().map(|correct| unbiased(correct.len(), correct.iter().filter(|c| **c).count(), k)).collect();
     let passed = items.iter().filter(|correct| correct.iter().take(k).any(|is_correct| *is_correct)).count();
-    let mean = (!estimates.is_empty()).then(|| estimates.iter().sum::<f64>() / estimates.len() as f64);
-    Score {
-        unbiased: mean,
-        ci95: confidence_interval(&estimates, scoring.resamples, scoring.seed),
-        passed,
-        items: items.len(),
-    }
+    let (unbiased, ci95) = scoring.mean_of(&estimates).unzip();
+    Score { unbiased, ci95, passed, items: items.len() }
 }
 
 /// The estimate for one item with `n` answers of which `c` are right: 1 - C(n-c, k) / C(n, k).
@@ -92,13 +101,10 @@ fn unbiased(n: usize, c: usize, k: usize) -> f64 {
 }
 
 /// Draws resamples of the items and returns the range that holds the middle 95% of their means.
-fn confidence_interval(estimates: &[f64], resamples: u32, seed: u64) -> Option<[f64; 2]> {
-    if estimates.is_empty() || resamples == 0 {
-        return None;
-    }
+fn confidence_interval(estimates: &[f64], resamples: u32, seed: u64) -> [f64; 2] {
     let mut stream = blake3::Hasher::new_derive_key(SEED_CONTEXT).update(&seed.to_le_bytes()).finalize_xof();
     let mut random_bytes = vec![0; estimates.len() * 8];
-    let mut means: Vec<f64> = (0..resamples)
+    let mut means: Vec<f64> = (0..resamples.max(1))
         .map(|_| {
             stream.fill(&mut random_bytes);
             let (draws, _) = random_bytes.as_chunks::<8>();
@@ -110,7 +116,7 @@ fn confidence_interval(estimates: &[f64], resamples: u32, seed: u64) -> Option<[
         .collect();
     means.sort_by(f64::total_cmp);
     let quantile = |share: f64| means[((means.len() - 1) as f64 * share).round() as usize];
-    Some([quantile(0.025), quantile(0.975)])
+    [quantile(0.025), quantile(0.975)]
 }
 
 #[cfg(test)]
@@ -130,6 +136,13 @@ mod tests {
                 }
             }
         }
+    }
+
+    #[test]
+    fn the_interval_is_not_empty_at_the_ends() {
+        let interval =
+            |score| Scoring::default().mean_of(&[score; 40]).map(|(_, it)| it.map(|end| (end * 1000.0).round()));
+        assert_eq!([interval(0.0), interval(1.0)], [Some([0.0, 88.0]), Some([912.0, 1000.0])]);
     }
 
     #[test]

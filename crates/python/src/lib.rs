@@ -30,6 +30,7 @@ mod methods;
 mod module;
 pub mod notebook;
 pub mod presentation;
+mod python_2;
 mod reformat;
 mod repository;
 mod rewrite;

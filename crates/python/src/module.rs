@@ -15,9 +15,9 @@ use super::{
     depth::{max_depth, max_depth_of_source},
     imports::{AllowedImports, imports_of},
     methods::{MethodReader, object_of},
+    python_2::python_2_construct,
     source::encoding_in_comment,
     statement::{Statement, contains_statement, is_import},
-    versions::python_2_construct,
 };
 
 /// Newest syntax that is accepted: that of the newest Python that a sandbox runs.

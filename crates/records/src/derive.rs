@@ -2,41 +2,8 @@
 
 use serde::{Deserialize, Serialize};
 
+pub use crate::lineage::{Ancestor, Lineage};
 use crate::{Function, Generation};
-
-/// Where a derived function comes from.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(default)]
-pub struct Lineage {
-    /// See [`crate::Traits::parent`].
-    pub parent: String,
-    /// See [`crate::Traits::level`].
-    pub level: u32,
-    /// See [`crate::Traits::family`].
-    pub family: String,
-    /// Its number among the functions of its seed, from 1.
-    pub variant: u32,
-    /// The source of the seed, without comments and docstrings.
-    pub seed: String,
-    /// What the model meant the function to do. Only the reviewer sees it.
-    pub intent: String,
-    /// Whether the reviewer has mended an accident in it. It may do so once.
-    #[serde(skip_serializing_if = "crate::function::is_false")]
-    pub is_mended: bool,
-}
-
-/// What a row of a finished dataset says about its function.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Ancestor {
-    /// The name of the function. If it is empty, the last function is meant.
-    pub name: String,
-    /// See [`crate::Traits::level`].
-    pub level: u32,
-    /// See [`crate::Traits::family`].
-    pub family: Option<String>,
-    /// Whether the row is in the validation split.
-    pub validation: bool,
-}
 
 /// Code from which the model is to derive a function.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]

@@ -1,63 +1,6 @@
-use serde::{Deserialize, Deserializer, Serialize, Serializer};
+use serde::{Deserialize, Serialize};
 
-use crate::{Call, Function, Generation, Origin, function::is_false, review::Review};
-
-/// A function and the outcome of each of its example inputs.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-#[serde(remote = "Self")]
-pub struct ExecutedFunction {
-    /// The function that was executed.
-    pub function: Function,
-    /// How its inputs were written.
-    pub generation: Generation,
-    /// One execution for each example, in the order of the list `examples`.
-    pub executions: Vec<Execution>,
-    /// Whether a second execution under different conditions had the same outcomes. Null if there was none.
-    pub stable: Option<bool>,
-    /// Copies of the program with one small change each. Empty if they could not be measured, and null with `--mutants 0`.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub mutants: Option<Vec<Mutant>>,
-    /// The environment of the execution.
-    pub sandbox: SandboxInfo,
-    /// Equal for functions that have the same results on a fixed set of inputs. Empty if it was not measured.
-    #[serde(default, skip_serializing_if = "String::is_empty")]
-    pub behaviour: String,
-    /// Null if no model has reviewed the function.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub review: Option<Box<Review>>,
-    /// Only for a function with switches. Its variants have the calls, so it has no executions.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub variants: Option<Box<crate::variants::Variants>>,
-}
-
-impl ExecutedFunction {
-    /// The record of a function that has not been called.
-    pub fn without_calls(function: Function, generation: Generation, sandbox: SandboxInfo) -> Self {
-        Self {
-            function,
-            generation,
-            executions: Vec::new(),
-            stable: None,
-            mutants: None,
-            sandbox,
-            behaviour: String::new(),
-            review: None,
-            variants: None,
-        }
-    }
-}
-
-impl Serialize for ExecutedFunction {
-    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        Self::serialize(self, serializer)
-    }
-}
-
-impl<'de> Deserialize<'de> for ExecutedFunction {
-    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        Self::deserialize(deserializer).map(Self::with_marks_for_format_4)
-    }
-}
+use crate::{Call, Origin, is_false};
 
 /// One call of the function.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -72,9 +15,9 @@ pub struct Execution {
     /// Whether evaluating the output's `repr` gives the same value again. False for NaN, cyclic values and subclasses
     /// of builtin types.
     pub literal: bool,
-    /// The lines of [`Function::code`] that ran, counted from 1. Null if they were not measured.
+    /// The lines of [`Function::code`](crate::Function::code) that ran, counted from 1. Null if they were not measured.
     pub lines: Option<Vec<u32>>,
-    /// The lines of [`Function::context`] that ran during the call, counted from 1.
+    /// The lines of [`Function::context`](crate::Function::context) that ran during the call, counted from 1.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub context_lines: Vec<u32>,
     /// Indices of the mutants that this input kills. Without `origin`, a mutant that five earlier inputs kill may be
@@ -93,6 +36,11 @@ pub struct Execution {
 }
 
 impl Execution {
+    /// Its length in bytes as JSON.
+    pub fn json_bytes(&self) -> usize {
+        serde_json::to_vec(self).map_or(usize::MAX, |json| json.len())
+    }
+
     /// Whether a sample may contain the call.
     pub fn is_in_use(&self) -> bool {
         self.mark != Some(Mark::Dropped)
@@ -145,14 +93,15 @@ impl Effects {
 /// What a mutant changes. Inputs that do not kill it leave open whether the function is this one or the mutant.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Mutant {
-    /// The line of [`Function::program`] that is different, counted from 1.
+    /// The line of [`Function::program`](crate::Function::program) that is different, counted from 1.
     pub line: u32,
     /// The line in the mutant.
     pub code: String,
     /// What it changes. Older releases did not record this.
     #[serde(default)]
     pub kind: MutantKind,
-    /// Where the change starts in [`Function::program`], in bytes. It is 0 if `kind` is missing.
+    /// Where the change starts in [`Function::program`](crate::Function::program), in bytes.
+    /// It is 0 if `kind` is missing.
     #[serde(default)]
     pub offset: u32,
 }

@@ -1,7 +1,10 @@
 use serde::{Deserialize, Serialize};
 use serde_json::Map;
 
-use crate::derive::{Ancestor, Lineage};
+use crate::{
+    is_false,
+    lineage::{Ancestor, Lineage},
+};
 
 /// Columns of an input row that are copied to the sample as they are: licence, repository, path.
 pub type Meta = Map<String, serde_json::Value>;
@@ -89,10 +92,6 @@ pub enum Origin {
     Rules,
     /// It is a changed copy of another input.
     Search,
-}
-
-pub(crate) fn is_false(flag: &bool) -> bool {
-    !*flag
 }
 
 impl Function {

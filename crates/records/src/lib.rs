@@ -9,10 +9,12 @@
 mod comparison;
 pub mod derive;
 mod evaluation;
+mod executed;
 mod execution;
 mod function;
 mod inputs;
 pub mod json_size;
+mod lineage;
 mod lines;
 pub mod message;
 mod outcome;
@@ -30,9 +32,9 @@ pub use evaluation::{
     CallStyle, Calls, EvaluationAnswer, EvaluationRequest, ExampleCall, ExecutionEnvironment, RepeatedRun, RunResult,
     ScriptOptions, ScriptRun, SingleRun, Work,
 };
+pub use executed::ExecutedFunction;
 pub use execution::{
-    Effects, ExecutedFunction, Execution, Limit, Mark, Mutant, MutantKind, Outcome, PROCESS_ENDED, RaisedError,
-    SandboxInfo,
+    Effects, Execution, Limit, Mark, Mutant, MutantKind, Outcome, PROCESS_ENDED, RaisedError, SandboxInfo,
 };
 pub use function::{Call, Function, KnownCall, Meta, Origin, RawCode};
 pub use inputs::{GeneratedInputs, Generation, Method, RepairRequest, WriteMethod};
@@ -43,3 +45,7 @@ pub use rejection::{FlagCounts, Rejection};
 pub use sample::{Difficulty, Example, Measures, Sample, Traits, text_or_messages};
 pub use skipped_rows::SkippedRows;
 pub use unread::UnreadFiles;
+
+fn is_false(flag: &bool) -> bool {
+    !*flag
+}

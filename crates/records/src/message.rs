@@ -17,21 +17,30 @@ use crate::{
 /// compressed body.
 pub const SCHEMA: u32 = 1;
 
+// Each type has its own methods. So their code is compiled once, in this crate, and not in each crate that calls them.
 macro_rules! message_bodies {
+    ($type:ident as $record_type:ident) => {
+        impl MessageBody for $type {
+            const TYPE: RecordType = RecordType::$record_type;
+
+            fn to_json(&self) -> serde_json::Result<Vec<u8>> {
+                serde_json::to_vec(self)
+            }
+
+            fn from_json(json: &[u8]) -> serde_json::Result<Self> {
+                serde_json::from_slice(json)
+            }
+        }
+    };
     ($($type:ident),+) => {
-        $(impl MessageBody for $type {
-            const TYPE: RecordType = RecordType::$type;
-        })+
+        $(message_bodies!($type as $type);)+
     };
 }
 
 message_bodies!(Function, GeneratedInputs, RepairRequest, ReviewRequest, ReviewReply, ExecutedFunction, Rejection);
 message_bodies!(Seed, Derivation, SwitchRequest, SwitchReply);
 message_bodies!(EvaluationRequest, EvaluationAnswer, RunOpen, ShardClosed, RunClosed, InventoryRequest, Inventory);
-
-impl MessageBody for Submitted {
-    const TYPE: RecordType = RecordType::Function;
-}
+message_bodies!(Submitted as Function);
 
 /// Identifies a run. Created once, by `submit` or `run`.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]

@@ -15,18 +15,22 @@ pub trait MessageBody: Serialize + DeserializeOwned {
     const TYPE: RecordType;
 
     /// Writes the value as JSON, without line breaks.
-    fn to_json(&self) -> serde_json::Result<Vec<u8>> {
-        serde_json::to_vec(self)
-    }
+    fn to_json(&self) -> serde_json::Result<Vec<u8>>;
 
     /// Reads a value from JSON.
-    fn from_json(json: &[u8]) -> serde_json::Result<Self> {
-        serde_json::from_slice(json)
-    }
+    fn from_json(json: &[u8]) -> serde_json::Result<Self>;
 }
 
 impl<T: MessageBody> MessageBody for Box<T> {
     const TYPE: RecordType = T::TYPE;
+
+    fn to_json(&self) -> serde_json::Result<Vec<u8>> {
+        T::to_json(self)
+    }
+
+    fn from_json(json: &[u8]) -> serde_json::Result<Self> {
+        T::from_json(json).map(Box::new)
+    }
 }
 
 /// A record about one function.

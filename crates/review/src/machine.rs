@@ -3,8 +3,8 @@
 use assemble::{Assembler, review};
 use inputs::{search::Extent, wide};
 use records::{
-    Comparison, Draws, ExecutedFunction, Execution, Function, GeneratedInputs, ItemOutcome, Mark, Origin, Rejection,
-    RepairRequest, Verdict, WriteMethod,
+    Comparison, Draws, ExecutedFunction, Execution, Function, GeneratedInputs, ItemOutcome, Mark, MessageBody, Origin,
+    Rejection, RepairRequest, Verdict, WriteMethod,
     derive::{Derivation, FailedAnswer, Seed},
     json_size,
     reason::{Reason, StageName},
@@ -164,7 +164,7 @@ impl Machine {
         if !review::is_worth_reviewing(&executed, &self.assembler) {
             return self.measure(executed, Extent::Fingerprint);
         }
-        let is_small = serde_json::to_vec(&executed).is_ok_and(|json| json.len() <= MAX_RECORD_BYTES);
+        let is_small = executed.to_json().is_ok_and(|json| json.len() <= MAX_RECORD_BYTES);
         let listing = review::listing(&executed, |_| true, &self.assembler);
         if is_small && !listing.calls.is_empty() && !listing.program.is_empty() {
             return ask(executed, Asked::Review, Question::Review(listing));

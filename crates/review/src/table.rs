@@ -151,7 +151,7 @@ pub fn append(executed: &mut ExecutedFunction, rows: impl IntoIterator<Item = Ex
         if dropped.contains(&row.input) {
             row.mark = Some(Mark::Dropped);
         }
-        if serde_json::to_vec(&row).is_ok_and(|json| json.len() <= MAX_ADDED_BYTES) {
+        if row.json_bytes() <= MAX_ADDED_BYTES {
             executed.executions.push(row);
         }
     }

@@ -49,7 +49,9 @@ pub fn read_with_saved(
         None => (None, &matches),
     };
     let mut added = Vec::new();
-    for flag in command.get_arguments().chain(subcommand.into_iter().flat_map(Command::get_arguments)) {
+    // A subcommand may have its own copy of a global flag.
+    let own_flags = subcommand.into_iter().flat_map(Command::get_arguments).filter(|flag| !flag.is_global_set());
+    for flag in command.get_arguments().chain(own_flags) {
         added.extend(further_arguments(flag, matches, &file)?);
     }
     // After `--` come no more flags.

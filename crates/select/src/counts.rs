@@ -72,7 +72,7 @@ impl Counts {
         self.renamed += u64::from(sample.id != id);
         if sample.traits.switched_code.is_some() {
             self.variants += 1;
-            self.functions_with_switches += u64::from(self.switched.insert(crate::twins::function_of(sample)));
+            self.functions_with_switches += u64::from(self.switched.insert(crate::hashes::function_of(sample)));
         }
         self.reviewed += u64::from(sample.traits.reviewed);
     }

@@ -4,7 +4,7 @@ use std::collections::HashMap;
 
 use records::Sample;
 
-use crate::twins::{function_of, hash};
+use crate::hashes::{function_of, hash};
 
 /// For the hash of each id that is taken, a hash of its content. A function with several samples has an entry of its own.
 #[derive(Default)]

@@ -8,6 +8,7 @@
 //! 4. [`pages`] writes the report and the dataset card from the [`Counts`].
 
 mod counts;
+mod hashes;
 mod ids;
 mod output;
 pub mod pages;
@@ -96,7 +97,7 @@ fn copy(
                 if let Some(objection) = objection {
                     counts.removed[objection.step].add(objection.is_for_empty_value);
                 } else if let Some(id) = ids.free_id(&sample) {
-                    let function = settings.max_per_function.map(|cap| (twins::function_of(&sample), cap.get()));
+                    let function = settings.max_per_function.map(|cap| (hashes::function_of(&sample), cap.get()));
                     if function.is_some_and(|(key, cap)| per_function.get(&key) >= Some(&cap)) {
                         capped.add(false);
                     } else if limit.admits(&sample) {

@@ -19,7 +19,7 @@ use dataset::{
 use records::{Difficulty, Sample};
 use runtime::output_folder::numbered_files;
 
-use crate::{Counts, twins::hash};
+use crate::{Counts, hashes::hash};
 
 /// So a folder of 10,000 files holds 100 million samples.
 const PART_ROWS: u64 = 10_000;

@@ -9,7 +9,7 @@ use dataset::input::{self, Dataset};
 use records::{Difficulty, Sample};
 use runtime::error::Failure;
 
-use crate::twins::hash;
+use crate::hashes::hash;
 
 /// For the hash of each id, the numbers of its episodes and of those that were won.
 pub(crate) struct PassRates(HashMap<u64, (u32, u32)>);

@@ -10,19 +10,7 @@ use records::{Sample, Traits};
 use runtime::{error::Failure, output_folder::SampleFile};
 use serde_json::Value;
 
-use crate::counts::Step;
-
-/// A hash of some texts.
-pub(crate) fn hash(texts: &[&str]) -> u64 {
-    let mut hasher = blake3::Hasher::new();
-    texts.iter().for_each(|text| _ = hasher.update(text.as_bytes()).update(&[0xff]));
-    u64::from_le_bytes(*hasher.finalize().as_bytes().first_chunk().expect("a hash has 32 bytes"))
-}
-
-/// A hash of the function of a sample. It is the same for all its variants.
-pub(crate) fn function_of(sample: &Sample) -> u64 {
-    hash(&[sample.traits.switched_code.as_ref().unwrap_or(&sample.code)])
-}
+use crate::{counts::Step, hashes::hash};
 
 /// What a sample is recognised by. A row may lack any of them.
 pub(crate) struct Keys {

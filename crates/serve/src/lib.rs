@@ -338,7 +338,19 @@ async fn verify(State(server): State<Arc<Server>>, request: Request) -> Response
     server.respond("/verify", started, StatusCode::SERVICE_UNAVAILABLE, result.await)
 }
 
-async fn verify_answers(server: &Server, message: Value) -> Result<Value, Refusal> {
+/// A chat template may begin the model's thoughts. An answer that is cut off then has no sign that it consists of them.
+fn add_opening(prompt: &Value, answer: &mut Value) {
+    if let (Some(opening), Value::String(text)) =
+        (prompt.as_str().and_then(python::answer::opening_of_thoughts), answer)
+    {
+        text.insert_str(0, &format!("{opening}\n"));
+    }
+}
+
+async fn verify_answers(server: &Server, mut message: Value) -> Result<Value, Refusal> {
+    if let Some((prompt, answer)) = message.get("prompt_end").cloned().zip(message.get_mut("completion")) {
+        add_opening(&prompt, answer);
+    }
     let answers = Answers::read(message).map_err(Refusal::invalid)?;
     let mut checked = Vec::new();
     for (index, task) in answers.tasks().iter().enumerate() {

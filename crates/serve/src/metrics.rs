@@ -51,7 +51,7 @@ impl ServeMetrics {
         );
         let levels = Opts::new(
             "case2code_curriculum_functions",
-            "With --curriculum: the functions at each level. The small ones have the levels -6 to -1, and the others 0 to 8. If all \
+            "With --curriculum: the functions on each rung. The small ones have the rungs -6 to -1, and the others 0 to 8. If all \
              small ones are at -6, the trainee solves too little.",
         );
         let groups = Opts::new(

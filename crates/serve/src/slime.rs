@@ -7,10 +7,9 @@ use axum::{
     http::StatusCode,
     response::Response,
 };
-use python::answer::opening_of_thoughts;
 use serde_json::{Value, json};
 
-use crate::{Refusal, Server, episodes, sessions::SessionId, verify_answers};
+use crate::{Refusal, Server, add_opening, episodes, sessions::SessionId, verify_answers};
 
 pub(crate) async fn reward(State(server): State<Arc<Server>>, request: Request) -> Response {
     let (started, session) = (Instant::now(), SessionId::of(request.headers()));
@@ -22,12 +21,8 @@ pub(crate) async fn reward(State(server): State<Arc<Server>>, request: Request) 
         let Value::Object(mut row) = label.unwrap_or_else(|| message["label"].clone()) else {
             return Err(Refusal::invalid("label: it must hold a sample, as `case2code export --for slime` writes it"));
         };
-        // A response that was cut off may have no sign of its own that it consists of thoughts.
-        let opening = message["prompt"].as_str().and_then(opening_of_thoughts);
-        let response = match (opening, &message["response"]) {
-            (Some(opening), Value::String(text)) => json!(format!("{opening}\n{text}")),
-            (_, response) => response.clone(),
-        };
+        let mut response = message["response"].clone();
+        add_opening(&message["prompt"], &mut response);
         let reward = if row.contains_key("max_calls") {
             let message = json!({ "episode": { "row": row }, "completion": response });
             episodes::verify(&server, None, message).await?

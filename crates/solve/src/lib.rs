@@ -1,7 +1,7 @@
 //! Lets a model answer the samples of a dataset, and learns from its answers: how difficult each sample is, where a
 //! prompt is ambiguous, and which reasoning leads to a right answer.
 //!
-//! 1. [`input`] reads the samples. The answers come from a [`model`] or a [`file`](mod@file).
+//! 1. [`input`] reads the samples. The answers come from a model or a [`file`](mod@file).
 //! 2. `judge` scores an answer with the scorer of `evaluate`, and compares it with the true function.
 //! 3. [`solver`] does this for all answers to a sample, improves the sample, and asks again. `revise` gives wrong answers
 //!    another turn.
@@ -18,7 +18,6 @@ pub mod estimate;
 pub mod file;
 pub mod input;
 mod judge;
-pub mod model;
 pub mod output;
 pub mod pages;
 mod play;

@@ -7,13 +7,12 @@ use evaluate::{
     comparison::Referee,
     episode::{Episode, Row},
     make_episodes::chat_tools,
+    model::Model,
 };
 use llm::{Answer, store::AnswerStore};
 use records::Sample;
 use runtime::error::Failure;
 use serde_json::{Value, json};
-
-use crate::model::Model;
 
 /// An episode ends after so many tool calls that cannot be read, or after so many beyond its budget.
 const MAX_MISTAKES: u32 = 3;

@@ -1,14 +1,12 @@
 //! Shows a model why its answer is wrong, and lets it try again.
 
 use dataset::output::answers::{Message, Verdict};
+use evaluate::model::Model;
 use llm::{Answer, store::AnswerStore};
 use records::Sample;
 use runtime::error::Failure;
 
-use crate::{
-    judge::{Finding, Judge},
-    model::Model,
-};
+use crate::judge::{Finding, Judge};
 
 const FEEDBACK: &str = include_str!("../../../prompts/revise.txt");
 

@@ -5,6 +5,7 @@ use dataset::output::answers::{Demonstration, Message, Preference, ScoredAnswer,
 use evaluate::{
     DEFAULT_TOLERANCE,
     comparison::Referee,
+    model::Model,
     oracle::{code_of, function_of},
     reward::Task,
     runner::ProgramRunner,
@@ -19,7 +20,6 @@ use crate::{
     counts::Counts,
     file::AnswerFile,
     judge::{Finding, Judge},
-    model::Model,
     revise::{Conversation, Revision},
 };
 

@@ -14,8 +14,9 @@ use crate::{
     form::{Form, Size},
     lab::Workshop,
     sequence::Sequence,
-    source::{File, Inputs, Source},
+    source::{File, Source},
     starter::{self, Split},
+    user_input::Inputs,
 };
 
 /// The functions of so many clients stay in memory.

@@ -1,6 +1,6 @@
 //! Everything about variants: a function with [`switches`] gives a [`sequence`] of tasks. That needs a sandbox, and no model.
 //!
-//! - [`source`] reads such functions from files and datasets, and [`starter`] has the built-in ones.
+//! - A [`source`] is such a function. [`user_input`] reads them from files and datasets, and [`starter`] has the built-in ones.
 //! - `check` draws the calls of a function, and finds its faults.
 //! - `survey` records which settings have the same result on each of some calls. That is done once for each function.
 //! - `plan` chooses from this the examples and the tests of a variant.
@@ -27,5 +27,6 @@ pub mod source;
 pub mod starter;
 mod survey;
 pub mod switches;
+pub mod user_input;
 
 pub use lab::{Lab, Workshop};

@@ -108,9 +108,12 @@ def read_test_set(file: Path) -> list[Row]:
 def conversation(prompt: str, tokenizer: Any) -> list[Row]:
     """Some chat templates add a system prompt, unless there is one. It would be a fifth of a task's tokens."""
     question = [{"role": "user", "content": prompt.rstrip()}]
-    if "system" in tokenizer.apply_chat_template([{"role": "user", "content": "?"}], tokenize=False):
-        return [{"role": "system", "content": ""}, *question]
-    return question
+    with_system = [{"role": "system", "content": ""}, *question]
+    try:
+        usual, other = (tokenizer.apply_chat_template(it, tokenize=False) for it in (question, with_system))
+    except Exception:  # some templates refuse a system prompt, each with its own error
+        return question
+    return with_system if len(other) < len(usual) else question
 
 
 class UnreservedTasks(AdaptiveTasks):

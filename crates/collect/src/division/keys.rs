@@ -5,9 +5,9 @@ use records::reason::Reason;
 use super::mail::Outbox;
 use crate::{
     CollectSettings, Files, Item,
-    candidates::{Hashes, Similarity, short},
     index::Kind,
     near_duplicates::{self, SKETCH_BYTES},
+    parsed::{Hashes, Similarity, short},
     unique_ids,
 };
 

@@ -1,10 +1,21 @@
 //! The requests for the next round. They wait in a temporary file, because they may be millions.
 
-use std::{collections::HashSet, fs::File, io, os::unix::fs::FileExt, path::Path};
+use std::{
+    collections::HashSet,
+    fs::File,
+    io::{self, BufWriter, Write as _},
+    os::unix::fs::FileExt,
+    path::{Path, PathBuf},
+};
 
+use runtime::error::Failure;
 use serde_json::json;
 
 use crate::{price::Tokens, protocol::Request};
+
+/// OpenAI's limits for one batch.
+pub(super) const MAX_REQUESTS: usize = 50_000;
+pub(super) const MAX_BYTES: u64 = 200_000_000;
 
 /// Stands for the token limit of a request that has none.
 const UNLIMITED_TOKENS: u64 = 32 << 10;
@@ -38,7 +49,7 @@ impl DeferredRequests {
     /// Adds a request, unless it is there already. The file is made in `folder`.
     pub fn add(&mut self, folder: &Path, hash: blake3::Hash, request: &Request) -> io::Result<()> {
         if !self.hashes.contains(&hash) {
-            let line = self.append(folder, hash, request)?;
+            let line = self.append(folder, &hash.to_string(), hash, request)?;
             self.lines.push(line);
             self.hashes.insert(hash);
         }
@@ -50,14 +61,14 @@ impl DeferredRequests {
         self.lines.len()
     }
 
-    /// Only writes the line.
-    pub fn append(&mut self, folder: &Path, hash: blake3::Hash, request: &Request) -> io::Result<Line> {
+    /// Only writes the line. Its result will have this `id`.
+    pub fn append(&mut self, folder: &Path, id: &str, hash: blake3::Hash, request: &Request) -> io::Result<Line> {
         let file = match &mut self.file {
             Some(file) => file,
             none => none.insert(tempfile::tempfile_in(folder)?),
         };
         let url = format!("/v1{}", request.path());
-        let line = json!({ "custom_id": hash.to_string(), "method": "POST", "url": url, "body": request.body });
+        let line = json!({ "custom_id": id, "method": "POST", "url": url, "body": request.body });
         let (text, offset) = (format!("{line}\n"), self.bytes);
         file.write_all_at(text.as_bytes(), offset)?;
         self.bytes += text.len() as u64;
@@ -100,6 +111,32 @@ pub(super) fn split(lines: Vec<Line>, max_count: usize, max_bytes: u64) -> Vec<V
         }
     }
     batches
+}
+
+/// Writes requests with their ids for another program to send. `path_of` names the file of each batch, from 0. Returns
+/// the number of requests in each.
+///
+/// # Errors
+/// A request is an error, or a file cannot be written.
+pub fn write_request_files(
+    requests: impl Iterator<Item = Result<(String, Request), Failure>>,
+    path_of: impl Fn(usize) -> PathBuf,
+) -> Result<Vec<usize>, Failure> {
+    let (mut all, mut lines) = (DeferredRequests::default(), Vec::new());
+    for request in requests {
+        let (id, request) = request?;
+        lines.push(all.append(&std::env::temp_dir(), &id, request.hash(), &request)?);
+    }
+    let batches = split(lines, MAX_REQUESTS, MAX_BYTES);
+    for (number, lines) in batches.iter().enumerate() {
+        let write = || {
+            let mut file = BufWriter::new(File::create(path_of(number))?);
+            lines.iter().try_for_each(|line| file.write_all(&all.read(line)?))?;
+            file.flush()
+        };
+        write().map_err(|error| Failure::Usage(format!("--requests {}: {error}", path_of(number).display())))?;
+    }
+    Ok(batches.iter().map(Vec::len).collect())
 }
 
 #[cfg(test)]

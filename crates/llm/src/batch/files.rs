@@ -2,59 +2,21 @@
 
 use std::{
     fs::{self, File},
-    io::{self, BufRead, BufReader},
-    path::{Path, PathBuf},
+    io,
+    path::Path,
     time::Duration,
 };
 
 use anyhow::Context as _;
 use runtime::{error::Failure, failpoint, print_note};
-use serde::{Deserialize, Serialize};
-use serde_json::Value;
 
-use super::saved::Batch;
+use super::{
+    result_file::{QUIET_TIME, ResultFile},
+    saved::Batch,
+};
 use crate::cache::shared_file_in;
 
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
-
-/// A file that lacks results may still be written to. It is taken when it has not changed for so long.
-const QUIET_TIME: Duration = Duration::from_secs(5 * 60);
-
-/// The file that gets the results of a batch.
-#[derive(Clone, Debug, Serialize, Deserialize)]
-pub(super) struct ResultFile {
-    pub path: PathBuf,
-    /// The number of lines that it has when it is complete.
-    requests: usize,
-}
-
-impl ResultFile {
-    pub fn of(batch: &Batch, folder: &Path) -> Self {
-        Self { path: folder.join(format!("{}.results.jsonl", batch.name)), requests: batch.requests.len() }
-    }
-
-    /// 0 if it does not exist. `vllm run-batch` creates it before it has any result.
-    fn bytes(&self) -> u64 {
-        self.path.metadata().map_or(0, |metadata| metadata.len())
-    }
-
-    fn is_quiet(&self) -> bool {
-        let modified = self.path.metadata().and_then(|metadata| metadata.modified());
-        modified.is_ok_and(|time| time.elapsed().is_ok_and(|age| age >= QUIET_TIME))
-    }
-
-    pub fn is_complete(&self) -> bool {
-        results_in(&self.path).is_ok_and(|results| results.count() >= self.requests)
-    }
-}
-
-/// The lines of a file that are JSON.
-pub(super) fn results_in(file: &Path) -> io::Result<impl Iterator<Item = io::Result<Value>>> {
-    let parse =
-        |line: Vec<u8>| serde_json::from_str(String::from_utf8_lossy(&line).trim_start_matches('\u{feff}')).ok();
-    let lines = BufReader::new(File::open(file)?).split(b'\n');
-    Ok(lines.filter_map(move |line| line.map(parse).transpose()))
-}
 
 /// Puts the requests into the folder, and returns the file with their results when it is there.
 ///
@@ -67,7 +29,7 @@ pub(super) async fn wait_for_results(
     unfinished: &[ResultFile],
     waits: bool,
 ) -> Result<Option<ResultFile>, Failure> {
-    let (requests, results) = (folder.join(format!("{}.requests.jsonl", batch.name)), ResultFile::of(batch, folder));
+    let (requests, results) = (folder.join(format!("{}.requests.jsonl", batch.name)), batch.result_file(folder));
     let (mut known_bytes, mut known_late_bytes) = (0, 0);
     let (mut has_asked, mut has_warned) = (false, false);
     loop {

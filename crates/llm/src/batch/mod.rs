@@ -11,6 +11,8 @@
 mod api;
 mod deferred;
 mod files;
+mod mode;
+mod result_file;
 mod saved;
 
 use std::{
@@ -19,13 +21,16 @@ use std::{
     sync::{Mutex, MutexGuard, PoisonError},
 };
 
-use clap::Args;
 use futures_util::future::join_all;
 use runtime::{error::Failure, failpoint, print_note};
 
+pub use self::{
+    deferred::write_request_files,
+    mode::{BatchArgs, BatchMode},
+};
 use self::{
-    deferred::DeferredRequests,
-    files::ResultFile,
+    deferred::{DeferredRequests, MAX_BYTES, MAX_REQUESTS},
+    result_file::ResultFile,
     saved::{Batch, Ending, Outcome, StoredAnswer},
 };
 use crate::{
@@ -41,46 +46,12 @@ use crate::{
 /// The step of requests that test a model.
 pub const TEST_STEP: &str = "exam";
 
-/// OpenAI's limits for one batch.
-const MAX_REQUESTS: usize = 50_000;
-const MAX_BYTES: u64 = 200_000_000;
-
 /// How often a request may be refused, or fail, in batches in which others are answered.
 const MAX_REFUSALS: u32 = 2;
 const MAX_FAILURES: u32 = 3;
 
 /// After so many rounds in a row without any answer, the run stops.
 const MAX_EMPTY_ROUNDS: u32 = 3;
-
-/// Who answers batches.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub enum BatchMode {
-    /// The server, through OpenAI's Batch API.
-    Api,
-    /// Somebody who reads the requests from this folder, and writes the results there.
-    Files(PathBuf),
-}
-
-/// The flags that choose a [`BatchMode`].
-#[derive(Clone, Debug, Default, Args)]
-#[command(next_help_heading = "Writing inputs")]
-pub struct BatchArgs {
-    /// Send the requests through the provider's batch API, in OpenAI's form. They count at half the price, and each
-    /// round may take a day
-    #[arg(long, conflicts_with = "batch_dir")]
-    batch: bool,
-    /// Write the requests of each round to this folder, and wait there for the results of `vllm run-batch`. This needs
-    /// --model, and no server
-    #[arg(long, value_name = "DIR")]
-    batch_dir: Option<PathBuf>,
-}
-
-impl BatchArgs {
-    /// `None` if neither flag is given.
-    pub fn mode(&self) -> Option<BatchMode> {
-        self.batch_dir.clone().map(BatchMode::Files).or(self.batch.then_some(BatchMode::Api))
-    }
-}
 
 /// The batches of one model in one run.
 #[derive(Debug)]
@@ -219,7 +190,7 @@ impl Batches {
             state.count += 1;
             if state.needs_canary {
                 let canary = canary(state.count);
-                let line = deferred.append(&self.folder, canary.hash(), &canary)?;
+                let line = deferred.append(&self.folder, &canary.hash().to_string(), canary.hash(), &canary)?;
                 lines.extend(allowance.take(line.max_tokens(), self.price).then_some(line));
             }
             let prefix = format!("{}-{:04}", self.role.unwrap_or("batch"), state.count);

@@ -15,7 +15,7 @@ use serde_json::Value;
 use super::{
     BatchMode,
     deferred::{DeferredRequests, Line},
-    files::{ResultFile, results_in},
+    result_file::{ResultFile, results_in},
 };
 use crate::{
     budget::Usage,
@@ -170,6 +170,11 @@ impl Batch {
         self.folder.join(format!("{}.{ending}", self.name))
     }
 
+    /// The file in a `--batch-dir` that gets its results.
+    pub fn result_file(&self, folder: &Path) -> ResultFile {
+        ResultFile::new(folder, &self.name, self.requests.len())
+    }
+
     pub fn save(&self) -> anyhow::Result<()> {
         saved_state::replace(&self.path("json"), &serde_json::to_vec(self)?)
     }
@@ -196,7 +201,7 @@ impl Batch {
         earlier: &[ResultFile],
         role: Option<&str>,
     ) -> anyhow::Result<Outcome> {
-        let own_file = self.exchange_folder.as_ref().map(|folder| ResultFile::of(self, folder));
+        let own_file = self.exchange_folder.as_ref().map(|folder| self.result_file(folder));
         let unfinished_file = own_file.filter(|file| !file.is_complete());
         let mut outcome = Outcome { problem: "the results lack them".into(), unfinished_file, ..Outcome::default() };
         for path in results {

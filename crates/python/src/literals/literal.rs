@@ -1,5 +1,7 @@
 //! Parses Python literals and writes them as source again.
 
+pub(crate) mod plain;
+
 use ruff_python_ast::{DictItem, Expr, ExprUnaryOp, Number, UnaryOp};
 use ruff_text_size::{Ranged, TextRange};
 
@@ -37,7 +39,7 @@ impl Literal {
 
     /// Reads any expression. The parts that are no literals become [`Literal::Code`].
     pub fn parse_with_code(source: &str) -> Option<Self> {
-        if let Some(literal) = super::plain::parse(source) {
+        if let Some(literal) = plain::parse(source) {
             return Some(literal);
         }
         let literal = with_module(source.trim(), |module| match &module.statements[..] {

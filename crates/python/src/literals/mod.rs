@@ -6,10 +6,10 @@
 
 mod json;
 mod literal;
-pub(crate) mod plain;
 pub mod repr;
 pub mod strings;
 
 pub use json::parse_as_json;
 pub use literal::Literal;
+pub(crate) use literal::plain;
 pub use repr::{Value, is_literal, without_addresses};

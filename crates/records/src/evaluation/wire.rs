@@ -5,7 +5,7 @@ use std::ops::Range;
 use serde::{Deserialize, Serialize};
 
 use super::{CallStyle, Calls, EvaluationRequest, ScriptOptions, Work};
-use crate::{Function, function::is_false};
+use crate::{Function, is_false};
 
 /// How the JSON spells [`Calls::is_scored`]: `examples` starts with this line.
 const SCORED: &str = "# case2code: scored by value\n";

@@ -3,6 +3,7 @@
 use std::{collections::BTreeMap, fmt};
 
 use dataset::output::pages;
+use evaluate::score::Scoring;
 use serde::Serialize;
 use serde_json::{Value, json};
 
@@ -39,46 +40,38 @@ struct Score {
 }
 
 impl Score {
-    fn of<'a>(answers: impl IntoIterator<Item = &'a Scored<'a>>) -> Self {
+    fn of<'a>(answers: impl IntoIterator<Item = &'a Scored<'a>>, scoring: &Scoring) -> Self {
         let mut by_function = BTreeMap::<&str, Vec<f64>>::new();
-        for (task, reward) in answers.into_iter().filter_map(|it| Some((it.task, it.reward?))) {
+        for (task, reward) in answers.into_iter().filter_map(|it| Some((it.details.task, it.reward?))) {
             by_function.entry(task.function_id()).or_default().push(reward);
         }
         let means = by_function.values().map(|rewards| rewards.iter().sum::<f64>() / rewards.len() as f64);
-        let functions = by_function.len();
-        let score = (functions > 0).then(|| means.sum::<f64>() / functions as f64);
-        let (low, high) = score.map_or((0.0, 1.0), |score| wilson(score, functions as f64));
+        let (score, interval) = scoring.mean_of(&Vec::from_iter(means)).unzip();
+        let (functions, [low, high]) = (by_function.len(), interval.unwrap_or([0.0, 1.0]));
         Self { functions, answers: by_function.values().map(Vec::len).sum(), score, low, high }
     }
 }
 
-/// Wilson's 95% interval for a share of `count` trials. It is not empty at 0 or 1, as a bootstrap's would be.
-fn wilson(share: f64, count: f64) -> (f64, f64) {
-    const Z: f64 = 1.96;
-    let weight = Z * Z / count;
-    let middle = (share + weight / 2.0) / (1.0 + weight);
-    let half = Z * (share * (1.0 - share) / count + weight / (4.0 * count)).sqrt() / (1.0 + weight);
-    ((middle - half).max(0.0), (middle + half).min(1.0))
-}
-
 impl Summary {
-    pub(super) fn of(title: &str, settings: Value, scored: &[Scored]) -> Self {
+    pub(super) fn of(title: &str, settings: Value, scored: &[Scored], scoring: &Scoring) -> Self {
         let mut names = Vec::new();
-        for answer in scored {
+        for answer in scored.iter().map(|row| &row.details) {
             if !names.contains(&answer.player) {
                 names.push(answer.player);
             }
         }
         let player = |name: &str| {
-            let own = || scored.iter().filter(|it| it.player == name);
+            let own = || scored.iter().filter(|it| it.details.player == name);
             let (mut by_rules, mut finish_reasons) = (BTreeMap::new(), BTreeMap::new());
-            for answer in own() {
+            for answer in own().map(|row| &row.details) {
                 *finish_reasons.entry(answer.finish_reason.unwrap_or("unknown")).or_default() += 1;
                 if let Some(rules) = answer.rules {
-                    by_rules.entry(rules).or_insert_with(|| Score::of(own().filter(|it| it.rules == Some(rules))));
+                    by_rules
+                        .entry(rules)
+                        .or_insert_with(|| Score::of(own().filter(|it| it.details.rules == Some(rules)), scoring));
                 }
             }
-            Player { name: name.to_owned(), all: Score::of(own()), by_rules, finish_reasons }
+            Player { name: name.to_owned(), all: Score::of(own(), scoring), by_rules, finish_reasons }
         };
         let players = names.into_iter().map(player).collect();
         Self { format: evaluate::format::FORMAT, title: title.to_owned(), settings, players }
@@ -113,15 +106,5 @@ impl fmt::Display for Summary {
             }
         }
         Ok(())
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    #[test]
-    fn the_interval_is_that_of_the_tables() {
-        let rounded = |(low, high): (f64, f64)| ((low * 1000.0).round(), (high * 1000.0).round());
-        assert_eq!(rounded(super::wilson(0.5, 40.0)), (352.0, 648.0));
-        assert_eq!(rounded(super::wilson(0.0, 40.0)), (0.0, 88.0));
     }
 }

@@ -1,7 +1,8 @@
 //! Reads the most common literals without building a syntax tree. It gives up on all
 //! else, such as escapes, sets and comments, and the caller then asks the parser.
 
-use super::{Literal, repr::next_token};
+use super::Literal;
+use crate::literals::repr::next_token;
 
 const MAX_DEPTH: usize = 20;
 

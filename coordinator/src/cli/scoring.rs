@@ -1,0 +1,47 @@
+//! What `eval`, `benchmark` and `solve` have in common: a model to ask, a place to run its answers, and the scores of tasks.
+
+use evaluate::{model::Model, prompt::QuestionTemplate, runner::ProgramRunner};
+use llm::{Metrics, budget::Budget, settings::LlmSettings};
+use queue::rabbitmq::BrokerSettings;
+use runtime::{error::Failure, output_folder::OutputFolder, print_note, shutdown::unless_stopped, telemetry::register};
+use sandbox::ExecSettings;
+use solve::scorecard::Scorecard;
+
+use crate::command::{Context, print};
+
+/// Connects to the servers of a model.
+pub(super) async fn connect(
+    settings: &LlmSettings,
+    template: QuestionTemplate,
+    seed: u64,
+    budget: Budget,
+    context: &Context,
+) -> Result<Model, Failure> {
+    if settings.llm_url.is_empty() {
+        let message =
+            "there are no answers to score: give --completions FILE, or the server of a model with --llm-url URL";
+        return Err(Failure::Usage(message.into()));
+    }
+    let metrics = Metrics::unregistered()?;
+    register(&context.telemetry.registry, metrics.collectors())?;
+    unless_stopped(&context.stop, Model::connect(settings, template, seed, &metrics, budget)).await
+}
+
+/// Runs programs on the workers of `--run`, or else in sandboxes of this process.
+pub(super) async fn start_runner(
+    broker: &BrokerSettings,
+    exec: &ExecSettings,
+    context: &Context,
+) -> Result<ProgramRunner, Failure> {
+    match &broker.run {
+        Some(_) => unless_stopped(&context.stop, ProgramRunner::connect(broker, &context.telemetry)).await,
+        None => ProgramRunner::start_local(exec, &context.telemetry).await,
+    }
+}
+
+/// Writes the scores to the folder, and prints them.
+pub(super) async fn score(scorecard: Scorecard<'_>, folder: &OutputFolder) -> Result<(), Failure> {
+    print(&scorecard.write(folder).await?.to_string())?;
+    print_note!("report: {}", folder.path().join("report.html").display());
+    Ok(())
+}

@@ -1,0 +1,127 @@
+//! A function that has been found, with the hashes by which its duplicates are recognised.
+
+use std::sync::Arc;
+
+use python::{Definition, Dependencies, Fingerprint, Module};
+use records::{Function, RawCode, Rejection, reason::Reason};
+use runtime::error::Failure;
+
+use super::{
+    CollectSettings,
+    benchmarks::Benchmarks,
+    location::SourceLocation,
+    near_duplicates::{self, Signature},
+    repository::Project,
+    splits,
+};
+
+/// The reason for a rejection, and a description.
+pub(super) type Problem = (Reason, String);
+
+/// A function or a rejection, before duplicates are removed.
+pub(super) type Candidate = Result<Box<ParsedFunction>, Box<Rejection>>;
+
+/// A function that passed all checks of its own.
+pub(super) struct ParsedFunction {
+    pub function: Function,
+    pub hashes: Hashes,
+    pub source: Arc<Source>,
+    /// Line of `def` in the row's source.
+    pub line: u32,
+    /// The project whose calls it still lacks, and the path of its file.
+    pub project: Option<(Project, String)>,
+}
+
+/// By which duplicates are found.
+pub(super) struct Hashes {
+    /// Equal for functions with the same code and context.
+    pub fingerprint: Fingerprint,
+    /// Only if the settings need it.
+    pub similarity: Option<Similarity>,
+}
+
+impl Hashes {
+    /// Fails if the function is part of a benchmark.
+    pub fn of(
+        module: &Module,
+        definition: &Definition,
+        dependencies: Option<&Dependencies>,
+        benchmarks: &Benchmarks,
+        settings: &CollectSettings,
+    ) -> Result<Self, Problem> {
+        let needs_similarity = settings.near_duplicates.is_some() || settings.validation.is_some();
+        let mut similarity = None;
+        if needs_similarity || !benchmarks.is_empty() {
+            let hashes = module.similarity_hashes(definition, dependencies);
+            if let Some(message) = benchmarks.overlap(&hashes) {
+                return Err((Reason::Contaminated, message));
+            }
+            // A function shows the source of its helpers, so it follows one that is for validation.
+            let mut helpers = dependencies.into_iter().flat_map(|it| module.shapes_of_helpers(it));
+            let shape = settings.validation.and_then(|share| helpers.find(|it| splits::position(*it) < share));
+            let shape = shape.unwrap_or(hashes.shape);
+            similarity = needs_similarity
+                .then(|| Similarity { signature: near_duplicates::signature(&hashes.code_words), shape });
+        }
+        Ok(Self { fingerprint: module.fingerprint(definition, dependencies), similarity })
+    }
+}
+
+/// The part of a fingerprint that an index keeps.
+pub(super) fn short(fingerprint: Fingerprint) -> u64 {
+    u128::from_le_bytes(fingerprint.0) as u64
+}
+
+/// By which similar functions are found.
+pub(super) struct Similarity {
+    /// Nearly the same for functions with nearly the same words.
+    pub signature: Signature,
+    /// The same for functions that differ only in names, numbers and texts.
+    pub shape: Fingerprint,
+}
+
+impl ParsedFunction {
+    /// The project whose calls the function still lacks.
+    pub fn project(&self) -> Option<&Project> {
+        self.project.as_ref().map(|(project, _)| project)
+    }
+
+    /// # Errors
+    /// A file of the project cannot be read.
+    pub fn add_calls_in_project(&mut self) -> Result<(), Failure> {
+        if let Some((project, path)) = self.project.take() {
+            self.function.calls = project.calls()?.calls_of(&self.function, &path, self.line);
+        }
+        Ok(())
+    }
+
+    pub fn reject(&self, reason: Reason, message: &str) -> Box<Rejection> {
+        self.source.reject_function(&self.function, self.line, reason, message)
+    }
+}
+
+/// A piece of raw code, and where it is in the input.
+pub(super) struct Source {
+    pub raw: RawCode,
+    pub location: SourceLocation,
+}
+
+impl Source {
+    /// The record is the whole row if it has no other function, or else only the function.
+    pub fn reject_function(&self, function: &Function, line: u32, reason: Reason, message: &str) -> Box<Rejection> {
+        let detail = self.location.detail_at(line, format!("`{}`: {message}", function.name));
+        // Copying the whole row for each of its functions would take quadratic time.
+        let RawCode { id, content, import_code, meta, .. } = &self.raw;
+        let content = if function.id == *id { content } else { &function.code };
+        let (import_code, meta) = (import_code.clone(), meta.clone());
+        let record = RawCode {
+            id: function.id.clone(),
+            content: content.clone(),
+            import_code,
+            meta,
+            ancestor: None,
+            is_subject: false,
+        };
+        Box::new(Rejection::new(&function.id, reason, detail, &record))
+    }
+}

@@ -1,0 +1,67 @@
+//! Asks a model about the items of a test set, samples and episodes.
+
+use llm::{
+    Answer, Metrics, Request,
+    budget::Budget,
+    settings::LlmSettings,
+    store::{self, AnswerStore},
+};
+use records::Sample;
+use runtime::error::Failure;
+use serde_json::{Value, json};
+
+use crate::prompt::QuestionTemplate;
+
+/// A model, and how it is asked.
+pub struct Model {
+    /// Gives the answers.
+    pub model: store::Model,
+    /// Words the questions.
+    pub template: QuestionTemplate,
+    /// All that its answers depend on.
+    pub identity: Value,
+    /// The highest number of requests that its servers get at once.
+    pub max_in_flight: usize,
+}
+
+impl Model {
+    /// Connects to the servers.
+    pub async fn connect(
+        settings: &LlmSettings,
+        template: QuestionTemplate,
+        seed: u64,
+        metrics: &Metrics,
+        budget: Budget,
+    ) -> Result<Self, Failure> {
+        let model = store::Model::connect(settings, metrics, budget, seed).await?;
+        let identity = json!({ "model": model.name(), "seed": seed, "prompt_blake3": template.hash });
+        Ok(Self {
+            model,
+            template,
+            identity: settings.with_sampling(identity),
+            max_in_flight: settings.max_in_flight(),
+        })
+    }
+
+    /// The first message about a sample.
+    pub fn question(&self, sample: &Sample) -> Result<String, Failure> {
+        self.template.render(&sample.prompt, &sample.function_name)
+    }
+
+    /// A request about a sample. Each `attempt` has a seed of its own.
+    pub fn request(&self, sample: &Sample, attempt: &str) -> Result<Request, Failure> {
+        Ok(self.model.request(&self.question(sample)?, &attempt_key(&sample.id, attempt)))
+    }
+
+    /// Returns `None` if the server gives no answer to this request.
+    pub async fn ask(&self, request: &Request, store: &AnswerStore) -> Result<Option<Answer>, Failure> {
+        let answer = self.model.ask(request, &request.hash().to_string(), store).await?;
+        // A filter of the provider says nothing about the model.
+        Ok(answer.filter(|answer| !answer.is_filtered))
+    }
+}
+
+/// What the seed of a request is made from.
+pub fn attempt_key(id: &str, attempt: impl std::fmt::Display) -> String {
+    format!("{id}/{attempt}")
+}

@@ -1,0 +1,58 @@
+//! `verdicts.jsonl`, which has a row for each answer to a test set, to samples or to episodes.
+
+use std::{collections::BTreeMap, fmt::Display, path::Path};
+
+use runtime::error::Failure;
+use serde::{Deserialize, Serialize};
+use serde_json::Value;
+
+use crate::{json_lines, summary::VERDICT_KINDS, verdict::Verdict};
+
+pub(crate) const FILE: &str = "verdicts.jsonl";
+/// The only kind of verdict on an answer to a sample or an episode.
+pub const REWARD: &str = "reward";
+
+/// The columns that all rows have, and those of one kind of task.
+#[derive(Serialize)]
+pub struct Row<'a, T> {
+    /// The id of the task.
+    pub id: &'a str,
+    /// 1 for a right answer and 0 for a wrong one. Null if that is unknown.
+    pub reward: Option<f64>,
+    /// The other columns. `index` is the number of the answer among those to its task, from 0.
+    #[serde(flatten)]
+    pub details: T,
+}
+
+/// Writes the file into a folder.
+pub fn write<'a, T: Serialize + 'a>(
+    folder: &Path,
+    rows: impl IntoIterator<Item = &'a Row<'a, T>>,
+) -> anyhow::Result<()> {
+    json_lines::write(&folder.join(FILE), rows)
+}
+
+/// Whether an answer is right, by each kind of verdict. `None` if that is unknown.
+pub type Verdicts = Vec<(&'static str, Option<bool>)>;
+
+/// The verdicts in a folder, by the id of the task and the index of the answer. Rows that name a `player` count only if
+/// that is `model`.
+pub fn read(folder: &Path, model: &Value) -> Result<BTreeMap<(String, usize), Verdicts>, Failure> {
+    let path = folder.join(FILE);
+    let invalid = |error: &dyn Display| Failure::Usage(format!("{}: {error}", path.display()));
+    let mut all = BTreeMap::new();
+    for line in std::fs::read_to_string(&path).map_err(|error| invalid(&error))?.lines() {
+        let row: Value = serde_json::from_str(line).map_err(|error| invalid(&error))?;
+        if row.get("player").is_none() {
+            let verdict = Verdict::deserialize(&row).map_err(|error| invalid(&error))?;
+            let kinds = VERDICT_KINDS.map(|(kind, is_correct)| (kind, is_correct(&verdict)));
+            all.insert((verdict.gen_answer_id, verdict.index), kinds.into());
+        } else if row["player"] == *model {
+            let id = row["id"].as_str().ok_or_else(|| invalid(&"a row has no `id`"))?;
+            // Rows of 0.5.0 have no index, but are in its order.
+            let index = all.range((id.to_owned(), 0)..=(id.to_owned(), usize::MAX)).count();
+            all.insert((id.to_owned(), index), vec![(REWARD, row["reward"].as_f64().map(|reward| reward == 1.0))]);
+        }
+    }
+    Ok(all)
+}

@@ -1,0 +1,140 @@
+//! The review of an executed function: what goes to the model, what comes back, and what the record keeps of it.
+
+mod judgement;
+mod record;
+
+use serde::{Deserialize, Serialize};
+
+pub use self::{
+    judgement::{Attempt, Fault, Opinion},
+    record::{Format4Marks, Review, Rewrite},
+};
+use crate::{Call, ExecutedFunction, Function};
+
+/// A function for which inputs are to be written, in a run that may review it.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct Submitted {
+    /// The function. Older workers read only these fields.
+    #[serde(flatten)]
+    pub function: Function,
+    /// False if a release without reviews has begun the run.
+    #[serde(default)]
+    pub reviewable: bool,
+}
+
+/// An executed function on its way back to the model.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct ReviewRequest {
+    /// The record so far. The model sees only the question.
+    #[serde(flatten)]
+    pub executed: ExecutedFunction,
+    /// What to ask.
+    pub question: Question,
+    /// Where the review goes on. Messages of 0.4.0 and older do not say it.
+    #[serde(default)]
+    pub phase: Option<Asked>,
+}
+
+/// The phase of a review that waits for the model, with what is needed to go on.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Asked {
+    /// For the review itself.
+    Review,
+    /// For a better generator. The table is filled once that has come.
+    Generator(Additions),
+    /// Which finds of the search to keep.
+    Finds,
+    /// For a blind attempt at the prompt with this plan.
+    Attempt(Box<PromptPlan>),
+    /// Which of the reader's questions and counterexamples to keep.
+    Evidence,
+}
+
+/// What a reviewer has said about the table of calls, and is not in it yet.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct Additions {
+    /// Further calls.
+    pub calls: Vec<Call>,
+    /// See [`Opinion::invalid`].
+    pub invalid: Vec<usize>,
+    /// A generator that works, but is too narrow. It is used if its repair or its stretching fails.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub narrow_generator: Option<String>,
+}
+
+/// What a prompt asks for, and which rows of the table it shows and tests.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct PromptPlan {
+    /// See [`crate::Sample::function_name`].
+    pub function_name: String,
+    /// See [`crate::Sample::code`].
+    pub code: String,
+    /// See [`crate::Sample::given`].
+    pub given: String,
+    /// For each example, the index of its execution.
+    pub rows: Vec<usize>,
+    /// The places in `rows` that the prompt shows.
+    pub shown: Vec<usize>,
+}
+
+/// What a model is asked about an executed function.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Question {
+    /// Judge the function and its calls, add calls and a generator, and rewrite it.
+    Review(Listing),
+    /// Mend a generator.
+    Generator {
+        /// The function and some of its calls.
+        listing: Listing,
+        /// The generator.
+        source: String,
+        /// What is wrong with it.
+        problem: String,
+    },
+    /// Answer this prompt, and name the calls whose results it leaves open.
+    Attempt(String),
+    /// Judge these calls of the reader, and the function once more.
+    Questions(Listing),
+    /// Judge only these calls, which the search has found.
+    Calls(Listing),
+}
+
+/// A function and some of its calls, as a reviewer sees them.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct Listing {
+    /// The program without comments and docstrings.
+    pub program: String,
+    /// For each call, the index of its execution and a line with its result.
+    pub calls: Vec<(usize, String)>,
+}
+
+/// An executed function with the model's answer to a [`Question`].
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct ReviewReply {
+    /// The record so far.
+    #[serde(flatten)]
+    pub executed: ExecutedFunction,
+    /// The answer.
+    pub answer: ReviewAnswer,
+    /// That of the request.
+    #[serde(default)]
+    pub phase: Option<Asked>,
+}
+
+/// The answer to the [`Question`] of the same name.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum ReviewAnswer {
+    /// Null if the answer is unusable.
+    Review(Option<Opinion>),
+    /// The source. Null if the answer has none.
+    Generator(Option<String>),
+    /// Only the fault, a mended program and the kept calls. Null if the answer is unusable.
+    Questions(Option<Opinion>),
+    /// The text. Null if there is none, or if it was cut off.
+    Attempt(Option<String>),
+    /// Indices of the executions to keep. Null if the answer is unusable.
+    Calls(Option<Vec<usize>>),
+}
