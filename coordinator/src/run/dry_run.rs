@@ -10,9 +10,9 @@ use worker_llm::{estimate::Estimate, settings::WriterSettings};
 const SHOWN_PROMPTS: u64 = 3;
 
 /// CPU seconds for a collected function, a derived one, and a variant. docs/performance.md has the measurements.
-const CPU_S: [f64; 3] = [0.14, 0.29, 0.04];
+const CPU_S: [f64; 3] = [0.075, 0.17, 0.04];
 /// Bytes of output for a function or a variant, and for an item that the collector rejects.
-const OUTPUT_BYTES: [f64; 2] = [3000.0, 500.0];
+const OUTPUT_BYTES: [f64; 2] = [5000.0, 500.0];
 /// Bytes for a function in the indexes of `--near-duplicates` and `--validation`.
 const INDEX_BYTES: f64 = 3300.0;
 
@@ -48,7 +48,7 @@ pub fn estimate(
         }
     }
     let items = functions + rejected.values().sum::<u64>();
-    let kind = if collect.derive > 0 { "functions to derive from seeds" } else { "functions to write inputs for" };
+    let kind = if collect.derive > 0 { "functions to derive" } else { "functions to write inputs for" };
     text += &format!("{items} items; {functions} of them are {kind}\n");
     if variants > 0 {
         text +=

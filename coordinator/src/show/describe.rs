@@ -9,7 +9,7 @@ pub fn describe_executed(executed: &ExecutedFunction) -> String {
     let (method, model, prompt) = (&generation.method, &generation.model, &generation.prompt);
     let mut text = format!("{id}\n\n");
     if let Some(Lineage { parent, level, seed, intent, .. }) = function.lineage.as_deref() {
-        text += &format!("--- seed: {parent}\n{}\n\n--- derived at level {level}\n{intent}\n\n", seed.trim_end());
+        text += &format!("--- parent: {parent}\n{}\n\n--- derived at level {level}\n{intent}\n\n", seed.trim_end());
     }
     if let Some(reviewer) = &generation.reviewer {
         let reader = generation.reader.as_ref().map(|name| format!(", blind reader {name}")).unwrap_or_default();

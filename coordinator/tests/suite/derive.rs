@@ -95,7 +95,7 @@ fn a_method_is_a_seed_and_a_dataset_gives_the_next_level() {
         read("two/README.md").contains("A model wrote") && read("two/report.html").contains("Level 2 has 2 samples")
     );
     let shown = command(scene.path(), "show one spend").output().expect("it starts").stdout;
-    assert!(String::from_utf8_lossy(&shown).contains("--- seed: cart#7\ndef total(self, limit):"));
+    assert!(String::from_utf8_lossy(&shown).contains("--- parent: cart#7\ndef total(self, limit):"));
 }
 
 #[test]

@@ -107,7 +107,7 @@ reasons! {
     Collect ContextTooLong "context_too_long",
     /// The function has fewer lines of code than `--min-lines`.
     Collect TooShort "too_short",
-    /// With `--derive`: the function is a test, or has too little logic to be a seed.
+    /// With `--derive`: the function is a test, or has too little logic to derive another from.
     Collect Boilerplate "boilerplate",
     /// The function or its context contains what looks like a password, a key, a token or a person's e-mail address.
     Collect Secret "secret",

@@ -38,7 +38,7 @@ pub fn inputs_of(derivation: &Derivation, collect: Collect) -> Result<GeneratedI
         return Err(unusable(if count == 0 {
             "it has no Python block with a function"
         } else {
-            "its function is the seed"
+            "its function is the parent"
         }));
     };
     let own = collect(program, name, &seed.imports).map_err(|(reason, problem)| match reason {

@@ -173,8 +173,8 @@ const fn samples(prompt: ColumnType, completion: ColumnType) -> [Column; 35] {
             "Python source that runs after `code` and defines `generate(rng)`, which takes a `random.Random` and returns the \
          keyword arguments of one realistic call; a model wrote it; null if there is none",
         ).since(5),
-        column("parent", ColumnType::OptionalText, "if a model has derived the function, the id of its seed; else null").since(5),
-        column("level", ColumnType::Count, "0 for a collected function; a derived one is one level above its seed").since(5),
+        column("parent", ColumnType::OptionalText, "if a model has derived the function, the id of its parent; else null").since(5),
+        column("level", ColumnType::Count, "0 for a collected function; a derived one is one level above its parent").since(5),
         column(
             "family",
             ColumnType::OptionalText,

@@ -139,7 +139,7 @@ fn funnel(run: &RunManifest) -> Vec<Value> {
     let mut steps = vec![json!({"name": "items", "count": left})];
     let [first, second] = match run.identity.derive {
         0 => ["functions that can run", "functions with inputs"],
-        _ => ["seeds", "derived functions"],
+        _ => ["parents", "derived functions"],
     };
     let after_stage = [first, second, "functions that ran", "functions accepted"];
     for (stage, name) in StageName::ALL.into_iter().zip(after_stage) {
