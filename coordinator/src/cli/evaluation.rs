@@ -140,7 +140,8 @@ impl EvalArgs {
             ));
         }
         if self.completions.is_some() || self.model.llm.llm_url.is_empty() {
-            let message = "samples and episodes need --llm-url; `solve` scores answers from a file";
+            let message = "samples and episodes need --llm-url. For answers from a file, use `solve`, or make a test \
+                           set with `make-test`";
             return Err(Failure::Usage(message.into()));
         }
         idle::warn_of(["prompt", "prompts-dir"], "for samples and episodes, whose prompts are sent as they are");
