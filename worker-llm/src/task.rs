@@ -148,7 +148,7 @@ impl LlmWorker {
         self.writer.model(Role::Writer).is_some_and(|model| model.client().sends_batches())
     }
 
-    /// Does a task. `reviews` says whether its function is reviewed.
+    /// Carries out one task for the model. `reviews` is true if the task's function gets a review.
     async fn work(&self, task: LlmTask, seed: u64, reviews: bool) -> Result<Verdict<LlmResult>, StageError> {
         // The seeds wait for a worker that can take them.
         let refuse = |problem| StageError::Unavailable(self.refusal.get_or_init(|| problem).clone());

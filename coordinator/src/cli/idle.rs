@@ -29,7 +29,7 @@ const IDLE: [(&str, &[&str]); 8] = [
     ("write-inputs", &["frugal review"]),
 ];
 
-/// Other commands may run in the container of a process that already uses the port (`kubectl exec`).
+/// The commands that serve metrics. The others must not open that port: under `kubectl exec`, it is already in use.
 const WITH_METRICS: [&str; 7] = ["eval", "run", "serve", "sink", "solve", "submit", "write-inputs"];
 
 pub(super) fn serves_metrics(command: &str) -> bool {

@@ -78,17 +78,7 @@ fn executed(row: PublishedRow, location: &str) -> Result<ExecutedFunction, Strin
         ..Generation::default()
     };
     let sandbox = SandboxInfo { backend: "published".into(), python: "unknown".into(), image_digest: None };
-    Ok(ExecutedFunction {
-        function,
-        generation,
-        executions,
-        stable: None,
-        mutants: None,
-        sandbox,
-        behaviour: String::new(),
-        review: None,
-        variants: None,
-    })
+    Ok(ExecutedFunction { executions, ..ExecutedFunction::without_calls(function, generation, sandbox) })
 }
 
 fn execution(input: &str, outcome: &PublishedOutcome) -> Result<Execution, String> {

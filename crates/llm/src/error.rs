@@ -62,7 +62,7 @@ pub(crate) struct RequestError {
     pub is_out_of_quota: bool,
     /// Whether no connection was made.
     pub is_unreachable: bool,
-    /// Whether the host exists, but has refused or reset the connection.
+    /// Whether the host refused or reset the connection, as it does while its server is not listening.
     pub is_port_closed: bool,
     /// The variable that a message tells the user to check. `None` stands for the usual one.
     pub key_variable: Option<&'static str>,

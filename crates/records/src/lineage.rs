@@ -23,7 +23,7 @@ pub struct Lineage {
     pub is_mended: bool,
 }
 
-/// What a row of a finished dataset says about its function.
+/// The name, level, family and split of a sample from which a new function is derived.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Ancestor {
     /// The name of the function. If it is empty, the last function is meant.

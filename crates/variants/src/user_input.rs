@@ -16,7 +16,7 @@ use crate::{
     switches::Switched,
 };
 
-/// What some arguments of a command name.
+/// The Python files and datasets that the user has named as input.
 #[derive(Default)]
 pub struct Inputs {
     /// The Python files.

@@ -17,7 +17,7 @@ pub(super) const QUIET_TIME: Duration = Duration::from_secs(5 * 60);
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(super) struct ResultFile {
     pub path: PathBuf,
-    /// The number of lines that it has when it is complete.
+    /// The number of requests in the batch. A complete file has one line for each.
     requests: usize,
 }
 

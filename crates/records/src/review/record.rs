@@ -28,7 +28,7 @@ pub struct Review {
     /// See [`crate::Traits::generator`]. It has passed all checks.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub generator: Option<String>,
-    /// What was wrong with the last generator that was not taken.
+    /// Why the last refused generator was refused.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub refused_generator: Option<String>,
     /// How the first blind attempt went.
