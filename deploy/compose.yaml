@@ -57,7 +57,7 @@ services:
 
   submit:
     <<: *locked
-    image: ${IMAGES:-case2code}/coordinator:${TAG:-0.6.0}
+    image: ${IMAGES:-case2code}/coordinator:${TAG:-0.7.0}
     build: &build
       context: ..
       dockerfile: deploy/Dockerfile
@@ -88,7 +88,7 @@ services:
 
   sink:
     <<: *locked
-    image: ${IMAGES:-case2code}/coordinator:${TAG:-0.6.0}
+    image: ${IMAGES:-case2code}/coordinator:${TAG:-0.7.0}
     user: *user
     command: [sink, --out, "/data/${RUN:-demo}"]
     environment: *environment
@@ -106,7 +106,7 @@ services:
   worker-llm:
     <<: *locked
     restart: unless-stopped
-    image: ${IMAGES:-case2code}/worker-llm:${TAG:-0.6.0}
+    image: ${IMAGES:-case2code}/worker-llm:${TAG:-0.7.0}
     build: {<<: *build, target: worker-llm}
     environment:
       <<: *environment
@@ -126,7 +126,7 @@ services:
 
   # Runs the programs, one at a time in each container. worker-exec reaches it over a socket in the volume `sandboxes`.
   sandbox:
-    image: ${IMAGES:-case2code}/worker-exec:${TAG:-0.6.0}
+    image: ${IMAGES:-case2code}/worker-exec:${TAG:-0.7.0}
     build: {<<: *build, target: worker-exec}
     command: [sandbox, /run/sandboxes]
     scale: ${SANDBOXES:-2}
@@ -154,7 +154,7 @@ services:
   worker-exec:
     <<: *locked
     restart: unless-stopped
-    image: ${IMAGES:-case2code}/worker-exec:${TAG:-0.6.0}
+    image: ${IMAGES:-case2code}/worker-exec:${TAG:-0.7.0}
     environment:
       <<: *environment
       AMQP_URL: "amqp://worker-exec:${EXEC_BROKER_PASSWORD:?run deploy/init first}@rabbitmq:5672/%2f"
@@ -176,7 +176,7 @@ services:
     <<: *locked
     restart: unless-stopped
     profiles: [serve]
-    image: ${IMAGES:-case2code}/coordinator:${TAG:-0.6.0}
+    image: ${IMAGES:-case2code}/coordinator:${TAG:-0.7.0}
     command: [serve, --address, "0.0.0.0:8080"]
     environment:
       <<: *environment
