@@ -8,8 +8,6 @@ ARG PYTHON=python:3.13-slim-trixie
 
 FROM ${RUST} AS binaries
 ARG BINARIES=compiled
-# For the crates that Cargo.toml leaves unoptimised.
-ARG CARGO_PROFILE_RELEASE_OPT_LEVEL=0
 WORKDIR /src
 COPY . .
 # sandbox-init is built by the build script of crates/sandbox, static, in a target folder of its own.

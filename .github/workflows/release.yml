@@ -7,8 +7,6 @@ on:
     types: [published]
 permissions:
   contents: read
-env:
-  CARGO_PROFILE_RELEASE_OPT_LEVEL: 2 # nobody waits for this build, so all crates are optimised
 jobs:
   wheel:
     strategy:
@@ -67,6 +65,6 @@ jobs:
       - run: |
           for target in coordinator worker-llm worker-exec; do
             image="$REGISTRY/${GITHUB_REPOSITORY,,}/$target:${GITHUB_REF_NAME#v}"
-            docker build --build-arg CARGO_PROFILE_RELEASE_OPT_LEVEL --file deploy/Dockerfile --target "$target" --tag "$image" .
+            docker build --file deploy/Dockerfile --target "$target" --tag "$image" .
             docker push "$image"
           done
