@@ -13,7 +13,7 @@ use worker_llm::{roles::RoleArgs, settings::WriterSettings, trial::try_server};
 use crate::command::print;
 
 const FOR_THE_ADMINISTRATOR: &str = "see above for what is missing. Without Docker and root, you need Python 3.9 or later. \
-    Then ask the administrator for Linux 5.12 or later with user namespaces (sysctl user.max_user_namespaces=15000), or for \
+    Then ask the administrator for user namespaces (sysctl user.max_user_namespaces=15000), or for \
     Linux 6.2 or later with `landlock` in the kernel parameter lsm=";
 
 #[derive(Debug, Args)]

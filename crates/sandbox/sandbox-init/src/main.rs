@@ -7,6 +7,7 @@
 //! It reads jobs from stdin and writes results to stdout. The current folder is the scratch folder of the programs.
 //!
 //! - [`namespace`]: creates the namespaces and the file system, unless a container engine has done so
+//! - [`mount_flags`]: makes mounts read-only
 //! - [`frame`]: the messages from and to the worker
 //! - [`protocol`]: numbers that the worker has to know as well
 //! - [`runner`]: starts a Python interpreter and asks it to fork a process for each program
@@ -21,6 +22,7 @@ mod cleanup;
 mod dialog;
 mod frame;
 mod meter;
+mod mount_flags;
 mod namespace;
 #[expect(dead_code, reason = "most frames are only passed on to the worker")]
 mod protocol;
@@ -61,6 +63,7 @@ const USAGE: &str = "usage: sandbox-init container PYTHON SCRATCH, listen FOLDER
      namespace PYTHON [VISIBLE_PATH…], process PYTHON, or none PYTHON";
 
 fn main() -> ExitCode {
+    hide_inherited_descriptors();
     let arguments: Vec<String> = std::env::args().skip(1).collect();
     let result = match arguments.iter().map(String::as_str).collect::<Vec<_>>()[..] {
         ["container", python, scratch] => serve_container(python, scratch),
@@ -78,6 +81,17 @@ fn main() -> ExitCode {
     frame::push(&mut output, protocol::frame_kind::FATAL, message.as_bytes());
     let _ = frame::flush(&mut output);
     ExitCode::FAILURE
+}
+
+/// The worker may have inherited open files and sockets, for example from a scheduler. Runners must not get them, also
+/// on kernels without `close_range`.
+fn hide_inherited_descriptors() {
+    let entries = std::fs::read_dir("/proc/self/fd").into_iter().flatten().flatten();
+    let descriptors = entries.filter_map(|entry| entry.file_name().to_str()?.parse::<libc::c_int>().ok());
+    for descriptor in descriptors.filter(|descriptor| *descriptor > 2) {
+        // SAFETY: the call takes only numbers.
+        unsafe { libc::fcntl(descriptor, libc::F_SETFD, libc::FD_CLOEXEC) };
+    }
 }
 
 fn serve_container(python: &str, scratch: &str) -> Result<(), String> {

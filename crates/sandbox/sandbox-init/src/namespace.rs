@@ -10,7 +10,12 @@ use std::{
     path::{Path, PathBuf},
 };
 
-use crate::{Separation, protocol::SCRATCH_BYTES, runner::check};
+use crate::{
+    Separation,
+    mount_flags::{NODEV, NOEXEC, NOSUID, RDONLY, restrict},
+    protocol::SCRATCH_BYTES,
+    runner::check,
+};
 
 /// First of the unused host uids and gids that programs get, if this process may map more than one.
 const FIRST_HOST_ID: u32 = 0x7000_0000;
@@ -24,20 +29,9 @@ const SCRATCH: &str = "/tmp";
 /// end. Of the host's files, programs can read only those below `visible_paths`.
 pub fn enter(python: &str, visible_paths: &[&str]) -> Result<(), String> {
     let (mut ids_reader, mut ids_writer) = io::pipe().map_err(|error| format!("cannot create a pipe: {error}"))?;
-    let flags = libc::CLONE_NEWUSER
-        | libc::CLONE_NEWPID
-        | libc::CLONE_NEWNS
-        | libc::CLONE_NEWNET
-        | libc::CLONE_NEWIPC
-        | libc::CLONE_NEWUTS
-        | libc::SIGCHLD;
-    // SAFETY: the first two calls only return ids. Without shared memory `clone` is a fork, and this process has one
-    // thread.
-    let (uid, gid, child) =
-        unsafe { (libc::geteuid(), libc::getegid(), libc::syscall(libc::SYS_clone, flags, 0, 0, 0, 0)) };
-    if child < 0 {
-        return Err(forbidden(&io::Error::last_os_error().to_string()));
-    }
+    // SAFETY: the calls only return ids.
+    let (uid, gid) = unsafe { (libc::geteuid(), libc::getegid()) };
+    let child = fork_into_namespaces().map_err(|error| forbidden(&error.to_string()))?;
     if child == 0 {
         // Everything inside ends together with the process outside.
         // SAFETY: the call takes only numbers.
@@ -62,6 +56,22 @@ pub fn enter(python: &str, visible_paths: &[&str]) -> Result<(), String> {
         while libc::waitpid(child as libc::pid_t, &mut status, 0) < 0 {}
     }
     std::process::exit(if libc::WIFEXITED(status) { libc::WEXITSTATUS(status) } else { 70 });
+}
+
+/// Forks a process in new namespaces. Returns its pid, and 0 in that process.
+///
+/// Many clusters forbid network namespaces. The system call filter alone then keeps programs from the network: they cannot
+/// create, bind or connect a socket.
+fn fork_into_namespaces() -> io::Result<libc::c_long> {
+    let needed = libc::CLONE_NEWUSER | libc::CLONE_NEWPID | libc::CLONE_NEWNS | libc::CLONE_NEWIPC | libc::CLONE_NEWUTS;
+    for flags in [needed | libc::CLONE_NEWNET, needed] {
+        // SAFETY: without shared memory `clone` is a fork, and this process has one thread.
+        let child = unsafe { libc::syscall(libc::SYS_clone, flags | libc::SIGCHLD, 0, 0, 0, 0) };
+        if child >= 0 {
+            return Ok(child);
+        }
+    }
+    Err(io::Error::last_os_error())
 }
 
 /// Maps root inside to the current user, and all other ids inside to a range of unused ids on the host. Returns false
@@ -92,6 +102,9 @@ fn forbidden(problem: &str) -> String {
 /// Builds the new root folder and switches to the scratch folder inside it. Returns what [`open_proc`] does.
 fn make_root(visible_paths: &[&str]) -> Result<Option<File>, String> {
     let root = Path::new(NEW_ROOT);
+    // Programs may have other uids than the owner of the new folders.
+    // SAFETY: the call takes only a number.
+    unsafe { libc::umask(0o022) };
     // AppArmor allows to create a user namespace but not to use its capabilities.
     mount("", Path::new("/"), "", libc::MS_REC | libc::MS_PRIVATE, "").map_err(|problem| forbidden(&problem))?;
     mount("tmpfs", root, "tmpfs", libc::MS_NOSUID, "size=1m,nr_inodes=4096,mode=755")?;
@@ -132,7 +145,8 @@ fn make_root(visible_paths: &[&str]) -> Result<Option<File>, String> {
 /// Returns `None` if the kernel refuses, as it does in containers that hide parts of their own `/proc`.
 fn open_proc(at: &Path) -> Result<Option<File>, String> {
     let flags = libc::MS_RDONLY | libc::MS_NOSUID | libc::MS_NODEV | libc::MS_NOEXEC;
-    if mount("proc", at, "proc", flags, "subset=pid").is_err() {
+    // Linux before 5.8 does not know the option.
+    if mount("proc", at, "proc", flags, "subset=pid").or_else(|_| mount("proc", at, "proc", flags, "")).is_err() {
         return Ok(None);
     }
     let proc = File::open(at).ok();
@@ -165,35 +179,6 @@ fn bind_read_only(path: &str, target: &Path) -> Result<(), String> {
     }
     mount(path, target, "", libc::MS_BIND | libc::MS_REC, "")?;
     restrict(path, target, RDONLY | NOSUID | NODEV)
-}
-
-const RDONLY: u64 = 1;
-const NOSUID: u64 = 2;
-const NODEV: u64 = 4;
-const NOEXEC: u64 = 8;
-
-/// Sets attributes of the mount at `target` and of all mounts below it. `path` is the mounted path, for the error
-/// message.
-fn restrict(path: &str, target: &Path, attributes: u64) -> Result<(), String> {
-    let text = CString::new(target.as_os_str().as_bytes()).map_err(|error| error.to_string())?;
-    #[repr(C)]
-    struct MountAttr([u64; 4]);
-    let attributes = MountAttr([attributes, 0, 0, 0]);
-    // SAFETY: the path and the struct outlive the call, and the size is that of the struct.
-    let result = unsafe {
-        let recursive = libc::AT_RECURSIVE;
-        libc::syscall(
-            libc::SYS_mount_setattr,
-            libc::AT_FDCWD,
-            text.as_ptr(),
-            recursive,
-            &attributes,
-            size_of::<MountAttr>(),
-        )
-    };
-    check(result as libc::c_int).map_err(|error| {
-        format!("cannot make {path} read-only ({error}): the namespace sandbox needs Linux 5.12 or later")
-    })
 }
 
 fn make_folder(path: &Path) -> Result<(), String> {

@@ -1,6 +1,9 @@
 //! What the worker and `sandbox-init` agree on. The worker includes this file, too.
 //! The runner has its part in `protocol.py`. The test `runner::rust_and_python_agree` compares the two.
 
+/// The variable that lists the interpreter's shared libraries outside the usual folders, with colons between them.
+pub const LIBRARIES_VARIABLE: &str = "PYTHON_LIBRARIES";
+
 /// Longest `repr()` of a value, in bytes of UTF-8. A call that returns a longer one gets the outcome `output`.
 pub const MAX_REPR_BYTES: usize = 64 << 10;
 /// Longest list `examples`. A function with a longer list is rejected.

@@ -16,7 +16,7 @@ use std::{
 use crate::{
     Separation,
     frame::{RunnerKind, SandboxSettings},
-    protocol::{CONTROL_FD, MAX_SCRIPT_TASKS, SCRATCH_BYTES},
+    protocol::{CONTROL_FD, LIBRARIES_VARIABLE, MAX_SCRIPT_TASKS, SCRATCH_BYTES},
     seccomp::{self, Rights},
 };
 
@@ -67,6 +67,7 @@ impl Runner {
             format!("has_uid_per_program={}", separation == Separation::Uids),
             format!("has_pid_namespace_per_program={}", separation == Separation::PidNamespaces),
             format!("imports={}", sandbox_settings.imports[..kind.import_count].join(" ")),
+            format!("libraries={}", std::env::var(LIBRARIES_VARIABLE).unwrap_or_default()),
             format!("runner_filter={}", hex(seccomp::for_runner(separation, rights))),
             format!("program_filter={}", hex(seccomp::for_programs(separation, rights))),
             format!("is_extended={}", kind.is_extended),
@@ -127,6 +128,9 @@ impl Runner {
         command.env_clear().env("PYTHONHASHSEED", kind.hash_seed.to_string()).env("PYTHONUTF8", "1").env("TZ", "UTC");
         // The image sets PATH. The runner removes both variables again.
         command.env("PATH", std::env::var_os("PATH").unwrap_or_default());
+        if let Some(folders) = std::env::var_os("LD_LIBRARY_PATH").filter(|folders| !folders.is_empty()) {
+            command.env("LD_LIBRARY_PATH", folders);
+        }
         if kind.is_extended {
             // Otherwise each thread reserves 64 MiB of address space, and numpy starts one for each core.
             command.envs(["MALLOC_ARENA_MAX", "OPENBLAS_NUM_THREADS", "OMP_NUM_THREADS"].map(|name| (name, "1")));

@@ -8,6 +8,7 @@ pub mod backend;
 mod docker;
 mod docker_context;
 mod image;
+mod interpreter;
 mod local;
 mod socket;
 

@@ -6,6 +6,7 @@ mod common;
 mod engine_support;
 
 mod engine;
+mod hosts;
 mod imports;
 mod leaks;
 mod mutants;

@@ -73,7 +73,7 @@ fn shortened(value: &Value) -> String {
 }
 
 /// Whether a program hangs. These take the longest.
-fn hangs(case: &Case) -> bool {
+pub fn hangs(case: &Case) -> bool {
     ["\"time\"", "time limit"].iter().any(|it| case.file.expected.to_string().contains(it))
 }
 
@@ -85,7 +85,7 @@ fn run_cases(sandbox: SandboxChoice, is_included: impl Fn(&Case) -> bool) {
     run_cases_with(ExecSettings { mutants, ..settings(sandbox) }, is_included);
 }
 
-fn run_cases_with(settings: ExecSettings, is_included: impl Fn(&Case) -> bool) {
+pub fn run_cases_with(settings: ExecSettings, is_included: impl Fn(&Case) -> bool) {
     // Like a file that a shell has opened for this process. Programs must not inherit it.
     let _inherited = nix::unistd::dup(std::io::stderr()).expect("a descriptor");
     let cases: Vec<_> = behaviours().into_iter().chain(attacks()).collect();

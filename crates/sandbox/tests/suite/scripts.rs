@@ -16,7 +16,7 @@ def look():
         return os.listdir(), os.path.exists('/dev/shm')
 ";
 
-async fn run_script(executor: &Executor, code: &str, limit_ms: u64) -> ScriptRun {
+pub async fn run_script(executor: &Executor, code: &str, limit_ms: u64) -> ScriptRun {
     let request = EvaluationRequest {
         function: record("script", "", code.into(), String::new()).function,
         work: Work::Script { stdin: String::new(), options: Default::default() },

@@ -34,6 +34,8 @@ def preload(settings: Settings) -> None:
         site.setcopyright()
         site.sethelper()
         load(["binascii", "resource"])
+    else:  # only an extended script can start another Python
+        posix.environ.pop(b"LD_LIBRARY_PATH", None)
     if settings.has_preloaded_modules:
         load(MODULES)
         if settings.imports:

@@ -50,7 +50,7 @@ class Filter(ctypes.Structure):
 capability_header, no_capabilities = (ctypes.c_uint32 * 2)(0x20080522, 0), (ctypes.c_uint32 * 6)()
 
 
-def restrict_files(can_execute: bool) -> bool:
+def restrict_files(libraries: list[str], can_execute: bool) -> bool:
     """Allows this process and its children only to read the interpreter's files and to write to the current folder,
     which is the scratch folder. Returns false if the kernel does not have Landlock."""
     version = syscall(LANDLOCK_CREATE_RULESET, 0, 0, 1, 0, 0)
@@ -66,6 +66,7 @@ def restrict_files(can_execute: bool) -> bool:
     size = 8 if version < 4 else 16 if version < 6 else 24
     ruleset = kernel(LANDLOCK_CREATE_RULESET, attributes, size, 0)
     readable = ["/usr", "/lib", "/lib64", "/etc/ld.so.cache", sys.base_prefix, sys.base_exec_prefix, *sys.path]
+    readable += [sys.executable, *libraries]
     rules = [(path, read_file | read_folder) for path in readable]
     if can_execute:
         rules += [(path, read_file | execute) for path in [*readable, "/bin", "/nix/store"]]
@@ -93,7 +94,7 @@ def restrict_runner(settings: Settings) -> bool:
     if libc.prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0):
         raise OSError("no_new_privs")
     libc.prctl(PR_SET_DUMPABLE, 0, 0, 0, 0)
-    has_landlock = restrict_files(can_execute=settings.max_tasks > 0)
+    has_landlock = restrict_files(settings.libraries, can_execute=settings.max_tasks > 0)
     Filter(settings.runner_filter).install(settings)
     posix.dup2(1, 2)  # stdout is /dev/null. Until here, errors on stderr reach `sandbox-init`.
     return has_landlock

@@ -13,6 +13,7 @@ class Settings:
         self.is_extended = values["is_extended"] == "true"
         self.max_tasks, self.thread_stacks_bytes = int(values["max_tasks"]), int(values["thread_stacks_bytes"])
         self.imports = values["imports"].split()
+        self.libraries = [path for path in values["libraries"].split(":") if path]
         self.runner_filter = bytes.fromhex(values["runner_filter"])
         self.program_filter = bytes.fromhex(values["program_filter"])
         # The numbers of these system calls depend on the architecture.
