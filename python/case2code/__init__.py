@@ -9,6 +9,7 @@ import sys
 from pathlib import Path
 from typing import TYPE_CHECKING, Iterable, NoReturn, Sequence, Union
 
+from ._program import environment as _environment
 from ._program import program
 from ._tasks import Episode, Task, Tasks, score, tasks
 from .inputs import Code, Row, Samples, as_arguments, code_of, samples_of
@@ -106,7 +107,8 @@ def make_episodes(
     ``dataset`` is a path. Options and errors are as in ``run``: ``make_episodes("OUT", out="episodes.jsonl", calls=10)``.
     """
     flags = [f"--{name}={value}" for name, value in options.items()]
-    subprocess.run([program(), "make-episodes", os.fspath(out), "--from", os.fspath(dataset), *flags], check=True)
+    command = [program(), "make-episodes", os.fspath(out), "--from", os.fspath(dataset), *flags]
+    subprocess.run(command, env=_environment(), check=True)
     return Path(out)
 
 
@@ -129,7 +131,7 @@ def _start(
             elif each is not None and each is not False:
                 flags.append(f"{flag}={each}")
     with contextlib.nullcontext(([], None)) if inputs is None else as_arguments(inputs) as (arguments, table):
-        subprocess.run([*start, *arguments, *flags], stdin=table, check=True)
+        subprocess.run([*start, *arguments, *flags], stdin=table, env=_environment(), check=True)
     return Path(out)
 
 

@@ -1,6 +1,8 @@
 """Finds the program ``case2code``."""
 
+import os
 import shutil
+import sys
 import sysconfig
 from pathlib import Path
 
@@ -13,3 +15,8 @@ def program() -> str:
     if path is None:
         raise FileNotFoundError(f"there is no program case2code in {own.parent} or on the PATH")
     return str(path)
+
+
+def environment() -> dict[str, str]:
+    """The variables for the program. Its sandbox uses this Python, even if that is not the one on the PATH."""
+    return {**os.environ, "CASE2CODE_DEFAULT_PYTHON": sys.executable or ""}

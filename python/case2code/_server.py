@@ -16,7 +16,7 @@ import urllib.request
 from collections.abc import Sequence
 from typing import Any
 
-from ._program import program
+from ._program import environment, program
 
 # How long to go on if the server is busy or cannot be reached.
 RETRY_S = 600
@@ -127,7 +127,7 @@ class _LocalServer:
             if not self.url or (self.process and self.process.poll() is not None):
                 # The server ends when its stdin is closed, so it does not outlive this process.
                 command = [program(), "serve", "--address", "127.0.0.1:0", "--until-eof", *self.flags]
-                variables = {"CASE2CODE_LOG": "error", **os.environ}
+                variables = {"CASE2CODE_LOG": "error", **environment()}
                 pipe = subprocess.PIPE
                 self.process = subprocess.Popen(command, stdin=pipe, stdout=pipe, text=True, env=variables)
                 atexit.register(self.process.terminate)

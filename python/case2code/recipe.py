@@ -19,6 +19,7 @@ from pathlib import Path
 from typing import Any
 
 from . import load, program, vary
+from ._program import environment
 from ._recipe.data import Row, read_test_set
 
 # Format 1 has only the stages' scores, on functions of normal size.
@@ -109,7 +110,7 @@ def benchmark_tasks(out: Path, count: int) -> list[Row]:
     """So many tasks of the benchmark, evenly from all its functions and numbers of rules."""
     file = out / "baselines" / "tasks.jsonl"
     if not file.exists():
-        subprocess.run([program(), "benchmark", "--out", str(file.parent)], check=True)
+        subprocess.run([program(), "benchmark", "--out", str(file.parent)], env=environment(), check=True)
     tasks = [json.loads(line) for line in file.read_text().splitlines()]
     # The 40 functions take turns.
     return tasks[:count]

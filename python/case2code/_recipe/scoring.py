@@ -11,7 +11,7 @@ from typing import Any
 
 import torch
 
-from .._program import program
+from .._program import environment, program
 from ..rewards import COLUMNS, held_out_tests
 from .data import Row, conversation, read_test_set
 
@@ -110,7 +110,7 @@ class Examiner:
         lines = [json.dumps({"id": item["id"], "completion": text}) + "\n" for item, text in zip(items, answers)]
         completions.write_text("".join(lines))
         flags = [f"--data={file}", f"--completions={completions}", f"--out={folder}"]
-        subprocess.run([program(), "eval", *flags], check=True, stdout=subprocess.DEVNULL)
+        subprocess.run([program(), "eval", *flags], env=environment(), check=True, stdout=subprocess.DEVNULL)
         score = json.loads((folder / "summary.json").read_text())["pass_at"]["1"]["clean"]
         low, high = wilson(score["unbiased"], score["items"])
         counts = {"solved": score["passed"], "tasks": score["items"]}

@@ -24,6 +24,9 @@ def run(jobs: Sequence[Callable[[], object]], has_gpu: bool) -> None:
     """On a CPU, two jobs run side by side. That is a quarter quicker than giving all cores to one."""
     cores = len(os.sched_getaffinity(0))
     workers = 1 if has_gpu else min(2, cores)
+    if has_gpu:
+        # TRL refuses a single process that sees several GPUs.
+        os.environ["CUDA_VISIBLE_DEVICES"] = os.environ.get("CUDA_VISIBLE_DEVICES", "0").split(",")[0]
     os.environ.setdefault("OMP_NUM_THREADS", str(cores // workers))
     # Otherwise the allocator returns each large tensor to the system, which costs a tenth of the time.
     os.environ.update(MALLOC_MMAP_THRESHOLD_=str(4 << 30), MALLOC_TRIM_THRESHOLD_=str(8 << 30))
