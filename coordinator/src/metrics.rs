@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use dataset::shard::ShardSummary;
+use dataset::output::counts::{RunCounts, RunManifest};
 use prometheus::{Gauge, IntCounter, IntCounterVec, IntGauge, Opts};
 use records::reason::Reason;
 use runtime::telemetry::Collectors;
@@ -139,7 +139,7 @@ impl CoordinatorMetrics {
 
     /// Takes over the status of the run. `total` sums up the written shards. It is called only if their number has
     /// changed.
-    pub fn update(&self, run_status: &RunStatus, total: impl FnOnce() -> ShardSummary) {
+    pub fn update(&self, run_status: &RunStatus, total: impl FnOnce() -> RunCounts) {
         if run_status.outcomes > self.outcomes.get() || self.last_progress.get() == 0.0 {
             self.last_progress.set(unix_time());
         }
@@ -153,10 +153,17 @@ impl CoordinatorMetrics {
             let total = total();
             raise_to(&self.accepted, total.accepted);
             raise_to(&self.samples, total.samples);
-            for (reason, items) in total.rejected {
+            for (reason, items) in total.rejected_by_reason {
                 raise_to(&self.rejected.with_label_values(&[reason.stage().as_str(), reason.as_str()]), items);
             }
         }
+    }
+
+    /// Takes over the counts of a run that an earlier process has finished.
+    pub fn show_finished(&self, run: RunManifest) {
+        let items = run.counts.items;
+        let written = items.div_ceil(run.identity.shard_size.max(1));
+        self.update(&RunStatus { items: Some(items), outcomes: items, written, ..RunStatus::default() }, || run.counts);
     }
 
     /// Measures the free space on the disk of `folder`.

@@ -4,9 +4,10 @@
 //! the sink *seals* its shards: it writes them with the outcomes that they have. The remaining items then get new
 //! numbers, from a shard that has never been used.
 
-use std::path::Path;
+use std::{convert::Infallible, path::Path, time::Duration};
 
 use collect::{CollectSettings, Collector, Division, Index, Input, Item, Share};
+use prometheus::Gauge;
 use records::{Rejection, SkippedRows, message::ItemKey, reason::Reason};
 use runtime::{error::Failure, format::VERSION, manifest::Identity};
 use serde_json::json;
@@ -16,6 +17,8 @@ use crate::{
     part::Part,
     sink::shards::Shards,
 };
+
+const ESTIMATE_INTERVAL: Duration = Duration::from_millis(500);
 
 /// Items in the order of their numbers. Nothing comes after an error.
 pub type Items = Box<dyn Iterator<Item = Result<Item, Failure>> + Send>;
@@ -92,13 +95,21 @@ impl Corpus {
         self.share.is_some() || self.index.has_checkpoint_before(self.part.item_in_run(item, self.shard_size))
     }
 
-    /// A rough number of the items of the whole run. This reads a sample of the input.
-    pub fn estimate_from_sample(&self) -> u64 {
-        collect::items_beyond(0, &self.inputs, &self.settings).unwrap_or(0)
+    /// Keeps `expected_items` at an estimate of this part's items.
+    pub async fn keep_estimating(&self, expected_items: &Gauge) -> Infallible {
+        // A short run needs no estimate, and should not read a sample for one.
+        tokio::time::sleep(ESTIMATE_INTERVAL).await;
+        let (inputs, settings) = (self.inputs.clone(), self.settings.clone());
+        let sampled = tokio::task::spawn_blocking(move || collect::items_beyond(0, &inputs, &settings));
+        let from_sample = sampled.await.ok().flatten().unwrap_or(0);
+        loop {
+            expected_items.set(self.expected_items(from_sample) as f64);
+            tokio::time::sleep(ESTIMATE_INTERVAL).await;
+        }
     }
 
     /// The items that this part will have, by what has been collected so far, or else by the estimate `from_sample`.
-    pub fn expected_items(&self, from_sample: u64) -> u64 {
+    fn expected_items(&self, from_sample: u64) -> u64 {
         let of_run = || self.index.progress().expected_items(from_sample, self.settings.max_functions);
         self.share.as_ref().map_or_else(|| of_run() / self.part.count, Share::item_count)
     }

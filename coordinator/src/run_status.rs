@@ -32,9 +32,18 @@ pub struct RunStatus {
     pub open: u64,
     /// When the sink was started, in seconds since 1970.
     pub started_unix_s: f64,
+    /// When this sink first knew the number of items, and its outcomes then. All that is left after that needs the workers.
+    #[serde(default)]
+    pub submitted_at: Option<(f64, u64)>,
 }
 
 impl RunStatus {
+    /// Completes a status with what the `previous` one remembers.
+    pub fn after(self, previous: &Self) -> Self {
+        let submitted_at = self.items.map(|_| previous.submitted_at.unwrap_or((unix_time(), self.outcomes)));
+        Self { submitted_at, ..self }
+    }
+
     /// Whether all samples are written.
     pub fn is_finished(&self) -> bool {
         self.shards == Some(self.written)
@@ -63,9 +72,13 @@ impl RunStatus {
 
     /// Estimates the seconds until the run is done. `None` while the number of items or the rate is unknown.
     pub fn seconds_left(&self) -> Option<f64> {
+        let rate_per_s = match self.submitted_at {
+            Some((since, outcomes)) => self.outcomes.saturating_sub(outcomes) as f64 / (unix_time() - since).max(0.001),
+            None => self.rate_per_s(),
+        };
         match self.items?.saturating_sub(self.outcomes) {
             0 => Some(0.0),
-            left => (self.rate_per_s() > 0.0).then(|| left as f64 / self.rate_per_s()),
+            left => (rate_per_s > 0.0).then(|| left as f64 / rate_per_s),
         }
     }
 }

@@ -269,6 +269,13 @@ def panel(title: str, unit: str, kind: str, description: str, queries: list[tupl
         [(_, column)] = queries
         columns = {"excludeByName": {"Time": True, "Value": not column}, "renameByName": {"Value": column}}
         made["transformations"] = [{"id": "organize", "options": columns}]
+        # `noValue` is meant for a table without rows. Grafana would also print it for each label that a row lacks.
+        as_text = [{"id": "noValue", "value": ""}, {"id": "unit", "value": "string"}]
+        made["fieldConfig"]["overrides"] = [{"matcher": {"id": "byType", "options": "string"}, "properties": as_text}]
+    if kind == "bargauge":
+        # Grafana hides the name of a single bar, unless the panel sets one.
+        [(_, legend)] = queries
+        made["fieldConfig"]["defaults"]["displayName"] = re.sub(r"\{\{(\w+)\}\}", r"${__field.labels.\1}", legend)
     return made
 
 

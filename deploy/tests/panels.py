@@ -128,6 +128,9 @@ def check_models():
             wrong += misfits(panel, model("dashboard", "Panel"), place)
             assert panel["description"] and defaults["unit"] and defaults["thresholds"], place
             assert all((target["format"] == "table") == (panel["type"] == "table") for target in panel["targets"])
+            assert panel["type"] != "bargauge" or "${__field.labels." in defaults["displayName"], place
+            if panel["type"] == "table":
+                assert {"id": "noValue", "value": ""} in panel["fieldConfig"]["overrides"][0]["properties"], place
         wrong += misfits(board, dashboard, board["title"])
     assert misfits({"links": [{"type": "other"}]}, dashboard, "") and misfits({"other": 1}, dashboard, "")
     if wrong:

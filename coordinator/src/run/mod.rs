@@ -223,6 +223,7 @@ impl RunArgs {
             result = process_items(&queue, (&run, &rounds), corpus.clone(), shards, &monitor, &stop_or_limit) => result,
             Err(error) = rounds.keep_deferred(&queue) => Err(error.context("saving a record for the next batch").into()),
             never = monitor.watch(out, Some((&budget, &writer.metrics().client))) => match never {},
+            never = corpus.keep_estimating(&monitor.metrics.expected_items) => match never {},
             never = destination.keep_uploading() => match never {},
         };
         executor.shutdown().await;

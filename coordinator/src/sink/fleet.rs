@@ -14,7 +14,7 @@ use queue::{
 use records::message::RunOpen;
 use runtime::{
     error::Failure,
-    output_folder::{Command, OutputFolder},
+    output_folder::{Command, OutputFolder, read_manifest},
     repeated_errors,
     shutdown::{CancellationToken, unless_stopped},
 };
@@ -71,6 +71,9 @@ impl SinkArgs {
         Assembler::new(assemble, 0)?; // reports invalid settings before any message is taken
         let own_identity = identity::of_samples(assemble)?;
         let Some(folder) = OutputFolder::open(out, Command::Sink)?.resume(&own_identity)? else {
+            let metrics = RunMonitor::new(&context.telemetry, Vec::new())?.metrics;
+            metrics.show_finished(read_manifest(out)?);
+            metrics.measure_disk(out);
             return unless_stopped(&context.stop, comparison::ensure_no_new_run(broker, out)).await;
         };
         let queue = unless_stopped(&context.stop, RabbitQueue::connect_with_lock(broker, Role::Sink)).await?;

@@ -36,8 +36,8 @@ impl RunMonitor {
     }
 
     pub fn update(&self, shards: &Shards) {
-        let status = shards.run_status();
-        self.metrics.update(&status, || shards.total());
+        let status = shards.run_status().after(&self.status.borrow());
+        self.metrics.update(&status, || shards.total().to_counts());
         self.status.send_replace(status);
         let workers = &shards.state().workers;
         if let Some(run) =
@@ -66,6 +66,7 @@ impl RunMonitor {
             }
             notes.push(format!("{written} shards written"));
             let note = notes.join(", ");
+            progress.estimate(self.metrics.expected_items.get() as u64);
             progress.update(outcomes, items, note);
         }
     }

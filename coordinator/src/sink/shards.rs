@@ -197,6 +197,7 @@ impl Shards {
             written: self.state.written.len() as u64,
             open: self.open.len() as u64,
             started_unix_s: self.started_unix_s,
+            submitted_at: None,
         }
     }
 

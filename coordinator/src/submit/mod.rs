@@ -4,7 +4,6 @@ mod cursor;
 mod remaining;
 
 use std::{
-    convert::Infallible,
     num::NonZeroU32,
     path::{Path, PathBuf},
 };
@@ -215,7 +214,7 @@ impl SubmitArgs {
             };
             tokio::select! {
                 result = publisher.publish_all(&corpus, cursor) => result,
-                never = keep_estimating(&corpus, &metrics) => match never {},
+                never = corpus.keep_estimating(&metrics.expected_items) => match never {},
             }
         };
         tokio::select! {
@@ -225,18 +224,6 @@ impl SubmitArgs {
         }
         queue.close().await;
         Ok(())
-    }
-}
-
-/// Sets the metric of the expected items.
-async fn keep_estimating(corpus: &Corpus, metrics: &CoordinatorMetrics) -> Infallible {
-    // A short submission needs no estimate, and should not read a sample for one.
-    sleep(CHECK_INTERVAL).await;
-    let own = corpus.clone();
-    let at_first = tokio::task::spawn_blocking(move || own.estimate_from_sample()).await.unwrap_or(0);
-    loop {
-        metrics.expected_items.set(corpus.expected_items(at_first) as f64);
-        sleep(CHECK_INTERVAL).await;
     }
 }
 

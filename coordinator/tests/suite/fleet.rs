@@ -190,3 +190,25 @@ fn a_fleet_writes_the_same_bytes_as_one_process() {
     succeed(&[&purge[..], &["--yes"]].concat());
     assert_eq!(case2code(&[&["status"][..], &run].concat()).status.code(), Some(3), "the run still exists");
 }
+
+#[test]
+fn a_restarted_sink_has_the_metrics_of_its_finished_run() {
+    let folder = tempfile::tempdir().expect("a folder");
+    let text = |name: &str| folder.path().join(name).display().to_string();
+    corpus(folder.path(), 3);
+    succeed(&["run", &text("corpus.jsonl"), "--out", &text("out"), "--writer=builtin", "--sandbox=namespace"]);
+    let address = format!("127.0.0.1:{}", crate::broker::free_port());
+    let flags = ["--run=ended", "--amqp-url", &Broker::shared().url(), "--stay", "--metrics-addr", &address];
+    let _sink = Running::start("case2code", &[&["sink", "--out", &text("out")][..], &flags].concat());
+    let samples = counts(&folder.path().join("out"))["samples"].as_u64().filter(|count| *count > 0).expect("samples");
+    wait_until("the metrics have the counts", DEADLINE, || {
+        let Ok(mut connection) = std::net::TcpStream::connect(&address) else { return false };
+        let mut answer = String::new();
+        connection.write_all(b"GET /metrics HTTP/1.0\r\n\r\n").expect("a request");
+        connection.read_to_string(&mut answer).expect("an answer");
+        let expected = [("items", 3), ("outcomes_total", 3), ("samples_total", samples)];
+        expected
+            .iter()
+            .all(|(name, count)| answer.contains(&format!("case2code_sink_{name}{{run=\"ended\"}} {count}\n")))
+    });
+}

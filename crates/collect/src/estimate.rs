@@ -20,7 +20,7 @@ const ITEMS_PER_BLOB: u64 = 8;
 /// So much of a table is read, and so many Python files.
 const SAMPLED_BYTES: u64 = 2 << 20;
 const SAMPLED_ROWS: u64 = 1000;
-const SAMPLED_FILES: usize = 30;
+const SAMPLED_FILES: usize = 100;
 
 /// Returns a rough number of the items, if there may be more than `limit`. Only then is anything read.
 pub fn items_beyond(limit: u64, inputs: &[Input], settings: &CollectSettings) -> Option<u64> {
@@ -34,21 +34,26 @@ pub fn items_beyond(limit: u64, inputs: &[Input], settings: &CollectSettings) ->
     }
     let largest = tables.iter().max_by_key(|table| table.size_bytes());
     let in_tables = largest.and_then(|table| density_of_table(table, settings).ok()).unwrap_or(0.0) * bytes(&tables);
-    let items = (in_tables + density_of_files(&files) * bytes(&files)) as u64;
+    let items = (in_tables + density_of_files(&files, settings) * bytes(&files)) as u64;
     Some(items.min(at_most)).filter(|items| *items > limit)
 }
 
-fn items_in(code: &str) -> u64 {
-    code.matches("def ").count().max(1) as u64
+fn items_in(code: &str, settings: &CollectSettings) -> u64 {
+    if settings.derive > 0 {
+        return (code.matches("def ").count() as u64 * u64::from(settings.derive)).max(1);
+    }
+    let imports = settings.allowed_imports();
+    let parsed = python::with_module_for(&python::normalize(code), &imports, |module| module.definitions().len());
+    parsed.unwrap_or(0).max(1) as u64
 }
 
 /// Items in a byte.
-fn density_of_files(files: &[&Input]) -> f64 {
+fn density_of_files(files: &[&Input], settings: &CollectSettings) -> f64 {
     let (mut items, mut bytes) = (0, 1);
     for file in files.iter().step_by(files.len().div_ceil(SAMPLED_FILES).max(1)) {
         let mut code = Vec::new();
         bytes += file.open().and_then(|file| file.take(SAMPLED_BYTES).read_to_end(&mut code)).unwrap_or(0);
-        items += items_in(&String::from_utf8_lossy(&code));
+        items += items_in(&String::from_utf8_lossy(&code), settings);
     }
     items as f64 / bytes as f64
 }
@@ -63,7 +68,7 @@ fn density_of_table(input: &Input, settings: &CollectSettings) -> io::Result<f64
     for (row, count) in table.map_while(Result::ok).zip(1..) {
         items += row.columns.map_or(1, |row| match value_of(&row, &settings.content_column).and_then(Value::as_str) {
             _ if language::skip_of(&row, settings).is_some() => 0,
-            code => code.map_or(ITEMS_PER_BLOB, items_in),
+            code => code.map_or(ITEMS_PER_BLOB, |code| items_in(code, settings)),
         });
         let read = read.load(Ordering::Relaxed);
         share = match length {

@@ -25,26 +25,72 @@ pub struct Progress {
 struct State {
     unit: &'static str,
     service: Option<&'static str>,
-    /// What was done at the first update, perhaps by earlier processes.
-    first: Option<u64>,
+    /// The rate is measured from this time and count. Earlier processes may have done that much.
+    baseline: Option<(Instant, u64)>,
     done: u64,
     total: Option<u64>,
+    /// Stands in for the total while that is unknown.
+    estimate: Option<u64>,
     started: Instant,
     advanced: Instant,
 }
 
 impl State {
+    fn new(unit: &'static str, now: Instant) -> Self {
+        Self { unit, service: None, baseline: None, done: 0, total: None, estimate: None, started: now, advanced: now }
+    }
+
+    fn update(&mut self, done: u64, total: Option<u64>, now: Instant) {
+        // Once a run knows its total, the collector's quick rejections are over. What is left has another rate.
+        if self.baseline.is_none() || self.total.is_none() && total.is_some() {
+            self.baseline = Some((now, done));
+        }
+        if done != self.done {
+            self.advanced = now;
+        }
+        (self.done, self.total) = (done, total);
+    }
+
+    /// The total, or an estimate that the work has not overtaken.
+    fn expected(&self) -> Option<u64> {
+        self.total.or(self.estimate.filter(|estimate| *estimate > self.done))
+    }
+
+    fn rate_per_s(&self, now: Instant) -> f64 {
+        let Some((since, done_then)) = self.baseline else { return 0.0 };
+        self.done.saturating_sub(done_then) as f64 / (now - since).as_secs_f64().max(0.001)
+    }
+
+    fn time_left(&self, now: Instant) -> Option<String> {
+        let seconds = self.expected()?.saturating_sub(self.done) as f64 / self.rate_per_s(now);
+        Some(format!("{:#}", HumanDuration(Duration::try_from_secs_f64(seconds).ok()?)))
+    }
+
     fn line(&self, now: Instant) -> String {
-        let (elapsed, idle) = (now - self.started, now - self.advanced);
-        let rate = self.done.saturating_sub(self.first.unwrap_or(0)) as f64 / elapsed.as_secs_f64().max(0.001);
-        let left = self.total.map(|total| total.saturating_sub(self.done) as f64 / rate);
-        let outlook = match (self.service, left.and_then(|seconds| Duration::try_from_secs_f64(seconds).ok())) {
-            (Some(service), _) if idle >= STALL => format!(", waiting for {service} for {:#}", HumanDuration(idle)),
-            (_, Some(left)) => format!(", {:#} left", HumanDuration(left)),
-            _ => String::new(),
+        let total = match self.expected() {
+            Some(total) if self.total.is_some() => format!("/{total}"),
+            Some(estimate) => format!("/~{estimate}"),
+            None => String::new(),
         };
-        let total = self.total.map(|total| format!("/{total}")).unwrap_or_default();
-        format!("{}{total} {}  {rate:.1}/s  {:#} elapsed{outlook}", self.done, self.unit, HumanDuration(elapsed))
+        let elapsed = HumanDuration(now - self.started);
+        let mut line =
+            format!("{}{total} {}  {:.1}/s  {elapsed:#} elapsed", self.done, self.unit, self.rate_per_s(now));
+        if let Some(left) = self.time_left(now) {
+            line += &format!(", {left} left");
+        }
+        let idle = now - self.advanced;
+        if let Some(service) = self.service.filter(|_| idle >= STALL) {
+            line += &format!(", waiting for {service} for {:#}", HumanDuration(idle));
+        }
+        line
+    }
+
+    fn log(&self, note: &str) {
+        let total = self.expected().unwrap_or(self.done);
+        let is_estimate = self.total.is_none();
+        let left = self.time_left(Instant::now());
+        let waits_for = self.service.filter(|_| self.advanced.elapsed() >= STALL);
+        tracing::info!(done = self.done, total, is_estimate, left, note, waits_for, "progress");
     }
 }
 
@@ -56,8 +102,7 @@ impl Progress {
     /// Starts a bar for work that is counted in `unit`s.
     pub fn start(unit: &'static str) -> Self {
         let (bar, now) = (ProgressBar::no_length(), Instant::now());
-        let state = State { unit, service: None, first: None, done: 0, total: None, started: now, advanced: now };
-        let state = Arc::new(Mutex::new(state));
+        let state = Arc::new(Mutex::new(State::new(unit, now)));
         let shown = Arc::clone(&state);
         let line = move |_: &ProgressState, out: &mut dyn std::fmt::Write| {
             let _ = out.write_str(&lock(&shown).line(Instant::now()));
@@ -71,9 +116,8 @@ impl Progress {
         // It logs also while nothing advances.
         let log = move || {
             while ended.recv_timeout(LOG_INTERVAL) == Err(mpsc::RecvTimeoutError::Timeout) {
-                let State { done, total, service, advanced, .. } = *lock(&logged);
-                let (note, waits_for) = (own_bar.message(), service.filter(|_| advanced.elapsed() >= STALL));
-                tracing::info!(done, total = total.unwrap_or(done), note, waits_for, "progress");
+                let note = own_bar.message();
+                lock(&logged).log(&note);
             }
         };
         if bar.is_hidden() {
@@ -87,16 +131,14 @@ impl Progress {
         lock(&self.state).service = service;
     }
 
+    /// Gives an estimate of the total. It is shown until the total is known.
+    pub fn estimate(&self, total: u64) {
+        lock(&self.state).estimate = Some(total);
+    }
+
     /// Shows how much is done, and a note on it. The total may be unknown.
     pub fn update(&mut self, done: u64, total: impl Into<Option<u64>>, note: String) {
-        let (total, now) = (total.into(), Instant::now());
-        let mut state = lock(&self.state);
-        state.first.get_or_insert(done);
-        if done != state.done {
-            state.advanced = now;
-        }
-        (state.done, state.total) = (done, total);
-        drop(state); // drawing takes the lock
+        lock(&self.state).update(done, total.into(), Instant::now());
         self.bar.set_message(note);
     }
 }
@@ -114,15 +156,30 @@ mod tests {
     use super::State;
 
     #[test]
-    fn work_that_stands_still_names_its_service_and_no_time_left() {
+    fn work_that_stands_still_names_its_service() {
         let started = Instant::now();
         let at = |seconds| started + Duration::from_secs(seconds);
-        let line = |done, advanced, service| {
-            let (first, total, advanced) = (Some(10), Some(70), at(advanced));
-            State { unit: "items", service, first, done, total, started, advanced }.line(at(20))
-        };
-        assert_eq!(line(30, 19, Some("the model")), "30/70 items  1.0/s  20s elapsed, 40s left");
-        assert_eq!(line(10, 0, Some("the model")), "10/70 items  0.0/s  20s elapsed, waiting for the model for 20s");
-        assert_eq!(line(10, 0, None), "10/70 items  0.0/s  20s elapsed");
+        let mut state = State::new("items", started);
+        state.update(10, Some(70), started);
+        assert_eq!(state.line(at(20)), "10/70 items  0.0/s  20s elapsed");
+        state.service = Some("the model");
+        assert_eq!(state.line(at(20)), "10/70 items  0.0/s  20s elapsed, waiting for the model for 20s");
+        state.update(30, Some(70), at(19));
+        assert_eq!(state.line(at(20)), "30/70 items  1.0/s  20s elapsed, 40s left");
+    }
+
+    #[test]
+    fn an_estimate_stands_in_until_the_total_is_known() {
+        let started = Instant::now();
+        let at = |seconds| started + Duration::from_secs(seconds);
+        let mut state = State { estimate: Some(400), ..State::new("items", started) };
+        state.update(0, None, started);
+        state.update(100, None, at(10));
+        assert_eq!(state.line(at(10)), "100/~400 items  10.0/s  10s elapsed, 30s left");
+        state.update(400, None, at(20));
+        assert_eq!(state.line(at(20)), "400 items  20.0/s  20s elapsed");
+        state.update(450, Some(500), at(30));
+        state.update(460, Some(500), at(40));
+        assert_eq!(state.line(at(40)), "460/500 items  1.0/s  40s elapsed, 40s left");
     }
 }
