@@ -1,12 +1,20 @@
 .DEFAULT_GOAL := help
-.PHONY: help build wheel demo test test-all lint clean
+.PHONY: help build wheel demo fleet fleet-stop demo-variants test test-all lint clean
 
-OUT ?= demo-out
+# Windows has no `uname`.
+ifneq ($(if $(filter Windows_NT,$(OS)),Windows,$(shell uname -s)),Linux)
+$(error case2code needs Linux. On Windows, clone and run it in WSL 2 (wsl --install). On macOS, use a Linux virtual machine, for example with Lima)
+endif
+
+LLM_URL ?= $(or $(CASE2CODE_LLM_URL),$(OPENAI_BASE_URL))
+PROGRAM = $(or $(CARGO_TARGET_DIR),target)/debug/case2code
+DEMO_WRITER = $(if $(LLM_URL),$(if $(MODEL),--model '$(MODEL)'),--writer builtin)
+DEMO_FUNCTION = chunk
 # Many tests wait for servers and processes. So four run at once, even on fewer cores.
 export RUST_TEST_THREADS ?= 4
 
 help: ## list the targets
-	@grep -hE '^[a-z-]+:.*##' $(MAKEFILE_LIST) | awk -F':.*## ' '{printf "  make %-9s %s\n", $$1, $$2}'
+	@grep -hE '^[a-z-]+:.*##' $(MAKEFILE_LIST) | awk -F':.*## ' '{printf "  make %-14s %s\n", $$1, $$2}'
 
 build: cargo ## release binaries in target/release
 	cargo build --release --locked
@@ -16,11 +24,24 @@ wheel: cargo ## the Python package, in dist/
 	target/maturin/bin/pip install --quiet 'maturin>=1.8,<2'
 	target/maturin/bin/maturin build --release --locked --out dist
 
-demo: cargo ## samples from the starter set: needs no model and no server
-	cargo build --locked -p coordinator
-	target/debug/case2code vary --n 20 --out $(OUT)
+demo: OUT ?= demo-out$(if $(LLM_URL),-model)
+demo: program ## samples from the code in examples/; LLM_URL=… uses a model
+	@$(if $(LLM_URL),OPENAI_BASE_URL='$(LLM_URL)') $(PROGRAM) run examples --out '$(OUT)' $(DEMO_WRITER)
+	@printf '\nOne of the samples:\n\n'
+	@{ $(PROGRAM) show '$(OUT)' $(DEMO_FUNCTION) | grep -A 999 '^--- prompt'; } || $(PROGRAM) show '$(OUT)'
+	@printf '\nsamples: %s/data\nreport: %s/report.html\n' '$(OUT)' '$(OUT)'
 
-test: cargo ## the tests, in a few minutes; installs what is missing, such as RabbitMQ and Docker
+fleet: ## the same with Docker Compose and Grafana; CORPUS=… takes your code, and LLM_URL=… a model
+	@deploy/fleet
+
+fleet-stop: ## stop that fleet; `make fleet` continues its run
+	@deploy/fleet stop
+
+demo-variants: OUT ?= demo-out-variants
+demo-variants: program ## 20 built-in tasks, which need no corpus
+	$(PROGRAM) vary --n 20 --out '$(OUT)'
+
+test: cargo ## the tests; installs what is missing, such as RabbitMQ and Docker
 	./deploy/tests/services
 	cargo test --locked --workspace
 
@@ -52,8 +73,11 @@ target/lint/installed: .ci/requirements.txt
 
 clean: ## delete build results and the demo's output
 	cargo clean
-	rm -rf $(OUT)
+	rm -rf demo-out demo-out-model demo-out-variants
 
-.PHONY: cargo
+.PHONY: program cargo
+program: cargo
+	cargo build --locked -p coordinator
+
 cargo:
 	@command -v cargo >/dev/null || { echo "make: this needs Rust 1.95 or newer, which https://rustup.rs installs"; exit 1; }

@@ -1,4 +1,4 @@
-# A fleet on one machine, for Compose v2 and v1.29. From the repository's root:
+# A fleet on one machine, for Compose v2 and v1.29. `make fleet` starts it. Or, from the repository's root:
 #   deploy/init                                          # once: writes the settings, with random passwords, to deploy/.env
 #   docker-compose -f deploy/compose.yaml up --build
 # COMPOSE_PROFILES in deploy/.env adds Prometheus, Grafana and a server for rewards.
@@ -91,7 +91,10 @@ services:
     image: ${IMAGES:-case2code}/coordinator:${TAG:-0.7.0}
     user: *user
     command: [sink, --out, "/data/${RUN:-demo}"]
-    environment: *environment
+    restart: "${SINK_RESTART:-on-failure}"
+    environment:
+      <<: *environment
+      CASE2CODE_STAY: "${SINK_STAYS:-false}"
     volumes:
       - ${INPUT_DIR:-../examples}:/input:ro # for --decontaminate with --derive
       - ${SETTINGS:-./settings.toml}:/etc/case2code/settings.toml:ro
@@ -114,6 +117,8 @@ services:
       OPENAI_API_KEY: "${OPENAI_API_KEY:-}"
       CASE2CODE_REVIEWER_API_KEY: "${CASE2CODE_REVIEWER_API_KEY:-}"
       CASE2CODE_READER_API_KEY: "${CASE2CODE_READER_API_KEY:-}"
+      CASE2CODE_MODEL: "${LLM_MODEL:-}"
+      CASE2CODE_WRITER: "${LLM_WRITER:-}"
       CASE2CODE_PRICE: "${PRICE:-}"
       CASE2CODE_SAME_SETTINGS: "${SAME_SETTINGS:-true}"
     volumes: ["${SETTINGS:-./settings.toml}:/etc/case2code/settings.toml:ro"]
@@ -235,7 +240,7 @@ services:
       - ./grafana/dashboards:/var/lib/grafana/dashboards:ro
     ports: ["127.0.0.1:${GRAFANA_PORT:-3000}:3000"]
     networks: [edge, monitoring]
-    mem_limit: 512m
+    mem_limit: 1g # twice the minimum that Grafana recommends
     cpus: 1.0
 
 networks:

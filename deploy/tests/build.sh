@@ -32,7 +32,7 @@ build_fleet() {
     strip -o "$1/dist/$name" "$path"
   done
   mv "$1/dist/builtin-llm" "$1"
-  cp -r deploy examples "$1"
+  cp -r Makefile deploy examples "$1"
   rm -f "$1/deploy/.env"
   if (cd "$1" && $COMPOSE -f deploy/compose.yaml config) >"$1/build" 2>&1 || ! grep -q 'run deploy/init' "$1/build"; then
     echo "compose does not ask for passwords" >&2

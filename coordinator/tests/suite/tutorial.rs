@@ -37,3 +37,18 @@ fn the_python_package_takes_functions_texts_and_rows() {
     python.args(["-B", "-m", "unittest", "discover", "python/tests"]).env("PYTHONPATH", repository().join("python"));
     check(python.current_dir(repository()));
 }
+
+#[test]
+fn the_demo_prints_the_sample_of_the_readme() {
+    let folder = tempfile::tempdir().expect("a folder");
+    let mut make = with_program("make");
+    make.args(["demo", "--assume-old=program", "PROGRAM=case2code", "LLM_URL="]).env("OUT", folder.path());
+    let output = make.current_dir(repository()).env("CASE2CODE_SANDBOX", "namespace").output().expect("make starts");
+    let printed = String::from_utf8_lossy(&output.stdout);
+    let readme = fs::read_to_string(repository().join("README.md")).expect("the README");
+    for block in readme.split("```").skip(1).step_by(2).take(2) {
+        let (_language, text) = block.split_once('\n').expect("a block");
+        assert!(printed.contains(text), "{output:?}");
+    }
+    assert!(printed.contains("report.html") && folder.path().join("report.html").exists());
+}
