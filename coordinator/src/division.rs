@@ -12,6 +12,7 @@ use runtime::{error::Failure, log_throttle::LogThrottle, manifest::Identity, shu
 use crate::{
     identity::derive_run_id,
     part::Part,
+    restart,
     resume::{Corpus, collector_id},
 };
 
@@ -19,15 +20,23 @@ use crate::{
 pub const OWN_FOLDER: &str = "share";
 
 /// Prepares the work of this part. The shared folder gets a subfolder for each input and set of settings.
-pub fn open(shared: &Path, identity: &Identity, state: &Path, stop: &CancellationToken) -> Result<Division, Failure> {
+/// `has_begun` says whether the part has published items.
+pub fn open(
+    shared: &Path,
+    identity: &Identity,
+    state: &Path,
+    has_begun: bool,
+    stop: &CancellationToken,
+) -> Result<Division, Failure> {
     let Part { number, count } = Part::in_identity(identity);
     if count == 1 {
         return Err(Failure::Usage("--shared-index needs --parts N and --part K".into()));
     }
-    let shared_folder = SharedFolder::open(shared, &derive_run_id(identity.common_to_parts()).0)
+    let run = derive_run_id(identity.common_to_parts()).0;
+    let shared_folder = SharedFolder::open(shared, &run)
         .map_err(|error| Failure::Usage(format!("--shared-index {}: {error}", shared.display())))?;
     let (part, parts, own_folder) = (number as u32, count as u32, state.join(OWN_FOLDER));
-    Ok(Division {
+    let division = Division {
         part,
         parts,
         own_folder,
@@ -35,7 +44,9 @@ pub fn open(shared: &Path, identity: &Identity, state: &Path, stop: &Cancellatio
         collector: collector_id(),
         compares_for_others: false,
         stop: stop.clone(),
-    })
+    };
+    restart::open_share(&division, &format!("{run}/{part}"), has_begun)?;
+    Ok(division)
 }
 
 /// Says which parts this one waits for. Clones share that.
@@ -48,11 +59,19 @@ impl Waiting {
     }
 }
 
-/// The corpus with only the items of this part.
-pub async fn divide(corpus: Corpus, division: Division, waiting: Waiting) -> Result<Corpus, Failure> {
+/// The corpus with only the items of this part. `absent` picks those of the awaited parts that will not come.
+pub async fn divide(
+    corpus: Corpus,
+    division: Division,
+    waiting: Waiting,
+    absent: impl AsyncFn(&[u32]) -> Result<Vec<u32>, Failure> + Send + 'static,
+) -> Result<Corpus, Failure> {
+    let runtime = tokio::runtime::Handle::current();
     let (url, log_throttle) = (division.shared_folder.url(), LogThrottle::default());
     let report = move |parts: &[u32]| {
-        let parts = parts.iter().map(u32::to_string).collect::<Vec<_>>().join(", ");
+        let absent = if parts.is_empty() { Vec::new() } else { runtime.block_on(absent(parts))? };
+        let parts =
+            parts.iter().filter(|part| !absent.contains(part)).map(u32::to_string).collect::<Vec<_>>().join(", ");
         let problem = (!parts.is_empty()).then(|| {
             format!(
                 "it waits until these parts have collected and compared their files: {parts}. Each needs a `submit` or \
@@ -63,6 +82,7 @@ pub async fn divide(corpus: Corpus, division: Division, waiting: Waiting) -> Res
             tracing::info!("{problem}");
         }
         *waiting.0.lock().unwrap_or_else(PoisonError::into_inner) = problem;
+        Ok(absent)
     };
     tokio::task::spawn_blocking(move || corpus.divided(&division, report)).await?
 }

@@ -13,7 +13,7 @@ use crate::destination::board::{self, PartStatus, Stage};
 /// What `status --json` prints for a folder.
 #[derive(Serialize)]
 pub struct FolderStatus {
-    /// Whether `run.json` is written.
+    /// Whether `run.json` is written, and no file is lost.
     complete: bool,
     parts: Vec<PartLine>,
     /// The parts that are neither finished nor running.
@@ -32,7 +32,8 @@ struct PartLine {
 
 impl FolderStatus {
     pub async fn read(out: &Path) -> Result<Self, Failure> {
-        let (mut begun, complete) = (board::read_all(out).await?, board::is_published(out).await?);
+        let mut begun = board::read_checked(out).await?;
+        let complete = board::is_published(out).await? && begun.values().all(|status| status.stage != Stage::Stopped);
         let count = begun.values().map(|status| status.identity.parts).max().unwrap_or(0);
         if count == 0 && !complete {
             let problem = if is_unfinished(out) { UNFINISHED } else { "no part of a run has begun here" };

@@ -81,7 +81,7 @@ pub async fn list_inputs(
         if saved.is_none() {
             note_many_shards(&listing, &collect, shard_size);
         }
-        let inputs = InputIdentity::of(&arguments, &listing.inputs)?;
+        let inputs = InputIdentity::of(&spelled_as_saved(arguments, saved.as_ref()), &listing.inputs)?;
         let identity = identity.with(json!({ "inputs": inputs }))?.with(collect.identity_as_saved(saved.as_ref())?)?;
         Ok((listing, identity, collect))
     });
@@ -89,6 +89,13 @@ pub async fn list_inputs(
         unless_stopped(stop, async { listed.await.map_err(anyhow::Error::from)? }).await?;
     *settings = pinned;
     Ok((listing, identity))
+}
+
+/// The saved arguments if they name the same paths, as `corpus/` and `./corpus` do.
+fn spelled_as_saved(arguments: Vec<PathBuf>, saved: Option<&Identity>) -> Vec<PathBuf> {
+    let saved = saved.and_then(|saved| Vec::<PathBuf>::deserialize(&saved.settings().get("inputs")?["arguments"]).ok());
+    let absolute = |paths: &[PathBuf]| Vec::from_iter(paths.iter().flat_map(std::path::absolute));
+    saved.filter(|saved| absolute(saved) == absolute(&arguments)).unwrap_or(arguments)
 }
 
 /// Lists the files. A run that an older release has begun keeps that release's choice of them.

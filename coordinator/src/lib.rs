@@ -3,9 +3,10 @@
 //! - [`cli`]: the command line. `command` is what its commands have in common
 //! - `run`: `case2code run`, all stages in one process, for a whole run or one part
 //! - `submit`: `case2code submit`, the beginning of a fleet's run
-//! - `sink`: writes the results to disk, for `run` as well as for a fleet (`case2code sink`)
+//! - `sink`: writes the results to disk, for `run` as well as for `fleet_sink`, which is `case2code sink`
 //! - `feed`: publishes collected items, for both `run` and `submit`
 //! - `identity`: the settings that a run must keep when it is resumed
+//! - `restart`: decides which stored state a command may use
 //! - `resume`: finds the items that a stopped run has left. `item_keys` recognises the finished ones
 //! - `run_status`, [`metrics`]: how far a run is, for the terminal, for `status` and for Prometheus
 //! - `part`: the share of a run that one job has, or one `submit` and one sink. `division` divides its collecting
@@ -23,12 +24,14 @@ mod division;
 mod doctor;
 mod feed;
 mod finish;
+mod fleet_sink;
 mod folder_status;
 mod identity;
 mod item_keys;
 pub mod metrics;
 mod part;
 mod reassemble;
+mod restart;
 mod resume;
 mod run;
 mod run_status;

@@ -62,7 +62,11 @@ impl Corpus {
     }
 
     /// Takes this part's share of the input. See [`Division::run`].
-    pub fn divided(mut self, division: &Division, report: impl Fn(&[u32])) -> Result<Self, Failure> {
+    pub fn divided(
+        mut self,
+        division: &Division,
+        report: impl Fn(&[u32]) -> Result<Vec<u32>, Failure>,
+    ) -> Result<Self, Failure> {
         self.share = Some(division.run(std::mem::take(&mut self.inputs), &self.settings, &self.index, report)?);
         Ok(self)
     }

@@ -13,6 +13,9 @@ pub struct RunStatus {
     pub format: u64,
     /// The id of the run. `None` until the sink has learned it.
     pub run_id: Option<RunId>,
+    /// While the sink has no run: the one that an earlier sink had. Its output was deleted, or is another one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub lost_run: Option<RunId>,
     /// Number of items. `None` until all are submitted.
     pub items: Option<u64>,
     /// Number of outcomes on disk, including those of earlier processes.
@@ -41,7 +44,8 @@ impl RunStatus {
     /// Completes a status with what the `previous` one remembers.
     pub fn after(self, previous: &Self) -> Self {
         let submitted_at = self.items.map(|_| previous.submitted_at.unwrap_or((unix_time(), self.outcomes)));
-        Self { submitted_at, ..self }
+        let lost_run = previous.lost_run.clone().filter(|_| self.run_id.is_none());
+        Self { submitted_at, lost_run, ..self }
     }
 
     /// Whether all samples are written.

@@ -13,6 +13,16 @@ pub fn saved(out: &Path) -> anyhow::Result<Usage> {
     Ok(saved_state::read_json(&state_file(out, FILE))?.unwrap_or_default())
 }
 
+/// Lets the folder `to` go on from the usage in `from`, whose run may be finished.
+pub fn copy(from: &Path, to: &Path) -> anyhow::Result<()> {
+    let finished = saved_state::read_json::<serde_json::Value>(&from.join("run.json"))?;
+    let usage = match finished.and_then(|run| RunUsage::deserialize(&run["usage"]).ok()) {
+        Some(usage) => usage.total,
+        None => saved(from)?,
+    };
+    saved_state::replace(&state_file(to, FILE), &serde_json::to_vec(&usage)?)
+}
+
 pub fn save(out: &Path, budget: &Budget) {
     let usage = serde_json::to_vec(&budget.total()).unwrap_or_default(); // plain numbers, so this cannot fail
     if let Err(error) = saved_state::replace(&state_file(out, FILE), &usage) {

@@ -58,7 +58,10 @@ class AdaptiveTasks:
         if functions is not None:
             self._flags.append(f"--curriculum-from={os.path.abspath(functions)}")
         self._episodes, self._chat = episodes, chat
-        self._cache: dict[int, dict[str, Any]] = {}
+        self._cache: dict[str, dict[str, Any]] = {}
+        # The keys of the last call of `reward`, and of those before it.
+        self._rewarded: set[str] = set()
+        self._used_up: set[str] = set()
         self._processes = int(os.environ.get("WORLD_SIZE") or 1)
         self._training = _name_of_training(episodes, os.path.basename(functions or ""))
         status = self._post("/curriculum", {"training": self._training})
@@ -84,14 +87,21 @@ class AdaptiveTasks:
         return AdaptiveDataset.of(Dataset.from_dict({"index": range(LENGTH)}).with_transform(self._columns))
 
     def task(self, index: int) -> dict[str, Any]:
-        """One row. Every process that asks for this index gets the same one, so the rollouts of a group agree."""
-        row = self._cache.get(index)
+        """One row. Every process that asks for this index gets the same one, so the rollouts of a group agree.
+
+        A second training repeats the indices of the first. So an index gets a new task once a later group is rewarded.
+        """
+        key = f"{self._start}/{index}"
+        repeats = 0
+        while key in self._used_up:
+            repeats += 1
+            key = f"{self._start}+{repeats}/{index}"
+        row = self._cache.get(key)
         if row is None:
-            key = f"{self._start}/{index}"
             row = {**self._post("/task", {"key": key, "episodes": self._episodes}), "task_key": key}
             if self._chat and not self._episodes:
                 row["prompt"] = [{"role": "user", "content": row["prompt"].rstrip()}]
-            self._cache[index] = row
+            self._cache[key] = row
             for oldest in list(self._cache)[:-CACHED_TASKS]:
                 self._cache.pop(oldest, None)
         return row
@@ -112,6 +122,9 @@ class AdaptiveTasks:
             if key is not None:
                 groups.setdefault(key, []).append(rewards[at])
         if groups:
+            # A trainer loads the rows of a step again after their rewards.
+            self._used_up |= self._rewarded - groups.keys()
+            self._rewarded = set(groups)
             with contextlib.suppress(Unavailable):
                 self._post("/task_rewards", {"groups": groups, **self._next_round()})
         return rewards

@@ -72,6 +72,16 @@ def processes_agree_on_their_tasks_and_share_a_group():
         assert AdaptiveTasks("b.json").task(7) != first.task(7), "a restart gets new tasks"
 
 
+def a_second_training_gets_new_tasks():
+    tasks, ids = AdaptiveTasks("c.json"), set()
+    for index in (7, 3, 7, 3):
+        row = tasks.task(index)
+        score(tasks, row, [True])
+        assert tasks.task(index) == row
+        ids.add(row["id"])
+    assert len(ids) == 4
+
+
 if __name__ == "__main__":
     with tempfile.TemporaryDirectory() as folder:
         os.chdir(folder)
@@ -80,4 +90,5 @@ if __name__ == "__main__":
         two_curricula_keep_their_servers()
         workers_use_the_server_of_their_parent()
         processes_agree_on_their_tasks_and_share_a_group()
+        a_second_training_gets_new_tasks()
     print("done")

@@ -132,7 +132,7 @@ impl WriterSettings {
     /// Lets all models remember their batches in this folder. `waits` says whether the process waits for their results.
     pub fn set_state(&mut self, folder: &Path, waits: bool) {
         // While the run waits for a batch, all its functions are unfinished. A model without batches must keep its answers too.
-        let answers = folder.join("direct-answers");
+        let answers = folder.join(llm::salvage::DIRECT_ANSWERS);
         let keeps_answers = answers.exists() || self.models().iter().any(|model| model.batch.is_some());
         for settings in self.own_models.iter_mut().map(|(_, settings)| settings).chain([&mut self.llm]) {
             settings.state = Some(folder.to_owned());

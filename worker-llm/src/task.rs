@@ -87,20 +87,10 @@ impl LlmWorker {
     /// The files cannot be read.
     pub fn resume(writer: Arc<Writer>, state: &Path) -> Result<Self, Failure> {
         for model in &writer.models {
-            model.client().recent().load(&replies_file(state, model))?;
+            model.client().recent().keep_in(state, model.role_name())?;
         }
         let grade = OnceCell::new_with(saved_state::read_json(&state.join(GRADE_FILE))?);
         Ok(Self { writer, state: Some(state.to_owned()), grade, refusal: OnceLock::new() })
-    }
-
-    /// Saves the latest answers. A function that is between two steps starts again later, and gets them for free.
-    pub fn save_replies(&self) {
-        let Some(state) = &self.state else { return };
-        for model in &self.writer.models {
-            if let Err(error) = model.client().recent().save(&replies_file(state, model)) {
-                tracing::warn!(%error, "cannot save the answers for unfinished functions; they will be asked for again");
-            }
-        }
     }
 
     /// Whether `--review auto` can go on without a further batch. Otherwise its requests are deferred now.
@@ -209,10 +199,6 @@ impl LlmWorker {
 }
 
 /// The file in which a run keeps a model's answers for unfinished functions.
-fn replies_file(state: &Path, model: &ModelWriter) -> PathBuf {
-    state.join(model.role_name().map_or("replies.json".to_owned(), |role| format!("replies-{role}.json")))
-}
-
 impl LlmTask {
     fn role(&self) -> Role {
         match self {

@@ -183,6 +183,7 @@ impl EvalArgs {
                 let template = QuestionTemplate::load(&self.model.prompt, self.model.prompts_dir.as_deref())?;
                 let model = self.connect(template, scoring.seed, context).await?;
                 let completions = generate(&mut items, &data_hash, n, &model, &self.out, &context.stop).await?;
+                scoring::note_old_answers(&model, &folder);
                 (model.model.name().to_owned(), completions, None)
             }
         };

@@ -20,7 +20,7 @@ use std::{io::ErrorKind, path::PathBuf};
 use clap::{CommandFactory, FromArgMatches, Parser, Subcommand};
 use runtime::{error::Failure, settings, telemetry::Telemetry};
 
-use crate::{command::Context, doctor, run, show, sink::fleet, status, submit, vary};
+use crate::{command::Context, doctor, fleet_sink, run, show, status, submit, vary};
 
 /// Makes tasks in which a model sees what a Python function returns, and writes the function.
 #[derive(Debug, Parser)]
@@ -59,7 +59,7 @@ enum Command {
     /// Extract functions and send them to the workers
     Submit(submit::SubmitArgs),
     /// Receive the results of the workers and write samples
-    Sink(fleet::SinkArgs),
+    Sink(fleet_sink::SinkArgs),
     /// Show the progress of a fleet, or of a run in parts
     Status(status::StatusArgs),
     /// List messages that belong to no item of a run, with the reason

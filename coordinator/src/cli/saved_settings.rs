@@ -6,12 +6,17 @@ use assemble::ShownRange;
 use clap::{ArgMatches, FromArgMatches};
 use evaluate::prompt;
 use queue::rabbitmq::BrokerSettings;
-use runtime::{error::Failure, manifest::Identity, output_folder::saved_identity};
+use runtime::{
+    error::Failure,
+    manifest::Identity,
+    output_folder::{Command, saved_identity},
+};
 use serde_json::{Map, Value};
 
 use crate::{
     destination::local_folder,
     part::Part,
+    restart,
     run::part_job::{PartArgs, work_name},
     submit::{CURSOR_FILE, state_folder},
 };
@@ -29,7 +34,8 @@ pub fn of_run(command: &str, given: &ArgMatches) -> Result<Map<String, Value>, F
     let saved = match (command, path("out"), part_of(command, given)) {
         ("show" | "report", Some(out), _) => saved_identity(out).map(|_| None),
         ("run" | "sink", Some(out), Some((name, part))) => {
-            saved_identity(&local_folder(out, path("work_dir"), &name, part))
+            let command = if command == "run" { Command::Run } else { Command::Sink };
+            restart::own_identity(out, &local_folder(out, path("work_dir"), &name, part), part, command)
         }
         ("submit", _, Some((name, _))) => {
             let state = state_folder(path("state"), &name);

@@ -42,6 +42,16 @@ pub(super) async fn start_runner(
 /// Writes the scores to the folder, and prints them.
 pub(super) async fn score(scorecard: Scorecard<'_>, folder: &OutputFolder) -> Result<(), Failure> {
     print(&scorecard.write(folder).await?.to_string())?;
+    scorecard.model.inspect(|model| note_old_answers(model, folder));
     print_note!("report: {}", folder.path().join("report.html").display());
     Ok(())
+}
+
+/// A new checkpoint is often served under the name of the old one.
+pub(super) fn note_old_answers(model: &Model, folder: &OutputFolder) {
+    let count = model.model.old_answers();
+    if count > 0 {
+        let out = folder.path().display();
+        print_note!("{count} answers are old ones from {out}; if the model has changed, choose another --out");
+    }
 }

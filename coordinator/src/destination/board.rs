@@ -8,16 +8,22 @@ use std::{
     time::Duration,
 };
 
+use anyhow::Context as _;
 use dataset::output::counts::RunManifest;
 use futures_util::{StreamExt as _, TryStreamExt as _, stream};
-use runtime::{error::Failure, manifest::Identity, output_folder::PARTS};
+use runtime::{error::Failure, manifest::Identity, output_folder::PARTS, saved_state::with_advice};
 use serde::{Deserialize, Serialize};
 use tokio::{
     sync::{Mutex, watch},
     task::JoinSet,
 };
 
-use super::{UPLOADS_AT_ONCE, remote::Remote, unavailable};
+use super::{
+    UPLOADS_AT_ONCE,
+    names::{list_name, manifest_name, status_name},
+    remote::{Remote, is_gone, unavailable},
+    uploads::ensure_stored,
+};
 use crate::{
     part::Part,
     run_status::{RunStatus, unix_time},
@@ -57,10 +63,6 @@ pub struct PartStatus {
     pub identity: Identity,
 }
 
-pub(super) fn status_name(part: u64) -> String {
-    format!("{PARTS}/{part}.status.json")
-}
-
 /// The status of each part that has begun, by its number.
 pub async fn read_all(out: &Path) -> Result<BTreeMap<u64, PartStatus>, Failure> {
     let folder = Remote::new(&out.join(PARTS))?;
@@ -75,6 +77,22 @@ pub async fn read_all(out: &Path) -> Result<BTreeMap<u64, PartStatus>, Failure> 
     for status in all.values_mut().filter(|it| matches!(it.stage, Stage::Collecting | Stage::Running)) {
         if unix_time() - status.told_unix_s > MAX_SILENCE_S {
             (status.stage, status.problem) = (Stage::Stopped, Some("its job was killed".into()));
+        }
+    }
+    Ok(all)
+}
+
+/// Like [`read_all`], but a part is finished if its files say so, and only if all of them are there.
+pub async fn read_checked(out: &Path) -> Result<BTreeMap<u64, PartStatus>, Failure> {
+    let remote = Remote::new(out)?;
+    let mut all = read_all(out).await?;
+    let stored = remote.sizes().await.map_err(|error| unavailable(&remote, error.into()))?;
+    for (part, status) in all.iter_mut().filter(|(_, status)| matches!(status.stage, Stage::Finished | Stage::Stopped))
+    {
+        if stored.contains_key(&manifest_name(*part)) {
+            let uploaded = remote.read_json(&list_name(*part)).await.map_err(|error| unavailable(&remote, error))?;
+            status.problem = ensure_stored(&uploaded.unwrap_or_default(), &stored).err().map(|loss| loss.to_string());
+            status.stage = if status.problem.is_some() { Stage::Stopped } else { Stage::Finished };
         }
     }
     Ok(all)
@@ -106,6 +124,15 @@ struct Writer {
 }
 
 impl Writer {
+    /// Says nothing if the output was deleted meanwhile. It may belong to another run by now.
+    async fn tell_again(&self, change: impl FnOnce(&mut PartStatus)) {
+        let name = status_name(self.part.number);
+        let told = tokio::time::timeout(TELL_TIMEOUT, self.remote.read_json::<serde::de::IgnoredAny>(&name)).await;
+        if matches!(told, Ok(Ok(Some(_)))) {
+            self.tell(change).await;
+        }
+    }
+
     /// A failure is only logged, because the part can go on without its status.
     async fn tell(&self, change: impl FnOnce(&mut PartStatus)) {
         let mut status = self.status.lock().await;
@@ -128,7 +155,7 @@ impl Board {
     pub async fn open(out: &Path, part: Part, shared_index: Option<&Path>) -> Result<Self, Failure> {
         let earlier = read_all(out).await?.into_values().next().map(|status| status.identity);
         if let Some(parts) = earlier.as_ref().map(|it| it.parts).filter(|parts| *parts != part.count) {
-            return Err(Failure::Usage(format!("--out {}: its run has --parts {parts}", out.display())));
+            return Err(with_advice(&format!("--out {}: its run has --parts {parts}", out.display()), out));
         }
         // Opening the index reports a wrong URL.
         let shared_index = shared_index.and_then(|place| Some(Remote::new(place).ok()?.url()));
@@ -138,7 +165,7 @@ impl Board {
         heartbeat.spawn(async move {
             loop {
                 tokio::time::sleep(TELL_INTERVAL).await;
-                own.tell(|_| {}).await;
+                own.tell_again(|_| {}).await;
             }
         });
         Ok(Self { writer, out: out.into(), shared_index, earlier, _heartbeat: heartbeat })
@@ -148,27 +175,51 @@ impl Board {
     pub async fn join(&self, identity: &Identity, stage: Stage) -> Result<(), Failure> {
         let mut all = read_all(&self.out).await?;
         let own = all.remove(&self.writer.part.number);
-        for (number, other) in all {
-            let mut differences = other.identity.differences_to_part(identity);
-            if let Some((was, is)) = other.shared_index.as_ref().zip(self.shared_index.as_ref()).filter(|(a, b)| a != b)
-            {
-                differences.push(format!("shared_index (was {was}, is {is})"));
-            }
-            let differences = differences.join(", ");
-            if !differences.is_empty() {
-                return Err(Failure::Usage(format!(
-                    "--out {}: part {number} was begun with different inputs or settings: {differences}; use the same ones, \
-                     or choose another place",
-                    self.out.display()
-                )));
-            }
-        }
-        let (outcomes, items) = own.map_or((0, None), |own| (own.outcomes, own.items));
+        let (outcomes, items) = own.as_ref().map_or((0, None), |own| (own.outcomes, own.items));
         let (identity, shared_index) = (identity.clone(), self.shared_index.clone());
         let status = PartStatus { stage, outcomes, items, problem: None, told_unix_s: 0.0, shared_index, identity };
+        all.values().try_for_each(|other| self.ensure_agrees(other, &status))?;
+        let first = self.first_to_join(&status, all.is_empty()).await;
+        self.ensure_agrees(&first.map_err(|error| unavailable(&self.writer.remote, error))?, &status)?;
         *self.writer.status.lock().await = Some(status);
         self.tell(stage).await;
         Ok(())
+    }
+
+    /// Parts that start together see no status of each other. So the one that creates a file decides on the settings.
+    /// While it `is_alone`, it may change them.
+    async fn first_to_join(&self, own: &PartStatus, is_alone: bool) -> anyhow::Result<PartStatus> {
+        let remote = &self.writer.remote;
+        let name = format!("{PARTS}/first-{:?}.json", own.stage).to_lowercase();
+        let text = serde_json::to_string(own)?;
+        remote.put_if_absent(&name, text.clone()).await?;
+        let first: PartStatus = remote.read_json(&name).await?.with_context(|| format!("{name} is gone"))?;
+        if is_alone && first.identity.part == own.identity.part && self.ensure_agrees(&first, own).is_err() {
+            remote.put(&name, text).await?;
+            return Ok(own.clone());
+        }
+        // An index matters only while its part collects, which its own status shows.
+        Ok(PartStatus { shared_index: first.shared_index.filter(|_| is_alone), ..first })
+    }
+
+    fn ensure_agrees(&self, other: &PartStatus, own: &PartStatus) -> Result<(), Failure> {
+        let mut differences = other.identity.differences_to_part(&own.identity);
+        if let (Some(was), Some(is)) = (&other.shared_index, &own.shared_index)
+            && was != is
+            && !is_gone(was)
+        {
+            differences.push(format!("shared_index (was {was}, is {is})"));
+        }
+        if differences.is_empty() {
+            return Ok(());
+        }
+        let refusal = format!(
+            "--out {}: part {} was begun with different inputs or settings: {}; use the same ones, or choose another place",
+            self.out.display(),
+            other.identity.part,
+            differences.join(", ")
+        );
+        Err(with_advice(&refusal, &self.out))
     }
 
     /// The status has these counts from now on.
@@ -189,6 +240,8 @@ impl Board {
     }
 
     pub async fn tell_stopped(&self, failure: &Failure) {
-        self.writer.tell(|status| (status.stage, status.problem) = (Stage::Stopped, Some(failure.to_string()))).await;
+        self.writer
+            .tell_again(|status| (status.stage, status.problem) = (Stage::Stopped, Some(failure.to_string())))
+            .await;
     }
 }

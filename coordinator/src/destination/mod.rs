@@ -2,14 +2,15 @@
 //! uploaded from there and then deleted, so whatever is left in the folder is what has to be uploaded.
 
 pub mod board;
+pub mod claim;
 mod merge;
 mod multipart;
-mod remote;
-mod uploads;
+pub mod names;
+pub mod remote;
+pub mod uploads;
 
 use std::{
     collections::HashSet,
-    convert::Infallible,
     fs,
     io::ErrorKind,
     path::{Path, PathBuf},
@@ -26,12 +27,14 @@ use runtime::{
     failpoint,
     log_throttle::LogThrottle,
     manifest::Identity,
-    output_folder::{OutputFolder, PARTS, is_unfinished, read_manifest},
+    output_folder::{read_manifest, saved_identity},
     saved_state,
 };
 
 use self::{
-    remote::Remote,
+    claim::Claim,
+    names::{is_of_records, list_name, manifest_name, shard_of},
+    remote::{Remote, unavailable},
     uploads::{Sizes, Uploads, ensure_stored},
 };
 use crate::part::Part;
@@ -40,17 +43,16 @@ const UPLOAD_INTERVAL: Duration = Duration::from_secs(1);
 /// A process that is told to stop must end soon, even if the store is down.
 const ABORT_TIMEOUT: Duration = Duration::from_secs(10);
 const UPLOADS_AT_ONCE: usize = 8;
-/// The file in the work folder that says where its files have gone.
-const MARK: &str = ".uploaded-to.json";
 /// The folder in the work folder to which the shards for the report are downloaded.
 const COPIES: &str = ".report";
 
 pub struct Destination {
     /// The folder to write to.
     pub folder: PathBuf,
-    part: Part,
-    remote: Option<Remote>,
+    pub part: Part,
+    pub remote: Option<Remote>,
     has_uploaded: AtomicBool,
+    has_claimed: AtomicBool,
 }
 
 /// The folder that a process writes to. `out` may be a URL, and `name` is that of the run or its part.
@@ -66,57 +68,43 @@ pub fn local_folder(out: &Path, work_dir: Option<&Path>, name: &str, part: Part)
     }
 }
 
-/// Gives an empty work folder the state of its part if that is finished. So a part that runs twice does nothing twice.
-pub async fn recall_finished_part(out: &Path, folder: &Path, part: Part) -> Result<(), Failure> {
-    if folder.join("run.json").exists() || is_unfinished(folder) {
-        return Ok(());
-    }
-    let remote = Remote::new(out)?;
-    let recall = async {
-        let Some(manifest) = remote.read_json::<RunManifest>(&manifest_name(part.number)).await? else { return Ok(()) };
-        let uploaded: Sizes = remote.read_json(&list_name(part.number)).await?.unwrap_or_default();
-        fs::create_dir_all(folder)?;
-        Uploads::restore(folder, &uploaded)?;
-        saved_state::replace(&folder.join(MARK), &serde_json::to_vec(&remote.url())?)?;
-        saved_state::replace(&folder.join("run.json"), manifest.to_text().as_bytes())
-    };
-    recall.await.map_err(|error| unavailable(&remote, error))
-}
-
 impl Destination {
-    /// Fails if the place cannot be reached or has other files. The user then learns that before the run, not after it.
-    pub async fn open(out: &Path, work_dir: Option<&Path>, name: &str, part: Part) -> Result<Self, Failure> {
-        let folder = local_folder(out, work_dir, name, part);
-        if folder == out {
-            return Ok(Self { folder, remote: None, part, has_uploaded: false.into() });
+    /// `remote` is `None` if `folder` is the output itself.
+    pub fn new(folder: PathBuf, remote: Option<Remote>, part: Part) -> Self {
+        Self { folder, remote, part, has_uploaded: false.into(), has_claimed: false.into() }
+    }
+
+    /// Ties the work folder and the output to each other. Without `identity`, the claim keeps the one that it has.
+    pub async fn claim(&self, identity: Option<&Identity>) -> Result<(), Failure> {
+        let Some(remote) = &self.remote else { return Ok(()) };
+        if self.has_claimed.load(Ordering::Relaxed) {
+            self.ensure_still_claimed(remote).await?;
         }
-        let remote = Remote::new(out)?;
-        // A sink whose --parts was forgotten has begun to use the folder as its own.
-        let is_unopened = is_unfinished(out) && OutputFolder::discard_if_unopened(out)?;
-        let refuse = |problem: &str| Err(Failure::Usage(format!("--out {}: {problem}", out.display())));
-        match saved_state::read_json::<String>(&folder.join(MARK))? {
-            Some(url) if url != remote.url() => {
-                return refuse(&format!("the run in {} goes to {url}; choose another --work-dir", folder.display()));
-            }
-            None if !folder.join("run.json").exists() => {
-                let is_foreign = |(name, _): &(String, u64)| {
-                    std::future::ready(
-                        !is_of_other_part(name, part)
-                            && *name != board::status_name(part.number)
-                            && !(is_unopened && (name == "README.md" || name.starts_with(".state/"))),
-                    )
-                };
-                let foreign =
-                    ::remote::again_if_cut(|| async { remote.files().try_filter(is_foreign).try_next().await });
-                if foreign.await.map_err(|error| unavailable(&remote, error.into()))?.is_some() {
-                    return refuse(
-                        "there are files already; choose another place, or continue their run with its --work-dir",
-                    );
-                }
-            }
-            _ => {}
+        Claim::write(remote, self.part, &self.folder, identity).await.map_err(|error| unavailable(remote, error))?;
+        self.has_claimed.store(true, Ordering::Relaxed);
+        Ok(())
+    }
+
+    async fn ensure_still_claimed(&self, remote: &Remote) -> Result<(), Failure> {
+        let claim = Claim::read(remote, self.part).await.map_err(|error| unavailable(remote, error))?;
+        if claim.map(|claim| claim.start).is_some_and(|start| claim::start_of(&self.folder) == Some(start)) {
+            return Ok(());
         }
-        Ok(Self { folder, remote: Some(remote), part, has_uploaded: false.into() })
+        Err(Failure::Usage(format!(
+            "--out {} was deleted, or taken over from another --work-dir, while this process ran; repeat the command",
+            remote.url()
+        )))
+    }
+
+    /// Must succeed before each upload. A sink claims its output only once it has a run, because it may be refused until then.
+    async fn hold_claim(&self, remote: &Remote) -> Result<(), Failure> {
+        if self.has_claimed.load(Ordering::Relaxed) {
+            return self.ensure_still_claimed(remote).await;
+        }
+        match saved_identity(&self.folder)? {
+            Some(identity) => self.claim(Some(&identity)).await,
+            None => Ok(()),
+        }
     }
 
     /// Reads the input and settings of every other part that has finished.
@@ -129,20 +117,19 @@ impl Destination {
         Ok(parts)
     }
 
-    /// Uploads the files of shards as they appear. While the store fails, they stay on disk.
-    pub async fn keep_uploading(&self) -> Infallible {
+    /// Uploads the files of shards as they appear. While the store fails, they stay on disk. Ends if the output no longer
+    /// belongs to this process.
+    pub async fn keep_uploading(&self) -> Failure {
         let Some(remote) = &self.remote else { return std::future::pending().await };
         let log_throttle = LogThrottle::default();
         loop {
             tokio::time::sleep(UPLOAD_INTERVAL).await;
-            if let Err(error) = self.move_files(remote, |name| shard_of(name).is_some()).await
-                && log_throttle.allows("upload")
-            {
-                tracing::warn!(
-                    error = format!("{error:#}"),
-                    to = remote.url(),
-                    "cannot upload; trying again until it works"
-                );
+            match self.move_files(remote, |name| shard_of(name).is_some()).await {
+                Err(refusal @ Failure::Usage(_)) => return refusal,
+                Err(error) if log_throttle.allows("upload") => {
+                    tracing::warn!(%error, to = remote.url(), "cannot upload; trying again until it works");
+                }
+                _ => {}
             }
         }
     }
@@ -171,10 +158,10 @@ impl Destination {
             let is_own = remote.read_json(&own_name).await?.as_ref() == Some(&own);
             ensure!(is_own, "it holds the output of another run; choose another place");
         }
-        self.move_files(remote, |name| name.contains('/')).await?;
+        self.move_files(remote, |name| name.contains('/')).await.map_err(anyhow::Error::msg)?;
         let (uploaded, stored) = (Uploads::open(&self.folder)?.earlier, remote.sizes().await?);
         ensure_complete(&own, &uploaded, &stored).map_err(|problem| {
-            anyhow!("{problem}; put them back, or delete {} and the output to begin again", self.folder.display())
+            anyhow!("{problem}; put them back. {}", saved_state::advice_to_start_anew(remote.url().as_ref()))
         })?;
         if let Some(folder) = remote.folder() {
             remove_unfinished_copies(&folder, &uploaded)?;
@@ -182,6 +169,7 @@ impl Destination {
         if is_published {
             return Ok(());
         }
+        self.hold_claim(remote).await?;
         if self.part == Part::WHOLE {
             return self.publish(remote, &own, stored).await;
         }
@@ -204,7 +192,7 @@ impl Destination {
         for (number, part) in (0..).zip(&parts) {
             let uploaded = remote.read_json(&list_name(number)).await?.unwrap_or_default();
             ensure_complete(part, &uploaded, &stored).map_err(|problem| {
-                anyhow!("part {number}: {problem}; put them back, or make the part again, as docs/fleet.md says")
+                anyhow!("part {number}: {problem}; put them back, or repeat the command of part {number}. In a fleet, make the part again, as docs/fleet.md says")
             })?;
         }
         self.publish(remote, &run, stored).await?;
@@ -240,21 +228,26 @@ impl Destination {
         remote.put("run.json", run.to_text()).await
     }
 
-    async fn move_files(&self, remote: &Remote, is_wanted: impl Fn(&str) -> bool) -> anyhow::Result<()> {
+    async fn move_files(&self, remote: &Remote, is_wanted: impl Fn(&str) -> bool) -> Result<(), Failure> {
         self.has_uploaded.store(true, Ordering::Relaxed);
         remote.abort_uploads(&self.folder).await;
         let mut names = files(&self.folder, "")?;
         names.retain(|name| is_wanted(name));
+        if !names.is_empty() || !self.has_claimed.load(Ordering::Relaxed) {
+            self.hold_claim(remote).await?;
+        }
         if names.is_empty() {
             return Ok(());
         }
-        if !self.folder.join(MARK).exists() {
-            saved_state::replace(&self.folder.join(MARK), &serde_json::to_vec(&remote.url())?)?;
-        }
         let mut uploads = Uploads::open(&self.folder)?;
         let upload = async |name: String| anyhow::Ok((remote.upload(&self.folder, &name).await?, name));
-        let moves = stream::iter(names).map(upload).buffer_unordered(UPLOADS_AT_ONCE);
-        moves.try_for_each(|(bytes, name)| std::future::ready(uploads.add(&name, bytes))).await
+        // The records go first, because the other files of a shard can be made again from them.
+        let (records, others): (Vec<_>, Vec<_>) = names.into_iter().partition(|name| is_of_records(name));
+        for names in [records, others] {
+            let moves = stream::iter(names).map(upload).buffer_unordered(UPLOADS_AT_ONCE);
+            moves.try_for_each(|(bytes, name)| std::future::ready(uploads.add(&name, bytes))).await?;
+        }
+        Ok(())
     }
 }
 
@@ -280,28 +273,6 @@ fn remove_unfinished_copies(folder: &Path, uploaded: &Sizes) -> anyhow::Result<(
         }
     }
     Ok(())
-}
-
-fn manifest_name(part: u64) -> String {
-    format!("{PARTS}/{part}.json")
-}
-
-fn list_name(part: u64) -> String {
-    format!("{PARTS}/{part}.files.json")
-}
-
-fn unavailable(remote: &Remote, error: anyhow::Error) -> Failure {
-    Failure::Unavailable(format!("--out {}: {error:#}", remote.url()))
-}
-
-/// The shard that a file belongs to.
-fn shard_of(name: &str) -> Option<u64> {
-    name.rsplit_once("/part-")?.1.split_once('.')?.0.parse().ok()
-}
-
-fn is_of_other_part(name: &str, part: Part) -> bool {
-    let number = name.strip_prefix(PARTS).and_then(|name| name.strip_prefix('/')?.split_once('.')?.0.parse().ok());
-    number.or(shard_of(name)).map_or(part != Part::WHOLE && name.starts_with("stages/"), |number| !part.has(number))
 }
 
 /// The names of all files below `folder`, without hidden ones. Puts `prefix` in front of each.

@@ -8,7 +8,7 @@ use std::{
 use anyhow::{Context as _, ensure};
 use bytes::Bytes;
 use futures_util::{Stream, TryStreamExt as _};
-use object_store::{ObjectStoreExt as _, buffered::BufWriter, path::Path as Key};
+use object_store::{ObjectStoreExt as _, PutMode, buffered::BufWriter, path::Path as Key};
 use remote::{ObjectUrl, again_if_cut};
 use runtime::error::Failure;
 use serde::de::DeserializeOwned;
@@ -39,7 +39,7 @@ impl Remote {
     }
 
     /// The names and sizes of all files. Consoles mark a folder with an empty object, so those are left out.
-    pub fn files(&self) -> impl Stream<Item = object_store::Result<(String, u64)>> + Unpin {
+    fn files(&self) -> impl Stream<Item = object_store::Result<(String, u64)>> + Unpin {
         let start = self.prefix.as_ref().len();
         self.url.store.list(Some(&self.prefix)).try_filter_map(move |object| {
             let name = object.location.as_ref().get(start..).unwrap_or_default().trim_start_matches('/');
@@ -91,6 +91,26 @@ impl Remote {
         Ok(())
     }
 
+    /// Writes a small file unless it exists. Of several processes, only one does, if the store has conditional writes.
+    pub async fn put_if_absent(&self, name: &str, text: String) -> anyhow::Result<()> {
+        if self.read(name).await?.is_some() {
+            return Ok(());
+        }
+        let created = self.url.store.put_opts(&self.key(name)?, text.clone().into(), PutMode::Create.into()).await;
+        match created {
+            Ok(_) | Err(object_store::Error::AlreadyExists { .. }) => Ok(()),
+            Err(_) => self.put(name, text).await,
+        }
+    }
+
+    /// The file need not exist.
+    pub async fn delete(&self, name: &str) -> anyhow::Result<()> {
+        match self.url.store.delete(&self.key(name)?).await {
+            Err(object_store::Error::NotFound { .. }) => Ok(()),
+            result => result.with_context(|| format!("deleting {name}")),
+        }
+    }
+
     pub async fn download(&self, folder: &Path, name: &str) -> anyhow::Result<()> {
         let path = folder.join(name);
         tokio::fs::create_dir_all(path.parent().unwrap_or(folder)).await?;
@@ -115,4 +135,13 @@ impl Remote {
             Err(error) => Err(error.into()),
         }
     }
+}
+
+pub fn unavailable(remote: &Remote, error: anyhow::Error) -> Failure {
+    Failure::Unavailable(format!("--out {}: {error:#}", remote.url()))
+}
+
+/// Whether a URL names a folder that was deleted or has moved.
+pub fn is_gone(url: &str) -> bool {
+    url.strip_prefix("file://").is_some_and(|folder| !Path::new(folder).exists())
 }

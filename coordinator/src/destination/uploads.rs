@@ -27,6 +27,12 @@ impl<'a> Uploads<'a> {
         Ok(Self { folder, journal, earlier: files.into_iter().collect() })
     }
 
+    /// Reads the list without changing it. Another process may be writing to it.
+    pub fn read(folder: &Path) -> Sizes {
+        let text = fs::read_to_string(folder.join(FILE)).unwrap_or_default();
+        text.lines().flat_map(serde_json::from_str::<(String, u64)>).collect()
+    }
+
     /// Notes the files that another work folder has uploaded.
     pub fn restore(folder: &Path, uploaded: &Sizes) -> anyhow::Result<()> {
         let lines: String = uploaded.iter().map(|file| format!("{}\n", serde_json::json!(file))).collect();
@@ -37,6 +43,7 @@ impl<'a> Uploads<'a> {
     pub fn add(&mut self, name: &str, bytes: u64) -> anyhow::Result<()> {
         let noted = self.journal.append_record(&(name, bytes));
         fs::remove_file(self.folder.join(name))?;
+        runtime::failpoint::pass("upload.done");
         // On a full disk, there is room only now.
         Ok(noted.or_else(|_| self.journal.append_record(&(name, bytes)))?)
     }

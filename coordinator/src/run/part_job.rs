@@ -6,23 +6,29 @@ use std::{
 };
 
 use clap::{Args, value_parser};
-use collect::{CollectSettings, Division, Input};
 use runtime::{
     error::Failure,
-    lock_file::{LockFile, local_lock_option},
+    format::VERSION,
     manifest::Identity,
-    output_folder::read_manifest,
+    output_folder::{read_manifest, state_file},
     print_note,
-    saved_state::lock_folder,
+    saved_state::with_advice,
     shutdown::CancellationToken,
 };
 use serde_json::json;
+use tokio::sync::watch;
 
+use super::plan::Plan;
 use crate::{
-    destination::board::{Board, Stage},
+    destination::{
+        Destination,
+        board::{self, Board, Stage},
+    },
     division::{self, Waiting},
     part::Part,
+    restart::{Places, job_folder},
     resume::Corpus,
+    run_status::RunStatus,
 };
 
 // The ids differ from those of a fleet's flags, so that `run` can go on sharing a fleet's settings file and variables.
@@ -41,7 +47,7 @@ pub struct PartArgs {
     shared_index: Option<PathBuf>,
     /// With --shared-index: only collect this part's files, without a model and without waiting for other parts
     #[arg(long, requires = "run_shared_index")]
-    pub collect_only: bool,
+    collect_only: bool,
 }
 
 impl PartArgs {
@@ -62,91 +68,135 @@ pub fn work_name(part: Part) -> String {
     if part == Part::WHOLE { "run".into() } else { format!("run.part-{}-of-{}", part.number, part.count) }
 }
 
-/// The process that makes a part. No other one works on it meanwhile.
+/// What a process has to do because its run has parts. Without parts, that is nothing.
 pub struct PartJob {
     part: Part,
+    out: PathBuf,
     shared_index: Option<PathBuf>,
-    /// Has the lock, and what the part has collected. The work folder is not locked while its last files are uploaded.
-    folder: PathBuf,
-    pub board: Board,
-    _lock: LockFile,
+    collect_only: bool,
+    /// `None` without parts.
+    board: Option<Board>,
 }
 
 impl PartJob {
-    /// `None` for a run without parts.
-    pub async fn begin(args: &PartArgs, out: &Path, work_folder: &Path) -> Result<Option<Self>, Failure> {
+    pub async fn begin(args: &PartArgs, out: &Path, work_folder: &Path) -> Result<Self, Failure> {
         let part = args.part()?;
-        if part == Part::WHOLE {
-            return Ok(None);
+        let shared_index = args.shared_index.clone();
+        let mut board = None;
+        if part != Part::WHOLE {
+            if shared_index.as_ref().is_some_and(|shared| shared.starts_with(out)) || work_folder.starts_with(out) {
+                return Err(Failure::Usage("--shared-index and --work-dir must be outside --out".into()));
+            }
+            board = Some(Board::open(out, part, shared_index.as_deref()).await?);
         }
-        if args.shared_index.as_ref().is_some_and(|shared| shared.starts_with(out)) || work_folder.starts_with(out) {
-            return Err(Failure::Usage("--shared-index and --work-dir must be outside --out".into()));
-        }
-        let folder = work_folder.with_added_extension("job");
-        let lock = lock_folder(&folder, format!("cannot begin part {} in {}", part.number, work_folder.display()))?;
-        if let Some(option) = local_lock_option(&folder) {
-            tracing::warn!(
-                "{} is mounted with `{option}`, so its locks hold only on this node; never run one part twice at once",
-                folder.display()
-            );
-        }
-        let board = Board::open(out, part, args.shared_index.as_deref()).await?;
-        Ok(Some(Self { part, shared_index: args.shared_index.clone(), folder, board, _lock: lock }))
+        Ok(Self { part, out: out.into(), shared_index, collect_only: args.collect_only, board })
+    }
+
+    /// The identity of some part that has begun before.
+    pub fn earlier_identity(&self) -> Option<Identity> {
+        self.board.as_ref()?.earlier.clone()
     }
 
     /// The identity of this part of a run.
     pub fn identity(&self, run: Identity) -> anyhow::Result<Identity> {
+        if self.part == Part::WHOLE {
+            return Ok(run);
+        }
         self.part.identity(run)?.with(json!({ "shared_index": self.shared_index.is_some() }))
     }
 
-    /// The items of the part, or `None` without `--shared-index`. This waits until all parts have collected.
-    pub async fn share(
-        &self,
-        inputs: &[Input],
-        settings: &CollectSettings,
-        identity: &Identity,
-        stop: &CancellationToken,
-    ) -> Result<Option<Corpus>, Failure> {
-        let Some((corpus, division)) = self.division(inputs, settings, identity, stop)? else { return Ok(None) };
-        division::divide(corpus, division, Waiting::default()).await.map(Some)
+    /// Tells the other parts of these settings. Fails if they have other ones.
+    pub async fn join(&self, identity: &Identity, stage: Stage) -> Result<(), Failure> {
+        let Some(board) = &self.board else { return Ok(()) };
+        board.join(identity, stage).await
     }
 
-    /// `--collect-only`.
+    /// The part's status has these counts from now on.
+    pub fn follow(&self, progress: watch::Receiver<RunStatus>) {
+        if let Some(board) = &self.board {
+            board.follow(progress);
+        }
+    }
+
+    async fn tell(&self, stage: Stage) {
+        if let Some(board) = &self.board {
+            board.tell(stage).await;
+        }
+    }
+
+    /// The items of the part. With `--shared-index`, this waits until all parts have collected. With `--collect-only`, it
+    /// waits for nobody and returns `None`.
     pub async fn collect(
         &self,
-        inputs: &[Input],
-        settings: &CollectSettings,
-        identity: &Identity,
+        plan: &Plan,
+        places: &Places,
         stop: &CancellationToken,
-    ) -> Result<(), Failure> {
-        let Some((corpus, division)) = self.division(inputs, settings, identity, stop)? else { return Ok(()) };
-        let missing = tokio::task::spawn_blocking(move || corpus.prepare(&division)).await??;
-        self.board.tell(Stage::Collected).await;
-        match missing.len() {
-            0 => print_note!("all parts are collected and compared; now run each without --collect-only"),
-            count => print_note!("part {} is collected; {count} other parts are not yet", self.part.number),
+    ) -> Result<Option<Corpus>, Failure> {
+        self.join(&plan.collected, Stage::Collecting).await?;
+        places.destination.claim(None).await?;
+        let work_folder = &places.destination.folder;
+        let open =
+            |index: &Path| Corpus::open(plan.listing.inputs.clone(), plan.collect.clone(), &plan.collected, index);
+        let Some(shared) = &self.shared_index else {
+            self.tell(Stage::Running).await;
+            return Ok(Some(open(&state_file(work_folder, "index"))?));
+        };
+        let folder = job_folder(work_folder);
+        let has_begun = places.saved_identity()?.is_some();
+        let mut division = division::open(shared, &plan.collected, &folder, has_begun, stop)?;
+        division.compares_for_others = true; // they may not run at this time
+        let corpus = open(&folder.join("index"))?;
+        if self.collect_only {
+            let missing = tokio::task::spawn_blocking(move || corpus.prepare(&division)).await??;
+            self.tell(Stage::Collected).await;
+            match missing.len() {
+                0 => print_note!("all parts are collected and compared; now run each without --collect-only"),
+                count => print_note!("part {} is collected; {count} other parts are not yet", self.part.number),
+            }
+            return Ok(None);
         }
-        Ok(())
+        let (out, own) = (self.out.clone(), self.part.number);
+        let absent = async move |parts: &[u32]| absent_parts(&out, own, parts).await;
+        let corpus = division::divide(corpus, division, Waiting::default(), absent).await?;
+        self.tell(Stage::Running).await;
+        Ok(Some(corpus))
     }
 
-    fn division(
-        &self,
-        inputs: &[Input],
-        settings: &CollectSettings,
-        identity: &Identity,
-        stop: &CancellationToken,
-    ) -> Result<Option<(Corpus, Division)>, Failure> {
-        let Some(shared) = &self.shared_index else { return Ok(None) };
-        // The other parts may not run at this time.
-        let division = Division { compares_for_others: true, ..division::open(shared, identity, &self.folder, stop)? };
-        let corpus = Corpus::open(inputs.to_vec(), settings.clone(), identity, &self.folder.join("index"))?;
-        Ok(Some((corpus, division)))
+    /// Uploads the rest of a finished part, and says how the part has ended.
+    pub async fn end(&self, mut result: Result<(), Failure>, destination: &Destination) -> Result<(), Failure> {
+        if !self.collect_only {
+            result = destination.finish_after(result).await;
+        }
+        match (&self.board, &result) {
+            (Some(board), Err(failure)) => board.tell_stopped(failure).await,
+            (Some(board), Ok(())) if !self.collect_only => {
+                let share = job_folder(&destination.folder).join(division::OWN_FOLDER);
+                let _ = fs::remove_dir_all(share); // only --shared-index makes it
+                board.tell_finished(read_manifest(&destination.folder)?).await;
+            }
+            _ => {}
+        }
+        result
     }
+}
 
-    /// Says that the part is finished, and deletes what it has collected. An earlier job may have been killed before that.
-    pub async fn finish(&self, work_folder: &Path) -> Result<(), Failure> {
-        let _ = fs::remove_dir_all(self.folder.join(division::OWN_FOLDER)); // only --shared-index makes it
-        self.board.tell_finished(read_manifest(work_folder)?).await;
-        Ok(())
+/// Those of these parts that have begun, and no longer collect. The shared index will get nothing more from them.
+async fn absent_parts(out: &Path, own: u64, parts: &[u32]) -> Result<Vec<u32>, Failure> {
+    let all = board::read_all(out).await?;
+    if !all.contains_key(&own) {
+        return Err(Failure::Usage(format!("--out {} was deleted; repeat the command", out.display())));
     }
+    let mut absent = Vec::new();
+    for part in parts {
+        let Some(status) = all.get(&u64::from(*part)).filter(|status| status.stage != Stage::Collecting) else {
+            continue;
+        };
+        if status.outcomes > 0 && status.identity.version.as_deref() != Some(VERSION) {
+            let problem =
+                format!("--shared-index has lost part {part}, which another version collected; put the index back");
+            return Err(with_advice(&problem, out));
+        }
+        absent.push(*part);
+    }
+    Ok(absent)
 }

@@ -7,7 +7,12 @@ use queue::{
     statement::{self, Statement, WorkerSettings},
 };
 use records::message::{RunId, RunOpen};
-use runtime::{error::Failure, manifest::Identity, output_folder::saved_identity};
+use runtime::{
+    error::Failure,
+    manifest::Identity,
+    output_folder::saved_identity,
+    saved_state::{advice_to_start_anew, with_advice},
+};
 use serde_json::json;
 
 use super::monitor::RunMonitor;
@@ -59,7 +64,7 @@ pub async fn refusal(watch: &SettingsWatch) -> Failure {
 
 /// Fails if another run has been submitted under the name of the one that is finished in `folder`. Nothing would ever take
 /// its outcomes. A broker that cannot be reached has no such run.
-pub async fn ensure_no_new_run(broker: &BrokerSettings, folder: &Path) -> Result<(), Failure> {
+pub async fn ensure_no_new_run(broker: &BrokerSettings, folder: &Path, out: &Path) -> Result<(), Failure> {
     let Some(finished) = saved_identity(folder)? else { return Ok(()) };
     let at_once = BrokerSettings { startup_wait: 0, ..broker.clone() };
     let Ok(queue) = RabbitQueue::connect_to_existing(&at_once, "sink").await else { return Ok(()) };
@@ -73,19 +78,43 @@ pub async fn ensure_no_new_run(broker: &BrokerSettings, folder: &Path) -> Result
     }
     Err(Failure::Usage(format!(
         "{} holds a finished run, but another one was submitted under the name `{}`: {}. Give the new run another --out, or \
-         delete it with `case2code purge`",
-        folder.display(),
+         delete it with `case2code purge`. {}",
+        out.display(),
         broker.run_name()?,
-        differences.join("; ")
+        differences.join("; "),
+        advice_to_start_anew(out)
     )))
 }
 
 /// The same, again and again.
-pub async fn wait_for_new_run(broker: &BrokerSettings, folder: &Path) -> Failure {
+pub async fn wait_for_new_run(broker: &BrokerSettings, folder: &Path, out: &Path) -> Failure {
     loop {
         tokio::time::sleep(CHECK_INTERVAL).await;
-        if let Err(failure) = ensure_no_new_run(broker, folder).await {
+        if let Err(failure) = ensure_no_new_run(broker, folder, out).await {
             return failure;
         }
     }
+}
+
+/// Waits until the name belongs to another run than the unfinished one in `out`. No outcome of that one can come any more.
+pub async fn wait_for_other_run(queue: &RabbitQueue, monitor: &RunMonitor, out: &Path) -> Failure {
+    loop {
+        let own = monitor.status.borrow().run_id.clone();
+        if let Some(refusal) = other_run(queue, own.as_ref(), out).await {
+            return refusal;
+        }
+        tokio::time::sleep(CHECK_INTERVAL).await;
+    }
+}
+
+/// The same, once.
+pub async fn other_run(queue: &RabbitQueue, own: Option<&RunId>, out: &Path) -> Option<Failure> {
+    let own = own?;
+    let holder = claim::holder(queue).await.ok()??;
+    let problem = format!(
+        "--out {} holds an unfinished run, but another one was submitted under its name; choose another --out, and \
+         then run `submit --again` if `case2code dead` lists messages",
+        out.display()
+    );
+    (holder.run_id != *own).then(|| with_advice(&problem, out))
 }

@@ -11,12 +11,10 @@
 //! - [`upgrade`]: converts the files of a run that an older release began
 //! - [`monitor`]: shows how far the run is
 //! - [`comparison`]: compares the settings of a sink with those of other processes
-//! - [`fleet`]: `case2code sink`, the sink as a process of its own
 
 mod assembly;
-mod comparison;
+pub mod comparison;
 pub mod derived;
-pub mod fleet;
 mod journal;
 pub mod monitor;
 mod shard_keys;

@@ -13,6 +13,7 @@ use records::{
     message::{Address, Inventory, InventoryRequest, ItemKey, Message, RunOpen},
 };
 use runtime::{
+    error::Failure,
     failpoint,
     format::{FORMAT, VERSION},
     manifest::Identity,
@@ -81,7 +82,7 @@ pub enum Change {
 
 impl Shards {
     /// Restores the state from an output folder.
-    pub fn open(folder: OutputFolder, settings: AssembleSettings, stages: StageSettings) -> anyhow::Result<Self> {
+    pub fn open(folder: OutputFolder, settings: AssembleSettings, stages: StageSettings) -> Result<Self, Failure> {
         let (events, saved) = Journal::open_records(&folder.state_file(RUN_EVENTS))?;
         let mut shards = Self {
             folder,
@@ -97,7 +98,12 @@ impl Shards {
             resumed_outcomes: 0,
             started_unix_s: unix_time(),
         };
-        saved.into_iter().for_each(|event| shards.state.apply(event));
+        for event in saved {
+            if let StateEvent::Done(done) = &event {
+                shards.folder.ensure_has_shard(done.shard, done.samples, done.rejected.values().sum())?;
+            }
+            shards.state.apply(event);
+        }
         for shard in ShardJournal::shards_in(&shards.folder)? {
             let journal = ShardJournal::open(&shards.folder, shard)?;
             if shards.state.written.contains(&shard) {
@@ -197,7 +203,7 @@ impl Shards {
             written: self.state.written.len() as u64,
             open: self.open.len() as u64,
             started_unix_s: self.started_unix_s,
-            submitted_at: None,
+            ..RunStatus::default()
         }
     }
 

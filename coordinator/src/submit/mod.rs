@@ -41,6 +41,7 @@ use crate::{
     identity::{self, SharedSettings},
     metrics::CoordinatorMetrics,
     part::Part,
+    restart::{decision::SubmitDecision, submission},
     resume::{Corpus, collector_id},
     run_status::unix_time,
 };
@@ -94,7 +95,7 @@ impl SubmitArgs {
 
     /// Publishes a run, or the rest of one.
     async fn submit(self, context: &Context) -> Result<(), Failure> {
-        let Self { broker, shared, submit: settings, .. } = self;
+        let Self { broker, shared, submit: mut settings, .. } = self;
         let mut collect = shared.for_collecting(self.collect);
         let (name, part, stop) = (&broker.part_name()?, Part::of(&broker)?, &context.stop);
         let state = state_folder(settings.state.as_deref(), name);
@@ -116,6 +117,11 @@ impl SubmitArgs {
         let saved = saved_state::read_json::<Cursor>(&state.join(CURSOR_FILE))?;
         let identity = identity.continuing(saved.as_ref().map(|it| &it.identity))?;
         if let Some(saved) = &saved {
+            match unless_stopped(stop, submission::decide(&broker, &saved.run_id)).await? {
+                SubmitDecision::Continue => {}
+                SubmitDecision::PublishAgain => settings.again = true,
+                SubmitDecision::StartAnew => return Err(submission::start_anew(&state.join(CURSOR_FILE))),
+            }
             if Part::in_identity(&saved.identity) != part {
                 return Err(Failure::Usage(format!("{location} belongs to another --part or other --parts")));
             }
@@ -126,14 +132,17 @@ impl SubmitArgs {
             let comparable = tokio::task::block_in_place(|| {
                 content_identity::comparable(&identity, Some(&saved.identity), &self.inputs.paths, &collect)
             })?;
-            saved.identity.ensure_continued_by(&comparable, &location)?;
+            saved.identity.ensure_continued_by(&comparable, &location).map_err(|refusal| {
+                saved_state::with_advice(&format!("{refusal}. A new run also needs an empty output, and `case2code purge` if the old one is unfinished"), &state)
+            })?;
         }
         // It also ends the thread of the division if this function returns early.
         let division_stop = stop.child_token();
         let _ends_division = division_stop.drop_guard_ref();
-        let division = settings.shared_index.as_deref().map(|it| division::open(it, &identity, &state, &division_stop));
-        let division = division.transpose()?;
         let is_new = saved.as_ref().is_none_or(|saved| saved.next == 0 && !saved.complete);
+        let division =
+            settings.shared_index.as_deref().map(|it| division::open(it, &identity, &state, !is_new, &division_stop));
+        let division = division.transpose()?;
         let mut cursor = match saved {
             Some(saved) => Cursor { identity: identity.clone(), complete: saved.complete && !settings.again, ..saved },
             None => {
@@ -150,8 +159,13 @@ impl SubmitArgs {
         context.telemetry.ready_while(move || watched.is_connected());
         let (seed, shard_size) = (shared.seed, shared.shard_size.get());
         let run = RunOpen { run_id: cursor.run_id.clone(), seed, shard_size, identity: json!(identity) };
-        let own =
-            Statement { program: "submit".into(), run: Some(run.clone()), refuses: is_new, ..Statement::default() };
+        let own = Statement {
+            program: "submit".into(),
+            run: Some(run.clone()),
+            refuses: is_new,
+            is_starting: true,
+            ..Statement::default()
+        };
         let watch = SettingsWatch::new(queue.clone(), &broker, own, &context.telemetry)?;
         // A finished submission says nothing, because its name may belong to another run by now.
         if !cursor.complete
@@ -185,7 +199,10 @@ impl SubmitArgs {
             if cursor.complete || is_finished {
                 cursor.complete = true;
                 cursor.save(&state)?;
-                runtime::print_note!("all {} items were submitted already", cursor.submitted());
+                runtime::print_note!(
+                    "all {} items were submitted already; if their output was deleted, start the sink and then repeat this command",
+                    cursor.submitted()
+                );
                 queue.close().await;
                 return Ok(());
             }
@@ -203,13 +220,19 @@ impl SubmitArgs {
                  folder to continue it, choose another --run, or delete it with `case2code purge`"
             )));
         }
+        watch.update(|own| own.is_starting = false);
+        watch.publish().await;
         let corpus = Corpus::open(inputs, collect, &identity, &state.join("index"))?;
         let publisher =
             Publisher { queue: &queue, run: &run, state: &state, settings: &settings, metrics: &metrics, stop };
         let waiting = Waiting::default();
         let work = async {
             let corpus = match division {
-                Some(division) => division::divide(corpus, division, waiting.clone()).await?,
+                Some(division) => {
+                    let broker = broker.clone();
+                    let absent = async move |parts: &[u32]| Ok(submission::absent_parts(&broker, parts).await);
+                    division::divide(corpus, division, waiting.clone(), absent).await?
+                }
                 None => corpus,
             };
             tokio::select! {

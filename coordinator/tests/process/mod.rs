@@ -4,6 +4,8 @@
 
 use std::{
     collections::BTreeMap,
+    io::{Read as _, Write as _},
+    net::TcpStream,
     path::{Path, PathBuf},
     process::{Child, Command, Output, Stdio},
     time::{Duration, Instant},
@@ -172,4 +174,13 @@ pub fn expect_exit(code: i32, folder: &Path, line: &str) -> String {
 pub fn crash(folder: &Path, line: &str, failpoint: &str) {
     let output = command(folder, line).env("CASE2CODE_FAILPOINT", failpoint).output().expect("it starts");
     assert_eq!(output.status.code(), None, "{line}: {}", String::from_utf8_lossy(&output.stderr));
+}
+
+/// The whole response of a process's metrics server. Empty if it does not listen.
+pub fn page(address: &str, path: &str) -> String {
+    let mut answer = String::new();
+    if let Ok(mut connection) = TcpStream::connect(address) {
+        let _ = write!(connection, "GET {path} HTTP/1.0\r\n\r\n").and_then(|()| connection.read_to_string(&mut answer));
+    }
+    answer
 }

@@ -202,10 +202,7 @@ fn a_restarted_sink_has_the_metrics_of_its_finished_run() {
     let _sink = Running::start("case2code", &[&["sink", "--out", &text("out")][..], &flags].concat());
     let samples = counts(&folder.path().join("out"))["samples"].as_u64().filter(|count| *count > 0).expect("samples");
     wait_until("the metrics have the counts", DEADLINE, || {
-        let Ok(mut connection) = std::net::TcpStream::connect(&address) else { return false };
-        let mut answer = String::new();
-        connection.write_all(b"GET /metrics HTTP/1.0\r\n\r\n").expect("a request");
-        connection.read_to_string(&mut answer).expect("an answer");
+        let answer = crate::process::page(&address, "/metrics");
         let expected = [("items", 3), ("outcomes_total", 3), ("samples_total", samples)];
         expected
             .iter()

@@ -2,8 +2,6 @@
 
 use std::{
     fs::{self, File},
-    io::{Read as _, Write as _},
-    net::TcpStream,
     sync::Arc,
     time::Duration,
 };
@@ -82,12 +80,7 @@ impl Process {
     }
 
     fn get(&self, path: &str) -> String {
-        let mut answer = String::new();
-        if let Ok(mut connection) = TcpStream::connect(&self.address) {
-            let _ =
-                write!(connection, "GET {path} HTTP/1.0\r\n\r\n").and_then(|()| connection.read_to_string(&mut answer));
-        }
-        answer
+        crate::process::page(&self.address, path)
     }
 
     fn expect_page(&self, path: &str, text: &str) {
@@ -176,8 +169,6 @@ fn a_forgotten_parts_flag_is_named_and_can_be_added() {
     fleet.expect_exit(0, &submit(0));
     fleet.expect_status("--parts 2", &format!("worker-exec (process {} on", executor.running.0.id()));
     assert!(fleet.expect_exit(2, "submit corpus.jsonl --shard-size 4").contains("it needs --parts 2"));
-    // On a busy machine, the next sink may see that statement and miss the others.
-    wait_until("the wrong statement has expired", DEADLINE, || !fleet.status("--parts 2").contains("submit (process"));
 
     let _workers = [WRITER, EXECUTOR].map(|line| fleet.start(&format!("{line} --parts 2")));
     fleet.expect_exit(0, "sink --out out --parts 2 --part 0");

@@ -250,3 +250,23 @@ fn a_fleet_has_every_function_once_if_the_collector_finds_more_or_fewer() {
         assert_eq!(counts(&out)["items"], ids.len());
     }
 }
+
+#[test]
+fn a_run_in_parts_of_a_release_is_finished() {
+    let folder = unpack("ba0f5f8");
+    let folder = folder.path();
+    // The tests run with any version of Python.
+    let forget_python = |run: &mut Value| _ = run["identity"].as_object_mut().expect("a table").remove("python");
+    for name in ["0.json", "0.status.json", "1.status.json"] {
+        edit(&folder.join("divided/parts").join(name), forget_python);
+    }
+    edit(&folder.join("work/run.part-0-of-3/run.json"), forget_python);
+    edit(&folder.join("work/run.part-1-of-3/.state/run.jsonl"), |event| forget_python(&mut event["open"]));
+    for part in [2, 1, 0] {
+        let line = format!("{RUN} --out divided --parts 3 --shared-index index --work-dir work --part {part}");
+        let said = expect_exit(0, folder, &line);
+        assert!(!said.contains("is not used"), "{said}");
+    }
+    assert_eq!(ids(&folder.join("divided")), ids(&folder.join("finished")));
+    assert_eq!(run_json(&folder.join("divided"))["versions"], json!(["0.6.0", env!("CARGO_PKG_VERSION")]));
+}

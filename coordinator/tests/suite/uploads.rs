@@ -35,10 +35,6 @@ fn a_killed_run_goes_on_uploading_and_frees_its_disk() {
     succeed(&["assemble", &text("store"), "--out", &text("again")]);
     assert!(parts(&path("again")) == parts(&path("local")), "stages/ is incomplete");
 
-    fs::rename(path("store"), path("moved")).expect("a folder");
-    assert!(String::from_utf8_lossy(&case2code(&upload).stderr).contains("6 uploaded shards are gone"));
-    fs::rename(path("moved"), path("store")).expect("a folder");
-
     // Each of these shards has other files as well. The run is checked before it ends, and when it is repeated.
     for (name, is_published) in [("stages/outcomes/part-00005.jsonl.zst", true), ("data/part-00000.parquet", false)] {
         let file = path("store").join(name);
@@ -57,10 +53,10 @@ fn a_killed_run_goes_on_uploading_and_frees_its_disk() {
         succeed(&upload);
     }
 
-    // The work folder no longer has the files, and the place is taken.
+    // The work folder belongs to this output, but a finished output needs none.
     let elsewhere = format!("file://{}", text("elsewhere"));
-    for (url, work) in [(&elsewhere, &work), (&url, &text("new"))] {
-        let refused = case2code(&[&run[..], &["--out", url, "--work-dir", work]].concat());
-        assert_eq!(refused.status.code(), Some(2), "{}", String::from_utf8_lossy(&refused.stderr));
+    for (url, work, code) in [(&elsewhere, &work, 2), (&url, &text("new"), 0)] {
+        let ended = case2code(&[&run[..], &["--out", url, "--work-dir", work]].concat());
+        assert_eq!(ended.status.code(), Some(code), "{}", String::from_utf8_lossy(&ended.stderr));
     }
 }

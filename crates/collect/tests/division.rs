@@ -68,6 +68,7 @@ impl Run {
             if !waits && !missing.is_empty() {
                 division.stop.cancel();
             }
+            Ok(Vec::new())
         };
         let index = Index::open(&self.path(&format!("index-{state}-{part}")), "test")?.with_interval(2);
         let share = division.run(self.inputs()?, &self.settings, &index, report)?;

@@ -5,7 +5,7 @@
 
 use std::path::Path;
 
-use runtime::{error::Failure, saved_state};
+use runtime::{error::Failure, output_folder::is_deleted, saved_state};
 use serde_json::{Map, Value, json};
 
 use super::{
@@ -41,7 +41,7 @@ pub fn generation_setting(out: &Path, name: &str) -> Result<Option<String>, Fail
 /// Reads a JSON object with a format that this program knows. Returns `None` if the file does not exist.
 pub(super) fn read(out: &Path, file: &str) -> Result<Option<Value>, Failure> {
     let path = out.join(file);
-    if !path.exists() {
+    if !path.exists() || is_deleted(out) {
         return Ok(None);
     }
     let Some(table) = saved_state::read_json::<Map<String, Value>>(&path)? else { return Ok(None) };
@@ -60,7 +60,8 @@ pub(super) fn save(out: &Path, file: &str, before: Option<Value>, identity: &Val
     if let Some(before) = before {
         let values = identity.as_object().into_iter().flatten();
         let before: Value = values.map(|(key, now)| (key.clone(), before.get(key).unwrap_or(now).clone())).collect();
-        saved_state::ensure_same_identity(&before, &identity, format_args!("--out {}", out.display()))?;
+        saved_state::ensure_same_identity(&before, &identity, format_args!("--out {}", out.display()))
+            .map_err(|refusal| saved_state::with_advice(&refusal, out))?;
     }
     identity["format"] = json!(FORMAT);
     Ok(saved_state::replace(&out.join(file), identity.to_string().as_bytes())?)

@@ -23,6 +23,7 @@ mod pool;
 pub mod price;
 mod protocol;
 mod recent;
+pub mod salvage;
 mod schema;
 pub mod settings;
 pub mod store;

@@ -1,11 +1,13 @@
-//! Keeps the latest replies in memory.
+//! Keeps the latest replies in memory, and in a run also in a file.
 //!
 //! A function that comes back asks the same questions again: the broker has delivered it twice, or an earlier attempt was
 //! interrupted. The answers are not paid for again then, even without `--cache`.
 
 use std::{
     collections::{HashMap, VecDeque},
-    path::Path,
+    fs::{self, File},
+    io::{ErrorKind, Write as _},
+    path::{Path, PathBuf},
     sync::{Mutex, MutexGuard, PoisonError},
 };
 
@@ -13,6 +15,8 @@ use runtime::saved_state;
 
 use crate::protocol::Reply;
 
+/// The names of the files begin so.
+pub(crate) const FILE_PREFIX: &str = "replies";
 /// Maximum size of all texts together.
 const MAX_BYTES: usize = 64 << 20;
 
@@ -26,6 +30,31 @@ struct State {
     /// The oldest is first.
     order: VecDeque<blake3::Hash>,
     bytes: usize,
+    /// The file to which each new reply is appended.
+    log: Option<(PathBuf, File)>,
+    /// The size of the replies that the file has, but that are no longer in memory.
+    dropped_bytes: usize,
+}
+
+impl State {
+    /// Replaces the file by one with the replies in memory.
+    fn write_log(&mut self, path: PathBuf) -> anyhow::Result<()> {
+        let lines: String = self.order.iter().map(|hash| line_of(hash, &self.replies[hash])).collect();
+        saved_state::replace(&path, lines.as_bytes())?;
+        let file = File::options().append(true).open(&path)?;
+        self.log = Some((path, file));
+        self.dropped_bytes = 0;
+        Ok(())
+    }
+
+    fn append(&mut self, hash: &blake3::Hash, reply: &Reply) -> anyhow::Result<()> {
+        let Some((path, file)) = &mut self.log else { return Ok(()) };
+        if self.dropped_bytes > MAX_BYTES {
+            let path = path.clone();
+            return self.write_log(path);
+        }
+        Ok(file.write_all(line_of(hash, reply).as_bytes())?)
+    }
 }
 
 impl RecentReplies {
@@ -42,29 +71,26 @@ impl RecentReplies {
         state.bytes += bytes_of(reply);
         while state.bytes > MAX_BYTES {
             let Some(oldest) = state.order.pop_front() else { return };
-            state.bytes -= state.replies.remove(&oldest).map_or(0, |reply| bytes_of(&reply));
+            let bytes = state.replies.remove(&oldest).map_or(0, |reply| bytes_of(&reply));
+            state.bytes -= bytes;
+            state.dropped_bytes += bytes;
+        }
+        if let Err(error) = state.append(&hash, reply) {
+            tracing::warn!(%error, "cannot save an answer; after a restart, it may be asked for again");
         }
     }
 
-    /// Writes the replies to a file, for the process that continues the work.
+    /// Adds the replies that earlier processes have saved in the folder `state`, and saves all further ones there.
     ///
     /// # Errors
-    /// The file cannot be written.
-    pub fn save(&self, path: &Path) -> anyhow::Result<()> {
-        let state = self.lock();
-        let replies: Vec<_> = state.order.iter().map(|hash| (hash.to_string(), &state.replies[hash])).collect();
-        saved_state::replace(path, &serde_json::to_vec(&replies)?)
-    }
-
-    /// Adds the replies that an earlier process has saved, if there are any.
-    ///
-    /// # Errors
-    /// The file cannot be read.
-    pub fn load(&self, path: &Path) -> anyhow::Result<()> {
-        for (hash, reply) in saved_state::read_json::<Vec<(String, Reply)>>(path)?.unwrap_or_default() {
-            self.put(hash.parse()?, &reply);
+    /// The file cannot be read or written.
+    pub fn keep_in(&self, state: &Path, role: Option<&str>) -> anyhow::Result<()> {
+        let suffix = role.map(|role| format!("-{role}")).unwrap_or_default();
+        let path = state.join(format!("{FILE_PREFIX}{suffix}.jsonl"));
+        for (hash, reply) in [read(&path.with_extension("json"))?, read(&path)?].concat() {
+            self.put(hash, &reply);
         }
-        Ok(())
+        self.lock().write_log(path)
     }
 
     fn lock(&self) -> MutexGuard<'_, State> {
@@ -75,4 +101,19 @@ impl RecentReplies {
 
 fn bytes_of(reply: &Reply) -> usize {
     reply.reasoning.len() + reply.texts().map(str::len).sum::<usize>()
+}
+
+/// Each line is a list of replies. Up to 0.6.0, a file `.json` has all of them in one line.
+fn line_of(hash: &blake3::Hash, reply: &Reply) -> String {
+    format!("{}\n", serde_json::json!([(hash.to_string(), reply)]))
+}
+
+/// Reads a file of replies, which may be missing. A crash may have damaged a line, whose request is then sent again.
+pub(crate) fn read(path: &Path) -> anyhow::Result<Vec<(blake3::Hash, Reply)>> {
+    let text = match fs::read(path) {
+        Err(error) if error.kind() == ErrorKind::NotFound => return Ok(Vec::new()),
+        text => text?,
+    };
+    let lists = text.split(|byte| *byte == b'\n').flat_map(serde_json::from_slice::<Vec<(String, Reply)>>);
+    lists.flatten().map(|(hash, reply)| Ok((hash.parse()?, reply))).collect()
 }

@@ -44,6 +44,7 @@ pub struct Model {
     /// Why no further request is sent.
     outage: RefCell<Option<String>>,
     refusals: LogThrottle,
+    old_answers: Cell<u64>,
 }
 
 impl Model {
@@ -59,12 +60,17 @@ impl Model {
     ) -> Result<Self, Failure> {
         let client = Client::connect(settings, metrics, &budget).await?;
         let (queue, in_flight, answered, outage, refusals) = Default::default();
-        Ok(Self { client, budget, seed, queue, in_flight, answered, outage, refusals })
+        Ok(Self { client, budget, seed, queue, in_flight, answered, outage, refusals, old_answers: Cell::new(0) })
     }
 
     /// The name of the model.
     pub fn name(&self) -> &str {
         &self.client.model
+    }
+
+    /// How many answers an earlier process had stored, so that the servers were not asked.
+    pub fn old_answers(&self) -> u64 {
+        self.old_answers.get()
     }
 
     /// A request with this prompt. Each `attempt` has a seed of its own.
@@ -79,6 +85,7 @@ impl Model {
     /// No server works, the budget is spent, or the answer cannot be stored.
     pub async fn ask(&self, request: &Request, key: &str, store: &AnswerStore) -> Result<Option<Answer>, Failure> {
         if let Some(answer) = store.get(key)? {
+            self.old_answers.update(|count| count + u64::from(answer.is_some() && store.is_old(key)));
             return Ok(answer);
         }
         let first_in_queue = self.queue.lock().await;
@@ -151,6 +158,8 @@ impl Model {
 pub struct AnswerStore {
     journal: RefCell<Journal>,
     file: File,
+    /// The length of the journal when it was opened.
+    old_bytes: u64,
     /// The start and length of each line.
     lines: RefCell<HashMap<String, (u64, usize)>>,
 }
@@ -186,7 +195,11 @@ impl AnswerStore {
         let journal = Journal::open(path, |line, start| {
             read_line(line).map(|(key, _)| lines.insert(key, (start, line.len()))).is_ok()
         })?;
-        Ok(Self { journal: journal.into(), file: File::open(path)?, lines: lines.into() })
+        Ok(Self { old_bytes: journal.bytes(), journal: journal.into(), file: File::open(path)?, lines: lines.into() })
+    }
+
+    fn is_old(&self, key: &str) -> bool {
+        self.lines.borrow().get(key).is_some_and(|(start, _)| *start < self.old_bytes)
     }
 
     /// What is stored under a key. The inner `None` says that the model gave no answer.

@@ -78,6 +78,8 @@ pub struct Statement {
     pub differences: Vec<Difference>,
     /// Whether it does no work because of that.
     pub refuses: bool,
+    /// Whether it is a `submit` that may still be refused. No process is compared with it.
+    pub is_starting: bool,
 }
 
 /// A setting in which a process differs from its run.
@@ -157,8 +159,15 @@ impl Statement {
         (self.since_unix_ms, &self.host, self.pid)
     }
 
+    /// Whether this `submit` must wait for one that began to start before it, with other settings.
+    pub(crate) fn waits_for(&self, other: &Self) -> bool {
+        let accepted = [Self { is_starting: false, ..other.clone() }];
+        self.is_starting && other.is_starting && other.age() < self.age() && !self.compare(&accepted, &[]).is_empty()
+    }
+
     /// Compares with the `others` that have spoken lately. `sinks` has the last statement of each sink, however old.
     pub fn compare(&self, others: &[Self], sinks: &[Self]) -> Vec<Difference> {
+        let others = &Vec::from_iter(others.iter().filter(|other| !other.is_starting).cloned());
         let finished: Vec<&RunId> =
             others.iter().filter(|it| it.is_finished).flat_map(|it| &it.run).map(|run| &run.run_id).collect();
         // A statement outlives its process by some seconds.
@@ -208,10 +217,9 @@ fn most_common<'a>(
         };
         processes.iter().filter(agrees).map(|other| other.part).collect::<BTreeSet<_>>().len()
     };
-    processes
-        .iter()
-        .copied()
-        .min_by_key(|process| (Reverse(agreeing(process)), process.program != "sink", process.age()))
+    processes.iter().copied().min_by_key(|process| {
+        (Reverse(agreeing(process)), process.is_starting, process.program != "sink", process.age())
+    })
 }
 
 /// Compares the settings that both have. Another version may have more or fewer.
@@ -280,6 +288,18 @@ mod tests {
         assert_eq!(named(&Statement { parts: 1, ..worker(0, "1", 0) }, std::slice::from_ref(&first)), ["parts"]);
         let ended = [part("submit", 0, 9), Statement { is_finished: true, ..first }];
         assert!(named(&second, &ended).is_empty(), "the name is free again");
+    }
+
+    #[test]
+    fn nobody_believes_a_submit_that_may_still_be_refused() {
+        let wrong = Statement { parts: 1, is_starting: true, ..part("submit", 0, 9) };
+        let sink = Statement { run: None, ..part("sink", 1, 0) };
+        let submit = Statement { is_starting: true, ..part("submit", 2, 0) };
+        for right in [&sink, &submit, &worker(5, "1", 0)] {
+            assert!(named(right, std::slice::from_ref(&wrong)).is_empty());
+        }
+        assert!(submit.waits_for(&wrong) && !wrong.waits_for(&submit) && !sink.waits_for(&wrong));
+        assert!(!submit.waits_for(&Statement { refuses: true, ..wrong }));
     }
 
     #[test]

@@ -8,6 +8,7 @@ use object_store::{ObjectStoreExt as _, path::Path as Key};
 use crate::{ObjectUrl, Outcome, again_if_cut, store::message_of, wait};
 
 /// A folder on a disk or in an object store. A file appears whole or not at all.
+#[derive(Clone)]
 pub struct SharedFolder(ObjectUrl);
 
 impl SharedFolder {

@@ -21,6 +21,7 @@ use crate::Outcome;
 const SOFTWARE_HERITAGE: &str = "softwareheritage";
 
 /// The parts of an object's URL.
+#[derive(Clone)]
 pub struct ObjectUrl {
     /// Where the object is.
     pub store: Arc<dyn ObjectStore>,

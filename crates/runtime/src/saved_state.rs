@@ -17,6 +17,9 @@ use crate::{
     lock_file::{LockFile, means_no_locks},
 };
 
+/// A message shows two lists that differ only up to this size.
+const MAX_SHOWN_BYTES: usize = 300;
+
 /// Replaces a file in one step. After a crash it has either the old content or the new one.
 pub fn replace(path: &Path, content: &[u8]) -> anyhow::Result<()> {
     let temporary = path.with_added_extension("tmp");
@@ -163,6 +166,21 @@ pub fn ensure_same_identity(before: &Value, now: &Value, location: impl Display)
     )))
 }
 
+/// The sentence that ends a refusal. `place` is a folder or a URL.
+pub fn advice_to_start_anew(place: &Path) -> String {
+    let place = place.to_string_lossy();
+    let place = place.strip_prefix("file://").unwrap_or(&place);
+    match shlex::try_quote(place) {
+        Ok(word) if !place.contains("://") => format!("To start anew, run `rm -r {word}` and repeat the command"),
+        _ => format!("To start anew, delete all files in {place} and repeat the command"),
+    }
+}
+
+/// Adds [`advice_to_start_anew`] to a refusal.
+pub fn with_advice(refusal: &dyn Display, place: &Path) -> Failure {
+    Failure::Usage(format!("{refusal}. {}", advice_to_start_anew(place)))
+}
+
 /// Describes all values that differ in two tables, which are called `name` or have no name.
 pub fn differences(name: &str, before: &Value, now: &Value) -> Vec<String> {
     match (before, now) {
@@ -177,7 +195,9 @@ pub fn differences(name: &str, before: &Value, now: &Value) -> Vec<String> {
             };
             keys.flat_map(inside).collect()
         }
-        (Value::Array(_), _) => vec![name.to_owned()],
+        (Value::Array(_), _) if before.to_string().len() + now.to_string().len() > MAX_SHOWN_BYTES => {
+            vec![name.to_owned()]
+        }
         _ => vec![format!("{name} (was {before}, is {now})")],
     }
 }

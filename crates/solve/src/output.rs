@@ -55,7 +55,11 @@ impl Output<'_> {
     ) -> Result<Counts, Failure> {
         let (mut journal, done) = Journal::open_records::<Counts>(&self.folder.state_file("parts.jsonl"))?;
         let mut counts = Counts::default();
-        done.iter().for_each(|part| counts.add(part));
+        for (part, own) in parts.iter().zip(&done) {
+            self.folder.ensure_has_shard(part.file.number, own.samples, 0)?;
+            self.folder.ensure_has_shard(part.position, 0, own.rejected)?;
+            counts.add(own);
+        }
         let has_failed = Cell::new(false);
         let steps =
             parts.iter().skip(done.len()).flat_map(|part| self.steps_of(part)).take_while(|_| !has_failed.get());

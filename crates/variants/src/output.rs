@@ -106,7 +106,10 @@ pub async fn write(
 ) -> Result<Counts, Failure> {
     let (mut journal, finished) = Journal::open_records::<(u64, Counts)>(&folder.state_file("parts.jsonl"))?;
     let (mut counts, known) = (Counts::default(), BTreeSet::from_iter(finished.iter().map(|(part, _)| *part)));
-    finished.into_iter().for_each(|(_, own)| counts.merge(own));
+    for (part, own) in finished {
+        folder.ensure_has_shard(part, own.samples, 0)?;
+        counts.merge(own);
+    }
     if known.is_empty() {
         let first = sequence.tasks(&[indices.start], |_| ()).await?;
         first.iter().flat_map(|it| it.samples.iter().flatten()).next().map(on_first).transpose()?;

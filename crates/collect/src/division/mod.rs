@@ -40,6 +40,7 @@ const PROGRESS_FILE: &str = "progress.json";
 const VERDICTS_FILE: &str = "verdicts";
 
 /// One part's side of the division.
+#[derive(Clone)]
 pub struct Division {
     /// The number of the part, from 0.
     pub part: u32,
@@ -78,6 +79,7 @@ impl Progress {
 impl Division {
     /// Collects the files of this part, and compares its items with those of the others. Goes on where an earlier process
     /// has stopped. `inputs` are the files of all parts. `report` gets the parts that this one waits for, again and again.
+    /// It returns those among them that will not come. This part then does their work.
     ///
     /// # Errors
     /// The input or a folder cannot be used, or `stop` is cancelled.
@@ -86,17 +88,20 @@ impl Division {
         inputs: Vec<Input>,
         settings: &CollectSettings,
         index: &Index,
-        report: impl Fn(&[u32]),
+        report: impl Fn(&[u32]) -> Result<Vec<u32>, Failure>,
     ) -> Result<Share, Failure> {
         let mail = self.mail_of(self.part);
         let (folder, verdicts_file) = (&self.own_folder, self.own_folder.join(VERDICTS_FILE));
         let mut progress = self.saved_progress()?;
-        if !verdicts_file.exists() {
-            self.collect(&mail, &mut progress, inputs, settings, index)?;
+        if !progress.is_complete || !verdicts_file.metadata().is_ok_and(|file| file.len() == progress.items()) {
+            self.collect(&mail, &mut progress, inputs.clone(), settings, index)?;
             index.remove()?;
-            self.compare_all(&self.wait_for_all(&mail, Round::Keys, &report)?, settings)?;
+            let collect_for = |part| self.collect_for(part, inputs.clone(), settings);
+            let keys = self.wait_for_all(Round::Keys, &report, collect_for)?;
+            self.compare_all(&keys, settings)?;
+            let compare_for = |part| self.compare(&self.mail_of(part), &keys, settings);
             let mut verdicts = vec![0; progress.items() as usize];
-            for letter in mail.received(Round::Verdicts, &self.wait_for_all(&mail, Round::Verdicts, &report)?) {
+            for letter in mail.received(Round::Verdicts, &self.wait_for_all(Round::Verdicts, &report, compare_for)?) {
                 Verdict::note_all(&letter?, &mut verdicts)?;
             }
             saved_state::replace(&verdicts_file, &verdicts)?;
@@ -126,6 +131,21 @@ impl Division {
         Ok(missing)
     }
 
+    /// Deletes what the comparison has said about this part's items. It is read from the shared folder again.
+    pub fn forget_verdicts(&self) {
+        let _ = fs::remove_file(self.own_folder.join(VERDICTS_FILE)); // it may not exist
+    }
+
+    /// Sends the keys of another part. They are the same whoever collects them.
+    fn collect_for(&self, part: u32, inputs: Vec<Input>, settings: &CollectSettings) -> Result<(), Failure> {
+        runtime::print_note!("the shared index lacks part {part}, which no longer collects; collecting for it");
+        let other = Self { part, own_folder: self.own_folder.join(format!("for-{part}")), ..self.clone() };
+        let index = Index::open(&other.own_folder.join("index"), &self.collector)?;
+        other.collect(&other.mail_of(part), &mut other.saved_progress()?, inputs, settings, &index)?;
+        index.remove()?;
+        Ok(fs::remove_dir_all(&other.own_folder)?)
+    }
+
     fn mail_of(&self, part: u32) -> Mail<'_> {
         Mail { folder: &self.shared_folder, part, parts: self.parts }
     }
@@ -150,7 +170,9 @@ impl Division {
         fs::create_dir_all(&self.own_folder).with_context(|| format!("creating {}", self.own_folder.display()))?;
         let earlier = mail.sent_by(Round::Keys, self.part)?;
         let are_keys_lost = earlier.is_none() && !mail.has_last_letter(Round::Keys, &progress.sent)?;
-        if are_keys_lost || !progress.is_complete && progress.collector != self.collector {
+        let has_other_keys = progress.is_complete && earlier.as_ref().is_some_and(|earlier| *earlier != progress.sent);
+        if are_keys_lost || has_other_keys || !progress.is_complete && progress.collector != self.collector {
+            self.forget_verdicts();
             *progress = Progress { collector: self.collector.clone(), ..Progress::default() };
         }
         if !progress.is_complete {
@@ -241,16 +263,31 @@ impl Division {
     }
 
     /// Waits until all parts have finished a round, and returns what each has sent.
-    fn wait_for_all(&self, mail: &Mail, round: Round, report: impl Fn(&[u32])) -> Result<Vec<Sent>, Failure> {
+    fn wait_for_all(
+        &self,
+        round: Round,
+        report: impl Fn(&[u32]) -> Result<Vec<u32>, Failure>,
+        stand_in: impl Fn(u32) -> Result<(), Failure>,
+    ) -> Result<Vec<Sent>, Failure> {
+        let mail = self.mail_of(self.part);
         let mut all: Vec<Option<Sent>> = vec![None; self.parts as usize];
         for polls in 1.. {
             for (part, sent) in (0..).zip(&mut all).filter(|(_, sent)| sent.is_none()) {
                 *sent = mail.sent_by(round, part)?;
             }
             let missing: Vec<u32> = (0..).zip(&all).filter(|(_, sent)| sent.is_none()).map(|(part, _)| part).collect();
-            report(&missing);
+            let absent = report(&missing)?;
             if missing.is_empty() {
                 break;
+            }
+            if mail.sent_by(round, self.part)?.is_none() {
+                let url = self.shared_folder.url();
+                return Err(Failure::Unavailable(format!("--shared-index: {url} was deleted; repeat the command")));
+            }
+            // Each part begins with the one after it, so that several parts share this work.
+            if let Some(part) = absent.iter().find(|part| **part > self.part).or(absent.first()) {
+                stand_in(*part)?;
+                continue;
             }
             // A store charges for each request.
             for _ in 0..(polls / 4).clamp(1, 20) {

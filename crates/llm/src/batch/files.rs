@@ -3,7 +3,7 @@
 use std::{
     fs::{self, File},
     io,
-    path::Path,
+    path::{Path, PathBuf},
     time::Duration,
 };
 
@@ -18,6 +18,20 @@ use crate::cache::shared_file_in;
 
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
 
+/// The files of other runs that have answers for a batch, as long as nobody has been asked for them.
+pub(super) fn paid_results(batch: &Batch) -> Vec<ResultFile> {
+    match &batch.exchange_folder {
+        Some(folder) if !request_file(batch, folder).exists() && batch.result_file(folder).bytes() == 0 => {
+            batch.results_of_other_runs(folder)
+        }
+        _ => Vec::new(),
+    }
+}
+
+fn request_file(batch: &Batch, folder: &Path) -> PathBuf {
+    folder.join(format!("{}.requests.jsonl", batch.name))
+}
+
 /// Puts the requests into the folder, and returns the file with their results when it is there.
 ///
 /// The `unfinished` files of earlier batches may get their missing results after all. Then this batch is withdrawn, and
@@ -29,7 +43,7 @@ pub(super) async fn wait_for_results(
     unfinished: &[ResultFile],
     waits: bool,
 ) -> Result<Option<ResultFile>, Failure> {
-    let (requests, results) = (folder.join(format!("{}.requests.jsonl", batch.name)), batch.result_file(folder));
+    let (requests, results) = (request_file(batch, folder), batch.result_file(folder));
     let (mut known_bytes, mut known_late_bytes) = (0, 0);
     let (mut has_asked, mut has_warned) = (false, false);
     loop {
@@ -51,7 +65,7 @@ pub(super) async fn wait_for_results(
                 let _ = fs::remove_file(requests); // it may not have been written
                 return Ok(None);
             }
-            if !std::mem::replace(&mut has_asked, true) {
+            if !std::mem::replace(&mut has_asked, true) || !folder.exists() {
                 ask(batch, model, &requests, &results.path)?;
             }
             if !waits {

@@ -24,6 +24,7 @@ use std::{
 use futures_util::future::join_all;
 use runtime::{error::Failure, failpoint, print_note};
 
+pub(crate) use self::saved::StoredAnswer;
 pub use self::{
     deferred::write_request_files,
     mode::{BatchArgs, BatchMode},
@@ -31,7 +32,7 @@ pub use self::{
 use self::{
     deferred::{DeferredRequests, MAX_BYTES, MAX_REQUESTS},
     result_file::ResultFile,
-    saved::{Batch, Ending, Outcome, StoredAnswer},
+    saved::{Batch, Ending, Outcome},
 };
 use crate::{
     budget::{Allowance, Budget, Usage},
@@ -42,6 +43,9 @@ use crate::{
     protocol::{Reply, Request},
     settings::LlmSettings,
 };
+
+/// The folder of each role in a run's state begins so.
+pub(crate) const FOLDER_PREFIX: &str = "batches-";
 
 /// The step of requests that test a model.
 pub const TEST_STEP: &str = "exam";
@@ -105,10 +109,14 @@ impl Batches {
     /// `None` if the run neither sends batches nor has sent any.
     pub fn open(settings: &LlmSettings, budget: &Budget) -> Result<Option<Self>, Failure> {
         let role = settings.role_name();
-        let folder = settings.state.as_ref().map(|state| state.join(format!("batches-{}", role.unwrap_or("main"))));
+        let folder =
+            settings.state.as_ref().map(|state| state.join(format!("{FOLDER_PREFIX}{}", role.unwrap_or("main"))));
         let Some(folder) = folder.filter(|folder| settings.batch.is_some() || folder.exists()) else { return Ok(None) };
         let (mut state, counted) = (State::default(), budget.total().accounts);
-        for batch in Batch::all_in(&folder)? {
+        for mut batch in Batch::all_in(&folder)? {
+            if let Some(BatchMode::Files(named)) = &settings.batch {
+                batch.move_to(named)?;
+            }
             state.count += 1;
             match &batch.outcome {
                 Some(outcome) => {
@@ -249,8 +257,14 @@ impl Batches {
         model: &str,
         spend: &impl Fn(&Usage),
     ) -> Result<(Ending, Outcome), Failure> {
-        let earlier = self.state().unfinished_files.clone();
+        let mut earlier = self.state().unfinished_files.clone();
+        let paid = tokio::task::block_in_place(|| files::paid_results(&batch));
         let (ending, results) = match (batch.exchange_folder.clone(), provider) {
+            _ if !paid.is_empty() => {
+                print_note!("{}: {} has answers to the same requests", batch.name, paid[0].path.display());
+                earlier.extend(paid);
+                (Ending::Done, Vec::new())
+            }
             (Some(folder), _) => {
                 let file = files::wait_for_results(&batch, &folder, model, &earlier, self.waits).await?;
                 (Ending::Done, Vec::from_iter(file.map(|file| file.path)))

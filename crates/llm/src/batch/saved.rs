@@ -101,7 +101,7 @@ impl Outcome {
 
 /// The answer to one request of a batch.
 #[derive(Serialize, Deserialize)]
-pub(super) struct StoredAnswer {
+pub(crate) struct StoredAnswer {
     reply: Reply,
     /// The JSON of a [`Reply`] lacks them.
     reasoning_tokens: u64,
@@ -175,6 +175,27 @@ impl Batch {
         ResultFile::new(folder, &self.name, self.requests.len())
     }
 
+    /// Looks for its results in `folder` from now on, unless they are at the old place.
+    pub fn move_to(&mut self, folder: &Path) -> std::io::Result<()> {
+        if self.exchange_folder.as_ref().is_some_and(|old| self.result_file(old).bytes() == 0) {
+            self.exchange_folder = Some(std::path::absolute(folder)?);
+        }
+        Ok(())
+    }
+
+    /// The results of other runs in a `--batch-dir` that answer some of its requests. Their ids are hashes of whole requests.
+    pub fn results_of_other_runs(&self, folder: &Path) -> Vec<ResultFile> {
+        let mut found = Vec::new();
+        for entry in fs::read_dir(folder).into_iter().flatten().flatten() {
+            let name = entry.file_name();
+            let Some(batch) = name.to_str().and_then(|name| name.strip_suffix(".results.jsonl")) else { continue };
+            if !self.folder.join(format!("{batch}.json")).exists() && self.has_answer_in(&entry.path()) {
+                found.push(ResultFile::new(folder, batch, 0));
+            }
+        }
+        found
+    }
+
     pub fn save(&self) -> anyhow::Result<()> {
         saved_state::replace(&self.path("json"), &serde_json::to_vec(self)?)
     }
@@ -186,9 +207,11 @@ impl Batch {
         }
     }
 
-    /// Whether a file of results answers one of its requests.
+    /// Whether a file of results answers one of its requests. The canary does not count.
     pub fn has_answer_in(&self, file: &Path) -> bool {
-        let is_own = |result: &Value| result["custom_id"].as_str().is_some_and(|id| self.requests.contains_key(id));
+        let is_own = |result: &Value| {
+            result["custom_id"].as_str().is_some_and(|id| self.requests.get(id).is_some_and(|sent| sent.step.is_some()))
+        };
         let mut results = results_in(file).into_iter().flatten().map_while(Result::ok);
         results.any(|result| is_own(&result) && reply_in(&result).is_some())
     }

@@ -168,8 +168,19 @@ impl SettingsWatch {
             tokio::time::sleep(Duration::from_millis(pause_ms + u64::from(own.pid % 32))).await;
             undisturbed_reads = if self.compare().await { undisturbed_reads + 1 } else { 0 };
         }
+        // The other process is soon accepted or refused. If it was killed, its statement expires.
+        while self.has_rival() {
+            tokio::time::sleep(INTERVAL / 10).await;
+            self.compare().await;
+        }
         let own = self.own.borrow().clone();
         own.problem().filter(|_| own.refuses)
+    }
+
+    fn has_rival(&self) -> bool {
+        let own = self.own.borrow().clone();
+        let is_undecided = own.refuses && own.differences.is_empty() && self.queue.is_connected();
+        is_undecided && self.heard().lately.iter().any(|(other, _)| own.waits_for(other))
     }
 
     /// Compares again and again.

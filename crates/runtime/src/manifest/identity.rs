@@ -157,7 +157,12 @@ impl Identity {
 
     /// Describes the settings in which another part of the run differs, but must not.
     pub fn differences_to_part(&self, other: &Self) -> Vec<String> {
-        differences("", &self.stored.clone().into(), &other.common_to_parts().into())
+        let mut common = other.common_to_parts();
+        if self.version != other.version {
+            // These come with the program.
+            common.retain(|name, _| name != "sandbox_image_digest" && TEMPLATES.iter().all(|(hash, _)| hash != name));
+        }
+        differences("", &self.stored.clone().into(), &common.into())
     }
 
     /// The settings that are the same in all parts of a run.

@@ -27,6 +27,12 @@ pub(super) const SINK_IDENTITY: &str = "sink.json";
 pub(super) const SOLVE_IDENTITY: &str = "solve.json";
 /// The same for `vary`.
 pub(super) const VARY_IDENTITY: &str = "vary.json";
+/// The state file that says that the folder has had visible files.
+pub(super) const HAS_OUTPUT: &str = "has-output";
+/// The file in a work folder that has the URL of its output.
+pub const OUTPUT_MARK: &str = ".uploaded-to.json";
+/// The file in a work folder that names the start of the run that it belongs to.
+pub const START_MARK: &str = ".start.json";
 const EVALUATION_FILES: [&str; 3] = [".state/generation.json", ".state/identity.json", "verdicts.jsonl"];
 /// The folder in which the parts of a run say how far they are.
 pub const PARTS: &str = "parts";
@@ -60,7 +66,9 @@ impl Contents {
     pub fn of(out: &Path) -> Result<Self, Failure> {
         // If the folder cannot be read, locking it fails with a better message.
         let names = |folder: &Path| fs::read_dir(folder).into_iter().flatten().flatten().map(|entry| entry.file_name());
-        Ok(if is_evaluation(out) {
+        Ok(if is_deleted(out) {
+            Self::Nothing
+        } else if is_evaluation(out) {
             Self::Evaluation
         } else if has_manifest(out) {
             Identity::in_file(&out.join(MANIFEST), out.display())?.map_or(Self::Foreign, Self::Finished)
@@ -70,7 +78,9 @@ impl Contents {
             Self::StoppedVary(identity)
         } else if is_unfinished(out) {
             Self::StoppedRun(run_identity(out)?)
-        } else if names(out).all(|name| name == STATE) {
+        } else if names(out)
+            .all(|name| [STATE, OUTPUT_MARK, START_MARK].iter().any(|own| name.to_string_lossy().starts_with(own)))
+        {
             Self::Nothing
         } else if out.join(STATE).exists() && !out.join(MANIFEST).exists() {
             let mut files = PART_FOLDERS.iter().flat_map(|folder| names(&out.join(folder)));
@@ -125,6 +135,12 @@ fn run_identity(out: &Path) -> Result<Option<Identity>, Failure> {
 /// The path of a file in the state of a folder.
 pub fn state_file(out: &Path, name: &str) -> PathBuf {
     out.join(STATE).join(name)
+}
+
+/// Whether only the hidden state is left of an output, as after `rm -r OUT/*`.
+pub fn is_deleted(out: &Path) -> bool {
+    let mut entries = fs::read_dir(out).into_iter().flatten().flatten();
+    state_file(out, HAS_OUTPUT).exists() && entries.all(|entry| entry.file_name().to_string_lossy().starts_with('.'))
 }
 
 /// Whether a folder holds an evaluation, finished or not.

@@ -10,8 +10,8 @@ mod sample_files;
 pub mod saved_dataset;
 
 pub use contents::{
-    PART_FOLDERS, PARTS, RUN_EVENTS, UNFINISHED, is_evaluation, is_unfinished, is_written_by_us, numbered_files,
-    read_manifest, saved_identity, state_file,
+    OUTPUT_MARK, PART_FOLDERS, PARTS, RUN_EVENTS, START_MARK, UNFINISHED, is_deleted, is_evaluation, is_unfinished,
+    is_written_by_us, numbered_files, read_manifest, saved_identity, state_file,
 };
 pub use owner::{Command, OutputFolder};
 pub use sample_files::{SampleFile, SampleFiles};

@@ -9,8 +9,8 @@ use anyhow::Context as _;
 use serde::Serialize;
 
 use super::contents::{
-    Contents, MANIFEST, PART_FOLDERS, SINK_IDENTITY, SOLVE_IDENTITY, STATE, UNFINISHED, VARY_IDENTITY, is_part,
-    state_file,
+    Contents, HAS_OUTPUT, MANIFEST, OUTPUT_MARK, PART_FOLDERS, SINK_IDENTITY, SOLVE_IDENTITY, STATE, UNFINISHED,
+    VARY_IDENTITY, is_deleted, is_part, read_manifest, state_file,
 };
 use crate::{
     error::Failure,
@@ -29,6 +29,8 @@ const OTHER_PART_FOLDERS: [&str; 8] = [
     "dpo/train",
     "dpo/validation",
 ];
+
+const SAMPLE_FOLDERS: [&str; 2] = ["data", "validation"];
 
 const FROM_VARY: &str = "the folder has the output of `vary`; choose another folder";
 
@@ -107,6 +109,10 @@ impl OutputFolder {
         let (mut contents, mut lock) = (inspect()?, None);
         if !matches!(contents, Contents::Finished(_)) || path.join(STATE).exists() {
             lock = Some(lock_folder(&path.join(STATE), &location)?);
+            if is_deleted(path) {
+                crate::print_note!("the output in {} was deleted, so the work starts anew", path.display());
+                clear_state(path)?;
+            }
             contents = inspect()?; // another process may have had the lock in between
         }
         Ok(Self { path: path.to_owned(), command, contents, lock })
@@ -145,14 +151,15 @@ impl OutputFolder {
     /// Fails if the work in the folder was begun with other input or settings than those in `identity`.
     pub fn ensure_continues(&self, identity: &Identity) -> Result<(), Failure> {
         let location = format!("--out {}", self.path.display());
-        match self.saved_identity() {
+        let result = match self.saved_identity() {
             None => Ok(()),
             // `assemble` takes no settings from its output, so it cannot have those of an older release.
             Some(saved) if self.command == Command::Assemble => {
                 saved.without_added_settings().ensure_continued_by(identity, location)
             }
             Some(saved) => saved.ensure_continued_by(identity, location),
-        }
+        };
+        result.map_err(|refusal| saved_state::with_advice(&refusal, &self.path))
     }
 
     /// Returns the folder if it has work left. If not, says so and deletes what is left of the state. Fails like
@@ -162,9 +169,38 @@ impl OutputFolder {
         if !matches!(self.contents, Contents::Finished(_)) {
             return Ok(Some(self));
         }
+        let counts = read_manifest::<serde_json::Value>(&self.path)?.counts;
+        let has_files = |folder| fs::read_dir(self.path.join(folder)).is_ok_and(|mut files| files.next().is_some());
+        if counts["samples"].as_u64() > Some(0) && !SAMPLE_FOLDERS.into_iter().any(has_files) {
+            self.refuse_loss("data/")?;
+        }
         crate::print_note!("{} is complete already; nothing to do", self.path.display());
         self.remove_state();
         Ok(None)
+    }
+
+    /// Fails if a shard that the state calls written has lost its samples or its rejections. The arguments count these.
+    pub fn ensure_has_shard(&self, shard: u64, samples: u64, rejections: u64) -> Result<(), Failure> {
+        let name = format!("part-{shard:05}");
+        let has_file = |folder: &&str| {
+            let path = self.path.join(folder).join(&name);
+            path.with_extension("parquet").exists() || path.with_extension("jsonl").exists()
+        };
+        for (rows, folders) in [(samples, &SAMPLE_FOLDERS[..]), (rejections, &["rejected"])] {
+            if rows > 0 && !folders.iter().any(has_file) {
+                self.refuse_loss(&format!("{}/{name}", folders[0]))?;
+            }
+        }
+        Ok(())
+    }
+
+    fn refuse_loss(&self, name: &str) -> Result<(), Failure> {
+        // The files of a work folder move on to its output, and are checked there.
+        if self.path.join(OUTPUT_MARK).exists() {
+            return Ok(());
+        }
+        let advice = saved_state::advice_to_start_anew(&self.path);
+        Err(Failure::Unavailable(format!("--out {}: {name} is gone; put it back. {advice}", self.path.display())))
     }
 
     /// Must be called before any output is written, so that it never mixes with output of other settings.
@@ -172,7 +208,7 @@ impl OutputFolder {
         self.ensure_continues(identity)?;
         let save = |name| saved_state::replace(&self.state_file(name), &serde_json::to_vec(identity)?);
         let sink_file = self.state_file(SINK_IDENTITY);
-        Ok(match self.command {
+        match self.command {
             Command::Sink => save(SINK_IDENTITY),
             Command::Solve => save(SOLVE_IDENTITY),
             Command::Vary if self.saved_identity().is_some() => Ok(()),
@@ -182,12 +218,20 @@ impl OutputFolder {
             Command::Run if sink_file.exists() => fs::remove_file(sink_file).map_err(Into::into),
             // Their journals depend on the identity, so they save it with them.
             Command::Run | Command::Eval => Ok(()),
-        }?)
+        }?;
+        if matches!(self.command, Command::Solve | Command::Vary) {
+            self.write("README.md", "This dataset is not finished. Run its command again to continue it.\n")?;
+        }
+        Ok(())
     }
 
     /// Writes a file in one step.
     pub fn write(&self, name: &str, text: &str) -> anyhow::Result<()> {
-        saved_state::replace(&self.path.join(name), text.as_bytes())
+        saved_state::replace(&self.path.join(name), text.as_bytes())?;
+        if self.lock.is_some() {
+            fs::write(self.state_file(HAS_OUTPUT), "")?;
+        }
+        Ok(())
     }
 
     /// Writes the report, the dataset card and then `run.json`, and deletes the state.
@@ -223,4 +267,17 @@ impl OutputFolder {
         }
         Ok(())
     }
+}
+
+/// Deletes the state except its lock. The mark goes last, so that the next process finishes what a killed one has left.
+fn clear_state(out: &Path) -> std::io::Result<()> {
+    for entry in fs::read_dir(out.join(STATE))? {
+        let entry = entry?;
+        if entry.file_type()?.is_dir() {
+            fs::remove_dir_all(entry.path())?;
+        } else if entry.file_name() != "lock" && entry.file_name() != HAS_OUTPUT {
+            fs::remove_file(entry.path())?;
+        }
+    }
+    fs::remove_file(state_file(out, HAS_OUTPUT))
 }

@@ -14,23 +14,24 @@ use queue::{
 use records::message::RunOpen;
 use runtime::{
     error::Failure,
-    output_folder::{Command, OutputFolder, read_manifest},
+    output_folder::{Command, read_manifest},
     repeated_errors,
     shutdown::{CancellationToken, unless_stopped},
 };
 use serde_json::Value;
 
-use super::{
-    BATCH_SIZE, comparison, drain,
-    monitor::RunMonitor,
-    shards::{Shards, StageSettings},
-};
 use crate::{
     command::{Context, StayArgs},
-    destination::Destination,
+    destination::local_folder,
     finish::{self, FinishedRun},
     identity,
     part::Part,
+    restart::{Places, submission},
+    sink::{
+        BATCH_SIZE, comparison, drain,
+        monitor::RunMonitor,
+        shards::{Shards, StageSettings},
+    },
 };
 
 /// How often the status is published for `case2code status`.
@@ -57,27 +58,34 @@ pub(crate) struct SinkArgs {
 impl SinkArgs {
     pub(crate) async fn run(self, context: &Context) -> Result<(), Failure> {
         let (name, part) = (self.broker.part_name()?, Part::of(&self.broker)?);
-        let destination = Destination::open(&self.out, self.work_dir.as_deref(), &name, part).await?;
-        destination.finish_after(self.receive(&destination, context).await).await?;
+        let folder = local_folder(&self.out, self.work_dir.as_deref(), &name, part);
+        let places = Places::open(&self.out, folder.clone(), part, Command::Sink).await?;
+        places.destination.finish_after(self.receive(&places, context).await).await?;
+        drop(places);
         tokio::select! {
             () = self.stay.wait(context) => Ok(()),
-            failure = comparison::wait_for_new_run(&self.broker, &destination.folder), if self.stay.stays() => Err(failure),
+            failure = comparison::wait_for_new_run(&self.broker, &folder, &self.out), if self.stay.stays() => Err(failure),
         }
     }
 
     /// Receives the outcomes of a run until all its samples are written.
-    async fn receive(&self, destination: &Destination, context: &Context) -> Result<(), Failure> {
+    async fn receive(&self, places: &Places, context: &Context) -> Result<(), Failure> {
+        let destination = &places.destination;
         let (Self { broker, assemble, .. }, out) = (self, &destination.folder);
         Assembler::new(assemble, 0)?; // reports invalid settings before any message is taken
         let own_identity = identity::of_samples(assemble)?;
-        let Some(folder) = OutputFolder::open(out, Command::Sink)?.resume(&own_identity)? else {
+        let Some(folder) = places.resume(Command::Sink, &own_identity)? else {
             let metrics = RunMonitor::new(&context.telemetry, Vec::new())?.metrics;
             metrics.show_finished(read_manifest(out)?);
             metrics.measure_disk(out);
-            return unless_stopped(&context.stop, comparison::ensure_no_new_run(broker, out)).await;
+            return unless_stopped(&context.stop, comparison::ensure_no_new_run(broker, out, &self.out)).await;
         };
         let queue = unless_stopped(&context.stop, RabbitQueue::connect_with_lock(broker, Role::Sink)).await?;
         let mut shards = Shards::open(folder, assemble.clone(), self.stages)?;
+        let unfinished = shards.run().filter(|_| !shards.is_run_finished()).map(|run| &run.run_id);
+        if let Some(refusal) = comparison::other_run(&queue, unfinished, &self.out).await {
+            return Err(refusal);
+        }
         shards.take_over(None)?;
         let own = Statement {
             program: "sink".into(),
@@ -95,6 +103,17 @@ impl SinkArgs {
         finish::begin(shards.folder(), &own_identity)?;
 
         let monitor = RunMonitor::new(&context.telemetry, queue.metrics().collectors())?;
+        if shards.run().is_none()
+            && let Some(lost) = submission::lost_run(&queue).await
+        {
+            tracing::warn!(
+                "{} has nothing of the last run of this name; to make that again, start its `submit` now",
+                self.out.display()
+            );
+            monitor.status.send_modify(|status| status.lost_run = Some(lost));
+            monitor.update(&shards);
+            publish_status(&queue, &monitor).await;
+        }
         let prefetch = u16::try_from(2 * BATCH_SIZE).unwrap_or(u16::MAX);
         let outcomes = queue.consume(QueueName::Outcomes, prefetch);
         let watched = queue.clone();
@@ -106,7 +125,8 @@ impl SinkArgs {
             never = watch.keep_comparing() => match never {},
             never = comparison::keep_telling(&watch, &monitor) => match never {},
             never = monitor.watch(out, None) => match never {},
-            never = destination.keep_uploading() => match never {},
+            failure = destination.keep_uploading() => return Err(failure),
+            failure = comparison::wait_for_other_run(&queue, &monitor, &self.out) => return Err(failure),
             never = publish_periodically(&queue, &monitor) => match never {},
             never = queue.keep_reporting("sink", || None) => match never {},
         };

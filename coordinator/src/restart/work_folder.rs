@@ -1,0 +1,156 @@
+//! Replaces a work folder that does not belong to its output.
+
+use std::{
+    collections::BTreeMap,
+    fs, io,
+    path::{Path, PathBuf},
+};
+
+use anyhow::Context as _;
+use dataset::{output::counts::RunManifest, stages};
+use llm::salvage;
+use records::message::ShardClosed;
+use runtime::{
+    error::Failure,
+    output_folder::{OUTPUT_MARK, PART_FOLDERS, is_written_by_us, state_file},
+    print_note,
+    saved_state::{self, lock_folder},
+};
+
+use super::decision::Found;
+use crate::{
+    command::shell_word,
+    destination::{
+        claim,
+        names::{is_of_records, manifest_name},
+        remote::{Remote, unavailable},
+        uploads::Uploads,
+    },
+    part::Part,
+    sink::{
+        shards::{Change, Shards},
+        state::StateEvent,
+    },
+    usage,
+};
+
+/// Deletes a folder so that a crash leaves no half of it under its name.
+pub fn remove(folder: &Path) -> io::Result<()> {
+    let doomed = folder.with_added_extension("deleted");
+    let _ = fs::remove_dir_all(&doomed); // only a killed process leaves it
+    fs::rename(folder, &doomed)?;
+    fs::remove_dir_all(doomed)
+}
+
+/// Gives the folder another name, because it may hold paid work. Returns that name.
+fn set_aside(folder: &Path) -> Result<Option<PathBuf>, Failure> {
+    if !is_written_by_us(folder) && !folder.join(OUTPUT_MARK).exists() {
+        return Ok(None);
+    }
+    // A process of an older release holds only this lock.
+    let _lock = lock_folder(&state_file(folder, ""), folder.display())?;
+    let mut names = (1_u32..).map(|number| folder.with_added_extension(format!("old-{number}")));
+    let name = names.find(|name| !name.exists()).context("there is no free name")?;
+    fs::rename(folder, &name).with_context(|| format!("renaming {}", folder.display()))?;
+    Ok(Some(name))
+}
+
+/// Whether a work folder has outcomes, batches, or shards that were not uploaded.
+fn has_results(folder: &Path) -> bool {
+    let folders = [".state", "stages/outcomes"].iter().chain(&PART_FOLDERS).map(|name| folder.join(name));
+    let mut names = folders.flat_map(fs::read_dir).flatten().flatten().map(|entry| entry.file_name());
+    names.any(|name| ["journal-", "batches-", "part-"].iter().any(|start| name.to_string_lossy().starts_with(start)))
+}
+
+/// The old answers are only offered. The user may have deleted the output because of them.
+pub fn start_anew(folder: &Path) -> Result<(), Failure> {
+    let Some(old) = set_aside(folder)? else { return Ok(()) };
+    let cache = folder.with_file_name("paid-answers");
+    let count = salvage::export_answers(&state_file(&old, ""), &cache)?;
+    if count == 0 && !has_results(&old) {
+        return Ok(fs::remove_dir_all(old)?);
+    }
+    print_note!("the state of a deleted or earlier output is not used; it is now in {}", old.display());
+    if count > 0 {
+        print_note!("to use its {count} paid answers, add `--cache {}`", shell_word(&cache));
+    }
+    Ok(())
+}
+
+/// Gives the folder the state of a finished part. So a part that runs twice does nothing twice.
+pub async fn recall(folder: &Path, remote: &Remote, found: &Found) -> Result<(), Failure> {
+    let name = if found.part == Part::WHOLE { "run.json".to_owned() } else { manifest_name(found.part.number) };
+    let manifest: Option<RunManifest> = remote.read_json(&name).await.map_err(|error| unavailable(remote, error))?;
+    let manifest = manifest.with_context(|| format!("{name} is gone"))?;
+    start_anew(folder)?;
+    claim::mark(folder, remote, found.output.claim.as_ref())?;
+    Uploads::restore(folder, &found.output.listed)?;
+    Ok(saved_state::replace(&folder.join("run.json"), manifest.to_text().as_bytes())?)
+}
+
+/// Leaves the folder with only the answers and the usage of the claim's work folder, if that can be found.
+pub fn take_over(folder: &Path, found: &Found) -> Result<(), Failure> {
+    let Some(claim) = &found.output.claim else { return Ok(()) };
+    let has_start = |folder: &Path| claim::start_of(folder).as_ref() == Some(&claim.start);
+    if has_start(folder) {
+        set_aside(folder)?;
+    } else {
+        start_anew(folder)?;
+    }
+    // A folder that was set aside is beside its old name.
+    let parents = [folder, &claim.work_folder].into_iter().filter_map(Path::parent);
+    let mut folders = parents.flat_map(fs::read_dir).flatten().flatten().map(|entry| entry.path());
+    match folders.find(|folder| has_start(folder)) {
+        Some(earlier) => {
+            let _lock = lock_folder(&state_file(folder, ""), folder.display())?;
+            salvage::copy_answers(&state_file(&earlier, ""), &state_file(folder, ""))?;
+            usage::copy(&earlier, folder)?;
+        }
+        None if claim.identity.is_some() => {
+            tracing::warn!("{} is lost, so the usage and its limits count from 0", claim.work_folder.display());
+        }
+        None => {}
+    }
+    Ok(())
+}
+
+/// Makes each shard that the output has, and `shards` lacks, again from its records. That needs no model.
+pub async fn restore(shards: &mut Shards, remote: &Remote, found: &Found) -> anyhow::Result<()> {
+    for name in ["run.json".to_owned(), manifest_name(found.part.number)] {
+        if found.output.files.contains_key(&name) {
+            remote.delete(&name).await?;
+        }
+    }
+    let mut unknown: BTreeMap<u64, Vec<&String>> = BTreeMap::new();
+    for (shard, name) in found.own_files() {
+        unknown.entry(shard / found.part.count).or_default().push(name);
+    }
+    unknown.retain(|shard, _| shards.state().takes(*shard));
+    if !unknown.is_empty() {
+        print_note!("making {} shards again from their records in the output", unknown.len());
+    }
+    for (shard, names) in unknown {
+        let Some(records) = names.iter().find(|name| is_of_records(name)) else { continue };
+        let copies = tempfile::tempdir_in(shards.folder().state_file(""))?;
+        remote.download(copies.path(), records).await?;
+        let changes = changes_of(shard, shards.state().shard_size(), &copies.path().join(records));
+        let changes = changes.with_context(|| format!("{records} is damaged; delete all files of its number"))?;
+        for name in names.iter().filter(|name| !is_of_records(name)) {
+            remote.delete(name).await?;
+        }
+        tokio::task::block_in_place(|| shards.save(&changes).and_then(|()| shards.save(&[Change::WriteComplete])))?;
+    }
+    Ok(())
+}
+
+/// What a sink would have received for the shard with these records.
+fn changes_of(shard: u64, shard_size: u64, records: &Path) -> anyhow::Result<Vec<Change>> {
+    let first = shard * shard_size;
+    let mut changes = Vec::new();
+    for (index, record) in (first..).zip(stages::records(records)?) {
+        changes.push(Change::Outcome { shard, index, record: record?.into_bytes(), workers: Vec::new() });
+    }
+    let closed = ShardClosed { shard, first, count: changes.len() as u64 };
+    changes.push(Change::State(Box::new(StateEvent::ShardClosed(closed))));
+    Ok(changes)
+}

@@ -1,0 +1,182 @@
+//! Connects the stages of a run with queues in memory, and passes its items through them.
+
+use std::sync::Arc;
+
+use assemble::AssembleSettings;
+use queue::{
+    Queue, QueueName,
+    consume::{Route, StageMetrics, consume},
+    memory::MemoryQueue,
+};
+use records::message::RunOpen;
+use runtime::{
+    error::Failure,
+    manifest::Identity,
+    shutdown::{CancellationToken, unless_stopped},
+};
+use sandbox::{Executor, settings::ExecSettings};
+use serde_json::json;
+use tokio::sync::watch;
+use worker_exec::{samples::SampleSettings, task::ExecWorker};
+
+use super::{models::Models, rounds::Rounds};
+use crate::{
+    command::Context,
+    destination::Destination,
+    feed,
+    resume::Corpus,
+    run_status::RunStatus,
+    sink::{BATCH_SIZE, drain, monitor::RunMonitor, shards::Shards},
+    usage,
+};
+
+pub struct Pipeline<'a> {
+    models: &'a Models,
+    executor: Arc<Executor>,
+    exec_worker: Arc<ExecWorker>,
+    monitor: RunMonitor,
+    context: &'a Context,
+}
+
+impl<'a> Pipeline<'a> {
+    /// Starts the sandboxes.
+    pub async fn start(
+        models: &'a Models,
+        exec: &ExecSettings,
+        samples: &AssembleSettings,
+        context: &'a Context,
+    ) -> Result<Self, Failure> {
+        let executor = Arc::new(Executor::start(exec).await?);
+        let exec_worker = Arc::new(ExecWorker::new(&executor, SampleSettings::Own(samples.clone()))?);
+        let others = [models.writer.metrics().collectors(), exec_worker.collectors()];
+        let monitor = RunMonitor::new(&context.telemetry, others.into_iter().flatten().collect())?;
+        Ok(Self { models, executor, exec_worker, monitor, context })
+    }
+
+    /// The part of the identity that is known only after the services have started, such as the Python version.
+    pub fn identity(&self) -> anyhow::Result<Identity> {
+        let info = self.executor.info();
+        let sandbox =
+            json!({ "sandbox": info.backend, "python": info.python, "sandbox_image_digest": info.image_digest });
+        Identity::new(self.models.writer.identity())?.with(sandbox)
+    }
+
+    /// How far the run is, now and later.
+    pub fn progress(&self, shards: &Shards) -> watch::Receiver<RunStatus> {
+        self.monitor.update(shards);
+        self.monitor.status.subscribe()
+    }
+
+    /// Works until all shards are written.
+    pub async fn process(
+        &self,
+        run: &RunOpen,
+        corpus: &Corpus,
+        shards: Shards,
+        destination: &Destination,
+    ) -> Result<Shards, Failure> {
+        let Self { models, monitor, context, .. } = self;
+        let Models { budget, has_budget, .. } = models;
+        let metrics = StageMetrics::register(&context.telemetry.registry).map_err(anyhow::Error::from)?;
+        context.telemetry.ready_while(|| true);
+        let stop_or_limit = if *has_budget { budget.stops(&context.stop) } else { context.stop.child_token() };
+        let queue = self.start_workers(metrics, &stop_or_limit);
+        let rounds = models.rounds();
+        let out = &destination.folder;
+        let result = tokio::select! {
+            result = process_items(&queue, (run, &rounds), corpus.clone(), shards, monitor, &stop_or_limit) => result,
+            Err(error) = rounds.keep_deferred(&queue) => Err(error.context("saving a record for the next batch").into()),
+            failure = destination.keep_uploading() => Err(failure),
+            never = monitor.watch(out, Some((budget, &models.writer.metrics().client))) => match never {},
+            never = corpus.keep_estimating(&monitor.metrics.expected_items) => match never {},
+        };
+        self.executor.shutdown().await;
+        usage::save(out, budget);
+        match result {
+            Err(Failure::Interrupted) if *has_budget && !context.stop.is_cancelled() => {
+                Err(budget.failure().unwrap_or(Failure::Interrupted))
+            }
+            result => result,
+        }
+    }
+
+    /// Starts the stages between collecting and the sink. Returns the queues that connect them.
+    fn start_workers(&self, metrics: StageMetrics, stop: &CancellationToken) -> MemoryQueue {
+        let writer = Arc::clone(&self.models.worker);
+        let exec_worker = Arc::clone(&self.exec_worker);
+        let (writing, executing) = (self.models.concurrency, self.executor.concurrency());
+        // A crash loses what is in these queues, and the model's answers cost money. So the queues are short.
+        let queue = MemoryQueue::with_capacities(|name| match name {
+            QueueName::Inputs => 4 * self.executor.slots(),
+            QueueName::Outcomes => 2 * BATCH_SIZE,
+            _ => (4 * writing).max(feed::CHUNK_SIZE),
+        });
+        // Only the first stage is stopped by `stop`. The others first empty their queues, so that no answer is lost.
+        let writer = consume(writer, queue.clone(), Route::WRITE_INPUTS, writing, metrics.clone(), stop.clone());
+        let executor =
+            consume(exec_worker, queue.clone(), Route::EXECUTE, executing, metrics, CancellationToken::new());
+        let (writer, executor) = (tokio::spawn(writer), tokio::spawn(executor));
+        let stages = queue.clone();
+        tokio::spawn(async move {
+            // The stages end in the order of the data, because each needs the next one to take its results.
+            let _ = writer.await;
+            stages.close(QueueName::Inputs);
+            let _ = executor.await;
+            stages.close(QueueName::Outcomes);
+        });
+        queue
+    }
+}
+
+/// Publishes all items that have no outcome yet, and saves all outcomes. Returns [`Failure::Interrupted`] if it was
+/// stopped before the run was finished.
+async fn process_items(
+    queue: &MemoryQueue,
+    (run, rounds): (&RunOpen, &Rounds<'_>),
+    corpus: Corpus,
+    mut shards: Shards,
+    monitor: &RunMonitor,
+    stop: &CancellationToken,
+) -> Result<Shards, Failure> {
+    let resumed = tokio::task::spawn_blocking(move || Ok((corpus.remaining(&mut shards)?, shards)));
+    let (remaining, shards) = unless_stopped(stop, async { resumed.await? }).await?;
+    let first_index = shards.state().first_index();
+    let mut outcomes = queue.consume(QueueName::Outcomes, u16::MAX);
+    let (sink_queue, sink_monitor, give_up) = (queue.clone(), monitor.clone(), stop.clone());
+    let mut sink =
+        tokio::spawn(async move { drain(shards, &sink_queue, &mut outcomes, &sink_monitor, &give_up).await });
+    let feed = async {
+        let (mut chunks, mut end) = (feed::collect_chunks(remaining.items), remaining.end);
+        feed::close_shards(queue, run, first_index..end, stop).await?;
+        while let Some(chunk) = chunks.recv().await {
+            let (chunk, start) = (chunk?, end);
+            end = chunk.last().map_or(end, |last| end.max(last.index + 1));
+            feed::publish_chunk(queue, run, chunk, stop).await?;
+            feed::close_shards(queue, run, start..end, stop).await?;
+        }
+        feed::close_run(queue, run, end, stop).await
+    };
+    let feed = async {
+        let fed = feed.await;
+        fed.inspect_err(
+            |failure| tracing::error!(%failure, "cannot read the rest of the input; finishing what is in flight"),
+        )?;
+        rounds.play(queue, run).await
+    };
+    let fed = tokio::select! {
+        fed = feed => fed,
+        () = stop.cancelled() => Ok(()),
+        // The sink ends before the feed if it fails, if nothing was left to do, or if `stop` has just ended all stages.
+        sink_result = &mut sink => {
+            let shards = sink_result.map_err(anyhow::Error::from)??;
+            return if shards.is_run_finished() { Ok(shards) } else { Err(Failure::Interrupted) };
+        }
+    };
+    if fed.is_err() {
+        stop.cancel();
+    }
+    let shards = sink.await.map_err(anyhow::Error::from)??;
+    stop.cancel(); // ends the other stages
+    fed?;
+    if shards.is_run_finished() { Ok(shards) } else { Err(Failure::Interrupted) }
+}

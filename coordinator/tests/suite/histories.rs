@@ -1,0 +1,213 @@
+//! Whatever an operator does between the starts of a run, the last command gives the files of a clean run.
+//!
+//! `HISTORIES=0..500` chooses the seeds. `HISTORIES_BIN=DIR` takes the programs of another release.
+
+#![allow(clippy::print_stdout, reason = "a long run reports its counts")]
+
+use std::{
+    collections::{BTreeMap, HashMap},
+    fs,
+    panic::{AssertUnwindSafe, catch_unwind},
+    path::{Path, PathBuf},
+    sync::{
+        Arc, OnceLock,
+        atomic::{AtomicUsize, Ordering},
+    },
+};
+
+use basics::random::Random;
+
+use crate::{
+    broker::Broker,
+    operator::{Kind, Operator, Place},
+    process::parts,
+    review::Scene,
+};
+
+const SETTINGS: [&str; 3] =
+    ["--shard-size 2 --max-functions 99", "--shard-size 2 --max-functions 2", "--shard-size 3 --max-functions 99"];
+/// The function in each file. Each corpus has a duplicate, at another place.
+const CORPORA: [[u32; 6]; 2] = [[1, 2, 3, 1, 4, 5], [1, 2, 30, 6, 4, 2]];
+const STOPS: [&str; 6] = ["", "shard.done=1", "journal.synced=3", "upload.done=2", "upload.done=4", "round=1"];
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Step {
+    /// Runs a part up to a failpoint.
+    Start(usize, &'static str),
+    Delete(Place),
+    /// The later commands name the new place.
+    Move(Place),
+    /// The later commands name the old place.
+    MoveAway(Place),
+    /// `rm -r OUT/*`
+    EmptyOutput,
+    DeleteSamples,
+    ChangeCorpus,
+    ChangeSetting,
+    /// Another corpus goes to another output, through the same other places.
+    SecondRun(&'static str),
+}
+
+#[derive(Debug)]
+struct History {
+    kind: Kind,
+    has_batches: bool,
+    has_work_dir: bool,
+    steps: Vec<Step>,
+}
+
+impl History {
+    fn of(seed: u64) -> Self {
+        use Kind::{Fleet, Parts, SharedIndex, Uploaded, Whole};
+        let mut random = Random::new(seed, "history");
+        let kind = [SharedIndex, Whole, Parts, SharedIndex, Uploaded, Fleet, SharedIndex, Parts][seed as usize % 8];
+        let has_batches = kind != Fleet && random.chance(25);
+        let mut places = match kind {
+            Whole => vec![Place::Output],
+            Uploaded | Parts => vec![Place::Output, Place::Work],
+            SharedIndex => vec![Place::Output, Place::Work, Place::Index],
+            Fleet => vec![Place::Output, Place::State],
+        };
+        places.extend(has_batches.then_some(Place::Batches));
+        let mut steps = Vec::new();
+        for _ in 0..=random.below(2) {
+            steps.push(Step::Start(random.below(2), random.pick::<&str>(&STOPS)));
+            for _ in 0..=random.below(3) {
+                let place = *random.pick(&places);
+                steps.push(match random.below(13) {
+                    0..4 => Step::Delete(place),
+                    4..7 => Step::Move(place),
+                    7 => Step::MoveAway(place),
+                    8 => Step::EmptyOutput,
+                    9 => Step::DeleteSamples,
+                    10 => Step::ChangeCorpus,
+                    11 => Step::ChangeSetting,
+                    _ => Step::SecondRun(random.pick::<&str>(&STOPS)),
+                });
+            }
+        }
+        Self { kind, has_batches, has_work_dir: random.chance(40), steps }
+    }
+
+    /// Returns the number of refusals, and of the answers that were paid for although they were on the disk.
+    fn play(&self, clean: &mut CleanRuns) -> (usize, usize) {
+        let (scene, paid_twice) = scene();
+        let mut operator = Operator::new(&scene, self.kind, self.has_batches, SETTINGS[0]);
+        if self.has_work_dir {
+            operator.names[Place::Work as usize] = "work".into();
+        }
+        let (mut corpus, mut settings) = (0, 0);
+        write_corpus(&scene.path().join("corpus"), &CORPORA[corpus]);
+        write_corpus(&scene.path().join("second"), &[7, 8, 9, 7]);
+        for (number, step) in self.steps.iter().enumerate() {
+            let out = operator.path(Place::Output);
+            match *step {
+                Step::Start(part, stop) => _ = operator.start(part % operator.parts(), stop),
+                Step::Delete(place) => _ = fs::remove_dir_all(operator.path(place)),
+                Step::Move(place) | Step::MoveAway(place) => {
+                    let name = format!("moved-{number}");
+                    let _ = fs::rename(operator.path(place), scene.path().join(&name));
+                    if *step == Step::Move(place) {
+                        operator.names[place as usize] = name;
+                    }
+                }
+                Step::EmptyOutput => delete_visible(&out),
+                Step::DeleteSamples => _ = fs::remove_dir_all(out.join("data")),
+                Step::ChangeCorpus => {
+                    corpus = 1 - corpus;
+                    write_corpus(&scene.path().join("corpus"), &CORPORA[corpus]);
+                }
+                Step::ChangeSetting => {
+                    settings = (settings + 1) % SETTINGS.len();
+                    operator.settings = SETTINGS[settings].into();
+                }
+                Step::SecondRun(stop) => {
+                    let mut second = operator.clone();
+                    second.corpus = "second";
+                    second.names[Place::Output as usize] = "second-out".into();
+                    let _ = second.start(0, stop);
+                }
+            }
+        }
+        let refusals = operator.complete();
+        let out = operator.path(Place::Output);
+        let expected = clean.files(self.kind, corpus, settings);
+        assert!(out.join("run.json").exists() && parts(&out) == *expected, "a wrong dataset, after {refusals:#?}");
+        (refusals.len(), paid_twice.load(Ordering::Relaxed))
+    }
+}
+
+#[derive(Default)]
+struct CleanRuns(HashMap<(Kind, usize, usize), BTreeMap<String, Vec<u8>>>);
+
+impl CleanRuns {
+    fn files(&mut self, kind: Kind, corpus: usize, settings: usize) -> &BTreeMap<String, Vec<u8>> {
+        let kind = if kind == Kind::SharedIndex { kind } else { Kind::Whole };
+        self.0.entry((kind, corpus, settings)).or_insert_with(|| {
+            let (scene, _) = scene();
+            write_corpus(&scene.path().join("corpus"), &CORPORA[corpus]);
+            let mut operator = Operator::new(&scene, kind, false, SETTINGS[settings]);
+            assert_eq!(operator.complete(), [""; 0]);
+            let files = parts(&operator.path(Place::Output));
+            assert!(files.contains_key("data/part-00000.jsonl"));
+            files
+        })
+    }
+}
+
+pub fn write_corpus(folder: &Path, functions: &[u32]) {
+    fs::create_dir_all(folder).expect("a folder");
+    for (file, k) in functions.iter().enumerate() {
+        let code = format!("def step_{k}(x):\n    if x > 9:\n        return x - 9\n    return x * 3 + {k}\n");
+        fs::write(folder.join(format!("{file}.py")), code).expect("a file");
+    }
+}
+
+pub fn delete_visible(folder: &Path) {
+    for entry in fs::read_dir(folder).into_iter().flatten().flatten() {
+        if !entry.file_name().to_string_lossy().starts_with('.') {
+            fs::remove_dir_all(entry.path()).or_else(|_| fs::remove_file(entry.path())).expect("it can be deleted");
+        }
+    }
+}
+
+/// A model that marks each answer, and counts those whose mark is in its folder already.
+pub fn scene() -> (Scene, Arc<AtomicUsize>) {
+    let (folder, paid_twice) = (Arc::<OnceLock<PathBuf>>::default(), Arc::<AtomicUsize>::default());
+    let (searched, count) = (Arc::clone(&folder), Arc::clone(&paid_twice));
+    let scene = Scene::new("", move |_, prompt| {
+        let mark = format!("answer-{}", blake3::hash(prompt.as_bytes()));
+        count.fetch_add(has_text(searched.wait(), &mark).into(), Ordering::Relaxed);
+        let calls = [-7, 0, 1, 2, 3, 5, 9, 10, 11, 40].map(|x| format!("dict(x={x})")).join(", ");
+        format!("{mark}\n```python\nexamples = [{calls}]\n```")
+    });
+    folder.get_or_init(|| scene.path().into());
+    (scene, paid_twice)
+}
+
+fn has_text(path: &Path, text: &str) -> bool {
+    if let Ok(entries) = fs::read_dir(path) {
+        return entries.flatten().any(|entry| has_text(&entry.path(), text));
+    }
+    let bytes = fs::read(path).unwrap_or_default();
+    String::from_utf8_lossy(&zstd::decode_all(&bytes[..]).unwrap_or(bytes)).contains(text)
+}
+
+#[test]
+fn every_history_ends_with_the_files_of_a_clean_run() {
+    let _broker = Broker::shared();
+    let seeds = std::env::var("HISTORIES").unwrap_or("0..8".into());
+    let (first, end) = seeds.split_once("..").expect("a range");
+    let (mut clean, mut failed) = (CleanRuns::default(), Vec::new());
+    for seed in first.parse().expect("a number")..end.parse().expect("a number") {
+        let history = History::of(seed);
+        match catch_unwind(AssertUnwindSafe(|| history.play(&mut clean))) {
+            Ok((refusals, twice)) => println!("{seed}: {refusals} refusals, {twice} paid twice: {history:?}"),
+            Err(_) => {
+                println!("{seed}: FAILED: {history:?}");
+                failed.push(seed);
+            }
+        }
+    }
+    assert!(failed.is_empty(), "these seeds have failed: {failed:?}");
+}

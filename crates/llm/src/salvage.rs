@@ -1,0 +1,80 @@
+//! Saves the paid answers in the state of a run that cannot go on where it is.
+
+use std::{
+    fs, io,
+    path::{Path, PathBuf},
+};
+
+use runtime::saved_state::read_json;
+
+use crate::{
+    batch::{FOLDER_PREFIX, StoredAnswer},
+    cache,
+    protocol::Reply,
+    recent::{self, FILE_PREFIX},
+};
+
+/// The cache in the state of a run with batches, for its models without batches.
+pub const DIRECT_ANSWERS: &str = "direct-answers";
+
+/// Copies the answers and the batches to the new state of the same run.
+///
+/// # Errors
+/// A file cannot be copied.
+pub fn copy_answers(state: &Path, new_state: &Path) -> anyhow::Result<()> {
+    for prefix in [FILE_PREFIX, FOLDER_PREFIX, DIRECT_ANSWERS] {
+        for file in files_below(state, prefix)? {
+            let copy = new_state.join(file.strip_prefix(state)?);
+            fs::create_dir_all(copy.parent().unwrap_or(new_state))?;
+            let temporary = cache::shared_file_in(new_state)?;
+            fs::copy(&file, &temporary)?;
+            temporary.persist(copy)?;
+        }
+    }
+    Ok(())
+}
+
+/// Adds the answers to a folder for `--cache`, and returns their number.
+///
+/// # Errors
+/// A file cannot be read or written.
+pub fn export_answers(state: &Path, folder: &Path) -> anyhow::Result<usize> {
+    let mut count = 0;
+    let mut add = |hash, reply: Reply| {
+        count += 1;
+        cache::write(&cache::entry_path(folder, hash), &reply)
+    };
+    for file in files_below(state, FILE_PREFIX)? {
+        for (hash, reply) in recent::read(&file)? {
+            add(hash, reply)?;
+        }
+    }
+    for file in [files_below(state, FOLDER_PREFIX)?, files_below(state, DIRECT_ANSWERS)?].concat() {
+        let Some(hash) = file.file_stem().and_then(|name| name.to_str()?.parse().ok()) else { continue };
+        let of_batch = read_json(&file).map(|answer| answer.map(StoredAnswer::into_reply));
+        if let Ok(Some(reply)) = of_batch.or_else(|_| read_json(&file)) {
+            add(hash, reply)?;
+        }
+    }
+    Ok(count)
+}
+
+/// The files in those entries of a folder whose names begin with `prefix`.
+fn files_below(folder: &Path, prefix: &str) -> io::Result<Vec<PathBuf>> {
+    let mut files = Vec::new();
+    if !folder.exists() {
+        return Ok(files);
+    }
+    for entry in fs::read_dir(folder)? {
+        let entry = entry?;
+        if !entry.file_name().to_string_lossy().starts_with(prefix) {
+            continue;
+        }
+        if entry.file_type()?.is_dir() {
+            files.extend(files_below(&entry.path(), "")?);
+        } else {
+            files.push(entry.path());
+        }
+    }
+    Ok(files)
+}
