@@ -27,6 +27,7 @@ use crate::{
     identity,
     part::Part,
     restart::{Places, submission},
+    run_status::RunStatus,
     sink::{
         BATCH_SIZE, comparison, drain,
         monitor::RunMonitor,
@@ -118,7 +119,8 @@ impl SinkArgs {
         let outcomes = queue.consume(QueueName::Outcomes, prefetch);
         let watched = queue.clone();
         context.telemetry.ready_while(move || watched.is_connected() && !repeated_errors::is_failing());
-        let mut consumer = SinkConsumer { outcomes, stop: context.stop.clone() };
+        let unannounced = shards.run().is_none().then(|| (queue.clone(), monitor.status.borrow().clone()));
+        let mut consumer = SinkConsumer { outcomes, stop: context.stop.clone(), unannounced };
         let result = tokio::select! {
             result = drain(shards, &queue, &mut consumer, &monitor, &context.stop) => result,
             failure = comparison::refusal(&watch) => return Err(failure),
@@ -193,11 +195,17 @@ async fn release_name(queue: &RabbitQueue, run: Option<&RunOpen>) -> Result<(), 
 struct SinkConsumer<C> {
     outcomes: C,
     stop: CancellationToken,
+    /// Set in a sink without a run, until its first message comes.
+    unannounced: Option<(RabbitQueue, RunStatus)>,
 }
 
 impl<C: Consumer> Consumer for SinkConsumer<C> {
     async fn next(&mut self) -> Option<Delivery> {
-        self.stop.run_until_cancelled(self.outcomes.next()).await.flatten()
+        let delivery = self.stop.run_until_cancelled(self.outcomes.next()).await.flatten()?;
+        if let Some((queue, status)) = self.unannounced.take() {
+            submission::announce_run(&queue, status).await;
+        }
+        Some(delivery)
     }
 
     async fn retire(self) {

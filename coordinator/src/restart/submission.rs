@@ -17,6 +17,15 @@ async fn last_status(queue: &RabbitQueue) -> Option<RunStatus> {
     serde_json::from_slice(&queue.peek(QueueName::Progress).await.ok()??).ok()
 }
 
+/// A sink does this before it takes its first message. So the next one knows the run, however soon this one is killed.
+pub async fn announce_run(queue: &RabbitQueue, status: RunStatus) {
+    let run_id = claim::holder(queue).await.ok().flatten().map(|run| run.run_id);
+    let status = RunStatus { run_id, ..status };
+    if let Err(error) = queue.tell(serde_json::json!(status).to_string().as_bytes()).await {
+        tracing::debug!(%error, "could not announce the run");
+    }
+}
+
 /// For a sink whose output has no run: the run that an earlier sink had.
 pub async fn lost_run(queue: &RabbitQueue) -> Option<RunId> {
     let status = last_status(queue).await?;

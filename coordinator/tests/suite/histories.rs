@@ -196,7 +196,7 @@ fn has_text(path: &Path, text: &str) -> bool {
 #[test]
 fn every_history_ends_with_the_files_of_a_clean_run() {
     let _broker = Broker::shared();
-    let seeds = std::env::var("HISTORIES").unwrap_or("0..8".into());
+    let seeds = std::env::var("HISTORIES").unwrap_or("6..14".into());
     let (first, end) = seeds.split_once("..").expect("a range");
     let (mut clean, mut failed) = (CleanRuns::default(), Vec::new());
     for seed in first.parse().expect("a number")..end.parse().expect("a number") {
