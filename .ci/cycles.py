@@ -60,15 +60,15 @@ def imports(source: Path) -> dict[Module, set[Module]]:
         is_own = [path[0] in ("crate", "super", "self") or (*module, path[0]) in code for path in used]
         paths[module] = [absolute(path, module) for path, own in zip(used, is_own) if own]
 
-    def home(path: Module) -> Module:
-        """The module that defines an item, also if another one passes it on."""
+    def homes(path: Module) -> set[Module]:
+        """The module that defines an item, and those that pass it on."""
         length = max(length for length in range(len(path) + 1) if path[:length] in code or length == 0)
         module, name = path[:length], path[length : length + 1]
         alike = [other for other in paths.get(module, []) if name and other[-1:] == name]
         passed_on = [other for other in alike if other != path[: length + 1]]
-        return home(passed_on[0]) if passed_on else module
+        return {module} | (homes(passed_on[0]) if passed_on else set())
 
-    return {module: {home(path) for path in own} for module, own in paths.items()}
+    return {module: {home for path in own for home in homes(path)} for module, own in paths.items()}
 
 
 def cycle_in(source: Path) -> list[str]:

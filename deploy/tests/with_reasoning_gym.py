@@ -1,5 +1,7 @@
 """Uses the tasks through the real packages `reasoning_gym` and `datasets`."""
 
+import tempfile
+
 import json
 
 import case2code
@@ -31,3 +33,7 @@ assert "It also follows these rules" in case2code.reasoning_gym.Case2CodeDataset
 table = case2code.tasks()[:4].to_dataset(chat=True)
 assert [case2code.score(row, row["completion"]) for row in table] == [1] * 4
 assert case2code.score(table.to_pandas().iloc[1], table[1]["completion"]) == 1
+for chat in (False, True):
+    with tempfile.TemporaryDirectory() as out:
+        written = case2code.load(case2code.vary(n=1, size="small", chat=chat, out=out))
+    assert case2code.tasks(size="small")[:1].to_dataset(chat=chat).features == written.features

@@ -22,6 +22,8 @@ from ._program import environment, program
 RETRY_S = 600
 # How long to wait for one response.
 TIMEOUT_S = 120
+# A server that is only busy still answers a probe within this time.
+PROBE_S = 30
 # The server says so if one program breaks every sandbox.
 BROKEN_SANDBOX = "every attempt to run the program failed"
 # So many requests are sent at the same time.
@@ -50,7 +52,7 @@ class Unavailable(RuntimeError):
     """No server has given a result. That is no fault of the model, so its reward is unknown."""
 
 
-class Refused(RuntimeError):
+class Refused(RuntimeError, ValueError):
     """The request is wrong. ``reason`` has the server's words."""
 
     reason = ""
@@ -70,11 +72,12 @@ def post(path: str, body: bytes, flags: Sequence[str] = ()) -> Any:
     # A proxy cannot reach the server that this process starts.
     opener = urllib.request.build_opener(urllib.request.ProxyHandler(None if os.environ.get("CASE2CODE_URL") else {}))
     started, pause_s, broken_sandboxes = time.monotonic(), 0.05, 0
+    timeout_s = TIMEOUT_S
     while True:
         server = _local_server(flags)
         address = server.address() if server else os.environ["CASE2CODE_URL"].rstrip("/")
         try:
-            with opener.open(urllib.request.Request(address + path, body, headers), timeout=TIMEOUT_S) as response:
+            with opener.open(urllib.request.Request(address + path, body, headers), timeout=timeout_s) as response:
                 result = json.load(response)
             _failing_since = None
             return result
@@ -91,6 +94,8 @@ def post(path: str, body: bytes, flags: Sequence[str] = ()) -> Any:
             problem = str(error)
             if server:
                 server.note_failure(address, getattr(error, "reason", error))
+                # A busy server would never finish a long request that always begins anew.
+                timeout_s = min(2 * timeout_s, RETRY_S)
         if _failing_since is None:
             _failing_since = time.monotonic()
             print(f"case2code: {address} gives no result ({problem}); trying for {RETRY_S} s", file=sys.stderr)
@@ -139,13 +144,26 @@ class _LocalServer:
 
     def note_failure(self, address: str, cause: object) -> None:
         """Gives up an own server that hangs, and a borrowed one that has ended."""
+        hangs = isinstance(cause, socket.timeout) and not _responds(address)
         with _starting:
             if address != self.url:
                 return
-            if self.process and isinstance(cause, socket.timeout):
+            if self.process and hangs:
                 self.process.kill()
             elif not self.process and isinstance(cause, ConnectionRefusedError):
                 self.url = ""
+
+
+def _responds(address: str) -> bool:
+    connection = http.client.HTTPConnection(address.removeprefix("http://"), timeout=min(PROBE_S, TIMEOUT_S))
+    try:
+        connection.request("GET", "/livez")
+        connection.getresponse()
+    except (OSError, http.client.HTTPException):
+        return False
+    finally:
+        connection.close()
+    return True
 
 
 def _local_server(flags: Sequence[str]) -> _LocalServer | None:

@@ -6,12 +6,14 @@ import json
 import operator
 import os
 import tokenize
+import warnings
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, cast, overload
 
-from ._server import Refused, post, sendable
+from ._answers import sendable_answer
+from ._server import Refused, post
 from .episodes import HiddenFunction
 from .inputs import _plain
 from .rewards import COLUMNS, _reward
@@ -67,8 +69,8 @@ def score(row: Mapping[str, Any] | Task, answer: Any) -> float | None:
     """Returns 1.0 if the answer passes the tests of a sample, and 0.0 if not. It runs in a sandbox.
 
     ``row`` is any sample, such as a row of a ``Dataset``. The row of an episode is scored as one that ends at once.
-    ``answer`` is what a model has written: a text, or a list of messages. The score is ``None`` if it is unknown,
-    because no server has answered.
+    ``answer`` is what a model has written: a text, messages, or a client's response. Anything else raises ``TypeError``
+    or ``ValueError``. The score is ``None`` if it is unknown, because no server has answered.
     """
     if isinstance(row, Task):
         row = row.row
@@ -78,7 +80,7 @@ def score(row: Mapping[str, Any] | Task, answer: Any) -> float | None:
     if columns.get("max_calls") is not None:
         return Episode(columns).score(answer)
     known = {name: columns[name] for name in COLUMNS if columns.get(name) is not None}
-    return _reward({**known, "completion": sendable(answer)})
+    return _reward({**known, "completion": sendable_answer(answer)})
 
 
 @dataclass(frozen=True, repr=False)
@@ -143,12 +145,18 @@ class Tasks(Sequence[Task]):
             return Tasks(self._source, self._indices[index])
         if not -len(self) <= operator.index(index) < len(self):
             raise IndexError(f"there is no task {index}, only {len(self)} tasks")
-        return Task(self._source.ask([self._indices[index]])["tasks"][0])
+        response = self._source.ask([self._indices[index]])
+        if response.get("problems"):
+            raise ValueError(response["problems"][0])
+        return Task(response["tasks"][0])
 
     def __iter__(self) -> Iterator[Task]:
         rest, size = self._indices, FIRST_BATCH
         while rest:
-            yield from map(Task, self._source.ask(list(rest[:size]))["tasks"])
+            response = self._source.ask(list(rest[:size]))
+            for problem in response.get("problems", []):
+                warnings.warn(f"{problem}; it is left out", stacklevel=2)
+            yield from (Task(row) for row in response["tasks"] if row is not None)
             rest, size = rest[size:], min(2 * size, LARGEST_BATCH)
 
     def to_dataset(self, chat: bool = False) -> Dataset:
@@ -156,6 +164,7 @@ class Tasks(Sequence[Task]):
 
         With ``chat``, ``prompt`` and ``completion`` are lists of messages.
         """
+        import pyarrow
         from datasets import Dataset
 
         rows = []
@@ -165,7 +174,9 @@ class Tasks(Sequence[Task]):
                 row["prompt"] = [{"role": "user", "content": task.prompt.rstrip()}]
                 row["completion"] = [{"role": "assistant", "content": task.answer}]
             rows.append(row)
-        return Dataset.from_list(rows)
+        columns = self._source.ask([]).get("chat_columns" if chat else "columns")
+        schema = pyarrow.schema(_arrow_type(columns)) if columns else None
+        return Dataset(pyarrow.Table.from_pylist(rows, schema))
 
     def __repr__(self) -> str:
         return f"<{len(self)} tasks>"
@@ -187,6 +198,19 @@ class _Source:
             raise ValueError(refusal.reason) from None
         self.name = response.get("name")
         return self.ask(indices) if response.get("needs_files") else response
+
+
+def _arrow_type(declared: str | list[dict[str, Any]]) -> Any:
+    """Reads the name of a type, or the fields of a struct."""
+    import pyarrow
+
+    if isinstance(declared, str):
+        return pyarrow.type_for_alias(declared)
+    fields = {}
+    for field in declared:
+        is_list = "list" in field
+        fields[field["name"]] = pyarrow.list_(_arrow_type(field["list"])) if is_list else _arrow_type(field["dtype"])
+    return pyarrow.struct(fields)
 
 
 def _read(path: Path) -> list[dict[str, str]]:

@@ -8,6 +8,7 @@ from collections.abc import Sequence
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
+from ._answers import sendable_answer
 from ._server import THREADS, Unavailable, post, sendable
 
 __all__ = ["HiddenFunction", "episode_reward"]
@@ -83,7 +84,7 @@ class HiddenFunction:
 
     def _reward(self, completion: Any) -> float | None:
         """Only the first answer counts."""
-        completion = sendable(completion)
+        completion = sendable_answer(completion)
         if self._verdict is None:
             try:
                 self._verdict = completion, float(self._post("/verify", {"completion": completion})["reward"])

@@ -7,6 +7,7 @@ from collections.abc import Callable, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
+from ._answers import sendable_answer
 from ._server import THREADS, Unavailable, post, sendable
 
 __all__ = ["held_out_tests", "with_bonus"]
@@ -34,7 +35,7 @@ def held_out_tests(prompts: Any = None, completions: Any = (), **columns: Any) -
         # The server needs it to see whether a chat template has begun the model's thoughts.
         known["prompt_end"] = [sendable(prompt[-100:]) if isinstance(prompt, str) else None for prompt in prompts]
     answers = [
-        {"completion": sendable(completion), **{name: values[index] for name, values in known.items()}}
+        {"completion": sendable_answer(completion), **{name: values[index] for name, values in known.items()}}
         for index, completion in enumerate(completions)
     ]
     with ThreadPoolExecutor(THREADS) as pool:

@@ -2,12 +2,15 @@
 
 import pickle
 import re
+import socket
 import sys
 import tempfile
 import unittest
 from pathlib import Path
+from types import SimpleNamespace
 
 import case2code
+from case2code import _server
 from case2code.rewards import held_out_tests
 
 check = unittest.TestCase()
@@ -26,6 +29,21 @@ check.assertRaisesRegex(ValueError, "hide_rules", case2code.tasks, hide_rules=Tr
 check.assertRaisesRegex(ValueError, "size", case2code.tasks, size="tiny")
 cut_off = {name: [value] for name, value in small.row.items()}
 assert held_out_tests([small.prompt + "<think>\n"], [small.answer], **cut_off) == [0]
+
+message = SimpleNamespace(role="assistant", content=task.answer)
+choice = SimpleNamespace(message=message, finish_reason="stop")
+for form in [message, [message], SimpleNamespace(choices=[choice]), [{"generated_text": task.answer}]]:
+    assert task.score(form) == 1, form
+assert task.score({"choices": [{"message": message, "finish_reason": "length"}]}) == 0
+assert task.score([{"role": "assistant", "tool_calls": []}]) == 0
+for unreadable in [{"code": task.answer}, {"choices": [choice, choice]}, [17, 4], iter([task.answer])]:
+    check.assertRaises((TypeError, ValueError), task.score, unreadable)
+
+# A slow response does not cost a working server its life.
+[server] = _server._servers.values()
+process = server.process
+server.note_failure(server.url, socket.timeout())
+assert task.score(task.answer) == 1 and server.process is process
 
 episode = task.episode()
 assert "func(" in episode.prompt and '"output"' in episode.call(episode.row["examples"][0]["input"])

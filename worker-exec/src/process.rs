@@ -8,7 +8,7 @@ use queue::{consume::Route, worker_process::WorkerProcess};
 use runtime::{error::Failure, profile::ProfileArg};
 use sandbox::{
     Executor, backends,
-    settings::{ExecSettings, ImportsArg},
+    settings::{CheckArgs, ExecSettings, ImportsArg},
 };
 use serde_json::json;
 
@@ -26,11 +26,12 @@ pub async fn main() -> ExitCode {
     }
     let command = Command::new("worker-exec").about("Fleet worker: runs functions in sandboxes");
     let command = ImportsArg::augment_args(ProfileArg::augment_args(command));
-    WorkerProcess::run(ExecSettings::augment_args(command), work).await
+    WorkerProcess::run(CheckArgs::augment_args(ExecSettings::augment_args(command)), work).await
 }
 
 async fn work(worker: WorkerProcess) -> Result<(), Failure> {
-    let settings = worker.settings::<ExecSettings>()?.under(worker.settings::<ProfileArg>()?.profile);
+    let settings = worker.settings::<ExecSettings>()?.with_checks(worker.settings()?);
+    let settings = settings.under(worker.settings::<ProfileArg>()?.profile);
     let settings = settings.with_imports(&worker.settings::<ImportsArg>()?.imports);
     let executor = Arc::new(worker.start(|| Executor::start(&settings)).await?);
     let stage = Arc::new(ExecWorker::new(&executor, SampleSettings::OfSink(worker.sink_settings.clone()))?);

@@ -2,7 +2,7 @@
 
 use clap::{ArgMatches, Args, Command, FromArgMatches, parser::ValueSource};
 use llm::{
-    batch::BatchArgs,
+    batch_mode::BatchArgs,
     settings::{KEY_VARIABLE, LlmSettings, RoleOfModel},
 };
 use runtime::error::Failure;

@@ -6,8 +6,14 @@ use assemble::{AssembleSettings, Assembler};
 use clap::Args;
 use dataset::{input::sample_of, output::episodes::episode_row};
 use evaluate::{
-    DEFAULT_TOLERANCE, comparison::Referee, json_lines, make_episodes::default_row, prompt::QuestionTemplate,
-    runner::ProgramRunner, score::Scoring,
+    DEFAULT_TOLERANCE,
+    comparison::Referee,
+    json_lines,
+    make_episodes::default_row,
+    prompt::QuestionTemplate,
+    runner::ProgramRunner,
+    scorecard::{Scorecard, version_of},
+    source::Source,
 };
 use llm::{budget::Usage, settings::LlmSettings};
 use records::Sample;
@@ -19,9 +25,8 @@ use runtime::{
 };
 use sandbox::ExecSettings;
 use serde_json::json;
-use solve::scorecard::{Scorecard, version_of};
 use variants::{
-    Lab, Workshop,
+    Lab, Workshop, baselines,
     form::Size,
     sequence::Sequence,
     starter::{self, Split},
@@ -81,7 +86,8 @@ impl BenchmarkArgs {
             None
         } else {
             let (template, budget) = (QuestionTemplate::load("plain", None)?, self.llm.budget(Usage::default())?);
-            Some(scoring::connect(&self.llm, template, 0, budget, context).await?)
+            let model = scoring::connect(&self.llm, template, 0, budget, context).await?;
+            Some((model.model.name().to_owned(), Source::Model(Box::new(model))))
         };
         let runner = ProgramRunner::start_local(&self.exec, &context.telemetry).await?;
         let work = async {
@@ -89,9 +95,16 @@ impl BenchmarkArgs {
             let form = if self.episodes { "episodes" } else { "prompts" };
             let title = format!("The {name} benchmark {}, {form}", version_of(&tasks));
             tasks.retain(|task| task.traits.rules.is_some_and(|rules| self.rules.contains(&rules)));
-            let (referee, model) = (Referee { runner: &runner, float_tolerance: DEFAULT_TOLERANCE }, model.as_ref());
-            let (attempts, scoring) = (self.attempts.get(), Scoring::default());
-            scoring::score(Scorecard { title, tasks: &tasks, referee, model, attempts, scoring }, &folder).await?;
+            let scorecard = Scorecard {
+                title,
+                tasks: &tasks,
+                splits: vec!["held-out"; tasks.len()],
+                referee: Referee { runner: &runner, float_tolerance: DEFAULT_TOLERANCE },
+                model: model.as_ref().map(|(name, source)| (name.as_str(), source)),
+                attempts: self.attempts.get(),
+                baselines: baselines::answers,
+            };
+            scoring::score(scorecard, &folder).await?;
             let rows = tasks.iter().map(|task| if self.episodes { episode_row(task) } else { json!(task) });
             Ok(json_lines::write(&self.out.join("tasks.jsonl"), rows)?)
         };

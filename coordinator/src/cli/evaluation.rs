@@ -1,8 +1,7 @@
-//! Commands that measure models: `eval`, `compare` and `make-test`.
+//! Commands that measure models: `eval` and `compare`.
 
 use std::{
-    fs::File,
-    io::{ErrorKind, Write},
+    collections::HashSet,
     num::{NonZeroU32, NonZeroUsize},
     path::{Path, PathBuf},
 };
@@ -10,33 +9,29 @@ use std::{
 use clap::Args;
 use dataset::input::{Columns, Dataset};
 use evaluate::{
-    compare::compare,
-    comparison::Referee,
-    completion::read_completions,
-    evaluation::Evaluation,
-    generate::generate,
-    item::read_items,
-    make_test::{TestSet, make_test},
-    model::Model,
-    prompt::QuestionTemplate,
-    runner::ProgramRunner,
-    score::{RESAMPLES, Scoring},
+    answer_index::AnswerFile, compare::compare, comparison::Referee, completion::read_completions,
+    evaluation::Evaluation, generate::generate, item::read_items, model::Model, prompt::QuestionTemplate,
+    runner::ProgramRunner, score::Scoring, scorecard::Scorecard, source::Source,
 };
 use llm::budget::Usage;
 use queue::rabbitmq::BrokerSettings;
+use records::Sample;
 use runtime::{
     error::Failure,
-    output_folder::{Command, OutputFolder},
+    output_folder::{Command, OutputFolder, SampleFiles},
     settings::finite,
     shutdown::unless_stopped,
 };
-use sandbox::settings::{ExecSettings, ImportsArg, SandboxChoice};
+use sandbox::ExecSettings;
 use serde::{Deserialize, Serialize};
-use solve::scorecard::Scorecard;
-use worker_llm::settings::WriterSettings;
+use variants::baselines;
 
-use super::{filters::SeedArg, idle, scoring};
-use crate::command::{Context, download, print, shell_word};
+use super::{
+    filters::SeedArg,
+    ignored,
+    scoring::{self, ModelArgs},
+};
+use crate::command::{Context, download, print};
 
 #[derive(Debug, Args)]
 pub(crate) struct EvalArgs {
@@ -48,21 +43,15 @@ pub(crate) struct EvalArgs {
     /// command again
     #[arg(long, value_name = "DIR")]
     out: PathBuf,
-    /// Answers to score (a table: gen_answer_id, completions). Without this flag a model is asked for them
+    /// Answers to score (a table: id, completions). Without this flag a model is asked for them
     #[arg(long, value_name = "FILE")]
     completions: Option<PathBuf>,
-    /// Continue the evaluation in the output folder. This also happens without the flag
-    #[arg(long)]
-    resume: bool,
     /// Score only the first N items of the test set
     #[arg(long, value_name = "N")]
     max_items: Option<NonZeroUsize>,
     /// For a test set: values of k for pass@k [default: 1, 2, 5, 10, 20, 50 and 100 as far as there are completions, and their number]
     #[arg(long, value_name = "K,…", value_delimiter = ',')]
     k: Vec<usize>,
-    /// Number of resamples of the items for the 95% confidence intervals
-    #[arg(long, value_name = "N", default_value_t = RESAMPLES, value_parser = clap::value_parser!(u32).range(1..=1_000_000))]
-    bootstrap: u32,
     /// With --run: largest number of programs that are sent to the workers at once
     #[arg(long, value_name = "N", default_value_t = 1000, value_parser = clap::value_parser!(u32).range(1..=100_000))]
     programs_in_flight: u32,
@@ -71,7 +60,7 @@ pub(crate) struct EvalArgs {
     #[command(flatten)]
     seed: SeedArg,
     #[command(flatten)]
-    model: WriterSettings,
+    model: ModelArgs,
     #[command(flatten)]
     broker: BrokerSettings,
     #[command(flatten)]
@@ -100,25 +89,29 @@ impl EvalArgs {
             return Err(Failure::Usage(message));
         }
         evaluate::format::check(&self.out)?;
-        let scoring = Scoring { k: self.k.clone(), resamples: self.bootstrap, seed: self.seed.seed.unwrap_or(0) };
         if self.has_samples() {
-            self.score_samples(data_name, float_tolerance, scoring, context).await
+            self.score_samples(data_name, float_tolerance, context).await
         } else {
-            self.score_test_set(&data_name, float_tolerance, scoring, context).await
+            self.score_test_set(&data_name, float_tolerance, context).await
         }
     }
 
     /// Whether `--data` holds samples or episodes, and no test set.
     fn has_samples(&self) -> bool {
         let is_sample = |row: &Columns| row.contains_key("max_calls") || row.contains_key("shown");
-        let mut rows = self.data.is_file().then(|| dataset::input::rows(&self.data, None)).into_iter().flatten();
+        // A pipe can be read only once.
+        let table = match self.data.is_dir() {
+            true => SampleFiles::find(&self.data).ok().and_then(|found| Some(found.files.first()?.path.clone())),
+            false => self.data.is_file().then(|| self.data.clone()),
+        };
+        let mut rows = table.iter().flat_map(|table| dataset::input::rows(table, None));
         let first = rows.find_map(Result::ok).map(|(_, row)| row);
         self.data.join("run.json").exists()
             || first.is_some_and(|row| is_sample(&row) && !row.contains_key("example_str"))
     }
 
-    async fn connect(&self, template: QuestionTemplate, seed: u64, context: &Context) -> Result<Model, Failure> {
-        let llm = &self.model.llm;
+    async fn connect(&self, template: QuestionTemplate, context: &Context) -> Result<Model, Failure> {
+        let (llm, seed) = (&self.model.llm, self.seed.seed.unwrap_or(0));
         scoring::connect(llm, template, seed, llm.budget(Usage::default())?, context).await
     }
 
@@ -127,69 +120,100 @@ impl EvalArgs {
         Ok(runner.with_max_in_flight(self.programs_in_flight as usize))
     }
 
-    async fn score_samples(
-        &self,
-        title: String,
-        float_tolerance: f64,
-        scoring: Scoring,
-        context: &Context,
-    ) -> Result<(), Failure> {
+    /// Who has written the answers in a file.
+    fn author_of(&self, file: &Path) -> String {
+        self.model.llm.model.clone().unwrap_or_else(|| format!("The answers in {}", name_of(file)))
+    }
+
+    /// The samples or episodes, and the split of each.
+    fn read_tasks(&self) -> Result<(Vec<Sample>, Vec<&'static str>), Failure> {
+        let (dataset, data) = (Dataset::open(&self.data)?, self.data.display());
+        let (mut tasks, mut splits, mut ids) = (Vec::new(), Vec::new(), HashSet::new());
+        for task in dataset.samples().take(self.max_items.map_or(usize::MAX, usize::from)) {
+            let (task, is_for_validation) = task?;
+            if !ids.insert(task.id.clone()) && self.completions.is_some() {
+                let advice = "`case2code select` makes ids distinct";
+                return Err(Failure::Usage(format!("--data {data}: two samples have the id `{}`; {advice}", task.id)));
+            }
+            tasks.push(task);
+            splits.push(dataset.split(is_for_validation));
+        }
+        if tasks.iter().all(|task| task.examples.is_empty()) {
+            return Err(Failure::Usage(format!("--data {data}: it has no samples with the column `examples`")));
+        }
+        if splits.first() != splits.last() {
+            let advice = if dataset.is_whole_folder {
+                format!("; --data {data}/validation leaves them out")
+            } else {
+                String::new()
+            };
+            tracing::warn!("training samples are scored together with the validation samples{advice}");
+        }
+        Ok((tasks, splits))
+    }
+
+    async fn score_samples(&self, title: String, float_tolerance: f64, context: &Context) -> Result<(), Failure> {
         if !self.k.is_empty() {
-            return Err(Failure::Usage(
-                "--k is for test sets; samples and episodes take neither --completions nor --k".into(),
-            ));
+            return Err(Failure::Usage("--k is for test sets; `case2code make-test` makes one from samples".into()));
         }
-        if self.completions.is_some() || self.model.llm.llm_url.is_empty() {
-            let message = "samples and episodes need --llm-url. For answers from a file, use `solve`, or make a test \
-                           set with `make-test`";
-            return Err(Failure::Usage(message.into()));
-        }
-        idle::warn_of(["prompt", "prompts-dir"], "for samples and episodes, whose prompts are sent as they are");
-        let dataset = Dataset::open(&self.data)?;
-        let tasks = dataset.samples().take(self.max_items.map_or(usize::MAX, usize::from));
-        let tasks = tasks.map(|task| Ok(task?.0)).collect::<Result<Vec<_>, Failure>>()?;
+        ignored::warn_of(["prompt", "prompts-dir"], "for samples and episodes, whose prompts are sent as they are");
+        let (tasks, splits) = self.read_tasks()?;
         let folder = OutputFolder::open(&self.out, Command::Eval)?;
-        let model = self.connect(QuestionTemplate::load("plain", None)?, scoring.seed, context).await?;
+        let (name, attempts, source) = match &self.completions {
+            Some(path) => {
+                let file = AnswerFile::read(path, tasks.iter().cloned().map(Ok))?;
+                let unknown = file.unknown_ids().count();
+                if unknown > 0 {
+                    tracing::warn!(unknown, "ignoring completions that belong to no task");
+                }
+                (self.author_of(path), file.most_answers(), Source::File(file))
+            }
+            None => {
+                let model = self.connect(QuestionTemplate::load("plain", None)?, context).await?;
+                (model.model.name().to_owned(), self.score.n.get(), Source::Model(Box::new(model)))
+            }
+        };
         let runner = self.start_runner(context).await?;
-        let (referee, attempts) = (Referee { runner: &runner, float_tolerance }, self.score.n.get());
-        let scorecard = Scorecard { title, tasks: &tasks, referee, model: Some(&model), attempts, scoring };
+        let scorecard = Scorecard {
+            title,
+            tasks: &tasks,
+            splits,
+            referee: Referee { runner: &runner, float_tolerance },
+            model: Some((&name, &source)),
+            attempts,
+            baselines: baselines::answers,
+        };
         let result = unless_stopped(&context.stop, scoring::score(scorecard, &folder)).await;
         runner.shutdown().await;
         result
     }
 
-    async fn score_test_set(
-        &self,
-        name: &str,
-        float_tolerance: f64,
-        scoring: Scoring,
-        context: &Context,
-    ) -> Result<(), Failure> {
+    async fn score_test_set(&self, name: &str, float_tolerance: f64, context: &Context) -> Result<(), Failure> {
         if self.completions.as_ref().is_some_and(|file| *file == self.data && file.as_os_str() == "-") {
             return Err(Failure::Usage("--data and --completions cannot both be read from stdin".into()));
         }
         let (folder, n) = (OutputFolder::open(&self.out, Command::Eval)?, self.score.n.get());
         let (mut items, data_hash) = read_items(&self.data)?;
         items.truncate(self.max_items.map_or(usize::MAX, usize::from));
-        let (author, completions, completions_file_hash) = match &self.completions {
+        let scoring = Scoring { k: self.k.clone() };
+        let answers = match &self.completions {
             Some(file) => {
                 let (completions, hash) = read_completions(file, &items)?;
-                let author =
-                    self.model.llm.model.clone().unwrap_or_else(|| format!("The answers in {}", name_of(file)));
-                (author, completions, Some(hash))
+                let model = self.author_of(file);
+                Evaluation { model, completions, completions_file_hash: Some(hash), ..Evaluation::default() }
             }
             None => {
                 scoring.check(n as usize)?; // before any answer is paid for
-                let template = QuestionTemplate::load(&self.model.prompt, self.model.prompts_dir.as_deref())?;
-                let model = self.connect(template, scoring.seed, context).await?;
-                let completions = generate(&mut items, &data_hash, n, &model, &self.out, &context.stop).await?;
-                scoring::note_old_answers(&model, &folder);
-                (model.model.name().to_owned(), completions, None)
+                let asked = self.connect(self.model.template()?, context).await?;
+                let (completions, refused) =
+                    generate(&mut items, &data_hash, n, &asked, &self.out, &context.stop).await?;
+                let (model, old_answers) = (asked.model.name().to_owned(), asked.model.old_answers());
+                scoring::note_old_answers(old_answers, &folder);
+                Evaluation { model, completions, refused, old_answers, ..Evaluation::default() }
             }
         };
-        let title = format!("{author} on {name}");
-        let evaluation =
-            Evaluation { title, items, data_hash, completions, completions_file_hash, float_tolerance, scoring };
+        let title = format!("{} on {name}", answers.model);
+        let evaluation = Evaluation { title, items, data_hash, float_tolerance, scoring, ..answers };
         let runner = self.start_runner(context).await?;
         let summary = evaluation.run(&runner, &folder, &context.stop).await;
         runner.shutdown().await;
@@ -226,82 +250,6 @@ impl CompareArgs {
         if self.json {
             return print(&format!("{:#}\n", serde_json::json!(comparison)));
         }
-        print(&format!("A  {}\nB  {}\n\n{comparison}", self.first.display(), self.second.display()))
-    }
-}
-
-#[derive(Debug, Args)]
-#[command(after_help = "With any option for running programs, only samples that reproduce their outputs are chosen.")]
-pub(crate) struct MakeTestArgs {
-    /// File to write (JSON Lines, in the published form)
-    #[arg(id = "test", value_name = "OUT")]
-    out: PathBuf,
-    /// Samples to choose from: an output folder, one of its splits, or a table. If there is a validation split, the
-    /// items come from it alone
-    #[arg(long, value_name = "DATASET")]
-    from: PathBuf,
-    /// Number of items
-    #[arg(id = "items", long = "n", value_name = "N", default_value_t = 500)]
-    items: usize,
-    /// Minimum number of distinct inputs per item that the prompt does not show
-    #[arg(long, value_name = "N", default_value_t = 3)]
-    held_out: usize,
-    #[command(flatten)]
-    seed: SeedArg,
-    #[command(flatten)]
-    exec: Option<ExecSettings>,
-    #[command(flatten)]
-    imports: ImportsArg,
-}
-
-impl MakeTestArgs {
-    /// Starts sandboxes if any of their settings is given.
-    async fn start_runner(&self, context: &Context) -> Result<Option<ProgramRunner>, Failure> {
-        let Some(exec) = &self.exec else { return Ok(None) };
-        match ProgramRunner::start_local(&exec.clone().with_imports(&self.imports.imports), &context.telemetry).await {
-            // The settings file of a fleet is also used on machines that have no sandbox.
-            Err(Failure::Unavailable(reason)) if exec.sandbox == SandboxChoice::Auto => {
-                tracing::warn!(reason, "there is no sandbox, so the samples are not run again");
-                Ok(None)
-            }
-            runner => runner.map(Some),
-        }
-    }
-
-    pub(crate) async fn run(&self, context: &Context) -> Result<(), Failure> {
-        let mut dataset = self.from.clone();
-        download([&mut dataset], remote::Needed::Samples, context).await?;
-        let (seed, runner) = (self.seed.seed.unwrap_or(0), self.start_runner(context).await?);
-        let test_set =
-            unless_stopped(&context.stop, make_test(&dataset, self.items, self.held_out, seed, runner.as_ref())).await;
-        if let Some(runner) = runner {
-            runner.shutdown().await;
-        }
-        let TestSet { rows, samples, is_from_validation } = test_set?;
-        if rows.is_empty() {
-            let message = "no sample is suitable: it needs held-out inputs, and no other sample may have similar code";
-            let hint = format!(
-                "; only the validation split was used, and --from {}/data takes the other",
-                self.from.display()
-            );
-            return Err(Failure::Usage(format!("{message}{}", if is_from_validation { &hint } else { "" })));
-        }
-        let text: String = rows.iter().map(|row| format!("{row}\n")).collect();
-        let file = File::create_new(&self.out).and_then(|mut file| file.write_all(text.as_bytes()));
-        let hint = |error: &std::io::Error| {
-            if error.kind() == ErrorKind::AlreadyExists { "; a test set is never replaced" } else { "" }
-        };
-        file.map_err(|error| Failure::Usage(format!("{}: {error}{}", self.out.display(), hint(&error))))?;
-        let items = rows.len();
-        if is_from_validation {
-            return print(&format!(
-                "chose {items} of the {samples} samples of the validation split; none has a twin in the training split\n"
-            ));
-        }
-        let (from, test) = (shell_word(&self.from), shell_word(&self.out));
-        print(&format!(
-            "chose {items} of {samples} samples. Before you train, remove them and their twins:\n  \
-             case2code select {from} --exclude {test} --out TRAIN\n"
-        ))
+        print(&comparison.to_string())
     }
 }

@@ -21,7 +21,7 @@ use records::{Counts, Record, Rejection};
 use runtime::{error::Failure, profile::ProfileArg, shutdown::CancellationToken, telemetry::register};
 use sandbox::{
     Executor,
-    settings::{ExecSettings, ImportsArg},
+    settings::{CheckArgs, ExecSettings, ImportsArg},
 };
 use worker_exec::stage::Execute;
 use worker_llm::{WriteTask, Writer, settings::WriterSettings};
@@ -142,12 +142,15 @@ pub(crate) struct ExecuteArgs {
     #[command(flatten)]
     exec: ExecSettings,
     #[command(flatten)]
+    checks: CheckArgs,
+    #[command(flatten)]
     imports: ImportsArg,
 }
 
 impl ExecuteArgs {
     pub(crate) async fn run(self, context: &Context) -> Result<(), Failure> {
-        let settings = self.exec.under(self.profile.profile).with_imports(&self.imports.imports);
+        let settings =
+            self.exec.with_checks(self.checks).under(self.profile.profile).with_imports(&self.imports.imports);
         let executor = Arc::new(Executor::start(&settings).await?);
         let concurrency = executor.concurrency();
         let read = worker_llm::published::read_inputs;

@@ -77,7 +77,7 @@ pub(super) fn arrange(program: Command) -> Command {
                 .mut_arg("max_tokens", |it| it.help("Maximum number of tokens in one answer"))
         })
         .mut_subcommand("solve", adapt_solve);
-    let program = idle::hide(program.mut_args(|option| group(option).hide_short_help(true)));
+    let program = idle::accept(program.mut_args(|option| group(option).hide_short_help(true)));
     let template =
         format!("{{about}}\n\n{{usage-heading}} {{usage}}\n{}\nOptions:\n{{options}}{{after-help}}", list(&program));
     let program = program.help_template(template).after_help("`case2code COMMAND -h` shows an example.");
@@ -98,11 +98,7 @@ fn list(program: &Command) -> String {
 
 /// Attempts must differ from each other, and need room for reasoning.
 fn adapt_solve(solve: Command) -> Command {
-    let prompt = "`plain` is the sample's prompt alone. A template in --prompts-dir can add to it";
-    solve
-        .mut_arg("prompt", |arg| arg.default_value("plain").help(prompt))
-        .mut_arg("temperature", |arg| arg.default_value("0.8"))
-        .mut_arg("max_tokens", for_answers)
+    solve.mut_arg("temperature", |arg| arg.default_value("0.8")).mut_arg("max_tokens", for_answers)
 }
 
 fn for_answers(max_tokens: Arg) -> Arg {

@@ -8,6 +8,8 @@ mod export;
 mod filters;
 mod help;
 mod idle;
+mod ignored;
+mod make_test;
 #[cfg(test)]
 mod reference;
 mod saved_settings;
@@ -75,7 +77,7 @@ enum Command {
     /// Test whether two results of `eval` or `benchmark` differ by more than chance
     Compare(evaluation::CompareArgs),
     /// Build a test set from samples
-    MakeTest(evaluation::MakeTestArgs),
+    MakeTest(make_test::MakeTestArgs),
     /// Make prompts for a model that may call the function before it answers
     MakeEpisodes(episodes::MakeEpisodesArgs),
     /// Write the files with which verl or slime train on samples or episodes
@@ -96,7 +98,7 @@ pub fn main() -> Result<(), Failure> {
         settings::check_keys(file, &known_keys())?;
     }
     let (name, matches) = matches.subcommand().ok_or_else(|| Failure::Usage("no command given; see --help".into()))?;
-    idle::warn(name, matches);
+    ignored::warn(name, matches);
     match (&mut cli.command, saved_settings::shown_of_run(name, matches)) {
         (Command::Run(args), Some(shown)) => args.assemble.shown = shown,
         (Command::Sink(args), Some(shown)) => args.assemble.shown = shown,
@@ -157,7 +159,7 @@ fn is_broken_pipe(error: &anyhow::Error) -> bool {
 
 /// The valid keys of a settings file: the flags of all commands, so that one file can serve a whole fleet.
 fn known_keys() -> Vec<String> {
-    let command = Cli::command();
+    let command = idle::accept(Cli::command());
     let flags = command.get_subcommands().chain([&command]).flat_map(clap::Command::get_arguments);
     flags.map(|flag| flag.get_id().to_string()).chain(["same_settings", "role"].map(str::to_owned)).collect()
 }

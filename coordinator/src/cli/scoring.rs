@@ -1,13 +1,35 @@
 //! What `eval`, `benchmark` and `solve` have in common: a model to ask, a place to run its answers, and the scores of tasks.
 
-use evaluate::{model::Model, prompt::QuestionTemplate, runner::ProgramRunner};
+use std::path::PathBuf;
+
+use clap::Args;
+use evaluate::{model::Model, prompt::QuestionTemplate, runner::ProgramRunner, scorecard::Scorecard};
 use llm::{Metrics, budget::Budget, settings::LlmSettings};
 use queue::rabbitmq::BrokerSettings;
 use runtime::{error::Failure, output_folder::OutputFolder, print_note, shutdown::unless_stopped, telemetry::register};
 use sandbox::ExecSettings;
-use solve::scorecard::Scorecard;
 
 use crate::command::{Context, print};
+
+/// A model, and the wording of the questions to it.
+#[derive(Debug, Args)]
+#[command(next_help_heading = "Asking a model")]
+pub(super) struct ModelArgs {
+    #[command(flatten)]
+    pub llm: LlmSettings,
+    /// `plain` is the sample's prompt alone. A template in --prompts-dir can add to it
+    #[arg(long, value_name = "NAME", default_value = "plain")]
+    prompt: String,
+    /// Folder with your own templates (NAME.jinja). They replace built-in templates of the same name
+    #[arg(long, value_name = "DIR")]
+    prompts_dir: Option<PathBuf>,
+}
+
+impl ModelArgs {
+    pub fn template(&self) -> Result<QuestionTemplate, Failure> {
+        QuestionTemplate::load(&self.prompt, self.prompts_dir.as_deref())
+    }
+}
 
 /// Connects to the servers of a model.
 pub(super) async fn connect(
@@ -42,16 +64,17 @@ pub(super) async fn start_runner(
 /// Writes the scores to the folder, and prints them.
 pub(super) async fn score(scorecard: Scorecard<'_>, folder: &OutputFolder) -> Result<(), Failure> {
     print(&scorecard.write(folder).await?.to_string())?;
-    scorecard.model.inspect(|model| note_old_answers(model, folder));
+    note_old_answers(scorecard.model.map_or(0, |(_, source)| source.old_answers()), folder);
     print_note!("report: {}", folder.path().join("report.html").display());
     Ok(())
 }
 
 /// A new checkpoint is often served under the name of the old one.
-pub(super) fn note_old_answers(model: &Model, folder: &OutputFolder) {
-    let count = model.model.old_answers();
+pub(super) fn note_old_answers(count: u64, folder: &OutputFolder) {
     if count > 0 {
         let out = folder.path().display();
-        print_note!("{count} answers are old ones from {out}; if the model has changed, choose another --out");
+        print_note!(
+            "{count} answers are old ones from {out} or the cache; if the model has changed, choose other folders"
+        );
     }
 }

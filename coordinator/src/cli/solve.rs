@@ -13,7 +13,7 @@ use dataset::{
     input::Dataset,
     output::{Format, Layout},
 };
-use evaluate::prompt::QuestionTemplate;
+use evaluate::{answer_index::AnswerFile, source::Source};
 use llm::{budget::Budget, settings::Api};
 use queue::rabbitmq::BrokerSettings;
 use records::ExecutionEnvironment;
@@ -24,21 +24,22 @@ use runtime::{
     shutdown::unless_stopped,
     usage::share,
 };
-use sandbox::settings::{ExecSettings, ImportsArg};
+use sandbox::settings::{CheckArgs, ExecSettings, ImportsArg};
 use serde_json::json;
 use solve::{
     batch,
     counts::Counts,
     estimate,
-    file::AnswerFile,
     input::{self, Part},
     output::Output,
     pages,
-    solver::{DEFAULT_ATTEMPTS, Solver, Source},
+    solver::{DEFAULT_ATTEMPTS, Solver},
 };
-use worker_llm::settings::WriterSettings;
 
-use super::{filters::SeedArg, scoring};
+use super::{
+    filters::SeedArg,
+    scoring::{self, ModelArgs},
+};
 use crate::{
     command::{Context, download, print},
     usage::{self, SolveUsage},
@@ -95,11 +96,13 @@ pub(crate) struct SolveArgs {
     #[command(flatten)]
     seed: SeedArg,
     #[command(flatten)]
-    model: WriterSettings,
+    model: ModelArgs,
     #[command(flatten)]
     broker: BrokerSettings,
     #[command(flatten)]
     exec: ExecSettings,
+    #[command(flatten)]
+    checks: CheckArgs,
     #[command(flatten)]
     imports: ImportsArg,
 }
@@ -113,7 +116,7 @@ fn share_range(text: &str) -> Result<RangeInclusive<f64>, String> {
 
 impl SolveArgs {
     pub(crate) async fn run(mut self, context: &Context) -> Result<(), Failure> {
-        self.model.check()?;
+        self.model.llm.check()?;
         download([&mut self.dataset].into_iter().chain(&mut self.completions), remote::Needed::Samples, context)
             .await?;
         let run = Dataset::open_finished(&self.dataset)?;
@@ -139,12 +142,12 @@ impl SolveArgs {
                     &parts,
                     self.attempts.unwrap_or(DEFAULT_ATTEMPTS),
                     &self.model.llm,
-                    &self.template()?,
+                    &self.model.template()?,
                 )?);
             }
             None if let Some(file) = &self.requests => {
                 let (attempts, seed) = (self.attempts.unwrap_or(DEFAULT_ATTEMPTS), self.seed.seed.unwrap_or(0));
-                let written = batch::write(file, &parts, attempts, (&self.model.llm, &self.template()?), seed)?;
+                let written = batch::write(file, &parts, attempts, (&self.model.llm, &self.model.template()?), seed)?;
                 runtime::print_note!("{written}");
                 return Ok(());
             }
@@ -152,7 +155,7 @@ impl SolveArgs {
                 "give the server of a model with --llm-url URL, or --completions FILE"
             }
             Some(file) if self.dry_run => {
-                let unknown = AnswerFile::read(file, &parts)?.unknown_ids().count();
+                let unknown = AnswerFile::read(file, parts.iter().flat_map(Part::samples))?.unknown_ids().count();
                 return print(&format!("no model would be called; {unknown} answers have no sample\n"));
             }
             _ => return self.solve_all(&run, (&parts, samples), context).await,
@@ -167,7 +170,12 @@ impl SolveArgs {
         context: &Context,
     ) -> Result<(), Failure> {
         let out = self.out.as_ref().ok_or_else(|| Failure::Usage("give --out DIR".into()))?;
-        let file = self.completions.as_ref().map(|file| AnswerFile::read(file, parts)).transpose()?;
+        let tasks = parts.iter().flat_map(Part::samples);
+        let file = self.completions.as_ref().map(|file| AnswerFile::read(file, tasks)).transpose()?;
+        let attempts = match &file {
+            Some(file) => file.most_answers().min(self.attempts.unwrap_or(u32::MAX)),
+            None => self.attempts.unwrap_or(DEFAULT_ATTEMPTS),
+        };
         let mut identity =
             self.identity(parts, file.as_ref())?.with(json!({ "first_format": run.identity.first_format }))?;
         let folder = OutputFolder::open(out, Command::Solve)?;
@@ -177,14 +185,15 @@ impl SolveArgs {
             Some(file) => Source::File(file),
             None => {
                 let seed = self.seed.seed.unwrap_or(0);
-                let model = scoring::connect(&self.model.llm, self.template()?, seed, budget.clone(), context).await?;
+                let model =
+                    scoring::connect(&self.model.llm, self.model.template()?, seed, budget.clone(), context).await?;
                 identity = identity.with(&model.identity)?;
                 Source::Model(Box::new(model))
             }
         };
         let Some(folder) = folder.resume(&identity)? else { return Ok(()) };
         let assembler = input::assembler(&run.identity)?;
-        let exec = self.exec.clone().with_imports(&self.imports.imports);
+        let exec = self.exec.clone().with_checks(self.checks).with_imports(&self.imports.imports);
         let runner = scoring::start_runner(&self.broker, &exec, context).await?;
         let runner = runner.with_max_in_flight(self.programs_in_flight as usize);
         let solver = Solver {
@@ -192,7 +201,7 @@ impl SolveArgs {
             source: &source,
             assembler,
             model_name: identity.model.clone().unwrap_or_default(),
-            attempts: self.attempts,
+            attempts,
             improves: !self.no_improve,
             reattempts: self.reattempts,
             revisions: self.revise,
@@ -205,7 +214,7 @@ impl SolveArgs {
             first_format: run.identity.first_format,
         };
         let output = Output { folder: &folder, layout, pass_rate: self.pass_rate.clone() };
-        let attempts = self.attempts.unwrap_or(DEFAULT_ATTEMPTS) as usize;
+        let attempts = attempts as usize;
         let concurrency =
             (2 * self.model.llm.max_in_flight() / attempts).max(runner.concurrency(attempts)).max(MIN_CONCURRENCY);
         let work = async {
@@ -226,10 +235,6 @@ impl SolveArgs {
         let counts =
             counts.map_err(|first| budget.failure().filter(|_| matches!(first, Failure::Limit(_))).unwrap_or(first))?;
         Ok(finish(folder, Manifest::new(identity, counts), &source, &budget)?)
-    }
-
-    fn template(&self) -> Result<QuestionTemplate, Failure> {
-        QuestionTemplate::load(&self.model.prompt, self.model.prompts_dir.as_deref())
     }
 
     /// The settings that change the output, without those of the model.

@@ -12,10 +12,10 @@ use std::path::PathBuf;
 use assemble::{AssembleSettings, Assembler};
 use clap::Args;
 use collect::{CollectSettings, content_identity};
-use llm::batch::BatchArgs;
+use llm::batch_mode::BatchArgs;
 use records::message::RunOpen;
 use runtime::{error::Failure, manifest::Identity, output_folder::Command, shutdown::CancellationToken};
-use sandbox::settings::ExecSettings;
+use sandbox::settings::{CheckArgs, ExecSettings};
 use serde_json::json;
 use worker_llm::{
     roles::RoleArgs,
@@ -69,6 +69,8 @@ pub(crate) struct RunArgs {
     #[command(flatten)]
     exec: ExecSettings,
     #[command(flatten)]
+    checks: CheckArgs,
+    #[command(flatten)]
     pub assemble: AssembleSettings,
     #[command(flatten)]
     stages: StageSettings,
@@ -86,7 +88,7 @@ impl RunArgs {
         }
         self.writer.llm.batch = self.batch.mode();
         self.writer = self.writer.under(self.assemble.profile).with_roles(&self.roles)?;
-        self.exec = self.exec.under(self.assemble.profile).with_imports(&self.collect.imports);
+        self.exec = self.exec.with_checks(self.checks).under(self.assemble.profile).with_imports(&self.collect.imports);
         if self.shared.derive > 0 && self.writer.writer == WriterKind::Builtin {
             return Err(Failure::Usage(NEEDS_MODEL.into()));
         }

@@ -2,14 +2,13 @@
 
 use std::{fs, path::Path, process::Command};
 
-use axum::{Router, routing};
 use dataset::output::read_samples;
 use records::Sample;
 use runtime::random::Random;
 use serde_json::{Value, json};
 
 use crate::{
-    objects::serve_app,
+    chat,
     process::{counts, expect_exit, parts},
 };
 
@@ -259,8 +258,8 @@ fn a_batch_gives_the_same_result_as_a_server() {
     };
     let complete =
         move |body: String| std::future::ready(respond(&serde_json::from_str(&body).expect("JSON")).to_string());
-    let url = serve_app(Router::new().route("/v1/chat/completions", routing::post(complete)));
-    expect_exit(0, folder, &format!("{SOLVE} --llm-url {url}/v1 --out served"));
+    let url = chat::serve(complete);
+    expect_exit(0, folder, &format!("{SOLVE} --llm-url {url} --out served"));
 
     assert!(expect_exit(2, folder, "solve out --requests r.jsonl").contains("--model"));
     expect_exit(0, folder, r#"solve out --requests r.jsonl --model m --extra-body {"top_p":null}"#);

@@ -10,7 +10,10 @@ use axum::{
 };
 use serde_json::{Value, json};
 
-use crate::{objects::serve_app, review::Scene};
+use crate::{
+    chat::{self, serve_app},
+    review::Scene,
+};
 
 /// What becomes of one request of a batch.
 pub enum Fate {
@@ -82,8 +85,7 @@ impl Provider {
             .route("/files/{id}/content", get(content))
             .route("/batches", post(create).get(list))
             .route("/batches/{id}", get(status));
-        let app = Router::new()
-            .route("/v1/chat/completions", post(direct))
+        let app = chat::routes(direct)
             .route("/openai/deployments/any/chat/completions", post(direct))
             .nest("/v1", routes.clone())
             .nest("/openai", routes);

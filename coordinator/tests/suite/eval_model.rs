@@ -8,11 +8,11 @@ use std::{
     time::Duration,
 };
 
-use axum::{Router, extract::State, http::StatusCode, routing};
+use axum::{extract::State, http::StatusCode, routing};
 use serde_json::{Value, json};
 
 use crate::{
-    objects::serve_app,
+    chat,
     process::{Running, case2code, expect_exit, program, succeed, wait_until},
 };
 
@@ -26,21 +26,10 @@ const WRONG: &str = "```python\ndef double(x):\n    return x + 2\n```";
 /// Starts a server with a model that gives right, wrong and incomplete answers. Returns its URL.
 pub fn model() -> (String, Requests) {
     let requests = Requests::default();
-    let app = Router::new()
+    let app = chat::routes(answer)
         .route("/v1/models", routing::get(|| async { json!({ "data": [{ "id": "half" }] }).to_string() }))
-        .route("/v1/chat/completions", routing::post(answer))
         .with_state(Arc::clone(&requests));
-    let listener = std::net::TcpListener::bind("127.0.0.1:0").expect("a free port");
-    listener.set_nonblocking(true).expect("a socket of ours");
-    let url = format!("http://{}/v1", listener.local_addr().expect("it is bound"));
-    std::thread::spawn(move || {
-        let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().expect("a runtime");
-        runtime.block_on(async {
-            let listener = tokio::net::TcpListener::from_std(listener).expect("a listener");
-            axum::serve(listener, app).await
-        })
-    });
-    (url, requests)
+    (chat::serve_app(app) + "/v1", requests)
 }
 
 async fn answer(State(requests): State<Requests>, body: String) -> String {
@@ -94,15 +83,15 @@ fn an_item_that_does_not_fit_into_the_context_is_not_scored() {
     let folder = tempfile::tempdir().expect("a folder");
     let complete = async |body: String| match body.contains("item 1") {
         true => (StatusCode::BAD_REQUEST, json!({ "error": { "code": "context_length_exceeded" } }).to_string()),
-        false => (StatusCode::OK, json!({ "choices": [{ "message": { "content": RIGHT } }] }).to_string()),
+        false => (StatusCode::OK, chat::reply(RIGHT)),
     };
-    let url = serve_app(Router::new().route("/v1/chat/completions", routing::post(complete)));
+    let url = chat::serve(complete);
     let line =
-        format!("eval --data {} --out out --model m --llm-url {url}/v1 --sandbox namespace", test_set(folder.path()));
+        format!("eval --data {} --out out --model m --llm-url {url} --sandbox namespace", test_set(folder.path()));
     assert!(expect_exit(0, folder.path(), &line).contains("prompts of 1 of 3 items"));
     let verdicts: Vec<_> =
-        rows(&folder.path().join("out/verdicts.jsonl")).iter().map(|row| row["clean"].clone()).collect();
-    assert_eq!(verdicts, ["correct", "correct"]);
+        rows(&folder.path().join("out/verdicts.jsonl")).iter().map(|row| row["outcome"].clone()).collect();
+    assert_eq!(verdicts, ["right", "right", "refused"]);
 }
 
 #[test]
@@ -204,7 +193,6 @@ fn flags_choose_items_scores_and_template() {
     let summary: Value = serde_json::from_slice(&summary).expect("JSON");
     let score = &summary["pass_at"]["3"]["raw"];
     assert_eq!((&score["items"], &summary["pass_at"]["1"]), (&json!(2), &Value::Null));
-    assert_eq!(score["ci95"][0], score["ci95"][1], "one resample has one mean");
 }
 
 #[test]

@@ -45,20 +45,18 @@ fn eval(out: &Path, flags: &[&str], exit_code: i32) -> Output {
 fn released_columns(verdicts: &str) -> Vec<Value> {
     let row = |line| {
         let mut row: serde_json::Map<_, _> = serde_json::from_str(line).expect("JSON");
-        row.retain(|name, _| name != "id" && name != "reward");
+        row.retain(|name, _| !["id", "reward", "outcome"].contains(&name.as_str()));
         row.into()
     };
     verdicts.lines().map(row).collect()
 }
 
-/// The releases had empty intervals at 0 and 1.
+/// The releases had other intervals.
 fn released_scores(summary: &Value) -> Value {
     let mut scores = summary["pass_at"].clone();
     let of_each_k = scores.as_object_mut().expect("a table").values_mut();
     for score in of_each_k.flat_map(|kinds| kinds.as_object_mut().expect("a table").values_mut()) {
-        if score["unbiased"] == 0.0 || score["unbiased"] == 1.0 {
-            score["ci95"].take();
-        }
+        score["ci95"].take();
     }
     scores
 }
@@ -102,7 +100,15 @@ fn evaluations_of_the_releases_continue_without_the_model() {
 #[test]
 fn evaluations_of_the_releases_are_compared_as_the_first_release_did() {
     let output = compare(&fixtures().join("a76d395/file"), &fixtures().join("8f9fe95/model"));
-    assert_eq!(String::from_utf8_lossy(&output.stdout), text(&fixtures(), "a76d395/compare.json"));
+    let new: Value = serde_json::from_slice(&output.stdout).expect("JSON");
+    let old = table(&fixtures(), "a76d395/compare.json");
+    for field in ["only_first", "only_second", "differs"] {
+        assert_eq!(new[field], old[field]);
+    }
+    // Its p counted answers.
+    for field in ["kind", "both", "first", "second", "neither", "changed"] {
+        assert!((0..4).all(|kind| new["paired"][kind][field] == old["paired"][kind][field]), "{field}");
+    }
 }
 
 #[test]

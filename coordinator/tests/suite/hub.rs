@@ -302,7 +302,7 @@ fn a_cache_serves_only_if_it_is_whole_and_also_while_the_hub_is_down() {
     hub.expect(0, &format!("run .cache/huggingface/hub/datasets--a--b/snapshots/one/x {RUN} --out c/d/one"), &[]);
     write(&hub.path("c/d/refs.json"), json!({"main": "one"}).to_string());
     hub.expect(0, "select hf://datasets/c/d --out online", &[]);
-    let url = crate::objects::serve_app(axum::Router::new().fallback(axum::http::StatusCode::SERVICE_UNAVAILABLE));
+    let url = crate::chat::serve_app(axum::Router::new().fallback(axum::http::StatusCode::SERVICE_UNAVAILABLE));
     let down = [("HF_ENDPOINT", url.as_str())];
     let (functions, said) = hub.expect(0, "collect hf://datasets/a/b/x", &down);
     assert!(functions == whole && said.contains("read from the cache"), "{said}");

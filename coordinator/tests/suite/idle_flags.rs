@@ -5,12 +5,11 @@
 
 use std::{collections::BTreeMap, fs, path::Path, sync::Arc};
 
-use axum::{Router, routing};
 use clap::{Args, Command};
 use serde_json::json;
 
 use crate::{
-    objects::serve_app,
+    chat,
     process::{command, expect_exit, repository},
 };
 
@@ -90,7 +89,7 @@ fn each_offered_flag_of_a_shared_group_is_known_to_act() {
     let groups = BTreeMap::from([
         ("collect", flags_of::<collect::CollectSettings>()),
         ("writer", flags_of::<worker_llm::settings::WriterSettings>()),
-        ("exec", flags_of::<sandbox::ExecSettings>()),
+        ("exec", [flags_of::<sandbox::ExecSettings>(), flags_of::<sandbox::settings::CheckArgs>()].concat()),
         ("assemble", flags_of::<assemble::AssembleSettings>()),
         ("broker", flags_of::<queue::rabbitmq::BrokerSettings>()),
     ]);
@@ -122,11 +121,11 @@ fn output_of(folder: &Path, line: &str) -> Vec<Vec<u8>> {
         // The inputs of `odd` need a repair.
         let text = if body.contains("def odd") { "No." } else { "```python\nexamples = [dict(x=1), dict(x=2)]\n```" };
         seen.lock().expect("no panic").push(body.into_bytes());
-        std::future::ready(json!({ "choices": [{ "message": { "content": text } }] }).to_string())
+        std::future::ready(chat::reply(text))
     };
-    let url = serve_app(Router::new().route("/v1/chat/completions", routing::post(complete)));
+    let url = chat::serve(complete);
     let _ = fs::remove_dir_all(folder.join("OUT"));
-    let mut command = command(folder, &line.replace("MODEL", &format!("--model m --llm-url {url}/v1")));
+    let mut command = command(folder, &line.replace("MODEL", &format!("--model m --llm-url {url}")));
     let output = command.env("CASE2CODE_SANDBOX", "namespace").output().expect("it starts");
     assert!(output.status.success(), "{line}: {}", String::from_utf8_lossy(&output.stderr));
     let mut all = std::mem::take(&mut *requests.lock().expect("no panic"));

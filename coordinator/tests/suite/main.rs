@@ -5,6 +5,8 @@
 
 #[path = "../../../crates/queue/tests/broker/mod.rs"]
 mod broker;
+#[path = "../../../worker-llm/tests/chat/mod.rs"]
+mod chat;
 #[path = "../process/mod.rs"]
 mod process;
 
@@ -42,6 +44,7 @@ mod roles;
 mod run;
 mod samples;
 mod saved_tables;
+mod scores;
 mod scripts;
 mod sequence;
 mod serve;

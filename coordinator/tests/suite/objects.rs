@@ -17,7 +17,7 @@ use axum::{
     body::Body,
     extract::{Request, State},
     response::Response,
-    routing::{get, post},
+    routing::get,
 };
 use bytes::Bytes;
 use collect::{CollectSettings, Input, InputIdentity};
@@ -25,7 +25,10 @@ use futures_util::stream;
 use parquet::{arrow::ArrowWriter, basic::Compression, file::properties::WriterProperties};
 use tokio::sync::Semaphore;
 
-use crate::process::{Running, journaled_outcomes, program};
+use crate::{
+    chat::{self, serve_app},
+    process::{Running, journaled_outcomes, program},
+};
 
 /// A simulated object store. All buckets hold the same objects.
 struct Store {
@@ -37,20 +40,6 @@ struct Store {
 /// Starts the store and returns its URL.
 fn serve(store: Arc<Store>) -> String {
     serve_app(Router::new().fallback(answer).with_state(store))
-}
-
-pub fn serve_app(app: Router) -> String {
-    let listener = std::net::TcpListener::bind("127.0.0.1:0").expect("a free port");
-    listener.set_nonblocking(true).expect("a socket of ours");
-    let url = format!("http://{}", listener.local_addr().expect("it is bound"));
-    std::thread::spawn(move || {
-        let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().expect("a runtime");
-        runtime.block_on(async {
-            let listener = tokio::net::TcpListener::from_std(listener).expect("a listener");
-            axum::serve(listener, app).await
-        })
-    });
-    url
 }
 
 fn plain(status: u16, body: impl Into<Body>) -> Response {
@@ -311,7 +300,7 @@ fn a_run_saves_what_is_in_flight_when_the_input_fails() {
         serde_json::json!({ "choices": [{ "message": { "content": text }, "finish_reason": "stop" }] }).to_string()
     };
     let models = || async { serde_json::json!({ "data": [{ "id": "small" }] }).to_string() };
-    let model = Router::new().route("/v1/models", get(models)).route("/v1/chat/completions", post(complete));
+    let model = chat::routes(complete).route("/v1/models", get(models));
     let model = format!("{}/v1", serve_app(model));
 
     let folder = tempfile::tempdir().expect("a folder");

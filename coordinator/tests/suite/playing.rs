@@ -8,11 +8,11 @@ use std::{
     },
 };
 
-use axum::{Router, http::StatusCode, routing};
+use axum::http::StatusCode;
 use serde_json::{Value, json};
 
 use crate::{
-    objects::serve_app,
+    chat,
     process::{counts, expect_exit, parts},
 };
 
@@ -80,8 +80,8 @@ fn scene() -> (tempfile::TempDir, String, Arc<AtomicUsize>) {
         let refusal = (StatusCode::BAD_REQUEST, json!({ "error": { "message": "too long" } }).to_string());
         std::future::ready(response.map_or(refusal, |it| (StatusCode::OK, it.to_string())))
     };
-    let url = serve_app(Router::new().route("/v1/chat/completions", routing::post(complete)));
-    (folder, format!("--llm-url {url}/v1 --model m --sandbox namespace"), answers)
+    let url = chat::serve(complete);
+    (folder, format!("--llm-url {url} --model m --sandbox namespace"), answers)
 }
 
 fn rows(file: std::path::PathBuf) -> Vec<Value> {

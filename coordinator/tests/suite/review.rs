@@ -7,13 +7,12 @@ use std::{
     sync::{Arc, Mutex},
 };
 
-use axum::{Router, routing};
 use dataset::output::{read_rejections, read_samples};
 use records::{Origin, Sample, reason::Reason, review::Attempt};
 use serde_json::{Value, json};
 
 use crate::{
-    objects::serve_app,
+    chat,
     process::{command, counts, expect_exit, parts},
 };
 
@@ -93,8 +92,7 @@ impl Scene {
             json!({ "choices": [choice], "usage": usage }).to_string()
         };
         let own = complete.clone();
-        let route = routing::post(move |body: String| std::future::ready(own(body)));
-        let url = serve_app(Router::new().route("/v1/chat/completions", route)) + "/v1";
+        let url = chat::serve(move |body: String| std::future::ready(own(body)));
         Self { folder, url, complete: Arc::new(complete), prompts }
     }
 

@@ -5,13 +5,13 @@ use std::{
     time::Duration,
 };
 
-use axum::{Router, http::HeaderMap, routing::post};
+use axum::{Router, http::HeaderMap};
 use serde_json::{Value, json};
 
 use crate::{
     batches::{scene, usage},
     broker::Broker,
-    objects::serve_app,
+    chat::{self, serve_app},
     process::{Running, case2code, command, expect_exit, parts, program, succeed, wait_until},
     review::Scene,
 };
@@ -30,7 +30,7 @@ fn server(scene: &Scene) -> (String, Seen) {
         own.lock().expect("no panic").push(json!([key, request["model"]]));
         std::future::ready(complete(body))
     };
-    (serve_app(Router::new().route("/v1/chat/completions", post(answer))) + "/v1", seen)
+    (chat::serve(answer), seen)
 }
 
 #[test]

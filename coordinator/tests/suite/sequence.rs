@@ -27,6 +27,26 @@ fn lines(out: &Path) -> Vec<Value> {
 }
 
 #[test]
+fn variants_are_not_made_again_from_a_table_that_another_program_has_saved() {
+    let folder = folder_with("ship.py", SWITCHED);
+    let vary = |inputs: &str, out: &str| {
+        expect_exit(0, folder.path(), &format!("vary {inputs} --n 3 --format jsonl --sandbox namespace --out {out}"));
+        lines(&folder.path().join(out))
+    };
+    let mut first = vary("mine", "first");
+    for row in &mut first {
+        row["switched_code"] = row["switched_code"].as_str().expect("code").trim().replace('\n', "\r\n").into();
+        for value in row["switches"].as_object_mut().expect("switches").values_mut() {
+            *value = u8::from(*value == true).into();
+        }
+    }
+    fs::write(folder.path().join("saved.jsonl"), first.iter().map(|row| format!("{row}\n")).collect::<String>())
+        .expect("a file");
+    let later = vary("mine saved.jsonl", "later");
+    assert_eq!(first.iter().chain(&later).map(|row| &row["code"]).collect::<HashSet<_>>().len(), 6);
+}
+
+#[test]
 fn a_file_and_its_folder_and_the_server_give_the_same_sequence() {
     let folder = folder_with("ship.py", &format!("\u{feff}{}", SWITCHED.replace('\n', "\r\n")));
     let vary = |flags: &str, out: &str| {

@@ -7,14 +7,14 @@ use std::{
     sync::{Arc, Mutex},
 };
 
-use axum::{Router, extract::State, http::StatusCode, routing};
+use axum::{Router, extract::State, http::StatusCode};
 use dataset::output::{read_rejections, read_samples};
 use records::{Sample, reason::Reason};
 use serde_json::{Value, json};
 
 use crate::{
     broker::Broker,
-    objects::serve_app,
+    chat::{self, serve_app},
     process::{Running, case2code, counts, program, succeed},
 };
 
@@ -177,8 +177,7 @@ fn a_model_answers_changed_prompts_again_and_is_paid_once() {
     let (folder, before) = (folder.path(), dataset(folder.path(), &["--shard-size", "1", "--validation", "1"]));
     let cheat = (before[0].prompt.clone(), table_of(&before[0]));
     let model = Arc::new(Model { cheat, requests: Mutex::default() });
-    let url =
-        serve_app(Router::new().route("/v1/chat/completions", routing::post(answer)).with_state(Arc::clone(&model)));
+    let url = serve_app(chat::routes(answer).with_state(Arc::clone(&model)));
     let url = format!("{url}/v1");
     let flags = ["--llm-url", &url, "--model", "m", "--attempts", "6", "--revise", "2"];
     let requests = || std::mem::take(&mut *model.requests.lock().expect("nobody panics while holding it")).len();

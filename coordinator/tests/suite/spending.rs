@@ -211,8 +211,7 @@ fn a_run_waits_for_a_server_that_refuses_connections_while_it_loads() {
     let mut said = BufReader::new(run.0.stderr.take().expect("a pipe")).lines().map_while(Result::ok);
     assert!(said.any(|line| line.contains("refuses connections") && line.contains("1800 s")));
     let complete = Arc::clone(&scene.complete);
-    let route = axum::routing::post(move |body: String| std::future::ready(complete(body)));
-    let app = axum::Router::new().route("/v1/chat/completions", route);
+    let app = crate::chat::routes(move |body: String| std::future::ready(complete(body)));
     runtime.spawn(async { axum::serve(socket.listen(16).expect("it listens"), app).await });
     assert!(said.any(|line| line.contains("accepted")));
     said.for_each(drop);

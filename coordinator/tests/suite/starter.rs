@@ -2,13 +2,12 @@
 
 use std::{collections::HashSet, fs, path::Path};
 
-use axum::{Router, routing};
 use dataset::output::read_samples;
 use records::Sample;
 use serde_json::{Value, json};
 
 use crate::{
-    objects::serve_app,
+    chat,
     process::{command, expect_exit, parts},
     review::{Scene, fenced},
     serve::Server,
@@ -98,6 +97,20 @@ fn each_line_of_a_text_file_is_a_subject() {
 }
 
 #[test]
+fn a_subject_with_the_name_of_a_column_is_no_header() {
+    let scene = Scene::new("", |_, _| String::new());
+    fs::write(
+        scene.path().join("subjects.txt"),
+        "A page has pictures, text, and tables\nA ferry, its cars, its lanes\n",
+    )
+    .expect("a file");
+    let line = scene.line("out", "--derive --variants 1 --dry-run").replace("code.py", "subjects.txt");
+    let output = command(scene.path(), &line).output().expect("it starts");
+    let said = String::from_utf8_lossy(&[output.stdout, output.stderr].concat()).into_owned();
+    assert!(said.contains("2 of them are functions to derive"), "{said}");
+}
+
+#[test]
 fn servers_share_a_curriculum_that_follows_the_rewards() {
     let folder = tempfile::tempdir().expect("a folder");
     let flag = format!("--curriculum={}", folder.path().join("state/levels.json").display());
@@ -134,11 +147,17 @@ fn the_small_benchmark_has_its_own_tasks() {
     expect_exit(0, folder.path(), "benchmark --size small --rules 1 --sandbox namespace --out out");
     let summary = fs::read(folder.path().join("out/summary.json")).expect("a file");
     let summary: Value = serde_json::from_slice(&summary).expect("JSON");
-    assert!(summary["title"].as_str().is_some_and(|it| it.starts_with("The small benchmark")));
+    // Other tasks make all published scores incomparable. If that is meant, name the new version in docs/upgrading.md.
+    assert_eq!(summary["title"], "The small benchmark 19e1bb26, prompts");
     for baseline in summary["players"].as_array().expect("a list") {
         let all = &baseline["all"];
         assert_eq!(json!([all["functions"], all["answers"], all["score"]]), json!([12, 60, 0.0]));
     }
+}
+
+fn true_answer(known: &[Value], prompt: &str) -> String {
+    let task = known.iter().find(|task| task["prompt"].as_str().map(str::trim_end) == Some(prompt.trim_end()));
+    task.and_then(|task| task["completion"].as_str()).unwrap_or("No.").to_owned()
 }
 
 #[test]
@@ -146,17 +165,8 @@ fn two_runs_of_the_benchmark_are_compared() {
     let folder = tempfile::tempdir().expect("a folder");
     let path = |name: &str| folder.path().join(name);
     let model = |answers: Vec<Value>| {
-        let complete = move |body: String| {
-            let request: Value = serde_json::from_str(&body).expect("JSON");
-            let is_asked = |task: &&Value| {
-                task["prompt"].as_str().map(str::trim_end)
-                    == request["messages"][0]["content"].as_str().map(str::trim_end)
-            };
-            let text = answers.iter().find(is_asked).map_or(json!("No."), |task| task["completion"].clone());
-            std::future::ready(json!({ "choices": [{ "message": { "content": text } }] }).to_string())
-        };
-        let url = serve_app(Router::new().route("/v1/chat/completions", routing::post(complete)));
-        format!("--sandbox namespace --llm-url {url}/v1 --model m")
+        let url = chat::saying(move |prompt| true_answer(&answers, prompt));
+        format!("--sandbox namespace --llm-url {url} --model m")
     };
     let benchmark = "benchmark --size small --rules 1";
     expect_exit(0, folder.path(), &format!("{benchmark} {} --out weak", model(Vec::new())));
@@ -193,19 +203,12 @@ fn the_benchmark_scores_a_model_and_the_baselines_by_rules() {
         read("alone/tasks.jsonl").lines().map(|it| serde_json::from_str(it).expect("a row")).collect();
     assert_eq!(tasks.len(), 200);
     // This model knows the tasks with up to 2 rules.
-    let complete = move |body: String| {
-        let request: Value = serde_json::from_str(&body).expect("JSON");
-        let asked = request["messages"][0]["content"].as_str().expect("a prompt").trim_end();
-        let task = tasks.iter().find(|it| it["prompt"].as_str().expect("a text").trim_end() == asked);
-        let text =
-            task.filter(|it| it["rules"].as_u64() <= Some(2)).map_or(json!("No."), |it| it["completion"].clone());
-        std::future::ready(json!({ "choices": [{ "message": { "content": text } }] }).to_string())
-    };
-    let url = serve_app(Router::new().route("/v1/chat/completions", routing::post(complete)));
-    expect_exit(0, folder.path(), &format!("benchmark --sandbox namespace --llm-url {url}/v1 --model m --out scored"));
+    let known = Vec::from_iter(tasks.into_iter().filter(|it| it["rules"].as_u64() <= Some(2)));
+    let url = chat::saying(move |prompt| true_answer(&known, prompt));
+    expect_exit(0, folder.path(), &format!("benchmark --sandbox namespace --llm-url {url} --model m --out scored"));
     let [alone, scored] = ["alone", "scored"]
         .map(|it| serde_json::from_str::<Value>(&read(&format!("{it}/summary.json"))).expect("JSON"));
-    assert_eq!(alone["title"], scored["title"]);
+    assert_eq!([&alone["title"], &scored["title"]], ["The starter benchmark 82f2d709, prompts"; 2]);
     let [model, table, no_rules] = &scored["players"].as_array().expect("a list")[..] else { panic!("{scored}") };
     assert_eq!(json!([model["by_rules"]["2"]["score"], model["by_rules"]["3"]["score"]]), json!([1.0, 0.0]));
     assert_eq!(json!([model["all"]["functions"], model["all"]["answers"]]), json!([40, 200]));

@@ -17,9 +17,9 @@ use axum::{
 use serde_json::json;
 
 use crate::{
+    chat::serve_app,
     corpora::{json_lines, write},
     datasets::RUN,
-    objects::serve_app,
     process::{Running, command, wait_until},
 };
 

@@ -132,6 +132,19 @@ fn note_missing_columns(table: &tables::Table, settings: &CollectSettings) {
     }
 }
 
+/// Like [`has_source`], for a file that may be prose. There, a word between commas can look like the name of a column.
+pub(super) fn has_column_of_code(table: tables::Table, settings: &CollectSettings) -> bool {
+    if table.is_typed || table.lists(BLOB_ID) {
+        return has_source(&table, settings);
+    }
+    let has_function = |columns: tables::Columns| {
+        let code = value_of(&columns, &settings.content_column).and_then(|value| value.as_str());
+        code.is_some_and(|code| code.contains("def ") && code.contains('('))
+    };
+    let has_column = has_content(&table, settings);
+    has_column && table.take(PROBED_ROWS).flatten().filter_map(|row| row.columns.ok()).any(has_function)
+}
+
 /// Whether the header of a table has a column with the code, or with its id.
 pub(super) fn has_source(table: &tables::Table, settings: &CollectSettings) -> bool {
     has_content(table, settings) || table.lists(BLOB_ID)

@@ -20,7 +20,7 @@ const MAX_SUBJECT_CHARS: usize = 1_000;
 /// Whether a file that the user has named holds subjects. A table with code may end in `.txt` too.
 pub(super) fn is_list(input: &Input, settings: &CollectSettings) -> bool {
     let is_table = || {
-        let has_column = input.open_table(settings).is_ok_and(|table| probe::has_source(&table, settings));
+        let has_column = input.open_table(settings).is_ok_and(|table| probe::has_column_of_code(table, settings));
         has_column || probe::has_code(input, settings)
     };
     settings.derive > 0 && input.name.to_ascii_lowercase().ends_with(".txt") && !is_table()

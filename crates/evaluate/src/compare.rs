@@ -2,28 +2,31 @@
 
 use std::{collections::BTreeMap, fmt, path::Path};
 
-use records::Sample;
 use runtime::{error::Failure, saved_state::differences};
 use serde::Serialize;
 use serde_json::{Map, Value};
 
 use super::{
     DEFAULT_TOLERANCE, format,
+    statistics::{Estimate, by_function, mean_difference, mean_of, p_value},
     verdict_file::{self, REWARD, Verdicts},
 };
 
 /// How two evaluations differ. This is what `compare --json` prints.
 #[derive(Debug, Serialize)]
 pub struct Comparison {
+    /// The names of the two models.
+    names: [String; 2],
+    #[serde(skip)]
+    folders: [String; 2],
     /// Number of completions that only the first evaluation has.
     only_first: usize,
     only_second: usize,
     /// The conditions that differ, each with both values.
     differs: BTreeMap<String, [Value; 2]>,
     paired: Vec<PairedVerdicts>,
-    /// Number of answers to samples or episodes whose reward is unknown in either evaluation.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    unknown: Option<usize>,
+    /// Number of answers whose reward is unknown in either evaluation.
+    unknown: usize,
 }
 
 /// How many completions are right in both evaluations, in one, or in neither, by one kind of verdict.
@@ -34,71 +37,114 @@ struct PairedVerdicts {
     first: usize,
     second: usize,
     neither: usize,
+    /// The number of functions that these answers are about. Each counts once in the fields below.
+    functions: usize,
+    /// The scores of both evaluations on these answers. Null without any.
+    scores: [Option<Estimate>; 2],
+    /// The second score minus the first.
+    difference: Option<Estimate>,
     p: f64,
     /// The completions that are right in only one evaluation: item, index, and whether it is the second.
     changed: Vec<(String, usize, bool)>,
 }
 
+/// An answer that has a verdict in both evaluations.
+struct Pair<'a> {
+    id: &'a str,
+    index: usize,
+    is_right: [bool; 2],
+}
+
+impl PairedVerdicts {
+    fn of(kind: &'static str, pairs: &[Pair]) -> Self {
+        let count = |is_right| pairs.iter().filter(|pair| pair.is_right == is_right).count();
+        let [a, b] = [0, 1].map(|side| by_function(pairs.iter().map(|pair| (pair.id, f64::from(pair.is_right[side])))));
+        let differences = Vec::from_iter(a.iter().zip(&b).map(|(a, b)| b - a));
+        let changed = pairs.iter().filter(|pair| pair.is_right[0] != pair.is_right[1]);
+        Self {
+            kind,
+            both: count([true, true]),
+            first: count([true, false]),
+            second: count([false, true]),
+            neither: count([false, false]),
+            functions: differences.len(),
+            scores: [mean_of(&a), mean_of(&b)],
+            difference: mean_difference(&differences),
+            p: p_value(&differences),
+            changed: changed.map(|pair| (pair.id.to_owned(), pair.index, pair.is_right[1])).collect(),
+        }
+    }
+}
+
 /// Compares the output folders of two evaluations.
 pub fn compare(first: &Path, second: &Path) -> Result<Comparison, Failure> {
-    let ((first_conditions, a), (second_conditions, b)) = (read(first)?, read(second)?);
-    let conditions = [first_conditions, second_conditions];
+    let (a, b) = (read(first)?, read(second)?);
+    let conditions = [a.conditions, b.conditions];
     let values = |name: &String| conditions.each_ref().map(|table| table.get(name).cloned().unwrap_or_default());
     let differs = conditions.iter().flat_map(Map::keys).map(|name| (name.clone(), values(name)));
     let kinds_of = |all: &Answers| Vec::from_iter(all.values().take(1).flatten().map(|(kind, _)| *kind));
-    if kinds_of(&a) != kinds_of(&b) {
+    if kinds_of(&a.answers) != kinds_of(&b.answers) {
         return Err(Failure::Usage("one evaluation is of a test set, and the other of samples or episodes".into()));
     }
-    let common: Vec<_> = a.iter().filter_map(|(key, a)| Some((key, a, b.get(key)?))).collect();
-    let paired = kinds_of(&a).into_iter().enumerate().map(|(at, kind)| {
-        let pairs: Vec<_> =
-            common.iter().filter_map(|(key, a, b)| Some((key, (a.get(at)?.1?, b.get(at)?.1?)))).collect();
-        let count = |pair| pairs.iter().filter(|(_, other)| *other == pair).count();
-        let [both, first, second, neither] = [(true, true), (true, false), (false, true), (false, false)].map(count);
-        let changed = pairs.iter().filter(|(_, (a, b))| a != b);
-        let changed: Vec<_> = changed.map(|((id, index), (_, b))| (id.clone(), *index, *b)).collect();
-        let p = if kind == REWARD { p_value_by_function(&changed) } else { mcnemar_p_value(first, second) };
-        PairedVerdicts { kind, both, first, second, neither, p, changed }
-    });
-    let paired: Vec<PairedVerdicts> = paired.collect();
-    let known = paired.iter().find(|it| it.kind == REWARD).map(|it| it.both + it.first + it.second + it.neither);
-    if known == Some(0) {
-        return Err(Failure::Usage("no task has a known reward in both evaluations".into()));
+    let common: Vec<_> = a.answers.iter().filter_map(|(key, own)| Some((key, own, b.answers.get(key)?))).collect();
+    let (mut paired, mut unknown) = (Vec::new(), 0);
+    for (at, kind) in kinds_of(&a.answers).into_iter().enumerate() {
+        let pairs = common.iter().filter_map(|((id, index), a, b)| {
+            Some(Pair { id, index: *index, is_right: [a.get(at)?.1?, b.get(at)?.1?] })
+        });
+        let pairs = Vec::from_iter(pairs);
+        if kind == REWARD {
+            unknown = common.len() - pairs.len();
+        }
+        paired.push(PairedVerdicts::of(kind, &pairs));
+    }
+    if unknown == common.len() {
+        let message = "no task has a known reward in both evaluations; score both models on the same tasks";
+        return Err(Failure::Usage(message.into()));
     }
     Ok(Comparison {
-        only_first: a.len() - common.len(),
-        only_second: b.len() - common.len(),
+        names: [a.name, b.name],
+        folders: [first, second].map(|folder| folder.display().to_string()),
+        only_first: a.answers.len() - common.len(),
+        only_second: b.answers.len() - common.len(),
         differs: differs.filter(|(_, [a, b])| a != b).collect(),
         paired,
-        unknown: known.map(|known| common.len() - known),
+        unknown,
     })
+}
+
+fn in_percent(estimate: Option<Estimate>) -> String {
+    let Some(Estimate { mean, low, high }) = estimate else { return "-".into() };
+    format!("{:.1} [{:.1}, {:.1}]", 100.0 * mean, 100.0 * low, 100.0 * high)
 }
 
 impl fmt::Display for Comparison {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        writeln!(
-            f,
-            "{:9}{:>8}{:>8}{:>8}{:>8}{:>14}",
-            "right in", "both", "only A", "only B", "neither", "McNemar's p"
-        )?;
-        for PairedVerdicts { kind, both, first, second, neither, p, .. } in &self.paired {
-            writeln!(f, "{kind:9}{both:8}{first:8}{second:8}{neither:8}{p:14.2e}")?;
+        let Self { names, folders, unknown, .. } = self;
+        writeln!(f, "A  {}  ({})\nB  {}  ({})\n", folders[0], names[0], folders[1], names[1])?;
+        writeln!(f, "{:9}{:>22}{:>22}{:>24}{:>13}{:>11}", "score, %", "A", "B", "B - A", "McNemar's p", "functions")?;
+        for PairedVerdicts { kind, scores, difference, p, functions, .. } in &self.paired {
+            let [a, b, difference] = [scores[0], scores[1], *difference].map(in_percent);
+            let p = if *p < 0.001 { format!("{p:.1e}") } else { format!("{p:.3}") };
+            writeln!(f, "{kind:9}{a:>22}{b:>22}{difference:>24}{p:>13}{functions:11}")?;
+        }
+        writeln!(f, "The 95% intervals and p count functions. Below 0.05, the difference is unlikely to be chance.\n")?;
+        writeln!(f, "{:9}{:>8}{:>8}{:>8}{:>8}", "right in", "both", "only A", "only B", "neither")?;
+        for PairedVerdicts { kind, both, first, second, neither, .. } in &self.paired {
+            writeln!(f, "{kind:9}{both:8}{first:8}{second:8}{neither:8}")?;
         }
         for difference in self.differs.iter().flat_map(|(name, [a, b])| differences(name, a, b)) {
             writeln!(f, "warning: the conditions differ: {difference}")?;
         }
-        if let Some(unknown) = self.unknown {
-            writeln!(f, "p counts functions. Below 0.05, the difference is unlikely to be chance.")?;
-            if unknown > 0 {
-                writeln!(f, "ignored: {unknown} answers whose reward is unknown in A or B")?;
-            }
+        if *unknown > 0 {
+            writeln!(f, "ignored: {unknown} answers whose reward is unknown in A or B")?;
         }
         let ignored = self.only_first + self.only_second;
         if ignored > 0 {
             writeln!(f, "ignored: {ignored} completions that only one evaluation has")?;
         }
-        for PairedVerdicts { kind, changed, .. } in self.paired.iter().filter(|it| ["clean", REWARD].contains(&it.kind))
-        {
+        let listed = self.paired.iter().find(|it| ["clean", REWARD].contains(&it.kind));
+        if let Some(PairedVerdicts { kind, changed, .. }) = listed {
             for (id, index, is_second) in changed {
                 writeln!(f, "only {} is right ({kind}): {id} #{index}", if *is_second { "B" } else { "A" })?;
             }
@@ -110,8 +156,15 @@ impl fmt::Display for Comparison {
 /// By the id of the task and the index of the answer.
 type Answers = BTreeMap<(String, usize), Verdicts>;
 
-/// Everything that the verdicts of an evaluation depend on except the answers, and those verdicts.
-fn read(folder: &Path) -> Result<(Map<String, Value>, Answers), Failure> {
+/// One of the two evaluations.
+struct Side {
+    name: String,
+    /// Everything that the verdicts depend on, except the answers.
+    conditions: Map<String, Value>,
+    answers: Answers,
+}
+
+fn read(folder: &Path) -> Result<Side, Failure> {
     format::check(folder)?;
     if !folder.join(verdict_file::FILE).exists() {
         let message =
@@ -135,54 +188,12 @@ fn read(folder: &Path) -> Result<(Map<String, Value>, Answers), Failure> {
         None => {
             let mut conditions = summary["settings"].as_object().cloned().unwrap_or_default();
             conditions.remove("model");
+            conditions.remove("completions");
             conditions.entry("float_tolerance").or_insert(DEFAULT_TOLERANCE.into()); // 0.5.0 knew no other
             conditions
         }
     };
-    Ok((conditions, answers))
-}
-
-/// The answers to one function are not independent. So each function counts once, for the side that wins more of its tasks.
-fn p_value_by_function(changed: &[(String, usize, bool)]) -> f64 {
-    let mut leads = BTreeMap::<&str, i64>::new();
-    for (id, _, is_second) in changed {
-        *leads.entry(Sample::function_id_of(id)).or_default() += if *is_second { -1 } else { 1 };
-    }
-    let with_sign = |sign| leads.values().filter(|lead| lead.signum() == sign).count();
-    mcnemar_p_value(with_sign(1), with_sign(-1))
-}
-
-/// The p-value of McNemar's exact test: the probability of a split at least this uneven if both sides were equally
-/// good.
-fn mcnemar_p_value(first: usize, second: usize) -> f64 {
-    let (n, fewer) = (first + second, first.min(second));
-    // Sums 2^-n * C(n, i), with logarithms because n may be large.
-    let (mut term, mut sum) = (-(n as f64) * std::f64::consts::LN_2, 0.0);
-    for i in 0..=fewer {
-        sum += term.exp();
-        term += ((n - i) as f64 / (i + 1) as f64).ln();
-    }
-    (2.0 * sum).min(1.0)
-}
-
-#[cfg(test)]
-mod tests {
-    use super::{mcnemar_p_value, p_value_by_function};
-
-    #[test]
-    fn the_variants_of_a_function_count_once() {
-        let wins = |name: &'static str| (0..5).map(move |setting| (format!("{name}/variant-{setting}"), 0, true));
-        let changed = Vec::from_iter(wins("f").chain(wins("g")));
-        assert!((p_value_by_function(&changed) - 0.5).abs() < 1e-12);
-    }
-
-    #[test]
-    fn p_values_are_those_of_the_sign_test() {
-        for (first, second, expected) in [(0, 0, 1.0), (0, 1, 1.0), (0, 6, 0.03125), (6, 0, 0.03125), (2, 8, 0.109_375)]
-        {
-            assert!((mcnemar_p_value(first, second) - expected).abs() < 1e-12, "{first} {second}");
-        }
-        assert!(mcnemar_p_value(5000, 5000) > 0.99);
-        assert!(mcnemar_p_value(100, 2000) < 1e-100);
-    }
+    let named = summary["model"].as_str().or(summary["settings"]["model"].as_str()).map(str::to_owned);
+    let name = named.or(format::generation_setting(folder, "model")?).unwrap_or_else(|| "answers from a file".into());
+    Ok(Side { name, conditions, answers })
 }

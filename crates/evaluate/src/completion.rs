@@ -2,14 +2,16 @@
 
 use std::{collections::HashMap, path::Path};
 
+use llm::Answer;
 use python::literals::strings::quote;
 use runtime::error::Failure;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 use super::{
-    answer_file::{Reader, TRUNCATED_MARK, answer_text},
+    answer_file::{Reader, TRUNCATED_MARK, one_answer},
     item::{self, Item},
+    outcome::Outcome,
 };
 
 /// Largest answer that is scored by value. A longer one is wrong.
@@ -23,11 +25,22 @@ pub struct Completion {
     pub gen_answer_id: String,
     /// The whole text of the answer, with [`TRUNCATED_MARK`] at its end if the model was cut off.
     pub completions: String,
+    /// Its outcome, if the tests do not decide it: the answer is null, or it is unfinished.
+    #[serde(skip)]
+    pub outcome: Option<Outcome>,
+}
+
+impl Completion {
+    /// `text` is what is kept of the answer.
+    pub(crate) fn new(id: &str, answer: &Answer, text: String) -> Self {
+        let completions = text + if answer.is_cut_off { TRUNCATED_MARK } else { "" };
+        Self { gen_answer_id: id.to_owned(), completions, outcome: answer.is_unfinished().then_some(Outcome::CutOff) }
+    }
 }
 
 /// For `deserialize_with`: reads an answer of any form.
 pub(super) fn deserialize_answer<'de, D: serde::Deserializer<'de>>(from: D) -> Result<String, D::Error> {
-    Value::deserialize(from).map(|value| answer_text(&value))
+    one_answer(&Value::deserialize(from)?).map_err(serde::de::Error::custom)
 }
 
 /// Reads the answers to `items` in the order of the file. Also returns the hash of the file.
@@ -36,10 +49,16 @@ pub fn read_completions(path: &Path, items: &[Item]) -> Result<(Vec<Completion>,
     let is_own = |id: &str, text: &str| solutions.get(id).is_some_and(|code| extract_program(text) == *code);
     let mut all = Vec::new();
     let hash = Reader { ids: ["gen_answer_id", "id"], column: "completions", is_own: &is_own }.read(path, |row| {
-        // A request that has failed is missing, as it is from a server.
-        for answer in row.answers.into_iter().map(Option::unwrap_or_default).filter(|it| !it.is_filtered) {
-            let completions = answer.text + if answer.is_cut_off { TRUNCATED_MARK } else { "" };
-            all.push(Completion { gen_answer_id: row.id.clone(), completions });
+        for answer in row.answers {
+            match answer {
+                // A request that has failed is missing, as it is from a server.
+                Some(answer) if answer.is_filtered => {}
+                Some(answer) => all.push(Completion::new(&row.id, &answer, answer.text.clone())),
+                None => {
+                    let empty = Completion::new(&row.id, &Answer::default(), String::new());
+                    all.push(Completion { outcome: Some(Outcome::Unanswered), ..empty });
+                }
+            }
         }
         Ok(())
     })?;

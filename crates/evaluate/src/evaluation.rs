@@ -1,6 +1,9 @@
 //! Evaluates all answers to a test set and writes the results.
 
-use std::collections::HashMap;
+use std::{
+    borrow::Cow,
+    collections::{BTreeSet, HashMap},
+};
 
 use futures_util::{StreamExt, TryStreamExt, stream};
 use runtime::{
@@ -16,19 +19,31 @@ use super::{
     completion::{self, Completion},
     format, html_report,
     item::Item,
+    outcome::Outcome,
     runner::ProgramRunner,
     score::Scoring,
+    scoreboard::Scoreboard,
     summary::Summary,
     verdict::{JudgedItem, Verdict, judge},
-    verdict_file::{self, Row},
+    verdict_file::{self, Row, outcome_of},
 };
 
+/// The name of a test set's split in a summary.
+const SPLIT: &str = "test";
+
 /// What to evaluate, and how.
+#[derive(Default)]
 pub struct Evaluation {
     /// Names the model and the test set, for the report.
     pub title: String,
+    /// The name of the model, or of the file with its answers.
+    pub model: String,
     /// The test set.
     pub items: Vec<Item>,
+    /// The ids of further items, whose prompts the server has refused.
+    pub refused: BTreeSet<String>,
+    /// How many answers were stored ones.
+    pub old_answers: u64,
     /// The hash of its file.
     pub data_hash: String,
     /// The answers to it, in any order.
@@ -100,24 +115,46 @@ impl Evaluation {
         drop(progress);
 
         let judged: Vec<&JudgedItem> = self.items.iter().filter_map(|item| judged.get(&item.id)).collect();
-        // The rows are in the order of the completions. Those of missing answers come last.
-        let mut rows: Vec<(usize, &Verdict)> = Vec::new();
-        for (item, judged) in self.items.iter().zip(&judged) {
-            let positions = answers_to(item).iter().copied().chain(std::iter::repeat(usize::MAX));
-            rows.extend(positions.zip(&judged.verdicts));
-        }
-        rows.sort_by_key(|(position, _)| *position);
-        let rows = Vec::from_iter(rows.into_iter().map(|(_, verdict)| Row {
-            id: &verdict.gen_answer_id,
-            reward: verdict.clean.is_correct().map(f64::from),
-            details: verdict,
-        }));
-        verdict_file::write(out, &rows)?;
-        let summary = Summary::new(&judged, identity, environment.sandbox.clone(), unknown, &self.scoring);
+        let result = self.write_verdicts(&judged, per_item, folder)?.totals(self.old_answers);
+        let (model, sandbox) = (self.model.clone(), environment.sandbox.clone());
+        let summary = Summary::new(&judged, model, result, identity, sandbox, unknown, &self.scoring);
         let json = serde_json::to_string_pretty(&summary).map_err(anyhow::Error::from)? + "\n";
         folder.write("summary.json", &json)?;
         let page = html_report::render(&self.title, &summary, &self.items, &self.completions, &judged)?;
         folder.write("report.html", &page)?;
         Ok(summary)
+    }
+
+    /// Writes a row for each attempt, in the order of the completions. Those without an answer come last.
+    fn write_verdicts(
+        &self,
+        judged: &[&JudgedItem],
+        per_item: usize,
+        folder: &OutputFolder,
+    ) -> anyhow::Result<Scoreboard> {
+        let answers = completion::indices_by_item(&self.completions);
+        let (mut board, mut rows) = (Scoreboard::default(), Vec::new());
+        for (item, judged) in self.items.iter().zip(judged) {
+            let positions = answers.get(item.id.as_str()).into_iter().flatten().copied();
+            let first = rows.len();
+            for (position, verdict) in positions.chain(std::iter::repeat(usize::MAX)).zip(&judged.verdicts) {
+                let outcome = match outcome_of(verdict) {
+                    _ if judged.is_void => Outcome::NotScoreable,
+                    Outcome::NotScoreable => Outcome::NotScoreable,
+                    by_tests => self.completions.get(position).and_then(|it| it.outcome).unwrap_or(by_tests),
+                };
+                rows.push((position, Row::new(&item.id, outcome, Cow::Borrowed(verdict))));
+            }
+            board.add_task(SPLIT, &item.id, rows[first..].iter().map(|(_, row)| row.outcome));
+        }
+        for id in &self.refused {
+            for index in 0..per_item {
+                rows.push((usize::MAX, Row::new(id, Outcome::Refused, Cow::Owned(Verdict::unasked(id, index)))));
+            }
+            board.add_task(SPLIT, id, vec![Outcome::Refused; per_item]);
+        }
+        rows.sort_by_key(|(position, _)| *position);
+        verdict_file::write(folder.path(), rows.iter().map(|(_, row)| row))?;
+        Ok(board)
     }
 }

@@ -11,7 +11,6 @@ use serde_json::{Map, Value, json};
 use super::{
     completion::Completion,
     prompt::QuestionTemplate,
-    published::RawVerdict,
     verdict::{CleanVerdict, JudgedItem, Verdict},
 };
 
@@ -127,16 +126,10 @@ pub(super) fn upgrade_item(JudgedItem { mut excluded, mut verdicts, .. }: Judged
     // With --max-items, fewer answers may count as missing than before.
     verdicts.truncate(answers);
     verdicts.extend((verdicts.len()..answers).map(|index| Verdict {
-        is_void: false,
-        gen_answer_id: excluded.id.clone(),
-        index,
-        raw: RawVerdict::Missing,
         clean: wrong_if(!excluded.has_all_inputs()),
         shown: wrong_if(excluded.shown_scoreable),
         held_out: wrong_if(excluded.held_out_scoreable),
-        outcomes: Vec::new(),
-        first_difference: None,
-        problem: None,
+        ..Verdict::unasked(&excluded.id, index)
     }));
     JudgedItem { excluded, verdicts, is_void: false }
 }

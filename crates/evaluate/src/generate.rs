@@ -1,9 +1,9 @@
 //! Asks a model for answers to a test set.
 
-use std::{cell::RefCell, collections::HashSet, path::Path};
+use std::{cell::RefCell, collections::BTreeSet, path::Path};
 
 use futures_util::{StreamExt, stream};
-use llm::{Answer, store::AnswerStore};
+use llm::store::AnswerStore;
 use python::without_reasoning;
 use runtime::{
     error::Failure,
@@ -12,18 +12,19 @@ use runtime::{
 };
 
 use super::{
-    answer_file::TRUNCATED_MARK,
     completion::Completion,
     format,
     item::Item,
     json_lines,
     model::{Model, attempt_key},
+    outcome::answered,
 };
 
 /// Asks a model for `n` answers to each item and writes them to `out/completions.jsonl`. Saves each answer as soon as it
 /// arrives, so that the same command later asks only for the missing ones.
 ///
-/// Removes the items whose prompts the server refuses or cuts, because their answers say nothing about the model.
+/// Removes the items whose prompts the server refuses or cuts, because their answers say nothing about the model. Returns
+/// their ids too.
 pub async fn generate(
     items: &mut Vec<Item>,
     data_hash: &str,
@@ -31,7 +32,7 @@ pub async fn generate(
     Model { model, template, identity, max_in_flight }: &Model,
     out: &Path,
     stop: &CancellationToken,
-) -> Result<Vec<Completion>, Failure> {
+) -> Result<(Vec<Completion>, BTreeSet<String>), Failure> {
     let mut identity = identity.clone();
     (identity["data"], identity["n"], identity["prompt"]) = (data_hash.into(), n.into(), template.name.as_str().into());
     format::begin_generation(out, &identity)?;
@@ -42,7 +43,7 @@ pub async fn generate(
             store.put(&key, None)?;
         }
     }
-    let refused = RefCell::new(HashSet::new());
+    let refused = RefCell::new(BTreeSet::new());
     let requests = wanted.clone().map(async |(item, key)| {
         let request = model.request(&template.render(&item.prompt, &item.func_name)?, &key);
         if model.ask(&request, &key, &store).await?.is_some_and(|answer| answer.is_refused) {
@@ -69,8 +70,9 @@ pub async fn generate(
     drop(requests);
     let (refused, mut completions) = (refused.into_inner(), Vec::new());
     for (item, key) in wanted.filter(|(item, _)| !refused.contains(&item.id)) {
-        let text = store.get(&key)?.flatten().filter(|answer| !answer.is_filtered).as_ref().map(completion_text);
-        completions.extend(text.map(|completions| Completion { gen_answer_id: item.id.clone(), completions }));
+        if let Ok(answer) = answered(store.get(&key)?.flatten()) {
+            completions.push(Completion::new(&item.id, &answer, without_reasoning(&answer.text)));
+        }
     }
     if !refused.is_empty() {
         let problem =
@@ -82,10 +84,5 @@ pub async fn generate(
         items.retain(|item| !refused.contains(&item.id));
     }
     json_lines::write(&out.join("completions.jsonl"), &completions)?;
-    Ok(completions)
-}
-
-/// The answer without thoughts, and with a mark if it was cut off.
-fn completion_text(answer: &Answer) -> String {
-    without_reasoning(&answer.text) + if answer.is_cut_off { TRUNCATED_MARK } else { "" }
+    Ok((completions, refused))
 }

@@ -1,9 +1,12 @@
-//! Scores a model's answers: to a Case2Code test set, or with tests that come with each answer.
+//! Scores a model's answers to test sets, samples and episodes.
 //!
-//! Each answer gets two verdicts. The *raw* verdict compares printed text, as the published evaluation does. The
-//! *clean* verdict compares the returned values, and only on inputs whose expected output can be trusted.
+//! Every attempt ends in an [`outcome`]. The [`scoreboard`] adds these up, and [`statistics`] gives all intervals.
 //!
-//! The steps of an evaluation:
+//! For samples and episodes, a [`source`] gives each [`attempt`]: [`judge`] scores the answer to a prompt, and [`play`]
+//! plays an episode. The [`scorecard`] does so for fixed tasks, and the crate `solve` for tasks that it improves.
+//!
+//! An answer to a test set also gets two verdicts. The *raw* one compares printed text, as published. The *clean*
+//! one compares the returned values, and only on inputs whose expected output can be trusted. These are the steps:
 //!
 //! 1. [`item`] reads the test set. [`completion`] takes the answers from an [`answer_file`], or [`generate`] asks a [`model`] for them.
 //! 2. [`runner`] runs programs, either in sandboxes of this process or on the workers of a fleet.
@@ -18,6 +21,8 @@
 //! [`format`](mod@format) reads what earlier releases stored.
 
 pub mod answer_file;
+pub mod answer_index;
+pub mod attempt;
 pub mod compare;
 pub mod comparison;
 pub mod completion;
@@ -29,17 +34,24 @@ pub mod generate;
 mod html_report;
 pub mod item;
 pub mod json_lines;
+pub mod judge;
 pub mod make_episodes;
 pub mod make_test;
 pub mod model;
 pub mod oracle;
+pub mod outcome;
+pub mod play;
 pub mod prompt;
 pub mod published;
 pub mod reference;
 pub mod reward;
 pub mod runner;
 pub mod score;
+pub mod scoreboard;
+pub mod scorecard;
 mod similarity;
+pub mod source;
+pub mod statistics;
 pub mod summary;
 pub mod table;
 pub mod verdict;

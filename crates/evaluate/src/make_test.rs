@@ -72,8 +72,7 @@ pub async fn make_test(
     if episodes_only > 0 {
         runtime::print_note!("{episodes_only} samples are left out, because they are fit only for episodes");
     }
-    let positions: HashMap<usize, usize> =
-        candidates.keys().enumerate().map(|(at, (_, position))| (*position, at)).collect();
+    let few = Vec::from_iter(candidates.iter().map(|((_, position), sample)| (*position, switched_function(sample))));
     let mut similarity = SimilarityIndex::new(candidates.values());
     let mut without_twin: HashSet<&str> = candidates.values().map(|it| it.traits.behaviour.as_str()).collect();
     for sample in functions(&dataset, |_, _| {}) {
@@ -84,7 +83,10 @@ pub async fn make_test(
         }
     }
     for (position, sample) in functions(&dataset, |_, _| {}).enumerate() {
-        similarity.compare(&sample?.0, positions.get(&position).copied());
+        let (sample, is_for_validation) = sample?;
+        // Within a split, the variants of one function do not rule each other out.
+        let function = switched_function(&sample).filter(|_| is_for_validation == is_from_validation);
+        similarity.compare(&sample, |at| few[at].0 == position || function.is_some() && few[at].1 == function);
     }
     let unique = candidates.iter().enumerate().filter(|(at, (_, sample))| {
         !similarity.has_similar(*at, sample) && without_twin.contains(sample.traits.behaviour.as_str())
@@ -130,7 +132,13 @@ async fn drop_unstable(
     }
 }
 
-/// Reads one sample of each function, with whether it is for validation. Passes every sample to `see`.
+/// The id of the function, if the sample is one of its variants.
+fn switched_function(sample: &Sample) -> Option<&str> {
+    sample.traits.switches.as_ref().map(|_| sample.function_id())
+}
+
+/// Reads one sample of each function, with whether it is for validation. A function with variants gives one for each
+/// number of rules. Passes every sample to `see`.
 fn functions<'a>(
     dataset: &'a Dataset,
     mut see: impl FnMut(&Sample, bool) + 'a,
@@ -139,8 +147,11 @@ fn functions<'a>(
     dataset.samples().filter(move |sample| {
         let Ok((sample, is_for_validation)) = sample else { return true };
         see(sample, *is_for_validation);
-        sample.task == "induction"
-            && seen.insert(blake3::hash(format!("{}\0{}", sample.function_name, sample.code).as_bytes()))
+        let key = match switched_function(sample) {
+            Some(function) => format!("{function}\0{:?}", sample.traits.rules),
+            None => format!("{}\0{}", sample.function_name, sample.code),
+        };
+        sample.task == "induction" && seen.insert(blake3::hash(key.as_bytes()))
     })
 }
 

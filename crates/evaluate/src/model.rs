@@ -10,7 +10,10 @@ use records::Sample;
 use runtime::error::Failure;
 use serde_json::{Value, json};
 
-use crate::prompt::QuestionTemplate;
+use crate::{
+    outcome::{Outcome, answered},
+    prompt::QuestionTemplate,
+};
 
 /// A model, and how it is asked.
 pub struct Model {
@@ -53,11 +56,9 @@ impl Model {
         Ok(self.model.request(&self.question(sample)?, &attempt_key(&sample.id, attempt)))
     }
 
-    /// Returns `None` if the server gives no answer to this request.
-    pub async fn ask(&self, request: &Request, store: &AnswerStore) -> Result<Option<Answer>, Failure> {
-        let answer = self.model.ask(request, &request.hash().to_string(), store).await?;
-        // A filter of the provider says nothing about the model.
-        Ok(answer.filter(|answer| !answer.is_filtered))
+    /// The inner error says why the server has given no answer to this request.
+    pub async fn ask(&self, request: &Request, store: &AnswerStore) -> Result<Result<Answer, Outcome>, Failure> {
+        self.model.ask(request, &request.hash().to_string(), store).await.map(answered)
     }
 }
 

@@ -39,12 +39,12 @@ impl SimilarityIndex {
         }
     }
 
-    /// Compares the few functions with another one. `itself` is its position if it is one of the few.
-    pub(super) fn compare(&mut self, sample: &Sample, itself: Option<usize>) {
+    /// Compares the few functions with another one. `is_itself` says which of the few are the same function.
+    pub(super) fn compare(&mut self, sample: &Sample, is_itself: impl Fn(usize) -> bool) {
         let mut shared = HashMap::<usize, usize>::new();
         for (few, functions) in shingles(sample).iter().filter_map(|shingle| self.shingles.get(shingle)) {
             if *functions <= MAX_FUNCTIONS_PER_SHINGLE {
-                few.iter().filter(|at| Some(**at) != itself).for_each(|at| *shared.entry(*at).or_default() += 1);
+                few.iter().filter(|at| !is_itself(**at)).for_each(|at| *shared.entry(*at).or_default() += 1);
             }
         }
         shared.into_iter().for_each(|(at, shared)| self.shared[at] = self.shared[at].max(shared));

@@ -11,6 +11,7 @@ use super::{
     published::RawVerdict,
     reference::{ExcludedInputs, Exclusion},
     score::{Score, Scoring, pass_at_k},
+    scoreboard::Totals,
     verdict::{CleanVerdict, JudgedItem, Verdict},
 };
 
@@ -59,6 +60,10 @@ pub struct Summary {
     pub format: u64,
     /// Version of this program.
     pub version: String,
+    /// The name of the model, or of the file with its answers.
+    pub model: String,
+    /// What has become of all attempts. The fields below leave out the items that the server has refused.
+    pub result: Totals,
     /// Everything that the verdicts depend on.
     pub identity: Value,
     /// The sandbox in which the answers ran.
@@ -91,6 +96,8 @@ impl Summary {
     /// Summarises the verdicts on all items.
     pub fn new(
         items: &[&JudgedItem],
+        model: String,
+        result: Totals,
         identity: Value,
         sandbox: SandboxInfo,
         unknown: usize,
@@ -110,8 +117,11 @@ impl Summary {
         let scores = |k: usize| {
             // Items on which the verdict cannot be given are left out.
             let score = |is_correct: fn(&Verdict) -> Option<bool>| {
-                let of_item = |item: &&JudgedItem| item.verdicts.iter().map(is_correct).collect::<Option<Vec<_>>>();
-                pass_at_k(&items.iter().filter_map(of_item).collect::<Vec<_>>(), k, scoring)
+                let judged = items.iter().filter(|item| !item.is_void).filter_map(|item| {
+                    let correct: Option<Vec<bool>> = item.verdicts.iter().map(is_correct).collect();
+                    Some((item.excluded.id.as_str(), correct?))
+                });
+                pass_at_k(&Vec::from_iter(judged), k)
             };
             let [raw, clean, shown, held_out] = VERDICT_KINDS.map(|(_, is_correct)| score(is_correct));
             (k, Scores { raw, clean, shown, held_out })
@@ -119,6 +129,8 @@ impl Summary {
         let mut summary = Self {
             format: FORMAT,
             version: env!("CARGO_PKG_VERSION").to_owned(),
+            model,
+            result,
             identity,
             sandbox,
             items: items.len(),
@@ -151,11 +163,15 @@ impl Summary {
 impl fmt::Display for Summary {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Self { items, completions, completions_per_item, sandbox, inputs, .. } = self;
+        writeln!(f, "{}", self.result)?;
         writeln!(f, "{items} items, {completions} completions, up to {completions_per_item} per item")?;
         writeln!(f, "Python {} ({})", sandbox.python, sandbox.backend)?;
         writeln!(f, "\n{:9}{:>23}{:>23}{:>23}{:>23}", "", "raw", "clean", "shown inputs", "held-out inputs")?;
         for (k, Scores { raw, clean, shown, held_out }) in &self.pass_at {
             writeln!(f, "{:9}{raw:>23}{clean:>23}{shown:>23}{held_out:>23}", format!("pass@{k}"))?;
+        }
+        if self.result.all != self.result.scored {
+            writeln!(f, "pass@k counts unanswered attempts as wrong, and leaves out refused items")?;
         }
         writeln!(f, "\nraw verdicts    {}", counts(&self.raw))?;
         writeln!(f, "clean verdicts  {}", counts(&self.clean))?;

@@ -78,6 +78,24 @@ pub struct Verdict {
     pub is_void: bool,
 }
 
+impl Verdict {
+    /// Stands for an answer to an item that the model has not seen.
+    pub(crate) fn unasked(id: &str, index: usize) -> Self {
+        Self {
+            gen_answer_id: id.to_owned(),
+            index,
+            raw: RawVerdict::Missing,
+            clean: CleanVerdict::Unscoreable,
+            shown: CleanVerdict::Unscoreable,
+            held_out: CleanVerdict::Unscoreable,
+            outcomes: Vec::new(),
+            first_difference: None,
+            problem: None,
+            is_void: false,
+        }
+    }
+}
+
 /// The verdicts on all answers to an item.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct JudgedItem {
@@ -237,16 +255,11 @@ fn verdict(item: &Item, reference: &ReferenceOutcomes, raw: RawVerdict, is_right
         }
     };
     Verdict {
-        gen_answer_id: item.id.clone(),
-        index: 0,
         raw,
         clean: clean(|_| true),
         shown: clean(|input| input.shown),
         held_out: clean(|input| input.held_out),
-        outcomes: Vec::new(),
-        first_difference: None,
-        problem: None,
-        is_void: false,
+        ..Verdict::unasked(&item.id, 0)
     }
 }
 

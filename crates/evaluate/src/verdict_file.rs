@@ -6,10 +6,10 @@ use runtime::error::Failure;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-use crate::{json_lines, summary::VERDICT_KINDS, verdict::Verdict};
+use crate::{json_lines, outcome::Outcome, published::RawVerdict, summary::VERDICT_KINDS, verdict::Verdict};
 
 pub(crate) const FILE: &str = "verdicts.jsonl";
-/// The only kind of verdict on an answer to a sample or an episode.
+/// The kind of verdict that all tasks have.
 pub const REWARD: &str = "reward";
 
 /// The columns that all rows have, and those of one kind of task.
@@ -19,9 +19,26 @@ pub struct Row<'a, T> {
     pub id: &'a str,
     /// 1 for a right answer and 0 for a wrong one. Null if that is unknown.
     pub reward: Option<f64>,
+    /// What has become of the attempt.
+    pub outcome: Outcome,
     /// The other columns. `index` is the number of the answer among those to its task, from 0.
     #[serde(flatten)]
     pub details: T,
+}
+
+impl<'a, T> Row<'a, T> {
+    pub(crate) fn new(id: &'a str, outcome: Outcome, details: T) -> Self {
+        Self { id, reward: outcome.is_right().map(f64::from), outcome, details }
+    }
+}
+
+/// How an answer to a test set counts, as far as its verdict tells.
+pub(crate) fn outcome_of(verdict: &Verdict) -> Outcome {
+    match verdict.clean.is_correct() {
+        None => Outcome::NotScoreable,
+        Some(_) if verdict.raw == RawVerdict::Missing => Outcome::Unanswered,
+        Some(passes) => Outcome::of(verdict.raw == RawVerdict::Truncated, passes),
+    }
 }
 
 /// Writes the file into a folder.
@@ -45,8 +62,14 @@ pub fn read(folder: &Path, model: &Value) -> Result<BTreeMap<(String, usize), Ve
         let row: Value = serde_json::from_str(line).map_err(|error| invalid(&error))?;
         if row.get("player").is_none() {
             let verdict = Verdict::deserialize(&row).map_err(|error| invalid(&error))?;
-            let kinds = VERDICT_KINDS.map(|(kind, is_correct)| (kind, is_correct(&verdict)));
-            all.insert((verdict.gen_answer_id, verdict.index), kinds.into());
+            // Rows of 0.6.0 have no outcome.
+            let outcome = Outcome::deserialize(&row["outcome"]).unwrap_or_else(|_| outcome_of(&verdict));
+            let is_void = outcome == Outcome::NotScoreable && verdict.clean.is_correct().is_some();
+            let counts = outcome != Outcome::Refused && !is_void;
+            let mut kinds =
+                VERDICT_KINDS.map(|(kind, is_correct)| (kind, is_correct(&verdict).filter(|_| counts))).to_vec();
+            kinds.push((REWARD, outcome.is_right()));
+            all.insert((verdict.gen_answer_id, verdict.index), kinds);
         } else if row["player"] == *model {
             let id = row["id"].as_str().ok_or_else(|| invalid(&"a row has no `id`"))?;
             // Rows of 0.5.0 have no index, but are in its order.

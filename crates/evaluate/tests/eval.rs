@@ -63,7 +63,7 @@ fn evaluation() -> Result<(Evaluation, Vec<(String, String)>)> {
         let expected: BTreeMap<String, Value> = serde_json::from_str(&fs::read_to_string(case.join("expected.json"))?)?;
         for file in expected.into_keys() {
             let text = fs::read_to_string(case.join(format!("{file}.txt")))?;
-            completions.push(Completion { gen_answer_id: name(&case), completions: text });
+            completions.push(Completion { gen_answer_id: name(&case), completions: text, outcome: None });
             names.push((name(&case), file));
         }
     }
@@ -71,11 +71,9 @@ fn evaluation() -> Result<(Evaluation, Vec<(String, String)>)> {
         Evaluation {
             title: "m on test.jsonl".into(),
             items,
-            data_hash: String::new(),
             completions,
             float_tolerance: 0.0,
-            completions_file_hash: None,
-            scoring: Default::default(),
+            ..Evaluation::default()
         },
         names,
     ))
@@ -153,7 +151,8 @@ async fn the_reference_solution_is_right_on_every_scoreable_item() -> Result {
     let scratch = tempfile::tempdir()?;
     let (mut evaluation, _) = evaluation()?;
     let runner = start_runner(4).await?;
-    let solution = |item: &Item| Completion { gen_answer_id: item.id.clone(), completions: item.code.clone() };
+    let solution =
+        |item: &Item| Completion { outcome: None, gen_answer_id: item.id.clone(), completions: item.code.clone() };
     evaluation.completions = evaluation.items.iter().map(solution).collect();
     let summary = run(&evaluation, &runner, scratch.path()).await?;
     let clean = &summary.pass_at[&1].clean;
@@ -193,7 +192,8 @@ async fn missing_completions_count_and_unknown_ones_do_not() -> Result {
     let runner = start_runner(2).await?;
     let wanted = ["double", "nothing_to_tell", "recursion"];
     evaluation.items.retain(|item| wanted.contains(&item.id.as_str()));
-    let answer = |id: &str, text: &str| Completion { gen_answer_id: id.into(), completions: text.into() };
+    let answer =
+        |id: &str, text: &str| Completion { outcome: None, gen_answer_id: id.into(), completions: text.into() };
     let right = "def double(x):\n    return x * 2\n";
     evaluation.completions =
         vec![answer("who?", ""), answer("double", ""), answer("recursion", ""), answer("double", right)];

@@ -11,6 +11,7 @@
 
 mod answer;
 pub mod batch;
+pub mod batch_mode;
 pub mod budget;
 mod cache;
 mod client;

@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};
 
 use crate::{
-    batch::BatchMode,
+    batch_mode::BatchMode,
     budget::{Budget, Usage},
     price::{Price, Prices},
 };

@@ -45,6 +45,8 @@ pub struct Model {
     outage: RefCell<Option<String>>,
     refusals: LogThrottle,
     old_answers: Cell<u64>,
+    /// Those of earlier processes.
+    earlier_cache_hits: u64,
 }
 
 impl Model {
@@ -59,8 +61,9 @@ impl Model {
         seed: u64,
     ) -> Result<Self, Failure> {
         let client = Client::connect(settings, metrics, &budget).await?;
-        let (queue, in_flight, answered, outage, refusals) = Default::default();
-        Ok(Self { client, budget, seed, queue, in_flight, answered, outage, refusals, old_answers: Cell::new(0) })
+        let (queue, in_flight, answered, outage, refusals, old_answers) = Default::default();
+        let earlier_cache_hits = budget.total().cache_hits;
+        Ok(Self { client, budget, seed, queue, in_flight, answered, outage, refusals, old_answers, earlier_cache_hits })
     }
 
     /// The name of the model.
@@ -68,9 +71,9 @@ impl Model {
         &self.client.model
     }
 
-    /// How many answers an earlier process had stored, so that the servers were not asked.
+    /// How many answers an earlier process had stored or cached, so that the servers were not asked.
     pub fn old_answers(&self) -> u64 {
-        self.old_answers.get()
+        self.old_answers.get() + self.budget.total().cache_hits - self.earlier_cache_hits
     }
 
     /// A request with this prompt. Each `attempt` has a seed of its own.
@@ -85,7 +88,8 @@ impl Model {
     /// No server works, the budget is spent, or the answer cannot be stored.
     pub async fn ask(&self, request: &Request, key: &str, store: &AnswerStore) -> Result<Option<Answer>, Failure> {
         if let Some(answer) = store.get(key)? {
-            self.old_answers.update(|count| count + u64::from(answer.is_some() && store.is_old(key)));
+            let is_last_turn = answer.as_ref().is_some_and(|it| it.tool_calls.is_empty());
+            self.old_answers.update(|count| count + u64::from(is_last_turn && store.is_old(key)));
             return Ok(answer);
         }
         let first_in_queue = self.queue.lock().await;

@@ -4,7 +4,7 @@ use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
 use crate::{
     Execution, Function, Generation, Mark, Mutant, SandboxInfo,
-    review::{Review, Rewrite},
+    review::record::{Review, Rewrite},
 };
 
 /// A function and the outcome of each of its example inputs.

@@ -2,7 +2,7 @@ use std::fmt;
 
 use serde::{Deserialize, Deserializer, Serialize, Serializer, de::IntoDeserializer};
 
-use crate::{Function, is_false, review::Fault};
+use crate::{Function, is_false, review::judgement::Fault};
 
 /// A function and its example inputs.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]

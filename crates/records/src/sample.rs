@@ -1,7 +1,7 @@
 use serde::{Deserialize, Deserializer, Serialize, Serializer, de::Error as _};
 use serde_json::{Map, Value};
 
-use super::{Meta, Origin, review::Attempt};
+use super::{Meta, Origin, review::judgement::Attempt};
 
 /// One row of training data. Usually the prompt shows examples of a function and the answer is the function.
 ///

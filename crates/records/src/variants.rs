@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::{Call, Function, Generation, review::Attempt};
+use crate::{Call, Function, Generation, review::judgement::Attempt};
 
 /// The values of all switches: one bit for each, the rules first.
 pub type Setting = u32;
@@ -63,7 +63,7 @@ pub struct SwitchReply {
     /// The text, without thoughts. Null if the model has given no complete answer.
     pub answer: Option<String>,
     /// The verdict in the answer to a review, if it is clear.
-    pub opinion: Option<crate::review::Opinion>,
+    pub opinion: Option<crate::review::judgement::Opinion>,
     /// See [`crate::GeneratedInputs::wants_review`].
     pub wants_review: bool,
 }

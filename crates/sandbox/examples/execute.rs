@@ -13,12 +13,14 @@ use runtime::{
     error::{Failure, exit},
     shutdown,
 };
-use sandbox::{ExecSettings, Executor};
+use sandbox::{ExecSettings, Executor, settings::CheckArgs};
 
 #[derive(Parser)]
 struct Arguments {
     #[command(flatten)]
     settings: ExecSettings,
+    #[command(flatten)]
+    checks: CheckArgs,
     /// File for rejected records
     #[arg(long)]
     rejected: Option<std::path::PathBuf>,
@@ -49,7 +51,7 @@ fn main() -> ExitCode {
 
 async fn run(arguments: Arguments) -> Result<(), Failure> {
     let stop = shutdown::on_signals().map_err(anyhow::Error::from)?;
-    let executor = Arc::new(Executor::start(&arguments.settings).await?);
+    let executor = Arc::new(Executor::start(&arguments.settings.clone().with_checks(arguments.checks)).await?);
     let mut rejected = arguments.rejected.map(File::create).transpose()?;
     let rejected = rejected.as_mut().map(|file| file as &mut (dyn Write + Send));
     let (input, output) = (filter::open_input(None).await?, tokio::io::stdout());

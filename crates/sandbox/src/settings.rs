@@ -6,6 +6,7 @@ use clap::Args;
 use runtime::{error::Failure, profile::Profile, settings::finite};
 
 const MAX_SLOTS: usize = 1024;
+const DEFAULT_MUTANTS: usize = 100;
 
 /// How programs are isolated.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -82,16 +83,28 @@ pub struct ExecSettings {
     /// Memory limit of a program (its address space), in MiB
     #[arg(long, value_name = "MIB", default_value_t = 512)]
     pub memory_limit: u64,
+    /// Whether each function runs twice. From [`CheckArgs`].
+    #[arg(skip = true)]
+    pub stability: bool,
+    /// The most mutants of a function. From [`CheckArgs`].
+    #[arg(skip = DEFAULT_MUTANTS)]
+    pub mutants: usize,
+    /// Modules to load before programs start. They must be installed. From [`ImportsArg`], or the flag of `run`.
+    #[arg(skip)]
+    pub imports: Vec<String>,
+}
+
+/// The flags of the commands that run collected functions.
+#[derive(Clone, Copy, Debug, Args)]
+#[command(next_help_heading = "Running programs")]
+pub struct CheckArgs {
     /// Run each function twice, under different conditions, and record whether the outcomes are the same
     #[arg(long, value_name = "BOOL", default_value_t = true, action = clap::ArgAction::Set)]
     pub stability: bool,
     /// Make up to N mutants of each function, which are copies with one small change, and add inputs that tell them apart;
     /// 0 makes none
-    #[arg(long, value_name = "N", default_value_t = 100)]
+    #[arg(long, value_name = "N", default_value_t = DEFAULT_MUTANTS)]
     pub mutants: usize,
-    /// Modules to load before programs start. They must be installed. From [`ImportsArg`], or the flag of `run`.
-    #[arg(skip)]
-    pub imports: Vec<String>,
 }
 
 /// The flag `--imports`, for stages that need no other setting of `collect`.
@@ -129,6 +142,11 @@ impl ExecSettings {
             "stability": self.stability,
             "mutants": self.mutants,
         })
+    }
+
+    /// Checks functions so.
+    pub fn with_checks(self, CheckArgs { stability, mutants }: CheckArgs) -> Self {
+        Self { stability, mutants, ..self }
     }
 
     /// Also loads these modules.

@@ -20,7 +20,7 @@ use super::{
     sessions::{MAX_AGE, Owner, SessionId},
 };
 use evaluate::{
-    answer_file::answer_text,
+    answer_file::one_answer,
     comparison::Referee,
     episode::{self, Episode},
     reward::Reward,
@@ -217,8 +217,8 @@ pub(super) async fn verify(server: &Server, id: Option<SessionId>, message: Valu
     };
     let output = row.get("response").map(|response| response.get("output"));
     let answer = output.unwrap_or(row.get("completion"));
-    let answer =
-        answer_text(answer.ok_or_else(|| Refusal::invalid("the answer must be `completion` or `response.output`"))?);
+    let answer = answer.ok_or_else(|| Refusal::invalid("the answer must be `completion` or `response.output`"))?;
+    let answer = one_answer(answer).map_err(|problem| Refusal::invalid(format!("completion: {problem}")))?;
     let fields = with_metadata(row.clone());
     let code = fields.get("code").and_then(Value::as_str);
     let reward = match server.play(id, &message, Move::Answer(&answer, code)).await {

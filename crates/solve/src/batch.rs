@@ -2,12 +2,12 @@
 
 use std::path::{Path, PathBuf};
 
-use evaluate::{model::attempt_key, prompt::QuestionTemplate};
+use evaluate::{answer_index::custom_id, model::attempt_key, prompt::QuestionTemplate};
 use llm::{Request, batch::write_request_files, request_seed, settings::LlmSettings};
 use records::Sample;
 use runtime::error::Failure;
 
-use crate::input::{Part, hash_of};
+use crate::input::Part;
 
 /// Writes the requests that a server would get for the first prompts. Returns a description of the files.
 ///
@@ -41,17 +41,6 @@ pub fn write(
     let line = |(index, count)| format!("{}: {count} requests\n", numbered(path, index).display());
     let files: String = counts.into_iter().enumerate().map(line).collect();
     Ok(files + "Nothing was sent. Give the output of the batch to --completions, as one file or as a folder.")
-}
-
-/// Anthropic takes only up to 64 letters, digits, `_` and `-`. So the sample is named by a hash of its id.
-fn custom_id(id: &str, attempt: u32) -> String {
-    format!("sample-{:016x}-attempt-{attempt}", hash_of(id))
-}
-
-/// The hash of the sample's id and the attempt, if a batch of ours has this id.
-pub(crate) fn read_custom_id(id: &str) -> Option<(u64, u32)> {
-    let (hash, attempt) = id.strip_prefix("sample-")?.split_once("-attempt-")?;
-    Some((u64::from_str_radix(hash, 16).ok()?, attempt.parse().ok()?))
 }
 
 /// `NAME.jsonl`, `NAME-2.jsonl` and so on.

@@ -3,11 +3,10 @@
 use std::{collections::BTreeMap, fmt};
 
 use dataset::output::answers::Verdict;
+use evaluate::{judge::Finding, scoreboard::Totals};
 use llm::Answer;
 use records::Sample;
 use serde::{Deserialize, Serialize};
-
-use crate::judge::Finding;
 
 /// The names of the bins of [`Counts::pass_rates`].
 pub const BINS: [&str; 7] = ["0", "up to 0.25", "up to 0.5", "up to 0.75", "below 1", "1", "none"];
@@ -59,6 +58,9 @@ pub struct Counts {
     pub episodes: BTreeMap<String, u64>,
     /// For each task, the number of samples in each of the [`BINS`].
     pub pass_rates: BTreeMap<String, [u64; BINS.len()]>,
+    /// The first attempts at the prompts as they came. Missing if an older version has solved some parts.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub result: Option<Totals>,
 }
 
 impl Counts {
@@ -144,6 +146,9 @@ impl Counts {
 impl fmt::Display for Counts {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Self { items, samples, rejected, answers, passed, exposed, prompts_changed, sft_rows, dpo_rows, .. } = self;
+        if let Some(result) = &self.result {
+            writeln!(f, "{result}")?;
+        }
         writeln!(f, "samples: {items} = {samples} kept + {rejected} rejected")?;
         writeln!(f, "answers that passed the tests: {passed} of {answers}")?;
         if exposed + prompts_changed > 0 {

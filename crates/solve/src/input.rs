@@ -4,6 +4,7 @@ use std::{collections::HashSet, path::PathBuf};
 
 use assemble::{AnswerForm, AssembleSettings, Assembler};
 use dataset::input::{self, Dataset};
+use evaluate::answer_index::hash_of;
 use records::Sample;
 use runtime::{error::Failure, manifest::Identity, output_folder::SampleFile, profile::Profile};
 use serde::Deserialize;
@@ -15,6 +16,8 @@ pub struct Part {
     pub position: u64,
     /// The file.
     pub file: SampleFile,
+    /// The name of its split in a summary.
+    pub split: &'static str,
 }
 
 impl Part {
@@ -48,7 +51,11 @@ pub fn parts(dataset: &Dataset) -> Result<(Vec<Part>, u64), Failure> {
             return invalid(&format!("two samples have the id `{id}`; `case2code select` makes ids distinct"));
         }
     }
-    let parts = (0..).zip(&dataset.files).map(|(position, file)| Part { position, file: file.clone() });
+    let parts = (0..).zip(&dataset.files).map(|(position, file)| Part {
+        position,
+        file: file.clone(),
+        split: dataset.split(file.is_for_validation),
+    });
     Ok((parts.collect(), count))
 }
 
@@ -72,8 +79,4 @@ pub fn assembler(identity: &Identity) -> Result<Assembler, Failure> {
         tracing::warn!(file = %missing.display(), "the run's wording is missing; changed prompts get the built-in one");
     }
     Ok(Assembler::new(&settings, identity.seed)?)
-}
-
-pub(crate) fn hash_of(id: &str) -> u64 {
-    u64::from_le_bytes(*blake3::hash(id.as_bytes()).as_bytes().first_chunk().expect("a hash has 32 bytes"))
 }

@@ -1,26 +1,22 @@
 //! Lets a model answer the samples of a dataset, and learns from its answers: how difficult each sample is, where a
 //! prompt is ambiguous, and which reasoning leads to a right answer.
 //!
-//! 1. [`input`] reads the samples. The answers come from a model or a [`file`](mod@file).
-//! 2. `judge` scores an answer with the scorer of `evaluate`, and compares it with the true function.
+//! 1. [`input`] reads the samples.
+//! 2. The crate `evaluate` gets an answer, scores it, and compares it with the true function.
 //! 3. [`solver`] does this for all answers to a sample, improves the sample, and asks again. `revise` gives wrong answers
 //!    another turn.
 //! 4. [`output`] writes the rows that result part by part, and [`counts`] adds them up.
 //! 5. [`pages`] writes the report and the dataset card.
 //!
-//! A row of `make-episodes` is played with tools (`play`). [`scorecard`] only scores a model on fixed tasks.
+//! A row of `make-episodes` is played with tools (`episodes`).
 //! [`estimate`] says beforehand what the answers would cost, and [`batch`] writes the requests for another program to send.
 
 pub mod batch;
 pub mod counts;
 mod episodes;
 pub mod estimate;
-pub mod file;
 pub mod input;
-mod judge;
 pub mod output;
 pub mod pages;
-mod play;
 mod revise;
-pub mod scorecard;
 pub mod solver;

@@ -14,15 +14,17 @@ use dataset::{
     input::{SPLIT, split_name},
     output::{Format, Layout, PartWriter, rows::Row},
 };
+use evaluate::{outcome::Outcome, scoreboard::Scoreboard, source::Source};
 use futures_util::{StreamExt as _, stream};
 use llm::store::AnswerStore;
 use records::{Rejection, Sample, reason::Reason};
 use runtime::{error::Failure, failpoint, output_folder::OutputFolder, progress::Progress, saved_state::Journal};
+use serde::{Deserialize, Serialize};
 
 use crate::{
     counts::Counts,
     input::Part,
-    solver::{Solved, Solver, Source},
+    solver::{Solved, Solver},
 };
 
 /// The output folder.
@@ -33,6 +35,16 @@ pub struct Output<'a> {
     pub layout: Layout,
     /// Samples with another pass rate are rejected.
     pub pass_rate: Option<RangeInclusive<f64>>,
+}
+
+/// A line of `parts.jsonl`.
+#[derive(Default, Serialize, Deserialize)]
+struct FinishedPart {
+    #[serde(flatten)]
+    counts: Counts,
+    /// Empty up to 0.6.0.
+    #[serde(default)]
+    scoreboard: Scoreboard,
 }
 
 /// A piece of work, in the order of the input.
@@ -53,16 +65,17 @@ impl Output<'_> {
         total: u64,
         concurrency: usize,
     ) -> Result<Counts, Failure> {
-        let (mut journal, done) = Journal::open_records::<Counts>(&self.folder.state_file("parts.jsonl"))?;
-        let mut counts = Counts::default();
-        for (part, own) in parts.iter().zip(&done) {
+        let (mut journal, done) = Journal::open_records::<FinishedPart>(&self.folder.state_file("parts.jsonl"))?;
+        let (mut counts, mut board, finished) = (Counts::default(), Scoreboard::default(), done.len());
+        for (part, FinishedPart { counts: own, scoreboard }) in parts.iter().zip(done) {
             self.folder.ensure_has_shard(part.file.number, own.samples, 0)?;
             self.folder.ensure_has_shard(part.position, 0, own.rejected)?;
-            counts.add(own);
+            counts.add(&own);
+            board.add(scoreboard);
         }
+        let old_answers = solver.source.model().map_or(0, |_| counts.answers + counts.revisions);
         let has_failed = Cell::new(false);
-        let steps =
-            parts.iter().skip(done.len()).flat_map(|part| self.steps_of(part)).take_while(|_| !has_failed.get());
+        let steps = parts.iter().skip(finished).flat_map(|part| self.steps_of(part)).take_while(|_| !has_failed.get());
         let solve = async |step: anyhow::Result<_>| -> Result<_, Failure> {
             Ok(match step? {
                 Step::Sample(part, (sample, log)) if Sample::is_episode(&sample) => {
@@ -89,6 +102,9 @@ impl Output<'_> {
                         Some(writers) => writers,
                         none => none.insert(Writers::new(self, part)?),
                     };
+                    let missing = if solved.problem.is_some() { Outcome::NotScoreable } else { Outcome::Unanswered };
+                    let outcomes = solved.outcomes.iter().copied().chain(std::iter::repeat(missing));
+                    writers.scoreboard.add_task(part.split, &solved.sample.id, outcomes.take(solver.attempts as usize));
                     let rejection = self.rejection(&solved, part);
                     writers.add(solved, rejection)?;
                     let answers = counts.answers + writers.counts.answers;
@@ -97,12 +113,15 @@ impl Output<'_> {
                 Ok(Step::End(part)) => {
                     let of_part = writers.take().map(Writers::finish).transpose()?.unwrap_or_default();
                     journal.append_record(&of_part)?;
-                    counts.add(&of_part);
+                    counts.add(&of_part.counts);
+                    board.add(of_part.scoreboard);
                     failpoint::pass("solve.part_done");
                     fs::remove_file(self.log_path(part))?;
                 }
             }
         }
+        let totals = board.totals(old_answers + solver.source.old_answers());
+        counts.result = (totals.tasks == counts.items).then_some(totals);
         failure.map_or(Ok(counts), Err)
     }
 
@@ -149,6 +168,7 @@ struct Writers {
     preferences: PartWriter<Preference>,
     transcripts: PartWriter<Transcript>,
     counts: Counts,
+    scoreboard: Scoreboard,
 }
 
 impl Writers {
@@ -174,6 +194,7 @@ impl Writers {
             preferences: writer(folder, part, plain)?,
             transcripts: writer(folder, part, plain)?,
             counts: Counts::default(),
+            scoreboard: Scoreboard::default(),
         })
     }
 
@@ -193,13 +214,13 @@ impl Writers {
         }
     }
 
-    fn finish(self) -> anyhow::Result<Counts> {
+    fn finish(self) -> anyhow::Result<FinishedPart> {
         self.samples.finish()?;
         self.rejections.finish()?;
         self.answers.finish()?;
         self.demonstrations.finish()?;
         self.preferences.finish()?;
         self.transcripts.finish()?;
-        Ok(self.counts)
+        Ok(FinishedPart { counts: self.counts, scoreboard: self.scoreboard })
     }
 }

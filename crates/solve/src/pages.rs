@@ -78,6 +78,7 @@ pub fn report(run: &Manifest<Counts>, out: &Path) -> anyhow::Result<String> {
     let values = json!({
         "run": run,
         "counts": run.counts,
+        "result": run.counts.result.as_ref().map(ToString::to_string),
         "warnings": run.counts.warnings(),
         "bins": BINS,
         "sections": sections,

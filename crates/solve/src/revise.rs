@@ -1,12 +1,13 @@
 //! Shows a model why its answer is wrong, and lets it try again.
 
 use dataset::output::answers::{Message, Verdict};
-use evaluate::model::Model;
+use evaluate::{
+    judge::{Finding, Judge},
+    model::Model,
+};
 use llm::{Answer, store::AnswerStore};
 use records::Sample;
 use runtime::error::Failure;
-
-use crate::judge::{Finding, Judge};
 
 const FEEDBACK: &str = include_str!("../../../prompts/revise.txt");
 
@@ -42,7 +43,7 @@ impl Conversation<'_> {
             let (said, feedback) = (answer.without_reasoning(), FEEDBACK.trim().replace("{failure}", failure));
             request.add_turn(&said, &feedback);
             turns.extend([Message::assistant(said), Message::user(feedback)]);
-            let Some(answer) = self.model.ask(&request, self.log).await? else { break };
+            let Ok(answer) = self.model.ask(&request, self.log).await? else { break };
             let Some(finding) = self.judge.judge(self.sample, &answer).await? else { break };
             revisions.push(Revision { turns: turns.clone(), answer, finding });
         }

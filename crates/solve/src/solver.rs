@@ -4,11 +4,14 @@ use assemble::{Assembler, with_counterexample};
 use dataset::output::answers::{Demonstration, Message, Preference, ScoredAnswer, Transcript, Verdict};
 use evaluate::{
     DEFAULT_TOLERANCE,
+    attempt::{Judged, outcome_of},
     comparison::Referee,
-    model::Model,
+    judge::{Finding, Judge},
     oracle::{code_of, function_of},
+    outcome::Outcome,
     reward::Task,
     runner::ProgramRunner,
+    source::Source,
 };
 use futures_util::future::join_all;
 use llm::{Answer, store::AnswerStore};
@@ -18,8 +21,6 @@ use runtime::error::Failure;
 
 use crate::{
     counts::Counts,
-    file::AnswerFile,
-    judge::{Finding, Judge},
     revise::{Conversation, Revision},
 };
 
@@ -27,14 +28,6 @@ use crate::{
 pub const DEFAULT_ATTEMPTS: u32 = 8;
 /// A prompt gains at most this many examples.
 const MAX_ADDED_EXAMPLES: usize = 6;
-
-/// Where the answers come from.
-pub enum Source {
-    /// A model is asked.
-    Model(Box<Model>),
-    /// The user has brought them.
-    File(AnswerFile),
-}
 
 /// Works on samples.
 pub struct Solver<'a> {
@@ -46,8 +39,8 @@ pub struct Solver<'a> {
     pub assembler: Assembler,
     /// The name of the model.
     pub model_name: String,
-    /// Number of answers to a prompt. `None` takes all of a file.
-    pub attempts: Option<u32>,
+    /// Number of answers to a prompt.
+    pub attempts: u32,
     /// Whether answers are compared with the true function, so that samples can change.
     pub improves: bool,
     /// How many changed prompts of a sample a model answers.
@@ -62,6 +55,8 @@ pub(crate) struct Solved {
     pub sample: Sample,
     /// Why no answer to it can be scored.
     pub problem: Option<String>,
+    /// Of the attempts at the prompt as it came.
+    pub outcomes: Vec<Outcome>,
     pub answers: Vec<ScoredAnswer>,
     pub demonstrations: Vec<Demonstration>,
     pub preferences: Vec<Preference>,
@@ -129,27 +124,19 @@ impl Solver<'_> {
         round: u32,
         log: &AnswerStore,
     ) -> Result<Vec<Attempt>, Failure> {
-        let sample = &solved.sample;
-        let mut answers = match self.source {
-            Source::File(file) => file.answers(&sample.id)?,
-            Source::Model(model) => {
-                let ask = async |number| model.ask(&model.request(sample, &format!("{round}/{number}"))?, log).await;
-                // After a failure, the answers that are on their way still have to be saved.
-                let numbers = 0..self.attempts.unwrap_or(DEFAULT_ATTEMPTS);
-                join_all(numbers.map(ask)).await.into_iter().collect::<Result<_, Failure>>()?
-            }
-        };
-        answers.truncate(self.attempts.map_or(usize::MAX, |count| count as usize));
-        let mut findings = judge.judge_all(sample, &answers.iter().flatten().collect::<Vec<_>>()).await?.into_iter();
+        let made = self.source.attempt(judge, &solved.sample, self.attempts, Some(round), log).await?;
+        if round == 0 {
+            solved.outcomes = made.iter().map(outcome_of).collect();
+        }
         let mut attempts = Vec::new();
-        for (number, answer) in answers.into_iter().enumerate() {
-            match answer.and_then(|answer| Some(Attempt { round, number, answer, finding: findings.next()?? })) {
-                Some(attempt) => {
-                    solved.note(&attempt, 0, &attempt.answer, &attempt.finding);
-                    attempts.push(attempt);
-                }
-                None => solved.counts.unanswered += 1,
-            }
+        for (number, attempt) in made.into_iter().enumerate() {
+            let Ok(Judged { answer, finding, .. }) = attempt else {
+                solved.counts.unanswered += 1;
+                continue;
+            };
+            let attempt = Attempt { round, number, answer, finding };
+            solved.note(&attempt, 0, &attempt.answer, &attempt.finding);
+            attempts.push(attempt);
         }
         Ok(attempts)
     }
@@ -259,8 +246,8 @@ fn for_training(sample: &Sample, answer: &Answer, verdict: Verdict) -> Option<Ve
 
 impl Solved {
     pub fn new(sample: Sample, problem: Option<String>) -> Self {
-        let (answers, demonstrations, preferences, transcripts, counts) = Default::default();
-        Self { sample, problem, answers, demonstrations, preferences, transcripts, counts }
+        let (outcomes, answers, demonstrations, preferences, transcripts, counts) = Default::default();
+        Self { sample, problem, outcomes, answers, demonstrations, preferences, transcripts, counts }
     }
 
     fn note(&mut self, attempt: &Attempt, turn: u32, answer: &Answer, finding: &Finding) {

@@ -6,6 +6,8 @@ use std::{
 };
 
 use assemble::{AssembleSettings, Assembler};
+use dataset::output::{Layout, features, rows::Row};
+use records::Sample;
 use runtime::error::Failure;
 use serde::Deserialize;
 use serde_json::{Value, json};
@@ -59,7 +61,7 @@ pub struct Catalog {
 
 impl Catalog {
     /// Returns the `tasks`, or without `indices` the `length` of the sequence, and the `name` of its files. If a name is not
-    /// known, the response is `{"needs_files": true}`.
+    /// known, the response is `{"needs_files": true}`. A task that cannot be made is null, and `problems` says why.
     ///
     /// # Errors
     /// [`Failure::Usage`] if the request or a file has a fault. Otherwise the sandboxes failed.
@@ -79,15 +81,19 @@ impl Catalog {
         let (least, most) = rules.unwrap_or((1, u32::MAX));
         let sequence = Sequence::new(workshop, &functions, least..=most, form, &assembler);
         if indices.is_empty() {
-            return Ok(json!({ "name": name, "length": sequence.length_up_to(u64::MAX).await? }));
+            let length = sequence.length_up_to(u64::MAX).await?;
+            let [columns, chat_columns] =
+                [false, true].map(|chat| features::in_parquet(&Sample::columns(Layout { chat, ..Layout::default() })));
+            return Ok(json!({ "name": name, "length": length, "columns": columns, "chat_columns": chat_columns }));
         }
-        let mut rows = Vec::new();
+        let (mut rows, mut problems) = (Vec::new(), Vec::new());
         for (index, task) in indices.iter().zip(sequence.tasks(&indices, |_| ()).await?) {
-            let unmade =
-                |cause| Failure::Usage(format!("task {index}, of {}, cannot be made: {cause}", task.source.id));
-            rows.push(json!(task.samples.map_err(unmade)?.first()));
+            rows.push(json!(task.samples.as_ref().ok().and_then(|samples| samples.first())));
+            if let Err(cause) = task.samples {
+                problems.push(format!("task {index}, of {}, cannot be made: {cause}", task.source.id));
+            }
         }
-        Ok(json!({ "name": name, "tasks": rows }))
+        Ok(json!({ "name": name, "tasks": rows, "problems": problems }))
     }
 
     fn functions(

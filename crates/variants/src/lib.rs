@@ -11,6 +11,7 @@
 //!
 //! Whatever parses or runs a user's code is in the Python package `variants_lab`, which [`Lab`] runs in a sandbox.
 
+pub mod baselines;
 pub mod catalog;
 mod check;
 pub mod curriculum;
@@ -27,6 +28,7 @@ pub mod source;
 pub mod starter;
 mod survey;
 pub mod switches;
+mod texts;
 pub mod user_input;
 
 pub use lab::{Lab, Workshop};

@@ -17,7 +17,7 @@ use runtime::random::Random;
 
 use crate::{
     form::Form,
-    switches::{Switch, Switched, capitalised},
+    switches::{self, Switch, Switched, capitalised},
 };
 
 const TEMPLATE: &str = include_str!("../../../prompts/variant.jinja");
@@ -172,7 +172,7 @@ fn as_executed(id: &str, switched: &Switched, variant: &Variant) -> ExecutedFunc
 pub fn without_rules(task: &Sample) -> Option<String> {
     let (switched, values) =
         (Switched::read(task.traits.switched_code.as_ref()?).ok()?, task.traits.switches.as_ref()?);
-    let is_on = |name: &str| values.get(name).is_some_and(|it| *it == true);
+    let is_on = |name: &str| values.get(name).and_then(switches::is_on) == Some(true);
     let settings = switched.switches.iter().map(|it| (it.name.clone(), it.off.is_some() && is_on(&it.name)));
     let line = |(name, is_on): (String, bool)| format!("{name} = {}\n", if is_on { "True" } else { "False" });
     let code = settings.chain(switched.fixed.clone()).map(line).collect::<String>() + &switched.program;
@@ -186,7 +186,7 @@ pub fn without_rules(task: &Sample) -> Option<String> {
 
 /// The sentences of a variant's prompt that are true of it: its rules, and one half of each choice.
 pub fn sentences_that_hold(switched_code: &str, values: &serde_json::Map<String, serde_json::Value>) -> Vec<String> {
-    let holding = |Switch { name, on, off }| match (values.get(&name).is_some_and(|it| *it == true), off) {
+    let holding = |Switch { name, on, off }| match (values.get(&name).and_then(switches::is_on) == Some(true), off) {
         (true, None) => Some(on),
         (true, Some(_)) => Some(capitalised(&on)),
         (false, off) => off.as_deref().map(capitalised),

@@ -13,6 +13,7 @@ use crate::{
     lab::Workshop,
     survey::{Packed, Survey},
     switches::Switched,
+    texts,
 };
 
 /// A Python file with one function with switches, and its generator.
@@ -50,6 +51,9 @@ impl Function {
         if let Err(error) = with_module(&text, |_| ()) {
             let line = error.line.map(|line| format!(":{line}")).unwrap_or_default();
             return Err(Failure::Usage(format!("{}{line}: it is not valid Python: {}", file.path, error.message)));
+        }
+        if let Some((line, problem)) = texts::first_computed(&text) {
+            return Err(Failure::Usage(format!("{}:{line}: {problem}", file.path)));
         }
         let switched = Switched::read(&text).map_err(refusal)?;
         if switched.summary.is_empty() {

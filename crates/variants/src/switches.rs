@@ -165,6 +165,16 @@ impl Switched {
     }
 }
 
+/// Reads a value of the column `switches`, also as another program has saved it.
+pub fn is_on(value: &serde_json::Value) -> Option<bool> {
+    let text = value.as_str().map_or_else(|| value.to_string(), str::to_lowercase);
+    match text.as_str() {
+        "true" | "1" | "1.0" => Some(true),
+        "false" | "0" | "0.0" | "null" => Some(false),
+        _ => None,
+    }
+}
+
 /// The text with a capital first letter.
 pub fn capitalised(text: &str) -> String {
     let mut characters = text.chars();

@@ -13,7 +13,7 @@ use runtime::{error::Failure, output_folder::is_written_by_us, print_note};
 
 use crate::{
     source::{File, Function, Source},
-    switches::Switched,
+    switches::{Switched, is_on},
 };
 
 /// The Python files and datasets that the user has named as input.
@@ -71,16 +71,20 @@ impl Inputs {
                 continue;
             };
             let Source { function, taken, .. } = found.place_of(code, || {
-                let switched =
-                    Switched::read(code).map_err(|problem| invalid(format!("`switched_code`: {problem}")))?;
+                let switched = Switched::read(&python::normalize(code))
+                    .map_err(|problem| invalid(format!("`switched_code`: {problem}")))?;
                 let (id, Sample { traits, meta, provenance, .. }) = (sample.function_id().to_owned(), sample.clone());
                 let shared = Sample { traits, meta, provenance, ..Sample::default() };
                 Ok(Source::new(id, is_for_validation, || Function { shared, switched }))
             })?;
             let values = sample.traits.switches.as_ref().ok_or_else(|| invalid("`switches` is empty".into()))?;
             let switched = &function.switched;
-            let is_on = |bit: &usize| values.get(&switched.switches[*bit].name).is_some_and(|it| *it == true);
-            taken.insert((0..switched.switches.len()).filter(is_on).map(|bit| 1 << bit).sum());
+            let mut setting = 0;
+            for (bit, switch) in switched.switches.iter().enumerate() {
+                let unclear = || invalid(format!("`switches`: {} is neither true nor false", switch.name));
+                setting |= u32::from(values.get(&switch.name).map_or(Some(false), is_on).ok_or_else(unclear)?) << bit;
+            }
+            taken.insert(setting);
         }
         if found.sources.is_empty() {
             let remedy = "`case2code run INPUT --derive --variants N` makes such samples";
@@ -117,7 +121,9 @@ struct Found {
 
 impl Found {
     fn place_of(&mut self, code: &str, read: impl FnOnce() -> Result<Source, Failure>) -> Result<&mut Source, Failure> {
-        let place = *self.places.entry(blake3::hash(code.as_bytes())).or_insert(self.sources.len());
+        // Other programs change line ends, and trim cells.
+        let lines = Vec::from_iter(code.trim().split(['\r', '\n']).map(str::trim_end).filter(|line| !line.is_empty()));
+        let place = *self.places.entry(blake3::hash(lines.join("\n").as_bytes())).or_insert(self.sources.len());
         if place == self.sources.len() {
             let mut source = read()?;
             // Two runs or folders may have given one id to different functions.

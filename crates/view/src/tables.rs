@@ -122,7 +122,7 @@ fn verdicts(folder: &Path) -> Rows {
     }
     Box::new(input::rows(&folder.join("verdicts.jsonl"), None).map(move |row| {
         let (_, mut row) = row?;
-        let id = row.remove("gen_answer_id").unwrap_or_default();
+        let id = row.remove("gen_answer_id").or_else(|| row.remove("id")).unwrap_or_default();
         let index = row.get("index").and_then(Value::as_u64).unwrap_or(0) as usize;
         row.extend(answers.get(&id.to_string()).and_then(|all| Some(("answer".to_owned(), all.get(index)?.clone()))));
         row.insert("id".into(), id);

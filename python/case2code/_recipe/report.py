@@ -7,7 +7,6 @@ from pathlib import Path
 from matplotlib.figure import Figure
 
 from .data import SETS, Row
-from .scoring import wilson
 
 LINES = {"sft": ("model", "tab:blue"), "control": ("control", "tab:gray")}
 
@@ -23,8 +22,7 @@ def table(results: Row) -> str:
         lines.append(f"{stage:10}" + "".join(f"{cell:>22}" for cell in cells))
     lines.append("")
     for name, it in results["groups"].items():
-        share = with_interval(it["mixed"], *wilson(it["mixed"], it["groups"]))
-        lines.append(f"groups with mixed rewards, {name}: {share} of {it['groups']}")
+        lines.append(f"groups with mixed rewards, {name}: {it['mixed']:.0%} of {it['groups']}")
     for when, it in results["test_set"].items():
         share = with_interval(it["share"], it["low"], it["high"])
         lines.append(f"test set {when} training: {it['solved']} of {it['tasks']}, {share}")

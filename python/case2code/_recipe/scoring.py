@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 import json
-import math
 import statistics
 import subprocess
+import tempfile
 from pathlib import Path
 from typing import Any
 
@@ -17,15 +17,26 @@ from .data import Row, conversation, read_test_set
 
 # So many answers are written at once, to prompts of so many tokens with their padding.
 BATCH, BATCH_TOKENS = 24, 6_000
-Z_95 = 1.96
 
 
-def wilson(share: float, count: int) -> tuple[float, float]:
-    """Wilson's 95% interval for a share of so many trials."""
-    weight = Z_95**2 / count
-    middle = (share + weight / 2) / (1 + weight)
-    half = Z_95 * math.sqrt(share * (1 - share) / count + weight / (4 * count)) / (1 + weight)
-    return max(0.0, middle - half), min(1.0, middle + half)
+def write_rows(file: Path, rows: list[Row]) -> Path:
+    file.write_text("".join(json.dumps(row) + "\n" for row in rows))
+    return file
+
+
+def evaluate(data: Path, tasks: list[Row], answers: list[str], folder: Path) -> Row:
+    """Lets ``case2code eval`` score one answer to each task of a file. It writes its report to the folder."""
+    rows = [{"id": task["id"], "completions": [text]} for task, text in zip(tasks, answers)]
+    flags = [f"--data={data}", f"--completions={write_rows(folder.with_suffix('.jsonl'), rows)}", f"--out={folder}"]
+    done = subprocess.run([program(), "eval", *flags], env=environment(), check=False, capture_output=True, text=True)
+    if done.returncode:
+        raise RuntimeError(f"the answers could not be scored; the same command tries again\n{done.stderr}")
+    result = json.loads((folder / "summary.json").read_text())["result"]
+    score, attempts = result["scored"], result["attempts"]
+    if score["score"] is None:
+        raise RuntimeError(f"no answer has a score: {attempts}")
+    counts = {"solved": attempts["right"], "tasks": score["answers"], "attempts": attempts}
+    return {**counts, "share": score["score"], "low": score["low"], "high": score["high"]}
 
 
 def rewards_of(rows: list[Row], answers: list[str]) -> list[float]:
@@ -75,14 +86,9 @@ class Examiner:
     def score(self, rows: list[Row]) -> Row:
         """The share of solved tasks. As in ``case2code benchmark``, it and its interval count functions."""
         answers = self.answers([row["prompt"] for row in rows])
-        rewards = rewards_of(rows, answers)
-        by_function: dict[str, list[float]] = {}
-        for row, reward in zip(rows, rewards):
-            by_function.setdefault(row.get("family") or row["function_name"], []).append(reward)
-        share = statistics.mean(map(statistics.mean, by_function.values()))
-        low, high = wilson(share, len(by_function))
-        counts = {"solved": int(sum(rewards)), "tasks": len(rows)}
-        return {**counts, "share": share, "low": low, "high": high, "answers": answers}
+        with tempfile.TemporaryDirectory() as folder:
+            data = write_rows(Path(folder, "tasks.jsonl"), rows)
+            return {**evaluate(data, rows, answers, Path(folder, "scores")), "answers": answers}
 
     def loss(self, rows: list[Row]) -> float:
         """The mean loss of a token in the true answers."""
@@ -106,12 +112,4 @@ class Examiner:
         """pass@1 on a test set in the published form. ``case2code eval`` writes its report to the folder."""
         items = read_test_set(file)
         answers = self.answers([item["prompt"] for item in items])
-        completions = folder.with_suffix(".jsonl")
-        lines = [json.dumps({"id": item["id"], "completion": text}) + "\n" for item, text in zip(items, answers)]
-        completions.write_text("".join(lines))
-        flags = [f"--data={file}", f"--completions={completions}", f"--out={folder}"]
-        subprocess.run([program(), "eval", *flags], env=environment(), check=True, stdout=subprocess.DEVNULL)
-        score = json.loads((folder / "summary.json").read_text())["pass_at"]["1"]["clean"]
-        low, high = wilson(score["unbiased"], score["items"])
-        counts = {"solved": score["passed"], "tasks": score["items"]}
-        return {**counts, "share": score["unbiased"], "low": low, "high": high}
+        return evaluate(file, items, answers, folder)

@@ -11,13 +11,14 @@ use std::{
 };
 
 use axum::{
-    Router,
     extract::State,
     http::{StatusCode, header},
     response::{IntoResponse, Response},
     routing::{get, post},
 };
 use serde_json::json;
+
+use crate::chat;
 
 /// A prepared reply.
 #[derive(Clone, Copy, Debug)]
@@ -76,15 +77,11 @@ pub async fn serve_failing_on(faults: &[(&'static str, Reply)]) -> (String, Arc<
 
 async fn start(script: Script) -> (String, Arc<Script>) {
     let script = Arc::new(script);
-    let app = Router::new()
+    let app = chat::routes(complete)
         .route("/v1/models", get(list_models))
-        .route("/v1/chat/completions", post(complete))
         .route("/v1/completions", post(complete))
         .with_state(Arc::clone(&script));
-    let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.expect("a free port");
-    let address = listener.local_addr().expect("it is bound");
-    tokio::spawn(async move { axum::serve(listener, app).await });
-    (format!("http://{address}/v1"), script)
+    (chat::serve_app(app) + "/v1", script)
 }
 
 async fn list_models(State(script): State<Arc<Script>>) -> Response {

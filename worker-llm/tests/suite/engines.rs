@@ -5,16 +5,13 @@ use std::sync::{
     atomic::{AtomicUsize, Ordering},
 };
 
-use axum::{
-    Router,
-    http::StatusCode,
-    routing::{get, post},
-};
+use axum::{http::StatusCode, routing::get};
 use queue::stage::{Stage, StageError, Verdict};
 use records::{GeneratedInputs, reason::Reason};
 use serde_json::{Value, json};
 
 use crate::{
+    chat,
     client::{record_of, start_writer, task},
     fake::BLOCK,
 };
@@ -34,11 +31,8 @@ async fn serve(
         let (status, response) = reply(tokens, body["max_tokens"].as_u64().expect("a limit"));
         std::future::ready((status, response.to_string()))
     };
-    let app = Router::new().route("/v1/chat/completions", post(complete)).fallback(get(listing.to_string()));
-    let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.expect("a free port");
-    let url = format!("http://{}/v1", listener.local_addr().expect("it is bound"));
-    tokio::spawn(async move { axum::serve(listener, app).await });
-    (url, calls)
+    let app = chat::routes(complete).fallback(get(listing.to_string()));
+    (chat::serve_app(app) + "/v1", calls)
 }
 
 fn answer(fingerprint: &str, prompt_tokens: u64, completion_tokens: u64) -> (StatusCode, Value) {
@@ -88,6 +82,14 @@ async fn a_prompt_that_is_too_long_costs_one_call() {
     }
     assert_eq!(calls.load(Ordering::SeqCst), 3 + 2, "two requests test the server");
     assert!(writer.budget().failure().is_none());
+}
+
+#[tokio::test]
+async fn a_prompt_that_is_cut_to_half_of_the_context_is_noticed() {
+    let listing = json!({ "data": [{ "id": "m" }], "models": [{ "name": "m", "context_length": 70 }] });
+    let (url, _) = serve(listing, |tokens, _| answer("fp_ollama", if tokens < 70 { tokens } else { 37 }, 20)).await;
+    let result = start_writer(&url, &[]).await.expect("it starts").process(task("x"), 7).await;
+    assert!(refusal_of(result).contains("has cut the prompt"));
 }
 
 #[tokio::test]

@@ -2,6 +2,8 @@
 
 #![allow(clippy::expect_used, missing_docs, reason = "a test fails by panicking")]
 
+#[path = "../chat/mod.rs"]
+mod chat;
 #[path = "../fake/mod.rs"]
 mod fake;
 

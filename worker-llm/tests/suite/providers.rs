@@ -2,16 +2,13 @@
 
 use std::sync::{Arc, Mutex};
 
-use axum::{
-    Router,
-    http::{HeaderMap, StatusCode, Uri},
-    routing::post,
-};
+use axum::http::{HeaderMap, StatusCode, Uri};
 use queue::stage::{Stage, StageError, Verdict};
 use serde_json::{Value, json};
 use worker_llm::WriteTask;
 
 use crate::{
+    chat,
     client::{function, record_of, settings, start_writer, task},
     fake::BLOCK,
 };
@@ -34,11 +31,7 @@ async fn serve(reply: impl Fn(&Value) -> (u16, Value) + Clone + Send + Sync + 's
         }
         std::future::ready((StatusCode::from_u16(status).expect("a status"), answer.to_string()))
     };
-    let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.expect("a free port");
-    let url = format!("http://{}/v1", listener.local_addr().expect("it is bound"));
-    let app = Router::new().route("/v1/chat/completions", post(handler));
-    tokio::spawn(async move { axum::serve(listener, app).await });
-    (url, requests)
+    (chat::serve(handler), requests)
 }
 
 /// The requests about functions.

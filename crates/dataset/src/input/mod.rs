@@ -101,6 +101,13 @@ impl Dataset {
         self.columns.iter().any(|column| column == episodes::COLUMNS[0])
     }
 
+    /// The name of a split in a summary. A table that names no split may hold any.
+    pub fn split(&self, is_for_validation: bool) -> &'static str {
+        let has_column = self.columns.iter().any(|column| column == SPLIT);
+        let has_splits = self.folder.is_some() || has_column || self.files.iter().any(|file| file.is_for_validation);
+        if has_splits { split_name(is_for_validation) } else { "unnamed" }
+    }
+
     /// All samples in order, each with whether it is for validation.
     pub fn samples(&self) -> impl Iterator<Item = Result<(Sample, bool), Failure>> + Send + use<'_> {
         self.files.iter().flat_map(|file| samples(file).map(|sample| Ok((sample?, file.is_for_validation))))

@@ -15,6 +15,11 @@ pub fn declaration(columns: &[Column]) -> String {
     format!("  features: {}\n", columns.iter().map(feature).collect::<Value>())
 }
 
+/// The types that the columns have in Parquet files, in the same form.
+pub fn in_parquet(columns: &[Column]) -> Value {
+    columns.iter().map(|column| field(column.name, &column.column_type.arrow_type().0)).collect()
+}
+
 fn field(name: &str, data_type: &DataType) -> Value {
     match data_type {
         DataType::List(element) => json!({"name": name, "list": value_type(element.data_type())}),

@@ -48,8 +48,30 @@ const INNER_FIELDS: [&str; 4] = ["body", "choices", "outputs", "candidates"];
 /// The fields that hold one answer.
 const TEXT_FIELDS: [&str; 7] = ["message", "content", "parts", "output", "text", "generated_text", "response"];
 
+/// The text of one answer, in any form that a table of answers may have. It is empty if the answer is cut off.
+///
+/// # Errors
+/// The value is no answer, or holds several. Scoring it as wrong would hide the caller's mistake.
+pub fn one_answer(value: &Value) -> Result<String, String> {
+    let text = answer_text(value);
+    if !text.trim().is_empty() {
+        return Ok(text);
+    }
+    // A model may have said nothing, or only have called tools.
+    let is_message = |it: &Value| it["role"].is_string() || it["type"].as_str().is_some_and(|kind| kind != "error");
+    if value.as_array().map_or_else(|| is_message(value), |items| items.iter().all(is_message)) {
+        return Ok(message(value).text);
+    }
+    match &answers_in(value)?[..] {
+        [Some(answer)] if answer.is_filtered => Err(format!("it is a request that has failed: {}", answer.text)),
+        [Some(answer)] if !answer.is_cut_off => Ok(answer.text.clone()),
+        [_] => Ok(String::new()),
+        several => Err(format!("it holds {} values; give one answer, as a text or as messages", several.len())),
+    }
+}
+
 /// The text that a model wrote, given a text, a message, or a list of messages or parts. Anything else is empty.
-pub fn answer_text(value: &Value) -> String {
+fn answer_text(value: &Value) -> String {
     match value {
         Value::String(text) => text.clone(),
         Value::Array(items) => items.iter().fold(String::new(), |all, item| {

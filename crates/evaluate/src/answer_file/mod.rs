@@ -9,7 +9,7 @@ use runtime::error::Failure;
 use serde_json::{Map, Value};
 
 use self::cell::listed;
-pub use self::cell::{TRUNCATED_MARK, answer_text};
+pub use self::cell::{TRUNCATED_MARK, one_answer};
 use crate::table::{self, RowKind};
 
 /// In the `custom_id` of a batch of version 0.3.0, this and the number of the attempt follow the id.

@@ -7,6 +7,7 @@ use std::{
     time::Duration,
 };
 
+use backon::{BackoffBuilder, ExponentialBuilder};
 use reqwest::{Method, RequestBuilder, header::CONTENT_TYPE};
 use runtime::{error::Failure, failpoint, log_throttle::LogThrottle, print_note};
 use serde_json::{Value, json};
@@ -59,7 +60,8 @@ pub(super) async fn wait_for_results(
     provider: &Endpoint,
     waits: bool,
 ) -> Result<(Ending, Vec<PathBuf>), Failure> {
-    let (mut pause, throttle) = (FIRST_PAUSE, LogThrottle::default());
+    let pauses = ExponentialBuilder::new().with_min_delay(FIRST_PAUSE).with_max_delay(MAX_PAUSE).without_max_times();
+    let (mut pauses, throttle) = (pauses.build(), LogThrottle::default());
     print_note!("{}: waiting for the provider to answer {} requests", batch.name, batch.requests.len());
     loop {
         provider.wait_out_pause().await;
@@ -92,8 +94,7 @@ pub(super) async fn wait_for_results(
             }
             Err(StepError::Provider(_)) => {}
         }
-        tokio::time::sleep(pause).await;
-        pause = (2 * pause).min(MAX_PAUSE);
+        tokio::time::sleep(pauses.next().unwrap_or(MAX_PAUSE)).await;
     }
 }
 

@@ -11,7 +11,6 @@
 mod api;
 mod deferred;
 mod files;
-mod mode;
 mod result_file;
 mod saved;
 
@@ -24,17 +23,15 @@ use std::{
 use futures_util::future::join_all;
 use runtime::{error::Failure, failpoint, print_note};
 
+pub use self::deferred::write_request_files;
 pub(crate) use self::saved::StoredAnswer;
-pub use self::{
-    deferred::write_request_files,
-    mode::{BatchArgs, BatchMode},
-};
 use self::{
     deferred::{DeferredRequests, MAX_BYTES, MAX_REQUESTS},
     result_file::ResultFile,
     saved::{Batch, Ending, Outcome},
 };
 use crate::{
+    batch_mode::BatchMode,
     budget::{Allowance, Budget, Usage},
     cache,
     error::{CallError, RequestError},

@@ -13,11 +13,11 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 use super::{
-    BatchMode,
     deferred::{DeferredRequests, Line},
     result_file::{ResultFile, results_in},
 };
 use crate::{
+    batch_mode::BatchMode,
     budget::Usage,
     cache,
     dialect::Dialect,

@@ -2,23 +2,20 @@
 
 use std::sync::atomic::Ordering;
 
+use backon::Retryable;
 use runtime::{attempt::StageError, error::Failure};
 use serde_json::Value;
 
-use super::{CallError, Client, FIRST_PAUSE, Reply, Request, unavailable};
+use super::{CallError, Client, PAUSES, Reply, Request, unavailable};
 use crate::{
-    batch::{BatchMode, TEST_STEP},
-    budget::Allowance,
-    dialect::Dialect,
-    error::RequestError,
-    http::Endpoint,
+    batch::TEST_STEP, batch_mode::BatchMode, budget::Allowance, dialect::Dialect, error::RequestError, http::Endpoint,
 };
 
 /// So many functions look for their answers at once. They only wait for the disk.
 pub(super) const CONCURRENCY: usize = 32;
 
-/// How often the provider is asked which fields it accepts, while it fails.
-const MAX_CHECKS: u32 = 4;
+/// How often the provider is asked again which fields it accepts, while it fails.
+const MAX_RETRIES: usize = 3;
 
 impl Client {
     /// Whether a request without an answer ends in [`StageError::Deferred`].
@@ -33,17 +30,14 @@ impl Client {
 
     /// Finds out which fields the provider accepts. A batch would need hours to show that.
     pub(super) async fn check_batch_provider(&self, provider: &Endpoint) -> Result<(), RequestError> {
-        for failures in 0..MAX_CHECKS {
-            match self.negotiate(provider).await {
-                Err(error) if error.code.eq_ignore_ascii_case("OperationNotSupported") => {
-                    self.takes_only_batches.store(true, Ordering::Relaxed);
-                    break;
-                }
-                Err(error) if !error.is_refusal() && !error.is_out_of_quota => {
-                    tokio::time::sleep(FIRST_PAUSE * 3u32.pow(failures)).await;
-                }
-                result => return result,
-            }
+        let is_only_for_batches = |error: &RequestError| error.code.eq_ignore_ascii_case("OperationNotSupported");
+        let may_pass =
+            |error: &RequestError| !error.is_refusal() && !error.is_out_of_quota && !is_only_for_batches(error);
+        let negotiate = || self.negotiate(provider);
+        match negotiate.retry(PAUSES.with_factor(3.0).with_max_times(MAX_RETRIES)).when(may_pass).await {
+            Err(error) if is_only_for_batches(&error) => self.takes_only_batches.store(true, Ordering::Relaxed),
+            Err(error) if !may_pass(&error) => return Err(error),
+            _ => {}
         }
         Ok(())
     }

@@ -84,7 +84,10 @@ impl Client {
             // It drops the first turns of a conversation, so that the count may be anything.
             Some(context) => {
                 let may_be_full = request.is_conversation() && 2 * request.estimated_tokens() > context;
-                may_be_full && self.ignores_start(endpoint, request, &reply).await
+                // Since 0.30.11, it cuts a single prompt to about half of the context.
+                let is_about_half = reply.prompt_tokens.abs_diff(context / 2) <= context / 32;
+                let may_be_cut = may_be_full || is_about_half || request.estimated_tokens() > context;
+                may_be_cut && self.ignores_start(endpoint, request, &reply).await
             }
             None => {
                 self.context.is_suspect(request, reply.prompt_tokens)

@@ -12,6 +12,7 @@ use std::{
     time::{Duration, Instant},
 };
 
+use backon::{BackoffBuilder, ExponentialBuilder};
 use futures_util::future::join_all;
 use runtime::{
     attempt::{ATTEMPT_DEADLINE, StageError},
@@ -21,7 +22,8 @@ use serde_json::{Value, json};
 use tokio::sync::OnceCell;
 
 use crate::{
-    batch::{BatchMode, Batches},
+    batch::Batches,
+    batch_mode::BatchMode,
     budget::{Budget, Usage},
     cache::Cache,
     dialect::Dialect,
@@ -47,8 +49,8 @@ const MAX_REFUSALS_WITH_FALLBACK: u32 = 2;
 /// An attempt that fails after this time is not repeated if the next one would end after the deadline.
 const SLOW_FAILURE: Duration = Duration::from_secs(60);
 
-/// Pause before the first retry. It doubles each time.
-const FIRST_PAUSE: Duration = Duration::from_millis(200);
+/// The pauses between retries, which double.
+const PAUSES: ExponentialBuilder = ExponentialBuilder::new().with_min_delay(Duration::from_millis(200));
 const MAX_PAUSE: Duration = Duration::from_secs(5);
 
 const CANARY_TIMEOUT: Duration = Duration::from_secs(30);
@@ -319,7 +321,7 @@ impl Client {
         if let Some(result) = self.ask_batches(request).await {
             return result;
         }
-        let (mut failures, mut next_pause) = (0, FIRST_PAUSE);
+        let (mut failures, mut pauses) = (0, PAUSES.with_max_delay(MAX_PAUSE).without_max_times().build());
         let mut last_error = "every LLM server is busy or fails".to_owned();
         let mut waiting_since = Instant::now();
         loop {
@@ -381,10 +383,10 @@ impl Client {
             self.record(lease.endpoint(), &Usage { retries: 1, ..Usage::default() });
             drop(lease);
             last_error = error.to_string();
-            if tokio::time::timeout_at(deadline.into(), tokio::time::sleep(next_pause)).await.is_err() {
+            let pause = tokio::time::sleep(pauses.next().unwrap_or(MAX_PAUSE));
+            if tokio::time::timeout_at(deadline.into(), pause).await.is_err() {
                 return Err(unavailable(last_error));
             }
-            next_pause = (next_pause * 2).min(MAX_PAUSE);
         }
     }
 

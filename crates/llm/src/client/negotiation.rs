@@ -2,7 +2,9 @@
 
 use std::time::Duration;
 
-use super::{Client, FIRST_PAUSE, MAX_FAILURES};
+use backon::Retryable;
+
+use super::{Client, MAX_FAILURES, PAUSES};
 use crate::{
     dialect::{Dialect, OPTIONAL_FIELDS},
     error::RequestError,
@@ -66,20 +68,19 @@ impl Client {
 
     /// Sends the probe in a dialect. Returns `None` if the server accepts it, and an error if that stays unknown.
     async fn refusal_of(&self, endpoint: &Endpoint, dialect: &Dialect) -> Result<Option<RequestError>, RequestError> {
-        let mut failures = 0;
-        loop {
+        let send = || async {
             if let Some(reason) = self.budget.why() {
                 return Err(RequestError::new(reason));
             }
             match self.send_in(dialect, endpoint, &self.probe).await {
-                Ok(_) => return Ok(None),
-                Err(error) if error.is_about_body() => return Ok(Some(error)),
-                Err(error) if error.is_rate_limit() && failures < MAX_FAILURES => {
-                    tokio::time::sleep(error.retry_after.unwrap_or(FIRST_PAUSE * 3u32.pow(failures))).await;
-                }
-                Err(error) => return Err(error),
+                Ok(_) => Ok(None),
+                Err(error) if error.is_about_body() => Ok(Some(error)),
+                Err(error) => Err(error),
             }
-            failures += 1;
-        }
+        };
+        send.retry(PAUSES.with_factor(3.0).with_max_times(MAX_FAILURES as usize))
+            .when(RequestError::is_rate_limit)
+            .adjust(|error, pause| pause.map(|usual| error.retry_after.unwrap_or(usual)))
+            .await
     }
 }

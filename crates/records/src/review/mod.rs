@@ -1,7 +1,7 @@
 //! The review of an executed function: what goes to the model, what comes back, and what the record keeps of it.
 
-mod judgement;
-mod record;
+pub(crate) mod judgement;
+pub(crate) mod record;
 
 use serde::{Deserialize, Serialize};
 

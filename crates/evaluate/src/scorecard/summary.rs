@@ -3,11 +3,11 @@
 use std::{collections::BTreeMap, fmt};
 
 use dataset::output::pages;
-use evaluate::score::Scoring;
 use serde::Serialize;
 use serde_json::{Value, json};
 
 use super::Scored;
+use crate::scoreboard::{Score, Scoreboard, Totals};
 
 /// The content of `summary.json`.
 #[derive(Serialize)]
@@ -15,6 +15,8 @@ pub struct Summary {
     format: u64,
     title: String,
     settings: Value,
+    /// Null without a model.
+    result: Option<Totals>,
     /// The model comes first, and then the baselines.
     players: Vec<Player>,
 }
@@ -28,32 +30,18 @@ struct Player {
     finish_reasons: BTreeMap<&'static str, u64>,
 }
 
-/// The mean reward, in which each function counts once, with a 95% interval.
-#[derive(Serialize)]
-struct Score {
-    functions: usize,
-    answers: usize,
-    /// Null without any answer.
-    score: Option<f64>,
-    low: f64,
-    high: f64,
-}
-
-impl Score {
-    fn of<'a>(answers: impl IntoIterator<Item = &'a Scored<'a>>, scoring: &Scoring) -> Self {
-        let mut by_function = BTreeMap::<&str, Vec<f64>>::new();
-        for (task, reward) in answers.into_iter().filter_map(|it| Some((it.details.task, it.reward?))) {
-            by_function.entry(task.function_id()).or_default().push(reward);
-        }
-        let means = by_function.values().map(|rewards| rewards.iter().sum::<f64>() / rewards.len() as f64);
-        let (score, interval) = scoring.mean_of(&Vec::from_iter(means)).unzip();
-        let (functions, [low, high]) = (by_function.len(), interval.unwrap_or([0.0, 1.0]));
-        Self { functions, answers: by_function.values().map(Vec::len).sum(), score, low, high }
+/// Adds up rows of one player.
+fn totals<'a>(rows: impl Iterator<Item = &'a Scored<'a>>, old_answers: u64) -> Totals {
+    let mut board = Scoreboard::default();
+    for of_task in Vec::from_iter(rows).chunk_by(|_, next| next.details.index > 0) {
+        board.add_task(of_task[0].details.split, of_task[0].id, of_task.iter().map(|row| row.outcome));
     }
+    board.totals(old_answers)
 }
 
 impl Summary {
-    pub(super) fn of(title: &str, settings: Value, scored: &[Scored], scoring: &Scoring) -> Self {
+    /// `old_answers` is `None` without a model.
+    pub(super) fn of(title: &str, settings: Value, scored: &[Scored], old_answers: Option<u64>) -> Self {
         let mut names = Vec::new();
         for answer in scored.iter().map(|row| &row.details) {
             if !names.contains(&answer.player) {
@@ -68,34 +56,32 @@ impl Summary {
                 if let Some(rules) = answer.rules {
                     by_rules
                         .entry(rules)
-                        .or_insert_with(|| Score::of(own().filter(|it| it.details.rules == Some(rules)), scoring));
+                        .or_insert_with(|| totals(own().filter(|it| it.details.rules == Some(rules)), 0).scored);
                 }
             }
-            Player { name: name.to_owned(), all: Score::of(own(), scoring), by_rules, finish_reasons }
+            Player { name: name.to_owned(), all: totals(own(), 0).scored, by_rules, finish_reasons }
         };
         let players = names.into_iter().map(player).collect();
-        Self { format: evaluate::format::FORMAT, title: title.to_owned(), settings, players }
+        let of_model = scored.iter().filter(|it| settings["model"] == it.details.player);
+        let result = old_answers.map(|count| totals(of_model, count));
+        Self { format: crate::format::FORMAT, title: title.to_owned(), settings, result, players }
     }
 
     pub(super) fn page(&self) -> anyhow::Result<String> {
+        let result = self.result.as_ref().map(Totals::to_string);
         pages::render(
             include_str!("report.html"),
-            &json!({ "summary": self, "identity": format!("{:#}", self.settings) }),
+            &json!({ "summary": self, "result": result, "identity": format!("{:#}", self.settings) }),
         )
-    }
-}
-
-impl fmt::Display for Score {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Self { functions, answers, score, low, high } = self;
-        let score = score.map_or("unknown".into(), |score| format!("{:.1}%", 100.0 * score));
-        write!(f, "{score:>7}  ({:.0}% to {:.0}%; {answers} answers, {functions} functions)", 100.0 * low, 100.0 * high)
     }
 }
 
 impl fmt::Display for Summary {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         writeln!(f, "{}", self.title)?;
+        if let Some(result) = &self.result {
+            write!(f, "{result}")?;
+        }
         for Player { name, all, by_rules, finish_reasons } in &self.players {
             writeln!(f, "\n{name}\n  all         {all}")?;
             for (rules, score) in by_rules.iter().filter(|_| all.score > Some(0.0)) {

@@ -2,10 +2,11 @@
 
 use python::literals::repr;
 use records::Sample;
-use variants::samples::without_rules;
+
+use crate::samples::without_rules;
 
 /// The name of each baseline that suits the task, and its answer.
-pub(super) fn answers(task: &Sample) -> Vec<(&'static str, String)> {
+pub fn answers(task: &Sample) -> Vec<(&'static str, String)> {
     let all = [("table of the examples", table(task)), ("all rules off", without_rules(task))];
     all.into_iter().filter_map(|(name, code)| Some((name, format!("```python\n{}\n```", code?)))).collect()
 }

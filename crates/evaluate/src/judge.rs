@@ -1,27 +1,31 @@
 //! Decides whether answers to a sample are right.
 
 use dataset::output::answers::Verdict;
-use evaluate::{
-    comparison::Referee,
-    oracle::fresh_calls,
-    reward::{Reward, Task},
-};
 use futures_util::future::try_join_all;
 use llm::Answer;
 use records::{Comparison, Difference, Example, Sample, Unknown};
 use runtime::error::Failure;
 use tokio::sync::OnceCell;
 
+use crate::{
+    comparison::Referee,
+    oracle::fresh_calls,
+    reward::{Reward, Task},
+};
+
 /// So many inputs on which an answer differs are offered to a sample.
 const MAX_DIFFERENCES: usize = 16;
 
+/// What is known about an answer.
 #[derive(Clone)]
 pub struct Finding {
+    /// Whether it is right.
     pub verdict: Verdict,
     /// What goes wrong, on a held-out test only if nowhere else. Empty for a right answer.
     pub failure: String,
     /// The held-out examples on which it has another result.
     pub failed_tests: Vec<usize>,
+    /// Fresh calls on which it has another result.
     pub differences: Vec<Example>,
 }
 
@@ -31,11 +35,18 @@ impl Finding {
         Self { verdict, failure, failed_tests: failed, differences: fresh }
     }
 
+    /// A right answer has no failure.
+    pub(crate) fn of_failure(failure: Option<String>) -> Self {
+        let verdict = if failure.is_none() { Verdict::Right } else { Verdict::Wrong };
+        Self::of(verdict, Difference { failure: failure.unwrap_or_default(), ..Difference::default() })
+    }
+
     /// Whether the answer earns the reward 1.
     pub fn passes(&self) -> bool {
         matches!(self.verdict, Verdict::Right | Verdict::Unknown | Verdict::Exposed)
     }
 
+    /// Whether the answer fits the prompt, but not the function.
     pub fn shows_ambiguity(&self) -> bool {
         matches!(self.verdict, Verdict::Exposed | Verdict::Ambiguous)
     }
@@ -43,6 +54,7 @@ impl Finding {
 
 /// Judges the answers to one sample and to its improved versions.
 pub struct Judge<'a> {
+    /// Runs them.
     pub referee: Referee<'a>,
     /// The sample as it came. `None` if answers are not compared with its function.
     pub original: Option<&'a Sample>,
@@ -59,8 +71,7 @@ impl Judge<'_> {
     /// Returns `None` if the sandboxes fail on this answer.
     pub async fn judge(&self, sample: &Sample, answer: &Answer) -> Result<Option<Finding>, Failure> {
         if answer.is_unfinished() {
-            let failure = "the answer is cut off".to_owned();
-            return Ok(Some(Finding::of(Verdict::Wrong, Difference { failure, ..Difference::default() })));
+            return Ok(Some(Finding::of_failure(Some("the answer is cut off".into()))));
         }
         let task = Task::of(sample, &answer.text);
         let Some(original) = self.original else { return self.by_tests(&task).await };

@@ -3,70 +3,28 @@
 use std::sync::Arc;
 
 use dataset::output::episodes::episode_row;
-use evaluate::{
-    comparison::Referee,
-    episode::{Episode, Row},
-    make_episodes::chat_tools,
-    model::Model,
-};
 use llm::{Answer, store::AnswerStore};
 use records::Sample;
 use runtime::error::Failure;
 use serde_json::{Value, json};
 
+use crate::{
+    attempt::{Attempt, Ending, Judged},
+    comparison::Referee,
+    episode::{Episode, Row},
+    judge::Finding,
+    make_episodes::chat_tools,
+    model::Model,
+    outcome::Outcome,
+};
+
 /// An episode ends after so many tool calls that cannot be read, or after so many beyond its budget.
 const MAX_MISTAKES: u32 = 3;
 
-/// How an episode has ended. Only an answer can win.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Ending {
-    Answer,
-    CutOff,
-    GarbledCalls,
-    TooManyCalls,
-    ContextFull,
-}
-
-impl Ending {
-    /// The value of the column `finish_reason`.
-    pub fn name(self) -> &'static str {
-        match self {
-            Self::Answer => "stop",
-            Self::CutOff => "length",
-            Self::GarbledCalls => "garbled_calls",
-            Self::TooManyCalls => "too_many_calls",
-            Self::ContextFull => "context_full",
-        }
-    }
-
-    fn describe(self) -> &'static str {
-        match self {
-            Self::Answer => "",
-            Self::CutOff => "the answer is cut off",
-            Self::GarbledCalls => "its tool calls cannot be read",
-            Self::TooManyCalls => "it went on calling tools when none was left",
-            Self::ContextFull => "the server refused a later turn, so the context is probably full",
-        }
-    }
-}
-
-/// A finished episode.
-pub(crate) struct Played {
-    pub ending: Ending,
-    /// The model's last turn.
-    pub answer: Answer,
-    /// `None` if it has won.
-    pub failure: Option<String>,
-    /// All turns, in the form that chat templates take.
-    pub messages: Vec<Value>,
-    /// Whether a tool call was garbled, or beyond the budget.
-    pub has_mistakes: bool,
-}
-
 /// The episodes of one row.
-pub(crate) struct Game<'a> {
+pub struct Game<'a> {
     referee: Referee<'a>,
-    sample: &'a Sample,
+    pub(crate) sample: &'a Sample,
     row: Arc<Row>,
     /// In the form of OpenAI's chat API.
     pub tools: Vec<Value>,
@@ -91,32 +49,31 @@ impl<'a> Game<'a> {
     }
 
     /// Scores an answer that was given without tools, or elsewhere.
-    pub async fn score(&self, answer: Answer) -> Result<Played, Failure> {
-        let ending = if answer.is_unfinished() { Ending::CutOff } else { Ending::Answer };
+    pub async fn score(&self, answer: Answer) -> Result<Judged, Failure> {
+        let ending = Ending::of(&answer);
         self.end(Episode::numbered(Arc::clone(&self.row), 0), ending, answer, Vec::new()).await
     }
 
-    /// Plays one episode. Each turn is stored, so a second process repeats it without the model. `None` if the server has
-    /// failed, which says nothing about the model.
-    pub async fn play(&self, model: &Model, attempt: u32, store: &AnswerStore) -> Result<Option<Played>, Failure> {
+    /// Plays one episode. Each turn is stored, so a second process repeats it without the model.
+    pub async fn play(&self, model: &Model, attempt: u32, store: &AnswerStore) -> Result<Attempt, Failure> {
         let (mut episode, mut mistakes) = (Episode::numbered(Arc::clone(&self.row), attempt), Mistakes::default());
         let mut request = model.request(self.sample, &format!("episode/{attempt}"))?;
         request.set_tools(&self.tools);
         let mut messages = vec![json!({ "role": "user", "content": model.question(self.sample)?.trim_end() })];
         loop {
-            let answer = match model.model.ask(&request, &request.hash().to_string(), store).await? {
-                Some(answer) if !answer.is_filtered => answer,
-                Some(answer) if answer.is_refused && messages.len() > 1 => {
-                    return self.end(episode, Ending::ContextFull, answer, messages).await.map(Some);
+            let answer = match model.ask(&request, store).await? {
+                Ok(answer) => answer,
+                Err(Outcome::Refused) if messages.len() > 1 => {
+                    return self.end(episode, Ending::ContextFull, Answer::default(), messages).await.map(Ok);
                 }
-                _ => return Ok(None),
+                Err(outcome) => return Ok(Err(outcome)),
             };
             let mut said = json!({ "role": "assistant", "content": answer.with_reasoning() });
             if answer.is_unfinished() || answer.tool_calls.is_empty() {
                 messages.push(said);
-                let ending = if answer.is_unfinished() { Ending::CutOff } else { Ending::Answer };
+                let ending = Ending::of(&answer);
                 let has_mistakes = mistakes.garbled + mistakes.beyond_budget > 0;
-                return Ok(Some(Played { has_mistakes, ..self.end(episode, ending, answer, messages).await? }));
+                return Ok(Ok(Judged { has_mistakes, ..self.end(episode, ending, answer, messages).await? }));
             }
             let calls = Vec::from_iter(answer.tool_calls.iter().map(ToolCall::read));
             said["tool_calls"] = calls.iter().map(ToolCall::for_template).collect();
@@ -129,7 +86,7 @@ impl<'a> Game<'a> {
                 request.add_message(json!({ "role": "tool", "tool_call_id": call.sent["id"], "content": content }));
                 messages.push(json!({ "role": "tool", "name": call.name, "content": content }));
                 if let Some(ending) = mistakes.ending() {
-                    return self.end(episode, ending, answer, messages).await.map(Some);
+                    return self.end(episode, ending, answer, messages).await.map(Ok);
                 }
             }
         }
@@ -163,7 +120,7 @@ impl<'a> Game<'a> {
         mut ending: Ending,
         answer: Answer,
         messages: Vec<Value>,
-    ) -> Result<Played, Failure> {
+    ) -> Result<Judged, Failure> {
         // The server leaves a call in the text if it cannot read it.
         if ending == Ending::Answer && answer.text.contains("<tool_call>") {
             ending = Ending::GarbledCalls;
@@ -172,7 +129,7 @@ impl<'a> Game<'a> {
             Ending::Answer => episode.verify(self.referee, &answer.text, None).await?.failure,
             other => Some(other.describe().to_owned()),
         };
-        Ok(Played { ending, answer, failure, messages, has_mistakes: false })
+        Ok(Judged { ending, answer, finding: Finding::of_failure(failure), messages, has_mistakes: false })
     }
 }
 

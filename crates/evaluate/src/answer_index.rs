@@ -8,15 +8,11 @@ use std::{
     path::Path,
 };
 
-use evaluate::answer_file::Reader;
 use llm::Answer;
 use records::Sample;
 use runtime::error::Failure;
 
-use crate::{
-    batch::read_custom_id,
-    input::{Part, hash_of},
-};
+use crate::answer_file::Reader;
 
 /// Where an answer is in the temporary file.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -39,15 +35,15 @@ pub struct AnswerFile {
 }
 
 impl AnswerFile {
-    /// Reads a table, and finds out which answers have a sample in `parts`.
+    /// Reads a table, and finds out which answers are to one of the `tasks`.
     ///
     /// # Errors
     /// [`Failure::Usage`] if a row lacks the id or the completion, or if no answer has a sample.
-    pub fn read(path: &Path, parts: &[Part]) -> Result<Self, Failure> {
+    pub fn read(path: &Path, tasks: impl IntoIterator<Item = anyhow::Result<Sample>>) -> Result<Self, Failure> {
         let invalid = |problem: String| Failure::Usage(format!("--completions {}: {problem}", path.display()));
         // For each id, the hashes of the sample's own answer and of its prompt.
         let mut samples = HashMap::new();
-        for sample in parts.iter().flat_map(Part::samples) {
+        for sample in tasks {
             let Sample { id, completion, prompt, .. } = sample?;
             samples.insert(hash_of(&id), [completion, prompt].map(|text| hash_of(text.trim())));
         }
@@ -97,9 +93,15 @@ impl AnswerFile {
         unknown.into_iter().map(|place| Ok(self.load(place)?.0))
     }
 
-    /// The answers to a sample. `None` stands for an empty cell or a request that has failed.
-    pub(crate) fn answers(&self, id: &str) -> anyhow::Result<Vec<Option<Answer>>> {
-        self.places[self.range_of(id)].iter().map(|place| Ok(self.load(place)?.1)).collect()
+    /// The highest number of answers to one sample.
+    pub fn most_answers(&self) -> u32 {
+        let of_samples = self.places.chunk_by(|a, b| a.id_hash == b.id_hash).filter(|places| places[0].has_sample);
+        of_samples.map(|places| places.len() as u32).max().unwrap_or(0)
+    }
+
+    /// The first `count` answers to a sample. `None` stands for an empty cell or a request that has failed.
+    pub(crate) fn answers(&self, id: &str, count: u32) -> anyhow::Result<Vec<Option<Answer>>> {
+        self.places[self.range_of(id)].iter().take(count as usize).map(|place| Ok(self.load(place)?.1)).collect()
     }
 
     fn range_of(&self, id: &str) -> std::ops::Range<usize> {
@@ -112,4 +114,20 @@ impl AnswerFile {
         self.file.read_exact_at(&mut bytes, place.start)?;
         Ok(serde_json::from_slice(&bytes)?)
     }
+}
+
+/// Anthropic takes only up to 64 letters, digits, `_` and `-`. So the sample is named by a hash of its id.
+pub fn custom_id(id: &str, attempt: u32) -> String {
+    format!("sample-{:016x}-attempt-{attempt}", hash_of(id))
+}
+
+/// The hash of the sample's id and the attempt, if a batch of ours has this id.
+fn read_custom_id(id: &str) -> Option<(u64, u32)> {
+    let (hash, attempt) = id.strip_prefix("sample-")?.split_once("-attempt-")?;
+    Some((u64::from_str_radix(hash, 16).ok()?, attempt.parse().ok()?))
+}
+
+/// Stands for an id where memory is short.
+pub fn hash_of(id: &str) -> u64 {
+    u64::from_le_bytes(*blake3::hash(id.as_bytes()).as_bytes().first_chunk().expect("a hash has 32 bytes"))
 }

@@ -1,0 +1,95 @@
+//! `case2code make-test`: builds a test set from samples.
+
+use std::{
+    fs::File,
+    io::{ErrorKind, Write},
+    path::PathBuf,
+};
+
+use clap::Args;
+use evaluate::{
+    make_test::{TestSet, make_test},
+    runner::ProgramRunner,
+};
+use runtime::{error::Failure, shutdown::unless_stopped};
+use sandbox::settings::{ExecSettings, ImportsArg, SandboxChoice};
+
+use super::filters::SeedArg;
+use crate::command::{Context, download, print, shell_word};
+
+#[derive(Debug, Args)]
+#[command(after_help = "With any option for running programs, only samples that reproduce their outputs are chosen.")]
+pub(crate) struct MakeTestArgs {
+    /// File to write (JSON Lines, in the published form)
+    #[arg(id = "test", value_name = "OUT")]
+    out: PathBuf,
+    /// Samples to choose from: an output folder, one of its splits, or a table. If there is a validation split, the
+    /// items come from it alone
+    #[arg(long, value_name = "DATASET")]
+    from: PathBuf,
+    /// Number of items
+    #[arg(id = "items", long = "n", value_name = "N", default_value_t = 500)]
+    items: usize,
+    /// Minimum number of distinct inputs per item that the prompt does not show
+    #[arg(long, value_name = "N", default_value_t = 3)]
+    held_out: usize,
+    #[command(flatten)]
+    seed: SeedArg,
+    #[command(flatten)]
+    exec: Option<ExecSettings>,
+    #[command(flatten)]
+    imports: ImportsArg,
+}
+
+impl MakeTestArgs {
+    /// Starts sandboxes if any of their settings is given.
+    async fn start_runner(&self, context: &Context) -> Result<Option<ProgramRunner>, Failure> {
+        let Some(exec) = &self.exec else { return Ok(None) };
+        match ProgramRunner::start_local(&exec.clone().with_imports(&self.imports.imports), &context.telemetry).await {
+            // The settings file of a fleet is also used on machines that have no sandbox.
+            Err(Failure::Unavailable(reason)) if exec.sandbox == SandboxChoice::Auto => {
+                tracing::warn!(reason, "there is no sandbox, so the samples are not run again");
+                Ok(None)
+            }
+            runner => runner.map(Some),
+        }
+    }
+
+    pub(crate) async fn run(&self, context: &Context) -> Result<(), Failure> {
+        let mut dataset = self.from.clone();
+        download([&mut dataset], remote::Needed::Samples, context).await?;
+        let (seed, runner) = (self.seed.seed.unwrap_or(0), self.start_runner(context).await?);
+        let test_set =
+            unless_stopped(&context.stop, make_test(&dataset, self.items, self.held_out, seed, runner.as_ref())).await;
+        if let Some(runner) = runner {
+            runner.shutdown().await;
+        }
+        let TestSet { rows, samples, is_from_validation } = test_set?;
+        if rows.is_empty() {
+            let message = "no sample is suitable: it needs held-out inputs, and no other sample may have similar code";
+            let hint = format!(
+                "; only the validation split was used, and --from {}/data takes the other",
+                self.from.display()
+            );
+            let has_other = is_from_validation && dataset.join("data").read_dir().is_ok_and(|it| it.count() > 0);
+            return Err(Failure::Usage(format!("{message}{}", if has_other { &hint } else { "" })));
+        }
+        let text: String = rows.iter().map(|row| format!("{row}\n")).collect();
+        let file = File::create_new(&self.out).and_then(|mut file| file.write_all(text.as_bytes()));
+        let hint = |error: &std::io::Error| {
+            if error.kind() == ErrorKind::AlreadyExists { "; a test set is never replaced" } else { "" }
+        };
+        file.map_err(|error| Failure::Usage(format!("{}: {error}{}", self.out.display(), hint(&error))))?;
+        let items = rows.len();
+        if is_from_validation {
+            return print(&format!(
+                "chose {items} of the {samples} samples of the validation split; none has a twin in the training split\n"
+            ));
+        }
+        let (from, test) = (shell_word(&self.from), shell_word(&self.out));
+        print(&format!(
+            "chose {items} of {samples} samples. Before you train, remove them and their twins:\n  \
+             case2code select {from} --exclude {test} --out TRAIN\n"
+        ))
+    }
+}

@@ -1,0 +1,73 @@
+//! One attempt at a sample or at an episode.
+
+use llm::Answer;
+use serde_json::Value;
+
+use crate::{judge::Finding, outcome::Outcome};
+
+/// A judged answer, or why there is none.
+pub type Attempt = Result<Judged, Outcome>;
+
+/// An answer with its verdict.
+pub struct Judged {
+    /// How the attempt has ended.
+    pub ending: Ending,
+    /// The model's last turn.
+    pub answer: Answer,
+    /// Whether it is right, and what goes wrong.
+    pub finding: Finding,
+    /// All turns of an episode, in the form that chat templates take.
+    pub messages: Vec<Value>,
+    /// Whether a tool call was garbled, or beyond the budget.
+    pub has_mistakes: bool,
+}
+
+/// How an attempt counts.
+pub fn outcome_of(attempt: &Attempt) -> Outcome {
+    match attempt {
+        Ok(judged) => Outcome::of(judged.ending == Ending::CutOff, judged.finding.passes()),
+        Err(outcome) => *outcome,
+    }
+}
+
+/// How an attempt has ended. Only an answer can win.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Ending {
+    /// The model has answered.
+    Answer,
+    /// A turn has reached the token limit.
+    CutOff,
+    /// The tool calls of an episode cannot be read.
+    GarbledCalls,
+    /// They have gone beyond its budget.
+    TooManyCalls,
+    /// The server has refused a later turn.
+    ContextFull,
+}
+
+impl Ending {
+    pub(crate) fn of(answer: &Answer) -> Self {
+        if answer.is_unfinished() { Self::CutOff } else { Self::Answer }
+    }
+
+    /// The value of the column `finish_reason`.
+    pub fn name(self) -> &'static str {
+        match self {
+            Self::Answer => "stop",
+            Self::CutOff => "length",
+            Self::GarbledCalls => "garbled_calls",
+            Self::TooManyCalls => "too_many_calls",
+            Self::ContextFull => "context_full",
+        }
+    }
+
+    pub(crate) fn describe(self) -> &'static str {
+        match self {
+            Self::Answer => "",
+            Self::CutOff => "the answer is cut off",
+            Self::GarbledCalls => "its tool calls cannot be read",
+            Self::TooManyCalls => "it went on calling tools when none was left",
+            Self::ContextFull => "the server refused a later turn, so the context is probably full",
+        }
+    }
+}
