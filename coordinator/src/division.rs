@@ -67,15 +67,15 @@ pub async fn divide(
     absent: impl AsyncFn(&[u32]) -> Result<Vec<u32>, Failure> + Send + 'static,
 ) -> Result<Corpus, Failure> {
     let runtime = tokio::runtime::Handle::current();
-    let (url, log_throttle) = (division.shared_folder.url(), LogThrottle::default());
+    let log_throttle = LogThrottle::default();
     let report = move |parts: &[u32]| {
         let absent = if parts.is_empty() { Vec::new() } else { runtime.block_on(absent(parts))? };
         let parts =
             parts.iter().filter(|part| !absent.contains(part)).map(u32::to_string).collect::<Vec<_>>().join(", ");
         let problem = (!parts.is_empty()).then(|| {
             format!(
-                "it waits until these parts have collected and compared their files: {parts}. Each needs a `submit` or \
-                 a `run` with the same input, settings and --shared-index ({url})"
+                "it waits until these parts have collected and compared their files: part {parts}. Each needs a `submit` or \
+                 a `run` with the same input, settings and --shared-index"
             )
         });
         if let Some(problem) = problem.as_ref().filter(|problem| log_throttle.allows(problem)) {

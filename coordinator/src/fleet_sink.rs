@@ -162,7 +162,7 @@ impl SinkArgs {
             usage: Value::Null,
             status,
         }
-        .write(shards.into_folder(), &self.out)?;
+        .write(shards.into_folder()?, &self.out)?;
         queue.close().await;
         Ok(())
     }

@@ -166,7 +166,7 @@ impl RunArgs {
             status: shards.run_status(),
         };
         corpus.index.remove()?;
-        finished.write(shards.into_folder(), &self.out)
+        finished.write(shards.into_folder()?, &self.out)
     }
 }
 

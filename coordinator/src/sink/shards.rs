@@ -80,6 +80,16 @@ pub enum Change {
     },
 }
 
+/// Fails if somebody has deleted a written shard.
+fn ensure_has_shards(folder: &OutputFolder, events: &[StateEvent]) -> Result<(), Failure> {
+    for event in events {
+        if let StateEvent::Done(done) = event {
+            folder.ensure_has_shard(done.shard, done.samples, done.rejected.values().sum())?;
+        }
+    }
+    Ok(())
+}
+
 impl Shards {
     /// Restores the state from an output folder.
     pub fn open(folder: OutputFolder, settings: AssembleSettings, stages: StageSettings) -> Result<Self, Failure> {
@@ -98,10 +108,8 @@ impl Shards {
             resumed_outcomes: 0,
             started_unix_s: unix_time(),
         };
+        ensure_has_shards(&shards.folder, &saved)?;
         for event in saved {
-            if let StateEvent::Done(done) = &event {
-                shards.folder.ensure_has_shard(done.shard, done.samples, done.rejected.values().sum())?;
-            }
             shards.state.apply(event);
         }
         for shard in ShardJournal::shards_in(&shards.folder)? {
@@ -181,8 +189,10 @@ impl Shards {
         &self.folder
     }
 
-    pub fn into_folder(self) -> OutputFolder {
-        self.folder
+    pub fn into_folder(self) -> Result<OutputFolder, Failure> {
+        let (_, events) = Journal::open_records(&self.folder.state_file(RUN_EVENTS))?;
+        ensure_has_shards(&self.folder, &events)?;
+        Ok(self.folder)
     }
 
     /// Number of outcomes on disk, including those of earlier processes.

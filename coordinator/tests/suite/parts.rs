@@ -68,7 +68,7 @@ fn parts_with_a_shared_index_divide_the_files_and_pay_for_no_duplicate() {
     let mut processes = vec![start(submit(2)), start(submit(0))];
     wait_until("status names the missing part", DEADLINE, || {
         let status = command(folder, &format!("status {run} --part 0")).output().expect("it starts");
-        String::from_utf8_lossy(&status.stdout).contains("compared their files: 1.")
+        String::from_utf8_lossy(&status.stdout).contains("compared their files: part 1.")
     });
     processes.push(start(submit(1)));
     let flags: Vec<&str> = run.split(' ').collect();

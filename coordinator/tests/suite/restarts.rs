@@ -1,6 +1,10 @@
 //! What becomes of stored state after one of its places is lost. `histories` tries random combinations.
 
-use std::{fs, sync::atomic::Ordering, time::Duration};
+use std::{
+    fs,
+    sync::{Arc, OnceLock, atomic::Ordering},
+    time::Duration,
+};
 
 use serde_json::{Value, json};
 
@@ -8,7 +12,7 @@ use crate::{
     broker::Broker,
     histories::{delete_visible, scene, write_corpus},
     operator::{Kind, Operator, Place},
-    process::{Running, command, counts, crash, expect_exit, parts},
+    process::{Running, command, counts, crash, expect_exit, parts, wait_until},
     review::Scene,
 };
 
@@ -32,6 +36,34 @@ fn a_deleted_trial_leaves_neither_its_items_nor_its_settings() {
         delete_visible(&whole.path(Place::Output));
         assert_eq!(whole.complete(), NO_REFUSAL, "{kind:?}");
         assert_eq!(counts(&whole.path(Place::Output))["samples"], 6, "{kind:?}");
+    }
+}
+
+#[test]
+fn a_process_that_outlives_its_output_leaves_the_next_run_alone() {
+    for keeps_hidden_files in [false, true] {
+        let may_answer = Arc::new(OnceLock::new());
+        let gate = Arc::clone(&may_answer);
+        let scene = Scene::new("def old(x):\n    return x * 2\n", move |_, _| {
+            let () = *gate.wait();
+            "```python\nexamples = [dict(x=1)]\n```".into()
+        });
+        let line = scene.line("out", "--writer openai --review off");
+        let mut old = Running(command(scene.path(), &line).spawn().expect("it starts"));
+        wait_until("the model is asked", Duration::from_secs(300), || !scene.asked("inputs").is_empty());
+        let out = scene.path().join("out");
+        write_corpus(&scene.path().join("corpus"), &[1, 2, 3]);
+        if keeps_hidden_files {
+            delete_visible(&out);
+        } else {
+            fs::rename(&out, scene.path().join("trash")).expect("a folder");
+            crash(scene.path(), BUILTIN, "journal.synced=2");
+        }
+        may_answer.get_or_init(|| ());
+        assert_eq!(old.wait(Duration::from_secs(300)), Some(3));
+        expect_exit(0, scene.path(), BUILTIN);
+        expect_exit(0, scene.path(), &BUILTIN.replace("--out out", "--out clean"));
+        assert_eq!(parts(&out), parts(&scene.path().join("clean")));
     }
 }
 

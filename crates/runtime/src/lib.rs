@@ -20,6 +20,7 @@ pub mod attempt;
 pub mod descriptors;
 pub mod error;
 pub mod failpoint;
+pub mod folder_guard;
 pub mod format;
 pub mod lock_file;
 pub mod log_throttle;

@@ -4,7 +4,7 @@ use std::{
     fmt::Display,
     fs::{self, File, OpenOptions, TryLockError},
     io::{self, BufRead, BufReader, ErrorKind, Write},
-    path::Path,
+    path::{Path, PathBuf},
 };
 
 use anyhow::Context;
@@ -13,7 +13,9 @@ use serde_json::Value;
 
 use crate::{
     error::Failure,
-    failpoint, format,
+    failpoint,
+    folder_guard::exit_if_lost,
+    format,
     lock_file::{LockFile, means_no_locks},
 };
 
@@ -24,6 +26,7 @@ const MAX_SHOWN_BYTES: usize = 300;
 pub fn replace(path: &Path, content: &[u8]) -> anyhow::Result<()> {
     let temporary = path.with_added_extension("tmp");
     let write = || -> io::Result<()> {
+        exit_if_lost(path);
         let mut file = File::create(&temporary)?;
         file.write_all(content)?;
         file.sync_all()?;
@@ -52,6 +55,7 @@ fn sync_folder_of(path: &Path) -> io::Result<()> {
 /// A file to which lines are appended.
 #[derive(Debug)]
 pub struct Journal {
+    path: PathBuf,
     file: File,
     /// Length of the file without a write that failed halfway.
     bytes: u64,
@@ -64,6 +68,7 @@ impl Journal {
     /// # Errors
     /// A line is JSON, but not valid. Another program must have written it, so the file stays as it is.
     pub fn open(path: &Path, mut is_valid: impl FnMut(&[u8], u64) -> bool) -> anyhow::Result<Self> {
+        exit_if_lost(path);
         let mut open = || -> anyhow::Result<Self> {
             let file = OpenOptions::new().read(true).append(true).create(true).open(path)?;
             sync_folder_of(path)?;
@@ -91,7 +96,7 @@ impl Journal {
                 file.set_len(bytes)?;
                 file.sync_data()?;
             }
-            Ok(Self { file, bytes })
+            Ok(Self { path: path.to_owned(), file, bytes })
         };
         open().with_context(|| format!("opening {}", path.display()))
     }
@@ -125,6 +130,7 @@ impl Journal {
             self.file.set_len(self.bytes)?;
             return Err(error);
         }
+        exit_if_lost(&self.path);
         failpoint::pass("journal.synced");
         self.bytes += lines.len() as u64;
         Ok(())

@@ -12,7 +12,7 @@ use parquet::{
     basic::{Compression, ZstdLevel},
     file::properties::WriterProperties,
 };
-use runtime::failpoint;
+use runtime::{failpoint, folder_guard::exit_if_lost};
 use tempfile::TempPath;
 
 use super::{
@@ -133,6 +133,7 @@ impl AtomicFile {
 
     /// Creates the temporary file, and its folder if necessary.
     pub fn create(&self) -> anyhow::Result<BufWriter<File>> {
+        exit_if_lost(&self.path);
         let file = fs::create_dir_all(&self.folder).and_then(|()| File::create(&self.temporary));
         file.map(BufWriter::new).with_context(|| self.error_context())
     }
@@ -140,6 +141,7 @@ impl AtomicFile {
     /// Renames the temporary file to its final name. If `file` is `None`, deletes an older file of that name instead.
     /// In both cases, the change is on disk when the call returns.
     pub fn finish(self, file: Option<BufWriter<File>>) -> anyhow::Result<()> {
+        exit_if_lost(&self.path);
         let context = self.error_context();
         if let Some(file) = file {
             let synced = file.into_inner().map_err(io::IntoInnerError::into_error).and_then(|file| file.sync_all());

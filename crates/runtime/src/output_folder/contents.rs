@@ -139,8 +139,9 @@ pub fn state_file(out: &Path, name: &str) -> PathBuf {
 
 /// Whether only the hidden state is left of an output, as after `rm -r OUT/*`.
 pub fn is_deleted(out: &Path) -> bool {
-    let mut entries = fs::read_dir(out).into_iter().flatten().flatten();
-    state_file(out, HAS_OUTPUT).exists() && entries.all(|entry| entry.file_name().to_string_lossy().starts_with('.'))
+    let is_hidden = |entry: fs::DirEntry| entry.file_name().to_string_lossy().starts_with('.');
+    let has_only_hidden = |mut entries: fs::ReadDir| entries.all(|entry| entry.is_ok_and(is_hidden));
+    state_file(out, HAS_OUTPUT).exists() && fs::read_dir(out).is_ok_and(has_only_hidden)
 }
 
 /// Whether a folder holds an evaluation, finished or not.

@@ -2,18 +2,22 @@
 
 use std::{
     fs,
+    io::ErrorKind,
+    os::unix::fs::MetadataExt as _,
     path::{Path, PathBuf},
+    sync::Arc,
 };
 
 use anyhow::Context as _;
 use serde::Serialize;
 
 use super::contents::{
-    Contents, HAS_OUTPUT, MANIFEST, OUTPUT_MARK, PART_FOLDERS, SINK_IDENTITY, SOLVE_IDENTITY, STATE, UNFINISHED,
+    Contents, HAS_OUTPUT, MANIFEST, OUTPUT_MARK, PART_FOLDERS, PARTS, SINK_IDENTITY, SOLVE_IDENTITY, STATE, UNFINISHED,
     VARY_IDENTITY, is_deleted, is_part, read_manifest, state_file,
 };
 use crate::{
     error::Failure,
+    folder_guard::FolderGuard,
     lock_file::LockFile,
     manifest::{Identity, Manifest},
     saved_state::{self, lock_folder},
@@ -91,6 +95,7 @@ pub struct OutputFolder {
     contents: Contents,
     /// A finished folder without state needs none, because nothing writes to it.
     lock: Option<LockFile>,
+    guard: Option<Arc<FolderGuard>>,
 }
 
 impl OutputFolder {
@@ -104,7 +109,13 @@ impl OutputFolder {
         }
         let inspect = || {
             let contents = Contents::of(path)?;
-            command.objection(&contents).map_or(Ok(contents), |problem| Err(refusal(problem)))
+            match command.objection(&contents) {
+                Some(_) if matches!(command, Command::Run | Command::Sink) && path.join(PARTS).is_dir() => {
+                    Err(refusal("the folder has a run in parts; give its --parts, or choose another folder"))
+                }
+                Some(problem) => Err(refusal(problem)),
+                None => Ok(contents),
+            }
         };
         let (mut contents, mut lock) = (inspect()?, None);
         if !matches!(contents, Contents::Finished(_)) || path.join(STATE).exists() {
@@ -115,7 +126,8 @@ impl OutputFolder {
             }
             contents = inspect()?; // another process may have had the lock in between
         }
-        Ok(Self { path: path.to_owned(), command, contents, lock })
+        let guard = lock.is_some().then(|| guard(path)).transpose()?;
+        Ok(Self { path: path.to_owned(), command, contents, lock, guard })
     }
 
     /// Whether a folder has only the files of a sink that has never had a run. They are deleted, unless that sink still runs.
@@ -174,7 +186,8 @@ impl OutputFolder {
         if counts["samples"].as_u64() > Some(0) && !SAMPLE_FOLDERS.into_iter().any(has_files) {
             self.refuse_loss("data/")?;
         }
-        crate::print_note!("{} is complete already; nothing to do", self.path.display());
+        let rest = if self.path.join(OUTPUT_MARK).exists() { " but to check its output" } else { "" };
+        crate::print_note!("{} is complete already; nothing to do{rest}", self.path.display());
         self.remove_state();
         Ok(None)
     }
@@ -244,6 +257,7 @@ impl OutputFolder {
     }
 
     fn remove_state(self) {
+        drop(self.guard);
         let state = self.path.join(STATE);
         if self.lock.is_some() && fs::remove_dir_all(&state).is_err() {
             // NFS keeps a deleted file under another name for as long as it is open.
@@ -267,6 +281,15 @@ impl OutputFolder {
         }
         Ok(())
     }
+}
+
+/// The lock file is open, so no new file can get its inode.
+fn guard(out: &Path) -> std::io::Result<Arc<FolderGuard>> {
+    let inode = fs::metadata(state_file(out, "lock"))?.ino();
+    Ok(FolderGuard::new(out, move |out| match fs::metadata(state_file(out, "lock")) {
+        Ok(lock) => lock.ino() != inode || is_deleted(out),
+        Err(error) => matches!(error.kind(), ErrorKind::NotFound | ErrorKind::StaleNetworkFileHandle),
+    }))
 }
 
 /// Deletes the state except its lock. The mark goes last, so that the next process finishes what a killed one has left.
