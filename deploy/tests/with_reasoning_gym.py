@@ -1,8 +1,7 @@
 """Uses the tasks through the real packages `reasoning_gym` and `datasets`."""
 
-import tempfile
-
 import json
+import tempfile
 
 import case2code
 import case2code.reasoning_gym

@@ -35,6 +35,7 @@ choice = SimpleNamespace(message=message, finish_reason="stop")
 for form in [message, [message], SimpleNamespace(choices=[choice]), [{"generated_text": task.answer}]]:
     assert task.score(form) == 1, form
 assert task.score({"choices": [{"message": message, "finish_reason": "length"}]}) == 0
+assert task.score({**vars(message), "stop_reason": "max_tokens"}) == 0 == task.score(task.answer + "<|NONSTOP|>")
 assert task.score([{"role": "assistant", "tool_calls": []}]) == 0
 for unreadable in [{"code": task.answer}, {"choices": [choice, choice]}, [17, 4], iter([task.answer])]:
     check.assertRaises((TypeError, ValueError), task.score, unreadable)

@@ -78,7 +78,7 @@ fn every_command_accounts_for_every_attempt_of_a_model() {
     let folder = tasks();
     assert_all_give(folder.path(), lines.clone(), &attempts);
     for at in [0, 1] {
-        assert_eq!(result(folder.path(), &lines[at], &format!("out-{at}"))["old_answers"], 8);
+        assert_eq!(result(folder.path(), &lines[at], &format!("out-{at}"))["old_answers"], 6);
     }
 }
 
@@ -115,6 +115,21 @@ fn repeated_answers_do_not_make_a_difference_significant() {
         );
         assert!(kind["p"].as_f64() > Some(0.999) && kind["difference"]["low"].as_f64() < Some(0.0), "{kind}");
     }
+}
+
+#[test]
+fn missing_answers_make_no_difference_between_models() {
+    let folder = tasks();
+    for (out, names) in [("all", &NAMES[..]), ("first", &NAMES[..2]), ("last", &NAMES[2..])] {
+        write(&folder.path().join("a.jsonl"), names.iter().map(|it| json!({ "id": it, "completions": code(it) })));
+        result(folder.path(), "eval --data test.jsonl --completions a.jsonl", out);
+    }
+    let output = command(folder.path(), "compare first all --json").output().expect("it starts");
+    let comparison: Value = serde_json::from_slice(&output.stdout).expect("JSON");
+    for kind in comparison["paired"].as_array().expect("a list") {
+        assert_eq!(json!([kind["functions"], kind["difference"]["mean"]]), json!([2, 0.0]));
+    }
+    assert!(expect_exit(2, folder.path(), "compare first last").contains("no task has a known reward in both"));
 }
 
 #[test]

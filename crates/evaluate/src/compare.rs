@@ -79,9 +79,9 @@ impl PairedVerdicts {
 /// Compares the output folders of two evaluations.
 pub fn compare(first: &Path, second: &Path) -> Result<Comparison, Failure> {
     let (a, b) = (read(first)?, read(second)?);
-    let conditions = [a.conditions, b.conditions];
-    let values = |name: &String| conditions.each_ref().map(|table| table.get(name).cloned().unwrap_or_default());
-    let differs = conditions.iter().flat_map(Map::keys).map(|name| (name.clone(), values(name)));
+    // A file of answers does not say how they were drawn.
+    let with_both = |(name, own): (String, Value)| b.conditions.get(&name).map(|other| (name, [own, other.clone()]));
+    let differs = a.conditions.into_iter().filter_map(with_both);
     let kinds_of = |all: &Answers| Vec::from_iter(all.values().take(1).flatten().map(|(kind, _)| *kind));
     if kinds_of(&a.answers) != kinds_of(&b.answers) {
         return Err(Failure::Usage("one evaluation is of a test set, and the other of samples or episodes".into()));
@@ -177,6 +177,10 @@ fn read(folder: &Path) -> Result<Side, Failure> {
         Some(mut conditions) => {
             conditions.remove("completions");
             conditions.insert("items".into(), summary["items"].clone()); // the identity of format 2 lacks it
+            if let Some(Value::Object(mut sampling)) = format::read_generation(folder)? {
+                sampling.retain(|name, _| !["model", "format", "asking"].contains(&name.as_str()));
+                conditions.extend(sampling);
+            }
             conditions
         }
         None if answers.is_empty() => {

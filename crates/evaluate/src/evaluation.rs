@@ -73,6 +73,11 @@ impl Evaluation {
         if unknown > 0 {
             tracing::warn!(unknown, "ignoring completions that belong to no item of the test set");
         }
+        if self.items.iter().any(|item| (1..per_item).contains(&answers_to(item).len()))
+            && let Some(fullest) = self.items.iter().find(|item| answers_to(item).len() == per_item)
+        {
+            tracing::warn!("{} has {per_item} answers; those that other items lack are wrong in pass@k", fullest.id);
+        }
         let environment = runner.environment();
         let completions = serde_json::to_vec(&self.completions).map_err(anyhow::Error::from)?;
         let identity = json!({

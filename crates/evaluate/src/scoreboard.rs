@@ -111,7 +111,7 @@ impl fmt::Display for Score {
         let Self { functions, answers, score, low, high } = self;
         let Some(score) = score else { return write!(f, "unknown") };
         let [score, low, high] = [score, low, high].map(|share| 100.0 * share);
-        write!(f, "{score:.1}% ({low:.1}% to {high:.1}%; {answers} answers, {functions} functions)")
+        write!(f, "{score:.1}% ({low:.1}% to {high:.1}%; answers: {answers}, functions: {functions})")
     }
 }
 

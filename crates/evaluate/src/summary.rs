@@ -171,7 +171,10 @@ impl fmt::Display for Summary {
             writeln!(f, "{:9}{raw:>23}{clean:>23}{shown:>23}{held_out:>23}", format!("pass@{k}"))?;
         }
         if self.result.all != self.result.scored {
-            writeln!(f, "pass@k counts unanswered attempts as wrong, and leaves out refused items")?;
+            writeln!(
+                f,
+                "As published, pass@k and the verdicts below count unanswered attempts as wrong. They leave out refused items."
+            )?;
         }
         writeln!(f, "\nraw verdicts    {}", counts(&self.raw))?;
         writeln!(f, "clean verdicts  {}", counts(&self.clean))?;

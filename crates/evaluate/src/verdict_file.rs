@@ -65,7 +65,7 @@ pub fn read(folder: &Path, model: &Value) -> Result<BTreeMap<(String, usize), Ve
             // Rows of 0.6.0 have no outcome.
             let outcome = Outcome::deserialize(&row["outcome"]).unwrap_or_else(|_| outcome_of(&verdict));
             let is_void = outcome == Outcome::NotScoreable && verdict.clean.is_correct().is_some();
-            let counts = outcome != Outcome::Refused && !is_void;
+            let counts = !matches!(outcome, Outcome::Refused | Outcome::Unanswered) && !is_void;
             let mut kinds =
                 VERDICT_KINDS.map(|(kind, is_correct)| (kind, is_correct(&verdict).filter(|_| counts))).to_vec();
             kinds.push((REWARD, outcome.is_right()));

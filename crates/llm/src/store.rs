@@ -88,7 +88,7 @@ impl Model {
     /// No server works, the budget is spent, or the answer cannot be stored.
     pub async fn ask(&self, request: &Request, key: &str, store: &AnswerStore) -> Result<Option<Answer>, Failure> {
         if let Some(answer) = store.get(key)? {
-            let is_last_turn = answer.as_ref().is_some_and(|it| it.tool_calls.is_empty());
+            let is_last_turn = answer.as_ref().is_some_and(|it| it.tool_calls.is_empty() && !it.is_filtered);
             self.old_answers.update(|count| count + u64::from(is_last_turn && store.is_old(key)));
             return Ok(answer);
         }
@@ -140,7 +140,7 @@ impl Model {
                     }));
                 }
                 Err(CallError::Service(StageError::Failed(reason))) => {
-                    tracing::warn!(reason, "got no answer from the model; it counts as missing");
+                    tracing::warn!(reason, "got no answer from the model; it counts as unanswered");
                     return Ok(None);
                 }
             }

@@ -165,10 +165,10 @@ impl fmt::Display for Counts {
         if self.cut_off > 0 {
             writeln!(f, "answers cut off at the token limit (--max-tokens): {}", self.cut_off)?;
         }
-        if self.unanswered > 0 {
+        if self.unanswered > 0 && (self.result.is_none() || self.prompts_changed > 0) {
             writeln!(
                 f,
-                "attempts that do not count, because they have no answer or could not be run: {}",
+                "attempts of all rounds that do not count, because they have no answer or could not be run: {}",
                 self.unanswered
             )?;
         }

@@ -53,6 +53,10 @@ const TEXT_FIELDS: [&str; 7] = ["message", "content", "parts", "output", "text",
 /// # Errors
 /// The value is no answer, or holds several. Scoring it as wrong would hide the caller's mistake.
 pub fn one_answer(value: &Value) -> Result<String, String> {
+    let answers = answers_in(value);
+    if matches!(answers.as_deref(), Ok([Some(answer)]) if answer.is_cut_off && !answer.is_filtered) {
+        return Ok(String::new());
+    }
     let text = answer_text(value);
     if !text.trim().is_empty() {
         return Ok(text);
@@ -62,10 +66,10 @@ pub fn one_answer(value: &Value) -> Result<String, String> {
     if value.as_array().map_or_else(|| is_message(value), |items| items.iter().all(is_message)) {
         return Ok(message(value).text);
     }
-    match &answers_in(value)?[..] {
+    match &answers?[..] {
         [Some(answer)] if answer.is_filtered => Err(format!("it is a request that has failed: {}", answer.text)),
-        [Some(answer)] if !answer.is_cut_off => Ok(answer.text.clone()),
-        [_] => Ok(String::new()),
+        [Some(answer)] => Ok(answer.text.clone()),
+        [None] => Ok(String::new()),
         several => Err(format!("it holds {} values; give one answer, as a text or as messages", several.len())),
     }
 }

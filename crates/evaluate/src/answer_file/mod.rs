@@ -132,7 +132,7 @@ impl Reader<'_> {
             return Err(Failure::Usage(format!("--completions {}: {problem}", path.display())));
         } else if *failed > 0 {
             tracing::warn!(
-                "--completions: {failed} of {answers} requests have failed, and are no attempts; the first: {first_failure}"
+                "--completions: {failed} of {answers} requests have failed, and count as unanswered; the first: {first_failure}"
             );
         }
         notes.warn();

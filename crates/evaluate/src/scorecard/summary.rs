@@ -83,11 +83,14 @@ impl fmt::Display for Summary {
             write!(f, "{result}")?;
         }
         for Player { name, all, by_rules, finish_reasons } in &self.players {
-            writeln!(f, "\n{name}\n  all         {all}")?;
+            let role = if self.settings["model"] == *name { "model" } else { "baseline" };
+            writeln!(f, "\n{role}: {name}\n  score       {all}")?;
             for (rules, score) in by_rules.iter().filter(|_| all.score > Some(0.0)) {
                 writeln!(f, "  rules on: {rules} {score}")?;
             }
-            for (reason, count) in finish_reasons.iter().filter(|(reason, _)| **reason != "stop") {
+            for (reason, count) in
+                finish_reasons.iter().filter(|(reason, _)| !["stop", "length", "unknown"].contains(reason))
+            {
                 writeln!(f, "  {reason}: {count} answers")?;
             }
         }

@@ -144,7 +144,7 @@ impl Client {
 
     fn warn_of_context(&self, problem: &str) {
         if !self.context.has_warned.swap(true, Ordering::Relaxed) {
-            tracing::warn!("{problem}. Such a request counts as unanswered. To get answers, {ADVICE}");
+            tracing::warn!("{problem}. Such a request counts as refused. To get answers, {ADVICE}");
         }
     }
 }
