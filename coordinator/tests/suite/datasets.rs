@@ -147,7 +147,8 @@ fn a_saved_table_is_solved_and_another_range_needs_no_model() {
     assert!(
         expect_exit(2, folder, &format!("solve twice.jsonl {solve} --out new")).contains("two samples have the id")
     );
-    assert!(expect_exit(2, folder, "eval --data out --completions answers.jsonl --out new").contains("make-test"));
+    let said = expect_exit(2, folder, "eval --data twice.jsonl --completions answers.jsonl --out new");
+    assert!(said.contains("two samples have the id"), "{said}");
 }
 
 #[test]
