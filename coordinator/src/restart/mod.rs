@@ -74,7 +74,11 @@ impl Places {
         if is_unopened {
             found.output.files.remove("README.md");
         }
+        // A sink's work folder has the name of its run.
+        let claimed = found.output.claim.as_ref().map(|claim| claim.work_folder.file_name());
+        let is_other_sink = command == Command::Sink && claimed.is_some_and(|name| name != folder.file_name());
         match found.decide() {
+            Decision::Recall if is_other_sink => return Err(explain(Refusal::ForeignFiles, out, &folder)),
             Decision::Continue => {}
             Decision::StartAnew => work_folder::start_anew(&folder)?,
             Decision::Recall => work_folder::recall(&folder, &remote, &found).await?,
