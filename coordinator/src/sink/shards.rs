@@ -80,16 +80,6 @@ pub enum Change {
     },
 }
 
-/// Fails if somebody has deleted a written shard.
-fn ensure_has_shards(folder: &OutputFolder, events: &[StateEvent]) -> Result<(), Failure> {
-    for event in events {
-        if let StateEvent::Done(done) = event {
-            folder.ensure_has_shard(done.shard, done.samples, done.rejected.values().sum())?;
-        }
-    }
-    Ok(())
-}
-
 impl Shards {
     /// Restores the state from an output folder.
     pub fn open(folder: OutputFolder, settings: AssembleSettings, stages: StageSettings) -> Result<Self, Failure> {
@@ -108,10 +98,10 @@ impl Shards {
             resumed_outcomes: 0,
             started_unix_s: unix_time(),
         };
-        ensure_has_shards(&shards.folder, &saved)?;
         for event in saved {
             shards.state.apply(event);
         }
+        shards.ensure_has_files()?;
         for shard in ShardJournal::shards_in(&shards.folder)? {
             let journal = ShardJournal::open(&shards.folder, shard)?;
             if shards.state.written.contains(&shard) {
@@ -190,9 +180,20 @@ impl Shards {
     }
 
     pub fn into_folder(self) -> Result<OutputFolder, Failure> {
-        let (_, events) = Journal::open_records(&self.folder.state_file(RUN_EVENTS))?;
-        ensure_has_shards(&self.folder, &events)?;
+        self.ensure_has_files()?;
         Ok(self.folder)
+    }
+
+    /// Fails if somebody has deleted a written shard.
+    fn ensure_has_files(&self) -> Result<(), Failure> {
+        let (_, events) = Journal::open_records(&self.folder.state_file(RUN_EVENTS))?;
+        for event in events {
+            if let StateEvent::Done(done) = event {
+                let number = Part::in_identity(&self.identity()?).shard_in_run(done.shard);
+                self.folder.ensure_has_shard(number, done.samples, done.rejected.values().sum())?;
+            }
+        }
+        Ok(())
     }
 
     /// Number of outcomes on disk, including those of earlier processes.
