@@ -96,7 +96,7 @@ pub async fn wait_for_new_run(broker: &BrokerSettings, folder: &Path, out: &Path
     }
 }
 
-/// Waits until the name belongs to another run than the unfinished one in `out`. No outcome of that one can come any more.
+/// Waits until another run takes the `--run` name. The unfinished run in `out` then gets no further outcome.
 pub async fn wait_for_other_run(queue: &RabbitQueue, monitor: &RunMonitor, out: &Path) -> Failure {
     loop {
         let own = monitor.status.borrow().run_id.clone();
