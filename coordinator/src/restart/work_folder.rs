@@ -97,9 +97,12 @@ pub fn take_over(folder: &Path, found: &Found) -> Result<(), Failure> {
     } else {
         start_anew(folder)?;
     }
-    // A folder that was set aside is beside its old name.
+    // A folder that was set aside is beside its old name. In a moved `.case2code-sink`, it is one level deeper.
+    let inside =
+        |parent: &Path| Vec::from_iter(fs::read_dir(parent).into_iter().flatten().flatten().map(|entry| entry.path()));
     let parents = [folder, &claim.work_folder].into_iter().filter_map(Path::parent);
-    let mut folders = parents.flat_map(fs::read_dir).flatten().flatten().map(|entry| entry.path());
+    let beside: Vec<PathBuf> = parents.flat_map(inside).collect();
+    let mut folders = beside.iter().cloned().chain(beside.iter().flat_map(|folder| inside(folder)));
     match folders.find(|folder| has_start(folder)) {
         Some(earlier) => {
             let _lock = lock_folder(&state_file(folder, ""), folder.display())?;

@@ -193,6 +193,20 @@ fn has_text(path: &Path, text: &str) -> bool {
     String::from_utf8_lossy(&zstd::decode_all(&bytes[..]).unwrap_or(bytes)).contains(text)
 }
 
+/// With 0.6.0, this ends with exit code 0 and the functions of the old corpus.
+#[test]
+fn nothing_that_was_collected_for_a_deleted_output_is_used() {
+    let steps = vec![
+        Step::Start(0, "journal.synced=3"),
+        Step::Start(1, "journal.synced=3"),
+        Step::Delete(Place::Output),
+        Step::ChangeCorpus,
+    ];
+    let history = History { kind: Kind::SharedIndex, has_batches: false, has_work_dir: false, steps };
+    let (refusals, _) = history.play(&mut CleanRuns::default());
+    assert_eq!(refusals, 0);
+}
+
 #[test]
 fn every_history_ends_with_the_files_of_a_clean_run() {
     let _broker = Broker::shared();

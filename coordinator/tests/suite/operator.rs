@@ -198,6 +198,12 @@ impl<'a> Operator<'a> {
             let folder = self.scene.path().join(folder);
             assert!(folder.starts_with(self.scene.path()), "{advice}");
             fs::remove_dir_all(folder).expect("the folder exists");
+        } else if let Some(work) = advice.split(' ').find(|word| word.contains("/run.part-") && !word.starts_with('/'))
+            && std::env::var_os("HISTORIES_BIN").is_some()
+        {
+            // Up to 0.6.0, a refusal names a work folder, but no command.
+            let _ = fs::remove_dir_all(self.scene.path().join(work));
+            let _ = fs::remove_dir_all(self.path(Place::Output));
         } else if advice.contains("another --work-dir") {
             self.names[Place::Work as usize] += "-own";
         } else if advice.contains("choose another") && advice.contains("--out") {
