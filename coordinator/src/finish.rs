@@ -6,6 +6,7 @@ use dataset::{
     output::{
         card,
         counts::{RunCounts, RunManifest},
+        credits::Credits,
         report,
         rows::{Row as _, TRAINING},
     },
@@ -30,7 +31,7 @@ use crate::{
 /// Begins to write to a folder, with a dataset card that says that the run is not finished yet.
 pub fn begin(folder: &OutputFolder, identity: &Identity) -> Result<(), Failure> {
     folder.begin(identity)?;
-    Ok(folder.write("README.md", &card::render(None, &[TRAINING])?)?)
+    Ok(folder.write("README.md", &card::render(None, &[TRAINING], &Credits::default())?)?)
 }
 
 /// What the last process of a run knows about it.
@@ -55,7 +56,8 @@ impl FinishedRun {
         run.workers = self.workers;
         let out = folder.path();
         let folders: Vec<&str> = Sample::FOLDERS.iter().copied().filter(|folder| out.join(folder).exists()).collect();
-        let (report, card) = (report::render(&run, out)?, card::render(Some(&run), &folders)?);
+        let report = report::render(&run, out)?;
+        let card = card::render(Some(&run), &folders, &Credits::read(out)?)?;
         folder.finish(&run, &report, &card)?;
 
         let RunCounts { items, accepted, rejected, samples, without_model, .. } = run.counts;

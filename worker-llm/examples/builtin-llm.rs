@@ -176,6 +176,7 @@ fn write_inputs((program, name): (&str, &str)) -> Option<String> {
         context: String::new(),
         validation: false,
         lineage: None,
+        extraction: None,
         calls: Vec::new(),
         meta: Default::default(),
     };

@@ -82,6 +82,8 @@ pub struct PromptVariables<'a> {
     pub may_mend: bool,
     /// For a seed: a kind of computation.
     pub hint: Option<&'a str>,
+    /// For a judgement of calls: the generator's sentence that says which inputs count.
+    pub inputs: Option<&'a str>,
 }
 
 /// A template that was checked to render and to show the function.
@@ -132,6 +134,7 @@ impl PromptTemplate {
             context: String::new(),
             validation: false,
             lineage: None,
+            extraction: None,
             calls: Vec::new(),
             meta: serde_json::Map::new(),
         };
@@ -170,16 +173,18 @@ impl PromptTemplate {
             intent,
             may_mend,
             hint,
+            inputs,
         } = variables;
         let python = python.unwrap_or(OLDEST_PYTHON);
         let count = if may_decline && release.is_none() { INPUTS_BEFORE_REVIEW } else { INPUTS_PER_QUESTION };
         let modules: Vec<_> =
             ALLOWED_MODULES.iter().copied().filter(|it| release != Some(RELEASES[0]) && *it != "__future__").collect();
         let calls = crate::known_calls::entries(function);
+        let notes = function.extraction.as_ref().map_or("", |extraction| &extraction.notes);
         let released = release.and_then(|release| self.environment.get_template(release).ok());
         released.map_or_else(|| self.environment.get_template(&self.name), Ok)?.render(context! {
             count, name, parameters, context, code, program, so_far, answer, problem, structured,
-            calls, modules, python, numbered_calls, may_decline, level, intent, may_mend, hint
+            calls, modules, python, numbered_calls, may_decline, level, intent, may_mend, hint, notes, inputs
         })
     }
 }

@@ -136,6 +136,7 @@ fn find_function(
         context: context.join("\n"),
         validation: false,
         lineage: None,
+        extraction: None,
         calls: Vec::new(),
         meta: Map::new(),
     })

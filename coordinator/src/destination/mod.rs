@@ -19,7 +19,7 @@ use std::{
 };
 
 use anyhow::{Context as _, anyhow, ensure};
-use dataset::output::{card, counts::RunManifest, report, rows::Row};
+use dataset::output::{card, counts::RunManifest, credits::Credits, report, rows::Row};
 use futures_util::{StreamExt as _, TryStreamExt as _, stream};
 use records::{Rejection, Sample};
 use runtime::{
@@ -219,9 +219,10 @@ impl Destination {
         downloads.buffer_unordered(UPLOADS_AT_ONCE).try_collect::<()>().await?;
         failpoint::pass("report.downloaded");
         let report = report::render(run, &copies)?;
+        let credits = Credits::read(&copies)?;
         fs::remove_dir_all(&copies)?;
         let folders: Vec<&str> = Sample::FOLDERS.iter().copied().filter(|it| !in_folders(&[it]).is_empty()).collect();
-        for (name, text) in [("report.html", report), ("README.md", card::render(Some(run), &folders)?)] {
+        for (name, text) in [("report.html", report), ("README.md", card::render(Some(run), &folders, &credits)?)] {
             saved_state::replace(&self.folder.join(name), text.as_bytes())?;
             remote.put(name, text).await?;
         }

@@ -37,6 +37,7 @@ mod own_completion;
 mod part_jobs;
 mod parts;
 mod playing;
+mod projects;
 mod restarts;
 mod review;
 mod rewards;

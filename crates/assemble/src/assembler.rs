@@ -17,7 +17,8 @@ use super::{
 };
 
 /// The columns of the raw code that may contain its licence.
-const LICENCE_COLUMNS: [&str; 5] = ["license", "licence", "licenses", "max_stars_repo_licenses", "detected_licenses"];
+pub const LICENCE_COLUMNS: [&str; 5] =
+    ["license", "licence", "licenses", "max_stars_repo_licenses", "detected_licenses"];
 
 /// The checked settings of [`super::assemble`]. They are the same for all functions of a run.
 #[derive(Clone, Debug)]
@@ -287,5 +288,7 @@ pub fn provenance(executed: &ExecutedFunction, run_seed: u64) -> Map<String, Val
         ("license", json!(licence)),
     ];
     let intent = executed.function.lineage.as_ref().map(|lineage| ("intent", json!(lineage.intent)));
-    entries.into_iter().chain(intent).map(|(key, value)| (key.to_owned(), value)).collect()
+    let method = executed.function.extraction.as_ref().and_then(|extraction| extraction.method.as_ref());
+    let method = method.map(|method| ("source_method", json!(method)));
+    entries.into_iter().chain(intent).chain(method).map(|(key, value)| (key.to_owned(), value)).collect()
 }

@@ -1,6 +1,8 @@
 //! What each example reveals about a function. A test is fair if the shown examples reveal all that it does. A wide
 //! call may kill further mutants, and may be longer.
 
+use std::collections::BTreeMap;
+
 use fixedbitset::FixedBitSet;
 use foldhash::HashMap;
 use python::{
@@ -9,7 +11,11 @@ use python::{
     presentation::{Given, constants, vocabulary},
 };
 
-use super::{candidate::Candidate, coverage::has_run, examples::values};
+use super::{
+    candidate::Candidate,
+    coverage::has_run,
+    examples::{ExecutedExample, values},
+};
 
 /// Something that an example reveals.
 #[derive(PartialEq, Eq, Hash)]
@@ -33,6 +39,10 @@ pub(crate) struct Evidence {
     pub facts: Vec<FixedBitSet>,
     /// The facts about the code, which a prompt should show. The others only decide which tests are fair.
     pub essential: FixedBitSet,
+    /// The facts that say that a value is long.
+    pub of_length: FixedBitSet,
+    /// For each place in the arguments, the length that each example has there.
+    pub lengths: Vec<Vec<usize>>,
     /// The mutants of the code that an answer has to contain.
     pub mutants: Vec<u32>,
     /// The constants of that code.
@@ -86,7 +96,19 @@ impl Evidence {
             .filter(|(fact, _)| !matches!(fact, Fact::Form(..) | Fact::Given(_)))
             .map(|(_, it)| *it)
             .collect();
-        Self { facts: all, essential, mutants, constants: open_constants, signature_words, given_words }
+        let of_length = numbers.iter().filter(|(fact, _)| matches!(fact, Fact::Form(_, "long")));
+        let of_length = of_length.map(|(_, number)| *number).collect();
+        let lengths = lengths_by_place(examples);
+        Self {
+            facts: all,
+            essential,
+            of_length,
+            lengths,
+            mutants,
+            constants: open_constants,
+            signature_words,
+            given_words,
+        }
     }
 
     /// What these examples reveal together.
@@ -97,6 +119,16 @@ impl Evidence {
     }
 }
 
+fn lengths_by_place(examples: &[ExecutedExample]) -> Vec<Vec<usize>> {
+    let mut places = BTreeMap::new();
+    for (index, example) in examples.iter().enumerate() {
+        for (place, length) in inputs::wide::lengths_in(example.arguments) {
+            places.entry(place).or_insert_with(|| vec![0; examples.len()])[index] = length;
+        }
+    }
+    places.into_values().collect()
+}
+
 /// A text as it appears between the quotes of a `repr`.
 pub(crate) fn as_written(constant: &Literal) -> Option<String> {
     let source = matches!(constant, Literal::Str(_) | Literal::Bytes(_)).then(|| constant.source())?;
@@ -105,7 +137,7 @@ pub(crate) fn as_written(constant: &Literal) -> Option<String> {
 }
 
 /// The type of a value, and the special cases that it is. Functions that agree otherwise often differ in these.
-fn forms(source: &str) -> impl Iterator<Item = &'static str> {
+pub(crate) fn forms(source: &str) -> impl Iterator<Item = &'static str> {
     let is_text = source.ends_with(['\'', '"']);
     let inner = source.trim_start_matches('b').get(1..).and_then(|it| it.strip_suffix(['\'', '"'])).unwrap_or_default();
     let is_mark = |it: char| !it.is_alphanumeric();

@@ -25,6 +25,7 @@ mod examples;
 mod finish;
 mod induction;
 mod inputs;
+mod lengths;
 mod not_inferable;
 mod program;
 pub mod published;
@@ -38,7 +39,7 @@ mod settings;
 mod side_effects;
 mod wording;
 
-pub use assembler::{Assembler, OfVariants, provenance};
+pub use assembler::{Assembler, LICENCE_COLUMNS, OfVariants, provenance};
 pub use counterexample::with_counterexample;
 pub use samples::assemble;
 pub use settings::{AnswerForm, AssembleSettings, Format, Names, ShownRange, Task};

@@ -17,6 +17,7 @@ use records::{
 use super::{
     assembler::Assembler,
     candidate::Candidate,
+    evidence::forms,
     examples::{ExecutedExample, make_readable, useful_examples},
     not_inferable::MAX_STATEMENTS,
     program::Program,
@@ -126,6 +127,12 @@ pub fn reference(executed: &ExecutedFunction, assembler: &Assembler) -> Sample {
         traits: Traits { generator: executed.review.as_ref().and_then(|it| it.generator.clone()), ..Traits::default() },
         ..Sample::default()
     }
+}
+
+/// The types and special cases in a call, each with its parameter. A test is fair only if shown examples have them too.
+pub fn special_cases(call: &Execution) -> impl Iterator<Item = (String, &'static str)> {
+    let cases = call.arguments.iter().flat_map(|(name, source)| forms(source).map(|form| (name.clone(), form)));
+    cases.filter(|(_, form)| *form != "long")
 }
 
 /// The indices of the calls in use that a sample may have.

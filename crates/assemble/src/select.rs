@@ -3,7 +3,9 @@
 use basics::random::Random;
 use records::{Mark, Origin};
 
-use super::{candidate::Candidate, evidence::Evidence, examples::ExecutedExample, settings::ShownRange};
+use super::{
+    candidate::Candidate, evidence::Evidence, examples::ExecutedExample, lengths::Lengths, settings::ShownRange,
+};
 
 /// So many examples are left for tests, if enough others remain to be shown.
 const MIN_HELD_OUT: usize = 4;
@@ -18,6 +20,8 @@ const TESTS_PER_KIND: usize = 2;
 const MAX_SHOWN_BYTES: usize = 3_000;
 /// An example repeats others if so many of them reveal each thing that it does.
 const REPEATS: usize = 2;
+/// The longest inputs are worth more as tests, so showing one counts so many times as much.
+const COST_OF_LONGEST: f64 = 3.0;
 /// How many examples a prompt of the reference profile shows.
 const REFERENCE: ShownRange = ShownRange { min: 3, max: 10 };
 
@@ -77,6 +81,9 @@ pub(crate) fn strict(candidate: &Candidate, evidence: &Evidence, range: ShownRan
     let (wide, mut others): (Vec<usize>, Vec<usize>) = (0..examples.len()).partition(|at| examples[*at].is_wide());
     let ordinary = others.len();
     let costs: Vec<f64> = examples.iter().map(|it| cost(it) * (1.0 + random.below(30) as f64 / 100.0)).collect();
+    let lengths = Lengths::new(examples, evidence);
+    let factor = |index| if lengths.is_among_longest(index) { COST_OF_LONGEST } else { 1.0 };
+    let prompt_costs: Vec<f64> = (0..examples.len()).map(|index| costs[index] * factor(index)).collect();
     let marked = |mark: Mark| examples.iter().filter(|it| it.mark == Some(mark)).count();
     let max = (range.max + marked(Mark::Needed)).min(ordinary.saturating_sub(MIN_HELD_OUT).max(ordinary.min(3)));
     // Truth values say little, so a prompt needs many of them.
@@ -99,11 +106,11 @@ pub(crate) fn strict(candidate: &Candidate, evidence: &Evidence, range: ShownRan
             if kind_left == 1 && ordinary > max && !candidate.is_sole_refusal(example) {
                 return None;
             } else if new > 0 {
-                return Some((true, new as f64 / costs[index]));
+                return Some((true, new as f64 / prompt_costs[index]));
             }
             // One example does not show when a rare result occurs.
             if example.returns() && of_kind(&shown, index) < 2 && kind_left > TESTS_PER_KIND {
-                return Some((true, 0.1 / costs[index]));
+                return Some((true, 0.1 / prompt_costs[index]));
             }
             let is_long = bytes + example.size_bytes > MAX_SHOWN_BYTES && shown.len() >= range.min;
             if shown.len() >= count || is_long || kind_left <= TESTS_PER_KIND && shown.len() >= 3 {
@@ -123,7 +130,7 @@ pub(crate) fn strict(candidate: &Candidate, evidence: &Evidence, range: ShownRan
             let new_forms = facts.ones().filter(|it| times_shown[*it] == 0 && times_left[*it] > 1).count() as f64;
             let is_unchanged = example.arguments.iter().any(|(_, source)| *source == example.outcome_key);
             let penalty = (1 + alike * alike + usize::from(is_unchanged) + needed_as_test) as f64;
-            Some((false, (1.0 + confirms + new_forms).sqrt() / penalty / costs[index]))
+            Some((false, (1.0 + confirms + new_forms).sqrt() / penalty / prompt_costs[index]))
         };
         let merits = others.iter().enumerate().filter_map(|(place, index)| Some((merit(*index)?, place)));
         let Some((_, place)) = merits.max_by(|(a, _), (b, _)| a.0.cmp(&b.0).then(a.1.total_cmp(&b.1))) else { break };
@@ -134,6 +141,9 @@ pub(crate) fn strict(candidate: &Candidate, evidence: &Evidence, range: ShownRan
         shown.push(others.remove(place));
     }
     if candidate.executed.review.is_some() && marked(Mark::Shown) == 0 {
+        if !wide.is_empty() {
+            lengths.reveal(&mut shown, &mut others);
+        }
         // This is the order that they will have once they are marked, so the blind reader gets the final prompt.
         shown.sort_unstable();
     }
@@ -169,6 +179,7 @@ pub(crate) fn strict(candidate: &Candidate, evidence: &Evidence, range: ShownRan
         }
     }
     tests.extend(wide.into_iter().filter(|index| evidence.facts[*index].is_subset(&revealed)));
+    lengths.add_tests(&shown, &mut tests);
     Selection { shown, tests }
 }
 

@@ -6,7 +6,16 @@ use records::Mutant;
 use super::candidate::Candidate;
 
 pub(crate) fn side_effects(candidate: &Candidate) -> Option<String> {
-    mainly_prints(candidate).or_else(|| mainly_changes_arguments(candidate))
+    changes_attribute(candidate).or_else(|| mainly_prints(candidate)).or_else(|| mainly_changes_arguments(candidate))
+}
+
+/// The function was a method, and changes its object in a way that the syntax tree does not show.
+///
+/// Example: `rows = self.rows`, and then `rows += [row]`.
+fn changes_attribute(candidate: &Candidate) -> Option<String> {
+    let mut changed = candidate.executed.executions.iter().flat_map(|execution| &execution.effects.changes);
+    let name = changed.find(|name| candidate.executed.function.attributes().contains(name))?;
+    Some(format!("the method changes the attribute `{name}` of its object"))
 }
 
 /// More of the code goes into what is printed than into the result. A mutant that runs and survives changes no result.

@@ -125,6 +125,7 @@ pub(super) fn tables_of(arguments: &[PathBuf], commits: &Commits, has_subfolders
                 let is_table = matches!(kind, InputKind::Rows | InputKind::Data) || found.named == Named::Pattern;
                 if found.named == Named::File || is_table && !is_other {
                     tables.push(Input {
+                        origin: None,
                         path: object.url.clone().into(),
                         name,
                         kind,

@@ -15,7 +15,9 @@ use runtime::{
 use super::{
     CollectSettings, Input, folder,
     input::{InputKind, name},
-    objects, probe,
+    objects,
+    origin::Origins,
+    probe,
     skipped::Skipped,
     subjects,
 };
@@ -56,6 +58,7 @@ impl Listing {
 
     pub(super) fn unchecked(arguments: &[PathBuf], settings: &CollectSettings) -> Result<Self, Failure> {
         let mut listing = Self::default();
+        let mut origins = Origins::default();
         if arguments.is_empty() {
             listing.inputs.push(Input::stdin());
         }
@@ -64,7 +67,9 @@ impl Listing {
                 Some(url) => listing.inputs.extend(objects::discover(url, settings, &mut listing.skipped)?),
                 None => {
                     for path in expand_pattern(argument)? {
-                        listing.inputs.extend(inputs_of(&path, settings, &mut listing.skipped)?);
+                        let mut inputs = inputs_of(&path, settings, &mut listing.skipped)?;
+                        add_origins(&mut inputs, &path, &mut origins, settings);
+                        listing.inputs.extend(inputs);
                     }
                 }
             }
@@ -108,6 +113,19 @@ fn inputs_of(argument: &Path, settings: &CollectSettings, skipped: &mut Skipped)
         input.kind = InputKind::Subjects;
     }
     Ok(vec![input])
+}
+
+/// Tells the source files among the inputs of an argument where they come from.
+fn add_origins(inputs: &mut [Input], argument: &Path, origins: &mut Origins, settings: &CollectSettings) {
+    let sources: Vec<&mut Input> = inputs.iter_mut().filter(|input| input.kind.is_source()).collect();
+    if sources.is_empty() || settings.has_older_items {
+        return;
+    }
+    let files: Vec<&Path> = sources.iter().map(|input| input.path.as_path()).collect();
+    let found = origins.of_files(argument, &files, settings.threads());
+    for (input, origin) in sources.into_iter().zip(found) {
+        input.origin = Some(origin);
+    }
 }
 
 /// The tables of a finished dataset. Their names tell their split.

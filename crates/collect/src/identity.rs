@@ -4,7 +4,7 @@ use std::{
 };
 
 use remote::hub::Commits;
-use runtime::{error::Failure, manifest::Identity};
+use runtime::{error::Failure, format::ITEM_RULES, manifest::Identity};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
@@ -24,7 +24,7 @@ pub struct InputIdentity {
     pub bytes: u64,
     /// Latest modification time of a local file, in seconds since 1970. Many copies lose smaller units.
     pub modified_unix_s: i64,
-    /// BLAKE3 hash of the names, sizes, times and ETags of all files, in hexadecimal.
+    /// BLAKE3 hash of the names, sizes, times, licences and ETags of all files, in hexadecimal.
     pub hash: String,
 }
 
@@ -44,7 +44,12 @@ impl InputIdentity {
                 let version = FileVersion { bytes: object.size, ..FileVersion::default() };
                 (format!("{}\0{}", input.name, object.version), version)
             }
-            None => (input.name.clone(), input.version.unwrap_or_default()),
+            None => {
+                // A later commit is as true of unchanged files, so only the licence counts.
+                let license = input.origin.as_ref().and_then(|origin| origin.license.as_ref());
+                let name = license.map_or_else(|| input.name.clone(), |license| format!("{}\0{license}", input.name));
+                (name, input.version.unwrap_or_default())
+            }
         };
         Ok(Self::of_versions(arguments, inputs.iter().map(name_and_version)))
     }
@@ -115,6 +120,9 @@ impl CollectSettings {
     pub fn identity(&self) -> Result<Value, Failure> {
         let mut identity = json!(self);
         if let Value::Object(table) = &mut identity {
+            if !self.has_older_items {
+                table.insert(ITEM_RULES.into(), json!(2));
+            }
             if !self.decontaminate.is_empty() {
                 table.insert(
                     "decontaminate".into(),

@@ -4,6 +4,7 @@ use std::{
     io::{self, Read},
     os::unix::fs::MetadataExt,
     path::{Path, PathBuf},
+    sync::Arc,
     thread,
     time::Duration,
 };
@@ -12,7 +13,7 @@ use nix::errno::Errno;
 use remote::Object;
 use runtime::error::Failure;
 
-use super::CollectSettings;
+use super::{CollectSettings, origin::Origin};
 
 /// Time between attempts to open a file while there is no free file descriptor.
 const RETRY_INTERVAL: Duration = Duration::from_millis(100);
@@ -29,6 +30,8 @@ pub struct Input {
     pub(super) object: Option<Object>,
     /// The version of a local file. None if it could not be read.
     pub(super) version: Option<FileVersion>,
+    /// The repository and the licence of a source file's folder. `None` in a run of 0.6.0 or older.
+    pub(super) origin: Option<Arc<Origin>>,
 }
 
 /// What the name of a file promises. The content decides how a table is read.
@@ -82,12 +85,26 @@ impl InputKind {
 impl Input {
     /// A table on stdin.
     pub(super) fn stdin() -> Self {
-        Self { path: PathBuf::from("-"), name: "-".into(), kind: InputKind::Rows, object: None, version: None }
+        Self {
+            path: PathBuf::from("-"),
+            name: "-".into(),
+            kind: InputKind::Rows,
+            object: None,
+            version: None,
+            origin: None,
+        }
     }
 
     /// A local file. It has no `metadata` if it is a broken link.
     pub(super) fn local(path: PathBuf, name: String, metadata: Option<&Metadata>) -> Self {
-        Self { path, kind: InputKind::of_name(&name), name, object: None, version: metadata.map(FileVersion::of) }
+        Self {
+            path,
+            kind: InputKind::of_name(&name),
+            name,
+            object: None,
+            version: metadata.map(FileVersion::of),
+            origin: None,
+        }
     }
 
     pub(super) fn file_name(&self) -> &str {

@@ -3,12 +3,13 @@
 //! A [`Collector`] combines these steps:
 //!
 //! 1. `discover` lists the input files ([`Input`]). They are in a `folder` or at a URL (`objects`).
-//!    `probe` checks that they can be read.
+//!    `probe` checks that they can be read, and `origin` finds their repositories and licences.
 //! 2. `reader` reads raw code from them: Python files and notebooks (`source_file`), and the rows of tables
 //!    (`table_rows`), whose `columns` `row` interprets. Rows in another `language` are skipped, and `blobs` fetches missing code.
-//! 3. `parser` distributes the raw code over all cores. `candidates` finds its functions and rejects those that do not
+//! 3. `parser` distributes the raw code over all cores. `candidates` finds its functions. `checker` rejects those that do not
 //!    meet the settings, for example because they are part of one of the `benchmarks`. With `--collect broad`, functions
-//!    can take code from other files of their `repository`, and calls from their `projects`.
+//!    can take code from other files of their `repository`, and calls from their `projects`. The `extractor` takes methods
+//!    out of their classes.
 //! 4. [`Collector`] numbers the results in input order. It rejects duplicates (`near_duplicates`), skips functions of
 //!    earlier runs (`excluded_ids`), and chooses those for validation (`splits`). It remembers them in an [`Index`].
 //!
@@ -24,6 +25,7 @@ mod benchmarks;
 mod blobs;
 mod candidates;
 mod card;
+mod checker;
 mod collector;
 mod columns;
 pub mod content_identity;
@@ -34,6 +36,7 @@ mod entry;
 mod estimate;
 mod excluded_ids;
 mod explain;
+mod extractor;
 mod filter;
 mod folder;
 mod identity;
@@ -44,6 +47,7 @@ mod location;
 mod near_duplicates;
 mod notebook;
 mod objects;
+mod origin;
 mod parsed;
 mod parser;
 mod probe;

@@ -9,6 +9,7 @@ use serde_json::{Value, json};
 use super::{
     CollectSettings,
     location::SourceLocation,
+    origin::Origin,
     row::{self, Code},
 };
 
@@ -32,7 +33,12 @@ struct Cell {
 }
 
 /// The module, and then a rejection for each cell that is not valid Python.
-pub(super) fn read(file: impl Read, location: &SourceLocation, settings: &CollectSettings) -> io::Result<Vec<Code>> {
+pub(super) fn read(
+    file: impl Read,
+    origin: Option<&Origin>,
+    location: &SourceLocation,
+    settings: &CollectSettings,
+) -> io::Result<Vec<Code>> {
     let unreadable = |message: String| Ok(vec![Err(location.reject(Reason::Unreadable, message, &json!(null)))]);
     let mut file = BufReader::new(file);
     if tables::is_lfs_pointer(file.fill_buf()?) {
@@ -58,7 +64,7 @@ pub(super) fn read(file: impl Read, location: &SourceLocation, settings: &Collec
         return Ok(vec![Err(location.reject_too_large(bytes, cells[0].1.as_bytes(), settings))]);
     }
     let (module, rejections) = joined(cells, "cell", &location.file, location);
-    Ok([row::of_module(module, location, settings)].into_iter().chain(rejections).collect())
+    Ok([row::of_module(module, origin, location, settings)].into_iter().chain(rejections).collect())
 }
 
 impl Notebook {

@@ -50,6 +50,7 @@ fn inputs_of(
             name,
             object: Some(object),
             version: None,
+            origin: (!settings.has_older_items).then(Default::default),
         }
     };
     let mut inputs: Vec<Input> = objects.into_iter().map(input_of).collect();

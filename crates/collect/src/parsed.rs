@@ -2,8 +2,8 @@
 
 use std::sync::Arc;
 
-use python::{Definition, Dependencies, Fingerprint, Module};
-use records::{Function, RawCode, Rejection, reason::Reason};
+use python::{Definition, Dependencies, Fingerprint, Module, UnnamedCode};
+use records::{Function, KnownCall, Origin, RawCode, Rejection, reason::Reason};
 use runtime::error::Failure;
 
 use super::{
@@ -38,6 +38,8 @@ pub(super) struct Hashes {
     pub fingerprint: Fingerprint,
     /// Only if the settings need it.
     pub similarity: Option<Similarity>,
+    /// By this, near twins are found. Short functions have none.
+    pub unnamed: Option<UnnamedCode>,
 }
 
 impl Hashes {
@@ -63,7 +65,11 @@ impl Hashes {
             similarity = needs_similarity
                 .then(|| Similarity { signature: near_duplicates::signature(&hashes.code_words), shape });
         }
-        Ok(Self { fingerprint: module.fingerprint(definition, dependencies), similarity })
+        let unnamed =
+            settings.rejects_renamed_copies().then(|| module.unnamed_code(definition, dependencies)).flatten();
+        let fingerprint =
+            unnamed.as_ref().map_or_else(|| module.fingerprint(definition, dependencies), UnnamedCode::fingerprint);
+        Ok(Self { fingerprint, similarity, unnamed })
     }
 }
 
@@ -90,9 +96,17 @@ impl ParsedFunction {
     /// A file of the project cannot be read.
     pub fn add_calls_in_project(&mut self) -> Result<(), Failure> {
         if let Some((project, path)) = self.project.take() {
-            self.function.calls = project.calls()?.calls_of(&self.function, &path, self.line);
+            self.add_calls(project.calls()?.calls_of(&self.function, &path, self.line));
         }
         Ok(())
+    }
+
+    /// A call of a method says nothing about the attributes, so it is only a hint.
+    pub fn add_calls(&mut self, mut calls: Vec<KnownCall>) {
+        if !self.function.attributes().is_empty() {
+            calls.iter_mut().for_each(|call| call.origin = Origin::Rules);
+        }
+        self.function.calls.extend(calls);
     }
 
     pub fn reject(&self, reason: Reason, message: &str) -> Box<Rejection> {

@@ -189,7 +189,7 @@ fn after_their_projects(batches: impl Iterator<Item = Batch>) -> impl Iterator<I
 fn with_calls(mut parsed: Parsed, settings: &CollectSettings) -> Result<Parsed, Failure> {
     if let Parsed::Candidate(Ok(function)) = &mut parsed {
         function.add_calls_in_project()?;
-        secrets::drop_calls_with_secrets(&mut function.function, settings);
+        secrets::clean_hints(&mut function.function, settings);
     }
     Ok(parsed)
 }

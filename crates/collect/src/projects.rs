@@ -52,10 +52,12 @@ impl Projects {
     }
 
     /// The nearest folder that has `setup.py` or tests and is no package, or else the largest within the limit.
-    pub fn root_of<'p>(&self, path: &'p str) -> Option<&'p str> {
+    /// It is at most `depth` folders above that of the file, where its repository ends.
+    pub fn root_of<'p>(&self, path: &'p str, depth: Option<usize>) -> Option<&'p str> {
         self.paths.get(path)?;
         let mut root = None;
-        for folder in folders_of(path).take_while(|folder| self.folder_bytes[*folder] <= MAX_PROJECT_BYTES) {
+        let folders = folders_of(path).take(depth.map_or(usize::MAX, |depth| depth + 1));
+        for folder in folders.take_while(|folder| self.folder_bytes[*folder] <= MAX_PROJECT_BYTES) {
             if root.is_none_or(|inner: &str| self.folder_bytes[inner] < self.folder_bytes[folder]) {
                 root = Some(folder);
             }

@@ -10,7 +10,13 @@ use inputs::calls::CallIndex;
 use python::{AllowedImports, Definition, Module, RepositoryFile};
 use runtime::error::Failure;
 
-use super::{CollectSettings, Input, input::InputKind, projects::Projects, source_file::read_python_file};
+use super::{
+    CollectSettings, Input,
+    input::InputKind,
+    origin::{Origin, names::without_later_versions},
+    projects::Projects,
+    source_file::read_python_file,
+};
 
 /// Parsed files stay in memory until their sources have this size in total. Then all of them are dropped.
 const MAX_PARSED_BYTES: usize = 64 << 20;
@@ -35,8 +41,14 @@ enum File {
 #[derive(Debug, Default)]
 struct ParsedFiles {
     /// None for files that are not valid Python.
-    files: HashMap<String, Option<Arc<RepositoryFile>>>,
+    files: HashMap<String, Option<ParsedFile>>,
     source_bytes: usize,
+}
+
+#[derive(Clone, Debug)]
+struct ParsedFile {
+    names: Arc<RepositoryFile>,
+    license: Option<String>,
 }
 
 /// A file of a repository.
@@ -72,16 +84,19 @@ impl Repository {
     ///
     /// # Errors
     /// The file cannot be read, or has changed.
-    pub fn load(&self, path: &str) -> Result<Option<Arc<RepositoryFile>>, Failure> {
+    fn load(&self, path: &str) -> Result<Option<ParsedFile>, Failure> {
         let Some(file) = self.files.get(path) else { return Ok(None) };
         let parsed = || self.parsed.lock().unwrap_or_else(PoisonError::into_inner);
         if let Some(parsed) = parsed().files.get(path) {
             return Ok(parsed.clone());
         }
         let source = self.source_of(file)?;
-        let file = RepositoryFile::parse(&source, &self.allowed_imports).ok().map(Arc::new);
-        self.remember(path, file.clone(), source.len());
-        Ok(file)
+        Ok(self.remember(path, RepositoryFile::parse(&source, &self.allowed_imports).ok(), &source))
+    }
+
+    fn origin_of(&self, path: &str) -> Option<&Origin> {
+        let File::Input(input) = self.files.get(path)? else { return None };
+        input.origin.as_deref()
     }
 
     fn source_of(&self, file: &File) -> Result<String, Failure> {
@@ -94,13 +109,17 @@ impl Repository {
         })
     }
 
-    fn remember(&self, path: &str, file: Option<Arc<RepositoryFile>>, source_bytes: usize) {
+    fn remember(&self, path: &str, names: Option<RepositoryFile>, source: &str) -> Option<ParsedFile> {
+        let license = self.origin_of(path).and_then(|origin| origin.license_of(source));
+        let license = license.map(|license| without_later_versions(&license).to_owned());
+        let file = names.map(|names| ParsedFile { names: Arc::new(names), license });
         let mut parsed = self.parsed.lock().unwrap_or_else(PoisonError::into_inner);
         if parsed.source_bytes > MAX_PARSED_BYTES {
             *parsed = ParsedFiles::default();
         }
-        parsed.source_bytes += source_bytes;
-        parsed.files.insert(path.to_owned(), file);
+        parsed.source_bytes += source.len();
+        parsed.files.insert(path.to_owned(), file.clone());
+        file
     }
 }
 
@@ -150,21 +169,36 @@ impl RepositoryPath {
 
     /// The project of this file, if it is part of one.
     pub fn project(&self) -> Option<Project> {
-        let root = self.repository.projects.root_of(&self.path)?.to_owned();
+        let depth = self.repository.origin_of(&self.path).and_then(|origin| origin.depth);
+        let root = self.repository.projects.root_of(&self.path, depth)?.to_owned();
         Some(Project { repository: Arc::clone(&self.repository), root })
     }
 
-    /// Remembers this file, so that it need not be parsed again. `module` is the parsed `source`.
-    pub fn add_parsed(&self, module: &Module, source: &str) {
+    /// Remembers this file, so that it need not be parsed again. Returns its names.
+    pub fn add_parsed(&self, module: &Module) -> Option<Arc<RepositoryFile>> {
         let Self { repository, path } = self;
-        let is_known = repository.parsed.lock().unwrap_or_else(PoisonError::into_inner).files.contains_key(path);
-        if !is_known {
-            repository.remember(
-                path,
-                Some(Arc::new(RepositoryFile::new(module, &repository.allowed_imports))),
-                source.len(),
-            );
+        // Rows with the same path have no entry, and must not get each other's names.
+        repository.files.get(path)?;
+        let known = repository.parsed.lock().unwrap_or_else(PoisonError::into_inner).files.get(path).cloned();
+        let parse =
+            || repository.remember(path, Some(RepositoryFile::new(module, &repository.allowed_imports)), module.source);
+        Some(known.unwrap_or_else(parse)?.names)
+    }
+
+    /// A file from which this one may copy code. A sample names one repository and one licence, so both must be the same.
+    ///
+    /// # Errors
+    /// A file cannot be read.
+    pub fn load(&self, other: &str) -> Result<Option<Arc<RepositoryFile>>, Failure> {
+        let Self { repository, path } = self;
+        let Some(file) = repository.load(other)? else { return Ok(None) };
+        if other == path || repository.origin_of(other).is_none() {
+            return Ok(Some(file.names));
         }
+        let root_of = |path| repository.origin_of(path).and_then(|origin| origin.root.as_ref());
+        let has_same_license =
+            !file.names.has_definitions() || repository.load(path)?.is_some_and(|own| own.license == file.license);
+        Ok((has_same_license && root_of(other) == root_of(path)).then_some(file.names))
     }
 
     /// The context of a function in this file that needs code from other files.
@@ -172,7 +206,7 @@ impl RepositoryPath {
     /// # Errors
     /// Another file cannot be read.
     pub fn context_of(&self, module: &Module, definition: &Definition) -> Result<Option<String>, Failure> {
-        module.context_from_repository(definition, &self.path, &|path| self.repository.load(path))
+        module.context_from_repository(definition, &self.path, &|path| self.load(path))
     }
 }
 

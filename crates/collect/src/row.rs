@@ -7,6 +7,8 @@ use super::{
     ancestor::ancestor_in,
     columns::{other_origin, value_of},
     location::SourceLocation,
+    origin::{Origin, names::is_satisfied},
+    secrets,
     size_limit::{MAX_DEPTH, depth},
 };
 
@@ -17,20 +19,36 @@ const MAX_ID_BYTES: usize = 4096;
 pub(super) type Code = Result<RawCode, Box<Rejection>>;
 
 /// Converts a Python file to raw code, or rejects it.
-pub(super) fn parse_python_file(bytes: &[u8], location: &SourceLocation, settings: &CollectSettings) -> Code {
+pub(super) fn parse_python_file(
+    bytes: &[u8],
+    origin: Option<&Origin>,
+    location: &SourceLocation,
+    settings: &CollectSettings,
+) -> Code {
     let id = location.id();
     let content = python::decode(bytes).map_err(|error| {
         let record = json!({"id": id, "content": String::from_utf8_lossy(bytes)});
         location.reject(Reason::Unreadable, error, &record)
     })?;
-    of_module(content.into_owned(), location, settings)
+    of_module(content.into_owned(), origin, location, settings)
 }
 
-/// The raw code of a whole file. Rejects it if a licence is required.
-pub(super) fn of_module(content: String, location: &SourceLocation, settings: &CollectSettings) -> Code {
-    let meta = Meta::from_iter([("path".to_owned(), location.file.as_str().into())]);
+/// The raw code of a whole file. Rejects it if its licence is not accepted.
+pub(super) fn of_module(
+    content: String,
+    origin: Option<&Origin>,
+    location: &SourceLocation,
+    settings: &CollectSettings,
+) -> Code {
+    let mut meta = Meta::from_iter([("path".to_owned(), location.file.as_str().into())]);
+    meta.extend(origin.into_iter().flat_map(|origin| origin.meta(&content)));
+    // The path of a remote may contain a token too.
+    if meta.get("repo_url").and_then(Value::as_str).is_some_and(secrets::has_secret) {
+        meta.retain(|key, _| !key.starts_with("repo_"));
+    }
+    let license = meta.get("license").cloned();
     let raw = RawCode { id: location.id(), content, meta, ..RawCode::default() };
-    with_license(raw, None, location, settings)
+    with_license(raw, license.as_ref(), location, settings)
 }
 
 /// Converts a row to raw code. Rejects it if a column has the wrong type or the licence is not accepted.
@@ -61,7 +79,8 @@ fn with_license(raw: RawCode, license: Option<&Value>, location: &SourceLocation
     }
     let is_accepted =
         |name: &&str| settings.licenses.iter().any(|accepted| accepted.trim().eq_ignore_ascii_case(name.trim()));
-    if settings.licenses.is_empty() || names.iter().any(is_accepted) {
+    let is_allowed = |name: &&str| !settings.has_older_items && is_satisfied(name, &settings.licenses);
+    if settings.licenses.is_empty() || names.iter().any(is_accepted) || names.iter().any(is_allowed) {
         return Ok(raw);
     }
     let detail = location.detail(format!("licence {}", names.join(", ")));

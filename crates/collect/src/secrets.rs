@@ -34,6 +34,10 @@ fn is_active(settings: &CollectSettings) -> bool {
         && !settings.without_screens.iter().any(|off| off == "all" || off == Reason::Secret.as_str())
 }
 
+pub(super) fn has_secret(text: &str) -> bool {
+    !find(text).is_empty()
+}
+
 /// Rejects a function that contains a secret.
 pub(super) fn screened(candidate: Candidate, settings: &CollectSettings) -> Candidate {
     let parsed = candidate?;
@@ -47,11 +51,13 @@ pub(super) fn screened(candidate: Candidate, settings: &CollectSettings) -> Cand
     Ok(parsed)
 }
 
-pub(super) fn drop_calls_with_secrets(function: &mut Function, settings: &CollectSettings) {
+/// Drops the calls that contain a secret, and masks those in the notes.
+pub(super) fn clean_hints(function: &mut Function, settings: &CollectSettings) {
     let is_clean =
         |call: &KnownCall| call.arguments.iter().all(|(name, source)| find(&format!("{name}={source}")).is_empty());
     if is_active(settings) {
         function.calls.retain(is_clean);
+        function.extraction.iter_mut().for_each(|extraction| mask_text(&mut extraction.notes, &mut Vec::new()));
     }
 }
 

@@ -111,7 +111,7 @@ pub(super) fn variants(candidate: Candidate, count: u32) -> Vec<Candidate> {
             signature: Box::new(signature.map(|hash| hash ^ number)),
             shape: *shape,
         });
-        let (hashes, source) = (Hashes { fingerprint, similarity }, Arc::clone(&seed.source));
+        let (hashes, source) = (Hashes { fingerprint, similarity, unnamed: None }, Arc::clone(&seed.source));
         Ok(Box::new(ParsedFunction { function, hashes, source, line: seed.line, project: None }))
     };
     (1..=count).map(variant).collect()

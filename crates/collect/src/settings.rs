@@ -4,7 +4,7 @@ use clap::{Args as _, FromArgMatches as _};
 use python::AllowedImports;
 use records::reason::Reason;
 use remote::hub::Commits;
-use runtime::{error::Failure, manifest::Identity};
+use runtime::{error::Failure, format::ITEM_RULES, manifest::Identity};
 use serde::{Deserialize, Serialize};
 
 /// Which functions are accepted.
@@ -14,7 +14,7 @@ pub enum CollectProfile {
     /// Functions that run on their own, or with copies of the functions, classes, constants and standard-library
     /// imports of their module
     Closure,
-    /// Like `closure`, but also takes methods that do not need `self`, and functions that use harmless parts of modules
+    /// Like `closure`, but also takes methods that only read their object, and functions that use harmless parts of modules
     /// such as `os` and `sys`, or helpers from other files of their repository
     #[default]
     Broad,
@@ -38,11 +38,13 @@ pub enum Files {
 }
 
 /// The checks that can be switched off, by the reasons that they give for a rejection.
-const SCREENS: [&str; 9] = [
+const SCREENS: [&str; 11] = [
     "all",
     "generator",
     "unwritable_parameter",
     "trivial_body",
+    "getter",
+    "calls_object",
     "reads_outside",
     "changed_global",
     "context_too_long",
@@ -77,7 +79,7 @@ pub struct CollectSettings {
     /// Columns to copy into the `meta` field of every sample, besides licence, repository and path
     #[arg(long, value_delimiter = ',', value_name = "NAME,…")]
     pub keep_columns: Vec<String>,
-    /// Accept only rows with one of these licences. Case is ignored. Rows without a licence count as `unknown`
+    /// Accept only files and rows with one of these licences. Case is ignored. Those without a clear licence count as `unknown`
     #[arg(long, value_delimiter = ',', value_name = "NAME,…")]
     pub licenses: Vec<String>,
     /// Column that contains the licence of a row. It can be a list, of which one licence has to be accepted
@@ -140,6 +142,10 @@ pub struct CollectSettings {
     #[arg(skip)]
     #[serde(skip)]
     pub has_older_listing: bool,
+    /// Whether the items are those of 0.6.0. See [`ITEM_RULES`].
+    #[arg(skip)]
+    #[serde(skip)]
+    pub has_older_items: bool,
 }
 
 fn module_name(text: &str) -> Result<String, &'static str> {
@@ -148,14 +154,26 @@ fn module_name(text: &str) -> Result<String, &'static str> {
 }
 
 impl CollectSettings {
-    /// Pins the commits of these inputs and of the benchmarks. A run that is continued keeps its `saved` ones.
+    /// Pins the commits of these inputs and of the benchmarks. A run that is continued keeps its `saved` ones, and its
+    /// rules for items.
     ///
     /// # Errors
     /// The Hub does not give a dataset.
     pub fn pinned(self, inputs: &[PathBuf], saved: Option<&Identity>) -> Result<Self, Failure> {
+        let has_older_items = saved.is_some_and(|identity| !identity.settings().contains_key(ITEM_RULES));
         let saved = saved.and_then(|identity| Commits::deserialize(identity.settings().get("commits")?).ok());
         let arguments = inputs.iter().chain(&self.decontaminate).filter_map(|argument| argument.to_str());
-        Ok(Self { commits: remote::hub::pin(arguments, &saved.unwrap_or_default())?, ..self })
+        Ok(Self { commits: remote::hub::pin(arguments, &saved.unwrap_or_default())?, has_older_items, ..self })
+    }
+
+    /// Whether every method and every `async` function is an item.
+    pub(super) fn counts_all_functions(&self) -> bool {
+        !self.has_older_items && self.collect != CollectProfile::Reference
+    }
+
+    /// Whether a function is a duplicate of one that has other names.
+    pub(super) fn rejects_renamed_copies(&self) -> bool {
+        !self.has_older_items && self.collect == CollectProfile::Broad && self.derive == 0
     }
 
     /// Number of threads that parse.

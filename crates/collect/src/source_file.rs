@@ -20,7 +20,7 @@ pub(super) fn read(input: &Input, settings: &CollectSettings) -> Result<Vec<Code
         return Ok(vec![read_python_file(input, settings)?]);
     }
     let location = SourceLocation::of_file(&input.name);
-    let codes = input.open().and_then(|file| notebook::read(file, &location, settings));
+    let codes = input.open().and_then(|file| notebook::read(file, input.origin.as_deref(), &location, settings));
     input.check()?;
     codes.or_else(|error| unopened(input, &location, &error).map(|code| vec![code]))
 }
@@ -44,7 +44,7 @@ pub(super) fn read_python_file(input: &Input, settings: &CollectSettings) -> Res
             Err(location.reject(Reason::Unreadable, tables::LFS_POINTER, &json!(null)))
         }
         Ok(_) if bytes.len() as u64 > max_bytes => Err(location.reject_too_large(input.size_bytes(), &bytes, settings)),
-        Ok(_) => row::parse_python_file(&bytes, &location, settings),
+        Ok(_) => row::parse_python_file(&bytes, input.origin.as_deref(), &location, settings),
     })
 }
 

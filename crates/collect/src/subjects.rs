@@ -76,6 +76,6 @@ pub(super) fn seed_of(source: &Arc<Source>) -> Candidate {
         lineage: Some(Box::new(lineage)),
         ..Function::default()
     };
-    let hashes = Hashes { fingerprint, similarity: Some(similarity) };
+    let hashes = Hashes { fingerprint, similarity: Some(similarity), unnamed: None };
     Ok(Box::new(ParsedFunction { function, hashes, source: Arc::clone(source), line: 1, project: None }))
 }

@@ -26,7 +26,11 @@ type TestResult = Result<(), Box<dyn std::error::Error>>;
 
 #[test]
 fn cases_have_the_expected_output() -> TestResult {
-    let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/cases");
+    // In a clone, the functions would have its name and its commit.
+    let copy = tempfile::tempdir()?;
+    let original = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/cases");
+    assert!(std::process::Command::new("cp").arg("-a").args([&original, copy.path()]).status()?.success());
+    let root = copy.path().join("cases");
     let mut cases: Vec<PathBuf> =
         fs::read_dir(&root)?.map(|entry| Ok(entry?.path())).collect::<std::io::Result<_>>()?;
     cases.sort();

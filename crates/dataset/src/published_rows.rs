@@ -60,6 +60,7 @@ fn executed(row: PublishedRow, location: &str) -> Result<ExecutedFunction, Strin
         context: String::new(),
         validation: false,
         lineage: None,
+        extraction: None,
         calls: Vec::new(),
         meta,
     };

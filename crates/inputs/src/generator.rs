@@ -22,12 +22,14 @@ pub struct Types {
     known: BTreeSet<Placed>,
     /// The places whose annotation says `int`. At others, a caller may pass a float for an int.
     whole: BTreeSet<String>,
+    /// The places whose annotation says `Any`. They and their parts take every type.
+    open: BTreeSet<String>,
 }
 
 impl Types {
     /// Those that the annotations of the function `name` allow, and those of these calls.
     pub fn new<'a>(program: &str, name: &str, calls: impl IntoIterator<Item = &'a Call>) -> Self {
-        let mut types = Self { known: calls.into_iter().flat_map(types_in).collect(), whole: BTreeSet::new() };
+        let mut types = Self { known: calls.into_iter().flat_map(types_in).collect(), ..Self::default() };
         // A program that does not parse has no annotations.
         let _ = with_module(program, |module| {
             for parameter in function(module, name).into_iter().flat_map(|it| it.parameters.iter_non_variadic_params())
@@ -70,6 +72,10 @@ impl Types {
                 self.whole.insert(place.to_owned());
                 return self.allow(place, INT);
             }
+            "any" | "object" => {
+                self.open.insert(place.to_owned());
+                return;
+            }
             "float" => return self.allow(place, FLOAT),
             "bool" => return self.allow(place, "a bool"),
             "str" => return self.allow(place, "a str"),
@@ -78,7 +84,7 @@ impl Types {
             "tuple" => (&["a tuple"], format!("{place}[]")),
             "set" => (&["a set"], format!("{place}[]")),
             "sequence" | "iterable" | "collection" => (&["a list", "a tuple"], format!("{place}[]")),
-            "dict" | "mapping" => {
+            "dict" | "mapping" | "mutablemapping" | "defaultdict" => {
                 self.allow(place, "a dict");
                 if let [key, value] = inner[..] {
                     self.declare(&format!("{place}.keys()"), key);
@@ -97,7 +103,10 @@ impl Types {
     fn is_new(&self, (place, name): &Placed) -> bool {
         let has = |name| self.known.contains(&(place.clone(), name));
         let is_other_number = *name == INT && has(FLOAT) || *name == FLOAT && has(INT) && !self.whole.contains(place);
-        self.knows(place) && !has(name) && !is_other_number
+        let is_inside = |open: &String| {
+            place.strip_prefix(open).is_some_and(|rest| rest.is_empty() || rest.starts_with(['[', '.']))
+        };
+        self.knows(place) && !has(name) && !is_other_number && !self.open.iter().any(is_inside)
     }
 
     /// Whether an element, a key or a value in an argument has a type that is not known there.
@@ -184,6 +193,8 @@ mod tests {
             (": list[int | None]", "[1]", "[None]"),
             (": Optional[Sequence[str]]", "['a']", "('a',)"),
             ("=None", "1", "None"),
+            (": Dict[str, Any]", "{'a': 1}", "{'b': 'c'}"),
+            (": List[Dict[str, Any]]", "[{'id': 1, 'tags': ['a']}]", "[{'id': None, 'tags': [2]}]"),
             ("", "{'id': 1, 'name': 'a'}", "{'id': 2, 'name': 'b', 'tags': ['c']}"),
         ] {
             assert_eq!(mismatch(annotation, known, new), None, "{annotation} {new}");
@@ -194,6 +205,7 @@ mod tests {
     fn a_type_is_new_where_others_are_known() {
         for (annotation, known, new, expected) in [
             ("", "()", "None", "None for `a`"),
+            (": Dict[str, Any]", "{'a': 1}", "{1: 1}", "an int for `a.keys()`"),
             (": list[int]", "[1]", "[1.5]", "a float for `a[]`"),
             ("", "{'x': 1}", "{'y': 'b'}", "a str for `a.values()`"),
             ("", "[{'id': 1, 'name': 'a'}]", "[{'id': 'a', 'name': 1}]", "a str for `a[]['id']`"),

@@ -121,6 +121,7 @@ mod tests {
             context: String::new(),
             validation: false,
             lineage: None,
+            extraction: None,
             calls: hint.map(call).into_iter().collect(),
             meta: Default::default(),
         };

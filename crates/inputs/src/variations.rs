@@ -199,6 +199,7 @@ mod tests {
             context: String::new(),
             validation: false,
             lineage: None,
+            extraction: None,
             calls: Vec::new(),
             meta: Default::default(),
         };

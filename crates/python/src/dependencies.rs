@@ -69,6 +69,13 @@ impl<'a> Module<'a> {
                 defining_statements.entry(name).and_modify(|known| *known = None).or_insert(definition);
             }
         }
+        // With all imports allowed, the caller only asks whether names are defined. A model's code may repeat an import.
+        if allowed_imports.has_all {
+            let is_repeated = |name: &str| imports.contains_key(name) && defining_statements[name].is_none();
+            for (name, (index, _)) in self.repeated_imports(allowed_imports, is_repeated) {
+                defining_statements.insert(name, Some(index));
+            }
+        }
         if allowed_imports.is_broad {
             defining_statements.extend(self.names_hidden_by_star_imports().into_iter().map(|name| (name, None)));
         }

@@ -164,7 +164,7 @@ impl Module<'_> {
     }
 
     /// The tokens of a statement without comments and docstrings.
-    fn code_tokens(&self, index: usize) -> impl Iterator<Item = &Token> {
+    pub(super) fn code_tokens(&self, index: usize) -> impl Iterator<Item = &Token> {
         let statement = self.statement(index);
         let mut docstrings = statement.facts().docstrings.iter().peekable();
         let mut is_after_docstring = false;
@@ -188,12 +188,12 @@ fn is_literal(kind: TokenKind) -> bool {
 }
 
 /// Whether only the presence of the token matters, and not its text.
-fn is_layout(token: &Token) -> bool {
+pub(super) fn is_layout(token: &Token) -> bool {
     matches!(token.kind(), TokenKind::Newline | TokenKind::Indent | TokenKind::Dedent)
 }
 
 impl Fingerprint {
-    fn of(bytes: &[u8]) -> Self {
+    pub(super) fn of(bytes: &[u8]) -> Self {
         Self(*blake3::hash(bytes).as_bytes().first_chunk().expect("a hash has 32 bytes"))
     }
 }

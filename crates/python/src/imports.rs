@@ -62,7 +62,7 @@ pub struct AllowedImports {
     names: Vec<String>,
     /// Whether the rules of `--collect broad` apply, which allow the harmless names of further standard modules.
     pub(super) is_broad: bool,
-    has_all: bool,
+    pub(super) has_all: bool,
 }
 
 impl AllowedImports {

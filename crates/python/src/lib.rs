@@ -6,6 +6,7 @@
 //! - [`with_module`] parses a text. The methods of [`Module`] find functions and their dependencies, and rewrite the
 //!   source.
 //! - [`Module::context_from_repository`] finds what a function needs from other files of its repository.
+//! - [`extract`] turns methods into functions, and leaves out what a function does not need.
 //! - [`examples_block`] finds the example inputs in a model's answer.
 //! - [`answer`] reads the answer to a task, and [`equality`] compares its results with the expected ones.
 //! - [`literals`] reads and writes literals and the output of `repr`.
@@ -20,6 +21,7 @@ mod dependencies;
 mod depth;
 pub mod equality;
 mod examples;
+pub mod extract;
 mod hashes;
 pub mod highlight;
 mod imports;
@@ -29,10 +31,14 @@ mod lone_method;
 mod methods;
 mod module;
 pub mod notebook;
+mod optional_annotations;
 pub mod presentation;
 mod python_2;
 mod reformat;
+mod renamed_copies;
+mod repeated_imports;
 mod repository;
+mod repository_file;
 mod rewrite;
 mod scope;
 mod screens;
@@ -55,8 +61,11 @@ pub use hashes::{Fingerprint, NGRAM_WORDS, SimilarityHashes, ngram_hashes, word_
 pub use imports::{AllowedImports, Import, imports_of};
 pub use lone_method::standalone;
 pub use module::{Definition, Module, SyntaxError, with_module, with_module_for};
+pub use optional_annotations::Annotations;
 pub use reformat::reformatted;
-pub use repository::{LoadFile, RepositoryFile};
+pub use renamed_copies::UnnamedCode;
+pub use repository::{ContextSearch, LoadFile};
+pub use repository_file::RepositoryFile;
 pub use rewrite::RemovedParts;
 pub use seeds::{SeedSource, family_of};
 pub use source::{DecodeError, decode, normalize};

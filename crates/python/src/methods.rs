@@ -7,7 +7,7 @@ use ruff_python_ast::{
     self as ast, Stmt,
     token::{TokenKind, Tokens},
 };
-use ruff_text_size::Ranged;
+use ruff_text_size::{Ranged, TextRange, TextSize};
 
 use super::{
     statement::{Statement, contains_statement},
@@ -15,7 +15,8 @@ use super::{
 };
 
 /// With these names, a method can use its class or its object without naming them.
-const NAMES_THAT_NEED_THE_OBJECT: [&str; 7] = ["__class__", "dir", "eval", "exec", "locals", "super", "vars"];
+pub(super) const NAMES_THAT_NEED_THE_OBJECT: [&str; 7] =
+    ["__class__", "dir", "eval", "exec", "locals", "super", "vars"];
 
 /// A method that may become a function.
 struct Method<'a> {
@@ -117,7 +118,7 @@ impl<'a> MethodReader<'a> {
     }
 
     /// The source of a method without its object, and indented like a function.
-    pub(super) fn method_source(&self, def: &ast::StmtFunctionDef) -> String {
+    pub(super) fn method_source(&self, node: &Stmt, def: &ast::StmtFunctionDef) -> String {
         let tokens = self.tokens.in_range(def.range());
         let start = tokens.iter().find(|token| token.kind() == TokenKind::Def).map_or(def.start(), Ranged::start);
         let (start, mut end) = (start.to_usize(), def.end().to_usize());
@@ -125,7 +126,6 @@ impl<'a> MethodReader<'a> {
         if rest_of_line.trim_start().starts_with('#') {
             end += rest_of_line.trim_end().len();
         }
-        let indent = start - self.source[..start].rfind(['\n', '\x0c']).map_or(0, |newline| newline + 1);
         let mut removed: Vec<Range<usize>> = Vec::new();
         if let (Some(object), Some(next)) = (object_of(def), def.parameters.args.get(1)) {
             removed.push(object.start().to_usize()..next.start().to_usize());
@@ -137,19 +137,7 @@ impl<'a> MethodReader<'a> {
                 }
             }
         }
-        // The lines inside a text belong to its value. Those of a docstring are indented like the code.
-        let is_text = |kind| matches!(kind, TokenKind::String | TokenKind::FStringMiddle | TokenKind::TStringMiddle);
-        let docstring = def.body.first().filter(|first| is_docstring(first)).map(Ranged::range);
-        let texts = tokens.iter().filter(|token| is_text(token.kind()) && Some(token.range()) != docstring);
-        let texts: Vec<Range<usize>> = texts.map(|token| token.range().to_std_range()).collect();
-        for (newline, _) in self.source[start..end].match_indices('\n') {
-            let line = start + newline + 1;
-            if texts.get(texts.partition_point(|text| text.end < line)).is_none_or(|text| line <= text.start) {
-                let blanks =
-                    self.source[line..end].bytes().take(indent).take_while(|byte| matches!(byte, b' ' | b'\t'));
-                removed.push(line..line + blanks.count());
-            }
-        }
+        removed.extend(self.indentation(node).into_iter().map(|blanks| blanks.to_std_range()));
         removed.sort_by_key(|range| range.start);
         let (mut source, mut position) = (String::new(), start);
         for range in removed {
@@ -157,6 +145,30 @@ impl<'a> MethodReader<'a> {
             position = position.max(range.end);
         }
         source + &self.source[position..end] + "\n"
+    }
+
+    /// The blanks that the later lines of a statement lose when it moves to the top level.
+    pub(super) fn indentation(&self, node: &Stmt) -> Vec<TextRange> {
+        let (start, end) = (node.start().to_usize(), node.end().to_usize());
+        let indent = start - self.source[..start].rfind(['\n', '\x0c']).map_or(0, |newline| newline + 1);
+        // The lines inside a text belong to its value. Those of a docstring are indented like the code.
+        let is_text = |kind| matches!(kind, TokenKind::String | TokenKind::FStringMiddle | TokenKind::TStringMiddle);
+        let first = node.as_function_def_stmt().and_then(|def| def.body.first());
+        let docstring = first.filter(|first| is_docstring(first)).map(Ranged::range);
+        let tokens = self.tokens.in_range(node.range());
+        let texts = tokens.iter().filter(|token| is_text(token.kind()) && Some(token.range()) != docstring);
+        let texts: Vec<Range<usize>> = texts.map(|token| token.range().to_std_range()).collect();
+        let mut found = Vec::new();
+        for (newline, _) in self.source[start..end].match_indices('\n') {
+            let line = start + newline + 1;
+            if texts.get(texts.partition_point(|text| text.end < line)).is_none_or(|text| line <= text.start) {
+                let blanks =
+                    self.source[line..end].bytes().take(indent).take_while(|byte| matches!(byte, b' ' | b'\t'));
+                found.push(TextRange::at(TextSize::new(line as u32), TextSize::new(blanks.count() as u32)));
+            }
+        }
+        found.retain(|blanks| !blanks.is_empty());
+        found
     }
 }
 

@@ -197,7 +197,7 @@ impl<'a> Module<'a> {
         (0..self.statements.len()).filter(is_import).map(|index| self.statement_source(index)).collect()
     }
 
-    fn method_reader(&self) -> MethodReader<'a> {
+    pub(super) fn method_reader(&self) -> MethodReader<'a> {
         MethodReader { source: self.source, tokens: self.tokens }
     }
 
@@ -248,7 +248,7 @@ impl<'a> Module<'a> {
     pub(super) fn statement_source(&self, index: usize) -> String {
         let node = self.statement(index).node;
         if let (Stmt::FunctionDef(method), true) = (node, index >= self.statements.len()) {
-            return self.method_reader().method_source(method);
+            return self.method_reader().method_source(node, method);
         }
         let (mut start, mut end) = (node.start().to_usize(), node.end().to_usize());
         let previous_end = index.checked_sub(1).map_or(0, |before| self.statements[before].node.end().to_usize());

@@ -3,98 +3,26 @@
 
 use std::{
     collections::{BTreeMap, BTreeSet, VecDeque},
-    sync::{Arc, OnceLock},
+    sync::Arc,
 };
 
 use foldhash::{HashMap, HashSet};
 
-use ruff_text_size::Ranged;
-
 use super::{
-    AllowedImports, Definition, Module, RemovedParts, SyntaxError,
-    changes::changed_names,
-    dependencies::postpones_annotations,
-    imports::{Import, imports_of},
+    Definition, Module, RemovedParts,
+    imports::Import,
+    optional_annotations::Annotations,
+    repository_file::{BoundName, MAX_LINES, RepositoryFile},
     scope::defined_names,
     statement::{Statement, contains_statement, is_import},
     stdlib, with_module,
 };
 
-/// The search gives up if a function needs more lines than this, docstrings included. The sample would be too long.
-const MAX_LINES: usize = 400;
 /// The search ends after this many names, which limits the length of a chain of imports.
 const MAX_NAMES: usize = 300;
 
-/// The names that a file offers to the other files of its repository.
-#[derive(Clone, Debug)]
-pub struct RepositoryFile {
-    names: HashMap<String, BoundName>,
-    /// Imports of values that the module changes, such as `TABLE` in `TABLE["a"] = 1`.
-    changed_imports: Vec<Import>,
-    postpones_annotations: bool,
-}
-
-/// The statement that binds a name. `index` is its position in the module.
-#[derive(Clone, Debug)]
-enum BoundName {
-    Definition {
-        index: usize,
-        source: Arc<str>,
-        lines: usize,
-        /// The names that it reads, found on demand. `None` if it contains an import, which may need the repository.
-        reads: OnceLock<Option<Vec<String>>>,
-    },
-    /// The name is bound twice or under a condition, or the module changes its value.
-    Unusable,
-    Import {
-        index: usize,
-        import: Import,
-    },
-}
-
 /// Returns the file of a repository with this path. `None` if there is none, or if it is not valid Python.
 pub type LoadFile<'l, E> = dyn Fn(&str) -> Result<Option<Arc<RepositoryFile>>, E> + 'l;
-
-impl RepositoryFile {
-    /// Parses the source of a file.
-    ///
-    /// # Errors
-    /// The source is not valid Python.
-    pub fn parse(source: &str, allowed_imports: &AllowedImports) -> Result<Self, SyntaxError> {
-        with_module(source, |module| Self::new(module, allowed_imports))
-    }
-
-    /// The names that other files can import from this module.
-    pub fn new(module: &Module, allowed_imports: &AllowedImports) -> Self {
-        let statements = &module.statements;
-        let (mut names, mut changed_imports) = (HashMap::default(), Vec::new());
-        let changed = changed_names(statements.iter().map(|statement| statement.node));
-        for (index, statement) in statements.iter().enumerate() {
-            let mut imports: HashMap<&str, Import> = imports_of(statement.node, allowed_imports).into_iter().collect();
-            let lines = memchr::memchr_iter(b'\n', module.source[statement.node.range()].as_bytes()).count() + 1;
-            for name in statement.bound_names(module.source) {
-                let bound = match imports.remove(name) {
-                    import if changed.contains(name) => {
-                        changed_imports.extend(import);
-                        BoundName::Unusable
-                    }
-                    Some(import) => BoundName::Import { index, import },
-                    None if lines <= MAX_LINES && defined_names(statement.node) == [name] => {
-                        let source = module.statement_source(index).into();
-                        BoundName::Definition { index, source, lines, reads: OnceLock::new() }
-                    }
-                    None => BoundName::Unusable,
-                };
-                names.entry(name.to_owned()).and_modify(|known| *known = BoundName::Unusable).or_insert(bound);
-            }
-        }
-        names.extend(
-            module.names_hidden_by_star_imports().into_iter().map(|name| (name.to_owned(), BoundName::Unusable)),
-        );
-        let postpones_annotations = statements.iter().any(|statement| postpones_annotations(statement.node));
-        Self { names, changed_imports, postpones_annotations }
-    }
-}
 
 impl Import {
     /// The import that binds `name`, split at the word `import`.
@@ -168,7 +96,7 @@ impl Module<'_> {
         path: &str,
         load: &LoadFile<E>,
     ) -> Result<Option<String>, E> {
-        let (mut found, mut line_count) = (FoundCode::default(), 0);
+        let mut found = FoundCode::default();
         let (mut reads, mut methods) = (BTreeSet::new(), BTreeSet::from([definition.index]));
         let mut unread = vec![definition.index];
         while let Some(index) = unread.pop() {
@@ -185,15 +113,60 @@ impl Module<'_> {
                 return Ok(None);
             }
         }
+        let own_names = methods.iter().flat_map(|index| defined_names(self.statement(*index).node));
+        let own_names = Vec::from_iter(own_names.map(str::to_owned));
+        let search = ContextSearch {
+            path,
+            function: &definition.name,
+            own_names: &own_names,
+            code: &definition.code,
+            annotations: None,
+        };
+        let found = search.follow(found, reads, load)?.filter(|found| !found.file_imports.is_empty());
+        Ok(found.and_then(|found| found.context_in(path, &definition.code)))
+    }
+}
+
+/// A search for what some code needs from its file, and from the other files of its repository.
+pub struct ContextSearch<'s> {
+    /// The path of its file.
+    pub path: &'s str,
+    /// The name of the function.
+    pub function: &'s str,
+    /// All names that the code defines.
+    pub own_names: &'s [String],
+    /// The code.
+    pub code: &'s str,
+    /// Which annotations to copy. With `None`, a name that is imported twice is not found either.
+    pub annotations: Option<Annotations>,
+}
+
+impl ContextSearch<'_> {
+    /// The statements that define these names. `None` if some cannot be copied.
+    ///
+    /// # Errors
+    /// Those of `load`.
+    pub fn context<E>(&self, reads: &BTreeSet<&str>, load: &LoadFile<E>) -> Result<Option<String>, E> {
+        let reads = reads.iter().map(ToString::to_string).collect();
+        Ok(self.follow(FoundCode::default(), reads, load)?.and_then(|found| found.context_in(self.path, self.code)))
+    }
+
+    fn follow<E>(
+        &self,
+        mut found: FoundCode,
+        reads: BTreeSet<String>,
+        load: &LoadFile<E>,
+    ) -> Result<Option<FoundCode>, E> {
+        let (path, mut line_count) = (self.path, 0);
         let mut pending: VecDeque<(String, String)> = reads.into_iter().map(|name| (path.to_owned(), name)).collect();
         // Imports are followed last, because reading another file takes long and the search often fails before.
         let mut imports = Vec::<(String, Import)>::new();
         // The function itself is not part of its context.
-        let function = (path.to_owned(), definition.name.clone());
+        let function = (path.to_owned(), self.function.to_owned());
         let mut seen: HashSet<(String, String)> = pending.iter().chain([&function]).cloned().collect();
         // For each name in the context, its file or its import.
-        let own_names = methods.iter().flat_map(|index| defined_names(self.statement(*index).node));
-        let mut meanings: HashMap<String, String> = own_names.map(|name| (name.to_owned(), path.to_owned())).collect();
+        let mut meanings: HashMap<String, String> =
+            self.own_names.iter().map(|name| (name.clone(), path.to_owned())).collect();
         loop {
             let Some((path, name)) = pending.pop_front() else {
                 let Some((importer, import)) = imports.pop() else { break };
@@ -207,10 +180,10 @@ impl Module<'_> {
             if file.postpones_annotations {
                 found.imports.entry("from __future__ ".to_owned()).or_default().insert("annotations".to_owned());
             }
-            let meaning = match file.names.get(&name) {
+            let meaning = match file.meaning(&name, self.annotations) {
                 None if stdlib::is_builtin(&name) => Some("builtins".to_owned()),
                 None | Some(BoundName::Unusable) => return Ok(None),
-                Some(BoundName::Definition { index, source, lines, reads }) => {
+                Some(BoundName::Definition { index, source, lines, reads, .. }) => {
                     line_count += lines;
                     let reads = (line_count <= MAX_LINES).then(|| reads.get_or_init(|| reads_of_definition(source)));
                     let Some(Some(reads)) = reads else { return Ok(None) };
@@ -253,16 +226,15 @@ impl Module<'_> {
                 }
             }
         }
-        Ok(found.context_in(path, &definition.code))
+        Ok(Some(found))
     }
 }
 
 impl FoundCode {
-    /// The code as the context of `function` in the file `path`. `None` if no other file is needed, or if the files import
-    /// from each other.
+    /// The code as the context of `function` in the file `path`. `None` if the files import from each other.
     fn context_in(&self, path: &str, function: &str) -> Option<String> {
         let mut paths = Vec::new();
-        if self.file_imports.is_empty() || !self.add_in_import_order(path, &mut paths, &mut Vec::new()) {
+        if !self.add_in_import_order(path, &mut paths, &mut Vec::new()) {
             return None;
         }
         let code_of = |path: &str| {
@@ -271,7 +243,7 @@ impl FoundCode {
         };
         let own_code = code_of(paths.pop()?);
         let mut code: String = paths.into_iter().map(code_of).collect();
-        if !function.contains("__doc__") && !own_code.contains("__doc__") {
+        if !code.is_empty() && !function.contains("__doc__") && !own_code.contains("__doc__") {
             // In libraries, docstrings are often much longer than the code.
             let removed = RemovedParts { docstrings: true, ..RemovedParts::default() };
             code = with_module(&code, |module| module.without(removed)).unwrap_or(code);

@@ -194,7 +194,11 @@ impl Statement {
         }
         let mut found = Vec::new();
         if let Some((first, own)) = first.filter(|first| first.part != self.part).zip(self.identity()) {
-            found.extend(first.identity().into_iter().flat_map(|expected| differences(own, expected, &first.name())));
+            let [mut own, mut expected] = [own, first.identity().unwrap_or(own)].map(Settings::clone);
+            for identity in [&mut own, &mut expected] {
+                identity.entry(runtime::format::ITEM_RULES).or_insert(1.into());
+            }
+            found.extend(differences(&own, &expected, &first.name()));
         }
         let sinks: Vec<&Self> =
             witnesses.into_iter().filter(|it| it.program == "sink" && it.parts == self.parts).collect();

@@ -61,6 +61,24 @@ pub struct Function {
     /// Only in a run with `--derive`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub lineage: Option<Box<Lineage>>,
+    /// Only if the function was a method, or has lost annotations.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub extraction: Option<Box<Extraction>>,
+}
+
+/// How a function differs from the code in its file.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Extraction {
+    /// The method that it is made from, as `Class.name`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub method: Option<String>,
+    /// The parameters that stand for attributes of the object.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub attributes: Vec<String>,
+    /// Lines of the file that show what real arguments look like. They are no valid program.
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub notes: String,
 }
 
 /// A call in a docstring, a test or other code of the repository.
@@ -95,6 +113,11 @@ pub enum Origin {
 }
 
 impl Function {
+    /// See [`Extraction::attributes`].
+    pub fn attributes(&self) -> &[String] {
+        self.extraction.as_ref().map_or(&[], |extraction| &extraction.attributes)
+    }
+
     /// Appends statements to `context`.
     pub fn add_to_context(&mut self, statements: &str) {
         self.context = format!("{}\n{statements}", self.context.trim_end()).trim_start().to_owned();

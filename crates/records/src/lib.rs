@@ -36,7 +36,7 @@ pub use executed::ExecutedFunction;
 pub use execution::{
     Effects, Execution, Limit, Mark, Mutant, MutantKind, Outcome, PROCESS_ENDED, RaisedError, SandboxInfo,
 };
-pub use function::{Call, Function, KnownCall, Meta, Origin, RawCode};
+pub use function::{Call, Extraction, Function, KnownCall, Meta, Origin, RawCode};
 pub use inputs::{GeneratedInputs, Generation, Method, RepairRequest, WriteMethod};
 pub use lines::{Counts, line, read_record};
 pub use outcome::{ItemOutcome, Verdict};

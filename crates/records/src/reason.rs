@@ -72,12 +72,22 @@ reasons! {
     Collect Unreadable "unreadable",
     /// The line or file exceeds the size limit, or the function needs too much of its module.
     Collect TooLarge "too_large",
-    /// The row's licence is not one of those that were asked for.
+    /// The licence of the row or file is not one of those that were asked for.
     Collect License "license",
     /// Python cannot parse the source.
     Collect SyntaxError "syntax_error",
-    /// The source has no top-level `def`, and no method that can become a function.
+    /// The source has no function and no method.
     Collect NoFunction "no_function",
+    /// The function is `async`.
+    Collect Async "async",
+    /// The method changes its object, or calls one that does.
+    Collect ChangesSelf "changes_self",
+    /// The method needs more than the attributes of its object: the whole object, its class, or a base class from another file.
+    Collect NeedsSelf "needs_self",
+    /// The method only looks values up, or applies one operation to them.
+    Collect Getter "getter",
+    /// The function calls a method that no plain value has, on an attribute or an argument.
+    Collect CallsObject "calls_object",
     /// The function has no positional-or-keyword parameter.
     Collect NoArguments "no_arguments",
     /// The function has no `return` statement.
@@ -114,9 +124,10 @@ reasons! {
     /// The function has 13 consecutive words in common with a benchmark of `--decontaminate`, or is a renamed copy of a
     /// solution.
     Collect Contaminated "contaminated",
-    /// An earlier function has the same code and context, apart from comments, docstrings and layout.
+    /// An earlier function has the same code and context, apart from comments, docstrings and layout. Unless the function is
+    /// short, the names of its variables and fields may differ too.
     Collect Duplicate "duplicate",
-    /// An earlier function has nearly the same code (`--near-duplicates`).
+    /// An earlier function has nearly the same code. It is in the same file, or `--near-duplicates` has found it.
     Collect NearDuplicate "near_duplicate",
 
     // Of several answers without inputs, `worker-llm` keeps the one whose reason comes last here.

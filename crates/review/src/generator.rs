@@ -5,6 +5,7 @@ use std::{
     ops::Range,
 };
 
+use assemble::review::special_cases;
 use inputs::{fresh, generator::Types, wide};
 use python::keyword_arguments;
 use records::{Call, Draws, ExecutedFunction, Execution, MIN_COMPARED, Mark, Origin, Outcome};
@@ -30,6 +31,8 @@ const WANTED_PER_PATH: usize = 3;
 
 /// So many calls that go beyond the examples join the record.
 const WIDE_CALLS: usize = 24;
+/// So many ordinary calls may join it for their sake.
+const MAX_PRECEDENTS: usize = 4;
 /// Without wide calls, a parameter with at most so many values is stretched. That costs no tokens.
 const STRETCHED_VALUES: usize = 6;
 
@@ -51,11 +54,19 @@ pub fn calls_to_try(
             .mismatch(&call)
             .map_or(Ok(call), |what| Err(format!("it passes {what}, which neither a call nor an annotation allows")))
     };
-    let (calls, mut faults): (Vec<_>, Vec<_>) = ordinary.into_iter().map(checked).partition(Result::is_ok);
+    let (calls, faults): (Vec<_>, Vec<_>) = ordinary.into_iter().map(checked).partition(Result::is_ok);
     let (wide, wide_faults): (Vec<_>, Vec<_>) = wide.into_iter().map(checked).partition(Result::is_ok);
-    faults.extend(wide_faults);
-    if let Some(Err(fault)) = faults.first().filter(|_| faults.len() * CALLS_PER_FAULT > count) {
-        return Err(format!("{} of {count} seeds fail. For the first of them, {fault}", faults.len()));
+    if (faults.len() + wide_faults.len()) * CALLS_PER_FAULT > count {
+        let describe = |(name, faults, good): (&str, Draws, usize)| {
+            let first = faults.first()?.as_ref().err()?;
+            Some(format!(
+                "`{name}` fails for {} of {} seeds. For the first of them, {first}",
+                faults.len(),
+                faults.len() + good
+            ))
+        };
+        let both = [("generate", faults, calls.len()), ("generate_wide", wide_faults, wide.len())];
+        return Err(Vec::from_iter(both.into_iter().filter_map(describe)).join("\n"));
     }
     let mut seen = BTreeSet::new();
     let calls = calls.into_iter().flatten().filter(|call| seen.insert(call.clone()));
@@ -64,7 +75,7 @@ pub fn calls_to_try(
     let (mut calls, long): (Vec<Call>, Vec<Call>) = calls.partition(|call| length(call) <= MAX_READABLE_BYTES);
     if calls.len() < MIN_DIFFERENT.min(reviewed().collect::<BTreeSet<_>>().len()).max(1) {
         return Err(format!(
-            "{count} seeds give only {} different calls of at most {MAX_READABLE_BYTES} characters",
+            "`generate` gives only {} different calls of at most {MAX_READABLE_BYTES} characters",
             calls.len()
         ));
     }
@@ -78,10 +89,11 @@ pub fn calls_to_try(
 }
 
 /// Says where the calls of a generator have too few values to tell a rule from a list of cases.
-pub fn narrowness(calls: &[NewCall], program: &str) -> Option<String> {
-    let narrow = wide::narrow_parameters(calls.iter().map(|it| &it.arguments), program, wide::FEW_VALUES);
+pub fn narrowness(source: &str, calls: &[NewCall], program: &str) -> Option<String> {
+    let inputs = wide::inputs_sentence(source).unwrap_or_default();
+    let narrow = wide::narrow_parameters(calls.iter().map(|it| &it.arguments), program, &inputs, wide::FEW_VALUES);
     let phrases = Vec::from_iter(narrow.into_values()).join("; ");
-    (!phrases.is_empty()).then(|| format!("it is too narrow: {phrases}"))
+    (!phrases.is_empty()).then(|| format!("`generate_wide` is too narrow. In all calls together, {phrases}"))
 }
 
 /// Adds wide calls for the narrow parameters to a generator. `None` if it has its own, or needs none.
@@ -90,7 +102,7 @@ pub fn stretched(source: &str, calls: &[NewCall], program: &str) -> Option<Strin
         return None;
     }
     let calls = Vec::from_iter(calls.iter().map(|it| &it.arguments));
-    let narrow = wide::narrow_parameters(calls.iter().copied(), program, STRETCHED_VALUES);
+    let narrow = wide::narrow_parameters(calls.iter().copied(), program, "", STRETCHED_VALUES);
     (!narrow.is_empty()).then(|| wide::stretched(source, &calls, program, |parameter| narrow.contains_key(parameter)))
 }
 
@@ -109,6 +121,8 @@ pub fn add(executed: &mut ExecutedFunction, source: String, mut results: Vec<Exe
     table::drop_where(executed, |_, execution| execution.origin == Some(Origin::Search));
     let chosen = choose(executed, &mut results);
     table::append(executed, chosen.into_iter().chain(returned));
+    let precedents = take_precedents(executed, &mut results, &unscreened);
+    table::append(executed, precedents);
     results.append(&mut unscreened);
     let wide = take_wide(executed, &mut results);
     table::append(executed, wide);
@@ -119,6 +133,21 @@ pub fn add(executed: &mut ExecutedFunction, source: String, mut results: Vec<Exe
         table::set_fresh(executed, fresh);
     }
     executed.review.get_or_insert_default().generator = Some(source);
+}
+
+/// Takes short calls out of the candidates that show the special cases of the `wide` ones, such as a repeated entry.
+/// Without one of them in the prompt, those would be unfair tests.
+fn take_precedents(executed: &ExecutedFunction, candidates: &mut Vec<Execution>, wide: &[Execution]) -> Vec<Execution> {
+    let known: BTreeSet<_> =
+        executed.executions.iter().filter(|call| call.is_in_use()).flat_map(special_cases).collect();
+    let mut lacking: BTreeSet<_> = wide.iter().flat_map(special_cases).filter(|case| !known.contains(case)).collect();
+    let mut taken = Vec::new();
+    while let Some(case) = lacking.pop_first().filter(|_| taken.len() < MAX_PRECEDENTS) {
+        let fitting = (0..candidates.len()).filter(|at| special_cases(&candidates[*at]).any(|own| own == case));
+        let shortest = fitting.min_by_key(|at| candidates[*at].input.len());
+        taken.extend(shortest.map(|at| candidates.remove(at)));
+    }
+    taken
 }
 
 /// Takes the calls out of the candidates that go farthest beyond those in use. Enough stay for a comparison.
@@ -157,11 +186,14 @@ pub fn check_results(results: &[&Execution]) -> Result<(), String> {
     if let Some(first) = crashes.clone().next().filter(|_| crashes.clone().count() * CALLS_PER_FAULT > count) {
         let how = if let Outcome::Error(error) = &first.outcome { error.text() } else { "it hits a limit".into() };
         let (crashes, call) = (crashes.count(), keyword_arguments(&first.arguments));
-        Err(format!("the function crashes on {crashes} of {count} calls, such as {call:.300}: {how:.200}"))
+        let name = if first.mark == Some(Mark::Wide) { "generate_wide" } else { "generate" };
+        Err(format!(
+            "the function crashes on {crashes} of {count} calls, such as this one of `{name}`: {call:.300}: {how:.200}"
+        ))
     } else if 2 * values.clone().count() < count {
-        Err("the function refuses most of its calls".into())
+        Err("the function refuses most calls of `generate` and `generate_wide`".into())
     } else if values.clone().count() == count && values.collect::<BTreeSet<_>>().len() < 2 {
-        Err("all of its calls have the same result".into())
+        Err("all calls of `generate` and `generate_wide` have the same result".into())
     } else {
         Ok(())
     }

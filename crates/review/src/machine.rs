@@ -210,7 +210,9 @@ impl Machine {
         let Some(generator) = generator.or_else(narrow) else {
             return self.fill_without_generator(executed, additions);
         };
-        let source = match generator_source::checked(&generator.source, &executed.function) {
+        let rewrite = executed.review.as_ref().and_then(|review| review.proposed_rewrite.as_deref());
+        let source = match generator_source::checked(&generator.source, &executed.function, rewrite.unwrap_or_default())
+        {
             Ok(source) => source,
             Err(problem) => return self.repair_generator(executed, additions, generator, problem),
         };
@@ -233,7 +235,7 @@ impl Machine {
         let program = executed.function.program();
         let with_fallback = Additions { narrow_generator: Some(generator.source.clone()), ..additions.clone() };
         if !generator.is_repaired
-            && let Some(problem) = generator::narrowness(&drawn, &program)
+            && let Some(problem) = generator::narrowness(&generator.source, &drawn, &program)
         {
             return self.repair_generator(executed, with_fallback, generator, problem);
         }

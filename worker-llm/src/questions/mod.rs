@@ -53,7 +53,10 @@ pub async fn answer(
     };
     let (level, intent) = lineage.as_ref().map_or((0, ""), |it| (it.level, &it.intent));
     let may_mend = lineage.as_ref().is_some_and(|it| !it.is_mended);
-    let variables = PromptVariables { python, level, intent, may_mend, ..PromptVariables::default() };
+    let generator = executed.review.as_ref().and_then(|review| review.generator.as_deref());
+    let sentence = generator.and_then(inputs::wide::inputs_sentence);
+    let variables =
+        PromptVariables { python, level, intent, may_mend, inputs: sentence.as_deref(), ..PromptVariables::default() };
     let (outcome, answer) = match &question {
         Question::Review(listing) => {
             let opinion = conversation.opinion(name, listing, variables).await?;

@@ -75,6 +75,7 @@ fn function(source: Option<FunctionSource>) -> Function {
         context: String::new(),
         validation: false,
         lineage: None,
+        extraction: None,
         calls: Vec::new(),
         meta: Map::new(),
     }

@@ -30,6 +30,7 @@ fn function(id: &str) -> Function {
         context: String::new(),
         validation: false,
         lineage: None,
+        extraction: None,
         calls: Vec::new(),
         meta: serde_json::Map::new(),
     }

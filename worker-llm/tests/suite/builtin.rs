@@ -39,6 +39,7 @@ fn function(id: &str, code: &str) -> Function {
         context: String::new(),
         validation: false,
         lineage: None,
+        extraction: None,
         calls: Vec::new(),
         meta,
     }

@@ -40,6 +40,7 @@ async fn write_with(writer: &Arc<Writer>, id: &str) -> GeneratedInputs {
         context: String::new(),
         validation: false,
         lineage: None,
+        extraction: None,
         calls: Vec::new(),
         meta: serde_json::Map::new(),
     };

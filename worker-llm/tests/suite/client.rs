@@ -33,6 +33,7 @@ pub(crate) fn function(id: &str) -> Function {
         context: "import math".into(),
         validation: false,
         lineage: None,
+        extraction: None,
         calls: Vec::new(),
         meta: serde_json::Map::new(),
     }

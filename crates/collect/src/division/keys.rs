@@ -69,7 +69,7 @@ pub fn send(outbox: &mut Outbox, part: u32, item: &Item, hashes: Option<&Hashes>
     if settings.files != Files::Legacy {
         send(Kind::Id, unique_ids::hash(item.outcome.as_ref().map_or_else(|it| &it.id, |it| &it.id)), &[]);
     }
-    let (Ok(function), Some(Hashes { fingerprint, similarity })) = (&item.outcome, hashes) else { return };
+    let (Ok(function), Some(Hashes { fingerprint, similarity, .. })) = (&item.outcome, hashes) else { return };
     if settings.is_enabled(Reason::Duplicate) {
         send(Kind::Fingerprint, short(*fingerprint), &[]);
     }

@@ -12,6 +12,7 @@ use super::{
     answers::{Demonstration, Preference, ScoredAnswer, Transcript},
     columns::{Column, REJECTIONS},
     counts::RunManifest,
+    credits::Credits,
     features,
     rows::{REJECTED, Row, TRAINING, VALIDATION},
 };
@@ -55,7 +56,7 @@ const REJECTED_CONFIG: &str = "\
 
 /// Returns the dataset card. `run` is the content of `run.json`, or `None` if the run is not finished. `folders` are those
 /// that contain samples.
-pub fn render(run: Option<&RunManifest>, folders: &[&str]) -> anyhow::Result<String> {
+pub fn render(run: Option<&RunManifest>, folders: &[&str], credits: &Credits) -> anyhow::Result<String> {
     // A configuration without files must be left out. Otherwise, `datasets` cannot load the other one either.
     let (samples, rejected) =
         match run.map_or((false, false), |run| (run.counts.samples == 0, run.counts.rejected == 0)) {
@@ -110,6 +111,7 @@ rejected = load_dataset(\"PATH\", \"rejected\", split=\"train\")
 `rejected` can be loaded as soon as an item was rejected.
 {trainers}"
     );
+    card += &credits.section(run.map(|run| run.counts.samples));
     add_columns(&mut card, "samples", TRAINING, &Sample::columns(layout))?;
     add_columns(&mut card, "rejected", REJECTED, &REJECTIONS)?;
     card.push_str(
@@ -147,6 +149,7 @@ pub fn of_tables(
     if run.identity.derive > 0 {
         text = [text.trim_end(), DERIVED, "\n"].concat();
     }
+    text += &Credits::read(out)?.section(None);
     for (name, folders, columns) in tables {
         let mut files = String::new();
         for (folder, split) in folders.iter().zip(["train", "validation"]) {

@@ -191,13 +191,13 @@ const fn samples(prompt: ColumnType, completion: ColumnType) -> [Column; 35] {
         column(
             "meta",
             ColumnType::Json,
-            "the columns of the raw code that `--keep-columns` names, such as its licence",
+            "the path, repository and licence of the raw code, and the columns that `--keep-columns` names",
         ),
         column(
             "provenance",
             ColumnType::Json,
             "how the sample was made: model, prompt and its hash, seeds, Python version, sandbox image, pipeline \
-         version and licence",
+         version and licence. `source_method` names the method from which a function was made",
         ),
     ]
 }

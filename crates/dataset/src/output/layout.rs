@@ -1,7 +1,7 @@
 //! What the files of a dataset look like.
 
 use assemble::{AssembleSettings, Format};
-use runtime::{format::FORMAT, manifest::Identity};
+use runtime::{format::COLUMN_FORMAT, manifest::Identity};
 
 /// What the files in `data/` and `rejected/` look like.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -33,7 +33,7 @@ impl Layout {
 
 impl From<Format> for Layout {
     fn from(format: Format) -> Self {
-        Self { format, chat: false, legacy_columns: false, has_difficulty: false, first_format: FORMAT }
+        Self { format, chat: false, legacy_columns: false, has_difficulty: false, first_format: COLUMN_FORMAT }
     }
 }
 

@@ -7,7 +7,7 @@
 //! - [`read`]: reads parts
 //! - [`upgrade_parts`]: gives the parts of an older release the current columns
 //! - [`counts`]: the counts in `run.json`
-//! - [`card`]: the dataset card, `README.md`
+//! - [`card`]: the dataset card, `README.md`, with its [`credits`]
 //! - [`distributions`]: counts how long prompts are, how many examples they show, and so on
 //! - [`pages`]: what all HTML pages share
 //! - [`report`]: the page `report.html`
@@ -16,6 +16,7 @@ pub mod answers;
 pub mod card;
 pub mod columns;
 pub mod counts;
+pub mod credits;
 pub mod distributions;
 pub mod episodes;
 pub mod features;

@@ -5,7 +5,7 @@ use anyhow::Context;
 use arrow_array::RecordBatch;
 use arrow_json::{LineDelimitedWriter, ReaderBuilder};
 use records::{Rejection, Sample};
-use runtime::format::FORMAT;
+use runtime::format::COLUMN_FORMAT;
 use serde::{Serialize, de::DeserializeOwned};
 use serde_json::{Map, Value, json};
 
@@ -70,7 +70,7 @@ impl Row for Rejection {
 pub(crate) fn add_line<R: Row>(row: &R, layout: Layout, lines: &mut Vec<u8>) -> serde_json::Result<()> {
     match layout {
         Layout { format: Format::Reference, .. } => serde_json::to_writer(&mut *lines, &row.in_reference_format())?,
-        _ if layout.chat || layout.legacy_columns || layout.first_format < FORMAT => {
+        _ if layout.chat || layout.legacy_columns || layout.first_format < COLUMN_FORMAT => {
             serde_json::to_writer(&mut *lines, &with_messages(row, &R::columns(layout))?)?
         }
         _ => serde_json::to_writer(&mut *lines, row)?,

@@ -122,7 +122,7 @@ fn functions_for_validation_have_a_folder_of_their_own() {
     };
     assert_eq!((count("data"), count("validation")), (executed.lines().count() - 1, 1));
     assert_eq!(read_samples(out.path()).expect("samples").len(), executed.lines().count());
-    let card = card::render(Some(&run()), &["data", "validation"]).expect("a card");
+    let card = card::render(Some(&run()), &["data", "validation"], &Default::default()).expect("a card");
     assert!(card.contains("    path: data/*\n  - split: validation\n    path: validation/*\n"), "{card}");
 }
 
@@ -196,7 +196,7 @@ fn run() -> RunManifest {
     let run = json!({
         "complete": true,
         "version": "0.1.0",
-        "identity": {"seed": 1, "model": "<m>", "reviewable": true, "first_format": runtime::format::FORMAT},
+        "identity": {"seed": 1, "model": "<m>", "reviewable": true, "first_format": runtime::format::COLUMN_FORMAT},
         "counts": {
             "items": 43, "accepted": 40, "rejected": 3, "samples": 40,
             "rejected_by_stage": {"collect": 2, "write-inputs": 0, "execute": 0, "assemble": 1},
@@ -212,7 +212,7 @@ fn run() -> RunManifest {
 fn the_card_has_both_configurations_and_every_column() {
     let mut descriptions = Vec::new();
     for run in [None, Some(&run())] {
-        let card = card::render(run, &["data"]).expect("a card");
+        let card = card::render(run, &["data"], &Default::default()).expect("a card");
         let header = card.strip_prefix("---\n").and_then(|rest| rest.split_once("\n---\n")).expect("a header").0;
         let lines = header.lines().skip_while(|line| *line != "configs:");
         let (described, configs): (Vec<&str>, Vec<&str>) = lines.partition(|line| line.starts_with("  description: "));
@@ -275,7 +275,7 @@ fn the_report_opens_with_the_result_orders_reasons_and_omits_zero_costs() {
 fn the_card_declares_the_types_of_json_lines() {
     for (format, samples, rejected) in [("jsonl", true, true), ("reference", false, true), ("parquet", false, false)] {
         let run = RunManifest::new(run().identity.with(json!({"format": format})).expect("settings"), run().counts);
-        let card = card::render(Some(&run), &["data"]).expect("a card");
+        let card = card::render(Some(&run), &["data"], &Default::default()).expect("a card");
         assert_eq!(card.contains(r#"{"name":"error","dtype":"string"}"#), samples, "{card}");
         assert_eq!(card.contains(r#"{"name":"record","dtype":"json"}"#), rejected, "{card}");
     }

@@ -16,7 +16,7 @@ pub use scan::FileCalls;
 
 /// The complete calls in the function's own docstring.
 pub fn doctest_calls(function: &Function) -> Vec<KnownCall> {
-    if !function.code.contains(">>>") {
+    if !function.code.contains(">>>") || !function.attributes().is_empty() {
         return Vec::new();
     }
     let calls = python::with_module(&function.program(), |module| {

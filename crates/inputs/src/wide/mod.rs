@@ -4,6 +4,7 @@
 //! A model writes `generate` for the examples, and `generate_wide` for these calls. [`combined`] makes one generator of
 //! both, so whoever draws fresh inputs gets both kinds. [`marked`] and [`split`] tell them apart again.
 
+mod narrow;
 mod ranges;
 mod stretch;
 
@@ -17,7 +18,8 @@ use python::{
 use records::Draws;
 
 pub use self::{
-    ranges::{FEW_VALUES, most_telling, narrow_parameters},
+    narrow::{FEW_VALUES, narrow_parameters},
+    ranges::{lengths_in, most_telling},
     stretch::{is_stretched, stretched},
 };
 
@@ -28,7 +30,7 @@ const WIDE: &str = "generate_wide";
 /// state ends and begins again.
 const EXAMPLE_SIZES: &str = "1, 2, 2, 3, 3, 3, 4, 4, 5, 6, 8, 10, 12, 16, 20";
 const WIDE_SIZES: &str = "1, 2, 3, 4, 6, 8, 12, 16, 24, 32";
-/// A marked call has this keyword. No parameter can have such a name.
+/// A marked call has this keyword. No parameter can have such a name. Its value is `True`, or why the draw failed.
 const MARK: &str = "is wide";
 
 /// The number of parameters without a default that a function of the source has. `None` if there is no such function.
@@ -73,14 +75,29 @@ pub fn marked(source: &str) -> String {
     if !is_wide(source) {
         return source.to_owned();
     }
-    format!("{source}\n\ndef {WIDE}(*given, unmarked={WIDE}):\n    return {{**unmarked(*given), '{MARK}': True}}\n")
+    format!(
+        "{source}
+
+def {WIDE}(*given, unmarked={WIDE}):
+    try:
+        return {{**unmarked(*given), '{MARK}': True}}
+    except Exception as error:
+        return {{'{MARK}': f'it raises {{type(error).__name__}}: {{error}}'[:300]}}
+"
+    )
 }
 
-/// Divides the draws of a marked generator into ordinary and wide ones. A failed draw counts as ordinary.
+/// Divides the draws of a marked generator into ordinary and wide ones.
 pub fn split(draws: Draws) -> (Draws, Draws) {
-    let is_marked = |call: &records::Call| call.iter().any(|(name, _)| name == MARK);
-    let (mut wide, ordinary): (Draws, Draws) = draws.into_iter().partition(|it| it.as_ref().is_ok_and(is_marked));
-    wide.iter_mut().flatten().for_each(|call| call.retain(|(name, _)| name != MARK));
+    let (mut ordinary, mut wide) = (Vec::new(), Vec::new());
+    for mut draw in draws {
+        let mark = draw.as_mut().ok().and_then(|call| call.extract_if(.., |(name, _)| name == MARK).next());
+        match mark.and_then(|(_, value)| Literal::parse(&value)) {
+            None => ordinary.push(draw),
+            Some(Literal::Str(fault)) => wide.push(Err(fault)),
+            Some(_) => wide.push(draw),
+        }
+    }
     (ordinary, wide)
 }
 

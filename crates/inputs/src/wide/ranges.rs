@@ -2,13 +2,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use python::{literals::Literal, presentation::constants};
+use python::literals::Literal;
 use records::Call;
 
-/// A generator is worth a repair if all its calls together have at most so many numbers or words at some place.
-pub const FEW_VALUES: usize = 4;
-/// The same for the lengths of a list.
-const FEW_LENGTHS: usize = 4;
 /// If fewer calls go beyond the ordinary ones in some direction, the nearest ones count too. A prompt shows only some of
 /// the ordinary calls.
 const MIN_CALLS_BEYOND: usize = 3;
@@ -32,6 +28,32 @@ pub(super) struct Values {
 #[derive(Default)]
 pub(super) struct Ranges(pub BTreeMap<Place, Values>);
 
+impl Values {
+    /// Adds a value, but not those inside it.
+    pub fn add(&mut self, value: &Literal) {
+        match value {
+            Literal::Int(number) => {
+                self.numbers.push(*number as f64);
+                self.has_whole_number = true;
+            }
+            Literal::Float(number) => self.numbers.push(*number),
+            Literal::Str(text) => {
+                let words = text.split(|it: char| !it.is_alphabetic()).filter(|it| !it.is_empty());
+                self.words.extend(words.map(str::to_owned));
+                let digits = text.split(|it: char| !it.is_ascii_digit());
+                self.numbers.extend(digits.filter_map(|it| it.parse::<f64>().ok()));
+                self.lengths.push(text.chars().count() as f64);
+            }
+            Literal::List(items) | Literal::Set(items) => {
+                self.lengths.push(items.len() as f64);
+                self.has_list = true;
+            }
+            Literal::Dict(items) => self.lengths.push(items.len() as f64),
+            _ => {}
+        }
+    }
+}
+
 impl Ranges {
     pub fn of<'a>(calls: impl IntoIterator<Item = &'a Call>) -> Self {
         let mut ranges = Self::default();
@@ -44,23 +66,9 @@ impl Ranges {
     }
 
     fn add(&mut self, parameter: &str, way: &str, value: &Literal) {
-        let values = self.0.entry((parameter.to_owned(), way.to_owned())).or_default();
+        self.0.entry((parameter.to_owned(), way.to_owned())).or_default().add(value);
         match value {
-            Literal::Int(number) => {
-                values.numbers.push(*number as f64);
-                values.has_whole_number = true;
-            }
-            Literal::Float(number) => values.numbers.push(*number),
-            Literal::Str(text) => {
-                let words = text.split(|it: char| !it.is_alphabetic()).filter(|it| !it.is_empty());
-                values.words.extend(words.map(str::to_owned));
-                let digits = text.split(|it: char| !it.is_ascii_digit());
-                values.numbers.extend(digits.filter_map(|it| it.parse::<f64>().ok()));
-                values.lengths.push(text.chars().count() as f64);
-            }
             Literal::List(items) | Literal::Set(items) => {
-                values.lengths.push(items.len() as f64);
-                values.has_list = true;
                 let inner = format!("{way}[*]");
                 items.iter().for_each(|item| self.add(parameter, &inner, item));
             }
@@ -70,18 +78,23 @@ impl Ranges {
                 }
             }
             Literal::Dict(items) => {
-                values.lengths.push(items.len() as f64);
                 for (key, item) in items {
                     self.add(parameter, &format!("{way}.key"), key);
                     self.add(parameter, &format!("{way}.value"), item);
                 }
             }
-            Literal::None | Literal::Bool(_) | Literal::Bytes(_) => {}
+            _ => {}
         }
     }
 }
 
-fn largest(numbers: &[f64]) -> Option<f64> {
+/// The length of the longest text or collection at each place in the arguments of a call.
+pub fn lengths_in(call: &[(String, String)]) -> BTreeMap<Place, usize> {
+    let Ranges(places) = Ranges::of([&call.to_vec()]);
+    places.into_iter().filter_map(|(place, values)| Some((place, largest(&values.lengths)? as usize))).collect()
+}
+
+pub(super) fn largest(numbers: &[f64]) -> Option<f64> {
     numbers.iter().copied().max_by(f64::total_cmp)
 }
 
@@ -129,78 +142,12 @@ pub fn most_telling<'a>(ordinary: impl IntoIterator<Item = &'a Call>, wide: &[&C
     turns.copied().filter(|at| seen.insert(*at)).collect()
 }
 
-/// The numbers and the words that a program names. They may be all that there are.
-pub(super) struct Named {
-    numbers: Vec<f64>,
-    words: BTreeSet<String>,
-}
-
-impl Named {
-    pub fn in_program(program: &str) -> Self {
-        let number = |value| if let Literal::Int(number) = value { Some(number as f64) } else { None };
-        // Annotations count, because `Literal` lists words.
-        let words = python::presentation::texts_in(program);
-        let words = words.iter().flat_map(|text| text.split(|it: char| !it.is_alphabetic()));
-        Self {
-            numbers: constants(program).into_iter().filter_map(|it| number(it.value)).collect(),
-            words: words.map(str::to_lowercase).collect(),
-        }
-    }
-
-    /// Whether the place has words, and the program names none of them.
-    pub fn has_free_words(&self, values: &Values) -> bool {
-        let is_code = |word: &String| self.words.contains(&word.to_lowercase());
-        values.words.iter().any(|word| word.len() > 1) && !values.words.iter().any(is_code)
-    }
-
-    /// Whether the place has whole numbers that are neither flags nor codes of the program.
-    pub fn has_free_numbers(&self, values: &Values) -> bool {
-        let are_codes = values.numbers.iter().all(|it| self.numbers.contains(it));
-        let top = largest(&values.numbers).unwrap_or(0.0);
-        values.has_whole_number && (top > 2.0 && !are_codes || top == 2.0)
-    }
-}
-
-/// The parameters of which some part has at most `few` values in all these calls, each with a phrase that says so.
-pub fn narrow_parameters<'a>(
-    calls: impl IntoIterator<Item = &'a Call>,
-    program: &str,
-    few: usize,
-) -> BTreeMap<String, String> {
-    let (named, mut narrow) = (Named::in_program(program), BTreeMap::new());
-    for ((parameter, way), values) in Ranges::of(calls).0 {
-        let (numbers, lengths) = (distinct(&values.numbers), distinct(&values.lengths));
-        let what = if named.has_free_numbers(&values) && numbers <= few {
-            format!("{numbers} different numbers")
-        } else if named.has_free_words(&values) && values.words.len() <= few {
-            format!("{} different words", values.words.len())
-        } else if values.has_list && (2..=FEW_LENGTHS).contains(&lengths) {
-            format!("{lengths} different lengths")
-        } else {
-            continue;
-        };
-        let phrase = format!("`{parameter}{way}` has only {what}");
-        narrow.entry(parameter).or_insert(phrase);
-    }
-    narrow
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
 
     fn call(visits: &str, limit: i32) -> Call {
         vec![("visits".into(), visits.into()), ("limit".into(), limit.to_string())]
-    }
-
-    #[test]
-    fn few_values_are_narrow_unless_the_program_names_them() {
-        let calls = Vec::from_iter((0..9).map(|at| call(&format!("[('buy', {at})]"), 2 + at % 2)));
-        let narrow = |program| Vec::from_iter(narrow_parameters(&calls, program, FEW_VALUES).into_values());
-        let few_numbers = "`limit` has only 2 different numbers";
-        assert_eq!(narrow("def f(visits, limit): pass"), [few_numbers, "`visits[*][0]` has only 1 different words"]);
-        assert_eq!(narrow("def f(visits: list[Literal['buy']], limit): pass"), [few_numbers]);
-        assert_eq!(narrow("def f(visits, limit): return visits == 'buy' and limit in (2, 3)"), [""; 0]);
     }
 
     #[test]

@@ -7,8 +7,9 @@ use python::literals::Literal;
 use records::Call;
 
 use super::{
+    narrow::Named,
     parameter_count,
-    ranges::{Named, Ranges, distinct},
+    ranges::{Ranges, distinct},
 };
 
 const TEMPLATE: &str = include_str!("stretch.txt");

@@ -10,7 +10,7 @@ use super::{
 use crate::{Module, scope::defined_names, statement::is_import, stdlib::is_builtin};
 
 /// The annotations of a statement, each with the range that removes it.
-pub(super) fn annotations<'a>(statement: &'a Stmt, source: &str) -> Vec<(&'a Expr, TextRange)> {
+pub(crate) fn annotations<'a>(statement: &'a Stmt, source: &str) -> Vec<(&'a Expr, TextRange)> {
     let mut found = Vec::new();
     match statement {
         Stmt::FunctionDef(def) => {

@@ -9,10 +9,13 @@ use super::syntax::{Nodes, first_name, function, last_name, variable};
 use crate::with_module;
 
 /// The methods with which builtin collections change.
-const CHANGING_METHODS: &str = "add append appendleft clear difference_update discard extend insert intersection_update \
-                                pop popitem popleft remove reverse rotate setdefault sort update";
+#[rustfmt::skip]
+pub(crate) const CHANGING_METHODS: &[&str] = &[
+    "add", "append", "appendleft", "clear", "difference_update", "discard", "extend", "insert", "intersection_update",
+    "pop", "popitem", "popleft", "remove", "reverse", "rotate", "setdefault", "sort", "update",
+];
 /// The functions of the standard library that change their first argument.
-const CHANGING_FUNCTIONS: &str = "heapify heappop heappush insort setattr shuffle";
+pub(crate) const CHANGING_FUNCTIONS: &[&str] = &["heapify", "heappop", "heappush", "insort", "setattr", "shuffle"];
 
 /// How much work goes into printing: one for each call of `print`, and one for each operation in its arguments.
 pub fn printing_work(program: &str) -> usize {
@@ -38,7 +41,7 @@ pub fn changing_statements(program: &str, name: &str, parameters: &[&str]) -> Ve
         _ => !target.is_name_expr() && is_parameter(target),
     };
     let is_changing_call = |it: &Expr| {
-        let is_one_of = |names: &str| names.split(' ').any(|name| name == last_name(it));
+        let is_one_of = |names: &[&str]| names.contains(&last_name(it));
         it.as_call_expr().is_some_and(|call| {
             is_one_of(CHANGING_METHODS) && is_parameter(&call.func)
                 || is_one_of(CHANGING_FUNCTIONS) && call.arguments.args.first().is_some_and(is_parameter)

@@ -31,6 +31,27 @@ pub fn without_statements_of(source: &str, other: &str) -> String {
     crate::with_module(other, without_copies).unwrap_or_else(|_| source.to_owned())
 }
 
+/// The source without its second definitions of the names of `program`: classes, and statements that it shares with a
+/// `rewrite` of that program. A model's answer has both, and the reader of answers takes a name from either.
+pub fn without_redefinitions(source: &str, program: &str, rewrite: &str) -> String {
+    let bound_in = |text: &str| {
+        let names = crate::with_module(text, |module| {
+            let definitions = module.statements.iter().filter(|statement| !is_import(statement.node));
+            definitions.flat_map(|statement| statement.bound_names(text)).map(str::to_owned).collect::<Names>()
+        });
+        names.unwrap_or_default()
+    };
+    let taken = bound_in(program);
+    let own = bound_in(&without_statements_of(source, rewrite));
+    rewritten(source, |module| {
+        let repeats = module.statements.iter().filter(|statement| match statement.bound_names(source)[..] {
+            [name] => taken.contains(name) && (statement.node.is_class_def_stmt() || !own.contains(name)),
+            _ => false,
+        });
+        edited(source, repeats.map(|statement| (statement.node.range(), String::new())).collect())
+    })
+}
+
 /// The program with `pass` in place of each text that stands alone, as a comment would.
 pub fn without_loose_texts(program: &str) -> String {
     rewritten(program, |module| {

@@ -3,9 +3,9 @@
 //! No function here fails. A source that does not parse comes back unchanged, or gives an empty result. `name` means
 //! the last top-level function of that name.
 
-mod annotations;
+pub(crate) mod annotations;
 mod constants;
-mod effects;
+pub(crate) mod effects;
 mod environment;
 mod given;
 mod hoist;
@@ -28,7 +28,7 @@ pub use effects::{changing_statements, printing_work};
 pub use environment::{interpreter_detail, scrambling_module};
 pub use given::{Given, given};
 pub use hoist::hoisted;
-pub use layout::{tidy, without_loose_texts, without_statements_of, without_unused_imports};
+pub use layout::{tidy, without_loose_texts, without_redefinitions, without_statements_of, without_unused_imports};
 pub use names::unshadowed;
 pub use parameters::{Renames, with_masked_parameters};
 pub use readable::{allowed_imports_in, readable_imports, with_imports};

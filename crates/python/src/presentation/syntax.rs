@@ -211,7 +211,7 @@ pub(super) fn mentioned(mut text: &str) -> Names {
 }
 
 /// Replaces ranges. Of two that overlap, the first counts.
-pub(super) fn edited(source: &str, mut edits: Vec<(TextRange, String)>) -> String {
+pub(crate) fn edited(source: &str, mut edits: Vec<(TextRange, String)>) -> String {
     edits.sort_by_key(|(range, _)| range.start());
     let (mut text, mut at) = (String::new(), 0);
     for (range, replacement) in edits {
@@ -224,7 +224,7 @@ pub(super) fn edited(source: &str, mut edits: Vec<(TextRange, String)>) -> Strin
 }
 
 /// The result of `rewrite`, or the source if one of the two does not parse.
-pub(super) fn rewritten(source: &str, rewrite: impl FnOnce(&Module) -> String) -> String {
+pub(crate) fn rewritten(source: &str, rewrite: impl FnOnce(&Module) -> String) -> String {
     let is_valid = |text: &String| text == source || with_module(text, |_| ()).is_ok();
     with_module(source, rewrite).ok().filter(is_valid).unwrap_or_else(|| source.to_owned())
 }

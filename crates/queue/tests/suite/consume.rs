@@ -101,6 +101,7 @@ fn function(index: u64) -> Function {
         context: String::new(),
         validation: false,
         lineage: None,
+        extraction: None,
         calls: Vec::new(),
         meta: serde_json::Map::new(),
     }

@@ -63,6 +63,7 @@ fn message(index: u64) -> Message {
         context: String::new(),
         validation: false,
         lineage: None,
+        extraction: None,
         calls: Vec::new(),
         meta: serde_json::Map::new(),
     };

@@ -9,7 +9,7 @@ use serde_json::{Map, Value, json};
 use super::releases::{self, Format};
 use crate::{
     error::Failure,
-    format::{FORMAT, VERSION, ensure_readable},
+    format::{COLUMN_FORMAT, FORMAT, ITEM_RULES, VERSION, ensure_readable},
     saved_state::{differences, ensure_same_identity, read_json},
 };
 
@@ -140,7 +140,7 @@ impl Identity {
 
     /// The same with the [`IdentityFields::first_format`] of the run that it continues, if there is one.
     pub fn continuing(&self, saved: Option<&Self>) -> anyhow::Result<Self> {
-        self.with(json!({ "first_format": saved.map_or(FORMAT, |it| it.first_format) }))
+        self.with(json!({ "first_format": saved.map_or(COLUMN_FORMAT, |it| it.first_format) }))
     }
 
     /// Only the settings that were stored.
@@ -162,13 +162,19 @@ impl Identity {
             // These come with the program.
             common.retain(|name, _| name != "sandbox_image_digest" && TEMPLATES.iter().all(|(hash, _)| hash != name));
         }
-        differences("", &self.stored.clone().into(), &common.into())
+        let mut own = self.common_to_parts();
+        for settings in [&mut own, &mut common] {
+            settings.entry(ITEM_RULES).or_insert(json!(1));
+        }
+        differences("", &own.into(), &common.into())
     }
 
     /// The settings that are the same in all parts of a run.
     pub fn common_to_parts(&self) -> Map<String, Value> {
         let mut common = self.stored.clone();
         common.retain(|name, _| !["part", "version", "wording", "commits"].contains(&name.as_str()));
+        // The shared index is named by a hash of these, and must keep its name when a part is upgraded.
+        common.insert("schema".into(), json!(7));
         common
     }
 

@@ -152,6 +152,7 @@ pub fn record(id: &str, name: &str, code: String, examples: String) -> Generated
         context: String::new(),
         validation: false,
         lineage: None,
+        extraction: None,
         calls: Vec::new(),
         meta: Map::new(),
     };

@@ -97,7 +97,7 @@ impl Machine<'_> {
         let generator = function.map_err(|(reason, problem)| format!("{reason}: {problem}")).and_then(|function| {
             let source = generator_in(text, &switched.name).ok_or("it has no function `generate`")?;
             // Variants have neither the switches nor, perhaps, the imports of the function.
-            generator_source::checked(&source, &Function { context: String::new(), ..function })
+            generator_source::checked(&source, &Function { context: String::new(), ..function }, "")
                 .map_err(|problem| format!("`generate` is of no use: {problem}"))
         });
         match generator {
@@ -291,8 +291,9 @@ fn narrowness(switched: &Switched, checked: &Checked) -> Option<String> {
     if checked.is_stretched {
         return Some("it has no function `generate_wide`".into());
     }
-    let narrow =
-        Vec::from_iter(wide::narrow_parameters(&checked.calls.all, &switched.program, wide::FEW_VALUES).into_values());
+    let narrow = Vec::from_iter(
+        wide::narrow_parameters(&checked.calls.all, &switched.program, "", wide::FEW_VALUES).into_values(),
+    );
     if !narrow.is_empty() {
         return Some(format!("`generate_wide` is too narrow: {}", narrow.join("; ")));
     }
