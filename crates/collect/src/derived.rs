@@ -14,7 +14,7 @@ use super::{
     index::Kind,
     location::SourceLocation,
     near_duplicates::{self, MinHashIndex},
-    parsed::short,
+    parsed::{short, without_secret},
     secrets,
 };
 
@@ -29,7 +29,7 @@ pub fn function_in(program: &str, name: &str, imports: &[String]) -> Result<Func
     let candidates = candidates_of(code, &Benchmarks::default(), &settings);
     let mut problem = (Reason::NoFunction, "no function".to_owned());
     for candidate in candidates.map_err(|failure| (Reason::Unreadable, failure.to_string()))? {
-        match secrets::screened(candidate, &settings) {
+        match without_secret(candidate, &settings) {
             Ok(parsed) if parsed.function.name == name => return Ok(Function { calls: Vec::new(), ..parsed.function }),
             // A helper need not make a sample itself, but the fault of the function itself counts most.
             Err(rejection) if problem.0 == Reason::NoFunction || rejection.record["name"] == name => {

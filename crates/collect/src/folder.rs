@@ -37,7 +37,7 @@ pub(super) fn inputs(root: &Path, settings: &CollectSettings, skipped: &mut Skip
     // People often ignore a whole corpus, with `data/*` or `*.parquet`. If they name its folder, it is meant.
     for uses_ignore_files in [true, false] {
         noted = skipped.clone();
-        let files = walk(root, settings.files, uses_ignore_files, &mut noted)?;
+        let files = walk(root, settings, uses_ignore_files, &mut noted)?;
         let inputs = choose(files, settings, &mut noted)?;
         if !inputs.is_empty() {
             *skipped = noted;
@@ -72,7 +72,13 @@ fn skip_of(path: &Path, is_folder: bool, files: Files) -> Option<Skip> {
 }
 
 /// All files below `root` that are not skipped. Links to folders are not followed, as they may be circular.
-fn walk(root: &Path, files: Files, uses_ignore_files: bool, skipped: &mut Skipped) -> Result<Vec<Input>, Failure> {
+fn walk(
+    root: &Path,
+    settings: &CollectSettings,
+    uses_ignore_files: bool,
+    skipped: &mut Skipped,
+) -> Result<Vec<Input>, Failure> {
+    let files = settings.files;
     let unavailable =
         |error: &dyn std::fmt::Display| Failure::Unavailable(format!("input {}: {error}", root.display()));
     let ignores = uses_ignore_files && files == Files::Project;
@@ -104,7 +110,17 @@ fn walk(root: &Path, files: Files, uses_ignore_files: bool, skipped: &mut Skippe
         }
     }
     // The walk does not say what it leaves out.
+    let read_folders: HashSet<&Path> = visited.iter().filter_map(|path| path.parent()).collect();
     for folder in folders {
+        // Some projects ignore `*`, and add their files by force.
+        let is_all_ignored = ignores && folder != root && !read_folders.contains(folder.as_path());
+        if is_all_ignored && !settings.has_older_items && folder.join(".git").exists() {
+            for mut input in self::walk(&folder, settings, false, skipped)? {
+                input.name = name(input.path.strip_prefix(root).unwrap_or(&input.path));
+                inputs.push(input);
+            }
+            continue;
+        }
         let entries = fs::read_dir(folder).map_err(|error| unavailable(&error))?.flatten();
         let mut left_out: Vec<PathBuf> = entries.map(|it| it.path()).filter(|it| !visited.contains(it)).collect();
         left_out.sort();

@@ -12,7 +12,7 @@ use super::{
     location::SourceLocation,
     near_duplicates::{self, Signature},
     repository::Project,
-    splits,
+    secrets, splits,
 };
 
 /// The reason for a rejection, and a description.
@@ -137,5 +137,14 @@ impl Source {
             is_subject: false,
         };
         Box::new(Rejection::new(&function.id, reason, detail, &record))
+    }
+}
+
+/// Rejects a function that contains a secret.
+pub(super) fn without_secret(candidate: Candidate, settings: &CollectSettings) -> Candidate {
+    let parsed = candidate?;
+    match secrets::secret_in(&parsed.function, settings) {
+        Some(detail) => Err(parsed.reject(Reason::Secret, &detail)),
+        None => Ok(parsed),
     }
 }

@@ -23,7 +23,7 @@ use super::{
     entry::Entry,
     excluded_ids::ExcludedIds,
     location::Position,
-    parsed::Candidate,
+    parsed::{Candidate, without_secret},
     reader::{MIN_ROW_BYTES, Row},
     repository::{Project, RepositoryPath},
     secrets, seeds,
@@ -143,7 +143,7 @@ fn parse(rows: Rows, benchmarks: &Benchmarks, excluded: &ExcludedIds, settings: 
             }
             let found = candidates_of(located, benchmarks, settings)?.into_iter();
             let found = found.filter_map(|candidate| excluded.without_known(candidate));
-            let found = found.map(|candidate| secrets::screened(candidate, settings));
+            let found = found.map(|candidate| without_secret(candidate, settings));
             let variants = found.flat_map(|candidate| seeds::variants(candidate, settings.derive));
             for candidate in variants.filter(|candidate| !excluded.has_derived(candidate)) {
                 let candidate =

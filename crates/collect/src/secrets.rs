@@ -12,7 +12,7 @@ use records::{Function, KnownCall, Rejection, reason::Reason};
 use serde_json::Value;
 
 use self::text::Finding;
-use super::{CollectProfile, CollectSettings, parsed::Candidate};
+use super::{CollectProfile, CollectSettings};
 
 pub(super) const MASK: &str = "<masked>";
 
@@ -38,17 +38,16 @@ pub(super) fn has_secret(text: &str) -> bool {
     !find(text).is_empty()
 }
 
-/// Rejects a function that contains a secret.
-pub(super) fn screened(candidate: Candidate, settings: &CollectSettings) -> Candidate {
-    let parsed = candidate?;
+/// Says which secret a function contains.
+pub(super) fn secret_in(function: &Function, settings: &CollectSettings) -> Option<String> {
     if is_active(settings) {
-        for (part, text) in [("code", &parsed.function.code), ("context", &parsed.function.context)] {
+        for (part, text) in [("code", &function.code), ("context", &function.context)] {
             if let Some((_, kind)) = find(text).first() {
-                return Err(parsed.reject(Reason::Secret, &format!("its {part} contains {kind}")));
+                return Some(format!("its {part} contains {kind}"));
             }
         }
     }
-    Ok(parsed)
+    None
 }
 
 /// Drops the calls that contain a secret, and masks those in the notes.

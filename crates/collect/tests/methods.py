@@ -32,6 +32,8 @@ class Base{number}:
 class Thing{number}(Base{number}):
     LIMIT = {limit}
     count = 3
+    GROWN = [1]
+    GROWN.append(2)
     def __init__(self, values):
         self.table = {{0: 4, 1: 8, 2: 5}}
         self.items = values[:3]
@@ -76,6 +78,7 @@ def method(rng, owner, name, earlier):
         elif has_object or other_kind in ("staticmethod", "classmethod"):
             calls += [f"{me}.{other}({{}})", f"{me}.{other}(n={{}}, k={{}})"]
     if has_object:
+        leaves.append(f"sum({me}.GROWN)")
         members = [*rng.sample(ATTRIBUTES, 3), "rate", "get_n()", "count", "items[-1]", "__class__.LIMIT"]
         leaves += [f"{me}.{member}" for member in members] + [f"len(f'{{{me}.size}}')"]
         calls += [f"{me}.inherited({{}})", f"{me}.table[({{}}) % 3]", f"{me}.add(i * {{}} for i in {me}.items)"]

@@ -84,6 +84,8 @@ fn a_clone_gives_its_name_and_commit_only_to_its_own_code() {
     git(&shop.join("downloads"), "init -q");
     let inner = json!({ "path": "downloads/fees.py", "repo_name": "downloads" });
     assert_eq!(json!(collected(&shop, &["unknown"])), json!({ "downloads/fees.py": inner }));
+    write(&shop, "downloads/.gitignore", "*");
+    assert_eq!(json!(collected(&shop, &["unknown"])), json!({ "downloads/fees.py": inner }));
 }
 
 #[test]
@@ -100,6 +102,10 @@ fn the_nearest_clear_statement_gives_the_licence() {
         ("copied", &bsd_comment, vec![], "BSD-3-Clause"),
         ("named", "'''Fees.\n\nThis script is licensed under GPLv2.\n'''", vec![], "GPL-2.0"),
         ("vague", "# License: BSD", vec![], "unknown"),
+        ("research", "# For non-commercial research use only.", vec![], "unknown"),
+        ("quoted", "# From a forum, CC BY-SA 4.0", vec![], "unknown"),
+        ("reuse", "", vec![("LICENSES/GPL-3.0-only.txt", text("GPL-3.0"))], "GPL-3.0"),
+        ("by_name", "", vec![("gpl-3.0.txt", text("GPL-3.0")), ("apache.txt", "Listen 80")], "GPL-3.0"),
         ("_vendor/bare", "", vec![], "unknown"),
         ("_vendor/own", "", vec![("LICENSE.txt", text("Apache-2.0"))], "Apache-2.0"),
         ("lesser", "", vec![("COPYING", text("GPL-3.0")), ("COPYING.LESSER", lesser)], "LGPL-3.0"),

@@ -20,6 +20,12 @@ const OPENINGS: [&str; 7] = [
 ];
 const ENDINGS: [&str; 7] =
     ["in the software.", "such damage.", "this software.", "under the license.", "gnu.org/", " usa", "mozilla.org/"];
+/// Without an opening or one of these, a header says nothing about a licence.
+#[rustfmt::skip]
+const SIGNS: [&str; 12] = [
+    "licen", "copyright", "gpl", "proprietary", "cc by", "cc-by", "creative commons", "creativecommons", "non-commercial",
+    "noncommercial", "commercial use", "research use",
+];
 /// The name of a licence follows these.
 const LEADS: [&str; 4] = ["license:", "__license__ =", "licensed under", "released under"];
 
@@ -62,7 +68,7 @@ fn prose_of(source: &str) -> Vec<&str> {
 fn claim_in(lines: &[&str]) -> Option<Claim> {
     let text = lines.join(" ").to_ascii_lowercase();
     let opening = OPENINGS.iter().filter(|phrase| text.contains(**phrase)).filter_map(|phrase| text.find(phrase)).min();
-    if opening.is_none() && !["licen", "copyright", "gpl", "proprietary"].iter().any(|word| text.contains(word)) {
+    if opening.is_none() && !SIGNS.iter().any(|word| text.contains(word)) {
         return None;
     }
     if let Some((before, rest)) = opening.map(|start| text.split_at(start)) {

@@ -8,7 +8,7 @@ use spdx::{Expression, LicenseReq, ParseMode};
 const MODE: ParseMode = ParseMode { allow_deprecated: true, allow_postfix_plus_on_gpl: true, ..ParseMode::STRICT };
 
 /// A phrase, and the family of licences that it names. Longer phrases come before those that they contain.
-const FAMILIES: [(&str, &str); 23] = [
+const FAMILIES: [(&str, &str); 24] = [
     (" affero general public ", "AGPL"),
     (" affero gpl ", "AGPL"),
     (" agpl ", "AGPL"),
@@ -29,6 +29,7 @@ const FAMILIES: [(&str, &str); 23] = [
     (" unlicense ", "Unlicense"),
     (" zlib ", "Zlib"),
     (" creative commons ", "CC"),
+    (" creativecommons ", "CC"),
     (" cc ", "CC"),
     (" python software foundation ", "PSF"),
     (" psf ", "PSF"),
@@ -120,7 +121,7 @@ pub(super) fn families_in(text: &str) -> (BTreeSet<&'static str>, String) {
 
 /// Whether the words from [`families_in`] speak of terms that no free licence has.
 pub(super) fn is_restricted(words: &str) -> bool {
-    [" proprietary ", " confidential ", "commercial ", " commons clause ", " unlicensed "]
+    [" proprietary ", " confidential ", "commercial ", " commons clause ", " unlicensed ", " research use "]
         .iter()
         .any(|phrase| words.contains(phrase))
 }

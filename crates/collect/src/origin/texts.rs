@@ -25,10 +25,15 @@ const MIN_SCORE: f32 = 0.8;
 const OWN_WORDS: usize = 14;
 /// Among its own words, these may change the terms.
 #[rustfmt::skip]
-const TERMS: [&str; 19] = [
-    "affero", "cannot", "commercial", "commercially", "except", "excluding", "forbidden", "lesser", "may", "must", "never",
-    "no", "non", "noncommercial", "not", "only", "prohibited", "shall", "unless",
+const TERMS: [&str; 28] = [
+    "academic", "additional", "affero", "cannot", "commercial", "commercially", "except", "excluding", "forbidden", "lesser",
+    "may", "military", "must", "never", "no", "non", "noncommercial", "not", "only", "personal", "prohibited", "requires",
+    "restricted", "sell", "shall", "train", "training", "unless",
 ];
+/// A text that lacks one of these words of its reference grants less.
+const RIGHTS: [&str; 3] = ["distribute", "modify", "sell"];
+/// A long licence has the first words of most bans, such as "you may not use this". So many may follow the "not".
+const BAN_WORDS: usize = 4;
 /// The results for so many texts are remembered.
 const MAX_REMEMBERED: usize = 100_000;
 
@@ -117,10 +122,14 @@ fn has_own_terms(words: &str, reference: &str) -> bool {
     let own: Vec<usize> = (0..words.len()).filter(|at| is_own[*at]).collect();
     let is_term = |at: &usize| {
         let is_other_version = words[..*at].last() == Some(&"version") && !reference.contains(&words[*at]);
+        let before = &words[at.saturating_sub(BAN_WORDS + 1)..*at];
+        let is_banned = before.windows(2).any(|pair| pair[0] != "if" && pair[1] == "not");
         // Terms in another script cannot be judged.
-        is_other_version || TERMS.contains(&words[*at]) || words[*at].chars().any(|letter| letter > '\u{24f}')
+        let is_foreign = words[*at].chars().any(|letter| letter > '\u{24f}');
+        is_other_version || is_banned || is_foreign || TERMS.contains(&words[*at])
     };
-    own.len() > OWN_WORDS + words.len() / 100 || own.iter().any(is_term)
+    let lacks_right = RIGHTS.iter().any(|right| reference.contains(right) && !words.contains(right));
+    lacks_right || own.len() > OWN_WORDS + words.len() / 100 || own.iter().any(is_term)
 }
 
 #[cfg(test)]
@@ -155,6 +164,9 @@ mod tests {
             text("MIT").replace("is hereby granted", "is not granted"),
             text("MIT") + &text("BSD-3-Clause"),
             text("Apache-2.0") + "The Work must not be sold.",
+            text("Apache-2.0") + "You may not use this to build weapons.",
+            text("GPL-3.0") + "Additional terms: you may not offer it as a hosted service.",
+            text("MIT").replace("sell", ""),
             String::new(),
         ] {
             assert_eq!(recognise(&changed), None, "{changed}");

@@ -20,6 +20,7 @@ const HEAD: &str = "
 ## Licences and credits
 
 Each sample keeps the licence of its code. Its `meta` says what is known of that code's origin.
+Most licences require their text and copyright notice beside a copy. These are in the repositories, not in this dataset.
 ";
 
 /// Counts samples by where their code comes from.

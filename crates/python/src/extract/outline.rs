@@ -267,7 +267,8 @@ impl<'m, 'a> Outline<'m, 'a> {
             Expr::Call(_) => is_capitals || matches!(last_name(value), "compile" | "frozenset" | "split"),
             _ => true,
         };
-        is_value && !is_field && self.times_changed(name) == 0
+        let is_changed_in_body = || changed_names(self.classes[class].def.body.iter()).contains(name);
+        is_value && !is_field && self.times_changed(name) == 0 && !is_changed_in_body()
     }
 }
 

@@ -314,7 +314,9 @@ impl<'a> Search<'_, 'a> {
                 }
             }
             _ if is_through_object => {
-                return needs_self(format!("needs `{name}`, which is neither a value nor a method in this file"));
+                return needs_self(format!(
+                    "needs `{name}`, which is no plain value or method of its class, or of a single base in this file"
+                ));
             }
             _ => return Ok(None),
         };
