@@ -101,7 +101,7 @@ impl Types {
     }
 
     fn is_new(&self, (place, name): &Placed) -> bool {
-        let has = |name| self.known.contains(&(place.clone(), name));
+        let has = |name| self.known.iter().any(|known| known.1 == name && may_be_same(&known.0, place));
         let is_other_number = *name == INT && has(FLOAT) || *name == FLOAT && has(INT) && !self.whole.contains(place);
         let is_inside = |open: &String| {
             place.strip_prefix(open).is_some_and(|rest| rest.is_empty() || rest.starts_with(['[', '.']))
@@ -118,6 +118,14 @@ impl Types {
     pub fn mismatch(&self, call: &Call) -> Option<String> {
         types_in(call).into_iter().find(|it| self.is_new(it)).map(|(place, name)| format!("{name} for `{place}`"))
     }
+}
+
+/// A record with only some of its fields may look like a table, so `.values()` can stand for any field.
+fn may_be_same(one: &str, other: &str) -> bool {
+    let is_field_and_values = |field: &str, values: &str| field.starts_with('\'') && values == "values()";
+    let [one, other] = [one, other].map(|place| place.split(['[', '.']));
+    one.clone().count() == other.clone().count()
+        && one.zip(other).all(|(a, b)| a == b || is_field_and_values(a, b) || is_field_and_values(b, a))
 }
 
 /// The `row` of `row['id']`.
@@ -192,6 +200,7 @@ mod tests {
             ("", "[1, 2]", "[1, 2.5]"),
             (": list[int | None]", "[1]", "[None]"),
             (": Optional[Sequence[str]]", "['a']", "('a',)"),
+            ("", "[{'teams': ['a']}, {'size': 2, 'teams': [None]}]", "[{'teams': [None]}]"),
             ("=None", "1", "None"),
             (": Dict[str, Any]", "{'a': 1}", "{'b': 'c'}"),
             (": List[Dict[str, Any]]", "[{'id': 1, 'tags': ['a']}]", "[{'id': None, 'tags': [2]}]"),

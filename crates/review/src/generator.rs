@@ -36,6 +36,9 @@ const MAX_PRECEDENTS: usize = 4;
 /// Without wide calls, a parameter with at most so many values is stretched. That costs no tokens.
 const STRETCHED_VALUES: usize = 6;
 
+/// What the runner's `draw.py` says of a value that has no source.
+const NO_DATA: &str = "a generator can pass only data";
+
 /// The calls to try, if the generator is varied and keeps to the types of the function and of the reviewed calls. Also
 /// returns how many of the first ones may become examples.
 pub fn calls_to_try(
@@ -86,6 +89,12 @@ pub fn calls_to_try(
     let wide = wide.into_iter().flatten().filter(|call| length(call) <= MAX_CALL_BYTES && seen.insert(call.clone()));
     let wide = wide.map(|arguments| NewCall { mark: Some(Mark::Wide), ..new_call(arguments) });
     Ok((calls.into_iter().chain(long).map(new_call).chain(wide).collect(), screened))
+}
+
+/// Whether no generator can avoid this problem, because the function needs an argument such as a lambda.
+pub fn is_impossible(executed: &ExecutedFunction, problem: &str) -> bool {
+    let mut reviewed = executed.executions.iter().filter(|call| call.is_in_use());
+    problem.contains(NO_DATA) && reviewed.all(|call| !table::has_only_literals(&call.arguments))
 }
 
 /// Says where the calls of a generator have too few values to tell a rule from a list of cases.

@@ -256,7 +256,7 @@ impl Machine {
         problem: String,
     ) -> Step {
         executed.review.get_or_insert_default().refused_generator = Some(problem.clone());
-        if is_repaired {
+        if is_repaired || generator::is_impossible(&executed, &problem) {
             let narrow = additions.narrow_generator.take().map(|source| Generator { source, is_repaired, is_last });
             return self.draw(executed, additions, narrow);
         }

@@ -11,6 +11,7 @@ use python::{
     with_module,
 };
 use records::Call;
+use ruff_python_ast::{CmpOp, Expr};
 
 use super::ranges::{Values, distinct, largest};
 
@@ -68,7 +69,13 @@ pub fn narrow_parameters<'a>(
         arguments.entry(parameter).or_default().extend(Literal::parse_with_code(source));
     }
     let allowed = inputs.split(|letter: char| !letter.is_alphanumeric()).map(str::to_lowercase).collect();
-    let search = Search { named: Named::in_program(program), read: read_names(program), allowed, few };
+    let search = Search {
+        named: Named::in_program(program),
+        read: read_names(program),
+        fixed: fixed_names(program),
+        allowed,
+        few,
+    };
     arguments.retain(|parameter, _| search.read.contains(*parameter));
     let phrase = |(parameter, values): (&String, Vec<Literal>)| {
         Some((parameter.clone(), search.narrow_part(parameter, &Vec::from_iter(&values))?))
@@ -92,9 +99,37 @@ fn read_names(program: &str) -> BTreeSet<String> {
     names.unwrap_or_default()
 }
 
+/// The variables of which a program reads only fixed entries, as in `args[2]` and `'PH' in days`. A longer list would
+/// show nothing more.
+fn fixed_names(program: &str) -> BTreeSet<String> {
+    let names = with_module(program, |module| {
+        let (mut uses, mut fixed, mut measured) = (Vec::new(), Vec::new(), Vec::new());
+        for expression in Nodes::of_module(module).expressions {
+            match expression {
+                Expr::Subscript(item) if item.slice.is_number_literal_expr() => fixed.extend(variable(&item.value)),
+                Expr::Compare(test) => match (&*test.left, &test.ops[..], &test.comparators[..]) {
+                    (left, [CmpOp::In | CmpOp::NotIn], [list]) if left.is_literal_expr() => {
+                        fixed.extend(variable(list))
+                    }
+                    (Expr::Call(call), _, [Expr::NumberLiteral(_)]) if variable(&call.func) == Some("len") => {
+                        measured.extend(call.arguments.args.first().and_then(variable));
+                    }
+                    _ => {}
+                },
+                _ => uses.extend(variable(expression)),
+            }
+        }
+        let count = |names: &[&str], name: &str| names.iter().filter(|other| **other == name).count();
+        let has_no_other_use = |name: &&&str| count(&uses, name) == count(&fixed, name) + count(&measured, name);
+        fixed.iter().filter(has_no_other_use).map(ToString::to_string).collect()
+    });
+    names.unwrap_or_default()
+}
+
 struct Search {
     named: Named,
     read: BTreeSet<String>,
+    fixed: BTreeSet<String>,
     /// The words and numbers of the sentence that says which inputs count.
     allowed: BTreeSet<String>,
     few: usize,
@@ -103,15 +138,20 @@ struct Search {
 impl Search {
     /// Describes the first narrow place in these values. `place` is the Python expression for them.
     fn narrow_part(&self, place: &str, values: &[&Literal]) -> Option<String> {
-        if let Some(what) = self.narrowness(values, !place.contains(['[', '.'])) {
+        // Lists inside an argument are often short in real data too.
+        let lengths_count = !place.contains(['[', '.']) && !self.fixed.contains(place);
+        if let Some(what) = self.narrowness(values, lengths_count) {
             return Some(format!("`{place}` has only {what}"));
         }
         let has_records = self.are_records(values);
+        let tuple_length = |value: &&Literal| if let Literal::Tuple(items) = value { Some(items.len()) } else { None };
+        let are_tuples_lists = BTreeSet::from_iter(values.iter().filter_map(tuple_length)).len() > 2;
         let mut parts = BTreeMap::<String, Vec<&Literal>>::new();
         let mut add = |step: &str, part| parts.entry([place, step].concat()).or_default().push(part);
         for value in values {
             match value {
                 Literal::List(items) | Literal::Set(items) => items.iter().for_each(|item| add("[i]", item)),
+                Literal::Tuple(items) if are_tuples_lists => items.iter().for_each(|item| add("[i]", item)),
                 Literal::Tuple(items) => items.iter().enumerate().for_each(|(at, item)| add(&format!("[{at}]"), item)),
                 Literal::Dict(pairs) if has_records => {
                     let fields = pairs.iter().filter(|(key, _)| self.is_read(key));
@@ -159,8 +199,7 @@ impl Search {
             || NUMBER_WORDS.get(top as usize).is_some_and(|word| self.allowed.contains(*word))
     }
 
-    /// Lists inside an argument are often short in real data too, so only the lengths of whole arguments count.
-    fn narrowness(&self, all: &[&Literal], is_argument: bool) -> Option<String> {
+    fn narrowness(&self, all: &[&Literal], lengths_count: bool) -> Option<String> {
         let mut values = Values::default();
         all.iter().for_each(|value| values.add(value));
         let numbers = distinct(&values.numbers);
@@ -170,7 +209,7 @@ impl Search {
             Some(format!("{numbers} different numbers"))
         } else if self.named.has_free_words(&values) && values.words.len() + numbers <= self.few && !are_all_words {
             Some(format!("the words {}", Vec::from_iter(values.words).join(", ")))
-        } else if is_argument
+        } else if lengths_count
             && values.has_list
             && (2..=FEW_LENGTHS).contains(&lengths)
             && !self.allows_no_more(&values.lengths)
@@ -200,6 +239,19 @@ mod tests {
         assert_eq!(narrow("M", "a in (2, 3)", ""), "");
         assert_eq!(narrow("M", "a", "`a` is 2 or 3."), "");
         assert_eq!(narrow("[('buy', N)]", "a[0][0] == 'buy'", ""), "");
+    }
+
+    #[test]
+    fn lengths_count_only_for_a_list_of_like_entries() {
+        let narrow = |sources: &[&str], result: &str| -> String {
+            let calls = Vec::from_iter(sources.repeat(10).iter().map(|it| vec![("a".to_owned(), it.to_string())]));
+            narrow_parameters(&calls, &format!("def f(a): return {result}"), "", FEW_VALUES).into_values().collect()
+        };
+        let lists = ["[10, 11]", "[12, 13, 14]"];
+        assert_eq!(narrow(&lists, "a[0] + sum(a)"), "`a` has only 2 different lengths");
+        assert_eq!(narrow(&lists, "a[0] if len(a) == 2 else a[2]"), "");
+        assert_eq!(narrow(&lists, "10 in a"), "");
+        assert_eq!(narrow(&["(9,)", "(10, 11)", "(12, 13, 14)"], "sum(a)"), "");
     }
 
     #[test]
