@@ -162,13 +162,13 @@ fn newer_and_unknown_formats_are_refused_and_stay_as_they_are() {
 fn a_run_goes_on_if_its_benchmarks_now_include_the_folders_that_a_pattern_matches() {
     let folder = tempfile::tempdir().expect("a folder");
     let folder = folder.path();
-    let expected = corpus_with_methods(folder, 40, "closure");
+    let expected = corpus_with_methods(folder, 40, "reference");
     let write = |name: &str| {
         let file = folder.join("benchmarks").join(name);
         fs::create_dir_all(file.parent().expect("a folder")).expect("a folder");
         fs::write(file, json!({ "code": "def g(text): return text.title()" }).to_string()).expect("a file");
     };
-    let flags = format!("--collect closure --shard-size 8 --decontaminate file://{}/benchmarks/*", folder.display());
+    let flags = format!("--collect reference --shard-size 8 --decontaminate file://{}/benchmarks/*", folder.display());
     let run = format!("run rows.jsonl --writer builtin --sandbox namespace --out out {flags}");
     write("one.jsonl");
     crash(folder, &run, "shard.done=1");
@@ -180,7 +180,7 @@ fn a_run_goes_on_if_its_benchmarks_now_include_the_folders_that_a_pattern_matche
     assert_eq!(ids(&folder.join("out")), expected);
 }
 
-/// Writes rows with a function and a method each. `--collect broad` finds both, and `closure` only the function. Returns
+/// Writes rows with a function and a method each. `--collect broad` finds both, and `reference` only the function. Returns
 /// the ids that `profile` gives.
 fn corpus_with_methods(folder: &Path, rows: usize, profile: &str) -> BTreeSet<String> {
     let row = |k: usize| {
@@ -197,7 +197,7 @@ fn corpus_with_methods(folder: &Path, rows: usize, profile: &str) -> BTreeSet<St
 
 #[test]
 fn a_run_has_every_function_once_if_the_collector_finds_more_or_fewer() {
-    for (before, after, flags) in [("closure", "broad", ""), ("broad", "closure", "--no-stages")] {
+    for (before, after, flags) in [("reference", "broad", ""), ("broad", "reference", "--no-stages")] {
         let folder = tempfile::tempdir().expect("a folder");
         let (folder, out) = (folder.path(), folder.path().join("out"));
         let expected = corpus_with_methods(folder, 300, after);
@@ -223,7 +223,7 @@ fn a_run_has_every_function_once_if_the_collector_finds_more_or_fewer() {
 fn a_fleet_has_every_function_once_if_the_collector_finds_more_or_fewer() {
     let broker = Broker::shared();
     for (before, after, has_old_cursor, again) in
-        [("closure", "broad", true, ""), ("broad", "closure", false, ""), ("closure", "broad", false, "--again")]
+        [("reference", "broad", true, ""), ("broad", "reference", false, ""), ("reference", "broad", false, "--again")]
     {
         let folder = tempfile::tempdir().expect("a folder");
         let (folder, out) = (folder.path(), folder.path().join("out"));
