@@ -1,9 +1,15 @@
-"""Trains a model and a control on small tasks, and draws their learning curves.
+"""Trains a small model and a control, to measure what samples teach.
+
+    python -m case2code.recipe --data OUT --out TRIAL
+
+The model is fine-tuned on your dataset, and scored on repositories that are held out. The control gets the same
+samples with the outputs shuffled among their calls. So it can learn names, types and form, but no rule.
 
     python -m case2code.recipe --out TRIAL
 
-The model is fine-tuned, and then trained with GRPO on tasks whose difficulty follows it. The control is fine-tuned on
-the same answers, but each with the examples of another variant. So it can learn everything except induction.
+Without --data, the model is fine-tuned on small built-in tasks, and then trained with GRPO on tasks whose difficulty
+follows it. The control gets the same answers, but each with the examples of another variant.
+
 The same command goes on after a stop. It needs the packages trl and matplotlib.
 """
 
@@ -19,12 +25,22 @@ from pathlib import Path
 from typing import Any
 
 from . import load, program, vary
+from ._experiment.samples import fingerprint
 from ._program import environment
 from ._recipe.data import Row, read_test_set
+from ._recipe.scorer import Failure
+from ._recipe.stored import save
 
 # Format 1 has only the stages' scores, on functions of normal size.
 FORMAT = 2
 MODEL = "HuggingFaceTB/SmolLM2-135M-Instruct"
+# The defaults of the flags that only one of the two trainings has.
+WITH_DATA = {"tokens": 200_000, "rate": None, "seeds": 1, "max_prompt": 256}
+WITHOUT_DATA = {"sft_steps": 450, "grpo_steps": 16}
+
+
+def _flag(name: str) -> str:
+    return "--" + name.replace("_", "-")
 
 
 def parse_options() -> argparse.Namespace:
@@ -32,16 +48,33 @@ def parse_options() -> argparse.Namespace:
     parser = argparse.ArgumentParser("python -m case2code.recipe", description=__doc__, formatter_class=formatter)
     add = parser.add_argument
     add("--model", default=MODEL, help="a model with a chat template: a name on the Hub or a folder (%(default)s)")
-    add("--out", required=True, type=Path, help="folder for the models, scores.json and curve.png")
-    add("--sft-steps", type=int, default=450, help="0 leaves out fine-tuning and the control (%(default)s)")
-    add("--grpo-steps", type=int, default=16, help="0 leaves out GRPO (%(default)s)")
-    add("--batch", type=int, choices=[2, 4, 8, 16, 32, 64], help="answers in a step (4 in fine-tuning, 16 in GRPO)")
+    add("--out", required=True, type=Path, help="folder for the models, scores.json and the plot")
+    add("--batch", type=int, choices=[2, 4, 8, 16, 32, 64], help="answers in a step (4; 8 with --data, 16 in GRPO)")
     add("--max-tokens", type=int, default=96, help="longest answer (%(default)s)")
-    add("--tasks", type=int, default=132, help="most tasks to score on: seen, unseen and held-out (%(default)s)")
+    add("--tasks", type=int, default=132, help="most tasks to score on, in each set but the test set (%(default)s)")
     add("--test-set", type=Path, metavar="FILE", help="also score this test set (JSON Lines), before and after")
+    add = parser.add_argument_group("with a dataset").add_argument
+    add("--data", type=Path, nargs="+", metavar="OUT", help="samples to train on; others are compared with the first")
+    add("--tokens", type=int, help=f"tokens of prompts and answers that each model learns ({WITH_DATA['tokens']})")
+    add("--rate", type=float, help="learning rate (in proportion to the model's weights)")
+    add("--seeds", type=int, help=f"train each model so many times ({WITH_DATA['seeds']})")
+    add("--max-prompt", type=int, help=f"longest prompt to train and score on, in tokens ({WITH_DATA['max_prompt']})")
+    add = parser.add_argument_group("without a dataset").add_argument
+    add("--sft-steps", type=int, help=f"0 leaves out fine-tuning and the control ({WITHOUT_DATA['sft_steps']})")
+    add("--grpo-steps", type=int, help=f"0 leaves out GRPO ({WITHOUT_DATA['grpo_steps']})")
     options = parser.parse_args()
-    if min(options.tasks, options.max_tokens) < 1 or min(options.sft_steps, options.grpo_steps) < 0:
-        parser.error("--tasks and --max-tokens must be at least 1, and the steps at least 0")
+    values = vars(options)
+    for name in WITHOUT_DATA if options.data else WITH_DATA:
+        if values.pop(name) is not None:
+            parser.error(f"{_flag(name)} does nothing {'with' if options.data else 'without'} --data")
+    for name, default in (WITH_DATA if options.data else WITHOUT_DATA).items():
+        if values[name] is None:
+            values[name] = default
+    for name in ("tasks", "max_tokens", *WITH_DATA):
+        if values.get(name) is not None and not values[name] > 0:
+            parser.error(f"{_flag(name)} must be above 0")
+    if any(values.get(name, 0) < 0 for name in WITHOUT_DATA):
+        parser.error("the steps must be at least 0")
     if missing := [name for name in ("trl", "matplotlib") if not find_spec(name)]:
         parser.error(f"it needs further packages: pip install {' '.join(missing)}")
     return options
@@ -57,7 +90,7 @@ def _check_folder(file: Path, settings: dict[str, Any]) -> None:
         sys.exit(0)
     other = [name for name, value in settings.items() if saved["settings"].get(name) != value]
     if saved["format"] != FORMAT or other:
-        flags = ", ".join("--" + name.replace("_", "-") for name in other) or "version"
+        flags = ", ".join(map(_flag, other)) or "version"
         sys.exit(f"{file.parent} was begun with another {flags}; choose another folder")
 
 
@@ -74,10 +107,17 @@ def _check_inputs(options: argparse.Namespace) -> None:
         sys.exit(f"error: {error}")
 
 
+def _settings(options: argparse.Namespace) -> Row:
+    """What cannot change within a folder. A test set may be added later, and with --data also other trainings."""
+    if not options.data:
+        return {name: value for name, value in vars(options).items() if name not in ("out", "test_set")}
+    fixed = {name: getattr(options, name) for name in ("model", "tasks", "max_tokens", "max_prompt")}
+    return {"data": fingerprint(options.data[0]), **fixed}
+
+
 def main() -> None:
     options = parse_options()
-    # The test set may be added later.
-    settings = {name: value for name, value in vars(options).items() if name not in ("out", "test_set")}
+    settings = _settings(options)
     file, header = options.out / "scores.json", {"format": FORMAT, "settings": settings}
     _check_folder(file, settings)
     for name in ("HF_HUB_DISABLE_PROGRESS_BARS", "HF_DATASETS_DISABLE_PROGRESS_BARS"):
@@ -85,9 +125,32 @@ def main() -> None:
     os.environ.setdefault("TRANSFORMERS_VERBOSITY", "error")
     os.environ.setdefault("CASE2CODE_LOG", "error")
     _check_inputs(options)
+    if options.data:
+        _train_on_data(options, file, header)
+    else:
+        _train_on_variants(options, file, header)
+
+
+def _train_on_data(options: argparse.Namespace, file: Path, header: Row) -> None:
+    from ._experiment import learner, report, steps
+    from ._recipe import training, workers
+
+    experiment = steps.Experiment(options, learner.NetworkLearner(options))
+    experiment.prepare()
+    # Until here, the user may still be told to change a setting.
+    if not file.exists():
+        save(file, header)
+    workers.run(experiment.jobs(), training.HAS_GPU)
+    results = experiment.results()
+    save(file, {**header, **results})
+    report.plot(results, options.out / "scores.png")
+    print(f"\n{report.table(results)}\nThe plot is {options.out / 'scores.png'}, and the figures are in {file}.")
+
+
+def _train_on_variants(options: argparse.Namespace, file: Path, header: Row) -> None:
     # These take seconds to import, so `--help` does not wait for them.
     from ._recipe import report, training, workers
-    from ._recipe.stages import Stages, save
+    from ._recipe.stages import Stages
 
     options.out.mkdir(parents=True, exist_ok=True)
     if not file.exists():
@@ -149,3 +212,5 @@ if __name__ == "__main__":
         main()
     except KeyboardInterrupt:
         sys.exit("stopped; the same command goes on")
+    except Failure as failure:
+        sys.exit(f"error: {failure}")

@@ -2,41 +2,19 @@
 
 from __future__ import annotations
 
-import json
 import statistics
-import subprocess
 import tempfile
 from pathlib import Path
 from typing import Any
 
 import torch
 
-from .._program import environment, program
 from ..rewards import COLUMNS, held_out_tests
 from .data import Row, conversation, read_test_set
+from .scorer import evaluate, write_rows
 
 # So many answers are written at once, to prompts of so many tokens with their padding.
 BATCH, BATCH_TOKENS = 24, 6_000
-
-
-def write_rows(file: Path, rows: list[Row]) -> Path:
-    file.write_text("".join(json.dumps(row) + "\n" for row in rows))
-    return file
-
-
-def evaluate(data: Path, tasks: list[Row], answers: list[str], folder: Path) -> Row:
-    """Lets ``case2code eval`` score one answer to each task of a file. It writes its report to the folder."""
-    rows = [{"id": task["id"], "completions": [text]} for task, text in zip(tasks, answers)]
-    flags = [f"--data={data}", f"--completions={write_rows(folder.with_suffix('.jsonl'), rows)}", f"--out={folder}"]
-    done = subprocess.run([program(), "eval", *flags], env=environment(), check=False, capture_output=True, text=True)
-    if done.returncode:
-        raise RuntimeError(f"the answers could not be scored; the same command tries again\n{done.stderr}")
-    result = json.loads((folder / "summary.json").read_text())["result"]
-    score, attempts = result["scored"], result["attempts"]
-    if score["score"] is None:
-        raise RuntimeError(f"no answer has a score: {attempts}")
-    counts = {"solved": attempts["right"], "tasks": score["answers"], "attempts": attempts}
-    return {**counts, "share": score["score"], "low": score["low"], "high": score["high"]}
 
 
 def rewards_of(rows: list[Row], answers: list[str]) -> list[float]:

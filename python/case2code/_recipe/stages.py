@@ -2,9 +2,7 @@
 
 from __future__ import annotations
 
-import fcntl
 import hashlib
-import json
 import statistics
 from argparse import Namespace
 from collections.abc import Callable
@@ -12,7 +10,7 @@ from functools import partial
 from pathlib import Path
 from typing import Any
 
-from . import data, training
+from . import data, stored, training
 from .data import Row
 from .scoring import Examiner
 
@@ -20,12 +18,6 @@ from .scoring import Examiner
 SFT_BATCH, GRPO_BATCH = 4, 16
 # The curve has so many points within fine-tuning. Each is scored on this share of the tasks.
 INNER_POINTS, INNER_SHARE = 2, 1 / 3
-
-
-def save(file: Path, value: object) -> None:
-    unfinished = file.with_suffix(".unfinished")
-    unfinished.write_text(json.dumps(value, indent=1))
-    unfinished.replace(file)
 
 
 class Stages:
@@ -38,14 +30,7 @@ class Stages:
         self.final = str(self.out / "grpo") if options.grpo_steps else self.tuned
 
     def once(self, name: str, compute: Callable[[], Any]) -> Any:
-        """The stored result, if there is one. A process that is still computing it is waited for."""
-        file = self.out / "results" / f"{name}.json"
-        file.parent.mkdir(exist_ok=True)
-        with file.with_suffix(".lock").open("w") as lock:
-            fcntl.flock(lock, fcntl.LOCK_EX)
-            if not file.exists():
-                save(file, compute())
-        return json.loads(file.read_text())
+        return stored.once(self.out, name, compute)
 
     def sets(self) -> Any:
         return self.once("sets", lambda: data.scored_sets(self.options.tasks))
@@ -99,7 +84,7 @@ class Stages:
             return [point(step) for step in inner]
 
         points = self.once(stage, compute)
-        training.delete_checkpoints(self.out / stage)
+        stored.delete_checkpoints(self.out / stage)
         self.scores(stage)
         return points
 
@@ -119,7 +104,7 @@ class Stages:
             return {"groups": self.group_count(), "mixed": statistics.mean(shares), "mixed_by_step": shares}
 
         result = self.once("grpo", compute)
-        training.delete_checkpoints(folder)
+        stored.delete_checkpoints(folder)
         return result
 
     def group_count(self) -> int:

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import shutil
 from collections.abc import Callable
 from pathlib import Path
 from typing import Any
@@ -71,12 +70,9 @@ def train(trainer: Any, folder: Path, after_step: Callable[[int, Row], None]) ->
     return [it for it in trainer.state.log_history if "loss" in it]
 
 
-def delete_checkpoints(folder: Path) -> None:
-    for checkpoint in folder.glob("checkpoint-*"):
-        shutil.rmtree(checkpoint)
-
-
-def fine_tuner(model: Any, tokenizer: Any, rows: list[Row], folder: Path, batch: int) -> Any:
+def fine_tuner(
+    model: Any, tokenizer: Any, rows: list[Row], folder: Path, batch: int, rate: float | None = None, seed: int = 42
+) -> Any:
     steps = len(rows) // batch
     settings = SFTConfig(
         str(folder),
@@ -84,7 +80,8 @@ def fine_tuner(model: Any, tokenizer: Any, rows: list[Row], folder: Path, batch:
         num_train_epochs=1,
         per_device_train_batch_size=batch,
         padding_free=not HAS_GPU,
-        learning_rate=SFT_RATE * typical_weight(model),
+        learning_rate=rate or SFT_RATE * typical_weight(model),
+        seed=seed,
         warmup_steps=min(10, steps // 2),
         lr_scheduler_type="warmup_stable_decay",
         lr_scheduler_kwargs={"num_decay_steps": steps // 2, "decay_type": "linear"},

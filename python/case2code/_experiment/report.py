@@ -1,0 +1,65 @@
+"""Prints and draws the results of an experiment."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+from matplotlib.figure import Figure
+
+from .._recipe.data import Row
+
+LEGEND = """In brackets are 95% intervals. Bits are per byte of the true function, so fewer are better.
+"Saved by outputs" is how many more it takes after shuffled outputs. It is 0 for a model that ignores the rule."""
+COLOURS = {"untrained": "black", "control": "tab:gray"}
+
+
+def cell(estimate: Row, form: str) -> str:
+    if estimate["mean"] is None:
+        return "unknown"
+    if estimate["low"] is None:
+        return f"{estimate['mean']:{form}}"
+    return f"{estimate['mean']:{form}} ({estimate['low']:{form}} to {estimate['high']:{form}})"
+
+
+def share(score: Row) -> Row:
+    return {**score, "mean": score["share"]}
+
+
+def aligned(rows: list[list[str]]) -> str:
+    widths = [max(map(len, column)) for column in zip(*rows)]
+    return "\n".join("   ".join(map(str.ljust, row, widths)).rstrip() for row in rows)
+
+
+def table(results: Row) -> str:
+    parts = []
+    for name, own in results["sets"].items():
+        rows = [[name, "solved", "", "bits", "saved by outputs"]]
+        for label, it in own["scores"].items():
+            solved, bits = [cell(share(it), ".1%"), f"{it['solved']} of {it['tasks']}"], it["bits_per_byte"]
+            rows.append([label, *solved, cell(bits["true"], ".3f"), cell(bits["saved"], ".4f")])
+        for it in own["differences"]:
+            label = f"{it['of']} minus {it['minus'].partition(', seed')[0]}"
+            solved, bits = [cell(it["solved"], "+.1%"), f"p = {it['solved']['p']:.2g}"], it["bits_per_byte"]
+            rows.append([label, *solved, cell(bits["true"], "+.3f"), cell(bits["saved"], "+.4f")])
+        parts.append(aligned(rows))
+    return "\n\n".join([*parts, LEGEND])
+
+
+def plot(results: Row, file: Path) -> None:
+    sets, labels = results["sets"], list(results["models"])
+    figure = Figure(figsize=(11, len(sets) * (1 + 0.3 * len(labels))), layout="constrained")
+    rows = figure.subplots(len(sets), 3, sharey=True, squeeze=False)
+    for panels, (name, own) in zip(rows, sets.items()):
+        for at, label in enumerate(labels):
+            score, colour = own["scores"][label], COLOURS.get(label.partition(",")[0], "tab:blue")
+            bits = score["bits_per_byte"]
+            for panel, it in zip(panels, [share(score), bits["true"], bits["saved"]]):
+                panel.plot([it["mean"]], [-at], "o", color=colour)
+                panel.plot([it["low"], it["high"]], [-at, -at], color=colour)
+        for panel, measure in zip(panels, ["share of tasks solved", "bits per byte", "bits saved by true outputs"]):
+            panel.set(xlabel=measure, ylim=(0.5 - len(labels), 0.5))
+            panel.locator_params(axis="x", nbins=5)
+            panel.spines[["top", "right"]].set_visible(False)
+        panels[0].set_title(name, loc="left")
+        panels[0].set_yticks([-at for at in range(len(labels))], labels)
+    figure.savefig(file, dpi=110)
