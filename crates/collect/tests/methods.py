@@ -120,6 +120,7 @@ def compare(module, functions):
             thing = classes[owner]([rng.randint(-9, 30) for _ in ATTRIBUTES])
             state = copy.deepcopy(vars(thing))
             values = {key.removeprefix(f"_{owner}").strip("_"): value for key, value in state.items()}
+            values["GROWN"] = thing.GROWN
             attributes = function["extraction"].get("attributes", [])
             given = {parameter: values[parameter.removeprefix(f"{owner.lower()}_")] for parameter in attributes}
             expected = getattr(thing, f"_{owner}{name}" if name.startswith("__") else name)
