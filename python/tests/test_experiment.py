@@ -97,13 +97,10 @@ class TableLearner:
         self.lessons[folder.name.partition("-")[0]] = lessons
         return [1.0]
 
-    def answers(self, model, prompts):
-        knows = self.work("answers", model)
-        return [self.truth[prompt] if knows else "pass" for prompt in prompts]
-
-    def bits(self, model, pairs):
-        knows = self.work("bits", model)
-        return [0.25 if knows and prompt in self.truth else 1.0 for prompt, _ in pairs]
+    def attempts(self, model, tasks):
+        if self.work("attempts", model):
+            return [{"answer": self.truth[task["prompt"]], "true": 0.25, "shuffled": 1.0} for task in tasks]
+        return [{"answer": "pass", "true": 1.0, "shuffled": 1.0} for _ in tasks]
 
 
 class Steps(unittest.TestCase):

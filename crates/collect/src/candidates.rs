@@ -93,7 +93,7 @@ fn import_header(raw: &RawCode, settings: &CollectSettings) -> Result<String, Sy
     Ok(text)
 }
 
-/// One candidate for each function and method. `definitions` are those that a plain copy may suit.
+/// One candidate for each function and method. Those in `definitions` are first tried as they stand.
 fn candidates_in(
     checker: &FunctionChecker,
     definitions: &[Definition],

@@ -79,7 +79,7 @@ impl<'m, 'a> Extractor<'m, 'a> {
         extract.failed_screens().into_iter().find(applies).map_or(Ok(extract), Err)
     }
 
-    /// Most functions fail without their annotations too. So these are tried only once the function has passed.
+    /// Checks the function without its optional annotations first, because most functions already fail that check.
     fn extract(&self, found: &FoundFunction<'a>, has_failed: bool) -> Result<Checked, Failure> {
         let extract = match self.screened(found) {
             Ok(extract) => extract,

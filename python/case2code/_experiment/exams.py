@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import ast
 from collections import Counter
 
 from .._recipe.data import Row
@@ -20,9 +21,18 @@ def of_samples(rows: list[Row]) -> Row:
     return {"rows": rows, "tasks": tasks, "left_out": {}}
 
 
+def without_docstrings(code: str) -> str:
+    """No example tells what a docstring says, so it should cost no bits."""
+    tree = ast.parse(code)
+    for node in ast.walk(tree):
+        if isinstance(node, ast.FunctionDef) and len(node.body) > 1 and ast.get_docstring(node) is not None:
+            del node.body[0]
+    return ast.unparse(tree)
+
+
 def task_of_item(item: Row, prompt: str, examples: list[Row]) -> Row:
     prompts = {"prompt": prompt, "control_prompt": control.shuffled(prompt, examples)}
-    return {"id": item["id"], "function": item["id"], "code": item["code"].strip(), **prompts}
+    return {"id": item["id"], "function": item["id"], "code": without_docstrings(item["code"]), **prompts}
 
 
 def of_test_set(items: list[Row], limits: samples.Limits) -> dict[str, Row]:
@@ -34,10 +44,14 @@ def of_test_set(items: list[Row], limits: samples.Limits) -> dict[str, Row]:
             left_out["prompt longer than --max-prompt"] += 1
             continue
         try:
-            ours.append(task_of_item(item, *notation.in_our_notation(item)))
+            task = task_of_item(item, *notation.in_our_notation(item))
         except (KeyError, SyntaxError, ValueError):
             left_out["not in the published form"] += 1
             continue
+        if limits.count(task["code"]) > limits.answer:
+            left_out["answer longer than --max-tokens"] += 1
+            continue
+        ours.append(task)
         own.append(task_of_item(item, item["prompt"], notation.shown_examples(item)))
         rows.append(item)
     if not rows:

@@ -9,15 +9,17 @@ from pathlib import Path
 from typing import Any
 
 import torch
-from transformers import AutoTokenizer
+from transformers import AutoTokenizer, DataCollatorForSeq2Seq, Trainer, TrainingArguments
 
 from .._recipe import training
 from .._recipe.data import Row, conversation
 from .._recipe.scoring import Examiner
+from . import attempts, packing
 
 # The samples in a step, without ``--batch``.
 BATCH = 8
-OPENING = "```python\n"
+# The steps between two checkpoints. They take about three minutes on a core.
+SAVE_STEPS = 20
 
 
 @cache
@@ -25,14 +27,13 @@ def tokenizer_of(model: str) -> Any:
     return AutoTokenizer.from_pretrained(model)
 
 
-def bits_per_byte(examiner: Examiner, prompt: str, code: str) -> float:
-    """Only the code counts, so that a model gains nothing by the words around it."""
-    opening, truth = examiner.tokenizer([OPENING, code], add_special_tokens=False)["input_ids"]
-    tokens = torch.tensor([examiner.tokens(prompt) + opening + truth], device=examiner.model.device)
-    with torch.no_grad():
-        logits = examiner.model(tokens, logits_to_keep=len(truth) + 1).logits[0, :-1]
-    nats = torch.nn.functional.cross_entropy(logits.float(), tokens[0, -len(truth) :], reduction="sum")
-    return float(nats) / math.log(2) / len(code.encode())
+def labelled(tokenizer: Any, prompt: str, answer: str) -> Row:
+    """The tokens of a lesson. Only those of the answer are learnt."""
+    question = conversation(prompt, tokenizer)
+    asked = tokenizer.apply_chat_template(question, add_generation_prompt=True)["input_ids"]
+    tokens = tokenizer.apply_chat_template([*question, {"role": "assistant", "content": answer}])["input_ids"]
+    start = packing.common_start(asked, tokens)
+    return {"input_ids": tokens, "labels": [packing.NO_LABEL] * start + tokens[start:]}
 
 
 class NetworkLearner:
@@ -45,22 +46,24 @@ class NetworkLearner:
     def train(self, lessons: list[tuple[str, str]], seed: int, folder: Path) -> list[float]:
         model, tokenizer = training.load(self.options.model)
         batch = self.options.batch or BATCH
-        rows = []
-        for prompt, answer in lessons:
-            completion = [{"role": "assistant", "content": answer}]
-            rows.append({"prompt": conversation(prompt, tokenizer), "completion": completion})
+        rows = [labelled(tokenizer, *lesson) for lesson in lessons]
 
         def after_step(step: int, logs: Row) -> None:
             if step % 10 == 0:
                 steps = math.ceil(len(rows) / batch)
                 print(f"{folder.name}: step {step} of {steps}, loss {logs['loss']:.3f}", flush=True)
 
-        trainer = training.fine_tuner(model, tokenizer, rows, folder, batch, self.options.rate, seed)
+        schedule = {**training.schedule(model, len(rows), batch, self.options.rate), "save_steps": SAVE_STEPS}
+        collate = packing.collate if packing.enable(model) else DataCollatorForSeq2Seq(tokenizer)
+        settings = TrainingArguments(str(folder), seed=seed, **schedule)
+        trainer = Trainer(model, settings, collate, rows, processing_class=tokenizer)
         return [step["loss"] for step in training.train(trainer, folder, after_step)]
 
-    def answers(self, model: str, prompts: list[str]) -> list[str]:
-        return Examiner(*training.load(model), self.options.max_tokens).answers(prompts)
-
-    def bits(self, model: str, pairs: list[tuple[str, str]]) -> list[float]:
-        examiner = Examiner(*training.load(model), self.options.max_tokens)
-        return [bits_per_byte(examiner, prompt, code) for prompt, code in pairs]
+    def attempts(self, model: str, tasks: list[Row]) -> list[Row]:
+        # An untrained model needs room for the words before its code.
+        examiner = Examiner(*training.load(model), self.options.max_tokens * 3 // 2)
+        # With the penalty that some models bring along, an answer would not be the likeliest one.
+        examiner.model.generation_config.repetition_penalty = 1.0
+        attempt = attempts.packed if packing.enable(examiner.model) else attempts.padded
+        with torch.inference_mode():
+            return attempt(examiner, tasks)

@@ -23,11 +23,8 @@ class Learner(Protocol):
     def train(self, lessons: list[tuple[str, str]], seed: int, folder: Path) -> list[float]:
         """Saves a model that is tuned on these prompts and answers. Returns the loss of each step."""
 
-    def answers(self, model: str, prompts: list[str]) -> list[str]:
-        """The likeliest answer to each prompt."""
-
-    def bits(self, model: str, pairs: list[tuple[str, str]]) -> list[float]:
-        """For each prompt and code, the bits per byte of the code after the prompt."""
+    def attempts(self, model: str, tasks: list[Row]) -> list[Row]:
+        """For each task, the ``answer``, and the bits per byte after ``true`` and after ``shuffled`` outputs."""
 
 
 @dataclass(frozen=True)
@@ -136,31 +133,28 @@ class Experiment:
         version = "" if exam == exams.HELD_OUT else f"-{self.fingerprints[self.options.test_set]}"
         return self.out / "scores" / f"{model.name}-{exam}{version}"
 
+    def attempts(self, model: Model, name: str) -> Any:
+        def compute() -> list[Row]:
+            trained = self.train(model)["model"]
+            print(f"{model.name}: answering {name}", flush=True)
+            return self.learner.attempts(trained, self.exams()[name]["tasks"])
+
+        return once(self.out, f"{self.verdicts(model, name).name}-attempts", compute)
+
     def solved(self, model: Model, name: str) -> Any:
         exam, folder = self.exams()[name], self.verdicts(model, name)
 
-        def answer() -> list[str]:
-            print(f"{model.name}: answering {name}", flush=True)
-            return self.learner.answers(self.train(model)["model"], [task["prompt"] for task in exam["tasks"]])
-
         def compute() -> Row:
-            answers = once(self.out, f"{folder.name}-answers", answer)
+            answers = [attempt["answer"] for attempt in self.attempts(model, name)]
             folder.parent.mkdir(exist_ok=True)
             return evaluate(write_rows(folder.with_suffix(".tasks.jsonl"), exam["rows"]), exam["rows"], answers, folder)
 
         return once(self.out, f"{folder.name}-solved", compute)
 
-    def bits(self, model: Model, name: str) -> Any:
+    def bits(self, model: Model, name: str) -> list[Row]:
         """Those of each task whose outputs can be shuffled."""
-
-        def compute() -> list[Row]:
-            tasks = [task for task in self.exams()[name]["tasks"] if task["control_prompt"]]
-            pairs = [(task[prompt], task["code"]) for task in tasks for prompt in ("prompt", "control_prompt")]
-            bits = self.learner.bits(self.train(model)["model"], pairs)
-            measured = zip(tasks, bits[::2], bits[1::2])
-            return [{"function": task["function"], "true": true, "shuffled": other} for task, true, other in measured]
-
-        return once(self.out, f"{self.verdicts(model, name).name}-bits", compute)
+        pairs = zip(self.exams()[name]["tasks"], self.attempts(model, name))
+        return [{**attempt, "function": task["function"]} for task, attempt in pairs if task["control_prompt"]]
 
     def score(self, model: Model, name: str) -> Row:
         return {**self.solved(model, name), "bits_per_byte": measures.bits(self.bits(model, name))}

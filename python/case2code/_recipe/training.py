@@ -70,24 +70,23 @@ def train(trainer: Any, folder: Path, after_step: Callable[[int, Row], None]) ->
     return [it for it in trainer.state.log_history if "loss" in it]
 
 
-def fine_tuner(
-    model: Any, tokenizer: Any, rows: list[Row], folder: Path, batch: int, rate: float | None = None, seed: int = 42
-) -> Any:
-    steps = len(rows) // batch
-    settings = SFTConfig(
-        str(folder),
-        max_length=None,
-        num_train_epochs=1,
-        per_device_train_batch_size=batch,
-        padding_free=not HAS_GPU,
-        learning_rate=rate or SFT_RATE * typical_weight(model),
-        seed=seed,
-        warmup_steps=min(10, steps // 2),
-        lr_scheduler_type="warmup_stable_decay",
-        lr_scheduler_kwargs={"num_decay_steps": steps // 2, "decay_type": "linear"},
-        save_steps=50,
+def schedule(model: Any, rows: int, batch: int, rate: float | None = None) -> Row:
+    """The settings of a fine-tuning on so many rows."""
+    steps = rows // batch
+    return {
+        "num_train_epochs": 1,
+        "per_device_train_batch_size": batch,
+        "learning_rate": rate or SFT_RATE * typical_weight(model),
+        "warmup_steps": min(10, steps // 2),
+        "lr_scheduler_type": "warmup_stable_decay",
+        "lr_scheduler_kwargs": {"num_decay_steps": steps // 2, "decay_type": "linear"},
+        "save_steps": 50,
         **COMMON,
-    )
+    }
+
+
+def fine_tuner(model: Any, tokenizer: Any, rows: list[Row], folder: Path, batch: int) -> Any:
+    settings = SFTConfig(str(folder), max_length=None, padding_free=not HAS_GPU, **schedule(model, len(rows), batch))
     return SFTTrainer(model, settings, train_dataset=Dataset.from_list(rows), processing_class=tokenizer)
 
 
