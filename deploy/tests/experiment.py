@@ -26,8 +26,8 @@ class Network(unittest.TestCase):
     def setUpClass(cls):
         cls.folder = Path(cls.enterClassContext(tempfile.TemporaryDirectory()))
         cls.data = Path(case2code.vary(n=40, size="small", out=cls.folder / "data"))
-        with samples.opened(cls.data, cls.folder) as read:
-            cls.rows = samples.hold_out(read, samples.Limits(len, 9999, 9999), 7)["rows"]
+        with samples.opened(cls.data, cls.folder) as dataset:
+            cls.rows = samples.hold_out(dataset, samples.Limits(len, 9999, 9999), 7)["rows"]
         cls.model = cls.folder / "tiny"
         torch.manual_seed(0)
         make_tiny_model(cls.model, [row["prompt"] + row["completion"] for row in cls.rows])

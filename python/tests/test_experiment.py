@@ -9,7 +9,7 @@ from pathlib import Path
 
 import case2code
 import tomllib
-from case2code._experiment import control, measures, notation, samples
+from case2code._experiment import control, exams, measures, notation, samples
 from case2code._experiment.steps import Experiment
 
 PROMPTS = Path(__file__).parents[2] / "prompts"
@@ -61,6 +61,14 @@ class Control(unittest.TestCase):
         self.assertEqual(control.shuffled(item["prompt"], notation.shown_examples(item)), lines.format(*outputs[::-1]))
         ours = "`def f(s, n=1):`\n\n```python\nf(s='😀')  # 'True'\nf(s='')  # raises IndexError: empty\n```"
         self.assertIn(ours, notation.in_our_notation(item)[0])
+
+    def test_a_docstring_costs_no_bits_and_makes_no_item_too_long(self):
+        item = {"id": "a", "prompt": 'Input: dict(n=1), Output: "1"', "func_name": "f"}
+        short = {**item, "code": "def f(n):\n    'Returns what it gets.'\n    return n"}
+        long = {**item, "code": "def f(n):\n    return n + n + n - n - n"}
+        exam = exams.of_test_set([short, long], samples.Limits(len, 99, 25))["test-set"]
+        self.assertEqual([task["code"] for task in exam["tasks"]], ["def f(n):\n    return n"])
+        self.assertEqual(exam["left_out"], {"answer longer than --max-tokens": 1})
 
 
 class Measures(unittest.TestCase):
@@ -115,13 +123,13 @@ class Steps(unittest.TestCase):
             files.append(json.dumps({"content": code, "repo_name": f"owner/{at % 4}", "path": f"{at}.py"}))
         (cls.folder / "corpus.jsonl").write_text("\n".join(files))
         cls.data = Path(case2code.run(cls.folder / "corpus.jsonl", out=cls.folder / "data", **FAST))
-        with samples.opened(cls.data, cls.folder) as read:
-            cls.rows = list(read())
+        with samples.opened(cls.data, cls.folder) as dataset:
+            cls.rows = list(dataset)
 
     def results(self, out, learner, **changes):
         options = {"model": "base", "tasks": 3, "max_prompt": 500, "max_tokens": 96, "test_set": None}
-        options |= {"tokens": 2000, "rate": None, "batch": None, "seeds": 1, **changes}
-        return Experiment(Namespace(data=[self.data], out=self.folder / out, **options), learner).results()
+        options |= {"tokens": 2000, "rate": None, "batch": None, "seeds": 1, "data": [self.data], **changes}
+        return Experiment(Namespace(out=self.folder / out, **options), learner).results()
 
     def test_nothing_of_a_held_out_repository_is_trained_on(self):
         learner = TableLearner(self.rows)
@@ -138,6 +146,16 @@ class Steps(unittest.TestCase):
         self.assertEqual(against_control["solved"]["mean"], 1)
         self.assertEqual(against_control["bits_per_byte"]["true"]["mean"], -0.75)
         self.assertEqual(against_control["bits_per_byte"]["saved"]["mean"], 0.75)
+
+    def test_a_second_dataset_gets_as_many_tokens_and_every_sample_is_counted(self):
+        few = Path(case2code.select(self.data, where="'step_1' in code", out=self.folder / "few"))
+        results = self.results("compared", TableLearner(self.rows), data=[self.data, few])
+        _, first, second = results["models"].values()
+        self.assertLess(second["functions"], first["functions"])
+        self.assertAlmostEqual(second["tokens"], first["tokens"], delta=200)
+        self.assertEqual(results["sets"]["held-out"]["differences"][1]["minus"], f"on {self.data}, seed 0")
+        pools = [json.loads(file.read_text()) for file in (self.folder / "compared").glob("results/pool-*.json")]
+        self.assertEqual({len(it["rows"]) + sum(it["left_out"].values()) for it in pools}, {12, 2})
 
     def test_it_goes_on_after_each_stop_and_does_nothing_twice(self):
         whole, stopping = TableLearner(self.rows), TableLearner(self.rows)

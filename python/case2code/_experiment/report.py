@@ -13,12 +13,19 @@ LEGEND = """In brackets are 95% intervals. Bits are per byte of the true functio
 COLOURS = {"untrained": "black", "control": "tab:gray"}
 
 
+def number(value: float, form: str) -> str:
+    """A value that is rounded to 0 has no minus."""
+    is_zero = format(abs(value), form) == format(0, form)
+    return format(0 if is_zero else value, form)
+
+
 def cell(estimate: Row, form: str) -> str:
     if estimate["mean"] is None:
         return "unknown"
     if estimate["low"] is None:
-        return f"{estimate['mean']:{form}}"
-    return f"{estimate['mean']:{form}} ({estimate['low']:{form}} to {estimate['high']:{form}})"
+        return number(estimate["mean"], form)
+    mean, low, high = (number(estimate[name], form) for name in ("mean", "low", "high"))
+    return f"{mean} ({low} to {high})"
 
 
 def share(score: Row) -> Row:

@@ -42,18 +42,28 @@ def fingerprint(data: Path) -> str:
     return hashed.hexdigest()[:8]
 
 
+@dataclass
+class Selection:
+    """An output folder of ``case2code select``. Its training samples can be read several times."""
+
+    folder: Path
+
+    def __iter__(self) -> Iterator[Row]:
+        for file in sorted(self.folder.glob("data/part-*")):
+            with file.open(encoding="utf-8") as lines:
+                yield from map(json.loads, lines)
+
+    def excluded(self) -> int:
+        counts = json.loads((self.folder / "run.json").read_text())["counts"]
+        return int(counts["items"] - counts["samples"])
+
+
 @contextmanager
-def opened(data: Path, work: Path, *flags: str) -> Iterator[Callable[[], Iterator[Row]]]:
-    """Gives a function that reads the samples. ``case2code select`` brings every format into one form."""
+def opened(data: Path, work: Path, *flags: str) -> Iterator[Selection]:
+    """``case2code select`` brings every format into one form."""
     with tempfile.TemporaryDirectory(dir=work) as folder:
         call("select", str(data), "--format=jsonl", "--chat=false", f"--out={folder}/samples", *flags)
-
-        def read() -> Iterator[Row]:
-            for file in sorted(Path(folder).glob("samples/data/part-*")):
-                with file.open(encoding="utf-8") as lines:
-                    yield from map(json.loads, lines)
-
-        yield read
+        yield Selection(Path(folder, "samples"))
 
 
 def meta(row: Row) -> Row:
@@ -101,8 +111,8 @@ class Limits:
     prompt: int
     answer: int
 
-    def usable(self, rows: Iterable[Row], left_out: Counter[str]) -> Iterator[Row]:
-        """The samples with ``tokens`` and ``control_prompt``. The others are counted by their reason."""
+    def short(self, rows: Iterable[Row], left_out: Counter[str]) -> Iterator[Row]:
+        """The samples within the limits, with their ``tokens``. The others are counted by their reason."""
         for row in rows:
             prompt, answer = self.count(row["prompt"]), self.count(row["completion"])
             if row["task"] != "induction":
@@ -111,14 +121,20 @@ class Limits:
                 left_out["prompt longer than --max-prompt"] += 1
             elif answer > self.answer:
                 left_out["answer longer than --max-tokens"] += 1
-            elif shuffled := control.shuffled(row["prompt"], shown_examples(row)):
-                yield {**row, "tokens": prompt + answer, "control_prompt": shuffled}
+            else:
+                yield {**row, "tokens": prompt + answer}
+
+    def usable(self, rows: Iterable[Row], left_out: Counter[str]) -> Iterator[Row]:
+        """The same, with a ``control_prompt``."""
+        for row in self.short(rows, left_out):
+            if shuffled := control.shuffled(row["prompt"], shown_examples(row)):
+                yield {**row, "control_prompt": shuffled}
             else:
                 left_out["outputs not found in the prompt"] += 1
 
 
 def reasons(left_out: dict[str, int]) -> str:
-    return ", ".join(f"{count:,} {reason}" for reason, count in left_out.items()) or "none"
+    return ", ".join(f"{count:,} {reason}" for reason, count in left_out.items() if count) or "none"
 
 
 def choose_groups(sizes: Counter[str], tasks: int) -> list[str]:
@@ -131,30 +147,31 @@ def choose_groups(sizes: Counter[str], tasks: int) -> list[str]:
     return chosen
 
 
-def hold_out(read: Callable[[], Iterable[Row]], limits: Limits, tasks: int) -> Row:
+def hold_out(dataset: Selection, limits: Limits, tasks: int) -> Row:
     """Chooses whole repositories, or files if there are too few of those, and so many tasks evenly from them."""
     left_out: Counter[str] = Counter()
     sizes: dict[str, Counter[str]] = {"repositories": Counter(), "files": Counter()}
     repositories = set()
-    for row in limits.usable(read(), left_out):
+    for row in limits.short(dataset, left_out):
         repositories.add(repository(row))
         for unit, own in sizes.items():
             own[group(row, unit)] += 1
     unit = "repositories" if len(repositories - {None}) >= 3 else "files"
     groups = choose_groups(sizes[unit], tasks)
-    if not groups:
-        raise Failure(f"it needs usable samples from at least three files. Left out: {reasons(left_out)}")
     scored: dict[str, list[Row]] = {name: [] for name in groups[:tasks]}
-    for row in limits.usable((it for it in read() if group(it, unit) in scored), Counter()):
+    candidates = limits.short((it for it in dataset if group(it, unit) in scored), Counter())
+    for row in limits.usable(candidates, left_out):
         scored[group(row, unit)].append(row)
     turns = zip_longest(*(sorted(own, key=lambda it: digest(it["id"])) for own in scored.values()))
     rows = [row for turn in turns for row in turn if row]
+    if not rows:
+        raise Failure(f"it needs usable samples from at least three files. Left out: {reasons(left_out)}")
     return {"unit": unit, "groups": groups, "rows": rows[:tasks]}
 
 
-def pool(rows: Iterable[Row], held_out: Row, limits: Limits) -> Row:
+def pool(rows: Selection, held_out: Row, limits: Limits) -> Row:
     """The samples that may be trained on, and the counts of the others."""
-    left_out: Counter[str] = Counter()
+    left_out = Counter({"scored functions and their twins": rows.excluded()})
     groups = set(held_out["groups"])
     # Many repositories solve the same exercise, in other words but under the same name.
     names = {plain_name(row) for row in held_out["rows"]}

@@ -53,16 +53,16 @@ class Experiment:
 
     def held_out(self) -> Any:
         def compute() -> Row:
-            with samples.opened(self.options.data[0], self.out) as read:
-                return samples.hold_out(read, self.limits, self.options.tasks)
+            with samples.opened(self.options.data[0], self.out) as dataset:
+                return samples.hold_out(dataset, self.limits, self.options.tasks)
 
         return once(self.out, f"held-out-{self.split}", compute)
 
     def pool(self, data: Path) -> Any:
         def compute() -> Row:
             scored = write_rows(self.out / "held-out.jsonl", self.held_out()["rows"])
-            with samples.opened(data, self.out, f"--exclude={scored}") as read:
-                return samples.pool(read(), self.held_out(), self.limits)
+            with samples.opened(data, self.out, f"--exclude={scored}") as dataset:
+                return samples.pool(dataset, self.held_out(), self.limits)
 
         return once(self.out, f"pool-{self.split}-{self.fingerprints[data]}", compute)
 
@@ -95,13 +95,16 @@ class Experiment:
         return Model(f"{label}, seed {seed}", f"{kind}-{key}-{seed}", data, seed, is_control)
 
     def comparisons(self) -> list[tuple[Model, Model]]:
-        """The first dataset is compared with no training and with its control, and the others with the first."""
+        """A single dataset is compared with its control, and further datasets are compared with the first."""
         first, *others = self.options.data
         pairs = []
         for seed in range(self.options.seeds):
             main = self.model(first, seed)
-            pairs += [(UNTRAINED, main), (self.model(first, seed, is_control=True), main)]
-            pairs += [(main, self.model(other, seed)) for other in others]
+            pairs.append((UNTRAINED, main))
+            if others:
+                pairs += [(main, self.model(other, seed)) for other in others]
+            else:
+                pairs.append((self.model(first, seed, is_control=True), main))
         return pairs
 
     def models(self) -> list[Model]:
@@ -157,7 +160,8 @@ class Experiment:
         return [{**attempt, "function": task["function"]} for task, attempt in pairs if task["control_prompt"]]
 
     def score(self, model: Model, name: str) -> Row:
-        return {**self.solved(model, name), "bits_per_byte": measures.bits(self.bits(model, name))}
+        report = str(self.verdicts(model, name).relative_to(self.out))
+        return {**self.solved(model, name), "report": report, "bits_per_byte": measures.bits(self.bits(model, name))}
 
     def jobs(self) -> list[Callable[[], object]]:
         """They can run side by side. One that needs a model waits for its training."""
