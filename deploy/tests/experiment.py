@@ -13,7 +13,6 @@ import case2code
 import torch
 from case2code._experiment import attempts, exams, learner, packing, samples
 from case2code._recipe import training
-from case2code._recipe.scoring import Examiner
 from tiny_model import make_tiny_model
 from transformers import AutoConfig, AutoModelForCausalLM, AutoTokenizer, DataCollatorForSeq2Seq
 
@@ -61,7 +60,7 @@ class Network(unittest.TestCase):
     def test_packed_attempts_equal_padded_ones(self):
         tasks = exams.of_samples(self.rows)["tasks"]
         for model in [*self.networks(), self.half_trained()]:
-            examiner = Examiner(model, self.tokenizer, 40)
+            examiner = attempts.CodeExaminer(model, self.tokenizer, 40)
             with torch.inference_mode(), mock.patch.object(attempts, "CACHE_BYTES", 200_000):
                 expected = attempts.padded(examiner, tasks)
                 self.assertTrue(packing.enable(model))

@@ -7,7 +7,6 @@ An attempt has the likeliest ``answer``, and the bits per byte of the task's cod
 from __future__ import annotations
 
 import math
-import re
 from typing import Any
 
 import torch
@@ -16,41 +15,51 @@ from .._recipe.data import Row
 from .._recipe.scoring import Examiner
 from .packing import Text, advance, common_start
 
-OPENING = "```python\n"
-# An answer ends with the first block of code that defines a function.
-COMPLETE = re.compile(r".*?^```.*?^def .*?^```", re.MULTILINE | re.DOTALL)
+OPENING, CLOSING = "```python\n", "\n```"
 # So many prompts are read at once.
 READ_AT_ONCE = 3
 # Answers are written at once until their keys and values take so many bytes.
 CACHE_BYTES = 1 << 30
 
 
+class CodeExaminer(Examiner):
+    """Opens a block of code for the model. Otherwise an untrained one often uses up its tokens with explanations."""
+
+    def __init__(self, model: Any, tokenizer: Any, max_tokens: int) -> None:
+        self.opening: list[int] = tokenizer(OPENING, add_special_tokens=False)["input_ids"]
+        super().__init__(model, tokenizer, max(1, max_tokens - len(self.opening)))
+
+    def tokens(self, prompt: str) -> list[int]:
+        return super().tokens(prompt) + self.opening
+
+
 class Encoded:
     """The tokens of a task."""
 
-    def __init__(self, examiner: Examiner, task: Row) -> None:
-        opening, self.code = examiner.tokenizer([OPENING, task["code"]], add_special_tokens=False)["input_ids"]
+    def __init__(self, examiner: CodeExaminer, task: Row) -> None:
+        self.code = examiner.tokenizer(task["code"], add_special_tokens=False)["input_ids"]
         self.prompt = examiner.tokens(task["prompt"])
         self.shuffled = examiner.tokens(task["control_prompt"] or task["prompt"])
-        self.truth = opening + self.code[:-1]
+        self.truth = self.code[:-1]
         self.size = len(task["code"].encode())
 
     def bits(self, logits: Any) -> float:
-        """The logits end with those after ``truth``, which predict the last token of the code."""
+        """The logits are those after the prompt and after each token of ``truth``."""
         code = torch.tensor(self.code, device=logits.device)
-        nats = torch.nn.functional.cross_entropy(logits[-len(code) :].float(), code, reduction="sum")
+        nats = torch.nn.functional.cross_entropy(logits.float(), code, reduction="sum")
         return float(nats) / math.log(2) / self.size
 
 
-def trimmed(answer: str) -> str:
-    complete = COMPLETE.match(answer)
-    return complete[0] if complete else answer
+def block(written: str) -> str:
+    """The answer, without what the model has written after its code."""
+    code, closing, _ = written.partition(CLOSING)
+    return OPENING + code + closing
 
 
-def padded(examiner: Examiner, tasks: list[Row]) -> list[Row]:
+def padded(examiner: CodeExaminer, tasks: list[Row]) -> list[Row]:
     """Works with every model."""
     answers = examiner.answers([task["prompt"] for task in tasks])
-    attempts: list[Row] = [{"answer": trimmed(answer)} for answer in answers]
+    attempts: list[Row] = [{"answer": block(answer)} for answer in answers]
     for attempt, task in zip(attempts, tasks):
         encoded = Encoded(examiner, task)
         for name, prompt in [("true", encoded.prompt), ("shuffled", encoded.shuffled)]:
@@ -59,13 +68,13 @@ def padded(examiner: Examiner, tasks: list[Row]) -> list[Row]:
     return attempts
 
 
-def read(examiner: Examiner, tasks: list[Encoded]) -> list[tuple[Row, Text, int]]:
+def read(examiner: CodeExaminer, tasks: list[Encoded]) -> list[tuple[Row, Text, int]]:
     """For each task: its bits, a text with the start of the model's answer, and the length of the prompt."""
     texts = []
     for task in tasks:
         capacity = max(len(task.prompt), len(task.shuffled)) + max(len(task.truth), examiner.max_tokens)
         texts.append(Text(task.prompt + task.truth, capacity))
-    after_true = advance(examiner.model, texts, [len(task.truth) + 1 for task in tasks])
+    after_true = advance(examiner.model, texts, [len(task.code) for task in tasks])
     others = [text.branch(task.shuffled) for text, task in zip(texts, tasks)]
     for other, task in zip(others, tasks):
         other.tokens = task.shuffled + task.truth
@@ -80,7 +89,7 @@ def read(examiner: Examiner, tasks: list[Encoded]) -> list[tuple[Row, Text, int]
     return begun
 
 
-def packed(examiner: Examiner, tasks: list[Row]) -> list[Row]:
+def packed(examiner: CodeExaminer, tasks: list[Row]) -> list[Row]:
     """Gives the same as ``padded`` in less time, after ``packing.enable``."""
     ends = examiner.model.generation_config.eos_token_id
     ends = ends if isinstance(ends, list) else [ends]
@@ -99,7 +108,7 @@ def packed(examiner: Examiner, tasks: list[Row]) -> list[Row]:
                 text.tokens.append(int(logits.argmax()))
         for attempt, text, start in writing:
             answer = examiner.tokenizer.decode(text.tokens[start:], skip_special_tokens=True)
-            if text.tokens[-1] in ends or len(text.tokens) - start == examiner.max_tokens or COMPLETE.match(answer):
-                attempt["answer"] = trimmed(answer)
+            if text.tokens[-1] in ends or len(text.tokens) - start == examiner.max_tokens or CLOSING in answer:
+                attempt["answer"] = block(answer)
         writing = [(attempt, text, start) for attempt, text, start in writing if "answer" not in attempt]
     return attempts

@@ -13,7 +13,6 @@ from transformers import AutoTokenizer, DataCollatorForSeq2Seq, Trainer, Trainin
 
 from .._recipe import training
 from .._recipe.data import Row, conversation
-from .._recipe.scoring import Examiner
 from . import attempts, packing
 
 # The samples in a step, without ``--batch``.
@@ -60,8 +59,8 @@ class NetworkLearner:
         return [step["loss"] for step in training.train(trainer, folder, after_step)]
 
     def attempts(self, model: str, tasks: list[Row]) -> list[Row]:
-        # An untrained model needs room for the words before its code.
-        examiner = Examiner(*training.load(model), self.options.max_tokens * 3 // 2)
+        # A right answer may be longer than the true one.
+        examiner = attempts.CodeExaminer(*training.load(model), self.options.max_tokens * 3 // 2)
         # With the penalty that some models bring along, an answer would not be the likeliest one.
         examiner.model.generation_config.repetition_penalty = 1.0
         attempt = attempts.packed if packing.enable(examiner.model) else attempts.padded
