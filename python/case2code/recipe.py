@@ -54,7 +54,7 @@ def parse_options() -> argparse.Namespace:
     add("--tasks", type=int, default=132, help="most tasks to score on, in each set but the test set (%(default)s)")
     add("--test-set", type=Path, metavar="FILE", help="also score this test set (JSON Lines), before and after")
     add = parser.add_argument_group("with a dataset").add_argument
-    add("--data", type=Path, nargs="+", metavar="OUT", help="samples to train on; others are compared with the first")
+    add("--data", type=Path, nargs="+", metavar="OUT", help="samples to train on; further ones replace the control")
     add("--tokens", type=int, help=f"tokens of prompts and answers that each model learns ({WITH_DATA['tokens']})")
     add("--rate", type=float, help="learning rate (in proportion to the model's weights)")
     add("--seeds", type=int, help=f"train each model so many times ({WITH_DATA['seeds']})")
