@@ -9,7 +9,7 @@ endif
 LLM_URL ?= $(or $(CASE2CODE_LLM_URL),$(OPENAI_BASE_URL))
 PROGRAM = $(or $(CARGO_TARGET_DIR),target)/debug/case2code
 DEMO_WRITER = $(if $(LLM_URL),$(if $(MODEL),--model '$(MODEL)'),--writer builtin)
-DEMO_FUNCTION = chunk
+DEMO_FUNCTION = digit_sum
 # Many tests wait for servers and processes. So four run at once, even on fewer cores.
 export RUST_TEST_THREADS ?= 4
 

@@ -35,7 +35,6 @@ pub(crate) fn induction(
     let order = &wording.order;
     let prefers_positional = random.with_probability(order.positional);
     let format = choose_format(&wording.formats, shown, random);
-    let positional = prefers_positional && allows_positional(function, signature, shown, format);
     let names = [("signature", signature.text.as_str()), ("name", &program.function_name)];
     let instruction = fill_template(wording.instructions.choose(random), &names);
     let mut function_header = fill_template(wording.function_headers.choose(random), &names);
@@ -45,26 +44,30 @@ pub(crate) fn induction(
     }
     let header = wording.headers.choose(random);
     let has_header = random.with_probability(order.header) && !header.is_empty();
+    let arrangement = random.choose_weighted(&order.arrangements, |arrangement| arrangement.weight);
+    let parts = arrangement.map(|arrangement| arrangement.parts.as_slice()).unwrap_or_default();
+    let separators = [&order.separators, &order.separators, &order.ends].map(|texts| texts.choose(random));
+    let answer = wording.answers.choose(random);
+    // This choice is the last, so that `order.quoted` changes nothing but the notation.
+    let format = choose_quoted_format(wording, shown, random).unwrap_or(format);
 
+    let positional = prefers_positional && allows_positional(function, signature, shown, format);
     let writer = ExampleWriter { function_name: &program.function_name, positional, quoting: wording.quoting };
     let mut examples = writer.examples(shown, format);
     if has_header {
         examples = format!("{}\n\n{examples}", fill_template(header, &names));
     }
-    let arrangement = random.choose_weighted(&order.arrangements, |arrangement| arrangement.weight);
-    let parts = arrangement.map(|arrangement| arrangement.parts.as_slice()).unwrap_or_default();
     let mut prompt = String::new();
-    for (index, part) in parts.iter().enumerate() {
-        let separators = if index + 1 == parts.len() { &order.ends } else { &order.separators };
+    for (part, separator) in parts.iter().zip(separators) {
         prompt.push_str(match part {
             PromptPart::Instruction => &instruction,
             PromptPart::Function => &function_header,
             PromptPart::Examples => &examples,
         });
-        prompt.push_str(separators.choose(random));
+        prompt.push_str(separator);
     }
     let (fence, code) = (code_block(&program.answer), program.answer.trim_end());
-    let completion = fill_template(wording.answers.choose(random), &[("fence", &fence), ("code", code)]);
+    let completion = fill_template(answer, &[("fence", &fence), ("code", code)]);
     Rendered { prompt, completion }
 }
 
@@ -93,7 +96,7 @@ pub(crate) fn shortest_examples(
     };
     let formats =
         wording.formats.iter().filter(|it| it.weight > 0 && it.returns.contains("{call}") && suits(it, shown));
-    formats.map(write).min_by_key(String::len)
+    formats.filter(|it| !it.quoted).map(write).min_by_key(String::len)
 }
 
 fn allows_positional(
@@ -108,7 +111,9 @@ fn allows_positional(
     };
     // Without the call around them, several values would not show which parameter each belongs to.
     let is_clear = |example: &&ExecutedExample| format.returns.contains("{call}") || example.arguments.len() < 2;
-    signature.allows_positional && shown.iter().all(|example| is_in_order(example) && is_clear(example))
+    signature.allows_positional
+        && !format.quoted
+        && shown.iter().all(|example| is_in_order(example) && is_clear(example))
 }
 
 /// Adds the last of `shown` to a prompt that has the others. Returns `None` if its format does not suit that example.
@@ -213,7 +218,11 @@ impl ExampleWriter<'_> {
             fill_template(template, &values)
         };
         let text = shown.iter().enumerate().map(write).collect::<Vec<_>>().join(&format.between);
-        if format.fenced { code_block(&text) } else { text }
+        let text = if format.fenced { code_block(&text) } else { text };
+        match &format.note {
+            Some(note) => format!("{note}\n{text}"),
+            None => text,
+        }
     }
 }
 
@@ -228,22 +237,39 @@ fn suits(format: &ExampleFormat, shown: &[&ExecutedExample]) -> bool {
     let has_backtick = |it: &&ExecutedExample| {
         it.arguments.iter().any(|(_, source)| source.contains('`')) || it.outcome_key.contains('`')
     };
+    // Between quotes, a reader could not tell whether these characters are escaped.
+    let needs_escapes = |it: &&ExecutedExample| it.result.is_ok_and(|repr| repr.contains(['"', '\\', '\n']));
     !(format.asserts && !shown.iter().all(is_literal)
+        || format.quoted && shown.iter().any(|it| needs_escapes(it) || it.arguments.is_empty())
         || format.returns.contains('`') && shown.iter().any(has_backtick)
         // An interactive Python session prints nothing for None.
         || format.returns.starts_with(">>>") && shown.iter().any(|example| example.outcome_key == "None"))
 }
 
-/// Chooses a format that suits the values of all examples.
+/// Chooses a format without quotes that suits the values of all examples.
 fn choose_format<'a>(
     formats: &'a [ExampleFormat],
     shown: &[&ExecutedExample],
     random: &mut Random,
 ) -> &'a ExampleFormat {
-    let weight = |format: &ExampleFormat| if suits(format, shown) { format.weight } else { 0 };
+    let weight = |format: &ExampleFormat| if !format.quoted && suits(format, shown) { format.weight } else { 0 };
     let chosen = random.choose_weighted(formats, weight);
-    let fallback = || formats.iter().find(|format| !format.asserts && format.weight > 0);
-    chosen.or_else(fallback).expect("`Wording::load` has checked that there is a format without `asserts`")
+    let fallback = || formats.iter().find(|format| format.is_fallback());
+    chosen.or_else(fallback).expect("`Wording::load` has checked that there is a fallback")
+}
+
+/// With the probability `order.quoted`, chooses a format with quotes that suits the values of all examples.
+fn choose_quoted_format<'a>(
+    wording: &'a Wording,
+    shown: &[&ExecutedExample],
+    random: &mut Random,
+) -> Option<&'a ExampleFormat> {
+    // JSON strings have quotes already.
+    if wording.quoting == Quoting::Json || !random.with_probability(wording.order.quoted) {
+        return None;
+    }
+    let weight = |format: &ExampleFormat| if format.quoted && suits(format, shown) { format.weight } else { 0 };
+    random.choose_weighted(&wording.formats, weight)
 }
 
 /// Replaces each `{key}` by its value. Braces inside the values stay as they are.

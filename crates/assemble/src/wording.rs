@@ -45,6 +45,8 @@ pub(crate) struct Order {
     pub arrangements: Vec<Arrangement>,
     pub header: f64,
     pub positional: f64,
+    #[serde(default)]
+    pub quoted: f64,
     pub separators: Texts,
     pub ends: Texts,
 }
@@ -82,6 +84,18 @@ pub(crate) struct ExampleFormat {
     /// Whether the examples are in a Python code block.
     #[serde(default)]
     pub fenced: bool,
+    /// Whether `returns` puts double quotes around the output. [`Order::quoted`] says how often that happens.
+    #[serde(default)]
+    pub quoted: bool,
+    /// A line before the examples, which tells how to read them.
+    pub note: Option<String>,
+}
+
+impl ExampleFormat {
+    /// Whether it can be used when no format suits the examples.
+    pub fn is_fallback(&self) -> bool {
+        !self.asserts && !self.quoted && self.weight > 0
+    }
 }
 
 /// The wording of samples that ask about one call.
@@ -213,13 +227,16 @@ impl Wording {
         if !arrangements.iter().any(|it| it.weight > 0) || !arrangements.iter().all(is_complete) {
             return Err("each arrangement needs the parts instruction, function and examples, each once".into());
         }
-        for (name, probability) in [("header", self.order.header), ("positional", self.order.positional)] {
+        let Order { header, positional, quoted, .. } = self.order;
+        for (name, probability) in [("header", header), ("positional", positional), ("quoted", quoted)] {
             if !(0.0..=1.0).contains(&probability) {
                 return Err(format!("order.{name} is {probability}; it must be a probability from 0 to 1"));
             }
         }
-        if !self.formats.iter().any(|format| !format.asserts && format.weight > 0) {
-            return Err("formats: at least one without `asserts` is needed, for values that are not literals".into());
+        if !self.formats.iter().any(ExampleFormat::is_fallback) {
+            return Err(
+                "formats: at least one without `asserts` and `quoted` is needed, which can show any value".into()
+            );
         }
         match self.formats.iter().find(|it| !it.returns.contains("{output}") || !it.raises.contains("{error}")) {
             Some(it) => Err(format!("format `{}` needs {{output}} in `returns` and {{error}} in `raises`", it.name)),

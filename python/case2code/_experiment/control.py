@@ -46,7 +46,7 @@ def outcome(example: Row) -> str:
             # A prompt sorts the entries of sets.
             letter = any_of(sorted(set(output)))
             pattern += f"|{re.escape(output[0])}{letter}{{{len(output) - 1}}}"
-        return f"(?:{pattern})`?$"
+        return f'(?:{pattern})[`"]?$'
     name = example["error"].partition(":")[0].removeprefix("__main__.")
     return rf"""(?:"<class '[\w.]*)?{re.escape(name)}\b.*$"""
 

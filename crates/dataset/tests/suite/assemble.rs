@@ -194,6 +194,7 @@ fn a_wording_file_is_used_and_its_mistakes_are_reported() -> Result {
     }
     for (what, instead, message) in [
         ("header = 0.7", "header = 1.7", "order.header"),
+        ("quoted = 0.3", "quoted = 3", "order.quoted"),
         ("header = 0.7", "haeder = 0.7", "haeder"),
         ("\"Signature: `{signature}`\"", "\"Signature: {name}\"", "{signature}"),
         ("\"function\", \"examples\"]", "\"examples\", \"examples\"]", "arrangement"),
@@ -208,10 +209,64 @@ fn a_wording_file_is_used_and_its_mistakes_are_reported() -> Result {
     Ok(())
 }
 
+const QUOTED: &str = "The double quotes around an output are not part of it.\nInput: dict(";
+
+/// The samples of all strict cases that ask for the function, with these keys of a wording file.
+fn samples_with(keys: &str) -> Result<Vec<Sample>> {
+    let file = tempfile::NamedTempFile::new()?;
+    fs::write(&file, keys)?;
+    let mut samples = Vec::<Sample>::new();
+    for case in cases()? {
+        let settings = AssembleSettings { wording: Some(file.path().into()), ..settings(&case)? };
+        if settings.profile == Profile::Strict {
+            for line in assembled_from(&fs::read(case.join("executed.jsonl"))?, &settings, SEED)?.0.lines() {
+                samples.push(serde_json::from_str(line)?);
+            }
+        }
+    }
+    samples.retain(|it| it.task == "induction");
+    assert!(!samples.is_empty());
+    Ok(samples)
+}
+
+#[test]
+fn quotes_are_explained_need_no_escapes_and_change_nothing_else() -> Result {
+    let mut changed = 0;
+    for (plain, quoted) in samples_with("order.quoted = 0")?.into_iter().zip(samples_with("order.quoted = 1")?) {
+        assert!(!plain.prompt.contains(QUOTED), "{}", plain.prompt);
+        assert_eq!((&plain.shown, &plain.completion), (&quoted.shown, &quoted.completion));
+        let mut outputs = plain.shown.iter().filter_map(|at| plain.examples[*at].output.as_ref());
+        if outputs.any(|it| it.contains(['"', '\\'])) || !quoted.prompt.contains(QUOTED) {
+            assert_eq!(plain.prompt, quoted.prompt);
+        } else {
+            changed += 1;
+        }
+    }
+    assert!(changed > 5, "only {changed} prompts have quotes");
+    Ok(())
+}
+
+#[test]
+fn a_wording_file_with_its_own_notation_gets_no_quoted_format() -> Result {
+    let formats = "formats = [{name = 'own', returns = '{call}: {output}', raises = '{call}: {error}'}]";
+    for keys in [formats, "quoting = 'json'"] {
+        for sample in samples_with(&format!("{keys}\norder.quoted = 1"))? {
+            assert!(!sample.prompt.contains(QUOTED), "{}", sample.prompt);
+        }
+    }
+    Ok(())
+}
+
 /// Turns a line of a prompt into an `assert` statement, if the line says what a call returns.
 fn assertion(line: &str, call: &str) -> Option<String> {
     if line.starts_with("assert ") {
         return Some(line.to_owned());
+    }
+    if let Some((input, output)) = line.strip_prefix("Input: dict(").and_then(|it| it.rsplit_once("), Output: \"")) {
+        // Not every `repr` can be evaluated.
+        return Some(format!(
+            "result = {call}**dict({input})); assert repr(result) == \"{output} or result == eval(\"{output})"
+        ));
     }
     (line.starts_with(call) && line.contains(") == ")).then(|| format!("assert {line}"))
 }
