@@ -82,6 +82,7 @@ class Network(unittest.TestCase):
         self.assertEqual(process.returncode, -signal.SIGKILL)
         printed = subprocess.check_output(self.command("killed"), text=True)
         self.assertNotIn(f"{name}: step 10 of", printed)
+        self.assertIn("Draw no conclusion", printed)
         whole, killed = (json.loads((self.folder / it / "scores.json").read_text()) for it in ("whole", "killed"))
         self.assertEqual(killed["sets"], whole["sets"])
         self.assertTrue((self.folder / "killed" / "scores.png").stat().st_size)

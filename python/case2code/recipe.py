@@ -56,7 +56,7 @@ def parse_options() -> argparse.Namespace:
     add = parser.add_argument_group("with a dataset").add_argument
     add("--data", type=Path, nargs="+", metavar="OUT", help="samples to train on; further ones replace the control")
     add("--tokens", type=int, help=f"tokens of prompts and answers that each model learns ({WITH_DATA['tokens']})")
-    add("--rate", type=float, help="learning rate (in proportion to the model's weights)")
+    add("--rate", type=float, help="learning rate, such as 1e-4 (by default it suits the model, and is printed)")
     add("--seeds", type=int, help=f"train each model so many times ({WITH_DATA['seeds']})")
     add("--max-prompt", type=int, help=f"longest prompt to train and score on, in tokens ({WITH_DATA['max_prompt']})")
     add = parser.add_argument_group("without a dataset").add_argument
@@ -75,6 +75,10 @@ def parse_options() -> argparse.Namespace:
             parser.error(f"{_flag(name)} must be above 0")
     if any(values.get(name, 0) < 0 for name in WITHOUT_DATA):
         parser.error("the steps must be at least 0")
+    if options.out.resolve() in [it.resolve() for it in options.data or []]:
+        parser.error("--out must be another folder than --data")
+    if options.test_set and not options.test_set.exists():
+        parser.error(f"--test-set: {options.test_set} does not exist")
     if missing := [name for name in ("trl", "matplotlib") if not find_spec(name)]:
         parser.error(f"it needs further packages: pip install {' '.join(missing)}")
     return options
@@ -91,7 +95,7 @@ def _check_folder(file: Path, settings: dict[str, Any]) -> None:
     other = [name for name, value in settings.items() if saved["settings"].get(name) != value]
     if saved["format"] != FORMAT or other:
         flags = ", ".join(map(_flag, other)) or "version"
-        sys.exit(f"{file.parent} was begun with another {flags}; choose another folder")
+        sys.exit(f"{file.parent} was begun with another {flags} (see {file}); choose another folder")
 
 
 def _check_inputs(options: argparse.Namespace) -> None:

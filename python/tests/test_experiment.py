@@ -142,6 +142,7 @@ class Steps(unittest.TestCase):
         for (prompt, answer), (shuffled, same) in zip(learner.lessons["trained"], learner.lessons["control"]):
             self.assertNotEqual(prompt, shuffled)
             self.assertEqual((sorted(prompt), answer), (sorted(shuffled), same))
+        self.assertEqual([it["unfinished"] for it in results["sets"]["held-out"]["scores"].values()], [3, 0, 3])
         against_control = results["sets"]["held-out"]["differences"][1]
         self.assertEqual(against_control["solved"]["mean"], 1)
         self.assertEqual(against_control["bits_per_byte"]["true"]["mean"], -0.75)
@@ -153,7 +154,7 @@ class Steps(unittest.TestCase):
         _, first, second = results["models"].values()
         self.assertLess(second["functions"], first["functions"])
         self.assertAlmostEqual(second["tokens"], first["tokens"], delta=200)
-        self.assertEqual(results["sets"]["held-out"]["differences"][1]["minus"], f"on {self.data}, seed 0")
+        self.assertEqual(results["sets"]["held-out"]["differences"][1]["minus"], f"trained on {self.data}, seed 0")
         pools = [json.loads(file.read_text()) for file in (self.folder / "compared").glob("results/pool-*.json")]
         self.assertEqual({len(it["rows"]) + sum(it["left_out"].values()) for it in pools}, {12, 2})
 

@@ -46,13 +46,14 @@ class NetworkLearner:
         model, tokenizer = training.load(self.options.model)
         batch = self.options.batch or BATCH
         rows = [labelled(tokenizer, *lesson) for lesson in lessons]
+        steps = math.ceil(len(rows) / batch)
 
         def after_step(step: int, logs: Row) -> None:
             if step % 10 == 0:
-                steps = math.ceil(len(rows) / batch)
                 print(f"{folder.name}: step {step} of {steps}, loss {logs['loss']:.3f}", flush=True)
 
         schedule = {**training.schedule(model, len(rows), batch, self.options.rate), "save_steps": SAVE_STEPS}
+        print(f"{folder.name}: {len(rows)} samples, {steps} steps, --rate {schedule['learning_rate']:.2g}", flush=True)
         collate = packing.collate if packing.enable(model) else DataCollatorForSeq2Seq(tokenizer)
         settings = TrainingArguments(str(folder), seed=seed, **schedule)
         trainer = Trainer(model, settings, collate, rows, processing_class=tokenizer)

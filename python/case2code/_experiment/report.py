@@ -7,9 +7,14 @@ from pathlib import Path
 from matplotlib.figure import Figure
 
 from .._recipe.data import Row
+from .measures import MIN_FUNCTIONS
 
 LEGEND = """In brackets are 95% intervals. Bits are per byte of the true function, so fewer are better.
-"Saved by outputs" is how many more it takes after shuffled outputs. It is 0 for a model that ignores the rule."""
+"Saved by outputs" is how many more it takes after shuffled outputs. It is 0 for a model that ignores the rule.
+A difference may be chance if its interval contains 0, or if p is above 0.05.
+An "unfinished" answer has not closed its block of code, usually for lack of tokens. It is scored as far as it goes."""
+TOO_FEW = f"With fewer than {MIN_FUNCTIONS} functions, bits have no intervals. Draw no conclusion from them."
+MEASURES = ["share of tasks solved", "bits per byte (fewer are better)", "bits saved by outputs (more are better)"]
 COLOURS = {"untrained": "black", "control": "tab:gray"}
 
 
@@ -37,18 +42,24 @@ def aligned(rows: list[list[str]]) -> str:
     return "\n".join("   ".join(map(str.ljust, row, widths)).rstrip() for row in rows)
 
 
+def has_too_few(own: Row) -> bool:
+    return any(it["bits_per_byte"]["true"]["functions"] < MIN_FUNCTIONS for it in own["scores"].values())
+
+
 def table(results: Row) -> str:
     parts = []
     for name, own in results["sets"].items():
-        rows = [[name, "solved", "", "bits", "saved by outputs"]]
+        rows = [[name, "solved", "", "bits", "saved by outputs", "unfinished"]]
         for label, it in own["scores"].items():
             solved, bits = [cell(share(it), ".1%"), f"{it['solved']} of {it['tasks']}"], it["bits_per_byte"]
-            rows.append([label, *solved, cell(bits["true"], ".3f"), cell(bits["saved"], ".4f")])
+            rows.append([label, *solved, cell(bits["true"], ".3f"), cell(bits["saved"], ".4f"), str(it["unfinished"])])
         for it in own["differences"]:
             label = f"{it['of']} minus {it['minus'].partition(', seed')[0]}"
             solved, bits = [cell(it["solved"], "+.1%"), f"p = {it['solved']['p']:.2g}"], it["bits_per_byte"]
-            rows.append([label, *solved, cell(bits["true"], "+.3f"), cell(bits["saved"], "+.4f")])
+            rows.append([label, *solved, cell(bits["true"], "+.3f"), cell(bits["saved"], "+.4f"), ""])
         parts.append(aligned(rows))
+        if has_too_few(own):
+            parts.append(TOO_FEW)
     return "\n\n".join([*parts, LEGEND])
 
 
@@ -63,10 +74,13 @@ def plot(results: Row, file: Path) -> None:
             for panel, it in zip(panels, [share(score), bits["true"], bits["saved"]]):
                 panel.plot([it["mean"]], [-at], "o", color=colour)
                 panel.plot([it["low"], it["high"]], [-at, -at], color=colour)
-        for panel, measure in zip(panels, ["share of tasks solved", "bits per byte", "bits saved by true outputs"]):
+        for panel, measure in zip(panels, MEASURES):
             panel.set(xlabel=measure, ylim=(0.5 - len(labels), 0.5))
             panel.locator_params(axis="x", nbins=5)
             panel.spines[["top", "right"]].set_visible(False)
-        panels[0].set_title(name, loc="left")
+        panels[2].axvline(0, color="lightgray", zorder=0)
+        if has_too_few(own):
+            panels[1].set_title("too few functions for intervals", loc="left", color="tab:red")
+        panels[0].set_title(f"{name}: {own['scores'][labels[0]]['tasks']} tasks", loc="left")
         panels[0].set_yticks([-at for at in range(len(labels))], labels)
     figure.savefig(file, dpi=110)

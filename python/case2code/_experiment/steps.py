@@ -76,6 +76,7 @@ class Experiment:
     def prepare(self) -> None:
         """Reads all inputs, and says what is used of them."""
         held_out = self.held_out()
+        print(f"limits in tokens: --max-prompt {self.limits.prompt}, --max-tokens {self.limits.answer}")
         print(f"held-out {held_out['unit']}: {len(held_out['groups']):,}")
         for name, exam in self.exams().items():
             print(f"{name}: {len(exam['tasks']):,} tasks. Left out: {samples.reasons(exam['left_out'])}")
@@ -91,7 +92,7 @@ class Experiment:
     def model(self, data: Path, seed: int, is_control: bool = False) -> Model:
         options = self.options
         key = samples.digest(self.fingerprints[data], options.tokens, options.rate, options.batch)[:8]
-        label, kind = ("control", "control") if is_control else (f"on {data}", "trained")
+        label, kind = ("control", "control") if is_control else (f"trained on {data}", "trained")
         return Model(f"{label}, seed {seed}", f"{kind}-{key}-{seed}", data, seed, is_control)
 
     def comparisons(self) -> list[tuple[Model, Model]]:
@@ -161,7 +162,12 @@ class Experiment:
 
     def score(self, model: Model, name: str) -> Row:
         report = str(self.verdicts(model, name).relative_to(self.out))
-        return {**self.solved(model, name), "report": report, "bits_per_byte": measures.bits(self.bits(model, name))}
+        return {
+            **self.solved(model, name),
+            "unfinished": sum(not it["answer"].endswith("```") for it in self.attempts(model, name)),
+            "report": report,
+            "bits_per_byte": measures.bits(self.bits(model, name)),
+        }
 
     def jobs(self) -> list[Callable[[], object]]:
         """They can run side by side. One that needs a model waits for its training."""
