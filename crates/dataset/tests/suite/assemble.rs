@@ -263,10 +263,10 @@ fn assertion(line: &str, call: &str) -> Option<String> {
         return Some(line.to_owned());
     }
     if let Some((input, output)) = line.strip_prefix("Input: dict(").and_then(|it| it.rsplit_once("), Output: \"")) {
-        // Not every `repr` can be evaluated.
-        return Some(format!(
-            "result = {call}**dict({input})); assert repr(result) == \"{output} or result == eval(\"{output})"
-        ));
+        // Not every `repr` can be evaluated, a set has no order, and nan is not equal to itself.
+        let (result, text) = (format!("{call}**dict({input}))"), format!("\"{output}"));
+        let is_equal = format!("{result} == eval({text}) or repr({result}) == repr(eval({text}))");
+        return Some(format!("assert repr({result}) == {text} or {is_equal}"));
     }
     (line.starts_with(call) && line.contains(") == ")).then(|| format!("assert {line}"))
 }
