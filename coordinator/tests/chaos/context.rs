@@ -233,9 +233,14 @@ pub const OUTCOMES_WHEN_WORKING: usize = 90;
 
 /// Waits until every worker is working and this many outcomes are on disk.
 pub fn wait_until_working(fleet: &Fleet, outcomes: usize) {
-    let is_working = |role: &&str| fleet.log(role).contains(r#""message":"working""#);
-    wait_until("all workers are working", DEADLINE, || ["llm-0", "llm-1", "exec-0", "exec-1"].iter().all(is_working));
+    wait_for_workers(fleet, 1);
     wait_until("enough outcomes are on disk", DEADLINE, || outcomes_on_disk(&fleet.out()) >= outcomes);
+}
+
+/// Waits until each worker has begun to work so many times. A log also has the lines of earlier processes.
+pub fn wait_for_workers(fleet: &Fleet, times: usize) {
+    let is_working = |role: &&str| fleet.log(role).matches(r#""message":"working""#).count() >= times;
+    wait_until("all workers are working", DEADLINE, || ["llm-0", "llm-1", "exec-0", "exec-1"].iter().all(is_working));
 }
 
 /// Counts the outcomes in journals and in written shards.

@@ -4,7 +4,7 @@ use crate::{
     amqp_frames::BrokerEvent,
     context::{
         BrokerNeeds, Case, CaseContext, CaseReport, DEADLINE, Evidence, OUTCOMES_WHEN_WORKING, sleep_s,
-        wait_until_working,
+        wait_for_workers, wait_until_working,
     },
     fleet::ROLES,
 };
@@ -86,6 +86,7 @@ fn all_at_once(context: &mut CaseContext) -> Result<CaseReport, String> {
     context.run_with_fault(0.8, "kill -9 of broker and fleet, twice", &evidence, |context, fleet, _| {
         fleet.allow_exit_code(3); // processes that start while the broker is down
         for round in 1..=2 {
+            wait_for_workers(fleet, round);
             wait_until_working(fleet, OUTCOMES_WHEN_WORKING + 10 * round);
             context.broker.kill();
             ROLES.iter().for_each(|role| fleet.kill(role));
