@@ -1,10 +1,9 @@
 """Functions that the scripts in bench/ share. They start an LLM server that replays recorded answers, start
-RabbitMQ, make larger inputs and read the output of runs."""
+RabbitMQ, write inputs and read the output of runs."""
 import contextlib
 import json
 import os
 import pathlib
-import re
 import socket
 import subprocess
 import sys
@@ -47,20 +46,6 @@ def write_corpus(folder, entries):
             functions.write(json.dumps({"id": key, "content": code}) + "\n")
             answers.write(json.dumps({"id": key, "completion": f"```python\n{examples.strip()}\n```"}) + "\n")
     return paths
-
-
-def corpus(folder, number):
-    """Writes a corpus of `number` functions: renamed copies of those in examples/ that need no other code."""
-    records = [record for record in generated_inputs(folder) if not record["function"]["context"]]
-
-    def copy(at):
-        record = records[at % len(records)]
-        name = record["function"]["name"]
-        # A name after a dot is not the function but an attribute.
-        code = re.sub(rf"(?<![\w.]){name}(?=\()", f"{name}_{at}", record["function"]["code"])
-        return f"{name}_{at}", code, record["examples"]
-
-    return write_corpus(folder, map(copy, range(number)))
 
 
 @contextlib.contextmanager
