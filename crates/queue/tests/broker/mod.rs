@@ -15,6 +15,8 @@ use tempfile::TempDir;
 
 const SERVER: &str = "/usr/lib/rabbitmq/bin/rabbitmq-server";
 const CONTROL: &str = "/usr/lib/rabbitmq/bin/rabbitmqctl";
+/// What the broker logs once it accepts connections.
+const STARTED: &str = "Server startup complete";
 const START_DEADLINE: Duration = Duration::from_secs(300);
 
 /// A running broker. Dropping it kills it and deletes its data.
@@ -60,7 +62,7 @@ impl Broker {
         std::fs::set_permissions(&cookie, PermissionsExt::from_mode(0o400)).expect("our own file");
         let server = spawn(&folder, port, dist_port);
         let mut broker = Self { folder, port, dist_port, server };
-        broker.wait();
+        broker.wait_for_start(0);
         broker
     }
 
@@ -75,10 +77,11 @@ impl Broker {
         let _ = self.server.wait();
     }
 
-    /// Starts the broker again with the same data.
+    /// Starts the broker again with the same data, and waits until it answers.
     pub fn restart(&mut self) {
+        let earlier_starts = self.log().matches(STARTED).count();
         self.server = spawn(&self.folder, self.port, self.dist_port);
-        self.wait();
+        self.wait_for_start(earlier_starts);
     }
 
     /// Stops the broker in the normal way and waits until it has ended.
@@ -111,13 +114,16 @@ impl Broker {
         unsafe { libc::kill(-group, signal) };
     }
 
-    fn wait(&mut self) {
+    /// The log of all starts of this broker.
+    fn log(&self) -> String {
+        std::fs::read_to_string(self.folder.path().join("rabbit.log")).unwrap_or_default()
+    }
+
+    fn wait_for_start(&mut self, earlier_starts: usize) {
         let begun = Instant::now();
-        let log = self.folder.path().join("rabbit.log");
         loop {
-            let text = std::fs::read_to_string(&log).unwrap_or_default();
-            let starts = text.matches("Starting RabbitMQ").count();
-            if starts > 0 && text.matches("Server startup complete").count() >= starts {
+            let text = self.log();
+            if text.matches(STARTED).count() > earlier_starts {
                 return;
             }
             let ended = self.server.try_wait().expect("a child of ours");
