@@ -11,13 +11,19 @@ from unittest import mock
 
 import case2code
 import torch
-from case2code._experiment import attempts, exams, learner, packing, samples
+from case2code._experiment import attempts, exams, learner, packing, report, samples
 from case2code._recipe import training
 from tiny_model import make_tiny_model
 from transformers import AutoConfig, AutoModelForCausalLM, AutoTokenizer, DataCollatorForSeq2Seq
 
 SIZES = {"hidden_size": 32, "intermediate_size": 64, "num_hidden_layers": 2, "vocab_size": 1000}
 HEADS = {"num_attention_heads": 4, "num_key_value_heads": 2, "head_dim": 8}
+
+
+class Report(unittest.TestCase):
+    def test_a_difference_that_is_rounded_to_zero_has_no_sign(self):
+        printed = [report.number(value, "+.3f") for value in (-0.002, -0.0002, 0.0002, 0.002)]
+        self.assertEqual(printed, ["-0.002", "0.000", "0.000", "+0.002"])
 
 
 class Network(unittest.TestCase):

@@ -11,6 +11,7 @@ import case2code
 import tomllib
 from case2code._experiment import control, exams, measures, notation, samples
 from case2code._experiment.steps import Experiment
+from case2code._recipe.scorer import Failure
 
 PROMPTS = Path(__file__).parents[2] / "prompts"
 FAST = {"writer": "builtin", "sandbox": "namespace", "python": "/usr/bin/python3", "mutants": 0, "format": "jsonl"}
@@ -157,6 +158,13 @@ class Steps(unittest.TestCase):
         self.assertEqual(results["sets"]["held-out"]["differences"][1]["minus"], f"trained on {self.data}, seed 0")
         pools = [json.loads(file.read_text()) for file in (self.folder / "compared").glob("results/pool-*.json")]
         self.assertEqual({len(it["rows"]) + sum(it["left_out"].values()) for it in pools}, {12, 2})
+
+    def test_a_mistyped_path_is_not_called_an_empty_dataset(self):
+        with self.assertRaisesRegex(Failure, "mistyped does not exist"):
+            samples.fingerprint(self.folder / "mistyped")
+        (self.folder / "empty").mkdir()
+        with self.assertRaisesRegex(Failure, "empty has no samples"):
+            samples.fingerprint(self.folder / "empty")
 
     def test_it_goes_on_after_each_stop_and_does_nothing_twice(self):
         whole, stopping = TableLearner(self.rows), TableLearner(self.rows)

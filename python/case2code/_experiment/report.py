@@ -19,9 +19,11 @@ COLOURS = {"untrained": "black", "control": "tab:gray"}
 
 
 def number(value: float, form: str) -> str:
-    """A value that is rounded to 0 has no minus."""
-    is_zero = format(abs(value), form) == format(0, form)
-    return format(0 if is_zero else value, form)
+    """A value that is rounded to 0 has no sign."""
+    zero = format(0, form)
+    if format(abs(value), form) == zero:
+        return zero.removeprefix("+")
+    return format(value, form)
 
 
 def cell(estimate: Row, form: str) -> str:

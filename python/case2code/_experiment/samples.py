@@ -31,6 +31,8 @@ def digest(*values: object) -> str:
 
 def fingerprint(data: Path) -> str:
     """It changes with the samples, but not with their place."""
+    if not data.exists():
+        raise Failure(f"{data} does not exist")
     files = [data] if data.is_file() else sorted([*data.glob("part-*"), *data.glob("data/part-*")])
     if not files:
         raise Failure(f"{data} has no samples; --data takes an output folder of `case2code run`, or a table")
@@ -165,7 +167,7 @@ def hold_out(dataset: Selection, limits: Limits, tasks: int) -> Row:
     turns = zip_longest(*(sorted(own, key=lambda it: digest(it["id"])) for own in scored.values()))
     rows = [row for turn in turns for row in turn if row]
     if not rows:
-        raise Failure(f"it needs usable samples from at least three files. Left out: {reasons(left_out)}")
+        raise Failure(f"--data needs usable samples from at least three files. Left out: {reasons(left_out)}")
     return {"unit": unit, "groups": groups, "rows": rows[:tasks]}
 
 

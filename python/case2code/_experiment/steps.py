@@ -15,6 +15,9 @@ from .._recipe.scorer import evaluate, write_rows
 from .._recipe.stored import delete_checkpoints, once
 from . import exams, measures, samples
 
+# So many of the held-out repositories or files are printed. scores.json has all.
+NAMED_GROUPS = 5
+
 
 class Learner(Protocol):
     def count(self, text: str) -> int:
@@ -77,7 +80,9 @@ class Experiment:
         """Reads all inputs, and says what is used of them."""
         held_out = self.held_out()
         print(f"limits in tokens: --max-prompt {self.limits.prompt}, --max-tokens {self.limits.answer}")
-        print(f"held-out {held_out['unit']}: {len(held_out['groups']):,}")
+        groups = held_out["groups"]
+        names = ", ".join(groups[:NAMED_GROUPS]) + (", …" if len(groups) > NAMED_GROUPS else "")
+        print(f"held-out {held_out['unit']}: {len(groups):,} ({names})")
         for name, exam in self.exams().items():
             print(f"{name}: {len(exam['tasks']):,} tasks. Left out: {samples.reasons(exam['left_out'])}")
         for data in self.options.data:
