@@ -237,7 +237,7 @@ pub fn wait_until_working(fleet: &Fleet, outcomes: usize) {
     wait_until("enough outcomes are on disk", DEADLINE, || outcomes_on_disk(&fleet.out()) >= outcomes);
 }
 
-/// Waits until each worker has begun to work so many times. A log also has the lines of earlier processes.
+/// Waits until each worker has logged the start of its work `times` times. A restarted worker adds to its old log.
 pub fn wait_for_workers(fleet: &Fleet, times: usize) {
     let is_working = |role: &&str| fleet.log(role).matches(r#""message":"working""#).count() >= times;
     wait_until("all workers are working", DEADLINE, || ["llm-0", "llm-1", "exec-0", "exec-1"].iter().all(is_working));

@@ -15,7 +15,7 @@ from .._recipe.scorer import evaluate, write_rows
 from .._recipe.stored import delete_checkpoints, once
 from . import exams, measures, samples
 
-# So many of the held-out repositories or files are printed. scores.json has all.
+# The number of held-out repositories or files whose names are printed. scores.json lists all of them.
 NAMED_GROUPS = 5
 
 
