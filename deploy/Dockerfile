@@ -6,23 +6,34 @@ ARG RUST=rust:1.95-slim-trixie
 ARG DEBIAN=debian:trixie-slim
 ARG PYTHON=python:3.13-slim-trixie
 
-FROM ${RUST} AS binaries
-ARG BINARIES=compiled
+# The manifests with empty sources. An edit of a source file leaves them as they are, so the dependencies stay in the cache.
+# The build script of crates/sandbox is kept, because it compiles the dependencies of sandbox-init.
+FROM ${RUST} AS skeleton
 WORKDIR /src
 COPY . .
-# sandbox-init is built by the build script of crates/sandbox, static, in a target folder of its own.
+RUN set -e; mkdir /skeleton; \
+    find . \( -name 'Cargo.*' -o -name lib.rs -o -name main.rs -o -name build.rs \) -exec cp --parents -t /skeleton {} +; \
+    for file in $(find /skeleton -name '*.rs' ! -path /skeleton/crates/sandbox/build.rs); do \
+      printf '//! Empty.\n#![allow(dead_code)]\nfn main() {}\n' >"$file"; \
+    done
+
+FROM ${RUST} AS binaries
+RUN [ -e /etc/ssl/certs/ca-certificates.crt ] || (apt-get update && apt-get install -y --no-install-recommends ca-certificates)
+ARG BINARIES=compiled
+WORKDIR /src
+COPY --from=skeleton /skeleton .
+RUN [ "$BINARIES" != compiled ] || cargo build --release --locked --bins
+COPY . .
+# Cargo compiles only files that are newer than its last build.
 RUN set -e; mkdir -p /dist; \
     if [ "$BINARIES" = compiled ]; then \
-      cargo build --release --locked -p coordinator -p worker-llm -p worker-exec --bins; \
+      find . -path ./target -prune -o -type f -exec touch {} +; \
+      cargo build --release --locked --bins; \
       from=target/release; \
     else \
       from=dist; \
     fi; \
-    cp $from/case2code $from/worker-llm $from/worker-exec /dist/; \
-    if ! [ -e /etc/ssl/certs/ca-certificates.crt ]; then \
-      apt-get update && apt-get install -y --no-install-recommends ca-certificates; \
-    fi; \
-    cp /etc/ssl/certs/ca-certificates.crt /dist/
+    cp $from/case2code $from/worker-llm $from/worker-exec /etc/ssl/certs/ca-certificates.crt /dist/
 
 # What the coordinator and worker-llm share.
 FROM ${DEBIAN} AS base

@@ -12,7 +12,8 @@ x-locked: &locked
   restart: on-failure
   read_only: true
   cap_drop: [ALL]
-  security_opt: ["no-new-privileges:true"]
+  # SELinux would keep them from the sandboxes' sockets, and from the user's files unless those were relabelled.
+  security_opt: ["no-new-privileges:true", "label=disable"]
   stop_grace_period: 40s # a worker requeues what it cannot finish within 25 s
   logging: *logs
 
@@ -22,9 +23,10 @@ x-environment: &environment
   CASE2CODE_STARTUP_WAIT: "120"
   CASE2CODE_CONFIG: /etc/case2code/settings.toml
 
+# deploy/fleet sets CPUS, BROKER_CPUS, OUTPUT_USERNS and HOST_ADDRESS if the engine needs other values.
 services:
   rabbitmq:
-    image: rabbitmq:4.2.5-management
+    image: &rabbitmq rabbitmq:4.2.5-management
     restart: unless-stopped
     # The image starts as root, changes the owner of the volume and then switches to the user rabbitmq.
     cap_drop: [ALL]
@@ -39,15 +41,15 @@ services:
       RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS: "-kernel inet_dist_use_interface {127,0,0,1}"
       ERL_EPMD_ADDRESS: 127.0.0.1
     volumes:
-      - ./rabbitmq/rabbitmq.conf:/etc/rabbitmq/conf.d/90-case2code.conf:ro
-      - ./rabbitmq/definitions.json:/etc/rabbitmq/definitions.json:ro
-      - ./rabbitmq/enabled_plugins:/etc/rabbitmq/case2code_plugins:ro
+      - ./rabbitmq/rabbitmq.conf:/etc/rabbitmq/conf.d/90-case2code.conf:ro,z
+      - ./rabbitmq/definitions.json:/etc/rabbitmq/definitions.json:ro,z
+      - ./rabbitmq/enabled_plugins:/etc/rabbitmq/case2code_plugins:ro,z
       - broker:/var/lib/rabbitmq
     ports: ["127.0.0.1:${BROKER_PORT:-5672}:5672"]
     networks: [broker, edge]
     ulimits: {nofile: 16384} # some engines allow a billion open files, and Erlang then takes minutes to start
     mem_limit: 2g
-    cpus: 2.0
+    cpus: ${BROKER_CPUS:-2.0}
     healthcheck:
       test: ["CMD", "bash", "-c", "</dev/tcp/127.0.0.1/5672"]
       interval: 5s
@@ -68,6 +70,7 @@ services:
         PACKAGES: "${PACKAGES:-}"
     restart: on-failure:10 # not for ever, because wrong settings stay wrong
     user: &user "${OUTPUT_USER:-10001:10001}"
+    userns_mode: &userns "${OUTPUT_USERNS:-}"
     command: [submit, "${INPUT:-/input}", --state, "/data/.submit/${RUN:-demo}"]
     environment:
       <<: *environment
@@ -82,7 +85,7 @@ services:
     tmpfs: ["/tmp:mode=1777,size=64m"]
     networks: [broker, edge]
     mem_limit: 1g
-    cpus: 1.0
+    cpus: ${CPUS:-1.0}
     depends_on:
       rabbitmq: {condition: service_healthy}
 
@@ -90,6 +93,7 @@ services:
     <<: *locked
     image: ${IMAGES:-case2code}/coordinator:${TAG:-0.7.0}
     user: *user
+    userns_mode: *userns
     command: [sink, --out, "/data/${RUN:-demo}"]
     restart: "${SINK_RESTART:-on-failure}"
     environment:
@@ -102,7 +106,7 @@ services:
     tmpfs: ["/tmp:mode=1777,size=64m"]
     networks: [broker]
     mem_limit: 2g
-    cpus: 1.0
+    cpus: ${CPUS:-1.0}
     depends_on:
       rabbitmq: {condition: service_healthy}
 
@@ -122,10 +126,10 @@ services:
       CASE2CODE_PRICE: "${PRICE:-}"
       CASE2CODE_SAME_SETTINGS: "${SAME_SETTINGS:-true}"
     volumes: ["${SETTINGS:-./settings.toml}:/etc/case2code/settings.toml:ro"]
-    extra_hosts: ["host.docker.internal:host-gateway"]
+    extra_hosts: &hosts ["host.docker.internal:${HOST_ADDRESS:-host-gateway}"]
     networks: [broker, edge]
     mem_limit: 1g
-    cpus: 1.0
+    cpus: ${CPUS:-1.0}
     depends_on:
       rabbitmq: {condition: service_healthy}
 
@@ -153,7 +157,7 @@ services:
     healthcheck: {disable: true}
     mem_limit: ${SANDBOX_MEMORY:-800m}
     memswap_limit: ${SANDBOX_MEMORY:-800m}
-    cpus: 1.0
+    cpus: ${CPUS:-1.0}
     pids_limit: 96
 
   worker-exec:
@@ -176,6 +180,25 @@ services:
       rabbitmq: {condition: service_healthy}
       sandbox: {condition: service_started}
 
+  # deploy/fleet runs this before the build, to see whether the engine can start such containers and mount the files.
+  check:
+    <<: *locked
+    restart: "no"
+    profiles: [check]
+    image: *rabbitmq
+    entrypoint: [sh, -c]
+    user: *user
+    userns_mode: *userns
+    volumes:
+      - ${INPUT_DIR:-../examples}:/input:ro
+      - ${SETTINGS:-./settings.toml}:/etc/case2code/settings.toml:ro
+      - *output
+    extra_hosts: *hosts
+    networks: [edge]
+    ulimits: {nofile: 16384}
+    mem_limit: 1g
+    cpus: ${CPUS:-1.0}
+
   # Rewards for reinforcement learning. The programs run on worker-exec.
   serve:
     <<: *locked
@@ -190,7 +213,7 @@ services:
     ports: ["127.0.0.1:${SERVE_PORT:-8080}:8080"]
     networks: [broker, edge]
     mem_limit: 2g
-    cpus: 1.0
+    cpus: ${CPUS:-1.0}
     depends_on:
       rabbitmq: {condition: service_healthy}
 
@@ -209,14 +232,14 @@ services:
       - --storage.tsdb.retention.time=15d
       - --storage.tsdb.retention.size=1GB
     volumes:
-      - ./prometheus/prometheus.yml:/etc/prometheus/prometheus.yml:ro
-      - ./prometheus/alerts.yml:/etc/prometheus/alerts.yml:ro
-      - ./prometheus/alertmanagers:/etc/prometheus/alertmanagers:ro
+      - ./prometheus/prometheus.yml:/etc/prometheus/prometheus.yml:ro,z
+      - ./prometheus/alerts.yml:/etc/prometheus/alerts.yml:ro,z
+      - ./prometheus/alertmanagers:/etc/prometheus/alertmanagers:ro,z
       - prometheus:/prometheus
     ports: ["127.0.0.1:${PROMETHEUS_PORT:-9099}:9090"]
     networks: [broker, edge, monitoring]
     mem_limit: 1g
-    cpus: 1.0
+    cpus: ${CPUS:-1.0}
 
   grafana:
     image: grafana/grafana:12.4.15 # 12.4 gets security fixes until May 2027
@@ -236,12 +259,12 @@ services:
       GF_NEWS_NEWS_FEED_ENABLED: "false"
     volumes:
       - grafana:/var/lib/grafana
-      - ./grafana/provisioning:/etc/grafana/provisioning:ro
-      - ./grafana/dashboards:/var/lib/grafana/dashboards:ro
+      - ./grafana/provisioning:/etc/grafana/provisioning:ro,z
+      - ./grafana/dashboards:/var/lib/grafana/dashboards:ro,z
     ports: ["127.0.0.1:${GRAFANA_PORT:-3000}:3000"]
     networks: [edge, monitoring]
     mem_limit: 1g # twice the minimum that Grafana recommends
-    cpus: 1.0
+    cpus: ${CPUS:-1.0}
 
 networks:
   broker: {internal: true} # has no route to the internet

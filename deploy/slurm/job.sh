@@ -22,9 +22,8 @@ done
 
 # Prints how many items of this part are done.
 items_done() {
-  local count
-  count=$("${program[@]}" status "$out" 2>/dev/null | awk -v part="$part" '$1 == "part" && $2 == part {print $4 + 0}')
-  echo "${count:-0}"
+  local read_count='import json, sys; print(json.load(sys.stdin)["parts"][int(sys.argv[1])]["outcomes"])'
+  "${program[@]}" status "$out" --json 2>/dev/null | python3 -c "$read_count" "$part" 2>/dev/null || echo 0
 }
 
 # Slurm sends this signal five minutes before the time limit.
@@ -62,7 +61,8 @@ fi
 attempts=attempts-${SLURM_ARRAY_JOB_ID}_$part.log
 done_now=$(items_done)
 echo "$done_now" >>"$attempts" || exit 3
-if [ "$(grep -cx "$done_now" "$attempts")" -ge 4 ]; then
+# Without Python, the count is unknown.
+if command -v python3 >/dev/null && [ "$(grep -cx "$done_now" "$attempts")" -ge 4 ]; then
   echo "part $part has finished no item in its last three attempts, so it is not requeued; see \`case2code status $out\`" >&2
   exit 3
 fi

@@ -16,7 +16,7 @@ ROOT = Path(__file__).resolve().parents[2]
 TRACKED = subprocess.check_output(["git", "ls-files", "-z"], cwd=ROOT, text=True).split("\0")[:-1]
 # `run` lasts until its time is up. `status` shows the count in the file `done`.
 PROGRAM = """
-if [ "$1" = status ]; then echo "part 0    stopped     $(cat done) of 9 items"; exit; fi
+if [ "$1" = status ]; then printf '{"parts": [{"outcomes": %s}]}' "$(cat done)"; exit; fi
 until [ -s arguments ]; do sleep 0.05; done
 while kill -USR1 $PPID; do sleep 1; done
 """
@@ -40,10 +40,11 @@ class Hosts(unittest.TestCase):
     def test_other_systems_are_told_what_to_do(self):
         self.script("uname", "echo Darwin")
         backend = "import sys; sys.platform = 'win32'; sys.path.append('python/backend'); import linux_only"
-        for command in (["make", "demo"], ["make", "OS=Windows_NT"], [sys.executable, "-Bc", backend]):
+        for command in (["make", "demo"], ["make", "OS=Windows_NT", "fleet"], [sys.executable, "-Bc", backend]):
             done = subprocess.run(command, cwd=ROOT, env=self.variables, capture_output=True, text=True)
             self.assertNotEqual(done.returncode, 0)
             self.assertIn("WSL 2", done.stderr)
+        subprocess.run(["make", "--dry-run", "fleet"], cwd=ROOT, env=self.variables, check=True, capture_output=True)
 
     def test_the_source_distribution_has_what_the_build_reads(self):
         maturin = Path(sys.executable).with_name("maturin")

@@ -1,0 +1,53 @@
+# A part of deploy/fleet: builds or pulls the images of a new run, and finds them again when the run continues.
+
+PROGRAMS='coordinator worker-llm worker-exec'
+
+# has_images TAG
+has_images() {
+  local program
+  for program in $PROGRAMS; do
+    docker image inspect "$IMAGES/$program:$1" >/dev/null 2>&1 || return
+  done
+}
+
+build_images() {
+  local service
+  echo "Building the images. The first build compiles the programs, which takes about 30 CPU minutes. To watch: tail -f deploy/build.log"
+  : >build.log
+  # One after another: without BuildKit, builds that run at the same time would each compile everything.
+  for service in submit worker-llm sandbox; do
+    "${compose[@]}" build $service >>build.log 2>&1 || { tail -n 20 build.log >&2; fail "the build has failed"; }
+  done
+}
+
+pull_images() {
+  local program
+  [ -z "$(setting PACKAGES)" ] || echo "PACKAGES is not installed into ready images. They must have these packages already."
+  echo "Pulling the images $IMAGES/*:$TAG."
+  for program in $PROGRAMS; do
+    if docker pull --quiet "$IMAGES/$program:$TAG" >/dev/null; then continue; fi
+    has_images "$TAG" || fail "cannot pull $IMAGES/$program:$TAG; check IMAGE_REGISTRY and TAG"
+    echo "Using the copies on this machine."
+    return
+  done
+}
+
+# Sets IMAGES and TAG. Each run has a tag of its own, so that a later build changes nothing for it.
+choose_images() {
+  local registry run_tag program
+  registry=$(setting IMAGE_REGISTRY)
+  IMAGES=$(setting IMAGES case2code)
+  TAG=$(setting TAG 0.7.0)
+  export IMAGES TAG
+  run_tag=run-$(echo "$out $TAG $(setting PACKAGES)" | cksum | cut -d ' ' -f 1)
+  if [ -d "$out" ] && has_images "$run_tag"; then
+    echo "Using the images with which this run began."
+  else
+    if [ -n "$registry" ]; then IMAGES=${registry%/} pull_images; else build_images; fi
+    local source=${registry:-$IMAGES}
+    for program in $PROGRAMS; do
+      docker tag "${source%/}/$program:$TAG" "$IMAGES/$program:$run_tag"
+    done
+  fi
+  TAG=$run_tag
+}
