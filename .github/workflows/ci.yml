@@ -1,7 +1,8 @@
-# Runs the linters and the tests for each pull request, and for each push to main.
+# Runs the linters and the tests for each pull request, each push to main, and each release.
 name: ci
 on:
   pull_request:
+  workflow_call:
   push:
     branches: [main]
 permissions:

@@ -8,6 +8,9 @@ on:
 permissions:
   contents: read
 jobs:
+  tests:
+    uses: ./.github/workflows/ci.yml
+
   wheel:
     strategy:
       matrix:
@@ -32,7 +35,7 @@ jobs:
           path: dist/*.whl
 
   publish-wheels:
-    needs: wheel
+    needs: [tests, wheel]
     runs-on: ubuntu-24.04
     environment: pypi
     permissions:
@@ -49,9 +52,14 @@ jobs:
           GH_TOKEN: ${{ github.token }}
       - uses: pypa/gh-action-pypi-publish@release/v1
 
-  publish-images:
-    needs: wheel
-    runs-on: ubuntu-24.04
+  images:
+    needs: [tests, wheel]
+    strategy:
+      matrix:
+        include:
+          - { runner: ubuntu-24.04, architecture: amd64 }
+          - { runner: ubuntu-24.04-arm, architecture: arm64 }
+    runs-on: ${{ matrix.runner }}
     permissions:
       contents: read
       packages: write
@@ -64,7 +72,27 @@ jobs:
           TOKEN: ${{ github.token }}
       - run: |
           for target in coordinator worker-llm worker-exec; do
-            image="$REGISTRY/${GITHUB_REPOSITORY,,}/$target:${GITHUB_REF_NAME#v}"
+            image="$REGISTRY/${GITHUB_REPOSITORY,,}/$target:${GITHUB_REF_NAME#v}-${{ matrix.architecture }}"
             docker build --file deploy/Dockerfile --target "$target" --tag "$image" .
+            docker run --rm "$image" --version
             docker push "$image"
+          done
+
+  # Gives the images of both architectures one name.
+  publish-images:
+    needs: images
+    runs-on: ubuntu-24.04
+    permissions:
+      contents: read
+      packages: write
+    env:
+      REGISTRY: ${{ vars.REGISTRY }}
+    steps:
+      - run: docker login "${REGISTRY:?set the variable REGISTRY}" --username "$GITHUB_ACTOR" --password-stdin <<<"$TOKEN"
+        env:
+          TOKEN: ${{ github.token }}
+      - run: |
+          for target in coordinator worker-llm worker-exec; do
+            image="$REGISTRY/${GITHUB_REPOSITORY,,}/$target:${GITHUB_REF_NAME#v}"
+            docker buildx imagetools create --tag "$image" "$image-amd64" "$image-arm64"
           done
