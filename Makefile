@@ -1,17 +1,21 @@
 .DEFAULT_GOAL := help
 .PHONY: help build wheel demo fleet fleet-stop demo-variants test test-all lint clean
 
-# Windows has no `uname`.
-ifneq ($(if $(filter Windows_NT,$(OS)),Windows,$(shell uname -s)),Linux)
-$(error case2code needs Linux. On Windows, clone and run it in WSL 2 (wsl --install). On macOS, use a Linux virtual machine, for example with Lima)
+# Windows has no `uname`. On macOS, the fleet runs in Docker's Linux.
+SYSTEM := $(if $(filter Windows_NT,$(OS)),Windows,$(shell uname -s))
+ifeq ($(SYSTEM),Darwin)
+NEEDS_LINUX := $(filter-out help fleet fleet-stop,$(MAKECMDGOALS))
+else
+NEEDS_LINUX := $(filter-out Linux,$(SYSTEM))
+endif
+ifneq ($(NEEDS_LINUX),)
+$(error case2code needs Linux. On Windows, clone and run it in WSL 2 (wsl --install). On macOS, use `make fleet`, or a Linux virtual machine, for example with Lima)
 endif
 
 LLM_URL ?= $(or $(CASE2CODE_LLM_URL),$(OPENAI_BASE_URL))
 PROGRAM = $(or $(CARGO_TARGET_DIR),target)/debug/case2code
 DEMO_WRITER = $(if $(LLM_URL),$(if $(MODEL),--model '$(MODEL)'),--writer builtin)
 DEMO_FUNCTION = digit_sum
-# Many tests wait for servers and processes. So four run at once, even on fewer cores.
-export RUST_TEST_THREADS ?= 4
 
 help: ## list the targets
 	@grep -hE '^[a-z-]+:.*##' $(MAKEFILE_LIST) | awk -F':.*## ' '{printf "  make %-14s %s\n", $$1, $$2}'
@@ -41,10 +45,11 @@ demo-variants: OUT ?= demo-out-variants
 demo-variants: program ## 20 built-in tasks, which need no corpus
 	$(PROGRAM) vary --n 20 --out '$(OUT)'
 
-test: cargo ## the tests; installs what is missing, such as RabbitMQ and Docker
-	./deploy/tests/services
-	cargo test --locked --workspace
+test: cargo python ## the tests that can run on this machine; ONLY=… takes those with this in their names
+	@python3 -Bu .ci/run_tests.py $(if $(COMPLETE),--complete) $(ONLY)
 
+# Many tests wait for servers and processes. So four run at once, even on fewer cores.
+test-all: export RUST_TEST_THREADS ?= 4
 test-all: cargo ## also the long tests, the Python package, a browser, S3, Ollama, Slurm, gVisor, and fleets with Compose and Kubernetes
 	./deploy/tests/services
 	cargo test --locked --workspace --no-fail-fast -- --include-ignored
@@ -75,9 +80,13 @@ clean: ## delete build results and the demo's output
 	cargo clean
 	rm -rf demo-out demo-out-model demo-out-variants
 
-.PHONY: program cargo
+.PHONY: program cargo python
 program: cargo
 	cargo build --locked -p coordinator
 
 cargo:
 	@command -v cargo >/dev/null || { echo "make: this needs Rust 1.95 or newer, which https://rustup.rs installs"; exit 1; }
+	@command -v cc >/dev/null || { echo "make: this needs a C compiler, such as the package gcc"; exit 1; }
+
+python:
+	@python3 -c 'import sys; sys.exit(sys.version_info < (3, 9))' || { echo "make: this needs Python 3.9 or newer as python3"; exit 1; }

@@ -14,7 +14,7 @@ from case2code._experiment.steps import Experiment
 from case2code._recipe.scorer import Failure
 
 PROMPTS = Path(__file__).parents[2] / "prompts"
-FAST = {"writer": "builtin", "sandbox": "namespace", "python": "/usr/bin/python3", "mutants": 0, "format": "jsonl"}
+FAST = {"writer": "builtin", "mutants": 0, "format": "jsonl"}
 RESULTS = [
     "n * 3 + 1", "n % 7", "n * n - n", "[n, -n]", "str(n)[::-1]", "n // 3 - 2",
     "abs(n - 5)", "(n, n + 1)", "bin(n).count('1')", "n ^ 5", "hex(n + 2)", "n << 2",

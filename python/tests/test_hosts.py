@@ -17,7 +17,7 @@ class Hosts(unittest.TestCase):
         without_python = {"PATH": str(Path(case2code.program()).parent)}
         source = "def double(x: int):\n    return 2 * x\n"
         with tempfile.TemporaryDirectory() as folder, mock.patch.dict(os.environ, without_python):
-            out = case2code.run(source, out=folder, writer="builtin", sandbox="namespace")
+            out = case2code.run(source, out=folder, writer="builtin")
             identity = json.loads((out / "run.json").read_text())["identity"]
         self.assertEqual(identity["python"], platform.python_version())
 

@@ -24,7 +24,7 @@ from unittest import mock
 import case2code
 from case2code.inputs import as_arguments, code_of
 
-FAST = {"writer": "builtin", "sandbox": "namespace", "python": "/usr/bin/python3", "mutants": 0, "format": "jsonl"}
+FAST = {"writer": "builtin", "mutants": 0, "format": "jsonl"}
 SOURCE = "def spread(numbers: list[int]) -> int:\n    return max(numbers, default=0) - min(numbers, default=0)\n"
 
 VOWELS = {"a", "e", "i", "o", "u"}

@@ -2,7 +2,6 @@
 
 use std::{
     path::{Path, PathBuf},
-    sync::OnceLock,
     time::Duration,
 };
 
@@ -81,7 +80,7 @@ pub struct Work {
 impl Work {
     /// The usual functions and an LLM. It takes about `FUNCTION_COUNT / 16 * latency_s` seconds.
     pub fn with_llm(latency_s: f64) -> Self {
-        Self { input: functions(), llm: Some(Llm::start(latency_s, 0.9, None)), sandbox: namespace_sandbox() }
+        Self { input: functions(), llm: Some(Llm::start(latency_s, 0.9, None)), sandbox: any_sandbox() }
     }
 
     /// Like [`Self::with_llm`], but the LLM soon pauses. Neither submit nor the run can end before
@@ -95,7 +94,7 @@ impl Work {
     }
 
     pub fn with_builtin_writer(input: PathBuf) -> Self {
-        Self { input, llm: None, sandbox: namespace_sandbox() }
+        Self { input, llm: None, sandbox: any_sandbox() }
     }
 }
 
@@ -106,12 +105,11 @@ const ANSWERS_BEFORE_PAUSE: usize = 60;
 
 /// The usual input. All cases share it, and so its expected output.
 pub fn functions() -> PathBuf {
-    static FILE: OnceLock<PathBuf> = OnceLock::new();
-    FILE.get_or_init(|| corpus(Path::new(env!("CARGO_TARGET_TMPDIR")), FUNCTION_COUNT)).clone()
+    testing::shared_folder("functions", |folder| _ = corpus(folder, FUNCTION_COUNT)).join("corpus.jsonl")
 }
 
-fn namespace_sandbox() -> Vec<String> {
-    ["--sandbox", "namespace", "--slots", "1"].map(str::to_owned).into()
+fn any_sandbox() -> Vec<String> {
+    ["--sandbox", testing::sandbox(), "--slots", "1"].map(str::to_owned).into()
 }
 
 impl CaseContext<'_> {

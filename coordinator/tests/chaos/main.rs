@@ -7,8 +7,6 @@
 #![allow(clippy::expect_used, clippy::print_stdout, missing_docs, reason = "a test fails by panicking")]
 
 mod amqp_frames;
-#[path = "../../../crates/queue/tests/broker/mod.rs"]
-mod broker;
 mod cases;
 mod context;
 mod fleet;
@@ -31,6 +29,7 @@ use clap::Parser;
 use context::{BrokerNeeds, Case, CaseContext, CaseReport};
 use proxy::{NetworkCondition, Proxy};
 use test_broker::{BrokerVersion, TestBroker};
+use testing::broker;
 
 /// Causes faults in a whole fleet and checks that nothing is lost
 #[derive(Parser)]

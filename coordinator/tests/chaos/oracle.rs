@@ -2,8 +2,7 @@
 
 use std::{
     collections::{BTreeMap, BTreeSet},
-    path::{Path, PathBuf},
-    sync::{Mutex, OnceLock},
+    path::Path,
 };
 
 use records::{Rejection, Sample};
@@ -25,24 +24,17 @@ pub struct ExpectedOutput {
 
 /// The expected output for an input. Each is computed only once. `reviews` is `None` without an LLM.
 pub fn expected_output(input: &Path, reviews: Option<bool>, sandbox: &[String]) -> ExpectedOutput {
-    type Key = (PathBuf, Option<bool>, Vec<String>);
-    static CACHE: OnceLock<Mutex<BTreeMap<Key, ExpectedOutput>>> = OnceLock::new();
-    let mut cache = CACHE.get_or_init(Mutex::default).lock().unwrap_or_else(std::sync::PoisonError::into_inner);
-    cache
-        .entry((input.to_owned(), reviews, sandbox.to_vec()))
-        .or_insert_with(|| compute(input, reviews, sandbox))
-        .clone()
+    let key = blake3::hash(format!("{input:?} {reviews:?} {sandbox:?}").as_bytes());
+    let out = testing::shared_folder(&key.to_hex(), |out| compute(input, reviews, sandbox, out));
+    ExpectedOutput { parts: parts(&out), rows: rows(&out), items: counts(&out)["items"].as_u64().expect("a count") }
 }
 
-fn compute(input: &Path, reviews: Option<bool>, sandbox: &[String]) -> ExpectedOutput {
+fn compute(input: &Path, reviews: Option<bool>, sandbox: &[String], out: &Path) {
     let llm = reviews.map(|reviews| Llm::start(0.0, 0.0, None).with_reviews(reviews));
-    let folder = tempfile::tempdir().expect("a folder");
-    let out = folder.path().join("out");
     let (input, out_text) = (input.display().to_string(), out.display().to_string());
     let writer = writer_flags(llm.as_ref());
     let head = ["run", &input, "--out", &out_text].map(str::to_owned);
     succeed(&[&head[..], &COLLECT_FLAGS.map(str::to_owned), &writer, sandbox].concat());
-    ExpectedOutput { parts: parts(&out), rows: rows(&out), items: counts(&out)["items"].as_u64().expect("a count") }
 }
 
 impl ExpectedOutput {

@@ -56,7 +56,8 @@ def columns(options: list[str], scratch: Path) -> Iterator[str]:
     rejected = scratch / "rejected.py"
     rejected.write_text("def f():\n    pass\n")
     inputs = [str(SOURCE / "examples/roman.py"), str(rejected)]
-    flags = ["--writer=builtin", "--sandbox=namespace", "--format=jsonl", f"--out={out}"]
+    sandbox = os.environ.get("TEST_SANDBOX", "namespace")
+    flags = ["--writer=builtin", f"--sandbox={sandbox}", "--format=jsonl", f"--out={out}"]
     log = output("case2code", "run", *inputs, *flags, *options)
     for kind, folder in [("sample", "data"), ("rejection", "rejected")]:
         rows = [json.loads(row) for part in out.glob(f"{folder}/*.jsonl") for row in part.read_bytes().splitlines()]
@@ -67,6 +68,8 @@ def columns(options: list[str], scratch: Path) -> Iterator[str]:
 
 def in_source() -> Iterator[str]:
     for path in [*SOURCE.glob("*/src/**/*.rs"), *SOURCE.glob("crates/*/src/**/*.rs")]:
+        if path.is_relative_to(SOURCE / "crates/testing"):
+            continue
         text = path.read_text().split("#[cfg(test)]\nmod tests")[0]
         for route, method in re.findall(r'\.route\(\s*"([^"]+)",\s*(\w+)', text):
             yield f"route {method.upper()} {route}"

@@ -30,6 +30,7 @@ pub fn program(name: &str) -> Command {
     }
     // A broker that is busy with other tests may need longer than the default.
     command.env("CASE2CODE_STARTUP_WAIT", "900");
+    command.env("CASE2CODE_SANDBOX", testing::sandbox());
     command
 }
 

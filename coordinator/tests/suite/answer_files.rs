@@ -13,16 +13,12 @@ use crate::{
 };
 
 const CODE: &str = "def fee(weight: int):\n    if weight > 11:\n        return weight * 3\n    return weight + 1\n";
-const SOLVE: &str = "solve out --sandbox namespace --format jsonl --no-improve --model m";
+const SOLVE: &str = "solve out --format jsonl --no-improve --model m";
 
 fn dataset(tasks: &str) -> (tempfile::TempDir, Vec<Sample>) {
     let folder = tempfile::tempdir().expect("a folder");
     fs::write(folder.path().join("code.py"), CODE).expect("a file");
-    expect_exit(
-        0,
-        folder.path(),
-        &format!("run code.py --out out --writer builtin --sandbox namespace --task {tasks}"),
-    );
+    expect_exit(0, folder.path(), &format!("run code.py --out out --writer builtin --task {tasks}"));
     let samples = read_samples(&folder.path().join("out")).expect("samples");
     (folder, samples)
 }
@@ -299,7 +295,7 @@ fn the_reward_for_verl_scores_every_task() {
     let programs = Path::new(env!("CARGO_BIN_EXE_case2code")).parent().expect("a folder").display().to_string();
     let mut python = Command::new("python3");
     python.args(["-B", "-c", VERL, &json!(samples).to_string()]).current_dir(&folder);
-    python.env("PYTHONPATH", crate::process::repository().join("python")).env("CASE2CODE_SANDBOX", "namespace");
+    python.env("PYTHONPATH", crate::process::repository().join("python")).env("CASE2CODE_SANDBOX", testing::sandbox());
     let output =
         python.env("PATH", format!("{programs}:{}", std::env::var("PATH").expect("a PATH"))).output().expect("Python");
     assert_eq!(

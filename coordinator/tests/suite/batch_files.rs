@@ -12,7 +12,7 @@ use crate::{
     review::Scene,
 };
 
-const RUN: &str = "run code.py --out out --sandbox namespace --batch-dir files --no-wait --model any";
+const RUN: &str = "run code.py --out out --batch-dir files --no-wait --model any";
 
 /// The requests of the round that has no results yet, and the file for them.
 fn open_round(scene: &Scene) -> (String, PathBuf) {

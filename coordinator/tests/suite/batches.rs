@@ -34,10 +34,7 @@ pub fn scene() -> Scene {
 }
 
 fn line(provider: &Provider, flags: &str) -> String {
-    format!(
-        "run code.py --out out --sandbox namespace --model any --review on --llm-url {} --batch {flags}",
-        provider.url
-    )
+    format!("run code.py --out out --model any --review on --llm-url {} --batch {flags}", provider.url)
 }
 
 pub fn usage(out: &Path) -> Value {
@@ -166,7 +163,7 @@ fn run_with_files(scene: &Scene, line: &str, answer: impl Fn(&str, &Path)) {
 fn files_take_the_place_of_a_server() {
     let scene = crate::variants::scene();
     let (model, flags) = (Provider::start(&scene, |_, _| Fate::Answered), "--derive --variants 3 --review on");
-    let line = format!("run code.py --out out --sandbox namespace --batch-dir files {flags}");
+    let line = format!("run code.py --out out --batch-dir files {flags}");
     assert!(expect_exit(2, scene.path(), &line).contains("--model"));
     let line = format!("{line} --model any");
     crash(scene.path(), &line, "batch-sent=1");
@@ -212,7 +209,7 @@ fn a_direct_writer_is_paid_once_beside_a_reviewer_with_batches() {
 fn an_old_file_that_is_cut_off_gives_its_whole_results() {
     let scene = scene();
     let model = Provider::start(&scene, |_, _| Fate::Answered);
-    let line = "run code.py --out out --sandbox namespace --batch-dir files --model any --review on";
+    let line = "run code.py --out out --batch-dir files --model any --review on";
     run_with_files(&scene, line, |requests, results| {
         let is_first = model.books().paid.is_empty();
         let answered = if is_first { requests.lines().next().expect("a request") } else { requests };
@@ -244,7 +241,7 @@ fn a_cancelled_batch_stops_the_run_and_its_answers_are_kept() {
 fn a_model_without_a_server_takes_the_test_for_reviews_in_a_batch() {
     let scene = Scene::new(&format!("{CLEAN}\n\n{TWICE}"), |_, _| "?".into());
     let model = Provider::start(&scene, |_, _| Fate::Answered);
-    let line = "run code.py --out out --sandbox namespace --batch-dir files --model any";
+    let line = "run code.py --out out --batch-dir files --model any";
     run_with_files(&scene, line, |requests, results| {
         fs::write(results, model.books().results_for(0, requests).concat()).expect("a file");
     });

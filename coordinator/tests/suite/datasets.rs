@@ -8,7 +8,7 @@ use serde_json::{Value, json};
 
 use crate::process::{command, corpus, counts, crash, expect_exit, parts};
 
-pub const RUN: &str = "--writer builtin --sandbox namespace";
+pub const RUN: &str = "--writer builtin";
 pub const TWICE: &str = "def twice(n: int):\n    return n * 2 + 7\n";
 const TWIN: &str = "def double(value: int):\n    total = value + 3\n    total += value\n    return total + 4\n";
 pub const INITIALS: &str = "def initials(name):\n    return '.'.join(word[0].upper() for word in name.split())\n";
@@ -131,7 +131,7 @@ fn a_saved_table_is_solved_and_another_range_needs_no_model() {
     let answers =
         [(0, TWICE), (0, "no"), (1, INITIALS)].map(|(at, text)| json!({"id": expected[at].id, "completion": text}));
     write_lines(&folder.join("answers.jsonl"), answers);
-    let solve = "--completions answers.jsonl --sandbox namespace --no-improve --pass-rate 0.1..0.9";
+    let solve = "--completions answers.jsonl --no-improve --pass-rate 0.1..0.9";
     expect_exit(0, folder, &format!("solve hard.csv {solve} --out solved"));
     let said = expect_exit(0, folder, "select solved --where pass_rate>0.9 --out nothing");
     assert!(said.contains("add the input solved/rejected") && names(folder, "nothing").is_empty(), "{said}");

@@ -103,7 +103,7 @@ fn a_test_item_excludes_its_family() {
     let scene = scene(|_| answer(SPEND));
     scene.run("one", "--derive --review off");
     run_on(&scene, "one", "two", "--derive --review off");
-    expect_exit(0, scene.path(), "run code.py --writer builtin --sandbox namespace --out zero");
+    expect_exit(0, scene.path(), "run code.py --writer builtin --out zero");
     for (number, test) in ["zero", "one", "two"].into_iter().enumerate() {
         let selection = format!("select {test} --where function_name!='spend' --out test{number}");
         expect_exit(0, scene.path(), &selection);

@@ -97,7 +97,7 @@ fn a_model_calls_the_function_has_a_draft_checked_and_answers() {
 fn episodes_work_on_a_fleet() {
     let broker = Broker::shared();
     let run = ["--run", "episodes", "--amqp-url", &broker.url()];
-    let _worker = Running::start("worker-exec", &[&run[..], &["--sandbox", "namespace"]].concat());
+    let _worker = Running::start("worker-exec", &[&run[..], &["--sandbox", testing::sandbox()]].concat());
     play(&Server::start(&run));
 }
 
@@ -280,11 +280,7 @@ fn rows_from_a_dataset_hide_the_names_and_can_be_won() {
     for name in ["roman.py", "functions.jsonl"] {
         fs::copy(repository().join("examples").join(name), folder.join(name)).expect("an example");
     }
-    expect_exit(
-        0,
-        folder,
-        "run roman.py functions.jsonl --max-functions 15 --writer builtin --sandbox namespace --out OUT",
-    );
+    expect_exit(0, folder, "run roman.py functions.jsonl --max-functions 15 --writer builtin --out OUT");
     let rows = |name: &str, flags: &str| -> Vec<Value> {
         expect_exit(0, folder, format!("make-episodes {name} --from OUT {flags}").trim());
         let text = fs::read_to_string(folder.join(name)).expect("the rows");
@@ -445,7 +441,7 @@ fn the_log_of_episodes_gives_pass_rates_for_select() {
     let code = "def kelvin(celsius: int):\n    if celsius < 0:\n        raise ValueError('kelvin: too cold')\n    return celsius + 273\n\
                 def steps(n: int):\n    return n // 2 if n % 2 == 0 else 3 * n + 1\n";
     fs::write(folder.join("a.py"), code).expect("a file");
-    expect_exit(0, folder, "run a.py --writer builtin --sandbox namespace --out OUT");
+    expect_exit(0, folder, "run a.py --writer builtin --out OUT");
     expect_exit(0, folder, "make-episodes rows.jsonl --from OUT");
     let read = |name: &str| -> Vec<Value> {
         let text = fs::read_to_string(folder.join(name)).expect("the rows");

@@ -14,7 +14,7 @@ use crate::{
 };
 
 const DEADLINE: Duration = Duration::from_secs(900);
-const SANDBOX: [&str; 6] = ["--sandbox", "namespace", "--timeout", "0.5", "--memory-limit", "256"];
+const SANDBOX: [&str; 4] = ["--timeout", "0.5", "--memory-limit", "256"];
 
 /// Writes the cases in `crates/evaluate/tests/cases/` as one test set with completions. Some of the programs end their
 /// process or never end.
@@ -154,7 +154,10 @@ fn a_program_that_crashes_workers_is_wrong_and_does_not_affect_others() {
     let code = loop {
         // A worker that has died is started again, as Kubernetes would do.
         let mut worker = program("worker-exec");
-        worker.args(["--sandbox", "namespace"]).args(run).env("CASE2CODE_FAILPOINT", "deliver:crash the worker=1");
+        worker
+            .args(["--sandbox", testing::sandbox()])
+            .args(run)
+            .env("CASE2CODE_FAILPOINT", "deliver:crash the worker=1");
         let mut worker = Running(worker.spawn().expect("it starts"));
         let ended = loop {
             assert!(begun.elapsed() < DEADLINE, "the evaluation does not end");
@@ -179,7 +182,7 @@ fn a_program_that_crashes_workers_is_wrong_and_does_not_affect_others() {
     assert!(rows[1]["problem"].as_str().is_some_and(|problem| problem.contains("every attempt")), "{}", rows[1]);
 
     // The same command tries the program again, because the failures may have been bad luck.
-    let worker = ["--sandbox", "namespace", "--run", "crash", "--amqp-url", &url];
+    let worker = ["--run", "crash", "--amqp-url", &url];
     let worker = Running::start("worker-exec", &worker);
     let again = succeed(&[&files[..], &run].concat());
     drop(worker);

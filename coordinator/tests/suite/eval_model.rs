@@ -86,8 +86,7 @@ fn an_item_that_does_not_fit_into_the_context_is_not_scored() {
         false => (StatusCode::OK, chat::reply(RIGHT)),
     };
     let url = chat::serve(complete);
-    let line =
-        format!("eval --data {} --out out --model m --llm-url {url} --sandbox namespace", test_set(folder.path()));
+    let line = format!("eval --data {} --out out --model m --llm-url {url}", test_set(folder.path()));
     assert!(expect_exit(0, folder.path(), &line).contains("prompts of 1 of 3 items"));
     let verdicts: Vec<_> =
         rows(&folder.path().join("out/verdicts.jsonl")).iter().map(|row| row["outcome"].clone()).collect();
@@ -101,7 +100,7 @@ fn a_model_is_asked_only_once_for_each_answer() {
     let out = folder.path().join("out");
     let out_text = out.display().to_string();
     let eval = |more: &[&str]| -> Vec<String> {
-        let fixed = ["eval", "--data", &data, "--llm-url", &url, "--sandbox", "namespace"];
+        let fixed = ["eval", "--data", &data, "--llm-url", &url];
         fixed.iter().chain(more).map(|text| (*text).to_owned()).collect()
     };
     let table = succeed(&eval(&["--out", &out_text, "--n", "2"])).stdout;
@@ -176,7 +175,7 @@ fn flags_choose_items_scores_and_template() {
     let folder = tempfile::tempdir().expect("a folder");
     let (data, (url, requests)) = (test_set(folder.path()), model());
     let eval = |flags: &str| {
-        let fixed = ["eval", "--data", &data, "--llm-url", &url, "--sandbox=namespace", "--out=out", "--prompts-dir=."];
+        let fixed = ["eval", "--data", &data, "--llm-url", &url, "--out=out", "--prompts-dir=."];
         let output = program("case2code").current_dir(&folder).args(fixed).args(flags.split(' ')).output();
         output.expect("it starts").status.code()
     };
@@ -200,7 +199,7 @@ fn with_a_sandbox_a_test_set_has_only_samples_that_reproduce() {
     let folder = tempfile::tempdir().expect("a folder");
     let path = |name: &str| folder.path().join(name).display().to_string();
     let (out, file) = (path("out"), path("samples.jsonl"));
-    let flags = ["--writer=builtin", "--sandbox=namespace", "--format=jsonl", "--parse-threads=1"];
+    let flags = ["--writer=builtin", "--format=jsonl", "--parse-threads=1"];
     succeed(&[&["run", "examples/strings.py", "--out", &out][..], &flags].concat());
     let part = fs::read_dir(path("out/data")).expect("data").flatten().next().expect("a part");
     let mut samples = rows(&part.path());
@@ -209,12 +208,14 @@ fn with_a_sandbox_a_test_set_has_only_samples_that_reproduce() {
     samples[0]["examples"][0]["output"] = json!("'never returned'");
     fs::write(&file, samples.iter().map(|sample| format!("{sample}\n")).collect::<String>()).expect("a file");
     let make = |name: &str, flag: &str| {
-        succeed(&["make-test", &path(name), "--from", &file, "--held-out=0", flag]);
+        let mut command = crate::process::program("case2code");
+        command.args(["make-test", &path(name), "--from", &file, "--held-out=0", flag]);
+        assert!(command.env_remove("CASE2CODE_SANDBOX").status().expect("it starts").success());
         rows(path(name).as_ref())
     };
     let unchecked = make("unchecked", "--seed=0");
     assert_eq!(unchecked[0]["id"], samples[0]["id"]);
-    assert_eq!(make("checked", "--sandbox=namespace"), unchecked[1..]);
+    assert_eq!(make("checked", &format!("--sandbox={}", testing::sandbox())), unchecked[1..]);
 }
 
 #[test]
@@ -241,7 +242,7 @@ fn two_evaluations_are_compared() {
         fs::write(&file, text).expect("a file");
         let out = folder.path().join(name).display().to_string();
         let file = file.display().to_string();
-        let flags = ["eval", "--data", &data, "--completions", &file, "--out", &out, "--sandbox", "namespace"];
+        let flags = ["eval", "--data", &data, "--completions", &file, "--out", &out];
         succeed(&[&flags[..], further].concat());
         out
     };
@@ -262,7 +263,7 @@ fn a_test_set_from_samples_can_be_evaluated() {
     let folder = tempfile::tempdir().expect("a folder");
     let path = |name: &str| folder.path().join(name).display().to_string();
     let (samples, test, twice) = (path("samples"), path("test.jsonl"), path("twice.jsonl"));
-    let sandbox = ["--sandbox", "namespace"];
+    let sandbox = ["--sandbox", testing::sandbox()];
     let run = ["run", "examples", "examples/functions.jsonl", "--writer", "builtin", "--out", &samples];
     succeed(&[&run[..], &sandbox].concat());
     let make = |out: &str| ["make-test", out, "--from", &samples, "--n", "9"].map(str::to_owned);

@@ -36,7 +36,7 @@ fn set(out: &Path, file: &str, key: &str, value: Value) {
 }
 
 fn eval(out: &Path, flags: &[&str], exit_code: i32) -> Output {
-    let fixed = ["eval", "--data=test.jsonl", "--sandbox=namespace", "--out"];
+    let fixed = ["eval", "--data=test.jsonl", "--out"];
     let output = program("case2code").current_dir(fixtures()).args(fixed).arg(out).args(flags).output().expect("eval");
     assert_eq!(output.status.code(), Some(exit_code), "{out:?}: {}", String::from_utf8_lossy(&output.stderr));
     output

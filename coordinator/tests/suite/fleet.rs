@@ -15,7 +15,7 @@ const DEADLINE: Duration = Duration::from_secs(900);
 #[test]
 fn a_worker_can_be_stopped_while_it_starts() {
     let no_broker = ["--run", "early", "--amqp-url", "amqp://127.0.0.1:1/%2f", "--startup-wait", "60"];
-    for (name, flags) in [("worker-llm", ["--writer", "builtin"]), ("worker-exec", ["--sandbox", "namespace"])] {
+    for (name, flags) in [("worker-llm", ["--writer", "builtin"]), ("worker-exec", ["--sandbox", testing::sandbox()])] {
         let address = format!("127.0.0.1:{}", crate::broker::free_port());
         let mut worker = Running::start(name, &[&flags[..], &no_broker, &["--metrics-addr", &address]].concat());
         wait_until("it listens", DEADLINE, || std::net::TcpStream::connect(&address).is_ok());
@@ -78,7 +78,7 @@ fn a_fleet_can_be_watched() {
     assert!(status()["sink"].is_null());
 
     let _writer = Running::start("worker-llm", &[&["--writer=builtin"][..], &run].concat());
-    let flags = ["--sandbox=namespace", "--slots=1", "--sandbox-programs=1", "--metrics-addr", &address];
+    let flags = ["--slots=1", "--sandbox-programs=1", "--metrics-addr", &address];
     let _executor = Running::start("worker-exec", &[&flags[..], &run].concat());
     succeed(&[&["sink", "--out", &text("out")][..], &run].concat());
     wait_until("the status shows the end", DEADLINE, || {
@@ -113,12 +113,12 @@ fn a_fleet_writes_the_same_bytes_as_one_process() {
     let input = input.to_str().expect("a plain path");
     let (alone, fleet, state, url) = (text("alone"), text("fleet"), text("state"), broker.url());
     let shard = ["--shard-size", "40"];
-    let alone_flags = ["run", input, "--out", &alone, "--writer", "builtin", "--sandbox", "namespace"];
+    let alone_flags = ["run", input, "--out", &alone, "--writer", "builtin", "--sandbox", testing::sandbox()];
     succeed(&[&alone_flags[..], &shard].concat());
 
     let run = ["--run", "test", "--amqp-url", &url];
     let submit_flags = [&["submit", input, "--state", &state][..], &run, &shard].concat();
-    let exec_flags = [&["--sandbox", "namespace", "--slots", "1"][..], &run].concat();
+    let exec_flags = [&["--sandbox", testing::sandbox(), "--slots", "1"][..], &run].concat();
     let upload = format!("file://{}", text("uploaded/test"));
     let sink_flags = [&["sink", "--out", &upload, "--work-dir", &fleet][..], &run].concat();
     let fleet = text("fleet/test");
@@ -196,7 +196,7 @@ fn a_restarted_sink_has_the_metrics_of_its_finished_run() {
     let folder = tempfile::tempdir().expect("a folder");
     let text = |name: &str| folder.path().join(name).display().to_string();
     corpus(folder.path(), 3);
-    succeed(&["run", &text("corpus.jsonl"), "--out", &text("out"), "--writer=builtin", "--sandbox=namespace"]);
+    succeed(&["run", &text("corpus.jsonl"), "--out", &text("out"), "--writer=builtin"]);
     let address = format!("127.0.0.1:{}", crate::broker::free_port());
     let flags = ["--run=ended", "--amqp-url", &Broker::shared().url(), "--stay", "--metrics-addr", &address];
     let _sink = Running::start("case2code", &[&["sink", "--out", &text("out")][..], &flags].concat());

@@ -8,7 +8,7 @@ use serde_json::json;
 
 use crate::process::{command, corpus, counts, crash, expect_exit, parts};
 
-const RUN: &str = "run corpus.jsonl --writer builtin --sandbox namespace --mutants 10";
+const RUN: &str = "run corpus.jsonl --writer builtin --mutants 10";
 
 /// A folder with a finished run `out` of seven shards.
 fn finished_run() -> tempfile::TempDir {
@@ -45,8 +45,8 @@ fn the_folder_of_a_killed_command_is_refused_by_all_others() {
     for file in ["test.jsonl", "completions.jsonl"] {
         fs::copy(evaluations.join(file), folder.join(file)).expect("a file");
     }
-    let solve = "solve out --completions answers.jsonl --no-improve --sandbox namespace";
-    let eval = "eval --data test.jsonl --completions completions.jsonl --sandbox namespace";
+    let solve = "solve out --completions answers.jsonl --no-improve";
+    let eval = "eval --data test.jsonl --completions completions.jsonl";
     // Each command, where it is killed, and settings that it must refuse afterwards.
     let commands = [
         (&*format!("{RUN} --shard-size 2"), "shard.done=2", &["--format jsonl", "--max-functions 2"][..]),

@@ -18,7 +18,6 @@ use std::{
 use basics::random::Random;
 
 use crate::{
-    broker::Broker,
     operator::{Kind, Operator, Place},
     process::parts,
     review::Scene,
@@ -209,7 +208,7 @@ fn nothing_that_was_collected_for_a_deleted_output_is_used() {
 
 #[test]
 fn every_history_ends_with_the_files_of_a_clean_run() {
-    let _broker = Broker::shared();
+    testing::need(testing::Need::RabbitMq);
     let seeds = std::env::var("HISTORIES").unwrap_or("6..14".into());
     let (first, end) = seeds.split_once("..").expect("a range");
     let (mut clean, mut failed) = (CleanRuns::default(), Vec::new());

@@ -219,8 +219,7 @@ fn benchmarks_test_sets_and_samples_come_from_the_hub() {
         json!({"id": "f.py:1", "completion": "def twice(n): return 2 * n + 7"}).to_string(),
     );
     for (out, data) in [("e1", "a/test"), ("e2", "a/test/data/test.jsonl")] {
-        let eval =
-            format!("eval --data hf://datasets/{data} --completions answers.jsonl --sandbox namespace --out {out}");
+        let eval = format!("eval --data hf://datasets/{data} --completions answers.jsonl --out {out}");
         assert!(hub.expect(0, &eval, &[]).0.contains("1 correct"));
     }
 }

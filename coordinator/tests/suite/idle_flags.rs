@@ -126,7 +126,7 @@ fn output_of(folder: &Path, line: &str) -> Vec<Vec<u8>> {
     let url = chat::serve(complete);
     let _ = fs::remove_dir_all(folder.join("OUT"));
     let mut command = command(folder, &line.replace("MODEL", &format!("--model m --llm-url {url}")));
-    let output = command.env("CASE2CODE_SANDBOX", "namespace").output().expect("it starts");
+    let output = command.env("CASE2CODE_SANDBOX", testing::sandbox()).output().expect("it starts");
     assert!(output.status.success(), "{line}: {}", String::from_utf8_lossy(&output.stderr));
     let mut all = std::mem::take(&mut *requests.lock().expect("no panic"));
     all.sort();
@@ -150,7 +150,7 @@ fn each_probed_flag_changes_the_output() {
     write("functions.jsonl", &format!("{}\n{}\n", function("even"), function("odd")));
     let test_set = fs::read_to_string(repository().join("coordinator/tests/interface/evaluations/test.jsonl"));
     write("test.jsonl", test_set.expect("a file").lines().next().expect("an item"));
-    expect_exit(0, folder, "vary --size small --n 1 --sandbox namespace --out samples");
+    expect_exit(0, folder, "vary --size small --n 1 --out samples");
 
     let mut usual = BTreeMap::new();
     for (line, probes) in PROBES {
@@ -171,7 +171,7 @@ fn an_idle_flag_leaves_the_help_and_gives_a_warning() {
     let folder = tempfile::tempdir().expect("a folder");
     assert!(!listed("vary --help", "      --").iter().any(|flag| flag == "mutants" || flag == "metrics-addr"));
     fs::write(folder.path().join("fleet.toml"), "stability = false\nmetrics_addr = '127.0.0.1:0'\n").expect("a file");
-    let line = "vary --size small --n 1 --sandbox namespace --out out --mutants=5 --config fleet.toml";
+    let line = "vary --size small --n 1 --out out --mutants=5 --config fleet.toml";
     let said = expect_exit(0, folder.path(), line);
     assert!(said.contains("--mutants has no effect in `vary`") && said.matches("no effect").count() == 1, "{said}");
     let said = expect_exit(2, folder.path(), "eval --data none --out none --completions none --temperature 1");

@@ -1,4 +1,4 @@
-//! Tests `doctor`, signals and resource limits. Needs a Docker engine.
+//! Tests `doctor`, signals and resource limits.
 
 use std::{
     io::{BufRead, BufReader, Write},
@@ -12,6 +12,7 @@ const NOWHERE: &str = "unix:///nowhere/docker.sock";
 
 fn doctor(flags: &[&str], docker_host: Option<&str>) -> Output {
     let mut command = program("case2code");
+    command.env_remove("CASE2CODE_SANDBOX");
     command.arg("doctor").args(flags).args(["--amqp-url", "amqp://127.0.0.1:1/%2f"]).env_remove("DOCKER_HOST");
     command.envs(docker_host.map(|host| ("DOCKER_HOST", host))).output().expect("case2code starts")
 }
@@ -27,7 +28,10 @@ fn has_line(output: &Output, words: &[&str]) -> bool {
 
 #[test]
 fn doctor_lists_what_works_and_what_is_missing() {
-    let python = ["--python", "/usr/bin/python3"];
+    testing::need(testing::Need::Docker);
+    testing::need(testing::Need::Namespaces);
+    testing::need(testing::Need::Landlock);
+    let python = ["--python", testing::python()];
     let none = ["--python", "/nowhere/python3"];
     type Case<'a> = (&'a [&'a str], Option<&'a str>, i32, &'a [&'a [&'a str]]);
     let cases: [Case<'_>; 5] = [
@@ -77,12 +81,14 @@ fn doctor_lists_what_works_and_what_is_missing() {
 
 #[test]
 fn a_machine_without_docker_and_user_namespaces_uses_the_weaker_sandbox() {
+    testing::need(testing::Need::Namespaces);
+    testing::need(testing::Need::Landlock);
     // The limit applies to everything inside the new namespace.
     let forbid = "echo 0 >/proc/sys/user/max_user_namespaces && exec \"$0\" \"$@\"";
     let case2code = |arguments: &[&str]| {
         let mut command = Command::new("unshare");
         command.args(["--map-root-user", "sh", "-c", forbid]).arg(program("case2code").get_program()).args(arguments);
-        command.args(["--python", "/usr/bin/python3"]).env("DOCKER_HOST", NOWHERE).output().expect("unshare starts")
+        command.args(["--python", testing::python()]).env("DOCKER_HOST", NOWHERE).output().expect("unshare starts")
     };
     let doctor = case2code(&["doctor", "--amqp-url", "amqp://127.0.0.1:1/%2f"]);
     assert_eq!(doctor.status.code(), Some(0), "{doctor:?}");
@@ -97,7 +103,7 @@ fn a_machine_without_docker_and_user_namespaces_uses_the_weaker_sandbox() {
     let output = case2code(&[&run[..], &[&weaker.display().to_string()]].concat());
     assert!(output.status.success(), "{output:?}");
     assert_eq!(String::from_utf8_lossy(&output.stderr).matches("weaker sandbox").count(), 1, "{output:?}");
-    let more = [&usual.display().to_string(), "--sandbox", "namespace", "--python", "/usr/bin/python3"];
+    let more = [&usual.display().to_string(), "--sandbox", "namespace", "--python", testing::python()];
     succeed(&[&run[..], &more].concat());
     assert!(!parts(&usual).is_empty() && parts(&weaker) == parts(&usual), "the sandboxes gave different samples");
 }
@@ -105,6 +111,7 @@ fn a_machine_without_docker_and_user_namespaces_uses_the_weaker_sandbox() {
 /// This must also work while the filter waits for input.
 #[test]
 fn a_signal_ends_a_filter_and_removes_its_containers() {
+    testing::need(testing::Need::Docker);
     let mut command = program("case2code");
     command.args(["execute", "--sandbox", "docker", "--slots", "1"]).env("RUST_LOG", "info");
     command.stdin(Stdio::piped()).stdout(Stdio::null()).stderr(Stdio::piped());

@@ -3,8 +3,6 @@
 
 #![allow(clippy::expect_used, missing_docs, reason = "a test fails by panicking")]
 
-#[path = "../../../crates/queue/tests/broker/mod.rs"]
-mod broker;
 #[path = "../../../worker-llm/tests/chat/mod.rs"]
 mod chat;
 #[path = "../process/mod.rs"]
@@ -61,3 +59,5 @@ mod uploads;
 mod variants;
 mod view;
 mod wide;
+
+use testing::broker;

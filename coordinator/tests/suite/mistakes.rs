@@ -2,7 +2,6 @@
 
 use std::{
     fs::{self, File},
-    sync::Arc,
     time::Duration,
 };
 
@@ -15,10 +14,10 @@ use crate::{
 
 const DEADLINE: Duration = Duration::from_secs(180);
 const WRITER: &str = "worker-llm --writer builtin";
-const EXECUTOR: &str = "worker-exec --sandbox namespace --slots 1";
+const EXECUTOR: &str = "worker-exec --slots 1";
 
 struct Fleet {
-    broker: Arc<Broker>,
+    broker: Broker,
     folder: tempfile::TempDir,
     run: &'static str,
 }

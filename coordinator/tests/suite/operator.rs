@@ -15,7 +15,7 @@ use crate::{
     review::Scene,
 };
 
-const SANDBOX: &str = "--sandbox namespace --python /usr/bin/python3 --slots 1 --mutants 0 --stability false";
+const SANDBOX: &str = "--slots 1 --mutants 0 --stability false";
 const DEADLINE: Duration = Duration::from_secs(120);
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]

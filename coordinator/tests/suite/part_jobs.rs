@@ -20,7 +20,7 @@ fn parts_that_are_killed_or_repeated_write_the_files_of_a_whole_run() {
     let folder = temporary.path();
     let rows = fs::read_to_string(corpus(folder, 14)).expect("a corpus");
     fs::write(folder.join("corpus.jsonl"), rows.repeat(2)).expect("a corpus");
-    let run = "run corpus.jsonl --shard-size 4 --validation 0.4 --writer builtin --sandbox namespace --mutants 5";
+    let run = "run corpus.jsonl --shard-size 4 --validation 0.4 --writer builtin --mutants 5";
     let part = |number: u32| format!("{run} --out out --parts 3 --part {number}");
     expect_exit(0, folder, &format!("{run} --out whole"));
 
@@ -52,7 +52,7 @@ fn parts_collect_first_and_then_wait_for_nobody() {
     for name in ["a.jsonl", "b.jsonl"] {
         fs::write(folder.join(name), &rows).expect("a corpus");
     }
-    let (collect, execute) = ("run a.jsonl b.jsonl --shard-size 4", "--writer builtin --sandbox namespace --mutants 5");
+    let (collect, execute) = ("run a.jsonl b.jsonl --shard-size 4", "--writer builtin --mutants 5");
     let part =
         |number: u32, more: &str| format!("{collect} --out out --parts 2 --part {number} --shared-index index {more}");
     expect_exit(0, folder, &format!("{collect} --out whole {execute}"));

@@ -18,12 +18,12 @@ fn three_parts_write_the_same_bytes_as_one() {
     fs::write(text("corpus.jsonl"), rows.repeat(2)).expect("a corpus");
     let (input, alone, out, work, url) = (text("corpus.jsonl"), text("alone"), text("out"), text("work"), broker.url());
     let collect = [&input, "--shard-size", "10", "--validation", "0.4", "--near-duplicates", "0.9"];
-    succeed(&[&["run", "--out", &alone, "--writer", "builtin", "--sandbox", "namespace"][..], &collect].concat());
+    succeed(&[&["run", "--out", &alone, "--writer", "builtin"][..], &collect].concat());
 
     let run = ["--run", "split", "--parts", "3", "--amqp-url", &url];
     assert_eq!(case2code(&[&["sink", "--out", &out][..], &run].concat()).status.code(), Some(2), "no --part");
     let _writer = Running::start("worker-llm", &[&["--writer", "builtin"][..], &run].concat());
-    let _executor = Running::start("worker-exec", &[&["--sandbox", "namespace"][..], &run].concat());
+    let _executor = Running::start("worker-exec", &[&["--sandbox", testing::sandbox()][..], &run].concat());
     for part in ["2", "0", "1"] {
         assert!(!folder.path().join("out/run.json").exists(), "the run is complete without part {part}");
         succeed(&[&["submit", "--part", part, "--state", &text(part)][..], &collect, &run].concat());
@@ -57,7 +57,7 @@ fn parts_with_a_shared_index_divide_the_files_and_pay_for_no_duplicate() {
     fs::write(folder.join("a.jsonl"), format!("{half}{}", " ".repeat(rows.len()))).expect("a corpus");
     fs::write(folder.join("b.jsonl"), format!("{rows}{}", " ".repeat(half.len()))).expect("a corpus");
     let collect = "a.jsonl b.jsonl --shard-size 4";
-    expect_exit(0, folder, &format!("run {collect} --out alone --writer builtin --sandbox namespace"));
+    expect_exit(0, folder, &format!("run {collect} --out alone --writer builtin"));
 
     let run = format!("--run divided --parts 3 --amqp-url {url}");
     let submit = |part| format!("submit {collect} {run} --part {part} --state {part} --shared-index shared");
@@ -73,7 +73,7 @@ fn parts_with_a_shared_index_divide_the_files_and_pay_for_no_duplicate() {
     processes.push(start(submit(1)));
     let flags: Vec<&str> = run.split(' ').collect();
     let _writer = Running::start("worker-llm", &[&["--writer", "builtin"][..], &flags].concat());
-    let _executor = Running::start("worker-exec", &[&["--sandbox", "namespace"][..], &flags].concat());
+    let _executor = Running::start("worker-exec", &[&["--sandbox", testing::sandbox()][..], &flags].concat());
     processes.extend((0..3).map(|part| start(format!("sink {run} --part {part} --out out --work-dir work"))));
     processes.iter_mut().for_each(|process| assert_eq!(process.wait(DEADLINE), Some(0)));
     let (alone, divided) = (counts(&folder.join("alone")), counts(&folder.join("out")));

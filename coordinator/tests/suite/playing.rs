@@ -81,7 +81,7 @@ fn scene() -> (tempfile::TempDir, String, Arc<AtomicUsize>) {
         std::future::ready(response.map_or(refusal, |it| (StatusCode::OK, it.to_string())))
     };
     let url = chat::serve(complete);
-    (folder, format!("--llm-url {url} --model m --sandbox namespace"), answers)
+    (folder, format!("--llm-url {url} --model m"), answers)
 }
 
 fn rows(file: std::path::PathBuf) -> Vec<Value> {

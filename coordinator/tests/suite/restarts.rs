@@ -9,14 +9,13 @@ use std::{
 use serde_json::{Value, json};
 
 use crate::{
-    broker::Broker,
     histories::{delete_visible, scene, write_corpus},
     operator::{Kind, Operator, Place},
     process::{Running, command, counts, crash, expect_exit, parts, wait_until},
     review::Scene,
 };
 
-const BUILTIN: &str = "run corpus --writer builtin --sandbox namespace --mutants 0 --shard-size 2 --out out";
+const BUILTIN: &str = "run corpus --writer builtin --mutants 0 --shard-size 2 --out out";
 const NO_REFUSAL: [&str; 0] = [];
 
 fn operator(scene: &Scene, kind: Kind, has_batches: bool) -> Operator<'_> {
@@ -26,7 +25,7 @@ fn operator(scene: &Scene, kind: Kind, has_batches: bool) -> Operator<'_> {
 
 #[test]
 fn a_deleted_trial_leaves_neither_its_items_nor_its_settings() {
-    let _broker = Broker::shared();
+    testing::need(testing::Need::RabbitMq);
     for (kind, stop) in [(Kind::SharedIndex, "shard.done=1"), (Kind::Whole, "shard.done=1"), (Kind::Fleet, "")] {
         let (scene, _) = scene();
         let mut whole = operator(&scene, kind, false);
@@ -152,7 +151,7 @@ fn solve_and_vary_notice_lost_files_and_start_anew_in_an_emptied_folder() {
     assert_eq!(operator(&scene, Kind::Whole, false).complete(), NO_REFUSAL);
     let solve = format!("solve out --attempts 1 --no-improve --model any --llm-url {}", scene.url);
     for (name, line, stop) in [("solved", &*solve, "solve.part_done=1"), ("varied", "vary --n 6", "journal.synced=1")] {
-        let line = format!("{line} --sandbox namespace --out {name}");
+        let line = format!("{line} --out {name}");
         let out = scene.path().join(name);
         crash(scene.path(), &line, stop);
         fs::remove_dir_all(out.join("data")).expect("a folder");
@@ -167,7 +166,7 @@ fn solve_and_vary_notice_lost_files_and_start_anew_in_an_emptied_folder() {
 fn eval_names_old_answers_and_forgets_them_with_its_output() {
     let (scene, _) = scene();
     assert_eq!(operator(&scene, Kind::Whole, false).complete(), NO_REFUSAL);
-    let line = format!("eval --data out --out scores --sandbox namespace --model any --llm-url {}", scene.url);
+    let line = format!("eval --data out --out scores --model any --llm-url {}", scene.url);
     let names_old_answers = || expect_exit(0, scene.path(), &line).contains("6 answers are old");
     assert_eq!([names_old_answers(), names_old_answers()], [false, true]);
     delete_visible(&scene.path().join("scores"));

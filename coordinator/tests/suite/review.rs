@@ -101,7 +101,7 @@ impl Scene {
     }
 
     pub fn line(&self, out: &str, flags: &str) -> String {
-        format!("run code.py --out {out} --sandbox namespace --model any --llm-url {} {flags}", self.url)
+        format!("run code.py --out {out} --model any --llm-url {} {flags}", self.url)
     }
 
     pub fn run(&self, out: &str, flags: &str) -> Vec<Sample> {
@@ -292,7 +292,7 @@ fn functions_that_the_rules_reject_anyway_cost_no_tokens() {
 fn without_model(code: &str) -> (BTreeMap<String, Sample>, BTreeMap<String, Reason>, tempfile::TempDir) {
     let folder = tempfile::tempdir().expect("a folder");
     fs::write(folder.path().join("code.py"), code).expect("a file");
-    expect_exit(0, folder.path(), "run code.py --out out --sandbox namespace --writer builtin");
+    expect_exit(0, folder.path(), "run code.py --out out --writer builtin");
     let out = folder.path().join("out");
     let samples = read_samples(&out).expect("samples").into_iter().map(|it| (it.function_name.clone(), it));
     let rejections = read_rejections(&out).expect("rejections").into_iter();

@@ -37,10 +37,7 @@ fn server(scene: &Scene) -> (String, Seen) {
 fn each_role_has_its_own_server_key_and_price() {
     let scene = scene();
     let [writer, reviewer, reader] = [(); 3].map(|()| server(&scene));
-    let line = format!(
-        "run code.py --out out --sandbox namespace --review on --model w --price 0,1000 --llm-url {}",
-        writer.0
-    );
+    let line = format!("run code.py --out out --review on --model w --price 0,1000 --llm-url {}", writer.0);
     let run = |reviewer_flags: &str| {
         let mut run = command(scene.path(), &line);
         run.args(["--reviewer", &format!("--llm-url {} {reviewer_flags}", reviewer.0)]);
@@ -92,7 +89,7 @@ fn a_fleet_names_a_role_that_nobody_serves() {
     let (run, out) = (["--run", "roles", "--amqp-url", &url], scene.path().join("out"));
     expect_exit(0, scene.path(), &format!("submit code.py --state state {}", run.join(" ")));
     let mut sink = Running::start("case2code", &[&["sink", "--out", out.to_str().expect("a path")][..], &run].concat());
-    let mut workers = vec![Running::start("worker-exec", &[&["--sandbox", "namespace"][..], &run].concat())];
+    let mut workers = vec![Running::start("worker-exec", &[&["--sandbox", testing::sandbox()][..], &run].concat())];
     let (llm_url, seen) = server(&scene);
     let keys = [("OPENAI_API_KEY", "w"), ("CASE2CODE_REVIEWER_API_KEY", "r"), ("CASE2CODE_READER_API_KEY", "b")];
     for (role, model) in [("writer", "any"), ("reviewer", "r"), ("reader", "b")] {
@@ -110,7 +107,7 @@ fn a_fleet_names_a_role_that_nobody_serves() {
     assert!(seen.iter().all(|it| allowed.contains(it)), "a key has gone to another role: {seen:?}");
     let direct = scene.path().join("direct");
     let [code, direct_text] = [&scene.path().join("code.py"), &direct].map(|path| path.display().to_string());
-    let flags = ["--sandbox=namespace", "--review=on", "--model=any", "--reviewer=--model r", "--reader=--model b"];
+    let flags = ["--review=on", "--model=any", "--reviewer=--model r", "--reader=--model b"];
     succeed(&[&["run", &code, "--out", &direct_text, "--llm-url", &scene.url][..], &flags].concat());
     assert!(parts(&out) == parts(&direct), "the data differs");
 }

@@ -1,4 +1,4 @@
-//! Tests `case2code run` and the filters as processes, with the builtin writer and the namespace sandbox.
+//! Tests `case2code run` and the filters as processes, with the builtin writer.
 
 use std::{path::Path, time::Duration};
 
@@ -8,7 +8,7 @@ const DEADLINE: Duration = Duration::from_secs(900);
 
 fn run_flags<'a>(input: &'a Path, out: &'a Path, more: &[&'a str]) -> Vec<&'a str> {
     let text = |path: &'a Path| path.to_str().expect("a plain path");
-    let mut flags = vec!["run", text(input), "--out", text(out), "--writer", "builtin", "--sandbox", "namespace"];
+    let mut flags = vec!["run", text(input), "--out", text(out), "--writer", "builtin"];
     flags.extend(["--format", "jsonl", "--shard-size", "40"]);
     flags.extend(more);
     flags
@@ -142,7 +142,7 @@ fn the_stages_as_filters_give_the_same_samples_as_a_run() {
     };
     write("functions", succeed(&["collect", input.to_str().expect("plain")]));
     write("inputs", succeed(&["write-inputs", "--writer", "builtin", &step("functions")]));
-    write("outcomes", succeed(&["execute", "--sandbox", "namespace", &step("inputs")]));
+    write("outcomes", succeed(&["execute", &step("inputs")]));
     let samples = succeed(&["assemble", &step("outcomes")]).stdout;
     let run: Vec<u8> =
         parts(&out).into_iter().filter(|(name, _)| name.starts_with("data/")).flat_map(|(_, b)| b).collect();
@@ -158,11 +158,7 @@ fn errors_name_the_setting_and_have_the_right_exit_code() {
     let cases: &[(&[&str], i32, &str)] = &[
         (&["run", "/nowhere.jsonl", "--out", out, "--writer", "builtin"], 3, "/nowhere.jsonl"),
         (&["run", input, "--out", out, "--llm-url", "http://127.0.0.1:1/v1"], 3, "--llm-url"),
-        (
-            &["run", input, "--out", out, "--writer", "builtin", "--sandbox", "namespace", "--python", "/no/python"],
-            3,
-            "--python",
-        ),
+        (&["run", input, "--out", out, "--writer", "builtin", "--python", "/no/python"], 3, "--python"),
         (
             &["submit", input, "--run", "x", "--state", out, "--amqp-url", "amqp://127.0.0.1:1", "--startup-wait", "1"],
             3,

@@ -52,7 +52,7 @@ def slow(n):
 
 fn run(input: &Path, out: &Path, flags: &[&str]) {
     let [input, out] = [input, out].map(|path| path.to_str().expect("a plain path"));
-    let fixed = ["run", input, "--out", out, "--writer", "builtin", "--sandbox", "namespace", "--format", "jsonl"];
+    let fixed = ["run", input, "--out", out, "--writer", "builtin", "--format", "jsonl"];
     succeed(&[&fixed[..], flags].concat());
 }
 
@@ -98,7 +98,7 @@ fn the_samples_of_the_examples_have_fair_tests() {
     let output = benchmark
         .arg(out)
         .env("CASE2CODE_BIN", programs)
-        .env("CASE2CODE_SANDBOX", "namespace")
+        .env("CASE2CODE_SANDBOX", testing::sandbox())
         .output()
         .expect("Python");
     assert!(output.status.success(), "{}", String::from_utf8_lossy(&[output.stdout, output.stderr].concat()));

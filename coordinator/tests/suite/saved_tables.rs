@@ -137,7 +137,7 @@ fn a_batch_has_short_ids_and_names_the_error_if_every_request_has_failed() {
         let rows = ids.iter().zip(responses).map(|(id, response)| json!({"custom_id": id, "response": response}));
         write_lines(&folder.join("answers.jsonl"), rows);
         _ = fs::remove_dir_all(folder.join("solved"));
-        expect_exit(code, folder, "solve out --completions answers.jsonl --sandbox namespace --out solved")
+        expect_exit(code, folder, "solve out --completions answers.jsonl --out solved")
     };
     assert!(solve(2, [refused.clone(), refused]).contains("no such parameter"));
     solve(0, [answer(TWICE, "stop"), answer("def", "content_filter")]);

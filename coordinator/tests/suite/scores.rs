@@ -48,7 +48,7 @@ fn tasks() -> tempfile::TempDir {
 }
 
 fn result(folder: &Path, line: &str, out: &str) -> Value {
-    expect_exit(0, folder, &format!("{line} --sandbox namespace --out {out}"));
+    expect_exit(0, folder, &format!("{line} --out {out}"));
     let (file, place) =
         if line.starts_with("solve") { ("run.json", "/counts/result") } else { ("summary.json", "/result") };
     let all: Value = serde_json::from_slice(&fs::read(folder.join(out).join(file)).expect("a file")).expect("JSON");

@@ -14,6 +14,7 @@ use crate::serve::Server;
 
 #[test]
 fn scripts_run_as_in_sandbox_fusion() {
+    testing::need(testing::Need::Namespaces);
     let server = Server::start(&[]);
     let cases = [
         ("print(input())", "Success", json!(0), "hello\n", ""),
@@ -80,7 +81,8 @@ fn scripts_that_hang_leave_a_sandbox_for_others() {
 
 #[test]
 fn contest_idioms_behave_as_in_plain_python() {
-    let (python, stdin) = ("/usr/bin/python3", "3\n1 2 3\n");
+    testing::need(testing::Need::Namespaces);
+    let (python, stdin) = (testing::python(), "3\n1 2 3\n");
     let server = Server::start(&["--python", python, "--slots", "1"]);
     let idioms: Vec<_> =
         include_str!("contest-idioms.txt").split("### ").filter_map(|it| it.split_once('\n')).collect();

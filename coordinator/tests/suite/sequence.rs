@@ -30,7 +30,7 @@ fn lines(out: &Path) -> Vec<Value> {
 fn variants_are_not_made_again_from_a_table_that_another_program_has_saved() {
     let folder = folder_with("ship.py", SWITCHED);
     let vary = |inputs: &str, out: &str| {
-        expect_exit(0, folder.path(), &format!("vary {inputs} --n 3 --format jsonl --sandbox namespace --out {out}"));
+        expect_exit(0, folder.path(), &format!("vary {inputs} --n 3 --format jsonl --out {out}"));
         lines(&folder.path().join(out))
     };
     let mut first = vary("mine", "first");
@@ -50,7 +50,7 @@ fn variants_are_not_made_again_from_a_table_that_another_program_has_saved() {
 fn a_file_and_its_folder_and_the_server_give_the_same_sequence() {
     let folder = folder_with("ship.py", &format!("\u{feff}{}", SWITCHED.replace('\n', "\r\n")));
     let vary = |flags: &str, out: &str| {
-        expect_exit(0, folder.path(), &format!("vary {flags} --seed 3 --format jsonl --sandbox namespace --out {out}"));
+        expect_exit(0, folder.path(), &format!("vary {flags} --seed 3 --format jsonl --out {out}"));
         lines(&folder.path().join(out))
     };
     let all = vary("mine --n 1000", "all");
@@ -59,7 +59,7 @@ fn a_file_and_its_folder_and_the_server_give_the_same_sequence() {
     fs::write(folder.path().join("mine/ship.py"), fs::read(folder.path().join("mine/ship.py")).expect("a file"))
         .expect("a file");
     assert_eq!(vary("mine --n 1000", "all"), all);
-    let refusal = expect_exit(2, folder.path(), "vary mine --start 99 --n 1 --sandbox namespace --out none");
+    let refusal = expect_exit(2, folder.path(), "vary mine --start 99 --n 1 --out none");
     assert!(refusal.contains(&format!("only {} variants", all.len())), "{refusal}");
     let report = fs::read_to_string(folder.path().join("all/report.html")).expect("a page");
     assert!(report.contains("<th>ship</th>") && !report.contains("selected"), "{report}");
@@ -97,7 +97,7 @@ fn a_fault_is_named_with_its_place_and_a_call() {
         ("def generate(", "def other(", vec!["mine/bad.py: ", "generate"]),
     ] {
         let folder = folder_with("bad.py", &SWITCHED.replace(old, new));
-        let message = expect_exit(2, folder.path(), "vary mine --n 1 --sandbox namespace --out out");
+        let message = expect_exit(2, folder.path(), "vary mine --n 1 --out out");
         assert!(expected.iter().all(|part| message.contains(part)), "{message}");
     }
 }
@@ -118,7 +118,7 @@ def generate(rng):
     return dict(numbers=rng.choices(range(9), k=rng.randint(1, 6)))
 ";
     let folder = folder_with("pad.py", text);
-    expect_exit(0, folder.path(), "vary mine --n 9 --sandbox namespace --out out");
+    expect_exit(0, folder.path(), "vary mine --n 9 --out out");
     let samples = read_samples(&folder.path().join("out")).expect("samples");
     assert!(samples.len() == 3 && samples.iter().any(|it| it.code.contains("other * 1")), "{samples:?}");
 }
@@ -126,7 +126,7 @@ def generate(rng):
 #[test]
 fn a_killed_vary_keeps_its_parts_and_two_halves_give_the_same_bytes() {
     let folder = tempfile::tempdir().expect("a folder");
-    let line = |range: &str, out: &str| format!("vary {range} --sandbox namespace --out {out}");
+    let line = |range: &str, out: &str| format!("vary {range} --out {out}");
     let (whole, parts_of) = ("--start 997 --n 6", |out: &str| parts(&folder.path().join(out)));
     expect_exit(0, folder.path(), &line(whole, "whole"));
     let killed =
@@ -161,7 +161,7 @@ fn run_python(script: &str) {
         .current_dir(repository())
         .env("PATH", format!("{program}:{}", std::env::var("PATH").unwrap_or_default()))
         .env("PYTHONPATH", repository().join("python"))
-        .env("CASE2CODE_SANDBOX", "namespace")
+        .env("CASE2CODE_SANDBOX", testing::sandbox())
         .output()
         .expect("it starts");
     let printed = [output.stdout, output.stderr].map(|bytes| String::from_utf8_lossy(&bytes).into_owned());
@@ -172,7 +172,7 @@ fn run_python(script: &str) {
 #[ignore = "it makes 10,000 variants"]
 fn no_variant_comes_twice_among_the_first_10_000() {
     let folder = tempfile::tempdir().expect("a folder");
-    expect_exit(0, folder.path(), "vary --n 10000 --sandbox namespace --out out");
+    expect_exit(0, folder.path(), "vary --n 10000 --out out");
     let samples = read_samples(&folder.path().join("out")).expect("samples");
     assert_eq!(samples.iter().map(|it| &it.code).collect::<HashSet<_>>().len(), 10_000);
 }

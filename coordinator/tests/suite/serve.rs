@@ -22,7 +22,7 @@ impl Server {
     }
 
     pub fn start_as(mut command: std::process::Command, arguments: &[&str]) -> Self {
-        command.args(["serve", "--address", "127.0.0.1:0", "--sandbox", "namespace"]).args(arguments);
+        command.args(["serve", "--address", "127.0.0.1:0"]).args(arguments);
         let mut process = Running(command.stdin(Stdio::piped()).stdout(Stdio::piped()).spawn().expect("it starts"));
         let mut line = String::new();
         let stdout = process.0.stdout.take().expect("it is piped");

@@ -33,7 +33,7 @@ const INITIALS: &str = "def initials(name):\n    return '.'.join(it[:1].upper() 
 fn dataset(folder: &Path, flags: &[&str]) -> Vec<Sample> {
     fs::write(folder.join("code.py"), CODE).expect("a file");
     let (code, out) = (text(folder, "code.py"), text(folder, "out"));
-    succeed(&[&["run", &code, "--out", &out, "--writer", "builtin", "--sandbox", "namespace"][..], flags].concat());
+    succeed(&[&["run", &code, "--out", &out, "--writer", "builtin"][..], flags].concat());
     read_samples(out.as_ref()).expect("samples")
 }
 
@@ -43,7 +43,7 @@ fn text(folder: &Path, name: &str) -> String {
 
 fn solve(folder: &Path, out: &str, flags: &[&str]) -> Vec<String> {
     let (dataset, out) = (text(folder, "out"), text(folder, out));
-    let fixed = ["solve", &dataset, "--out", &out, "--sandbox", "namespace", "--format", "jsonl"];
+    let fixed = ["solve", &dataset, "--out", &out, "--format", "jsonl"];
     fixed.iter().chain(flags).map(|it| (*it).to_owned()).collect()
 }
 
@@ -137,7 +137,7 @@ fn an_answer_that_only_passes_the_tests_improves_its_sample() {
     let (broker, run) = (Broker::shared(), ["--run", "solve"]);
     let url = broker.url();
     let run = [&run[..], &["--amqp-url", &url]].concat();
-    let _worker = Running::start("worker-exec", &[&["--sandbox", "namespace"][..], &run].concat());
+    let _worker = Running::start("worker-exec", &[&["--sandbox", testing::sandbox()][..], &run].concat());
     succeed(&solve(folder, "fleet", &[&["--completions", &file][..], &run].concat()));
     assert_eq!(files(&folder.join("fleet")), files(&out));
 }

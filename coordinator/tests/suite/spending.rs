@@ -87,8 +87,7 @@ fn complete(request: &Value) -> Value {
 
 fn flags<'a>(input: &'a Path, out: &'a Path, url: &'a str, more: &[&'a str]) -> Vec<&'a str> {
     let text = |path: &'a Path| path.to_str().expect("a plain path");
-    let mut flags =
-        vec!["run", text(input), "--out", text(out), "--writer", "openai", "--llm-url", url, "--sandbox", "namespace"];
+    let mut flags = vec!["run", text(input), "--out", text(out), "--writer", "openai", "--llm-url", url];
     flags.extend(["--format", "jsonl", "--shard-size", "20", "--concurrency", "2"]);
     flags.extend(more);
     flags

@@ -12,7 +12,7 @@ fn text(path: &Path) -> &str {
 
 fn run(folder: &Path, name: &str, more: &[&str]) -> std::path::PathBuf {
     let (input, out) = (corpus(folder, 60), folder.join(name));
-    let mut flags = vec!["run", text(&input), "--out", text(&out), "--writer", "builtin", "--sandbox", "namespace"];
+    let mut flags = vec!["run", text(&input), "--out", text(&out), "--writer", "builtin"];
     flags.extend(["--shard-size", "25", "--seed", "5"]);
     flags.extend(more);
     succeed(&flags);

@@ -14,14 +14,14 @@ use crate::{
 };
 
 fn vary(folder: &Path, flags: &str, out: &str) -> Vec<Sample> {
-    expect_exit(0, folder, &format!("vary {flags} --sandbox namespace --out {out}"));
+    expect_exit(0, folder, &format!("vary {flags} --out {out}"));
     read_samples(&folder.join(out)).expect("samples")
 }
 
 #[test]
 fn vary_needs_no_input_and_keeps_the_held_out_functions_apart() {
     let folder = tempfile::tempdir().expect("a folder");
-    let output = command(folder.path(), "vary --n 4 --sandbox namespace --out out").output().expect("it starts");
+    let output = command(folder.path(), "vary --n 4 --out out").output().expect("it starts");
     let samples = read_samples(&folder.path().join("out")).expect("samples");
     assert!(String::from_utf8_lossy(&output.stdout).contains(&samples[0].prompt));
     assert_eq!(samples.iter().map(|it| &it.traits.family).collect::<HashSet<_>>().len(), 4);
@@ -54,7 +54,7 @@ fn small_tasks_are_short_and_their_answers_win() {
         assert_eq!(server.verify(&json!(bare))["reward"], 1.0);
     }
     assert!(expect_exit(2, folder.path(), "vary --n 1 --hide-rules --out unfair").contains("--size small"));
-    expect_exit(2, folder.path(), "vary --n 88 --sandbox namespace --out listed");
+    expect_exit(2, folder.path(), "vary --n 88 --out listed");
 }
 
 #[test]
@@ -144,7 +144,7 @@ fn servers_share_a_curriculum_that_follows_the_rewards() {
 #[test]
 fn the_small_benchmark_has_its_own_tasks() {
     let folder = tempfile::tempdir().expect("a folder");
-    expect_exit(0, folder.path(), "benchmark --size small --rules 1 --sandbox namespace --out out");
+    expect_exit(0, folder.path(), "benchmark --size small --rules 1 --out out");
     let summary = fs::read(folder.path().join("out/summary.json")).expect("a file");
     let summary: Value = serde_json::from_slice(&summary).expect("JSON");
     // Other tasks make all published scores incomparable. If that is meant, name the new version in docs/upgrading.md.
@@ -166,7 +166,7 @@ fn two_runs_of_the_benchmark_are_compared() {
     let path = |name: &str| folder.path().join(name);
     let model = |answers: Vec<Value>| {
         let url = chat::saying(move |prompt| true_answer(&answers, prompt));
-        format!("--sandbox namespace --llm-url {url} --model m")
+        format!("--llm-url {url} --model m")
     };
     let benchmark = "benchmark --size small --rules 1";
     expect_exit(0, folder.path(), &format!("{benchmark} {} --out weak", model(Vec::new())));
@@ -198,14 +198,14 @@ fn two_runs_of_the_benchmark_are_compared() {
 fn the_benchmark_scores_a_model_and_the_baselines_by_rules() {
     let folder = tempfile::tempdir().expect("a folder");
     let read = |name: &str| fs::read_to_string(folder.path().join(name)).expect("a file");
-    expect_exit(0, folder.path(), "benchmark --sandbox namespace --out alone");
+    expect_exit(0, folder.path(), "benchmark --out alone");
     let tasks: Vec<Value> =
         read("alone/tasks.jsonl").lines().map(|it| serde_json::from_str(it).expect("a row")).collect();
     assert_eq!(tasks.len(), 200);
     // This model knows the tasks with up to 2 rules.
     let known = Vec::from_iter(tasks.into_iter().filter(|it| it["rules"].as_u64() <= Some(2)));
     let url = chat::saying(move |prompt| true_answer(&known, prompt));
-    expect_exit(0, folder.path(), &format!("benchmark --sandbox namespace --llm-url {url} --model m --out scored"));
+    expect_exit(0, folder.path(), &format!("benchmark --llm-url {url} --model m --out scored"));
     let [alone, scored] = ["alone", "scored"]
         .map(|it| serde_json::from_str::<Value>(&read(&format!("{it}/summary.json"))).expect("JSON"));
     assert_eq!([&alone["title"], &scored["title"]], ["The starter benchmark 82f2d709, prompts"; 2]);

@@ -8,6 +8,7 @@ fn with_program(program: &str) -> Command {
     let programs = Path::new(env!("CARGO_BIN_EXE_case2code")).parent().expect("a folder");
     let mut command = Command::new(program);
     command.env("PATH", format!("{}:{}", programs.display(), std::env::var("PATH").unwrap_or_default()));
+    command.env("CASE2CODE_SANDBOX", testing::sandbox());
     command
 }
 
@@ -25,7 +26,7 @@ fn the_commands_of_the_tutorial_work() {
         line.starts_with("case2code ") && !["--llm-url", " view ", "SOLVED"].iter().any(|it| line.contains(it))
     };
     for line in tutorial.lines().filter(is_run) {
-        check(with_program("sh").args(["-c", line]).current_dir(folder.path()).env("CASE2CODE_SANDBOX", "namespace"));
+        check(with_program("sh").args(["-c", line]).current_dir(folder.path()));
     }
     let [selected, train] = ["SELECTED", "TRAIN"].map(|name| counts(&folder.path().join(name))["samples"].as_u64());
     assert!(train > Some(20) && train < selected, "{train:?} of {selected:?}");
@@ -43,7 +44,7 @@ fn the_demo_prints_the_sample_of_the_readme() {
     let folder = tempfile::tempdir().expect("a folder");
     let mut make = with_program("make");
     make.args(["demo", "--assume-old=program", "PROGRAM=case2code", "LLM_URL="]).env("OUT", folder.path());
-    let output = make.current_dir(repository()).env("CASE2CODE_SANDBOX", "namespace").output().expect("make starts");
+    let output = make.current_dir(repository()).output().expect("make starts");
     let printed = String::from_utf8_lossy(&output.stdout);
     let readme = fs::read_to_string(repository().join("README.md")).expect("the README");
     for block in readme.split("```").skip(1).step_by(2).take(2) {

@@ -15,7 +15,7 @@ use crate::{
 const DEADLINE: Duration = Duration::from_secs(900);
 const RELEASES: [&str; 7] = ["a76d395", "8f9fe95", "962db55", "ea1dbf7", "878960a", "f286289", "ba0f5f8"];
 /// The command of `releases/record`.
-const RUN: &str = "run corpus --writer builtin --sandbox namespace --shard-size 4";
+const RUN: &str = "run corpus --writer builtin --shard-size 4";
 
 fn unpack(release: &str) -> TempDir {
     let folder = tempfile::tempdir().expect("a folder");
@@ -169,7 +169,7 @@ fn a_run_goes_on_if_its_benchmarks_now_include_the_folders_that_a_pattern_matche
         fs::write(file, json!({ "code": "def g(text): return text.title()" }).to_string()).expect("a file");
     };
     let flags = format!("--collect reference --shard-size 8 --decontaminate file://{}/benchmarks/*", folder.display());
-    let run = format!("run rows.jsonl --writer builtin --sandbox namespace --out out {flags}");
+    let run = format!("run rows.jsonl --writer builtin --out out {flags}");
     write("one.jsonl");
     crash(folder, &run, "shard.done=1");
     write("two.jsonl");
@@ -201,7 +201,7 @@ fn a_run_has_every_function_once_if_the_collector_finds_more_or_fewer() {
         let folder = tempfile::tempdir().expect("a folder");
         let (folder, out) = (folder.path(), folder.path().join("out"));
         let expected = corpus_with_methods(folder, 300, after);
-        let run = format!("run rows.jsonl --writer builtin --sandbox namespace --slots 1 --out out {flags}");
+        let run = format!("run rows.jsonl --writer builtin --slots 1 --out out {flags}");
         crash(folder, &format!("{run} --shard-size 16 --collect {before}"), "shard.done=2");
         let finished = ids(&out);
         edit(&out.join(".state/run.jsonl"), |event| {
@@ -239,8 +239,7 @@ fn a_fleet_has_every_function_once_if_the_collector_finds_more_or_fewer() {
             }
         });
         let start = |name, flags| Running::start(name, &format!("{flags} {run}").split(' ').collect::<Vec<_>>());
-        let _workers =
-            [start("worker-llm", "--writer builtin"), start("worker-exec", "--sandbox namespace --mutants 0")];
+        let _workers = [start("worker-llm", "--writer builtin"), start("worker-exec", "--mutants 0")];
         let mut sink = Running(command(folder, &format!("sink --out out {run}")).spawn().expect("it starts"));
         crash(folder, &format!("{submit} {again}"), "cursor.before_write=1");
         expect_exit(0, folder, &submit);

@@ -10,7 +10,7 @@ fn a_killed_run_goes_on_uploading_and_frees_its_disk() {
     let path = |name: &str| folder.path().join(name);
     let text = |name: &str| path(name).display().to_string();
     let input = corpus(folder.path(), 42).display().to_string();
-    let run = ["run", &input, "--writer", "builtin", "--sandbox", "namespace", "--shard-size", "7"];
+    let run = ["run", &input, "--writer", "builtin", "--shard-size", "7"];
     succeed(&[&run[..], &["--out", &text("local")]].concat());
     let (url, work) = (format!("file://{}", text("store")), text("work"));
     let upload = [&run[..], &["--out", &url, "--work-dir", &work]].concat();

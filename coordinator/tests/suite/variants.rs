@@ -32,7 +32,7 @@ fn samples(scene: &Scene, out: &str) -> Vec<Sample> {
 }
 
 fn vary(scene: &Scene, arguments: &str, out: &str) -> Vec<Sample> {
-    expect_exit(0, scene.path(), &format!("vary {arguments} --sandbox namespace --out {out}"));
+    expect_exit(0, scene.path(), &format!("vary {arguments} --out {out}"));
     samples(scene, out)
 }
 
@@ -191,7 +191,7 @@ fn a_dry_run_counts_variants_and_mistakes_are_named() {
     let text = String::from_utf8_lossy(&dry.stdout);
     assert!(text.contains("You write a family") && text.contains("up to 20 variants"), "{text}");
     assert!(expect_exit(2, scene.path(), &scene.line("out", "--variants 20")).contains("needs --derive"));
-    expect_exit(0, scene.path(), "run code.py --writer builtin --sandbox namespace --out plain");
+    expect_exit(0, scene.path(), "run code.py --writer builtin --out plain");
     assert!(expect_exit(2, scene.path(), "vary plain --n 5 --out more").contains("switched_code"));
 }
 

@@ -19,7 +19,7 @@ use runtime::{
     shutdown::CancellationToken,
     telemetry::Telemetry,
 };
-use sandbox::settings::{ExecSettings, SandboxChoice};
+use sandbox::settings::ExecSettings;
 use serde_json::Value;
 
 type Result<T = ()> = std::result::Result<T, Box<dyn std::error::Error>>;
@@ -27,7 +27,7 @@ type Result<T = ()> = std::result::Result<T, Box<dyn std::error::Error>>;
 fn exec(slots: usize) -> ExecSettings {
     ExecSettings {
         sandbox_programs: 20_000,
-        sandbox: SandboxChoice::Namespace,
+        sandbox: testing::sandbox().parse().expect("the name of a sandbox"),
         python: None,
         sandbox_image: String::new(),
         runtime: None,

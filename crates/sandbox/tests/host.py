@@ -15,7 +15,7 @@ import sys
 from pathlib import Path
 
 LIBC = ctypes.CDLL(None)
-SYSTEM_PYTHON = Path("/usr/bin/python3")
+SYSTEM_PYTHON = Path(sys.executable)
 # The numbers from here on came with Linux 5.1 or later: mount_setattr, close_range, clone3 and Landlock among them.
 FIRST_NEW_CALL = 424
 

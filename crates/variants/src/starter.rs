@@ -102,8 +102,11 @@ mod tests {
 
     #[tokio::test(flavor = "multi_thread")]
     async fn the_stored_surveys_are_current() -> anyhow::Result<()> {
-        let flags =
-            ExecSettings::augment_args(clap::Command::new("test")).get_matches_from(["test", "--sandbox=namespace"]);
+        let flags = ExecSettings::augment_args(clap::Command::new("test")).get_matches_from([
+            "test",
+            "--sandbox",
+            testing::sandbox(),
+        ]);
         let settings = ExecSettings::from_arg_matches(&flags)?;
         let (runner, lab) = (ProgramRunner::local(Arc::new(Executor::start(&settings).await?)), Lab::default());
         let (workshop, all) = (Workshop { runner: &runner, lab: &lab }, all());

@@ -2,12 +2,11 @@
 
 #![allow(clippy::expect_used, missing_docs, reason = "a test fails by panicking")]
 
-#[path = "../broker/mod.rs"]
-mod broker;
-
 mod consume;
 mod isolation;
 mod permissions;
 mod rabbitmq;
 mod repairs;
 mod settings;
+
+use testing::broker;

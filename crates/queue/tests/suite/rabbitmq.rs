@@ -379,6 +379,7 @@ async fn connecting_with_tls() {
 
 /// Creates an authority and a certificate for localhost in `folder`. Returns the broker's configuration.
 fn tls(folder: &std::path::Path, port: u16) -> String {
+    testing::need(testing::Need::OpenSsl);
     let openssl = |arguments: &str| {
         let mut command = std::process::Command::new("openssl");
         let output = command.args(arguments.split(' ')).current_dir(folder).output().expect("openssl is installed");

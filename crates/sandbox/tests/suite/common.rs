@@ -10,6 +10,7 @@ use records::{Function, GeneratedInputs, Generation, WriteMethod};
 use sandbox::{ExecSettings, Executor, settings::SandboxChoice};
 use serde::Deserialize;
 use serde_json::{Map, Value, json};
+use testing::{Need, need};
 
 /// Base image of the docker backend. Attacks without protection run in it, too.
 pub const IMAGE: &str = "python:3.13-slim-trixie";
@@ -114,15 +115,26 @@ pub fn behaviours() -> Vec<Case> {
     folders("cases").into_iter().map(case).collect()
 }
 
-/// Settings for one program at a time, with short limits.
+/// The sandbox for tests that only need some sandbox.
+pub fn any_sandbox() -> SandboxChoice {
+    testing::sandbox().parse().expect("the name of a sandbox")
+}
+
+/// Settings for one program at a time, with short limits. Leaves the test out if this machine lacks the sandbox.
 pub fn settings(sandbox: SandboxChoice) -> ExecSettings {
+    match sandbox {
+        SandboxChoice::Docker => need(Need::Docker),
+        SandboxChoice::Namespace => need(Need::Namespaces),
+        SandboxChoice::Process => need(Need::Landlock),
+        _ => {}
+    }
     // `deploy/tests/gvisor` sets this.
     let runtime = std::env::var("TEST_RUNTIME").ok().filter(|_| sandbox == SandboxChoice::Docker);
     ExecSettings {
         sandbox_programs: 20_000,
         sandbox,
         // An ordinary user must be able to run it too.
-        python: Some("/usr/bin/python3".into()),
+        python: Some(testing::python().into()),
         sandbox_image: IMAGE.into(),
         runtime,
         slots: Some(1),

@@ -63,8 +63,10 @@ async fn check_program(settings: &ExecSettings, folder: &str) {
 }
 
 fn start_again_on(host: &str) {
+    testing::need(testing::Need::Namespaces);
+    testing::need(testing::Need::OrdinaryUser);
     let folder = tempfile::tempdir_in("/var/tmp").expect("a folder"); // the sandbox has its own /tmp
-    let mut command = Command::new("/usr/bin/python3");
+    let mut command = Command::new(testing::python());
     command.args(["-c", include_str!("../host.py"), host]).arg(folder.path());
     command.arg(std::env::current_exe().expect("this test's own path"));
     command.args(["--exact", std::thread::current().name().expect("the test's name"), "--nocapture"]);
@@ -86,10 +88,13 @@ fn without_network_namespaces() {
 
 #[test]
 fn with_the_python_of_a_module() {
+    testing::need(testing::Need::PythonWithZlib);
     check_on("module", SandboxChoice::Namespace);
 }
 
 #[test]
 fn with_the_python_of_a_module_in_a_process() {
+    testing::need(testing::Need::PythonWithZlib);
+    testing::need(testing::Need::Landlock);
     check_on("module", SandboxChoice::Process);
 }

@@ -7,7 +7,7 @@ use sandbox::{ExecSettings, Executor, settings::SandboxChoice};
 
 /// Settings for a Python with the module `greetings`, which is installed in a new virtual environment.
 pub fn settings_with_module(folder: &Path, imports: &[&str]) -> ExecSettings {
-    let status = Command::new("/usr/bin/python3").args(["-m", "venv", "--without-pip"]).arg(folder).status();
+    let status = Command::new(testing::python()).args(["-m", "venv", "--without-pip"]).arg(folder).status();
     assert!(status.expect("Python starts").success());
     let packages = fs::read_dir(folder.join("lib")).expect("lib").flatten().next().expect("a Python version");
     let module = "def greet(name):\n    return 'Hello ' + name\n";

@@ -77,11 +77,11 @@ impl AsyncRead for FaultyOutput {
 
 async fn pool(slots: usize) -> (Pool, Arc<Faults>) {
     let flags = ExecSettings::augment_args(Command::new("test"));
-    let matches = flags.get_matches_from(["test", "--sandbox", "namespace", "--python", "/usr/bin/python3"]);
+    let matches = flags.get_matches_from(["test", "--sandbox", testing::sandbox(), "--python", testing::python()]);
     let settings = ExecSettings::from_arg_matches(&matches).expect("settings");
-    let namespace = backends::choose_backend(&settings).await.expect("this test needs the namespace sandbox");
+    let working = backends::choose_backend(&settings).await.expect("this test needs a sandbox");
     let faults = Arc::new(Faults::default());
-    let backend = Arc::new(FaultyBackend(namespace, Arc::clone(&faults)));
+    let backend = Arc::new(FaultyBackend(working, Arc::clone(&faults)));
     let sandbox_settings = SandboxSettings { memory_bytes: 1 << 29, ..SandboxSettings::default() };
     let first = Session::open(&*backend, &sandbox_settings).await.expect("a sandbox");
     (Pool::new(backend, first, sandbox_settings, slots, ExecMetrics::unregistered().expect("metrics")), faults)

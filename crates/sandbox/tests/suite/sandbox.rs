@@ -12,7 +12,7 @@ use std::{
     time::{Duration, Instant},
 };
 
-use crate::common::{Case, attacks, behaviours, record, run_record, settings, start};
+use crate::common::{Case, any_sandbox, attacks, behaviours, record, run_record, settings, start};
 use futures_util::future::join_all;
 use nix::{
     sys::signal::{Signal, kill},
@@ -345,6 +345,7 @@ async fn attacks_as_scripts() {
 /// What the seccomp profile of `--sandbox docker` forbids and allows.
 #[test]
 fn seccomp_profile() {
+    testing::need(testing::Need::Docker);
     let script = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/seccomp.py");
     let output = Command::new("python3").args([script, crate::common::IMAGE]).output().expect("Python is installed");
     assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
@@ -364,6 +365,8 @@ fn process_as_an_ordinary_user() {
 
 /// Runs a test of this file again without root.
 pub fn run_as_an_ordinary_user(test: &str) {
+    testing::need(testing::Need::Namespaces);
+    testing::need(testing::Need::OrdinaryUser);
     let this = std::env::current_exe().expect("this test's own path");
     let mut command = Command::new(this);
     command.args(["--exact", test, "--nocapture", "--include-ignored"]).env("TMPDIR", "/tmp").current_dir("/");
@@ -406,8 +409,7 @@ def where():
 #[tokio::test(flavor = "multi_thread")]
 async fn more_programs_than_cores_change_no_outcome() {
     let slots = 12 * std::thread::available_parallelism().map_or(2, usize::from);
-    let limits =
-        ExecSettings { timeout: 0.2, slots: Some(slots), stability: false, ..settings(SandboxChoice::Namespace) };
+    let limits = ExecSettings { timeout: 0.2, slots: Some(slots), stability: false, ..settings(any_sandbox()) };
     let executor = start(&limits).await;
     let code = "
 import time
@@ -432,7 +434,7 @@ def busy(x):
 async fn a_program_that_the_machine_killed_runs_again() {
     // No other test uses this limit, not even in another checkout, so it identifies the programs of this test.
     let memory_limit = 1_000 + u64::from(std::process::id() % 10_000);
-    let limits = ExecSettings { memory_limit, stability: false, ..settings(SandboxChoice::Namespace) };
+    let limits = ExecSettings { memory_limit, stability: false, ..settings(any_sandbox()) };
     let executor = start(&limits).await;
     // The first call ends its process. So the second one runs in a new process with the full time limit.
     let code = "

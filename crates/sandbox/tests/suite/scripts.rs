@@ -3,7 +3,7 @@
 use records::{EvaluationRequest, RunResult, ScriptRun, Work};
 use sandbox::{ExecSettings, Executor, settings::SandboxChoice};
 
-use crate::common::{record, run_record, settings, start};
+use crate::common::{any_sandbox, record, run_record, settings, start};
 
 /// Looks for what a script has left, and for its rights.
 const NEXT_FUNCTION: &str = "
@@ -81,7 +81,7 @@ async fn installed_packages_need_no_flag() {
     let folder = tempfile::tempdir_in(env!("CARGO_TARGET_TMPDIR")).expect("a folder");
     let settings = crate::imports::settings_with_module(folder.path(), &[]);
     // The namespace sandbox has its own /tmp.
-    let sandbox = if folder.path().starts_with("/tmp") { SandboxChoice::Process } else { SandboxChoice::Namespace };
+    let sandbox = if folder.path().starts_with("/tmp") { SandboxChoice::Process } else { any_sandbox() };
     let executor = start(&ExecSettings { sandbox, ..settings }).await;
     let run = run_script(&executor, "import greetings\nprint(greetings.greet('Ann'))", 10_000).await;
     executor.shutdown().await;

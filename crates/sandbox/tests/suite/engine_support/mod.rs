@@ -27,6 +27,7 @@ pub use proxy::{Proxy, SOCKET};
 
 /// A direct connection to the engine, without the proxy.
 pub fn engine() -> Docker {
+    testing::need(testing::Need::Docker);
     Docker::connect_with_unix(SOCKET, 60, bollard::API_DEFAULT_VERSION).expect("this test needs a Docker engine")
 }
 
@@ -108,6 +109,7 @@ pub struct Run {
 impl Run {
     /// Starts the example on `count` records. It cannot finish before [`Self::ended`] is called.
     pub fn start<'a>(proxy: &Proxy, flags: impl IntoIterator<Item = &'a str>, count: usize) -> Self {
+        testing::need(testing::Need::Docker);
         let folder = tempfile::tempdir().expect("a folder");
         let file = |name: &str| folder.path().join(name);
         let input: String = (0..count).map(|number| format!("{}\n", record(number))).collect();

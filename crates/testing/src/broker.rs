@@ -1,43 +1,45 @@
-//! Starts a RabbitMQ server for one test. It has its own node name, ports and data folder, so the test may kill it.
-
-#![allow(dead_code, reason = "each test file uses a part of it")]
+//! Starts RabbitMQ servers. Each has its own node name, ports and data folder.
 
 use std::{
     net::{TcpListener, UdpSocket},
     os::unix::{fs::PermissionsExt, process::CommandExt},
-    path::Path,
+    path::{Path, PathBuf},
     process::{Child, Command, Output, Stdio},
-    sync::{Arc, Mutex, PoisonError, Weak},
     time::{Duration, Instant},
 };
 
-use tempfile::TempDir;
+use crate::{
+    machine::{Need, need},
+    shared::shared_folder,
+};
 
-const SERVER: &str = "/usr/lib/rabbitmq/bin/rabbitmq-server";
-const CONTROL: &str = "/usr/lib/rabbitmq/bin/rabbitmqctl";
+/// Runs the server until its folder is removed, so that no broker outlives the tests.
+const SERVER: &str = r#"(while [ -e "$RABBITMQ_CONFIG_FILE" ]; do sleep 1; done; kill -KILL 0) & exec rabbitmq-server"#;
+/// Idle threads of Erlang would otherwise spin, and take the cores from the tests.
+const ERLANG_FLAGS: &str = "+S 2:2 +sbwt none +sbwtdcpu none +sbwtdio none";
 /// What the broker logs once it accepts connections.
 const STARTED: &str = "Server startup complete";
+const NOT_SHARED: &str = "no test harms the shared broker";
 const START_DEADLINE: Duration = Duration::from_secs(300);
 
-/// A running broker. Dropping it kills it and deletes its data.
+/// A running broker. Dropping it kills it and deletes its data, unless it is the shared one.
 pub struct Broker {
-    folder: TempDir,
+    folder: PathBuf,
     port: u16,
-    dist_port: u16,
-    server: Child,
+    /// `None` for the shared broker.
+    server: Option<Child>,
 }
 
 impl Broker {
-    /// A broker for tests that do not harm it. Those that run at the same time share one, because starting it takes
-    /// seconds. Each test must use a run name that no other test of the same program uses.
-    pub fn shared() -> Arc<Self> {
-        static SHARED: Mutex<Weak<Broker>> = Mutex::new(Weak::new());
-        let mut shared = SHARED.lock().unwrap_or_else(PoisonError::into_inner);
-        shared.upgrade().unwrap_or_else(|| {
-            let broker = Arc::new(Self::start());
-            *shared = Arc::downgrade(&broker);
-            broker
-        })
+    /// The broker of all tests that do not harm it. Each test must use a run name that no other test uses.
+    pub fn shared() -> Self {
+        let folder = shared_folder("broker", |folder| {
+            let mut broker = Self::start_in(folder.to_owned(), "");
+            broker.server = None;
+            std::fs::write(folder.join("port"), broker.port.to_string()).expect("a file in the temporary folder");
+        });
+        let port = std::fs::read_to_string(folder.join("port")).expect("the port").parse().expect("a number");
+        Self { folder, port, server: None }
     }
 
     /// Starts a fresh broker and waits until it answers.
@@ -47,21 +49,23 @@ impl Broker {
 
     /// Like [`Self::start`], with further lines for rabbitmq.conf. The closure gets the broker's folder.
     pub fn start_with(configuration: impl FnOnce(&Path) -> String) -> Self {
-        assert!(
-            Path::new(SERVER).exists(),
-            "this test needs RabbitMQ: apt-get install rabbitmq-server (or `make test`, which does it)"
-        );
-        let folder = tempfile::tempdir().expect("a temporary folder");
-        let (port, dist_port) = (free_port(), free_port());
+        let folder = tempfile::tempdir().expect("a temporary folder").keep();
+        let configuration = configuration(&folder);
+        Self::start_in(folder, &configuration)
+    }
+
+    fn start_in(folder: PathBuf, configuration: &str) -> Self {
+        need(Need::RabbitMq);
+        let port = free_port();
         let listener = format!("listeners.tcp.1 = 127.0.0.1:{port}\n");
-        let configuration = listener + &configuration(folder.path());
-        std::fs::write(folder.path().join("rabbitmq.conf"), configuration).expect("a file in the temporary folder");
+        let configuration = listener + configuration;
+        std::fs::write(folder.join("rabbitmq.conf"), configuration).expect("a file in the temporary folder");
         // All brokers use the same cookie, so that a test can join them to a cluster.
-        let cookie = folder.path().join(".erlang.cookie");
+        let cookie = folder.join(".erlang.cookie");
         std::fs::write(&cookie, "CASE2CODE").expect("a file in the temporary folder");
         std::fs::set_permissions(&cookie, PermissionsExt::from_mode(0o400)).expect("our own file");
-        let server = spawn(&folder, port, dist_port);
-        let mut broker = Self { folder, port, dist_port, server };
+        let server = Some(spawn(&folder, port));
+        let mut broker = Self { folder, port, server };
         broker.wait_for_start(0);
         broker
     }
@@ -74,20 +78,20 @@ impl Broker {
     /// Kills the broker, like a power cut.
     pub fn kill(&mut self) {
         self.signal(libc::SIGKILL);
-        let _ = self.server.wait();
+        let _ = self.server.as_mut().expect(NOT_SHARED).wait();
     }
 
     /// Starts the broker again with the same data, and waits until it answers.
     pub fn restart(&mut self) {
         let earlier_starts = self.log().matches(STARTED).count();
-        self.server = spawn(&self.folder, self.port, self.dist_port);
+        self.server = Some(spawn(&self.folder, self.port));
         self.wait_for_start(earlier_starts);
     }
 
     /// Stops the broker in the normal way and waits until it has ended.
     pub fn stop(&mut self) {
         self.signal(libc::SIGTERM);
-        let _ = self.server.wait();
+        let _ = self.server.as_mut().expect(NOT_SHARED).wait();
         self.kill(); // processes that are left over
     }
 
@@ -103,20 +107,20 @@ impl Broker {
 
     /// Runs `rabbitmqctl` for this broker.
     pub fn control(&self, arguments: &[&str]) -> std::io::Result<Output> {
-        Command::new(CONTROL).env("HOME", self.folder.path()).args(["-n", &self.name()]).args(arguments).output()
+        command("rabbitmqctl", &self.folder).args(["-n", &self.name()]).args(arguments).output()
     }
 
     /// Sends a signal to all processes of the broker.
     pub fn signal(&self, signal: i32) {
         // The server consists of a shell script and the Erlang VM. Both are in the process group that `spawn` created.
-        let group = i32::try_from(self.server.id()).expect("a pid");
+        let group = i32::try_from(self.server.as_ref().expect(NOT_SHARED).id()).expect("a pid");
         // SAFETY: the call accesses no memory, and the group belongs to a child of this process.
         unsafe { libc::kill(-group, signal) };
     }
 
     /// The log of all starts of this broker.
     fn log(&self) -> String {
-        std::fs::read_to_string(self.folder.path().join("rabbit.log")).unwrap_or_default()
+        std::fs::read_to_string(self.folder.join("rabbit.log")).unwrap_or_default()
     }
 
     fn wait_for_start(&mut self, earlier_starts: usize) {
@@ -126,10 +130,10 @@ impl Broker {
             if text.matches(STARTED).count() > earlier_starts {
                 return;
             }
-            let ended = self.server.try_wait().expect("a child of ours");
+            let ended = self.server.as_mut().expect(NOT_SHARED).try_wait().expect("a child of ours");
             assert!(
                 ended.is_none() && begun.elapsed() < START_DEADLINE,
-                "rabbitmq-server did not start ({ended:?}): {text}"
+                "rabbitmq-server did not start ({ended:?}); `make test` installs it: {text}"
             );
             std::thread::sleep(Duration::from_millis(50));
         }
@@ -138,18 +142,32 @@ impl Broker {
 
 impl Drop for Broker {
     fn drop(&mut self) {
-        self.kill();
+        if self.server.is_some() {
+            self.kill();
+            let _ = std::fs::remove_dir_all(&self.folder);
+        }
     }
 }
 
-fn spawn(folder: &TempDir, port: u16, dist_port: u16) -> Child {
-    let path = |name: &str| folder.path().join(name);
+/// A command that finds the programs of RabbitMQ and Erlang.
+fn command(program: &str, home: &Path) -> Command {
+    let programs = std::env::var("TEST_RABBITMQ").unwrap_or("/usr/lib/rabbitmq/bin".into());
+    let path = format!("{programs}:{}", std::env::var("PATH").unwrap_or_default());
+    let mut command = Command::new(program);
+    command.env("PATH", path).env("HOME", home);
+    command
+}
+
+fn spawn(folder: &Path, port: u16) -> Child {
+    let path = |name: &str| folder.join(name);
     std::fs::write(path("plugins"), "[].\n").expect("a file in the temporary folder");
-    Command::new(SERVER)
-        .env("HOME", folder.path())
+    command("sh", folder)
+        .args(["-c", SERVER])
+        .env("RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS", ERLANG_FLAGS)
+        .env("RABBITMQ_LOG_BASE", folder)
         .env("RABBITMQ_NODENAME", format!("case2code-{port}@localhost"))
         .env("RABBITMQ_NODE_PORT", port.to_string())
-        .env("RABBITMQ_DIST_PORT", dist_port.to_string())
+        .env("RABBITMQ_DIST_PORT", free_port().to_string())
         .env("RABBITMQ_MNESIA_BASE", path("data"))
         .env("RABBITMQ_LOGS", path("rabbit.log"))
         .env("RABBITMQ_CONFIG_FILE", path("rabbitmq.conf"))
