@@ -2,7 +2,7 @@
 //!
 //! The seed and the shard size come with the run, which `submit` opens. The settings of `assemble` are the sink's own.
 
-use std::{convert::Infallible, path::PathBuf, time::Duration};
+use std::path::PathBuf;
 
 use assemble::{AssembleSettings, Assembler};
 use clap::Args;
@@ -34,9 +34,6 @@ use crate::{
         shards::{Shards, StageSettings},
     },
 };
-
-/// How often the status is published for `case2code status`.
-const PUBLISH_INTERVAL: Duration = Duration::from_secs(2);
 
 #[derive(Debug, Args)]
 pub(crate) struct SinkArgs {
@@ -88,9 +85,11 @@ impl SinkArgs {
             return Err(refusal);
         }
         shards.take_over(None)?;
+        let mut settings = own_identity.settings().clone();
+        settings.extend(assemble.portable()?.wording_text.map(|text| ("wording_text".into(), text.into())));
         let own = Statement {
             program: "sink".into(),
-            settings: own_identity.settings().clone(),
+            settings,
             run: shards.run().cloned(),
             workers: comparison::worker_settings(&shards.state().workers),
             refuses: shards.run().is_none(),
@@ -113,7 +112,7 @@ impl SinkArgs {
             );
             monitor.status.send_modify(|status| status.lost_run = Some(lost));
             monitor.update(&shards);
-            publish_status(&queue, &monitor).await;
+            monitor.publish(&queue).await;
         }
         let prefetch = u16::try_from(2 * BATCH_SIZE).unwrap_or(u16::MAX);
         let outcomes = queue.consume(QueueName::Outcomes, prefetch);
@@ -122,14 +121,14 @@ impl SinkArgs {
         let unannounced = shards.run().is_none().then(|| (queue.clone(), monitor.status.borrow().clone()));
         let mut consumer = SinkConsumer { outcomes, stop: context.stop.clone(), unannounced };
         let result = tokio::select! {
-            result = drain(shards, &queue, &mut consumer, &monitor, &context.stop) => result,
+            result = drain(shards, &queue, &mut consumer, &monitor, drop, &context.stop) => result,
             failure = comparison::refusal(&watch) => return Err(failure),
             never = watch.keep_comparing() => match never {},
             never = comparison::keep_telling(&watch, &monitor) => match never {},
-            never = monitor.watch(out, None) => match never {},
+            never = monitor.watch(out, None, || false) => match never {},
             failure = destination.keep_uploading() => return Err(failure),
             failure = comparison::wait_for_other_run(&queue, &monitor, &self.out) => return Err(failure),
-            never = publish_periodically(&queue, &monitor) => match never {},
+            never = monitor.keep_publishing(&queue) => match never {},
             never = queue.keep_reporting("sink", || None) => match never {},
         };
         consumer.retire().await;
@@ -142,12 +141,17 @@ impl SinkArgs {
         };
 
         // If the process ends before it has written run.json, the next one does all of this again.
-        publish_status(&queue, &monitor).await;
+        monitor.publish(&queue).await;
         let run = shards.run();
         watch.update(|own| (own.run, own.is_finished) = (run.cloned(), true));
         watch.publish().await;
         if let Err(error) = release_name(&queue, run).await {
             tracing::warn!(%error, "could not release the name of the run; it stays in use on the broker");
+        }
+        if broker.parts == 1
+            && let Err(error) = queue.forget_review_test(broker.run_name()?).await
+        {
+            tracing::warn!(%error, "the result of the review test stays for the next run of this name");
         }
         let identity = shards.identity()?.with(own_identity)?;
         let (versions, total, status) = (shards.state().versions.clone(), shards.total(), shards.run_status());
@@ -165,21 +169,6 @@ impl SinkArgs {
         .write(shards.into_folder()?, &self.out)?;
         queue.close().await;
         Ok(())
-    }
-}
-
-/// Publishes the status of the run for `case2code status`.
-async fn publish_periodically(queue: &RabbitQueue, monitor: &RunMonitor) -> Infallible {
-    loop {
-        tokio::time::sleep(PUBLISH_INTERVAL).await;
-        publish_status(queue, monitor).await;
-    }
-}
-
-async fn publish_status(queue: &RabbitQueue, monitor: &RunMonitor) {
-    let status = serde_json::json!(*monitor.status.borrow()).to_string();
-    if let Err(error) = queue.tell(status.as_bytes()).await {
-        tracing::debug!(%error, "could not publish the status of the run");
     }
 }
 

@@ -8,7 +8,10 @@ use runtime::{
 };
 use serde::Serialize;
 
-use crate::destination::board::{self, PartStatus, Stage};
+use crate::{
+    destination::board::{self, PartStatus, Stage},
+    run_status::UsageStatus,
+};
 
 /// What `status --json` prints for a folder.
 #[derive(Serialize)]
@@ -18,6 +21,8 @@ pub struct FolderStatus {
     parts: Vec<PartLine>,
     /// The parts that are neither finished nor running.
     missing: Vec<u64>,
+    /// Of all parts together, as far as they have said it.
+    usage: Option<UsageStatus>,
 }
 
 #[derive(Serialize)]
@@ -39,6 +44,7 @@ impl FolderStatus {
             let problem = if is_unfinished(out) { UNFINISHED } else { "no part of a run has begun here" };
             return Err(Failure::Unavailable(format!("{}: {problem}", out.display())));
         }
+        let usage = UsageStatus::sum(begun.values().filter_map(|status| status.usage));
         let line = |part| match begun.remove(&part) {
             Some(PartStatus { stage, outcomes, items, problem, .. }) if !complete => {
                 PartLine { part, stage: Some(stage), outcomes, items, problem }
@@ -51,7 +57,7 @@ impl FolderStatus {
         let parts: Vec<PartLine> = (0..count).map(line).collect();
         let is_missing = |line: &&PartLine| matches!(line.stage, None | Some(Stage::Collected | Stage::Stopped));
         let missing = parts.iter().filter(is_missing).map(|line| line.part).collect();
-        Ok(Self { complete, parts, missing })
+        Ok(Self { complete, parts, missing, usage })
     }
 }
 
@@ -67,6 +73,9 @@ impl fmt::Display for FolderStatus {
             // An LLM server may have written a part of it, and control codes must not reach the terminal.
             let problem = problem.as_deref().unwrap_or_default().replace(char::is_control, " ");
             writeln!(f, "{}", format!("part {part:<5}{stage:<12}{progress:<26}{problem}").trim_end())?;
+        }
+        if let Some(usage) = self.usage.filter(|usage| usage.tokens > 0) {
+            writeln!(f, "usage: {usage}")?;
         }
         let missing: Vec<String> = self.missing.iter().map(u64::to_string).collect();
         if self.complete {

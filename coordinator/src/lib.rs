@@ -1,7 +1,7 @@
 //! The `case2code` program: it connects the stages to whole runs, in one process or in a fleet.
 //!
 //! - [`cli`]: the command line. `command` is what its commands have in common
-//! - `run`: `case2code run`, all stages in one process, for a whole run or one part
+//! - `run`: `case2code run`, in one process or on standing workers, for a whole run or one part
 //! - `submit`: `case2code submit`, the beginning of a fleet's run
 //! - `sink`: writes the results to disk, for `run` as well as for `fleet_sink`, which is `case2code sink`
 //! - `feed`: publishes collected items, for both `run` and `submit`
@@ -15,7 +15,7 @@
 //! - `usage`: what a run has spent on its model
 //! - `reassemble`: makes samples again from the saved records of a run
 //! - `show`, `doctor`: explain a run, and what works on this machine
-//! - `status`: commands that look after a fleet's run. `folder_status` reads a run in parts without a broker
+//! - `status`: commands that look after a fleet's run. `fleet_status` reads a run from the broker, and `folder_status` without one
 
 pub mod cli;
 mod command;
@@ -25,6 +25,7 @@ mod doctor;
 mod feed;
 mod finish;
 mod fleet_sink;
+mod fleet_status;
 mod folder_status;
 mod identity;
 mod item_keys;

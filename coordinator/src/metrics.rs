@@ -2,17 +2,19 @@
 
 use std::path::Path;
 
+use collect::Item;
 use dataset::output::counts::{RunCounts, RunManifest};
-use prometheus::{Gauge, IntCounter, IntCounterVec, IntGauge, Opts};
+use prometheus::{Gauge, GaugeVec, IntCounter, IntCounterVec, IntGauge, Opts};
 use records::reason::Reason;
 use runtime::telemetry::Collectors;
 
-use crate::run_status::{RunStatus, unix_time};
+use crate::run_status::{RunStatus, UsageStatus, unix_time};
 
 /// The metrics of one process. All clones share their values.
 #[derive(Clone, Debug)]
 pub struct CoordinatorMetrics {
-    pub(crate) submitted: IntCounterVec,
+    usage: GaugeVec,
+    submitted: IntCounterVec,
     pub(crate) window_full: IntGauge,
     pub(crate) expected_items: Gauge,
     outcomes: IntCounter,
@@ -33,6 +35,14 @@ impl CoordinatorMetrics {
     /// Creates the metrics without registering them. This cannot fail in practice, because all names are constants.
     pub fn unregistered() -> prometheus::Result<Self> {
         let metrics = Self {
+            usage: GaugeVec::new(
+                Opts::new(
+                    "case2code_run_usage",
+                    "What `run` or its part has used, with all workers and earlier processes: `tokens`, `cost` if there is a \
+                     price, and `share_of_limit` if there is a limit.",
+                ),
+                &["measure"],
+            )?,
             submitted: IntCounterVec::new(
                 Opts::new(
                     "case2code_submit_items_total",
@@ -134,6 +144,7 @@ impl CoordinatorMetrics {
             Box::new(self.last_progress.clone()),
             Box::new(self.disk_free.clone()),
             Box::new(self.disk_errors.clone()),
+            Box::new(self.usage.clone()),
         ]
     }
 
@@ -159,8 +170,22 @@ impl CoordinatorMetrics {
         }
     }
 
+    pub(crate) fn count_submitted(&self, items: &[Item]) {
+        for item in items {
+            let outcome = item.outcome.as_ref().map_or_else(|rejection| rejection.reason.as_str(), |_| "function");
+            self.submitted.with_label_values(&[outcome]).inc();
+        }
+    }
+
+    pub(crate) fn show_usage(&self, UsageStatus { tokens, cost, share_of_limit }: UsageStatus) {
+        for (measure, value) in [("tokens", Some(tokens as f64)), ("cost", cost), ("share_of_limit", share_of_limit)] {
+            value.inspect(|value| self.usage.with_label_values(&[measure]).set(*value));
+        }
+    }
+
     /// Takes over the counts of a run that an earlier process has finished.
     pub fn show_finished(&self, run: RunManifest) {
+        UsageStatus::of_finished(&run.usage).inspect(|usage| self.show_usage(*usage));
         let items = run.counts.items;
         let written = items.div_ceil(run.identity.shard_size.max(1));
         self.update(&RunStatus { items: Some(items), outcomes: items, written, ..RunStatus::default() }, || run.counts);

@@ -1,10 +1,12 @@
 //! How far a run is, as its sink sees it. The progress line, the metrics and `case2code status` show it.
 
-use std::time::SystemTime;
+use std::{fmt, time::SystemTime};
 
 use records::message::RunId;
 use runtime::manifest::LastProcess;
 use serde::{Deserialize, Serialize};
+
+use crate::usage::RunUsage;
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct RunStatus {
@@ -38,6 +40,49 @@ pub struct RunStatus {
     /// When this sink first knew the number of items, and its outcomes then. All that is left after that needs the workers.
     #[serde(default)]
     pub submitted_at: Option<(f64, u64)>,
+    /// Only `run` knows it. A sink does not.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub usage: Option<UsageStatus>,
+}
+
+/// What a run or its part has used, with all its workers and earlier processes.
+#[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
+pub struct UsageStatus {
+    pub tokens: u64,
+    /// `None` without a price.
+    pub cost: Option<f64>,
+    /// `None` without a limit.
+    pub share_of_limit: Option<f64>,
+}
+
+impl UsageStatus {
+    /// That of a finished run, from the field `usage` of its `run.json`.
+    pub fn of_finished(usage: &serde_json::Value) -> Option<Self> {
+        let usage = RunUsage::deserialize(usage).ok()?;
+        Some(Self { tokens: usage.total.tokens(), cost: usage.cost, share_of_limit: None })
+    }
+
+    /// The usage of several parts together.
+    pub fn sum(parts: impl Iterator<Item = Self>) -> Option<Self> {
+        let add = |sum: Self, part: Self| {
+            let cost = sum.cost.zip(part.cost).map(|(sum, part)| sum + part);
+            Self { tokens: sum.tokens + part.tokens, cost, ..sum }
+        };
+        Some(Self { share_of_limit: None, ..parts.reduce(add)? })
+    }
+}
+
+impl fmt::Display for UsageStatus {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{} tokens", self.tokens)?;
+        if let Some(cost) = self.cost {
+            write!(f, ", cost {cost:.4}")?;
+        }
+        if let Some(share) = self.share_of_limit {
+            write!(f, ", {:.0}% of the limit", 100.0 * share)?;
+        }
+        Ok(())
+    }
 }
 
 impl RunStatus {
@@ -45,7 +90,7 @@ impl RunStatus {
     pub fn after(self, previous: &Self) -> Self {
         let submitted_at = self.items.map(|_| previous.submitted_at.unwrap_or((unix_time(), self.outcomes)));
         let lost_run = previous.lost_run.clone().filter(|_| self.run_id.is_none());
-        Self { submitted_at, lost_run, ..self }
+        Self { submitted_at, lost_run, usage: previous.usage, ..self }
     }
 
     /// Whether all samples are written.

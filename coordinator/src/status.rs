@@ -1,37 +1,33 @@
 //! Commands that look after a fleet's run: `status`, `dead` and `purge`.
 
-use std::{
-    collections::{BTreeMap, BTreeSet},
-    fmt::{self, Display, Formatter},
-    io::IsTerminal,
-    path::PathBuf,
-    time::Duration,
-};
+use std::{io::IsTerminal, path::PathBuf, time::Duration};
 
 use clap::Args;
 use futures_util::future::try_join_all;
 use queue::{
-    QueueError, QueueName,
-    rabbitmq::{BrokerSettings, Depth, RabbitQueue, claim, processes::ProcessStatus},
+    QueueName,
+    rabbitmq::{
+        self, BrokerSettings, RabbitQueue,
+        announcements::{Announcements, LiveRuns},
+    },
     statement::Statement,
 };
 use runtime::error::Failure;
-use serde::Serialize;
 use serde_json::{Value, json};
+use tokio::sync::watch;
 
 use crate::{
     command::{Context, print},
+    fleet_status::FleetStatus,
     folder_status::FolderStatus,
-    run_status::RunStatus,
+    run_status::{RunStatus, UsageStatus},
 };
 
 const WATCH_INTERVAL: Duration = Duration::from_secs(2);
-/// `status` reads at most this many dead letters.
-const MAX_DEAD_LETTERS: usize = 1000;
 
 #[derive(Debug, Args)]
 pub(crate) struct StatusArgs {
-    /// The --out of `run --parts`. Without it, the broker is asked about --run
+    /// The --out of `run --parts`. Without it, the broker is asked about --run, or about each live `run --fleet`
     #[arg(id = "folder", value_name = "OUT")]
     out: Option<PathBuf>,
     /// Print JSON
@@ -48,11 +44,15 @@ impl StatusArgs {
     /// Shows the queues of a run, how far its sink is, and what keeps the run from going on.
     pub(crate) async fn run(self, context: &Context) -> Result<(), Failure> {
         let stop = &context.stop;
-        let queues = if self.out.is_none() { connect(&self.broker, "status").await? } else { Vec::new() };
+        let is_of_one_run = self.out.is_none() && self.broker.run.is_some();
+        let queues = if is_of_one_run { connect(&self.broker, "status").await? } else { Vec::new() };
         let read = async || {
             if let Some(out) = &self.out {
                 let status = FolderStatus::read(out).await?;
                 return Ok(if self.json { self.json_text(&json!(status)) } else { status.to_string() });
+            }
+            if !is_of_one_run {
+                return self.of_live_runs().await;
             }
             let mut parts = try_join_all(queues.iter().map(FleetStatus::read)).await.map_err(anyhow::Error::from)?;
             parts[0].problems.splice(0..0, wrong_settings(&queues[0], &self.broker).await);
@@ -72,10 +72,47 @@ impl StatusArgs {
         Ok(())
     }
 
+    async fn of_live_runs(&self) -> Result<String, Failure> {
+        rabbitmq::reach(&self.broker).await?;
+        let live = watch::Sender::new(LiveRuns::new());
+        let stream = Announcements::new(&self.broker.amqp_url, "status")?;
+        let _ = tokio::time::timeout(WATCH_INTERVAL, stream.keep_reading(&live)).await;
+        stream.close().await;
+        let planned: Vec<_> = live.borrow().values().filter(|run| run.plan.is_some()).cloned().collect();
+        let mut text = String::new();
+        let mut list = Vec::new();
+        for run in planned.chunk_by(|one, other| one.run == other.run) {
+            let mut parts = Vec::new();
+            for part in run {
+                let settings = BrokerSettings::new(self.broker.amqp_url.clone(), &part.name, 0);
+                // It may just have finished.
+                let Ok(queue) = RabbitQueue::connect_to_existing(&settings, "status").await else { continue };
+                let status = FleetStatus::read(&queue).await?;
+                queue.close().await;
+                text += &format!("RUN {}\n{status}\n", part.name);
+                let mut json = self.json_of(&status);
+                json["run"] = json!(part.name);
+                list.push(json);
+                parts.push(status);
+            }
+            text.extend(total_usage(&parts));
+        }
+        Ok(match self.json {
+            true => self.json_text(&json!(list)),
+            false if text.is_empty() => {
+                "no `run --fleet` is live on this broker; for another run, give --run NAME\n".into()
+            }
+            false => text,
+        })
+    }
+
     fn text(&self, parts: &[FleetStatus]) -> String {
         let json = match (parts, self.json) {
             ([only], false) => return only.to_string(),
-            (_, false) => return (0..).zip(parts).map(|(k, part): (u32, _)| format!("PART {k}\n{part}\n")).collect(),
+            (_, false) => {
+                let texts = parts.iter().enumerate().map(|(number, part)| format!("PART {number}\n{part}\n"));
+                return texts.chain(total_usage(parts)).collect();
+            }
             ([only], true) => self.json_of(only),
             (_, true) => parts.iter().map(|part| self.json_of(part)).collect(),
         };
@@ -98,6 +135,12 @@ impl StatusArgs {
     }
 }
 
+/// A line with the usage of several parts together.
+fn total_usage(parts: &[FleetStatus]) -> Option<String> {
+    let total = UsageStatus::sum(parts.iter().filter_map(|part| part.sink.as_ref()?.usage))?;
+    (parts.len() > 1).then(|| format!("these {} parts have used {total}\n", parts.len()))
+}
+
 /// The processes that differ from their run, and this one if it has another `--parts`.
 async fn wrong_settings(queue: &RabbitQueue, broker: &BrokerSettings) -> Vec<String> {
     // A run of an older release has no statements.
@@ -110,156 +153,6 @@ async fn wrong_settings(queue: &RabbitQueue, broker: &BrokerSettings) -> Vec<Str
 /// The queues of each part of the run.
 async fn connect(broker: &BrokerSettings, role: &str) -> Result<Vec<RabbitQueue>, Failure> {
     try_join_all(broker.each_part().iter().map(|part| RabbitQueue::connect_to_existing(part, role))).await
-}
-
-/// The status of a whole fleet.
-#[derive(Debug, Serialize)]
-struct FleetStatus {
-    queues: Vec<QueueStatus>,
-    /// What the sink has published last, if anything.
-    sink: Option<RunStatus>,
-    /// When the sink published it, in seconds since 1970.
-    #[serde(skip)]
-    told_unix_s: Option<u64>,
-    /// The shards of an unfinished run that have an item among the dead letters.
-    shards_waiting_on_dead: BTreeSet<u64>,
-    processes: Vec<ProcessStatus>,
-    /// What keeps the run from going on, in full sentences.
-    problems: Vec<String>,
-}
-
-#[derive(Debug, Serialize)]
-struct QueueStatus {
-    queue: &'static str,
-    #[serde(flatten)]
-    depth: Depth,
-    /// Messages that processes have received and not yet acknowledged, as they said some seconds ago.
-    unacknowledged: u64,
-}
-
-impl FleetStatus {
-    async fn read(queue: &RabbitQueue) -> Result<Self, QueueError> {
-        let processes = queue.processes().await?;
-        let mut queues = Vec::new();
-        for name in QueueName::ALL.into_iter().filter(|name| name.holds_work()) {
-            let unacknowledged = processes.iter().filter_map(|process| process.unacknowledged.get(name.as_str())).sum();
-            queues.push(QueueStatus { queue: name.as_str(), depth: queue.depth(name).await?, unacknowledged });
-        }
-        let (message, told_unix_s) = queue.run_status().await?.unwrap_or_default();
-        // A sink of another version may publish something else. That is ignored.
-        let mut sink: Option<RunStatus> = serde_json::from_slice(&message).ok();
-        let holder = if sink.as_ref().is_some_and(RunStatus::is_finished) { claim::holder(queue).await? } else { None };
-        let earlier_run = sink.take_if(|sink| holder.is_some_and(|run| Some(run.run_id) != sink.run_id));
-        let mut shards_waiting_on_dead = BTreeSet::new();
-        if let Some(run_id) = sink.as_ref().filter(|sink| !sink.is_finished()).and_then(|sink| sink.run_id.as_ref()) {
-            let letters = queue.dead(MAX_DEAD_LETTERS).await?.into_iter();
-            let of_run = letters.filter(|letter| letter.run_id.as_ref() == Some(&run_id.0));
-            shards_waiting_on_dead.extend(of_run.filter_map(|letter| letter.shard));
-        }
-        let (has_submit, has_sink) = (queue.is_locked("submit").await?, queue.is_locked("sink").await?);
-        let mut status = Self { queues, sink, told_unix_s, shards_waiting_on_dead, processes, problems: Vec::new() };
-        status.problems = status.find_problems(has_submit, has_sink);
-        if earlier_run.is_some() && !has_sink {
-            let problem =
-                "the last sink has finished an earlier run of this name; the new one needs a sink with another --out";
-            status.problems.insert(0, problem.into());
-        }
-        Ok(status)
-    }
-
-    fn find_problems(&self, has_submit: bool, has_sink: bool) -> Vec<String> {
-        // Many workers may wait for the same service.
-        let mut waiting: BTreeMap<(&str, &str), usize> = BTreeMap::new();
-        for process in &self.processes {
-            if let Some(problem) = &process.problem {
-                *waiting.entry((&process.program, problem)).or_default() += 1;
-            }
-        }
-        let waiting = waiting.into_iter().map(|((program, problem), count)| match count {
-            1 => format!("{program} cannot work: {problem}"),
-            _ => format!("{count} processes of {program} cannot work: {problem}"),
-        });
-        let mut problems: Vec<String> = waiting.collect();
-        let mut failing: BTreeMap<(&str, &str), Vec<&str>> = BTreeMap::new();
-        let is_finished = self.sink.as_ref().is_some_and(RunStatus::is_finished);
-        // A process that cannot work has said why. The errors of a sink that has finished and ended are past.
-        let is_past = |process: &ProcessStatus| process.program == "sink" && is_finished && !has_sink;
-        for process in self.processes.iter().filter(|process| process.problem.is_none() && !is_past(process)) {
-            process
-                .errors
-                .iter()
-                .for_each(|error| failing.entry((&process.program, error)).or_default().push(&process.host));
-        }
-        problems.extend(failing.into_iter().map(|((program, error), hosts)| {
-            let more = if hosts.len() > 1 { format!(" and {} more", hosts.len() - 1) } else { String::new() };
-            format!("{program} on {}{more} logs again and again: {error}", hosts[0])
-        }));
-        let ready =
-            |name: QueueName| self.queues.iter().any(|queue| queue.queue == name.as_str() && queue.depth.ready > 0);
-        // The last message of `submit` says how many items there are. It may still be in the queue.
-        let is_submitted = self.sink.as_ref().is_some_and(|sink| sink.items.is_some()) || ready(QueueName::Outcomes);
-        if !is_submitted && !has_submit {
-            problems.push(
-                "not all items are submitted, and no `submit` is connected to the broker: its log says why".into(),
-            );
-        }
-        if !is_finished && !has_sink {
-            problems.push("no sink is connected to the broker, so no samples are written: its log says why".into());
-        }
-        for (name, worker) in [(QueueName::Functions, "worker-llm"), (QueueName::Inputs, "worker-exec")] {
-            let has_consumers = |queue: &QueueStatus| queue.queue != name.as_str() || queue.depth.consumers > 0;
-            if ready(name) && !self.queues.iter().all(has_consumers) {
-                let role = if name == QueueName::Functions { ", so nobody serves the role `writer`" } else { "" };
-                problems.push(format!("no {worker} takes messages from `{name}`{role}: start one, or read its log"));
-            }
-        }
-        for (name, role) in [(QueueName::Reviews, "reviewer"), (QueueName::Attempts, "reader")] {
-            if ready(name) && self.queues.iter().any(|it| it.queue == name.as_str() && it.depth.consumers == 0) {
-                problems.push(format!(
-                    "nobody serves the role `{role}`: start `worker-llm --role {role}`, or read its log"
-                ));
-            }
-        }
-        problems
-    }
-}
-
-impl Display for FleetStatus {
-    fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
-        writeln!(f, "{:<18}{:>10}{:>16}{:>12}", "queue", "ready", "unacknowledged", "consumers")?;
-        for QueueStatus { queue, depth: Depth { ready, consumers }, unacknowledged } in &self.queues {
-            writeln!(f, "{queue:<18}{ready:>10}{unacknowledged:>16}{consumers:>12}")?;
-        }
-        match &self.sink {
-            Some(sink) => f.write_str(&describe(sink, self.problems.is_empty()))?,
-            None => f.write_str("\nthe sink has not published a status yet\n")?,
-        }
-        for problem in &self.problems {
-            // An LLM server may have written a part of it, and control codes must not reach the terminal.
-            write!(f, "\nPROBLEM: {}\n", problem.replace(char::is_control, " "))?;
-        }
-        Ok(())
-    }
-}
-
-/// With a problem, the time left would be a guess.
-fn describe(status: &RunStatus, is_healthy: bool) -> String {
-    let RunStatus { items, outcomes, duplicates, shards, written, open, .. } = status;
-    let of = |total: &Option<u64>| total.map_or_else(|| "so far".to_owned(), |total| format!("of {total}"));
-    let left = match status.seconds_left() {
-        Some(0.0) => ", done".to_owned(),
-        Some(seconds) if is_healthy => format!(", {} min left", (seconds / 60.0).ceil()),
-        _ => String::new(),
-    };
-    let rate = status.rate_per_s();
-    format!(
-        "\n{:<18}{outcomes} {}, {rate:.1}/s{left}, {duplicates} duplicates dropped\n\
-         {:<18}{written} written {}, {open} open\n",
-        "outcomes",
-        of(items),
-        "shards",
-        of(shards)
-    )
 }
 
 #[derive(Debug, Args)]
@@ -334,6 +227,9 @@ impl PurgeArgs {
         if !self.yes {
             let message = format!("run {run} has {messages} messages in its queues; use --yes to delete them");
             return Err(Failure::Usage(message));
+        }
+        if broker.part.is_none() {
+            queues[0].forget_review_test(&run).await?;
         }
         try_join_all(queues.iter().map(RabbitQueue::delete)).await.map_err(anyhow::Error::from)?;
         print(&format!("deleted run {run} with {messages} messages\n"))

@@ -20,12 +20,15 @@ pub fn copy(from: &Path, to: &Path) -> anyhow::Result<()> {
         Some(usage) => usage.total,
         None => saved(from)?,
     };
-    saved_state::replace(&state_file(to, FILE), &serde_json::to_vec(&usage)?)
+    save_total(to, &usage)
+}
+
+pub fn save_total(out: &Path, total: &Usage) -> anyhow::Result<()> {
+    saved_state::replace(&state_file(out, FILE), &serde_json::to_vec(total)?)
 }
 
 pub fn save(out: &Path, budget: &Budget) {
-    let usage = serde_json::to_vec(&budget.total()).unwrap_or_default(); // plain numbers, so this cannot fail
-    if let Err(error) = saved_state::replace(&state_file(out, FILE), &usage) {
+    if let Err(error) = save_total(out, &budget.total()) {
         tracing::warn!(error = format!("{error:#}"), "could not save the token usage; limits may count too little");
     }
 }

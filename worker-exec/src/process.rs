@@ -12,7 +12,7 @@ use sandbox::{
 };
 use serde_json::json;
 
-use crate::{samples::SampleSettings, task::ExecWorker};
+use crate::{metrics::CheckMetrics, plan::Sandboxes, samples::SampleSettings, task::ExecWorker};
 
 /// Runs the program.
 #[tokio::main]
@@ -34,13 +34,18 @@ async fn work(worker: WorkerProcess) -> Result<(), Failure> {
     let settings = settings.under(worker.settings::<ProfileArg>()?.profile);
     let settings = settings.with_imports(&worker.settings::<ImportsArg>()?.imports);
     let executor = Arc::new(worker.start(|| Executor::start(&settings)).await?);
-    let stage = Arc::new(ExecWorker::new(&executor, SampleSettings::OfSink(worker.sink_settings.clone()))?);
-    let collectors = stage.collectors();
-    let identity = vec![settings.identity(), json!({ "imports": settings.imports, "python": executor.info().python })];
-    let stop = worker.stop.clone();
-    let problem = || executor.outage();
-    let worked =
-        worker.consume((stage, identity), collectors, Route::EXECUTE, executor.concurrency(), stop, problem).await;
+    let metrics = CheckMetrics::unregistered()?;
+    worker.register(executor.metrics().collectors())?;
+    worker.register(metrics.collectors())?;
+    let worked = if worker.own_run().is_some() {
+        let stage = Arc::new(ExecWorker::new(&executor, SampleSettings::OfSink(worker.sink_settings.clone()), metrics));
+        let identity =
+            vec![settings.identity(), json!({ "imports": settings.imports, "python": executor.info().python })];
+        worker.consume((stage, identity), Route::EXECUTE, executor.concurrency(), worker.stop.clone(), || None).await
+    } else {
+        let sandboxes = Sandboxes { executor: Arc::clone(&executor), settings, metrics };
+        worker.stand(sandboxes, &["mutants", "stability"]).await
+    };
     executor.shutdown().await;
     worked
 }

@@ -1,17 +1,23 @@
 //! Finds out which samples a run makes, because a review is about these.
 
-use std::sync::{Arc, Mutex, PoisonError};
+use std::{
+    sync::{Arc, Mutex, PoisonError},
+    time::Duration,
+};
 
 use assemble::{AssembleSettings, Assembler};
 use queue::sink_settings::SinkSettings;
 use review::Machine;
-use runtime::{error::Failure, log_throttle::LogThrottle};
+use runtime::error::Failure;
+
+/// A running sink is heard within this time. After it, the record is requeued.
+const MAX_WAIT: Duration = Duration::from_secs(20);
 
 /// Where the settings of the samples come from.
 pub enum SampleSettings {
-    /// This process makes the samples.
-    Own(AssembleSettings),
-    /// The sink of a fleet makes them.
+    /// This process or the plan of the run has them.
+    Own(Box<AssembleSettings>),
+    /// Only the sink has them. This is for workers with `--run`.
     OfSink(SinkSettings),
 }
 
@@ -20,31 +26,19 @@ pub(crate) struct Machines {
     source: SampleSettings,
     defaults: AssembleSettings,
     latest: Mutex<Option<(AssembleSettings, u64, Arc<Machine>)>>,
-    log_throttle: LogThrottle,
 }
 
 impl Machines {
     pub fn new(source: SampleSettings) -> Self {
-        Self {
-            source,
-            defaults: AssembleSettings::default(),
-            latest: Mutex::default(),
-            log_throttle: LogThrottle::default(),
-        }
+        Self { source, defaults: AssembleSettings::default(), latest: Mutex::default() }
     }
 
     /// The settings matter only if the function `is_reviewed`, so no other function waits for the sink.
     pub async fn get(&self, is_reviewed: bool, seed: u64) -> Result<Arc<Machine>, Failure> {
         let settings = match &self.source {
-            SampleSettings::Own(settings) => Some(settings.clone()),
+            SampleSettings::Own(settings) => Some(AssembleSettings::clone(settings)),
             SampleSettings::OfSink(_) if !is_reviewed => None,
-            SampleSettings::OfSink(sink) => {
-                let stated = sink.get().await;
-                if stated.is_none() && self.log_throttle.allows("no sink") {
-                    tracing::warn!("no sink has stated its settings, so reviews assume the default ones");
-                }
-                stated.as_ref().map(AssembleSettings::from_identity).transpose()?
-            }
+            SampleSettings::OfSink(sink) => Some(stated_by(sink).await?),
         };
         let mut latest = self.latest.lock().unwrap_or_else(PoisonError::into_inner);
         let settings = settings.as_ref().unwrap_or(&self.defaults);
@@ -59,4 +53,12 @@ impl Machines {
             }
         }
     }
+}
+
+async fn stated_by(sink: &SinkSettings) -> Result<AssembleSettings, Failure> {
+    let mut latest = sink.subscribe();
+    let _ = tokio::time::timeout(MAX_WAIT, latest.wait_for(Option::is_some)).await;
+    let stated = latest.borrow().clone();
+    let missing = || Failure::Unavailable("reviews need the settings of the sink, which has not started".into());
+    Ok(AssembleSettings::from_identity(&stated.ok_or_else(missing)?)?)
 }

@@ -62,13 +62,10 @@ pub struct ExecWorker {
 
 impl ExecWorker {
     /// Works in these sandboxes.
-    ///
-    /// # Errors
-    /// Never in practice, because the names of the metrics are valid constants.
-    pub fn new(executor: &Arc<Executor>, samples: SampleSettings) -> prometheus::Result<Self> {
+    pub fn new(executor: &Arc<Executor>, samples: SampleSettings, metrics: CheckMetrics) -> Self {
         let (executor, runner) = (Arc::clone(executor), ProgramRunner::local(Arc::clone(executor)));
         let (machines, lab) = (Machines::new(samples), Lab::default());
-        Ok(Self { executor, runner, machines, lab, metrics: CheckMetrics::unregistered()? })
+        Self { executor, runner, machines, lab, metrics }
     }
 
     /// The metrics of the worker and its sandboxes.
@@ -209,6 +206,10 @@ impl Stage for ExecWorker {
 
     const NAME: StageName = StageName::Execute;
     const OUTCOMES: &[&str] = &["pass", "repair", "review"];
+
+    fn outage(&self) -> Option<String> {
+        self.executor.outage()
+    }
 
     async fn process(&self, task: ExecTask, seed: u64) -> Result<Verdict<ExecResult>, StageError> {
         match task {

@@ -7,7 +7,7 @@
 //! - [`task`]: the records that a worker receives, and its answers
 //! - [`writer`]: carries out the steps of [`review::writing`]
 //! - [`model`]: asks a model about one function, and asks again when an answer is unusable
-//! - [`prompt`]: renders the question from a template
+//! - [`prompt`]: renders the question from a template. `prompts` has all templates of a run
 //! - [`structured`]: asks for answers in JSON, and converts them to Python
 //! - `known_calls`: adds the calls that people wrote
 //! - `fill`: adds changed copies of inputs, up to `--inputs`
@@ -18,6 +18,7 @@
 //!
 //! - [`estimate`]: estimates calls, tokens and cost without sending a request
 //! - [`metrics`]: Prometheus metrics of the writer and its client
+//! - [`plan`]: its part of a run's plan, which `standing` follows
 //! - [`process`]: the program `worker-llm`
 //! - [`published`]: reads rows of published data sets that already contain a model's answers
 //! - [`trial`]: tries a server with one small function
@@ -29,18 +30,22 @@ mod known_calls;
 pub mod metrics;
 pub mod model;
 mod opinion;
+pub mod plan;
 pub mod process;
 pub mod prompt;
+mod prompts;
 pub mod published;
 mod questions;
 mod role;
 pub mod roles;
 pub mod settings;
+mod standing;
 pub mod structured;
 mod switches;
 pub mod task;
 pub mod trial;
 pub mod writer;
 
+pub use questions::exam::Grade;
 pub use review::builtin;
 pub use writer::{WriteTask, Writer};

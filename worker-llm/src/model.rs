@@ -12,6 +12,7 @@ use runtime::error::Failure;
 use serde_json::Value;
 use tokio::sync::OnceCell;
 
+pub use crate::prompts::Prompts;
 use crate::{
     metrics::Metrics,
     opinion::declined,
@@ -48,56 +49,6 @@ pub struct ModelWriter {
     metrics: Metrics,
     /// Whether the server accepts JSON schemas. Empty until it refuses a question that has one.
     accepts_schemas: OnceCell<bool>,
-}
-
-/// The templates of all questions.
-#[derive(Debug)]
-pub struct Prompts {
-    /// Asks for Python code.
-    pub python: PromptTemplate,
-    /// Asks for JSON.
-    pub json: PromptTemplate,
-    /// Shows what was wrong with an answer. It can ask for both.
-    pub repair: PromptTemplate,
-    /// Asks for a review of a function.
-    pub review: PromptTemplate,
-    /// Asks which further calls to keep.
-    pub review_calls: PromptTemplate,
-    /// Asks which calls of a blind reader to keep, and whether they show a bug.
-    pub review_questions: PromptTemplate,
-    /// Shows what was wrong with a generator.
-    pub repair_generator: PromptTemplate,
-    /// Asks for a new function that grows out of a seed.
-    pub derive: PromptTemplate,
-    /// Asks for such a function with switches.
-    pub switches: PromptTemplate,
-    /// Asks whether its sentences say all that it does.
-    pub review_switches: PromptTemplate,
-    /// Shows what a blind reader could not tell from them.
-    pub clarify_switches: PromptTemplate,
-}
-
-impl Prompts {
-    /// Loads the templates.
-    ///
-    /// # Errors
-    /// [`Failure::Usage`] for a wrong template.
-    pub fn load(settings: &WriterSettings) -> Result<Self, Failure> {
-        let load = |name: &str| PromptTemplate::load(name, settings.prompts_dir.as_deref());
-        Ok(Self {
-            python: load(&settings.prompt)?,
-            json: load(&settings.structured_prompt)?,
-            repair: load(&settings.repair_prompt)?,
-            review: load("review")?,
-            review_calls: load("review-calls")?,
-            review_questions: load("review-questions")?,
-            repair_generator: load("repair-generator")?,
-            derive: load("derive")?,
-            switches: load("switches")?,
-            review_switches: load("review-switches")?,
-            clarify_switches: load("clarify-switches")?,
-        })
-    }
 }
 
 /// A question about one function, and how to ask it.

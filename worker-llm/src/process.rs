@@ -4,7 +4,7 @@ use std::{process::ExitCode, sync::Arc};
 
 use clap::{Args, Command};
 use llm::budget::Usage;
-use queue::{consume::Route, worker_process::WorkerProcess};
+use queue::{consume::Route, rabbitmq::once::OncePerRun, worker_process::WorkerProcess};
 use runtime::{error::Failure, profile::ProfileArg};
 use serde_json::json;
 
@@ -13,6 +13,7 @@ use crate::{
     metrics::Metrics,
     roles::{Role, RoleArgs},
     settings::WriterSettings,
+    standing::{PLANNED_FLAGS, Servers},
     task::LlmWorker,
 };
 
@@ -41,23 +42,25 @@ pub async fn main() -> ExitCode {
 
 async fn work(worker: WorkerProcess) -> Result<(), Failure> {
     let mut settings = worker.settings::<WriterSettings>()?.under(worker.settings::<ProfileArg>()?.profile);
-    settings.llm.waits_for_quota = true;
+    settings.llm.is_in_fleet = true;
     let settings = settings.with_roles(&worker.settings()?)?.serving(worker.settings::<OnlyRole>()?.role);
     if settings.models().iter().any(|model| model.batch.is_some()) {
         return Err(Failure::Usage("batches work only in `case2code run`".into()));
     }
-    let budget = settings.budget(Usage::default())?;
     // They show from the start whether the servers work.
     let metrics = Metrics::unregistered()?;
     worker.register(metrics.collectors())?;
+    let Some(run) = worker.own_run() else {
+        return worker.stand(Servers::new(settings, metrics)?, &PLANNED_FLAGS).await;
+    };
+    let budget = settings.budget(Usage::default())?;
     let writer = worker.start(|| Writer::start_with_metrics(&settings, budget.clone(), metrics.clone())).await?;
     let mut identity = vec![settings.identity(), writer.identity()];
     identity.extend(settings.only_role.map(|role| json!({ "role": role.name() })));
     let stop = budget.stops(&worker.stop);
     worker
         .consume(
-            (Arc::new(LlmWorker::new(writer)), identity),
-            Vec::new(),
+            (Arc::new(LlmWorker::sharing(writer, OncePerRun::new(run)?)), identity),
             settings.only_role.map_or(Route::WRITE_INPUTS, Role::route),
             settings.concurrency(),
             stop,

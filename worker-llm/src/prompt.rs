@@ -93,6 +93,8 @@ pub struct PromptTemplate {
     pub name: String,
     /// SHA-256 of the template's text, in hexadecimal.
     pub sha256: String,
+    /// Its text, unless it is built in.
+    pub(crate) own_text: Option<String>,
     environment: Environment<'static>,
 }
 
@@ -102,15 +104,21 @@ impl PromptTemplate {
     /// # Errors
     /// [`Failure::Usage`] if the template does not exist, does not render, or does not show the function.
     pub fn load(name: &str, folder: Option<&Path>) -> Result<Self, Failure> {
-        let invalid = |problem: String| Failure::Usage(format!("prompt template {name}: {problem}"));
-        let cannot_render = |error: minijinja::Error| invalid(format!("{error:#}"));
         if let Some(folder) = folder.filter(|folder| !folder.is_dir()) {
             return Err(Failure::Usage(format!("--prompts-dir {}: no such folder", folder.display())));
         }
         let file = folder.map(|folder| folder.join(format!("{name}.jinja"))).filter(|file| file.exists());
-        let is_builtin = file.is_none();
-        let text = match (file, BUILTIN_TEMPLATES.iter().find(|(known, _)| *known == name)) {
-            (Some(file), _) => std::fs::read_to_string(file).map_err(|error| invalid(error.to_string()))?,
+        let text = file.map(std::fs::read_to_string).transpose();
+        Self::new(name, text.map_err(|error| Failure::Usage(format!("prompt template {name}: {error}")))?)
+    }
+
+    /// Like [`Self::load`], with the text of the user's file if there is one.
+    pub(crate) fn new(name: &str, own_text: Option<String>) -> Result<Self, Failure> {
+        let invalid = |problem: String| Failure::Usage(format!("prompt template {name}: {problem}"));
+        let cannot_render = |error: minijinja::Error| invalid(format!("{error:#}"));
+        let is_builtin = own_text.is_none();
+        let text = match (&own_text, BUILTIN_TEMPLATES.iter().find(|(known, _)| *known == name)) {
+            (Some(text), _) => text.clone(),
             (None, Some((_, text))) => (*text).to_owned(),
             (None, None) => {
                 let known = BUILTIN_TEMPLATES.map(|(name, _)| name).join(", ");
@@ -125,7 +133,7 @@ impl PromptTemplate {
         for (release, _, text) in RELEASED_TEMPLATES.into_iter().filter(|(_, known, _)| *known == name && is_builtin) {
             environment.add_template(release, text).map_err(cannot_render)?;
         }
-        let template = Self { name: name.to_owned(), sha256, environment };
+        let template = Self { name: name.to_owned(), sha256, own_text, environment };
         let probe = Function {
             id: String::new(),
             name: "probe".into(),

@@ -3,9 +3,11 @@
 use clap::ValueEnum;
 use llm::settings::KEY_VARIABLE;
 use queue::{QueueName, consume::Route};
+use serde::{Deserialize, Serialize};
 
 /// What a model does in a run.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, ValueEnum)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, ValueEnum, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
 pub enum Role {
     /// Writes and repairs inputs, and derives functions.
     Writer,

@@ -141,7 +141,7 @@ fn settings_of(role: Role, text: &str, main: &LlmSettings) -> Result<LlmSettings
         name: role.name(),
         key_variable: if shares_key { KEY_VARIABLE } else { role.key_variable() },
     });
-    (own.cache, own.waits_for_quota, own.max_wait) = (main.cache.clone(), main.waits_for_quota, main.max_wait);
+    (own.cache, own.is_in_fleet, own.max_wait) = (main.cache.clone(), main.is_in_fleet, main.max_wait);
     own.check().and(own.price()).map_err(|failure| failure.to_string())?;
     Ok(own)
 }

@@ -1,6 +1,9 @@
 //! The flags and settings that control how inputs are written.
 
-use std::path::{Path, PathBuf};
+use std::{
+    collections::BTreeMap,
+    path::{Path, PathBuf},
+};
 
 use clap::{Args, ValueEnum};
 use llm::{
@@ -99,6 +102,10 @@ pub struct WriterSettings {
     /// Folder with your own templates (NAME.jinja). They replace built-in templates of the same name
     #[arg(long, value_name = "DIR")]
     pub prompts_dir: Option<PathBuf>,
+    /// The same templates from a run's plan, by name.
+    #[arg(skip)]
+    #[serde(skip)]
+    pub templates: BTreeMap<String, String>,
     /// When the model has to answer in JSON, under a schema of the function's parameters. If the server refuses
     /// schemas, the model is asked for Python code
     #[arg(long, value_enum, default_value_t = Structured::Auto)]

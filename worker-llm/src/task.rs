@@ -5,8 +5,10 @@ use std::{
     sync::{Arc, OnceLock},
 };
 
+use llm::Client;
 use queue::{
     QueueName,
+    rabbitmq::once::OncePerRun,
     stage::{Input, Output, Stage, StageError, Verdict},
 };
 use records::{
@@ -34,7 +36,7 @@ use crate::{
 };
 
 /// The file in which a run keeps how its reviewer has done in the test.
-const GRADE_FILE: &str = "review.json";
+pub const GRADE_FILE: &str = "review.json";
 
 /// Why the builtin writer takes no seeds.
 pub const NEEDS_MODEL: &str = "--derive needs a model, and --writer builtin has none";
@@ -66,7 +68,9 @@ pub enum LlmResult {
 
 /// The pipeline stage that does all these tasks.
 pub struct LlmWorker {
-    writer: Arc<Writer>,
+    pub(crate) writer: Arc<Writer>,
+    /// Where workers with the same `--run` share the result of their test.
+    shared_test: Option<OncePerRun>,
     /// The folder of the run's state. Workers of a fleet have none.
     state: Option<PathBuf>,
     /// Known once the first function has come.
@@ -76,9 +80,14 @@ pub struct LlmWorker {
 }
 
 impl LlmWorker {
-    /// A worker of a fleet.
-    pub fn new(writer: Arc<Writer>) -> Self {
-        Self { writer, state: None, grade: OnceCell::new(), refusal: OnceLock::new() }
+    /// A worker that follows a plan, which has the `grade` once it is fixed.
+    pub(crate) fn planned(writer: Arc<Writer>, grade: Option<Grade>) -> Self {
+        Self { writer, state: None, shared_test: None, grade: OnceCell::new_with(grade), refusal: OnceLock::new() }
+    }
+
+    /// A worker with `--run`.
+    pub(crate) fn sharing(writer: Arc<Writer>, test: OncePerRun) -> Self {
+        Self { shared_test: Some(test), ..Self::planned(writer, None) }
     }
 
     /// A worker that goes on with what an earlier one has left in the folder `state`.
@@ -89,8 +98,8 @@ impl LlmWorker {
         for model in &writer.models {
             model.client().recent().keep_in(state, model.role_name())?;
         }
-        let grade = OnceCell::new_with(saved_state::read_json(&state.join(GRADE_FILE))?);
-        Ok(Self { writer, state: Some(state.to_owned()), grade, refusal: OnceLock::new() })
+        let grade = saved_state::read_json(&state.join(GRADE_FILE))?;
+        Ok(Self { state: Some(state.to_owned()), ..Self::planned(writer, grade) })
     }
 
     /// Whether `--review auto` can go on without a further batch. Otherwise its requests are deferred now.
@@ -100,8 +109,7 @@ impl LlmWorker {
 
     /// Says why if `--review auto` has switched reviews off.
     pub fn failed_test(&self) -> Option<String> {
-        let grade = self.grade.get().filter(|grade| !grade.has_passed)?;
-        Some(format!("--review auto is off, because the model has failed its test: {}", grade.explanation))
+        self.grade.get()?.failure()
     }
 
     /// Checks that the model may derive functions, unless its test waits for a batch. The result of a failed test is not kept.
@@ -124,13 +132,8 @@ impl LlmWorker {
     /// The model that has this role, or why no functions may be derived.
     fn deriver(&self, role: Role) -> Result<&ModelWriter, String> {
         let model = self.writer.model(role).ok_or(NEEDS_MODEL)?;
-        let failed = self.grade.get().filter(|it| !it.has_passed && self.writer.settings.review == ReviewMode::Auto);
-        failed.map_or(Ok(model), |Grade { explanation, .. }| {
-            Err(format!(
-                "--derive needs a strong model, and this one has failed the test of --review auto: {explanation}. Take \
-                 another model or another --reviewer, or choose --review on or --review off to go on with this one"
-            ))
-        })
+        let grade = self.grade.get().filter(|_| self.writer.settings.review == ReviewMode::Auto);
+        grade.and_then(Grade::objection_to_deriving).map_or(Ok(model), Err)
     }
 
     /// Whether the first requests of all functions can go into the same batch as the test of `--review auto`.
@@ -182,23 +185,19 @@ impl LlmWorker {
     }
 
     async fn test(&self, model: &ModelWriter) -> Result<Grade, StageError> {
-        let grade = exam::take(model).await?;
+        let grade = match self.shared_test.as_ref().zip(self.writer.test_identity()) {
+            Some((shared, key)) => shared.get_or_compute(&key, exam::take(model)).await?,
+            None => exam::take(model).await?,
+        };
         if let Some(state) = &self.state {
             let saved = saved_state::replace(&state.join(GRADE_FILE), serde_json::json!(grade).to_string().as_bytes());
             saved.map_err(|error| StageError::Unavailable(format!("{error:#}")))?;
         }
-        match &grade {
-            Grade { has_passed: true, explanation } => tracing::info!("the model reviews the functions: {explanation}"),
-            Grade { explanation, .. } => tracing::warn!(
-                "the model has failed the test for reviews, so this goes on as with --review off: {explanation}. {}",
-                grade.advice()
-            ),
-        }
+        grade.log();
         Ok(grade)
     }
 }
 
-/// The file in which a run keeps a model's answers for unfinished functions.
 impl LlmTask {
     fn role(&self) -> Role {
         match self {
@@ -279,6 +278,20 @@ impl Stage for LlmWorker {
 
     fn capacity(&self) -> usize {
         self.writer.capacity()
+    }
+
+    fn failing_servers(&self) -> Vec<String> {
+        self.writer.clients().flat_map(Client::failing_servers).collect()
+    }
+
+    fn is_down(&self) -> bool {
+        self.writer.clients().any(Client::is_down)
+    }
+
+    async fn wait_until_up(&self) {
+        for model in &self.writer.models {
+            model.client().wait_until_up().await;
+        }
     }
 
     fn outage(&self) -> Option<String> {

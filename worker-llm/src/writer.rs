@@ -15,8 +15,9 @@ use crate::{
     known_calls,
     metrics::Metrics,
     model::ModelWriter,
+    questions::exam::{self, Grade},
     roles::Role,
-    settings::{WriterKind, WriterSettings},
+    settings::{ReviewMode, WriterKind, WriterSettings},
 };
 
 /// The input of the stage that writes example inputs.
@@ -96,6 +97,22 @@ impl Writer {
         self.models.iter().rev().map(ModelWriter::client)
     }
 
+    /// All that the result of the review test depends on. `None` if this process takes no such test.
+    pub fn test_identity(&self) -> Option<Value> {
+        let reviewer = self.model(Role::Reviewer).filter(|_| self.settings.review == ReviewMode::Auto)?;
+        let identity = json!({ "model": reviewer.model(), "prompt": reviewer.prompts().review.sha256 });
+        Some(self.settings.llm_of(Role::Reviewer).with_sampling(identity))
+    }
+
+    /// Takes the review test.
+    ///
+    /// # Errors
+    /// [`Failure::Unavailable`] if no server works.
+    pub async fn take_test(&self) -> Result<Grade, Failure> {
+        let reviewer = self.model(Role::Reviewer).ok_or_else(|| Failure::Usage("it has no reviewer".into()))?;
+        exam::take(reviewer).await.map_err(|error| Failure::Unavailable(error.to_string()))
+    }
+
     /// The usage so far and its limits.
     pub fn budget(&self) -> &Budget {
         &self.budget
@@ -118,18 +135,8 @@ impl Writer {
     /// The part of the run's identity that is known only after the start: the model and the hashes of the prompts.
     pub fn identity(&self) -> Value {
         let Some(model) = self.models.first() else { return json!({ "model": "builtin" }) };
-        let prompts = model.prompts();
-        json!({
-            "prompt_sha256": prompts.python.sha256,
-            "structured_prompt_sha256": prompts.json.sha256,
-            "repair_prompt_sha256": prompts.repair.sha256,
-            "review_prompt_sha256": [&prompts.review.sha256, &prompts.review_calls.sha256],
-            "further_prompt_sha256": [&prompts.review_questions.sha256, &prompts.repair_generator.sha256],
-            "derive_prompt_sha256": prompts.derive.sha256,
-            "model": model.model(),
-            "reviewer_model": self.model(Role::Reviewer).map(ModelWriter::model),
-            "reader_model": self.model(Role::Reader).map(ModelWriter::model),
-        })
+        let name_of = |role| self.model(role).map(ModelWriter::model);
+        model.prompts().identity([Some(model.model()), name_of(Role::Reviewer), name_of(Role::Reader)])
     }
 }
 

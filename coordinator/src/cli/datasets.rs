@@ -1,4 +1,4 @@
-//! Commands for a finished dataset: `select`, `view` and `report`.
+//! Commands for a dataset: `select`, `view` and `report`.
 
 use std::{
     net::Ipv4Addr,
@@ -19,7 +19,10 @@ use select::SelectSettings;
 use tokio::net::TcpListener;
 use view::Viewer;
 
-use crate::command::{Context, download, print, run_blocking, shell_word};
+use crate::{
+    command::{Context, download, print, run_blocking, shell_word},
+    sink::snapshot::Readable,
+};
 
 const DEFAULT_PORT: u16 = 8642;
 
@@ -39,7 +42,13 @@ impl SelectArgs {
     pub(crate) async fn run(mut self, context: &Context) -> Result<(), Failure> {
         download(self.inputs.iter_mut().chain(&mut self.settings.exclude), remote::Needed::Samples, context).await?;
         let work = move || {
-            let Some(counts) = select::select(&self.inputs, &self.settings, &self.out)? else { return Ok(()) };
+            let readable: Vec<Readable> =
+                self.inputs.iter().map(|path| Readable::of(path)).collect::<Result<_, _>>()?;
+            let mut datasets = Vec::new();
+            for (path, readable) in self.inputs.iter().zip(&readable) {
+                datasets.push(Dataset { path: path.clone(), ..Dataset::open_finished(&readable.path)? });
+            }
+            let Some(counts) = select::select(&datasets, &self.settings, &self.out)? else { return Ok(()) };
             print_note!("{counts}");
             if self.settings.conditions.iter().any(|condition| condition.contains("pass_rate")) {
                 self.inputs.iter().for_each(|input| self.note_rejected_samples(input));
@@ -92,7 +101,12 @@ impl ViewArgs {
             (Err(_), None) => bind(0).await?,
             (Ok(listener), _) => listener,
         };
-        let viewer = run_blocking(move || Viewer::load(&self.dataset), &context.stop).await?;
+        let load = move || {
+            let readable = Readable::of(&self.dataset)?;
+            let state = if readable.is_unfinished() { " (unfinished)" } else { "" };
+            Ok(Viewer::load(&readable.path)?.named(format!("{}{state}", self.dataset.display())))
+        };
+        let viewer = run_blocking(load, &context.stop).await?;
         let path = match &self.conditions[..] {
             [] => "/".to_owned(),
             [only] => viewer.path_for(only)?,

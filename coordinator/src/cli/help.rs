@@ -13,7 +13,7 @@ const COMMANDS: [(&str, &[Entry]); 5] = [
     ("Making tasks", &[
         ("vary", "--n 1000 --out OUT", "size hide-rules rules distractors seed chat format sandbox"),
         ("run", "corpus/ --llm-url http://localhost:8000/v1 --out OUT",
-            "dry-run max-functions derive variants imports validation chat format llm-url model reviewer batch cache price max-cost parts part sandbox"),
+            "dry-run max-functions derive variants imports validation chat format llm-url model reviewer batch cache price max-cost fleet parts part sandbox"),
         ("view", "OUT", "where port"),
         ("select", "OUT1 OUT2 --where 'lines>4' --out TRAIN", "where exclude max-per-behaviour chat format"),
         ("doctor", "--llm-url http://localhost:8000/v1", "llm-url model python amqp-url"),

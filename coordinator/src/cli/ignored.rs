@@ -2,9 +2,27 @@
 
 use clap::{Arg, ArgMatches, Args, Command};
 use llm::settings::LlmSettings;
+pub(super) use runtime::settings::warn_of;
 use sandbox::{ExecSettings, settings::CheckArgs};
 
 use super::idle;
+
+/// The flags that describe servers and sandboxes.
+const OF_STANDING_WORKERS: [&str; 13] = [
+    "cache",
+    "concurrency",
+    "llm-connect-timeout",
+    "llm-first-byte-timeout",
+    "llm-header",
+    "llm-timeout",
+    "llm-url",
+    "python",
+    "runtime",
+    "sandbox",
+    "sandbox-image",
+    "sandbox-programs",
+    "slots",
+];
 
 /// Warns of the flags that the command ignores, always or beside another flag.
 pub(super) fn warn(command: &str, given: &ArgMatches) {
@@ -19,6 +37,11 @@ pub(super) fn warn(command: &str, given: &ArgMatches) {
     }
     if matches!(command, "run" | "write-inputs") && has("writer", Some("builtin")) {
         warn_of(group::<LlmSettings>(), "with --writer builtin");
+    }
+    match (command, has("fleet", Some("true"))) {
+        ("run", true) => warn_of(OF_STANDING_WORKERS, "with --fleet; give it to the workers"),
+        ("run", false) => warn_of(["amqp-url", "run", "startup-wait", "stay"], "without --fleet"),
+        _ => {}
     }
     if matches!(command, "benchmark" | "eval") && !has("max_cost", None) {
         warn_of(["price"], &format!("in `{command}` without --max-cost"));
@@ -39,14 +62,4 @@ pub(super) fn warn(command: &str, given: &ArgMatches) {
 fn group<T: Args>() -> Vec<String> {
     let command = T::augment_args(Command::new("group"));
     command.get_arguments().filter_map(Arg::get_long).map(str::to_owned).collect()
-}
-
-/// Warns of those that are on the command line. A settings file and the environment may serve other commands too.
-pub(super) fn warn_of(flags: impl IntoIterator<Item = impl AsRef<str>>, circumstance: &str) {
-    let words = std::env::args_os().filter_map(|word| word.into_string().ok()).take_while(|word| word != "--");
-    let typed: Vec<String> =
-        words.filter_map(|word| Some(word.strip_prefix("--")?.split('=').next()?.into())).collect();
-    for flag in flags.into_iter().filter(|flag| typed.iter().any(|typed| typed == flag.as_ref())) {
-        tracing::warn!("--{} has no effect {circumstance}", flag.as_ref());
-    }
 }

@@ -42,7 +42,7 @@ struct Cli {
 enum Command {
     /// Make tasks without a model: variants of built-in functions, or of your own
     Vary(Box<vary::VaryArgs>),
-    /// Turn raw code into training samples, with all stages in one process
+    /// Turn raw code into training samples, in one process or on a fleet
     Run(Box<run::RunArgs>),
     /// Let a model answer samples: pass rates, better tests, and data for SFT and DPO
     Solve(Box<solve::SolveArgs>),
@@ -62,7 +62,7 @@ enum Command {
     Submit(submit::SubmitArgs),
     /// Receive the results of the workers and write samples
     Sink(fleet_sink::SinkArgs),
-    /// Show the progress of a fleet, or of a run in parts
+    /// Show the progress of the runs on a fleet, or of a run in parts
     Status(status::StatusArgs),
     /// List messages that belong to no item of a run, with the reason
     Dead(status::DeadArgs),
@@ -105,7 +105,10 @@ pub fn main() -> Result<(), Failure> {
         _ => {}
     }
     // The name of the run or its part is a label of all metrics in a fleet.
-    let part = saved_settings::part_of(name, matches).filter(|_| name != "run").map(|(name, _)| name);
+    let part = match &cli.command {
+        Command::Run(args) => args.broker()?.map(|broker| broker.part_name()).transpose()?,
+        _ => saved_settings::part_of(name, matches).map(|(name, _)| name),
+    };
     let run = part.as_ref().or(matches.try_get_one::<String>("run").ok().flatten());
     let runtime = tokio::runtime::Builder::new_multi_thread().enable_all().build().map_err(anyhow::Error::from)?;
     let result = runtime.block_on(async {

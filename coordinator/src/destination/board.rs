@@ -26,7 +26,7 @@ use super::{
 };
 use crate::{
     part::Part,
-    run_status::{RunStatus, unix_time},
+    run_status::{RunStatus, UsageStatus, unix_time},
 };
 
 const TELL_INTERVAL: Duration = Duration::from_secs(15);
@@ -55,6 +55,8 @@ pub struct PartStatus {
     pub outcomes: u64,
     /// `None` until all items are collected.
     pub items: Option<u64>,
+    #[serde(default)]
+    pub usage: Option<UsageStatus>,
     /// Why it has stopped.
     pub problem: Option<String>,
     told_unix_s: f64,
@@ -141,6 +143,7 @@ impl Writer {
         if let Some(progress) = self.progress.get() {
             let progress = progress.borrow();
             (status.outcomes, status.items) = (progress.outcomes, progress.items);
+            status.usage = progress.usage.or(status.usage);
         }
         status.told_unix_s = unix_time().round();
         let (name, text) = (status_name(self.part.number), serde_json::json!(status).to_string());
@@ -177,7 +180,9 @@ impl Board {
         let own = all.remove(&self.writer.part.number);
         let (outcomes, items) = own.as_ref().map_or((0, None), |own| (own.outcomes, own.items));
         let (identity, shared_index) = (identity.clone(), self.shared_index.clone());
-        let status = PartStatus { stage, outcomes, items, problem: None, told_unix_s: 0.0, shared_index, identity };
+        let usage = own.and_then(|own| own.usage);
+        let status =
+            PartStatus { stage, outcomes, items, usage, problem: None, told_unix_s: 0.0, shared_index, identity };
         all.values().try_for_each(|other| self.ensure_agrees(other, &status))?;
         let first = self.first_to_join(&status, all.is_empty()).await;
         self.ensure_agrees(&first.map_err(|error| unavailable(&self.writer.remote, error))?, &status)?;
@@ -231,10 +236,11 @@ impl Board {
         self.writer.tell(|status| status.stage = stage).await;
     }
 
-    pub async fn tell_finished(&self, RunManifest { identity, counts, .. }: RunManifest) {
+    pub async fn tell_finished(&self, RunManifest { identity, counts, usage, .. }: RunManifest) {
         let (stage, outcomes, items) = (Stage::Finished, counts.items, Some(counts.items));
+        let usage = UsageStatus::of_finished(&usage);
         let status =
-            PartStatus { stage, outcomes, items, problem: None, told_unix_s: 0.0, shared_index: None, identity };
+            PartStatus { stage, outcomes, items, usage, problem: None, told_unix_s: 0.0, shared_index: None, identity };
         *self.writer.status.lock().await = Some(status);
         self.tell(stage).await;
     }

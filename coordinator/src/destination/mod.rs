@@ -6,6 +6,7 @@ pub mod claim;
 mod merge;
 mod multipart;
 pub mod names;
+mod notes;
 pub mod remote;
 pub mod uploads;
 

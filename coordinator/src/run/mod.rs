@@ -1,11 +1,14 @@
-//! `case2code run`: all stages of a fleet in one process, with queues in memory.
+//! `case2code run`: the coordinator of a run. The stages work in this process, or with `--fleet` on standing workers.
 
+mod admission;
 mod dry_run;
+mod fleet;
+mod items;
 mod models;
 pub mod part_job;
 mod pipeline;
-mod plan;
 mod rounds;
+mod setup;
 
 use std::path::PathBuf;
 
@@ -13,10 +16,16 @@ use assemble::{AssembleSettings, Assembler};
 use clap::Args;
 use collect::{CollectSettings, content_identity};
 use llm::batch_mode::BatchArgs;
-use records::message::RunOpen;
-use runtime::{error::Failure, manifest::Identity, output_folder::Command, shutdown::CancellationToken};
+use queue::rabbitmq::BrokerSettings;
+use runtime::{
+    error::Failure,
+    manifest::Identity,
+    output_folder::{Command, read_manifest},
+    shutdown::CancellationToken,
+};
 use sandbox::settings::{CheckArgs, ExecSettings};
 use serde_json::json;
+use worker_exec::plan::ExecutionPlan;
 use worker_llm::{
     roles::RoleArgs,
     settings::{WriterKind, WriterSettings},
@@ -24,19 +33,24 @@ use worker_llm::{
 };
 
 use self::{
+    fleet::{Coordinator, args::FleetArgs, ledger::Ledger},
     models::Models,
     part_job::{PartArgs, PartJob, work_name},
     pipeline::Pipeline,
-    plan::Plan,
+    setup::Setup,
 };
 use crate::{
-    command::{Context, InputArgs, print},
-    destination::{board::Stage, local_folder},
-    finish::{self, FinishedRun},
+    command::{Context, InputArgs, StayArgs, print},
+    destination::local_folder,
+    finish::FinishedRun,
     identity::{self, SharedSettings},
     restart::Places,
     resume::Corpus,
-    sink::shards::{Shards, StageSettings},
+    sink::{
+        monitor::RunMonitor,
+        shards::{Shards, StageSettings},
+    },
+    usage::RunUsage,
 };
 
 #[derive(Debug, Args)]
@@ -76,9 +90,18 @@ pub(crate) struct RunArgs {
     stages: StageSettings,
     #[command(flatten)]
     parts: PartArgs,
+    #[command(flatten)]
+    fleet: FleetArgs,
+    #[command(flatten)]
+    stay: StayArgs,
 }
 
 impl RunArgs {
+    /// The broker and the names of the queues. `None` without `--fleet`.
+    pub(crate) fn broker(&self) -> Result<Option<BrokerSettings>, Failure> {
+        self.fleet.broker(&self.out, self.parts.part()?)
+    }
+
     pub(crate) async fn run(mut self, context: &Context) -> Result<(), Failure> {
         self.collect = self.shared.for_collecting(self.collect);
         // The first release had this rule among the filters of `assemble`.
@@ -107,26 +130,55 @@ impl RunArgs {
         let job = PartJob::begin(&self.parts, &self.out, &folder).await?;
         let places = Places::open(&self.out, folder, part, Command::Run).await?;
         let result = self.run_all(&places, &job, context).await;
-        job.end(result, &places.destination).await
+        job.end(result, &places.destination).await?;
+        drop((job, places));
+        if self.broker()?.is_some() {
+            self.stay.wait(context).await;
+        }
+        Ok(())
     }
 
     /// Runs all stages until everything is written, or until the process is stopped.
     async fn run_all(&self, places: &Places, job: &PartJob, context: &Context) -> Result<(), Failure> {
         let stop = &context.stop;
-        let plan = self.plan(places, job, stop).await?;
-        let Some(folder) = places.resume(Command::Run, &plan.comparable)? else { return Ok(()) };
-        let Some(corpus) = job.collect(&plan, places, stop).await? else { return Ok(()) };
+        let setup = self.setup(places, job, stop).await?;
+        let Some(folder) = places.resume(Command::Run, &setup.comparable)? else {
+            let metrics = RunMonitor::new(&context.telemetry, Vec::new())?.metrics;
+            metrics.show_finished(read_manifest(&places.destination.folder)?);
+            return Ok(());
+        };
+        let Some(corpus) = job.collect(&setup, places, stop).await? else { return Ok(()) };
         let mut shards = Shards::open(folder, self.assemble.clone(), self.stages)?;
-        let models = Models::start(self.writer.clone(), self.shared.derive > 0, !self.no_wait, &shards, stop).await?;
+        if let Some(broker) = &self.broker()? {
+            let writer = &self.writer;
+            let draft = fleet::draft(writer, ExecutionPlan::draft(&self.exec, &self.assemble)?)?;
+            let coordinator = Coordinator {
+                broker,
+                writer,
+                setup: &setup,
+                places,
+                job,
+                corpus: &corpus,
+                context,
+                has_queued: false.into(),
+            };
+            let (shards, identity, usage) = coordinator.run(draft, shards).await?;
+            return self.finish(&setup, identity, &corpus, usage, shards);
+        }
+        Ledger::close(&places.destination).await?;
+        let derives = self.shared.derive > 0;
+        let models =
+            Models::start(self.writer.clone(), derives, !self.no_wait, &shards, &places.destination, stop).await?;
         let pipeline = Pipeline::start(&models, &self.exec, &self.assemble, context).await?;
-        let (run, identity) = begin(&plan, pipeline.identity()?, places, job, &mut shards).await?;
+        let (run, identity) = job.open_run(&setup, pipeline.identity()?, places, &mut shards).await?;
         job.follow(pipeline.progress(&shards));
         let shards = pipeline.process(&run, &corpus, shards, &places.destination).await?;
-        self.finish(&plan, identity, &corpus, &models, shards)
+        let usage = models.usage(identity.model.clone().unwrap_or_default(), shards.total().accepted);
+        self.finish(&setup, identity, &corpus, usage, shards)
     }
 
     /// Lists the input, and puts the identity together.
-    async fn plan(&self, places: &Places, job: &PartJob, stop: &CancellationToken) -> Result<Plan, Failure> {
+    async fn setup(&self, places: &Places, job: &PartJob, stop: &CancellationToken) -> Result<Setup, Failure> {
         Assembler::new(&self.assemble, self.shared.seed)?; // reports invalid settings before anything is paid for
         let paths = &self.inputs.paths;
         // A part that begins late reads the same commits of the Hub as the others.
@@ -143,21 +195,21 @@ impl RunArgs {
             .continuing(saved.as_ref())?;
         let comparable =
             tokio::task::block_in_place(|| content_identity::comparable(&identity, saved.as_ref(), paths, &collect))?;
-        Ok(Plan { listing, collect, collected, identity, comparable })
+        Ok(Setup { listing, collect, collected, identity, comparable })
     }
 
     fn finish(
         &self,
-        plan: &Plan,
+        setup: &Setup,
         identity: Identity,
         corpus: &Corpus,
-        models: &Models,
+        usage: RunUsage,
         shards: Shards,
     ) -> Result<(), Failure> {
-        plan.listing.skipped.print();
+        setup.listing.skipped.print();
         let total = shards.total();
         let finished = FinishedRun {
-            usage: json!(models.usage(identity.model.clone().unwrap_or_default(), total.accepted)),
+            usage: json!(usage),
             identity,
             versions: shards.state().versions.clone(),
             total,
@@ -168,30 +220,4 @@ impl RunArgs {
         corpus.index.remove()?;
         finished.write(shards.into_folder()?, &self.out)
     }
-}
-
-/// Binds the output to the whole identity, with that of the `services`, and opens the run.
-async fn begin(
-    plan: &Plan,
-    services: Identity,
-    places: &Places,
-    job: &PartJob,
-    shards: &mut Shards,
-) -> Result<(RunOpen, Identity), Failure> {
-    let identity = plan.identity.with(&services)?;
-    let comparable = plan.comparable.with(services)?;
-    places.ensure_continues(&comparable)?;
-    job.join(&identity, Stage::Running).await?;
-    finish::begin(shards.folder(), &comparable)?;
-    places.destination.claim(Some(&identity)).await?;
-    let run = RunOpen {
-        run_id: shards.run().map_or_else(|| identity::derive_run_id(&identity), |run| run.run_id.clone()),
-        seed: identity.seed,
-        shard_size: identity.shard_size,
-        identity: json!(identity),
-    };
-    shards.take_over(Some(&identity))?;
-    shards.open_run(&run)?;
-    places.restore(shards).await?;
-    Ok((run, identity))
 }

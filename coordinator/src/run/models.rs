@@ -1,16 +1,26 @@
 //! The models of a run, with their budget and their batches.
 
-use std::{path::PathBuf, sync::Arc};
+use std::{
+    path::{Path, PathBuf},
+    sync::Arc,
+};
 
 use llm::budget::Budget;
 use runtime::{
     error::Failure,
+    saved_state,
     shutdown::{CancellationToken, unless_stopped},
 };
-use worker_llm::{Writer, settings::WriterSettings, task::LlmWorker};
+use worker_llm::{
+    Grade, Writer,
+    settings::WriterSettings,
+    task::{GRADE_FILE, LlmWorker},
+};
 
 use super::rounds::Rounds;
 use crate::{
+    destination::Destination,
+    identity::derive_run_id,
     sink::shards::Shards,
     usage::{self, RunUsage},
 };
@@ -19,6 +29,8 @@ pub struct Models {
     pub writer: Arc<Writer>,
     pub worker: Arc<LlmWorker>,
     pub budget: Budget,
+    /// The same count, with the limits that admission keeps. Batches keep them by their sizes instead.
+    pub admitted: Budget,
     /// False if earlier processes have spent all of it. The run can then be finished only without a model.
     pub has_budget: bool,
     /// How many functions they take at once.
@@ -34,6 +46,7 @@ impl Models {
         derives: bool,
         waits_for_batches: bool,
         shards: &Shards,
+        destination: &Destination,
         stop: &CancellationToken,
     ) -> Result<Self, Failure> {
         let out = shards.folder().path();
@@ -45,9 +58,18 @@ impl Models {
         }
         let state = shards.folder().state_file("");
         settings.set_state(&state, waits_for_batches);
-        let writer = unless_stopped(stop, Writer::start(&settings, budget.clone())).await?;
+        let has_batches = settings.models().iter().any(|model| model.batch.is_some());
+        let (admitted, of_requests) = match has_batches {
+            true => (budget.without_limits(), budget.clone()),
+            false => (budget.clone(), budget.without_limits()),
+        };
+        let writer = unless_stopped(stop, Writer::start(&settings, of_requests)).await?;
+        if destination.remote.is_some() && has_budget && !has_batches && !derives {
+            unless_stopped(stop, share_test(&writer, destination, &state.join(GRADE_FILE))).await?;
+        }
         let worker = Arc::new(LlmWorker::resume(Arc::clone(&writer), &state)?);
-        let models = Self { writer, worker, budget, has_budget, concurrency: settings.concurrency(), derives, state };
+        let models =
+            Self { writer, worker, budget, admitted, has_budget, concurrency: settings.concurrency(), derives, state };
         let prepared = models.prepare(stop).await;
         usage::save(out, &models.budget);
         prepared.map(|()| models)
@@ -71,4 +93,16 @@ impl Models {
         let adaptations = self.writer.adaptations().into_iter().chain(self.worker.failed_test()).collect();
         RunUsage::new(&self.budget, model, accepted, adaptations)
     }
+}
+
+/// Puts the result of the review test into `file`. The output keeps the first one for all parts and work folders.
+async fn share_test(writer: &Writer, destination: &Destination, file: &Path) -> Result<(), Failure> {
+    let Some(reviewer) = writer.test_identity().filter(|_| !file.exists()) else { return Ok(()) };
+    let name = format!("review-{}.json", derive_run_id(reviewer));
+    let grade: Grade = match destination.read_note(&name).await? {
+        Some(grade) => grade,
+        None => destination.first_note(&name, writer.take_test().await?).await?,
+    };
+    grade.log();
+    Ok(saved_state::replace(file, &serde_json::to_vec(&grade)?)?)
 }

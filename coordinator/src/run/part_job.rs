@@ -6,6 +6,7 @@ use std::{
 };
 
 use clap::{Args, value_parser};
+use records::message::RunOpen;
 use runtime::{
     error::Failure,
     format::VERSION,
@@ -18,17 +19,19 @@ use runtime::{
 use serde_json::json;
 use tokio::sync::watch;
 
-use super::plan::Plan;
+use super::setup::Setup;
 use crate::{
     destination::{
         Destination,
         board::{self, Board, Stage},
     },
     division::{self, Waiting},
+    finish, identity,
     part::Part,
     restart::{Places, job_folder},
     resume::Corpus,
     run_status::RunStatus,
+    sink::shards::Shards,
 };
 
 // The ids differ from those of a fleet's flags, so that `run` can go on sharing a fleet's settings file and variables.
@@ -128,22 +131,22 @@ impl PartJob {
     /// waits for nobody and returns `None`.
     pub async fn collect(
         &self,
-        plan: &Plan,
+        setup: &Setup,
         places: &Places,
         stop: &CancellationToken,
     ) -> Result<Option<Corpus>, Failure> {
-        self.join(&plan.collected, Stage::Collecting).await?;
+        self.join(&setup.collected, Stage::Collecting).await?;
         places.destination.claim(None).await?;
         let work_folder = &places.destination.folder;
         let open =
-            |index: &Path| Corpus::open(plan.listing.inputs.clone(), plan.collect.clone(), &plan.collected, index);
+            |index: &Path| Corpus::open(setup.listing.inputs.clone(), setup.collect.clone(), &setup.collected, index);
         let Some(shared) = &self.shared_index else {
             self.tell(Stage::Running).await;
             return Ok(Some(open(&state_file(work_folder, "index"))?));
         };
         let folder = job_folder(work_folder);
         let has_begun = places.saved_identity()?.is_some();
-        let mut division = division::open(shared, &plan.collected, &folder, has_begun, stop)?;
+        let mut division = division::open(shared, &setup.collected, &folder, has_begun, stop)?;
         division.compares_for_others = true; // they may not run at this time
         let corpus = open(&folder.join("index"))?;
         if self.collect_only {
@@ -160,6 +163,32 @@ impl PartJob {
         let corpus = division::divide(corpus, division, Waiting::default(), absent).await?;
         self.tell(Stage::Running).await;
         Ok(Some(corpus))
+    }
+
+    /// Binds the output to the whole identity, with that of the `services`, and opens the run.
+    pub async fn open_run(
+        &self,
+        setup: &Setup,
+        services: Identity,
+        places: &Places,
+        shards: &mut Shards,
+    ) -> Result<(RunOpen, Identity), Failure> {
+        let identity = setup.identity.with(&services)?;
+        let comparable = setup.comparable.with(services)?;
+        places.ensure_continues(&comparable)?;
+        self.join(&identity, Stage::Running).await?;
+        finish::begin(shards.folder(), &comparable)?;
+        places.destination.claim(Some(&identity)).await?;
+        let run = RunOpen {
+            run_id: shards.run().map_or_else(|| identity::derive_run_id(&identity), |run| run.run_id.clone()),
+            seed: identity.seed,
+            shard_size: identity.shard_size,
+            identity: json!(identity),
+        };
+        shards.take_over(Some(&identity))?;
+        shards.open_run(&run)?;
+        places.restore(shards).await?;
+        Ok((run, identity))
     }
 
     /// Uploads the rest of a finished part, and says how the part has ended.

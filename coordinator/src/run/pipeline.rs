@@ -4,29 +4,29 @@ use std::sync::Arc;
 
 use assemble::AssembleSettings;
 use queue::{
-    Queue, QueueName,
+    QueueName,
     consume::{Route, StageMetrics, consume},
     memory::MemoryQueue,
 };
 use records::message::RunOpen;
-use runtime::{
-    error::Failure,
-    manifest::Identity,
-    shutdown::{CancellationToken, unless_stopped},
-};
+use runtime::{error::Failure, manifest::Identity, shutdown::CancellationToken};
 use sandbox::{Executor, settings::ExecSettings};
 use serde_json::json;
 use tokio::sync::watch;
-use worker_exec::{samples::SampleSettings, task::ExecWorker};
+use worker_exec::{metrics::CheckMetrics, samples::SampleSettings, task::ExecWorker};
 
-use super::{models::Models, rounds::Rounds};
+use super::{
+    admission::Admission,
+    items::{self, ItemFlow},
+    models::Models,
+};
 use crate::{
     command::Context,
     destination::Destination,
     feed,
     resume::Corpus,
     run_status::RunStatus,
-    sink::{BATCH_SIZE, drain, monitor::RunMonitor, shards::Shards},
+    sink::{BATCH_SIZE, monitor::RunMonitor, shards::Shards},
     usage,
 };
 
@@ -47,7 +47,8 @@ impl<'a> Pipeline<'a> {
         context: &'a Context,
     ) -> Result<Self, Failure> {
         let executor = Arc::new(Executor::start(exec).await?);
-        let exec_worker = Arc::new(ExecWorker::new(&executor, SampleSettings::Own(samples.clone()))?);
+        let samples = SampleSettings::Own(Box::new(samples.clone()));
+        let exec_worker = Arc::new(ExecWorker::new(&executor, samples, CheckMetrics::unregistered()?));
         let others = [models.writer.metrics().collectors(), exec_worker.collectors()];
         let monitor = RunMonitor::new(&context.telemetry, others.into_iter().flatten().collect())?;
         Ok(Self { models, executor, exec_worker, monitor, context })
@@ -83,15 +84,22 @@ impl<'a> Pipeline<'a> {
         let queue = self.start_workers(metrics, &stop_or_limit);
         let rounds = models.rounds();
         let out = &destination.folder;
+        let admission = &Arc::new(Admission::new(models.admitted.clone(), 0));
+        let flow = ItemFlow { queue: &queue, run, admission, monitor, on_published: &drop, stop: &stop_or_limit };
+        let work = async {
+            let (remaining, shards) = items::remaining(corpus, shards, &stop_or_limit).await?;
+            flow.process(remaining, shards, rounds.play(&queue, run)).await
+        };
         let result = tokio::select! {
-            result = process_items(&queue, (run, &rounds), corpus.clone(), shards, monitor, &stop_or_limit) => result,
+            result = work => result,
             Err(error) = rounds.keep_deferred(&queue) => Err(error.context("saving a record for the next batch").into()),
             failure = destination.keep_uploading() => Err(failure),
-            never = monitor.watch(out, Some((budget, &models.writer.metrics().client))) => match never {},
+            never = monitor.watch(out, Some(budget), || models.writer.metrics().client.is_waiting()) => match never {},
             never = corpus.keep_estimating(&monitor.metrics.expected_items) => match never {},
         };
         self.executor.shutdown().await;
         usage::save(out, budget);
+        monitor.show_usage(budget);
         match result {
             Err(Failure::Interrupted) if *has_budget && !context.stop.is_cancelled() => {
                 Err(budget.failure().unwrap_or(Failure::Interrupted))
@@ -126,57 +134,4 @@ impl<'a> Pipeline<'a> {
         });
         queue
     }
-}
-
-/// Publishes all items that have no outcome yet, and saves all outcomes. Returns [`Failure::Interrupted`] if it was
-/// stopped before the run was finished.
-async fn process_items(
-    queue: &MemoryQueue,
-    (run, rounds): (&RunOpen, &Rounds<'_>),
-    corpus: Corpus,
-    mut shards: Shards,
-    monitor: &RunMonitor,
-    stop: &CancellationToken,
-) -> Result<Shards, Failure> {
-    let resumed = tokio::task::spawn_blocking(move || Ok((corpus.remaining(&mut shards)?, shards)));
-    let (remaining, shards) = unless_stopped(stop, async { resumed.await? }).await?;
-    let first_index = shards.state().first_index();
-    let mut outcomes = queue.consume(QueueName::Outcomes, u16::MAX);
-    let (sink_queue, sink_monitor, give_up) = (queue.clone(), monitor.clone(), stop.clone());
-    let mut sink =
-        tokio::spawn(async move { drain(shards, &sink_queue, &mut outcomes, &sink_monitor, &give_up).await });
-    let feed = async {
-        let (mut chunks, mut end) = (feed::collect_chunks(remaining.items), remaining.end);
-        feed::close_shards(queue, run, first_index..end, stop).await?;
-        while let Some(chunk) = chunks.recv().await {
-            let (chunk, start) = (chunk?, end);
-            end = chunk.last().map_or(end, |last| end.max(last.index + 1));
-            feed::publish_chunk(queue, run, chunk, stop).await?;
-            feed::close_shards(queue, run, start..end, stop).await?;
-        }
-        feed::close_run(queue, run, end, stop).await
-    };
-    let feed = async {
-        let fed = feed.await;
-        fed.inspect_err(
-            |failure| tracing::error!(%failure, "cannot read the rest of the input; finishing what is in flight"),
-        )?;
-        rounds.play(queue, run).await
-    };
-    let fed = tokio::select! {
-        fed = feed => fed,
-        () = stop.cancelled() => Ok(()),
-        // The sink ends before the feed if it fails, if nothing was left to do, or if `stop` has just ended all stages.
-        sink_result = &mut sink => {
-            let shards = sink_result.map_err(anyhow::Error::from)??;
-            return if shards.is_run_finished() { Ok(shards) } else { Err(Failure::Interrupted) };
-        }
-    };
-    if fed.is_err() {
-        stop.cancel();
-    }
-    let shards = sink.await.map_err(anyhow::Error::from)??;
-    stop.cancel(); // ends the other stages
-    fed?;
-    if shards.is_run_finished() { Ok(shards) } else { Err(Failure::Interrupted) }
 }

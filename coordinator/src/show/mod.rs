@@ -21,7 +21,10 @@ use self::{
     describe::{describe_executed, describe_rejection, describe_sample},
     find::Found,
 };
-use crate::command::{Context, download, print};
+use crate::{
+    command::{Context, download, print},
+    sink::snapshot::Readable,
+};
 
 #[derive(Debug, Args)]
 pub(crate) struct ShowArgs {
@@ -36,14 +39,15 @@ pub(crate) struct ShowArgs {
 impl ShowArgs {
     pub(crate) async fn run(mut self, context: &Context) -> Result<(), Failure> {
         download([&mut self.out], remote::Needed::All, context).await?;
-        let dataset = Dataset::open(&self.out)?;
+        let readable = Readable::of(&self.out)?;
+        let dataset = Dataset::open(&readable.path)?;
         let text = match &self.id {
             None => dataset.samples().next().transpose()?.map(|(sample, _)| describe_sample(&sample)),
             Some(query) => describe(&dataset, &find::find(&dataset, query)?)?,
         };
         let problem = match (text, &self.id) {
             (Some(text), _) => return print(&text),
-            _ if is_unfinished(&self.out) => UNFINISHED.to_owned(),
+            _ if readable.is_unfinished() || is_unfinished(&self.out) => UNFINISHED.to_owned(),
             (None, Some(id)) => {
                 format!(
                     "there is no function or sample with the id, name or file `{id}`; `case2code view` searches all text"

@@ -8,7 +8,7 @@ use std::{
 use anyhow::Context as _;
 use collect::derived::Comparer;
 use records::reason::Reason;
-use runtime::{manifest::Identity, output_folder::OutputFolder, saved_state};
+use runtime::{manifest::Identity, saved_state};
 
 /// The numbers and the programs of a shard's accepted functions.
 type Kept = Vec<(u64, String)>;
@@ -22,17 +22,22 @@ pub struct Derived {
 
 impl Derived {
     /// Reads the benchmarks, and what the `written` shards have kept.
-    pub fn open(folder: &OutputFolder, run: &Identity, written: impl Iterator<Item = u64>) -> anyhow::Result<Self> {
+    pub fn open(state: PathBuf, run: &Identity, written: impl Iterator<Item = u64>) -> anyhow::Result<Self> {
         let comparer = Comparer::new(run).map_err(|failure| anyhow::anyhow!("{failure}"));
         let mut comparer =
             comparer.context("with --derive, the sink needs the benchmarks under the same path as `submit`")?;
-        let state = folder.state_file("");
         for path in written.map(|shard| file(&state, shard)) {
             let kept: Kept =
                 saved_state::read_json(&path)?.with_context(|| format!("{} is missing", path.display()))?;
             kept.iter().try_for_each(|(item, code)| comparer.objection(*item, code, true).map(drop))?;
         }
         Ok(Self { comparer: Arc::new(Mutex::new(comparer)), state })
+    }
+
+    /// Like [`Self::open`] for the shards below `end`, in a process that saves to its own folder `scratch`.
+    pub fn peek(state: PathBuf, run: &Identity, end: u64, scratch: &Path) -> anyhow::Result<Self> {
+        let written = (0..end).filter(|shard| file(&state, *shard).exists());
+        Ok(Self { state: scratch.to_owned(), ..Self::open(state.clone(), run, written)? })
     }
 
     /// Why the function of an item is rejected after all. Otherwise an accepted one joins `kept`.

@@ -3,13 +3,17 @@
 use std::{
     collections::{BTreeMap, btree_map::Entry},
     fs::{self, File},
-    io::{self, Write},
+    io::{self, BufRead as _, BufReader, Write},
     os::unix::fs::FileExt,
-    path::PathBuf,
+    path::{Path, PathBuf},
 };
 
 use records::ItemOutcome;
-use runtime::{format::FORMAT, output_folder::OutputFolder, saved_state::Journal};
+use runtime::{
+    format::FORMAT,
+    output_folder::{OutputFolder, state_file},
+    saved_state::Journal,
+};
 use serde::Deserialize;
 use serde_json::value::RawValue;
 
@@ -43,9 +47,9 @@ pub struct ShardJournal {
 
 impl ShardJournal {
     /// The shards that have a journal.
-    pub fn shards_in(folder: &OutputFolder) -> io::Result<Vec<u64>> {
+    pub fn shards_in(out: &Path) -> io::Result<Vec<u64>> {
         let mut shards = Vec::new();
-        for entry in fs::read_dir(folder.state_file(""))? {
+        for entry in fs::read_dir(state_file(out, ""))? {
             let name = entry?.file_name();
             let number = name.to_str().and_then(|name| name.strip_prefix("journal-")?.strip_suffix(".jsonl"));
             shards.extend(number.and_then(|number| number.parse::<u64>().ok()));
@@ -55,7 +59,7 @@ impl ShardJournal {
 
     /// Opens or creates the journal of a shard.
     pub fn open(folder: &OutputFolder, shard: u64) -> anyhow::Result<Self> {
-        let path = folder.state_file(&format!("journal-{shard:05}.jsonl"));
+        let path = path_of(folder.path(), shard);
         let (mut lines, mut by_worker) = (BTreeMap::new(), BTreeMap::new());
         let journal = Journal::open(&path, |line, start| match serde_json::from_slice::<Line<'_>>(line) {
             Ok(Line { schema, index, workers, record })
@@ -102,17 +106,40 @@ impl ShardJournal {
 
     /// The outcomes in the order of the items. They are read one by one, as a shard may be larger than the memory.
     pub fn records(&self) -> io::Result<Records> {
-        let file = File::open(&self.path)?;
-        let lines: Vec<(u64, usize)> = self.lines.values().copied().collect();
-        Ok(Box::new(lines.into_iter().map(move |(start, length)| {
-            let mut line = vec![0; length];
-            file.read_exact_at(&mut line, start)?;
-            Ok(serde_json::from_slice::<Line<'_>>(&line)?.record.get().to_owned())
-        })))
+        Ok(read_lines(File::open(&self.path)?, self.lines.values().copied().collect()))
+    }
+
+    /// Like [`Self::records`], for a journal that another process may be writing. It changes nothing.
+    pub fn peek(out: &Path, shard: u64) -> io::Result<Records> {
+        let file = File::open(path_of(out, shard))?;
+        let mut lines = BTreeMap::new();
+        let mut start = 0;
+        for line in BufReader::new(&file).split(b'\n') {
+            let line = line?;
+            // The last line may be half written.
+            if let Ok(Line { index, .. }) = serde_json::from_slice(&line) {
+                lines.entry(index).or_insert((start, line.len()));
+            }
+            start += line.len() as u64 + 1;
+        }
+        Ok(read_lines(file, lines.into_values().collect()))
     }
 
     /// Deletes the journal of a shard whose samples are written.
     pub fn remove(self) -> io::Result<()> {
         fs::remove_file(&self.path)
     }
+}
+
+fn path_of(out: &Path, shard: u64) -> PathBuf {
+    state_file(out, &format!("journal-{shard:05}.jsonl"))
+}
+
+/// The records in the lines with these starts and lengths.
+fn read_lines(file: File, lines: Vec<(u64, usize)>) -> Records {
+    Box::new(lines.into_iter().map(move |(start, length)| {
+        let mut line = vec![0; length];
+        file.read_exact_at(&mut line, start)?;
+        Ok(serde_json::from_slice::<Line<'_>>(&line)?.record.get().to_owned())
+    }))
 }

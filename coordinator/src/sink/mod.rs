@@ -9,6 +9,7 @@
 //! - [`shard_keys`]: which items the written shards contain
 //! - [`journal`]: saves the outcomes of one shard as they arrive
 //! - [`upgrade`]: converts the files of a run that an older release began
+//! - [`snapshot`]: reads the finished functions of an unfinished run
 //! - [`monitor`]: shows how far the run is
 //! - [`comparison`]: compares the settings of a sink with those of other processes
 
@@ -19,6 +20,7 @@ mod journal;
 pub mod monitor;
 mod shard_keys;
 pub mod shards;
+pub mod snapshot;
 pub mod state;
 mod upgrade;
 
@@ -54,18 +56,20 @@ const MAX_COMPLETE_SHARDS: usize = 4;
 const RETRY_DELAY: Duration = Duration::from_secs(1);
 
 /// Takes messages until the run is finished or the queue is closed. While the disk is full, it waits, and fails if
-/// `give_up` is cancelled.
+/// `give_up` is cancelled. `on_saved` gets the number of each item whose outcome is on disk.
 pub async fn drain(
     mut shards: Shards,
     queue: &impl Queue,
     consumer: &mut impl Consumer,
     monitor: &RunMonitor,
+    on_saved: impl Fn(u64),
     give_up: &CancellationToken,
 ) -> anyhow::Result<Shards> {
     // The first batch is empty: an earlier process may have left a shard that is complete but not written.
     let (mut batch, mut changes, mut assembly) = (Vec::new(), Vec::new(), JoinSet::new());
     loop {
         let (mut receipts, mut early, mut requests) = (Vec::new(), Vec::new(), Vec::new());
+        let mut items = Vec::new();
         for Delivery { message, receipt, .. } in std::mem::take(&mut batch) {
             if shards.run().is_none() && message.record_type != RecordType::RunOpen {
                 early.push(receipt);
@@ -80,6 +84,7 @@ pub async fn drain(
                             changes.extend(assembled(&mut assembly).await?);
                             requests.push((message.address, request.from_index));
                         }
+                        Change::Outcome { index, .. } => items.push(*index),
                         _ => {}
                     }
                     changes.push(change);
@@ -94,6 +99,7 @@ pub async fn drain(
             }
         }
         shards = write(shards, std::mem::take(&mut changes), monitor, give_up).await?;
+        items.into_iter().for_each(&on_saved);
         if assembly.is_empty()
             && let Some(next) = shards.next_assembly().transpose()
         {

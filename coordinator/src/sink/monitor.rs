@@ -3,6 +3,7 @@
 use std::{convert::Infallible, path::Path, time::Duration};
 
 use llm::budget::Budget;
+use queue::rabbitmq::RabbitQueue;
 use records::message::RunOpen;
 use runtime::{
     error::Failure,
@@ -12,8 +13,13 @@ use runtime::{
 use tokio::sync::watch;
 
 use super::shards::Shards;
-use crate::{metrics::CoordinatorMetrics, run_status::RunStatus, usage};
+use crate::{
+    metrics::CoordinatorMetrics,
+    run_status::{RunStatus, UsageStatus},
+    usage,
+};
 
+const PUBLISH_INTERVAL: Duration = Duration::from_secs(2);
 const REDRAW_INTERVAL: Duration = Duration::from_secs(1);
 
 /// The current status and the metrics of a run. The sink updates them. All clones share their values.
@@ -36,9 +42,8 @@ impl RunMonitor {
     }
 
     pub fn update(&self, shards: &Shards) {
-        let status = shards.run_status().after(&self.status.borrow());
-        self.metrics.update(&status, || shards.total().to_counts());
-        self.status.send_replace(status);
+        self.status.send_modify(|status| *status = shards.run_status().after(status));
+        self.metrics.update(&self.status.borrow(), || shards.total().to_counts());
         let workers = &shards.state().workers;
         if let Some(run) =
             shards.run().filter(|_| self.run.borrow().as_ref().is_none_or(|(_, known)| known.len() != workers.len()))
@@ -47,9 +52,32 @@ impl RunMonitor {
         }
     }
 
+    pub fn show_usage(&self, budget: &Budget) {
+        let total = budget.total();
+        let usage =
+            UsageStatus { tokens: total.tokens(), cost: budget.cost(), share_of_limit: budget.share_of(&total) };
+        self.metrics.show_usage(usage);
+        self.status.send_modify(|status| status.usage = Some(usage));
+    }
+
+    /// Publishes the status for `case2code status`.
+    pub async fn publish(&self, queue: &RabbitQueue) {
+        let status = serde_json::json!(*self.status.borrow()).to_string();
+        if let Err(error) = queue.tell(status.as_bytes()).await {
+            tracing::debug!(%error, "could not publish the status of the run");
+        }
+    }
+
+    pub async fn keep_publishing(&self, queue: &RabbitQueue) -> Infallible {
+        loop {
+            tokio::time::sleep(PUBLISH_INTERVAL).await;
+            self.publish(queue).await;
+        }
+    }
+
     /// Shows the progress of the run in the folder `out`, and measures the free space there. If the run uses a model,
     /// also saves what it has cost, so that limits apply to all processes of a run together.
-    pub async fn watch(&self, out: &Path, model: Option<(&Budget, &llm::Metrics)>) -> Infallible {
+    pub async fn watch(&self, out: &Path, budget: Option<&Budget>, waits_for_model: impl Fn() -> bool) -> Infallible {
         let mut progress = Progress::start("outcomes");
         loop {
             tokio::time::sleep(REDRAW_INTERVAL).await;
@@ -57,9 +85,10 @@ impl RunMonitor {
             let RunStatus { items, outcomes, written, .. } = *self.status.borrow();
             // A narrow terminal cuts off the end of the line.
             let mut notes = Vec::new();
-            if let Some((budget, requests)) = model {
-                progress.waits_for(requests.is_waiting().then_some("the model"));
+            if let Some(budget) = budget {
+                progress.waits_for(waits_for_model().then_some("the model"));
                 usage::save(out, budget);
+                self.show_usage(budget);
                 notes.extend(budget.cost().map(|cost| format!("cost {cost:.2}")));
                 let usage = budget.total();
                 notes.push(format!("{} tokens in, {} out", usage.prompt_tokens, usage.completion_tokens));

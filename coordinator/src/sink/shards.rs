@@ -36,6 +36,9 @@ use crate::{
     run_status::{RunStatus, unix_time},
 };
 
+/// A copy of `--wording` in the state, for commands that read the unfinished run.
+pub const WORDING_FILE: &str = "wording.toml";
+
 /// What a run keeps besides its samples.
 #[derive(Clone, Copy, Debug, clap::Args)]
 pub struct StageSettings {
@@ -84,6 +87,9 @@ impl Shards {
     /// Restores the state from an output folder.
     pub fn open(folder: OutputFolder, settings: AssembleSettings, stages: StageSettings) -> Result<Self, Failure> {
         let (events, saved) = Journal::open_records(&folder.state_file(RUN_EVENTS))?;
+        if let Some(text) = settings.portable()?.wording_text {
+            saved_state::replace(&folder.state_file(WORDING_FILE), text.as_bytes())?;
+        }
         let mut shards = Self {
             folder,
             settings,
@@ -102,7 +108,7 @@ impl Shards {
             shards.state.apply(event);
         }
         shards.ensure_has_files()?;
-        for shard in ShardJournal::shards_in(&shards.folder)? {
+        for shard in ShardJournal::shards_in(shards.folder.path())? {
             let journal = ShardJournal::open(&shards.folder, shard)?;
             if shards.state.written.contains(&shard) {
                 journal.remove()?; // the process ended after writing the shard, just before this step
@@ -117,7 +123,8 @@ impl Shards {
 
     fn open_derived(&mut self) -> anyhow::Result<()> {
         if self.derived.is_none() && self.run().is_some() && self.identity()?.derive > 0 {
-            self.derived = Some(Derived::open(&self.folder, &self.identity()?, self.state.written.iter().copied())?);
+            self.derived =
+                Some(Derived::open(self.folder.state_file(""), &self.identity()?, self.state.written.iter().copied())?);
         }
         Ok(())
     }

@@ -275,15 +275,11 @@ impl Publisher<'_> {
         while let Some(chunk) = unless_stopped(stop, async { chunks.recv().await.transpose() }).await? {
             let Some(end) = chunk.last().map(|last| last.index + 1) else { continue };
             unless_stopped(stop, wait_for_room(queue, settings.in_flight.get(), metrics)).await?;
-            let outcomes: Vec<&str> = chunk
-                .iter()
-                .map(|item| item.outcome.as_ref().map_or_else(|rejection| rejection.reason.as_str(), |_| "function"))
-                .collect();
+            metrics.count_submitted(&chunk);
             cursor.numbered.get_or_insert_default().extend(&chunk);
             cursor.save(state)?;
             feed::publish_chunk(queue, run, chunk, stop).await?;
             feed::close_shards(queue, run, cursor.next..end, stop).await?;
-            outcomes.into_iter().for_each(|outcome| metrics.submitted.with_label_values(&[outcome]).inc());
             cursor.next = end;
             failpoint::pass("cursor.before_write");
             cursor.save(state)?;

@@ -45,6 +45,8 @@ pub struct CaseContext<'a> {
     pub proxy: Proxy,
     pub folder: &'a Path,
     pub seed: u64,
+    /// See [`FleetPlan::is_standing`].
+    pub is_standing: bool,
 }
 
 /// The results of a case: a row of the printed table.
@@ -122,6 +124,7 @@ impl CaseContext<'_> {
             writer: writer_flags(work.llm.as_ref()),
             sandbox: work.sandbox.clone(),
             folder: self.folder.to_owned(),
+            is_standing: self.is_standing,
         };
         Fleet::start(plan, environment)
     }
@@ -158,6 +161,9 @@ impl CaseContext<'_> {
     ) -> Result<CaseReport, String> {
         let report = self.finish_without_comparison(fleet, description, evidence)?;
         expected.compare(&fleet.out())?;
+        if self.is_standing {
+            expected.compare(&self.folder.join("second"))?;
+        }
         Ok(report)
     }
 

@@ -30,6 +30,8 @@ pub struct FleetPlan {
     pub writer: Vec<String>,
     pub sandbox: Vec<String>,
     pub folder: PathBuf,
+    /// With standing workers, the roles `sink` and `submit` are the coordinators of two runs at once.
+    pub is_standing: bool,
 }
 
 /// Flags for collecting functions, both in a fleet and in one process. They let functions of 3 MB pass.
@@ -175,6 +177,7 @@ impl Fleet {
     /// Waits until the sink is done, then ends all other processes with SIGTERM. Returns their exit codes.
     pub fn finish(&mut self, deadline: Duration) -> BTreeMap<&'static str, Option<i32>> {
         wait_until("the sink is done", deadline, || self.is_done("sink"));
+        wait_until("the second run is done", deadline, || !self.plan.is_standing || self.is_done("submit"));
         self.shared.is_ended.store(true, Ordering::SeqCst);
         if let Some(supervisor) = self.supervisor.take() {
             supervisor.join().expect("the supervisor does not panic");
@@ -240,7 +243,10 @@ fn spawn(plan: &FleetPlan, role: &str, environment: &[(String, String)]) -> Chil
     let log: File = OpenOptions::new().create(true).append(true).open(path).expect("a log");
     let stderr = log.try_clone().expect("a log");
     let mut command = program(name);
-    command.args(arguments).args(["--run", &plan.run, "--amqp-url", &plan.amqp_url, "--startup-wait", "600"]);
+    command.args(arguments).args(["--amqp-url", &plan.amqp_url, "--startup-wait", "600"]);
+    if !plan.is_standing || role == "sink" {
+        command.args(["--run", &plan.run]);
+    }
     command
         .env(IN_FLIGHT.0, IN_FLIGHT.1)
         .envs(environment.iter().cloned())
@@ -253,6 +259,11 @@ fn spawn(plan: &FleetPlan, role: &str, environment: &[(String, String)]) -> Chil
 fn command(plan: &FleetPlan, role: &str) -> (&'static str, Vec<String>) {
     let text = |path: PathBuf| path.display().to_string();
     match role {
+        "submit" | "sink" if plan.is_standing => {
+            let out = text(plan.folder.join(if role == "sink" { "out" } else { "second" }));
+            let arguments = ["run", &text(plan.input.clone()), "--fleet", "--out", &out].map(str::to_owned);
+            ("case2code", [&arguments[..], &COLLECT_FLAGS.map(str::to_owned), &plan.writer].concat())
+        }
         "submit" => {
             let (input, state) = (text(plan.input.clone()), text(plan.folder.join("state")));
             let arguments = ["submit", &input, "--state", &state].map(str::to_owned);

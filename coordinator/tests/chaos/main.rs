@@ -140,7 +140,8 @@ fn run_case(cli: &Cli, case: &Case, broker: &mut TestBroker) -> Result<CaseRepor
     let folder = tempfile::tempdir().expect("a folder");
     let proxy = Proxy::start(broker.addresses());
     let (name, seed) = (case.name, cli.seed);
-    let mut context = CaseContext { name, broker, version: cli.broker, proxy, folder: folder.path(), seed };
+    let mut context =
+        CaseContext { name, broker, version: cli.broker, proxy, folder: folder.path(), seed, is_standing: false };
     let result = catch_unwind(AssertUnwindSafe(|| (case.run)(&mut context)));
     if !matches!(result, Ok(Ok(_))) {
         // The diagnostics need a working connection to the broker.

@@ -208,7 +208,7 @@ fn with_a_sandbox_a_test_set_has_only_samples_that_reproduce() {
     samples[0]["examples"][0]["output"] = json!("'never returned'");
     fs::write(&file, samples.iter().map(|sample| format!("{sample}\n")).collect::<String>()).expect("a file");
     let make = |name: &str, flag: &str| {
-        let mut command = crate::process::program("case2code");
+        let mut command = program("case2code");
         command.args(["make-test", &path(name), "--from", &file, "--held-out=0", flag]);
         assert!(command.env_remove("CASE2CODE_SANDBOX").status().expect("it starts").success());
         rows(path(name).as_ref())

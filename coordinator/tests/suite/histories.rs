@@ -52,6 +52,8 @@ struct History {
     kind: Kind,
     has_batches: bool,
     has_work_dir: bool,
+    /// Whether `run` has `--fleet`.
+    has_standing_workers: bool,
     steps: Vec<Step>,
 }
 
@@ -85,13 +87,16 @@ impl History {
                 });
             }
         }
-        Self { kind, has_batches, has_work_dir: random.chance(40), steps }
+        let has_standing_workers = kind != Fleet && !has_batches && seed.is_multiple_of(3);
+        Self { kind, has_batches, has_work_dir: random.chance(40), has_standing_workers, steps }
     }
 
     /// Returns the number of refusals, and of the answers that were paid for although they were on the disk.
     fn play(&self, clean: &mut CleanRuns) -> (usize, usize) {
         let (scene, paid_twice) = scene();
         let mut operator = Operator::new(&scene, self.kind, self.has_batches, SETTINGS[0]);
+        let broker = self.has_standing_workers.then(crate::broker::Broker::start);
+        let _workers = broker.as_ref().map(|broker| operator.use_standing_workers(broker));
         if self.has_work_dir {
             operator.names[Place::Work as usize] = "work".into();
         }
@@ -201,7 +206,13 @@ fn nothing_that_was_collected_for_a_deleted_output_is_used() {
         Step::Delete(Place::Output),
         Step::ChangeCorpus,
     ];
-    let history = History { kind: Kind::SharedIndex, has_batches: false, has_work_dir: false, steps };
+    let history = History {
+        kind: Kind::SharedIndex,
+        has_batches: false,
+        has_work_dir: false,
+        has_standing_workers: false,
+        steps,
+    };
     let (refusals, _) = history.play(&mut CleanRuns::default());
     assert_eq!(refusals, 0);
 }

@@ -45,6 +45,8 @@ pub struct Operator<'a> {
     pub scene: &'a Scene,
     pub kind: Kind,
     pub has_batches: bool,
+    /// The URL of a broker with standing workers, if `run` uses them.
+    pub standing: Option<String>,
     pub corpus: &'static str,
     pub settings: String,
     /// The name of each [`Place`].
@@ -73,7 +75,16 @@ impl Process {
 impl<'a> Operator<'a> {
     pub fn new(scene: &'a Scene, kind: Kind, has_batches: bool, settings: &str) -> Self {
         let names = ["out", ".case2code-sink", "index", "batches", "state"].map(str::to_owned);
-        Self { scene, kind, has_batches, corpus: "corpus", settings: settings.into(), names, submits_again: false }
+        Self {
+            scene,
+            kind,
+            has_batches,
+            standing: None,
+            corpus: "corpus",
+            settings: settings.into(),
+            names,
+            submits_again: false,
+        }
     }
 
     pub fn path(&self, place: Place) -> PathBuf {
@@ -112,7 +123,21 @@ impl<'a> Operator<'a> {
             Kind::SharedIndex => format!("--out {out} --parts 2 --part {part} --shared-index {index}"),
         };
         let work = if work == ".case2code-sink" { String::new() } else { format!("--work-dir {work}") };
-        format!("run {} {} {places} {work} {} {SANDBOX} --format jsonl", self.corpus, self.settings, self.model())
+        let fleet = self.standing.as_ref().map(|url| format!("--fleet --amqp-url {url}")).unwrap_or_default();
+        format!(
+            "run {} {} {places} {work} {fleet} {} {SANDBOX} --format jsonl",
+            self.corpus,
+            self.settings,
+            self.model()
+        )
+    }
+
+    /// Starts standing workers, and lets `run` use them from now on.
+    pub fn use_standing_workers(&mut self, broker: &Broker) -> [Running; 2] {
+        let url = broker.url();
+        self.standing = Some(url.clone());
+        let workers = [("worker-llm", self.model()), ("worker-exec", SANDBOX.into())];
+        workers.map(|(name, flags)| self.spawn(name, &format!("{flags} --amqp-url {url}"), "").running)
     }
 
     /// Runs a part until it ends, or until it reaches the failpoint. The failpoint `round` leaves it after a round of batches.

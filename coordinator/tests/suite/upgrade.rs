@@ -13,7 +13,7 @@ use crate::{
 };
 
 const DEADLINE: Duration = Duration::from_secs(900);
-const RELEASES: [&str; 7] = ["a76d395", "8f9fe95", "962db55", "ea1dbf7", "878960a", "f286289", "ba0f5f8"];
+const RELEASES: [&str; 8] = ["a76d395", "8f9fe95", "962db55", "ea1dbf7", "878960a", "f286289", "ba0f5f8", "9a3d3e8"];
 /// The command of `releases/record`.
 const RUN: &str = "run corpus --writer builtin --shard-size 4";
 
@@ -71,6 +71,7 @@ fn a_stopped_run_of_a_release_continues_with_the_same_command() {
         );
         let run = run_json(&stopped);
         let (version, answer, later_column) = match release {
+            "9a3d3e8" => ("0.7.0".to_owned(), "clean", "no later column"),
             "ba0f5f8" => ("0.6.0".to_owned(), "clean", "no later column"),
             "f286289" => ("0.5.0".to_owned(), "clean", "no later column"),
             "878960a" => ("0.4.0".to_owned(), "clean", "switched_code"),

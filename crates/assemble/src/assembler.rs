@@ -52,7 +52,10 @@ impl Assembler {
         let mut settings = settings.clone();
         settings.task.sort_unstable();
         settings.task.dedup();
-        let wording = Wording::load(settings.wording.as_deref(), settings.profile)?;
+        let wording = match &settings.wording_text {
+            Some(text) => Wording::parse(text, None, settings.profile)?,
+            None => Wording::load(settings.wording.as_deref(), settings.profile)?,
+        };
         Ok(Self { settings, skipped_rules, wording, seed, of_variants: None })
     }
 

@@ -1,6 +1,6 @@
 use std::path::PathBuf;
 
-use basics::profile::Profile;
+use basics::{profile::Profile, usage::UsageError};
 use clap::{Args as _, FromArgMatches as _};
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};
@@ -195,6 +195,10 @@ pub struct AssembleSettings {
     /// Take the wording of prompts from this file. prompts/samples.toml is the default and explains the format
     #[arg(long, value_name = "FILE")]
     pub wording: Option<PathBuf>,
+    /// The text of that file, for a process that cannot read it.
+    #[arg(skip)]
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub wording_text: Option<String>,
     /// Switch off rules of the profile. A rule is named by its rejection reason (`identity`, `constant_output` …);
     /// separate several by commas
     #[arg(long, value_delimiter = ',', value_name = "REASON,…")]
@@ -219,7 +223,7 @@ impl AssembleSettings {
         })
     }
 
-    /// The settings with this [`Self::identity`], but with the built-in wording. Missing ones have their defaults.
+    /// The settings with this [`Self::identity`], with the built-in wording unless `wording_text` is added. Missing ones have their defaults.
     ///
     /// # Errors
     /// A setting has a value that this version does not know.
@@ -227,6 +231,16 @@ impl AssembleSettings {
         let mut settings = json!(Self::default());
         identity.iter().filter(|(name, _)| *name != "wording").for_each(|(name, value)| settings[name] = value.clone());
         serde_json::from_value(settings)
+    }
+
+    /// The same settings with the text of `--wording` in place of its path.
+    ///
+    /// # Errors
+    /// The file cannot be read.
+    pub fn portable(&self) -> Result<Self, UsageError> {
+        let Some(file) = &self.wording else { return Ok(self.clone()) };
+        let text = wording::read_text(Some(file), self.profile)?;
+        Ok(Self { wording: None, wording_text: Some(text.into_owned()), ..self.clone() })
     }
 
     /// All settings that change the output. They are part of the run's identity: a run can only be continued with the

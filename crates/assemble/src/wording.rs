@@ -174,12 +174,17 @@ impl Wording {
     /// # Errors
     /// [`UsageError`] names the file and the mistake.
     pub fn load(file: Option<&Path>, profile: Profile) -> Result<Self, UsageError> {
+        Self::parse(&read_text(file, profile)?, file, profile)
+    }
+
+    /// Like [`Self::load`], with the text of the file.
+    pub fn parse(text: &str, file: Option<&Path>, profile: Profile) -> Result<Self, UsageError> {
         let invalid_file = |mistake: String| {
             let file = file.map_or("prompts/samples.toml".into(), Path::to_string_lossy);
             UsageError(format!("{file}: {mistake}"))
         };
         let source = |text: &str| config::File::from_str(text, config::FileFormat::Toml);
-        let own = source(&read_text(file, profile)?);
+        let own = source(text);
         let alone = config::Config::builder().add_source(own.clone()).build();
         // A complete file stands alone, so that the optional keys which it leaves out keep their meaning.
         let is_complete = alone.and_then(config::Config::try_deserialize::<Self>).is_ok();

@@ -1,6 +1,7 @@
 //! Runs the programs of an evaluation, either in sandboxes of this process or on the workers of a fleet.
 
 use std::{
+    convert::Infallible,
     fmt,
     ops::Range,
     sync::Arc,
@@ -9,7 +10,7 @@ use std::{
 
 use queue::{
     QueueName,
-    rabbitmq::{BrokerSettings, RabbitQueue, caller::Caller},
+    rabbitmq::{BrokerSettings, RabbitQueue, announcements::Announcements, caller::Caller},
 };
 use records::{
     CallStyle, Calls, Draws, EvaluationAnswer, EvaluationRequest, ExecutedFunction, ExecutionEnvironment, Function,
@@ -21,7 +22,7 @@ use runtime::{
     telemetry::{Telemetry, register},
 };
 use sandbox::{ExecSettings, Executor};
-use tokio::sync::Semaphore;
+use tokio::{sync::Semaphore, task::JoinSet};
 
 use super::{completion::with_given, item::Item};
 
@@ -71,7 +72,11 @@ pub struct ProgramRunner {
 enum Place {
     Local(Arc<Executor>),
     /// The workers of a fleet. They may also work for other evaluations, or for a run that makes samples.
-    Fleet(RabbitQueue, Caller),
+    Fleet {
+        queue: RabbitQueue,
+        caller: Caller,
+        _invitation: JoinSet<Infallible>,
+    },
 }
 
 impl ProgramRunner {
@@ -101,6 +106,8 @@ impl ProgramRunner {
     pub async fn connect(broker: &BrokerSettings, telemetry: &Telemetry) -> Result<Self, Failure> {
         let queue = RabbitQueue::connect(broker, "eval").await?;
         register(&telemetry.registry, queue.metrics().collectors()).map_err(anyhow::Error::from)?;
+        let mut invitation = JoinSet::new();
+        invitation.spawn(Announcements::new(&broker.amqp_url, "eval")?.keep_inviting(queue.clone()));
         let caller = Caller::new(queue.clone(), QueueName::Inputs);
         let calls = Calls { examples: "examples = [{'n': 1}]\n".into(), ..Calls::default() };
         let test = request("test", "test", "def test(n):\n    return n\n", Work::Once(calls));
@@ -111,7 +118,7 @@ impl ProgramRunner {
         tracing::info!(python = answer.place.sandbox.python, "connected to the workers");
         let watched = queue.clone();
         telemetry.ready_while(move || watched.is_connected());
-        Ok(Self::new(answer.place, Place::Fleet(queue, caller)))
+        Ok(Self::new(answer.place, Place::Fleet { queue, caller, _invitation: invitation }))
     }
 
     /// The sandbox and limits that programs run with.
@@ -124,7 +131,7 @@ impl ProgramRunner {
     pub fn concurrency(&self, answers: usize) -> usize {
         match &self.place {
             Place::Local(executor) => executor.concurrency(),
-            Place::Fleet(..) => self.max_in_flight.div_ceil(answers.max(1)),
+            Place::Fleet { .. } => self.max_in_flight.div_ceil(answers.max(1)),
         }
     }
 
@@ -235,7 +242,7 @@ impl ProgramRunner {
     pub async fn shutdown(&self) {
         match &self.place {
             Place::Local(executor) => executor.shutdown().await,
-            Place::Fleet(queue, _) => queue.close().await,
+            Place::Fleet { queue, .. } => queue.close().await,
         }
     }
 
@@ -246,7 +253,7 @@ impl ProgramRunner {
         }
         let answer = match &self.place {
             Place::Local(executor) => run_locally(executor, &request).await?,
-            Place::Fleet(_, caller) => {
+            Place::Fleet { caller, .. } => {
                 let _permit = self.in_flight.acquire().await;
                 call(caller, &request).await?
             }

@@ -180,6 +180,29 @@ impl Budget {
         }
     }
 
+    /// Replaces the usage by a total that others have counted.
+    pub fn set_total(&self, total: Usage) {
+        *self.usage.lock().unwrap_or_else(PoisonError::into_inner) = total;
+    }
+
+    /// A budget with the same count, which no limit stops.
+    pub fn without_limits(&self) -> Self {
+        Self { max_tokens_total: None, max_cost: None, ..self.clone() }
+    }
+
+    /// The budget of one of `parts` equal parts.
+    pub fn divided(self, parts: u64) -> Self {
+        let max_tokens_total = self.max_tokens_total.map(|limit| limit / parts);
+        Self { max_tokens_total, max_cost: self.max_cost.map(|limit| limit / parts as f64), ..self }
+    }
+
+    /// The share of the nearer limit that this usage takes. It is 1 at the limit, and `None` without a limit.
+    pub fn share_of(&self, usage: &Usage) -> Option<f64> {
+        let of_tokens = self.max_tokens_total.map(|limit| usage.tokens() as f64 / limit.max(1) as f64);
+        let of_cost = self.max_cost.zip(usage.cost(&self.prices)).map(|(limit, cost)| cost / limit);
+        of_tokens.into_iter().chain(of_cost).reduce(f64::max)
+    }
+
     /// Stops the run as a limit does, because further requests would be useless.
     pub(crate) fn halt(&self, reason: &str) {
         self.halted.get_or_init(|| reason.to_owned());

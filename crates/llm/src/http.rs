@@ -33,6 +33,10 @@ const MAX_SERVER_MESSAGE_CHARS: usize = 300;
 /// The metrics in which vLLM and SGLang report their queues, on one line for each engine.
 const QUEUE_METRICS: [&str; 3] = ["vllm:num_requests_waiting", "sglang:num_queue_reqs", "sglang_num_queue_reqs"];
 
+/// The metrics that grow while vLLM, SGLang and llama.cpp write answers.
+const TOKEN_METRICS: [&str; 3] =
+    ["vllm:generation_tokens_total", "sglang:generation_tokens_total", "llamacpp:n_decode_total"];
+
 /// How long a request may take, from its start.
 #[derive(Clone, Copy)]
 pub(crate) struct Timeouts {
@@ -206,16 +210,24 @@ impl Endpoint {
     /// The number of requests in the server's queue, including those of other clients. `None` if the server does not
     /// report it.
     pub async fn queue_length(&self) -> Result<Option<usize>, RequestError> {
+        self.sum_of(&QUEUE_METRICS).await
+    }
+
+    /// The number of tokens that the server has written for all its clients, if it reports that.
+    pub async fn written_tokens(&self) -> Option<usize> {
+        self.sum_of(&TOKEN_METRICS).await.ok()?
+    }
+
+    async fn sum_of(&self, names: &[&str]) -> Result<Option<usize>, RequestError> {
         self.wait_out_pause().await;
         let response = self.at_root("/metrics").send().await?;
         if response.status().is_server_error() {
             return Err(RequestError::new("it is busy or restarting"));
         }
         let metrics = read_body(response).await?;
-        let is_queue_length =
-            |line: &&str| line.split_once(['{', ' ']).is_some_and(|(name, _)| QUEUE_METRICS.contains(&name));
-        let lengths = metrics.lines().filter(is_queue_length).filter_map(|line| line.rsplit(' ').next()?.parse().ok());
-        Ok(lengths.reduce(|sum: f64, length| sum + length).map(|sum| sum as usize))
+        let is_wanted = |line: &&str| line.split_once(['{', ' ']).is_some_and(|(name, _)| names.contains(&name));
+        let values = metrics.lines().filter(is_wanted).filter_map(|line| line.rsplit(' ').next()?.parse().ok());
+        Ok(values.reduce(|sum: f64, value| sum + value).map(|sum| sum as usize))
     }
 
     /// A request for a path below the base URL, with the key.

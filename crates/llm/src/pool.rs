@@ -1,7 +1,7 @@
 //! Chooses the server for each request: the least loaded one that works.
 
 use std::{
-    sync::{Arc, Mutex, PoisonError},
+    sync::{Arc, Mutex, OnceLock, PoisonError},
     time::{Duration, Instant},
 };
 
@@ -13,15 +13,31 @@ use crate::{concurrency::ConcurrencyLimit, http::Endpoint, metrics::Metrics};
 /// How long a server that failed gets no requests. Then a single request tests it.
 const REST: Duration = Duration::from_secs(2);
 
+pub(crate) const HANGS: &str = "it hangs, and does not answer even a short request";
+
 const ADJUST_INTERVAL: Duration = Duration::from_millis(500);
 
 /// How often a server that has never reported its queue is asked for it.
 const ASK_AGAIN: Duration = Duration::from_secs(60);
 
-/// All servers that have the model.
+/// A server that has given no answer for so long gets a short request, unless its answers are known to take longer.
+const MIN_SILENCE: Duration = Duration::from_secs(30);
+
+/// All servers that have the model, as one client sees them.
 #[derive(Debug)]
 pub(crate) struct Pool {
-    servers: Vec<Arc<Server>>,
+    /// Each client has its own, because their dialects depend on its requests.
+    endpoints: Vec<Arc<Endpoint>>,
+    shared: Arc<Servers>,
+}
+
+/// Clients with clones of this share the limits and the health of their servers. They must have the same servers.
+#[derive(Clone, Debug, Default)]
+pub struct SharedServers(Arc<OnceLock<Arc<Servers>>>);
+
+#[derive(Debug)]
+struct Servers {
+    all: Vec<Arc<Server>>,
     /// Wakes a waiting request when another one has ended.
     slot_freed: Notify,
     /// Adapts the limits until the pool is dropped. Empty if the user set the limit.
@@ -30,7 +46,9 @@ pub(crate) struct Pool {
 
 #[derive(Debug)]
 struct Server {
-    endpoint: Endpoint,
+    endpoint: Arc<Endpoint>,
+    /// Locked while a short request tests whether the server hangs.
+    probing: tokio::sync::Mutex<()>,
     state: Mutex<State>,
     /// Requests in flight, their limit, and whether the server rests.
     gauges: [IntGauge; 3],
@@ -46,6 +64,14 @@ struct State {
     rests_until: Option<Instant>,
     /// Why it rests.
     problem: String,
+    /// Since when it fails. A rate limit is no failure.
+    down_since: Option<Instant>,
+    /// When it last showed that it works.
+    alive_at: Instant,
+    /// When it was last found to hang.
+    hung_at: Option<Instant>,
+    /// How long it may be silent before it is tested.
+    max_silence: Duration,
 }
 
 impl State {
@@ -92,39 +118,75 @@ impl Server {
     }
 }
 
-impl Pool {
-    /// A pool with the same fixed limit for each server, or with limits that adapt.
-    pub fn new(endpoints: Vec<Endpoint>, fixed_limit: Option<usize>, metrics: &Metrics) -> Self {
-        let server = |endpoint: Endpoint| {
+impl Servers {
+    fn new(endpoints: &[Arc<Endpoint>], fixed_limit: Option<usize>, metrics: &Metrics) -> Self {
+        let server = |endpoint: Arc<Endpoint>| {
             let state = State {
                 limit: ConcurrencyLimit::new(fixed_limit),
                 in_flight: 0,
                 answered: None,
                 rests_until: None,
                 problem: String::new(),
+                down_since: None,
+                alive_at: Instant::now(),
+                hung_at: None,
+                max_silence: MIN_SILENCE,
             };
             let gauges = [&metrics.in_flight, &metrics.limit, &metrics.resting];
             let gauges = gauges.map(|gauge| gauge.with_label_values(&[&endpoint.url]));
-            let server = Server { endpoint, state: Mutex::new(state), gauges };
-            server.with_state(|_| ()); // shows the state in the metrics before the first request
-            Arc::new(server)
+            Arc::new(Server { endpoint, probing: Default::default(), state: Mutex::new(state), gauges })
         };
-        let servers: Vec<Arc<Server>> = endpoints.into_iter().map(server).collect();
+        let servers: Vec<Arc<Server>> = endpoints.iter().cloned().map(server).collect();
         let mut adjust_tasks = JoinSet::new();
         if fixed_limit.is_none() {
             servers.iter().for_each(|server| _ = adjust_tasks.spawn(Arc::clone(server).keep_adjusting()));
         }
-        Self { servers, slot_freed: Notify::new(), _adjust_tasks: adjust_tasks }
+        Self { all: servers, slot_freed: Notify::new(), _adjust_tasks: adjust_tasks }
+    }
+}
+
+impl Pool {
+    /// A pool with the same fixed limit for each server, or with limits that adapt.
+    pub fn new(
+        endpoints: Vec<Endpoint>,
+        fixed_limit: Option<usize>,
+        metrics: &Metrics,
+        shared: &SharedServers,
+    ) -> Self {
+        let endpoints: Vec<_> = endpoints.into_iter().map(Arc::new).collect();
+        let shared = Arc::clone(shared.0.get_or_init(|| Arc::new(Servers::new(&endpoints, fixed_limit, metrics))));
+        for server in &shared.all {
+            server.with_state(|_| ()); // shows the state in the metrics before the first request
+        }
+        Self { endpoints, shared }
+    }
+
+    /// The servers that fail, each with the reason.
+    pub fn failing(&self) -> Vec<String> {
+        let problem = |server: &Arc<Server>| {
+            server.with_state(|state| state.down_since.map(|_| format!("{}: {}", server.endpoint.url, state.problem)))
+        };
+        self.shared.all.iter().filter_map(problem).collect()
+    }
+
+    /// How long all servers have been failing. `None` if one of them works.
+    pub fn downtime(&self) -> Option<Duration> {
+        let downtime = |server: &Arc<Server>| server.with_state(|state| state.down_since).map(|since| since.elapsed());
+        self.shared.all.iter().map(downtime).min()?
     }
 
     /// All servers, including those that rest.
     pub fn endpoints(&self) -> impl Iterator<Item = &Endpoint> {
-        self.servers.iter().map(|server| &server.endpoint)
+        self.endpoints.iter().map(Arc::as_ref)
     }
 
     /// How many requests all servers together can take at once.
     pub fn limit(&self) -> usize {
-        self.servers.iter().map(|server| server.with_state(|state| state.limit.current)).sum()
+        self.shared
+            .all
+            .iter()
+            .map(|server| server.with_state(|state| if state.down_since.is_some() { 1 } else { state.limit.current }))
+            .sum()
     }
 
     /// Says why if all servers rest.
@@ -135,33 +197,32 @@ impl Pool {
                 Some(format!("{}: {}", server.endpoint.url, state.problem))
             })
         };
-        let problems: Vec<String> = self.servers.iter().map(problem).collect::<Option<_>>()?;
+        let problems: Vec<String> = self.shared.all.iter().map(problem).collect::<Option<_>>()?;
         Some(format!("no LLM server works ({})", problems.join("; ")))
     }
 
     /// Waits until a server can take a request, and returns the least loaded one.
     pub async fn lease(&self) -> Lease<'_> {
-        let mut notified = std::pin::pin!(self.slot_freed.notified());
+        let mut notified = std::pin::pin!(self.shared.slot_freed.notified());
         loop {
-            let loads = self
-                .servers
-                .iter()
-                .filter_map(|server| Some((server, server.with_state(|state| state.load(&server.endpoint))?)));
-            if let Some((server, _)) = loads.min_by(|(_, a), (_, b)| a.total_cmp(b)) {
+            let servers = self.shared.all.iter().zip(&self.endpoints);
+            let loads = servers
+                .filter_map(|pair @ (server, endpoint)| Some((pair, server.with_state(|state| state.load(endpoint))?)));
+            if let Some(((server, endpoint), _)) = loads.min_by(|(_, a), (_, b)| a.total_cmp(b)) {
                 // Another request may have taken the last slot since the load was read.
                 let is_free = server.with_state(|state| {
-                    let is_free = state.load(&server.endpoint).is_some();
+                    let is_free = state.load(endpoint).is_some();
                     state.in_flight += usize::from(is_free);
                     is_free
                 });
                 if is_free {
-                    return Lease { server, slot_freed: &self.slot_freed };
+                    return Lease { server, endpoint, slot_freed: &self.shared.slot_freed };
                 }
             }
             // Nobody is notified when a limit rises or a rest ends, so look again after a while. `notified` keeps its
             // place in the queue meanwhile, so that no request waits much longer than the others.
             if tokio::time::timeout(ADJUST_INTERVAL, notified.as_mut()).await.is_ok() {
-                notified.set(self.slot_freed.notified());
+                notified.set(self.shared.slot_freed.notified());
             }
         }
     }
@@ -170,12 +231,13 @@ impl Pool {
 /// The right to send one request to a server. The holder reports how the request went.
 pub(crate) struct Lease<'a> {
     server: &'a Server,
+    endpoint: &'a Endpoint,
     slot_freed: &'a Notify,
 }
 
 impl Lease<'_> {
     pub fn endpoint(&self) -> &Endpoint {
-        &self.server.endpoint
+        self.endpoint
     }
 
     /// Records an answer to a request that was sent at `sent`. It shows that the server works.
@@ -183,6 +245,9 @@ impl Lease<'_> {
         let has_rested = self.server.with_state(|state| {
             state.limit.record_answer(sent.elapsed());
             state.answered = state.answered.max(Some(sent));
+            state.alive_at = Instant::now();
+            state.down_since = None;
+            state.max_silence = state.max_silence.max(2 * sent.elapsed());
             // An answer that was on its way does not end a pause.
             state.rests_until.take_if(|_| self.endpoint().pause_left().is_zero()).is_some()
         });
@@ -213,11 +278,55 @@ impl Lease<'_> {
         self.server.with_state(|state| state.rests_until.is_some_and(|until| Instant::now() < until))
     }
 
+    /// Whether the server was found to hang, and has not answered since.
+    pub fn hangs(&self) -> bool {
+        self.server.with_state(|state| state.hung_at > Some(state.alive_at))
+    }
+
+    /// Records a sign of life that is no answer, and ends the server's rest.
+    pub fn record_life(&self) {
+        self.server.with_state(|state| {
+            state.alive_at = Instant::now();
+            if state.down_since.take().is_some() {
+                state.rests_until = None;
+            }
+        });
+    }
+
+    /// Returns once the server has been silent for too long, and `is_alive` has then failed. The requests in flight share
+    /// one such test.
+    pub async fn wait_until_hung<F: Future<Output = bool>>(&self, is_alive: impl Fn() -> F) {
+        let sent = Instant::now();
+        loop {
+            tokio::time::sleep(REST).await;
+            let _probing = self.server.probing.lock().await;
+            let (alive_at, hung_at, max_silence) =
+                self.server.with_state(|state| (state.alive_at, state.hung_at, state.max_silence));
+            if hung_at > Some(sent) {
+                return;
+            }
+            if alive_at.max(sent).elapsed() < max_silence {
+                continue;
+            }
+            if is_alive().await || self.server.with_state(|state| state.alive_at > alive_at) {
+                self.server.with_state(|state| state.alive_at = Instant::now());
+                continue;
+            }
+            self.server.with_state(|state| {
+                state.hung_at = Some(Instant::now());
+                // A slow server whose slots are all taken looks the same. It must get the time to answer in the end.
+                state.max_silence = state.max_silence.saturating_mul(4);
+            });
+            return self.rest(&HANGS);
+        }
+    }
+
     /// Lets the server rest, because it does not work. Perhaps it got too many requests.
     pub fn rest(&self, error: &dyn std::fmt::Display) {
         let rested_before = self.server.with_state(|state| {
             state.limit.is_too_high = true;
             state.problem = error.to_string();
+            state.down_since.get_or_insert_with(Instant::now);
             state.rests_until.replace(Instant::now() + REST)
         });
         if rested_before.is_none() {
@@ -243,7 +352,12 @@ mod tests {
         let timeouts = crate::http::Timeouts { connect: timeout, first_byte: timeout, answer: timeout };
         let endpoint =
             Endpoint::new("http://127.0.0.1:1/v1", None, reqwest::header::HeaderMap::new(), timeouts).expect("a URL");
-        let pool = Pool::new(vec![endpoint], Some(8), &Metrics::unregistered().expect("valid names"));
+        let pool = Pool::new(
+            vec![endpoint],
+            Some(8),
+            &Metrics::unregistered().expect("valid names"),
+            &SharedServers::default(),
+        );
         let lease = pool.lease().await;
         lease.record_rate_limit();
         assert!(!lease.is_resting());

@@ -11,6 +11,7 @@ use serde_json::{Map, Value, json};
 use crate::{
     batch_mode::BatchMode,
     budget::{Budget, Usage},
+    pool::SharedServers,
     price::{Price, Prices},
 };
 
@@ -99,10 +100,14 @@ pub struct LlmSettings {
     #[arg(long, value_name = "HEADER")]
     #[serde(skip)]
     pub llm_header: Vec<Header>,
-    /// Whether a used-up quota is an outage to wait out, instead of the end. Only workers of a fleet set it.
+    /// Whether this is a worker of a fleet. It waits out a used-up quota, and leaves its work to others during an outage.
     #[arg(skip)]
     #[serde(skip)]
-    pub waits_for_quota: bool,
+    pub is_in_fleet: bool,
+    /// Set in a standing worker, whose runs share its servers.
+    #[arg(skip)]
+    #[serde(skip)]
+    pub shared_servers: Option<SharedServers>,
     /// Name of the model [default: the server's model, if it has only one]
     #[arg(long, value_name = "NAME")]
     pub model: Option<String>,
@@ -150,7 +155,8 @@ pub struct LlmSettings {
     #[arg(long, value_name = "IN,OUT", allow_hyphen_values = true)]
     pub price: Option<String>,
     /// Stop after this number of prompt and completion tokens. Answers to requests that are already sent are still
-    /// used. `run` also counts the tokens of earlier processes with the same --out
+    /// used. `run` begins no function near the limit, and finishes the begun ones. It also counts the tokens of earlier
+    /// processes with the same --out, and with --fleet those of all workers and parts
     #[arg(long, value_name = "N")]
     pub max_tokens_total: Option<u64>,
     /// Stop at this cost, which is computed with --price. Works like --max-tokens-total

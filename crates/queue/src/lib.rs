@@ -4,6 +4,7 @@
 //! - [`memory`], [`rabbitmq`]: queues within one process and between machines
 //! - [`stage`]: what a stage is
 //! - [`consume`], [`filter`]: run a stage on the messages of a queue or on the lines of a file
+//! - [`standing`]: workers that serve every run, and what they and the coordinators tell each other
 //! - [`worker_process`]: what the worker programs of a fleet have in common
 
 pub mod consume;
@@ -12,6 +13,8 @@ pub mod memory;
 pub mod rabbitmq;
 pub mod sink_settings;
 pub mod stage;
+mod stamped;
+pub mod standing;
 pub mod statement;
 pub mod worker_process;
 
@@ -57,11 +60,13 @@ pub enum QueueName {
     Progress,
     /// What each process has said about itself in the last seconds.
     Processes,
+    /// What standing workers tell the coordinator.
+    Reports,
 }
 
 impl QueueName {
     /// All queues of a fleet.
-    pub const ALL: [Self; 14] = [
+    pub const ALL: [Self; 15] = [
         Self::Functions,
         Self::Inputs,
         Self::Outcomes,
@@ -76,6 +81,7 @@ impl QueueName {
         Self::Run,
         Self::Progress,
         Self::Processes,
+        Self::Reports,
     ];
 
     /// The name without the prefix of the run.
@@ -97,17 +103,23 @@ impl QueueName {
             Self::Run => "run",
             Self::Progress => "progress",
             Self::Processes => "processes",
+            Self::Reports => "reports",
         }
     }
 
-    /// Whether it is the queue of a role. The runs of releases before 0.5.0 have none.
+    /// Whether it is the queue of a role.
     pub fn is_of_role(self) -> bool {
         matches!(self, Self::Reviews | Self::Attempts)
     }
 
+    /// Whether the runs of some older release lack it.
+    pub fn may_be_missing(self) -> bool {
+        self.is_of_role() || self == Self::Reports
+    }
+
     /// Whether the queue contains records. The others only say something about the run.
     pub fn holds_work(self) -> bool {
-        !matches!(self, Self::Run | Self::Progress | Self::Processes)
+        !matches!(self, Self::Run | Self::Progress | Self::Processes | Self::Reports)
     }
 }
 

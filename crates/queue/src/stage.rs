@@ -87,4 +87,19 @@ pub trait Stage: Send + Sync + 'static {
     fn outage(&self) -> Option<String> {
         None
     }
+
+    /// The LLM servers that fail, each with the reason. Others may still work.
+    fn failing_servers(&self) -> Vec<String> {
+        Vec::new()
+    }
+
+    /// Whether the worker should leave all records to others, until [`Self::wait_until_up`] returns.
+    fn is_down(&self) -> bool {
+        false
+    }
+
+    /// Tests the failed services until they work again.
+    fn wait_until_up(&self) -> impl Future<Output = ()> + Send {
+        async {}
+    }
 }

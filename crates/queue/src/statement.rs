@@ -14,7 +14,8 @@ use serde_json::{Map, Value};
 pub type Settings = Map<String, Value>;
 
 /// These may differ between the parts of a run.
-const FREE_IN_PARTS: [&str; 7] = ["part", "parts", "version", "schema", "wording", "wording_file", "commits"];
+const FREE_IN_PARTS: [&str; 8] =
+    ["part", "parts", "version", "schema", "wording", "wording_file", "wording_text", "commits"];
 /// A longer value is replaced by its hash, because each result carries the settings of its workers.
 const MAX_VALUE_BYTES: usize = 200;
 

@@ -21,10 +21,14 @@ use serde_json::{Value, json};
 use tokio::sync::OnceCell;
 
 use crate::{
-    consume::{Route, StageMetrics, consume},
-    rabbitmq::{AllParts, BrokerSettings, RabbitQueue, settings_watch::SettingsWatch},
+    consume::{Route, Shares, StageMetrics, consume_share},
+    rabbitmq::{
+        BrokerSettings, RabbitQueue, metrics::BrokerMetrics, settings_watch::SettingsWatch, topology::Topology,
+    },
     sink_settings::SinkSettings,
     stage::Stage,
+    stamped::StampedQueue,
+    standing::{self, Resources},
     statement::{Statement, WorkerSettings},
 };
 
@@ -38,7 +42,7 @@ struct WorkerArgs {
     /// Address on which to serve /metrics, /livez and /readyz, e.g. 127.0.0.1:9091
     #[arg(long, value_name = "ADDR", env = "CASE2CODE_METRICS_ADDR")]
     metrics_addr: Option<SocketAddr>,
-    /// Do no work while the settings that change the output differ from those of the run. Without this flag, a difference
+    /// With --run: do no work while the settings that change the output differ from those of the run. Without this flag, a difference
     /// is only reported
     #[arg(long)]
     same_settings: bool,
@@ -52,7 +56,7 @@ pub struct WorkerProcess {
     matches: ArgMatches,
     args: WorkerArgs,
     telemetry: Telemetry,
-    queue: OnceCell<AllParts>,
+    parts: OnceCell<Vec<RabbitQueue>>,
     /// Cancelled by the first signal to stop.
     pub stop: CancellationToken,
     /// Known while it consumes.
@@ -79,8 +83,10 @@ impl WorkerProcess {
         let command = WorkerArgs::augment_args(command).version(env!("CARGO_PKG_VERSION")).max_term_width(100);
         let matches = settings::read(command)?;
         let args = parse::<WorkerArgs>(&matches)?;
-        args.broker.part_name()?;
-        let telemetry = Telemetry::of(&name, Some(args.broker.run_name()?))?;
+        if args.broker.run.is_some() {
+            args.broker.part_name()?;
+        }
+        let telemetry = Telemetry::of(&name, Some(args.broker.run.as_deref().unwrap_or(standing::RUN_LABEL)))?;
         let stop = runtime::shutdown::on_signals().map_err(anyhow::Error::from)?;
         telemetry.serve(args.metrics_addr)?;
         Ok(Self {
@@ -88,7 +94,7 @@ impl WorkerProcess {
             matches,
             args,
             telemetry,
-            queue: OnceCell::new(),
+            parts: OnceCell::new(),
             stop,
             sink_settings: SinkSettings::default(),
         })
@@ -97,6 +103,18 @@ impl WorkerProcess {
     /// A group of settings, from the flags, the environment and the settings file.
     pub fn settings<T: FromArgMatches>(&self) -> Result<T, Failure> {
         parse(&self.matches)
+    }
+
+    /// The run that `--run` names. `None` for a standing worker.
+    pub fn own_run(&self) -> Option<&BrokerSettings> {
+        Some(&self.args.broker).filter(|broker| broker.run.is_some())
+    }
+
+    /// Serves every run on the broker until the process is stopped. `planned` are the flags that a run decides.
+    pub async fn stand(&self, resources: impl Resources, planned: &[&str]) -> Result<(), Failure> {
+        let unread = planned.iter().chain(&["profile", "parts", "part"]);
+        settings::warn_of(unread, "without --run; give it to `case2code run --fleet`");
+        standing::serve(resources, &self.args.broker, &self.telemetry, &self.stop).await
     }
 
     /// Starts the stage. Tries again for up to `--startup-wait` seconds while a service is not available. `case2code
@@ -120,73 +138,83 @@ impl WorkerProcess {
             tokio::select! {
                 result = started => result,
                 // If the broker cannot be reached either, `consume` will fail for that reason.
-                Ok(never) = self.keep_reporting(|| problem().clone()) => match never {},
+                Ok(never) = self.keep_reporting(|| problem().clone(), Vec::new) => match never {},
             }
         })
         .await
     }
 
-    /// Registers the metrics of the stage. Only needed if they say something before the stage has started.
+    /// Registers the metrics of the stage.
     pub fn register(&self, collectors: Collectors) -> Result<(), Failure> {
         Ok(telemetry::register(&self.telemetry.registry, collectors)?)
     }
 
-    /// The queues of the run. Connects to the broker at the first call.
-    async fn queue(&self) -> Result<&AllParts, Failure> {
-        self.queue.get_or_try_init(|| AllParts::connect(&self.args.broker, &self.name)).await
+    /// The queues of each part of the run. Connects to the broker at the first call.
+    async fn parts(&self) -> Result<&Vec<RabbitQueue>, Failure> {
+        let connect = async || {
+            let metrics = BrokerMetrics::unregistered()?;
+            let mut queues = Vec::new();
+            for part in self.args.broker.each_part() {
+                let topology = Topology::new(&part.part_name()?);
+                queues.push(RabbitQueue::connect_with(&part, &self.name, topology, None, metrics.clone()).await?);
+            }
+            Ok(queues)
+        };
+        self.parts.get_or_try_init(connect).await
     }
 
-    async fn keep_reporting(&self, problem: impl Fn() -> Option<String>) -> Result<Infallible, Failure> {
-        let parts = self.queue().await?.parts().iter();
-        Ok(select_all(parts.map(|part| Box::pin(part.keep_reporting(&self.name, &problem)))).await.0)
+    async fn keep_reporting(
+        &self,
+        problem: impl Fn() -> Option<String>,
+        failing_servers: impl Fn() -> Vec<String>,
+    ) -> Result<Infallible, Failure> {
+        let parts = self.parts().await?.iter();
+        let reports = parts.map(|part| Box::pin(part.keep_reporting_servers(&self.name, &problem, &failing_servers)));
+        Ok(select_all(reports).await.0)
     }
 
     /// Connects to the broker, and runs the stage on the messages of a route until `stop` is cancelled. Then waits until
-    /// the process is stopped. `limit` says what holds the worker up, and `case2code status` shows it. `collectors` are
-    /// the metrics of the stage that are not registered yet. `settings` are tables of those that change its results.
+    /// the process is stopped. `limit` says what holds the worker up, and `case2code status` shows it.
+    /// `settings` are tables of those that change its results.
     pub async fn consume<S: Stage>(
         &self,
         (stage, settings): (Arc<S>, Vec<Value>),
-        collectors: Collectors,
         route: Route,
         concurrency: usize,
         stop: CancellationToken,
         limit: impl Fn() -> Option<String>,
     ) -> Result<(), Failure> {
-        let queue = unless_stopped(&self.stop, self.queue()).await?;
-        self.register(collectors)?;
-        self.register(queue.collectors())?;
+        let parts = unless_stopped(&self.stop, self.parts()).await?;
+        self.register(parts[0].metrics().collectors())?;
         let metrics = StageMetrics::register(&self.telemetry.registry)?;
         let settings = WorkerSettings::new(&self.name, settings);
-        let queue = queue.with_stamp(&json!(settings).to_string());
+        let stamp: Arc<str> = json!(settings).to_string().into();
         let own = Statement {
             program: self.name.clone(),
             settings: settings.settings,
             refuses: self.args.same_settings,
             ..Statement::default()
         };
-        let mut watch = SettingsWatch::new(queue.parts()[0].clone(), &self.args.broker, own, &self.telemetry)?;
+        let mut watch = SettingsWatch::new(parts[0].clone(), &self.args.broker, own, &self.telemetry)?;
         watch.sink_settings = self.sink_settings.clone();
         self.stop.run_until_cancelled(watch.start()).await;
         let may_work = |own: &Statement| !own.refuses || own.differences.is_empty();
-        let (connection, own, run) = (queue.clone(), watch.subscribe(), self.args.broker.run_name()?);
-        self.telemetry
-            .ready_while(move || connection.parts().iter().all(RabbitQueue::is_connected) && may_work(&own.borrow()));
+        let (connection, own, run) = (parts.clone(), watch.subscribe(), self.args.broker.run_name()?);
+        self.telemetry.ready_while(move || connection.iter().all(RabbitQueue::is_connected) && may_work(&own.borrow()));
         let work = async {
             let mut own = watch.subscribe();
             while !stop.is_cancelled() && stop.run_until_cancelled(own.wait_for(may_work)).await.is_some() {
                 tracing::info!(run, concurrency, "working");
                 let pause = stop.child_token();
-                let mut consuming = pin!(consume(
-                    Arc::clone(&stage),
-                    queue.clone(),
-                    route,
-                    concurrency,
-                    metrics.clone(),
-                    pause.clone()
-                ));
+                let shares = Shares::default();
+                let loops = parts.iter().map(|part| {
+                    let queue = StampedQueue { queue: part.clone(), stamp: Arc::clone(&stamp) };
+                    let share = shares.add(run);
+                    consume_share(Arc::clone(&stage), queue, route, concurrency, metrics.clone(), share, pause.clone())
+                });
+                let mut consuming = pin!(join_all(loops));
                 tokio::select! {
-                    () = &mut consuming => break,
+                    _ = &mut consuming => break,
                     _ = own.wait_for(|own| !may_work(own)) => pause.cancel(),
                 }
                 consuming.await;
@@ -198,9 +226,9 @@ impl WorkerProcess {
         tokio::select! {
             () = work => {}
             never = watch.keep_comparing() => match never {},
-            Ok(never) = self.keep_reporting(|| limit().or_else(|| stage.outage())) => match never {},
+            Ok(never) = self.keep_reporting(|| limit().or_else(|| stage.outage()), || stage.failing_servers()) => match never {},
         }
-        join_all(queue.parts().iter().map(RabbitQueue::close)).await;
+        join_all(parts.iter().map(RabbitQueue::close)).await;
         Ok(())
     }
 }

@@ -11,6 +11,7 @@ pub mod derive;
 mod evaluation;
 mod executed;
 mod execution;
+pub mod fleet;
 mod function;
 mod inputs;
 pub mod json_size;

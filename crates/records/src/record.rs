@@ -82,6 +82,10 @@ pub enum RecordType {
     InventoryRequest,
     /// The sink's [`Inventory`](crate::message::Inventory).
     Inventory,
+    /// What a standing worker-llm tells a coordinator. It has the usage, so worker-exec must not send it.
+    LlmReport,
+    /// What a standing worker-exec tells a coordinator.
+    ExecReport,
 }
 
 impl RecordType {
@@ -92,7 +96,7 @@ impl RecordType {
 
     /// Whether it is a control message, which is about the run and not about an item.
     pub fn is_control(self) -> bool {
-        matches!(self, Self::RunOpen | Self::ShardClosed | Self::RunClosed | Self::InventoryRequest)
+        matches!(self, Self::RunOpen | Self::ShardClosed | Self::RunClosed | Self::InventoryRequest | Self::LlmReport)
     }
 }
 

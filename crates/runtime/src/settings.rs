@@ -148,6 +148,16 @@ fn texts(value: &Value) -> Vec<String> {
     }
 }
 
+/// Warns of those flags that are on the command line. A settings file and the environment may serve other commands too.
+pub fn warn_of(flags: impl IntoIterator<Item = impl AsRef<str>>, circumstance: &str) {
+    let words = std::env::args_os().filter_map(|word| word.into_string().ok()).take_while(|word| word != "--");
+    let typed: Vec<String> =
+        words.filter_map(|word| Some(word.strip_prefix("--")?.split('=').next()?.into())).collect();
+    for flag in flags.into_iter().filter(|flag| typed.iter().any(|typed| typed == flag.as_ref())) {
+        tracing::warn!("--{} has no effect {circumstance}", flag.as_ref());
+    }
+}
+
 /// Fails if the file contains a key that is not in `known`. Otherwise a misspelt setting would silently have no effect.
 pub fn check_keys(file: &Path, known: &[String]) -> Result<(), Failure> {
     let wrong = |what: &str, key: &str| Err(Failure::Usage(format!("--config {}: {what} `{key}`", file.display())));

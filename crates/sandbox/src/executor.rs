@@ -82,6 +82,19 @@ impl Executor {
         })
     }
 
+    /// An executor in the same sandboxes, with the limits and checks of `settings`. No limit can rise.
+    pub fn narrowed(&self, settings: &ExecSettings) -> Self {
+        Self {
+            pool: self.pool.with_memory(settings.memory_limit << 20),
+            info: self.info(),
+            has_landlock: self.has_landlock,
+            cpu_limit: Duration::from_secs_f64(settings.timeout).min(self.cpu_limit),
+            memory_limit_mib: settings.memory_limit.min(self.memory_limit_mib),
+            has_stability_check: settings.stability,
+            max_mutants: settings.mutants,
+        }
+    }
+
     /// Backend, Python version and image of the sandboxes. They are the same in every record of a run.
     pub fn info(&self) -> SandboxInfo {
         self.info.clone()

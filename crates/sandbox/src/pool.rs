@@ -53,7 +53,9 @@ pub enum Sharing {
 pub struct Pool {
     shared: Arc<Shared>,
     /// One task for each slot.
-    tasks: AsyncMutex<JoinSet<()>>,
+    tasks: Arc<AsyncMutex<JoinSet<()>>>,
+    /// The memory limit of its programs.
+    memory_bytes: u64,
 }
 
 struct Shared {
@@ -75,6 +77,7 @@ struct Shared {
 
 struct Request {
     message: Vec<u8>,
+    memory_bytes: u64,
     sharing: Sharing,
     ticket: Option<Ticket>,
     reply: oneshot::Sender<Result<ProcessReport, StageError>>,
@@ -108,7 +111,13 @@ impl Pool {
         for _ in 0..slots {
             tasks.spawn(run_slot(Arc::clone(&shared)));
         }
-        Self { shared, tasks: AsyncMutex::new(tasks) }
+        Self { memory_bytes: shared.sandbox_settings.memory_bytes, shared, tasks: Arc::new(AsyncMutex::new(tasks)) }
+    }
+
+    /// The same slots with a lower memory limit. A sandbox has one limit, so it is replaced when another one is needed.
+    pub(crate) fn with_memory(&self, memory_bytes: u64) -> Self {
+        let memory_bytes = memory_bytes.min(self.memory_bytes);
+        Self { shared: Arc::clone(&self.shared), tasks: Arc::clone(&self.tasks), memory_bytes }
     }
 
     /// Runs a program in one process.
@@ -123,7 +132,8 @@ impl Pool {
         if (job.script().is_some() || job.is_timed) && sharing != Sharing::Sandbox {
             permit = Some(self.shared.scripts.admit(job).await);
         }
-        let request = Request { message: job.message(), sharing, ticket: permit, reply };
+        let request =
+            Request { message: job.message(), memory_bytes: self.memory_bytes, sharing, ticket: permit, reply };
         if sharing == Sharing::Sandbox || job.script().is_some() {
             lock(&self.shared.requests).push_back(request);
         } else {
@@ -211,14 +221,17 @@ impl Shared {
         requests.retain(|request| !request.reply.is_closed());
         // Leaves the other slots their share.
         let max_size = (requests.len() / self.slots).clamp(1, MAX_BATCH_SIZE).min(self.max_programs());
-        let batched = requests.iter().take(max_size).take_while(|request| request.sharing == Sharing::Sandbox).count();
+        let fits = |request: &&Request| {
+            request.sharing == Sharing::Sandbox && request.memory_bytes == requests[0].memory_bytes
+        };
+        let batched = requests.iter().take(max_size).take_while(fits).count();
         let size = batched.max(1).min(requests.len());
         requests.drain(..size).collect()
     }
 
     /// Runs requests one after another in the same sandbox.
     async fn run_batch(&self, batch: &[Request]) -> Result<Vec<ProcessReport>, StageError> {
-        let mut sandbox = self.get_sandbox(batch[0].sharing == Sharing::Nothing).await?;
+        let mut sandbox = self.get_sandbox(batch[0].memory_bytes, batch[0].sharing == Sharing::Nothing).await?;
         let messages: Vec<&[u8]> = batch.iter().map(|request| request.message.as_slice()).collect();
         let results = sandbox.run(&messages.concat(), batch.len()).await;
         let anomaly = match &results {
@@ -247,10 +260,9 @@ impl Shared {
 
     /// Returns a free sandbox, or a new one if there is none. A free sandbox gets a health check first, if its last one was
     /// more than [`CHECK_INTERVAL`] ago or `is_checked` is true.
-    async fn get_sandbox(&self, is_checked: bool) -> Result<Session, StageError> {
+    async fn get_sandbox(&self, memory_bytes: u64, is_checked: bool) -> Result<Session, StageError> {
         loop {
-            let free = lock(&self.free_sandboxes).pop();
-            let Some(mut sandbox) = free else { return self.open().await };
+            let Some(mut sandbox) = self.take_free(memory_bytes) else { return self.open(memory_bytes).await };
             if !is_checked && sandbox.checked_at.elapsed() < CHECK_INTERVAL {
                 return Ok(sandbox);
             }
@@ -261,6 +273,16 @@ impl Shared {
         }
     }
 
+    /// Takes a free sandbox with this memory limit. If there is none, it closes another one to make room.
+    fn take_free(&self, memory_bytes: u64) -> Option<Session> {
+        let mut free = lock(&self.free_sandboxes);
+        let position = free.iter().rposition(|sandbox| sandbox.memory_bytes == memory_bytes);
+        if position.is_none() && free.pop().is_some() {
+            self.metrics.open.dec();
+        }
+        position.map(|position| free.remove(position))
+    }
+
     /// Closes a sandbox.
     fn retire(&self, sandbox: Session, label: &str, reason: &str) {
         tracing::info!(cause = label, reason, programs = sandbox.programs_run, "retiring a sandbox");
@@ -269,12 +291,13 @@ impl Shared {
     }
 
     /// Opens a sandbox. Tries again for some seconds if that fails.
-    async fn open(&self) -> Result<Session, StageError> {
+    async fn open(&self, memory_bytes: u64) -> Result<Session, StageError> {
+        let settings = SandboxSettings { memory_bytes, ..self.sandbox_settings.clone() };
         let started = Instant::now();
         loop {
             self.metrics.opened.inc();
             let timer = self.metrics.open_seconds.start_timer();
-            match Session::open(self.backend.as_ref(), &self.sandbox_settings).await {
+            match Session::open(self.backend.as_ref(), &settings).await {
                 Ok(session) => {
                     self.metrics.open.inc();
                     *lock(&self.outage) = None;

@@ -26,6 +26,8 @@ const MAX_MESSAGE_BYTES: usize = 1 << 20;
 
 /// An open sandbox. It runs one program at a time.
 pub struct Session {
+    /// The memory limit of its programs.
+    pub memory_bytes: u64,
     connection: Connection,
     /// Version of the Python interpreter, as `major.minor.micro`.
     pub python_version: String,
@@ -60,6 +62,7 @@ impl Session {
                 connection,
                 python_version: python_version.to_owned(),
                 has_landlock: landlock == "landlock=1",
+                memory_bytes: sandbox_settings.memory_bytes,
                 programs_run: 0,
                 checked_at: Instant::now(),
             };

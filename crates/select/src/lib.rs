@@ -17,10 +17,7 @@ mod screens;
 mod settings;
 mod twins;
 
-use std::{
-    collections::HashMap,
-    path::{Path, PathBuf},
-};
+use std::{collections::HashMap, path::Path};
 
 pub use counts::{Counts, Step};
 use dataset::{input::Dataset, output::Layout};
@@ -38,12 +35,11 @@ use crate::{ids::Ids, output::Output, pass_rates::PassRates, screens::Screens, t
 /// Writes the samples of `inputs` that meet the settings to `out`. Returns `None` if that is done already.
 ///
 /// # Errors
-/// An input holds no samples, a condition is not valid, or `out` holds something else.
-pub fn select(inputs: &[PathBuf], settings: &SelectSettings, out: &Path) -> Result<Option<Counts>, Failure> {
-    let inputs: Vec<Dataset> = inputs.iter().map(|path| Dataset::open_finished(path)).collect::<Result<_, _>>()?;
-    let layout = settings.layout(&inputs)?;
-    let identity = settings.identity(&inputs, layout)?;
-    let screens = Screens::new(&inputs, settings, layout)?;
+/// A condition is not valid, or `out` holds something else.
+pub fn select(inputs: &[Dataset], settings: &SelectSettings, out: &Path) -> Result<Option<Counts>, Failure> {
+    let layout = settings.layout(inputs)?;
+    let identity = settings.identity(inputs, layout)?;
+    let screens = Screens::new(inputs, settings, layout)?;
     let pass_rates = PassRates::read(&settings.pass_rates)?;
     let folder = OutputFolder::open(out, Command::Select)?;
     let is_taken = |_| {
@@ -55,7 +51,7 @@ pub fn select(inputs: &[PathBuf], settings: &SelectSettings, out: &Path) -> Resu
     folder.ensure_continues(&identity).map_err(is_taken)?;
     let Some(folder) = folder.resume(&identity)? else { return Ok(None) };
     folder.begin(&identity)?;
-    let run = Manifest::new(identity, copy(&inputs, (&screens, pass_rates.as_ref()), settings, layout, out)?);
+    let run = Manifest::new(identity, copy(inputs, (&screens, pass_rates.as_ref()), settings, layout, out)?);
     folder.finish(&run, &pages::report(&run, out)?, &pages::card(&run, layout, out)?)?;
     Ok(Some(run.counts))
 }

@@ -68,6 +68,11 @@ impl Viewer {
         Ok(Self { name: path.display().to_string(), tables, report })
     }
 
+    /// The same rows under another title.
+    pub fn named(self, name: String) -> Self {
+        Self { name, ..self }
+    }
+
     /// Says how many rows each table has.
     pub fn describe(&self) -> String {
         self.tables.iter().map(|(name, store)| format!("{} {name}", store.len())).collect::<Vec<_>>().join(", ")

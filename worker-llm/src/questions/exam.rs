@@ -97,7 +97,7 @@ impl Case {
 }
 
 /// How a model has done.
-#[derive(Clone, Debug, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Grade {
     /// Whether it may review.
     pub has_passed: bool,
@@ -106,6 +106,37 @@ pub struct Grade {
 }
 
 impl Grade {
+    /// Says in the log what follows from it.
+    pub fn log(&self) {
+        let explanation = &self.explanation;
+        if self.has_passed {
+            tracing::info!("the model reviews the functions: {explanation}");
+        } else {
+            let advice = self.advice();
+            tracing::warn!(
+                "the model has failed the test for reviews, so this goes on as with --review off: {explanation}. {advice}"
+            );
+        }
+    }
+
+    /// A sentence for `run.json` if the model has failed.
+    pub fn failure(&self) -> Option<String> {
+        let explanation = &self.explanation;
+        (!self.has_passed)
+            .then(|| format!("--review auto is off, because the model has failed its test: {explanation}"))
+    }
+
+    /// Says why if the model may not derive functions.
+    pub fn objection_to_deriving(&self) -> Option<String> {
+        let explanation = &self.explanation;
+        (!self.has_passed).then(|| {
+            format!(
+                "--derive needs a strong model, and this one has failed the test of --review auto: {explanation}. Take \
+                 another model or another --reviewer, or choose --review on or --review off to go on with this one"
+            )
+        })
+    }
+
     /// What the user can do about a failed test.
     pub fn advice(&self) -> &'static str {
         if self.explanation.contains(CUT_OFF) {

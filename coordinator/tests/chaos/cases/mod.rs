@@ -10,6 +10,7 @@ mod processes;
 mod records;
 mod reviews;
 mod services;
+mod standing;
 
 use super::context::Case;
 
@@ -18,6 +19,7 @@ pub fn all() -> Vec<Case> {
     [
         broker::CASES, // the longest quick case is first
         processes::CASES,
+        standing::CASES,
         reviews::CASES,
         pauses::CASES,
         ends::CASES,

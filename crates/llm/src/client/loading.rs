@@ -47,7 +47,7 @@ async fn sign_of_loading(endpoint: &Endpoint, settings: &LlmSettings) -> Option<
         return Some((MAX_LOADING_TIME, "the LLM server answers 503".to_owned()));
     }
     // A worker of a fleet ends and is started again. Until then, `status` shows why it cannot work.
-    if !error.is_port_closed || settings.waits_for_quota {
+    if !error.is_port_closed || settings.is_in_fleet {
         return None;
     }
     let short_wait = MAX_STARTING_TIME.min(Duration::from_secs(settings.llm_timeout));

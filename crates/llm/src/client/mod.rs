@@ -2,12 +2,12 @@
 
 mod batched;
 mod context;
+mod health;
 mod loading;
 mod negotiation;
 mod thinking;
 
 use std::{
-    hash::{BuildHasher, RandomState},
     sync::atomic::{AtomicBool, AtomicU64, Ordering},
     time::{Duration, Instant},
 };
@@ -63,6 +63,8 @@ const STARTUP_TIMEOUT: Duration = Duration::from_secs(3);
 pub struct Client {
     /// Name of the model.
     pub model: String,
+    /// The names that the server lists, if that of the model is not among them.
+    pub other_models: Option<String>,
     /// A request with a harmless prompt, to find out whether a server works.
     canary: Request,
     /// The canary with all optional fields, to find out which of them a server accepts.
@@ -75,7 +77,7 @@ pub struct Client {
     easy_request: Option<Request>,
     /// Whether the model answers that request. Known only after another one got nothing but thoughts.
     answers_easy_request: OnceCell<bool>,
-    waits_for_quota: bool,
+    is_in_fleet: bool,
     context: context::Context,
     /// Whether the provider answers only batches, as Azure's deployments for them do.
     takes_only_batches: AtomicBool,
@@ -137,16 +139,22 @@ impl Client {
         probe.set_answer_count(settings.n.0 as usize);
         let removed_fields = settings.extra_fields()?.into_iter().filter(|(_, value)| value.is_null());
         let client = Self {
+            other_models: other_models.clone().filter(|listed| !listed.is_empty()),
             canary,
             probe,
             removed_fields: removed_fields.map(|(name, _)| name).collect(),
             limit_factor: AtomicU64::new(0),
             easy_request: None,
             answers_easy_request: OnceCell::new(),
-            waits_for_quota: settings.waits_for_quota,
+            is_in_fleet: settings.is_in_fleet,
             context: context::Context::default(),
             takes_only_batches: false.into(),
-            pool: Pool::new(endpoints, settings.fixed_concurrency()?, metrics),
+            pool: Pool::new(
+                endpoints,
+                settings.fixed_concurrency()?,
+                metrics,
+                &settings.shared_servers.clone().unwrap_or_default(),
+            ),
             max_wait: settings.max_wait.unwrap_or(MAX_WAIT),
             cache,
             batches: Batches::open(settings, budget)?,
@@ -198,7 +206,7 @@ impl Client {
         let mut request = self.probe.clone();
         request.change_limit(|_| 1);
         let results = join_all(self.pool.endpoints().map(|endpoint| self.check_server(endpoint, &request))).await;
-        let is_fatal = |error: &RequestError| error.is_refusal() || self.is_out_of_quota() && !self.waits_for_quota;
+        let is_fatal = |error: &RequestError| error.is_refusal() || self.is_out_of_quota() && !self.is_in_fleet;
         results.into_iter().filter_map(Result::err).find(is_fatal).map_or(Ok(()), Err)
     }
 
@@ -325,18 +333,19 @@ impl Client {
         let mut last_error = "every LLM server is busy or fails".to_owned();
         let mut waiting_since = Instant::now();
         loop {
-            let lease = match tokio::time::timeout_at(deadline.into(), self.pool.lease()).await {
-                Ok(lease) if Instant::now() < deadline => lease,
-                // The function starts again later. Its answers so far are known then.
-                _ => return Err(unavailable(last_error)),
-            };
+            // Without a server, the function starts again later. Its answers so far are known then.
+            let Some(lease) = self.lease(deadline).await else { return Err(unavailable(last_error)) };
             self.record(lease.endpoint(), &Usage::waited(waiting_since.elapsed()));
             // The budget may have been used up while this request waited.
             if let Some(reason) = self.budget.why() {
                 return Err(unavailable(reason));
             }
             let (sent, dialect) = (Instant::now(), lease.endpoint().dialect());
-            let error = match self.send_in(&dialect, lease.endpoint(), request).await {
+            let Some(result) = self.send_unless_hung(&dialect, &lease, request).await else {
+                waiting_since = Instant::now();
+                continue;
+            };
+            let error = match result {
                 Ok(reply) if !reply.is_empty(request) || self.is_server_working(&lease, sent, deadline).await => {
                     lease.record_answer(sent);
                     return self.unless_cut(lease.endpoint(), request, reply).await;
@@ -357,7 +366,7 @@ impl Client {
                 }
             }
             if error.is_out_of_quota {
-                if self.is_out_of_quota() && !self.waits_for_quota {
+                if self.is_out_of_quota() && !self.is_in_fleet {
                     self.budget.halt(&error.to_string());
                     return Err(unavailable(error.to_string()));
                 }
@@ -398,9 +407,7 @@ impl Client {
         }
         tokio::time::sleep(lease.endpoint().pause_left().min(CANARY_TIMEOUT)).await;
         let sent = Instant::now();
-        // A gateway with a cache would answer the same canary even while the server behind it fails.
-        let mut canary = self.canary.clone();
-        canary.body.insert("seed".into(), Value::from(RandomState::new().hash_one(sent) >> 33));
+        let canary = self.fresh_canary();
         // A server that reports its queue is alive, and may only be busy.
         let patience = async {
             tokio::time::sleep(CANARY_TIMEOUT).await;

@@ -2,11 +2,13 @@
 //! Acknowledging comes last, so that a crash loses nothing.
 //!
 //! - `route`: the queues of each stage
+//! - `share`: divides a worker among its runs
 //! - `worker`: processes one message
 //! - `metrics`: counts and times
 
 mod metrics;
 mod route;
+mod share;
 mod worker;
 
 use std::{
@@ -15,12 +17,15 @@ use std::{
 };
 
 use futures_util::future::{join_all, select_all};
-use tokio::sync::Semaphore;
-use tokio_util::sync::CancellationToken;
+use tokio_util::{sync::CancellationToken, task::TaskTracker};
 
 use self::worker::Worker;
 pub(crate) use self::worker::{attempt, poison};
-pub use self::{metrics::StageMetrics, route::Route};
+pub use self::{
+    metrics::StageMetrics,
+    route::Route,
+    share::{Share, Shares},
+};
 use crate::{Consumer, Delivery, Queue, QueueName, stage::Stage};
 
 /// After its start, a worker takes only records that may crash it, until none comes for this long. If it does crash, the
@@ -46,15 +51,37 @@ pub async fn consume<S: Stage, Q: Queue>(
     metrics: StageMetrics,
     stop: CancellationToken,
 ) {
+    consume_share(stage, queue, route, concurrency, metrics, Shares::default().add(""), stop).await;
+}
+
+/// Like [`consume`], in a worker that has further loops.
+pub async fn consume_share<S: Stage, Q: Queue>(
+    stage: Arc<S>,
+    queue: Q,
+    route: Route,
+    concurrency: usize,
+    metrics: StageMetrics,
+    share: Share,
+    stop: CancellationToken,
+) {
     let concurrency = u16::try_from(concurrency.max(1)).unwrap_or(u16::MAX);
     metrics.begin(S::NAME, S::OUTCOMES, concurrency);
-    let slots = Arc::new(Semaphore::new(concurrency.into()));
+    let tasks = TaskTracker::new();
     let mut consumers = vec![queue.consume(route.isolated, 1)];
     // Whether to take other than isolated records, and how many of each queue.
     let (mut takes_all, mut prefetch) = (false, 0);
     let worker = Arc::new(Worker::new(Arc::clone(&stage), queue.clone(), route, metrics, stop.clone()));
-    loop {
-        let capacity = u16::try_from(stage.capacity()).unwrap_or(u16::MAX).clamp(1, concurrency);
+    while !stop.is_cancelled() {
+        if stage.is_down() || share.is_isolating() {
+            join_all(consumers.drain(..).map(Consumer::retire)).await;
+            stop.run_until_cancelled(share.wait_out_isolation()).await;
+            if stop.run_until_cancelled(stage.wait_until_up()).await.is_none() {
+                break;
+            }
+            consumers.push(queue.consume(route.isolated, 1));
+            (takes_all, prefetch) = (false, 0);
+        }
+        let capacity = share.limit(stage.capacity().clamp(1, concurrency.into())) as u16;
         if takes_all && capacity < prefetch / 3 {
             join_all(consumers.drain(1..).map(Consumer::retire)).await;
             prefetch = 0;
@@ -65,7 +92,10 @@ pub async fn consume<S: Stage, Q: Queue>(
             add_consumers(&mut consumers, &queue, route.from, more);
             prefetch += more;
         }
-        let slot = stop.run_until_cancelled(Arc::clone(&slots).acquire_owned()).await;
+        if share.in_work() >= capacity.into() {
+            stop.run_until_cancelled(tokio::time::timeout(PATIENCE, share.finished())).await;
+            continue;
+        }
         let next = tokio::time::timeout(PATIENCE, next_of(&mut consumers));
         let (delivery, position) = match stop.run_until_cancelled(next).await {
             Some(Ok((Some(delivery), position))) => (delivery, position),
@@ -76,34 +106,42 @@ pub async fn consume<S: Stage, Q: Queue>(
             _ => break, // stopped, or a queue is closed
         };
         let is_isolated = position == 0;
-        // Wait until no other record is being processed, and prevent new ones from starting.
-        let other_slots = if is_isolated { u32::from(concurrency) - 1 } else { 0 };
-        let others = stop.run_until_cancelled(Arc::clone(&slots).acquire_many_owned(other_slots)).await;
-        if others.is_none() {
+        let turn = match is_isolated.then(|| share.try_isolation()) {
+            Some(None) => None, // another loop has one
+            isolation => stop.run_until_cancelled(share.turn(isolation.flatten())).await,
+        };
+        if turn.is_none() {
             // Some versions of RabbitMQ would count a dropped delivery like a crash.
             let _ = delivery.receipt.requeue().await;
-            break;
+            continue;
         }
         if is_isolated {
             // If the record crashes this process, messages that it has received would count as delivered once more.
             join_all(consumers.drain(1..).map(Consumer::retire)).await;
             (takes_all, prefetch) = (false, 0);
+            if share.has_others() {
+                tokio::time::sleep(2 * PATIENCE).await; // the other loops requeue theirs meanwhile
+            }
         }
         let worker = Arc::clone(&worker);
-        tokio::spawn(async move {
+        tasks.spawn(async move {
             worker.handle(delivery, is_isolated).await;
-            drop((slot, others));
+            drop(turn);
         });
+        if is_isolated {
+            stop.run_until_cancelled(share.wait_out_isolation()).await;
+        }
     }
     join_all(consumers.into_iter().map(Consumer::retire)).await;
-    let all_done = slots.acquire_many(concurrency.into());
+    tasks.close();
+    let all_done = tasks.wait();
     tokio::pin!(all_done);
     tokio::select! {
         _ = &mut all_done => {}
         () = async { stop.cancelled().await; grace_period(&*stage).await } => {
             tracing::info!(stage = S::NAME.as_str(), "requeueing unfinished records");
             worker.requeue_unfinished.cancel();
-            let _ = all_done.await;
+            all_done.await;
         }
     }
 }

@@ -29,6 +29,11 @@ pub async fn holder(queue: &RabbitQueue) -> Result<Option<RunOpen>, QueueError> 
     Ok(queue.peek(QueueName::Run).await?.and_then(|holder| serde_json::from_slice(&holder).ok()))
 }
 
+/// Whether the name belongs to any run. Unlike [`holder`], this does not hide the claim from other readers.
+pub async fn is_claimed(queue: &RabbitQueue) -> Result<bool, QueueError> {
+    Ok(queue.depth(QueueName::Run).await?.ready > 0)
+}
+
 fn is_run(holder: &[u8], run_id: &RunId) -> bool {
     serde_json::from_slice::<RunOpen>(holder).is_ok_and(|holder| holder.run_id == *run_id)
 }

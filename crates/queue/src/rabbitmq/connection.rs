@@ -39,7 +39,8 @@ pub struct BrokerConnection {
     /// Counts attempts to connect. Each attempt uses the next node.
     attempts: AtomicUsize,
     name: String,
-    topology: Topology,
+    /// `None` if the connection belongs to no run.
+    topology: Option<Topology>,
     /// The lock that this connection has to hold, if any.
     lock: Option<String>,
     current: Mutex<Option<Arc<Connection>>>,
@@ -47,7 +48,7 @@ pub struct BrokerConnection {
 
 impl BrokerConnection {
     /// Prepares a connection without opening it. It can only be opened if the `lock` is free.
-    pub fn new(urls: &str, name: String, topology: Topology, lock: Option<String>) -> Result<Self, Failure> {
+    pub fn new(urls: &str, name: String, topology: Option<Topology>, lock: Option<String>) -> Result<Self, Failure> {
         let nodes = parse_urls(urls)?;
         Ok(Self { nodes, attempts: AtomicUsize::new(0), name, topology, lock, current: Mutex::default() })
     }
@@ -95,7 +96,9 @@ impl BrokerConnection {
         let properties = ConnectionProperties::default().with_connection_name(self.name.as_str().into());
         let connect = async {
             let connection = open(node.clone(), properties).await?;
-            self.topology.declare(&connection).await?;
+            if let Some(topology) = &self.topology {
+                topology.declare(&connection).await?;
+            }
             if let Some(lock) = &self.lock {
                 // A lock is an exclusive queue, which the broker deletes together with the connection. The process does
                 // its work on the same connection, so it never works without the lock.
@@ -113,10 +116,12 @@ impl BrokerConnection {
         };
         // If the run need not exist, 404 means that a node is down or that the run's queues do not exist yet.
         Err(match reply_code(&error) {
-            Some(404) if self.topology.must_exist => QueueError::Unknown(format!(
-                "there is no run `{}` on this broker; check --run and --parts. If not all parts have begun, choose one with --part",
-                self.topology.exchange()
-            )),
+            Some(404) if let Some(topology) = self.topology.as_ref().filter(|topology| topology.must_exist) => {
+                QueueError::Unknown(format!(
+                    "there is no run `{}` on this broker; check --run and --parts. If not all parts have begun, choose one with --part",
+                    topology.exchange()
+                ))
+            }
             Some(404) => QueueError::Unavailable(format!("{error}; if the run has begun, check --run and --parts")),
             Some(405) => QueueError::Taken(self.lock.clone().unwrap_or_default()),
             _ => to_queue_error(&error),

@@ -1,6 +1,9 @@
 //! Receives messages from a queue of the broker. After an outage it starts to consume again.
 
-use std::{sync::Arc, time::Duration};
+use std::{
+    sync::{Arc, atomic::Ordering},
+    time::Duration,
+};
 
 use futures_util::{FutureExt, StreamExt, future::join_all};
 use lapin::{
@@ -112,6 +115,7 @@ async fn pass_on(queue: &RabbitQueue, from: QueueName, subscription: Subscriptio
     let Subscription { connection, channel, mut stream } = subscription;
     let receipt = |delivery| {
         queue.metrics().unacknowledged.with_label_values(&[from.as_str()]).inc();
+        queue.inner.held[&from].fetch_add(1, Ordering::Relaxed);
         Box::new(RabbitReceipt { queue: queue.clone(), from, delivery, _channel: Arc::clone(&channel) })
     };
     loop {
@@ -199,6 +203,7 @@ struct RabbitReceipt {
 impl Drop for RabbitReceipt {
     fn drop(&mut self) {
         self.queue.metrics().unacknowledged.with_label_values(&[self.from.as_str()]).dec();
+        self.queue.inner.held[&self.from].fetch_sub(1, Ordering::Relaxed);
         let acker = self.delivery.acker.clone();
         if acker.usable() {
             // Without this, the message would be blocked until the connection ends.

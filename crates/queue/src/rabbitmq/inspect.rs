@@ -1,6 +1,10 @@
 //! Functions for commands that inspect a run: reading messages without removing them, checking locks, deleting queues.
 
-use std::{sync::atomic::Ordering, time::Duration};
+use std::{
+    collections::BTreeMap,
+    sync::atomic::{AtomicU64, Ordering},
+    time::Duration,
+};
 
 use lapin::{
     BasicProperties, Channel,
@@ -57,13 +61,20 @@ impl RabbitQueue {
         let queue = channel.queue_declare(self.topology().queue(name), passive, FieldTable::default());
         let unless_missing = async {
             match queue.await {
-                Err(error) if name.is_of_role() && reply_code(&error) == Some(404) => Ok(None),
+                Err(error) if name.may_be_missing() && reply_code(&error) == Some(404) => Ok(None),
                 queue => queue.map(Some),
             }
         };
         let Some(queue) = with_timeout(unless_missing).await? else { return Ok(Depth { ready: 0, consumers: 0 }) };
         with_timeout(channel.close(200, "done".into())).await?;
         Ok(Depth { ready: queue.message_count(), consumers: queue.consumer_count() })
+    }
+
+    /// The messages of this run that this process has received and not yet acknowledged, by queue.
+    pub fn held(&self) -> BTreeMap<String, u64> {
+        let count = |(name, count): (&QueueName, &AtomicU64)| (name.to_string(), count.load(Ordering::Relaxed));
+        let of_work = self.inner.held.iter().filter(|(name, _)| name.holds_work());
+        of_work.map(count).filter(|(_, count)| *count > 0).collect()
     }
 
     /// Returns the body of the first message in a queue. The message stays there.
@@ -142,7 +153,11 @@ impl RabbitQueue {
     }
 }
 
-async fn read_and_close(channel: Channel, name: ShortString, limit: usize) -> Result<Vec<BasicGetMessage>, QueueError> {
+pub(super) async fn read_and_close(
+    channel: Channel,
+    name: ShortString,
+    limit: usize,
+) -> Result<Vec<BasicGetMessage>, QueueError> {
     let mut messages = Vec::new();
     let get = || with_timeout(channel.basic_get(name.clone(), BasicGetOptions::default()));
     while messages.len() < limit

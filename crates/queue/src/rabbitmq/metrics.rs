@@ -1,6 +1,6 @@
 //! Metrics of publishing to the broker and of consuming from it.
 
-use std::{collections::BTreeMap, time::Instant};
+use std::time::Instant;
 
 use prometheus::{HistogramOpts, HistogramVec, IntCounterVec, IntGauge, IntGaugeVec, Opts};
 use runtime::telemetry::Collectors;
@@ -68,15 +68,6 @@ impl BrokerMetrics {
             Box::new(self.in_flight.clone()),
             Box::new(self.unacknowledged.clone()),
         ]
-    }
-
-    /// The messages that this process has received and not yet acknowledged, by queue. Leaves out queues without any.
-    pub(super) fn unacknowledged(&self) -> BTreeMap<String, u64> {
-        let count = |name: QueueName| {
-            let count = self.unacknowledged.with_label_values(&[name.as_str()]).get();
-            (name.to_string(), u64::try_from(count).unwrap_or(0))
-        };
-        QueueName::ALL.into_iter().map(count).filter(|(_, count)| *count > 0).collect()
     }
 
     /// Counts and times a message that is published to `queue`.

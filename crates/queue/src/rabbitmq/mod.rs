@@ -7,6 +7,8 @@
 //! - [`consumer`]: receives messages
 //! - `messaging`: implements the `Queue` trait with these two
 //! - [`wire`]: converts messages to AMQP properties and back
+//! - [`announcements`]: the stream from which standing workers learn of runs
+//! - [`once`]: lets one of the workers of a run take the review test for all
 //! - [`claim`]: remembers which run a name belongs to
 //! - [`caller`]: sends requests to workers and receives the replies
 //! - [`inspect`]: functions for commands that inspect a run
@@ -16,6 +18,7 @@
 //!
 //! lapin's own recovery of connections is off, because it can make a publish hang forever.
 
+pub mod announcements;
 pub mod caller;
 pub mod claim;
 pub mod connection;
@@ -24,7 +27,7 @@ mod error;
 pub mod inspect;
 mod messaging;
 pub mod metrics;
-mod parts;
+pub mod once;
 pub mod processes;
 mod publisher;
 mod settings;
@@ -33,7 +36,11 @@ pub mod topology;
 pub mod wire;
 
 use std::{
-    sync::{Arc, atomic::AtomicUsize},
+    collections::HashMap,
+    sync::{
+        Arc,
+        atomic::{AtomicU64, AtomicUsize},
+    },
     time::{Duration, Instant},
 };
 
@@ -47,7 +54,7 @@ use self::{
     publisher::Publisher,
     topology::Topology,
 };
-pub use self::{inspect::Depth, parts::AllParts, settings::BrokerSettings};
+pub use self::{inspect::Depth, settings::BrokerSettings};
 use super::{QueueError, QueueName, RETRY_PAUSE};
 
 /// How long to wait for a lock that another connection holds. The broker needs a moment to notice that a process was
@@ -74,6 +81,8 @@ struct Inner {
     /// The channels of retired consumers. They stay open for a while, because some of their messages may
     /// still have to be acknowledged.
     retired: Mutex<Vec<Arc<Channel>>>,
+    /// The unacknowledged messages. The metrics have those of all runs of the process together.
+    held: HashMap<QueueName, AtomicU64>,
     metrics: BrokerMetrics,
     log_throttle: LogThrottle,
 }
@@ -123,7 +132,7 @@ impl RabbitQueue {
         Self::connect_with(settings, role, topology, None, BrokerMetrics::unregistered()?).await
     }
 
-    async fn connect_with(
+    pub(crate) async fn connect_with(
         settings: &BrokerSettings,
         role: &str,
         mut topology: Topology,
@@ -134,7 +143,7 @@ impl RabbitQueue {
         // The connection with which a role does its work also holds its lock.
         let connection = |purpose: &str, working_role: Role| {
             let lock = (locked_role == Some(working_role)).then(|| topology.lock(role));
-            BrokerConnection::new(&settings.amqp_url, format!("{role} {purpose}"), topology.clone(), lock)
+            BrokerConnection::new(&settings.amqp_url, format!("{role} {purpose}"), Some(topology.clone()), lock)
         };
         // The broker may block a connection that publishes. Acknowledgements need another one, so that they never wait.
         let (publish, consume) = (connection("publish", Role::Submit)?, connection("consume", Role::Sink)?);
@@ -155,7 +164,8 @@ impl RabbitQueue {
             tokio::time::sleep(RETRY_PAUSE).await;
         }
         runtime::repeated_errors::end(NO_BROKER_YET);
-        let other_parts = BrokerConnection::new(&settings.amqp_url, format!("{role} parts"), topology.clone(), None)?;
+        let other_parts =
+            BrokerConnection::new(&settings.amqp_url, format!("{role} parts"), Some(topology.clone()), None)?;
         let publisher = Publisher::new(publish, topology.exchange_of(role));
         let (retired, log_throttle) = (Mutex::default(), LogThrottle::default());
         Ok(Self {
@@ -167,6 +177,7 @@ impl RabbitQueue {
                 other_parts,
                 other_part_reads: AtomicUsize::new(0),
                 retired,
+                held: QueueName::ALL.map(|name| (name, AtomicU64::new(0))).into(),
                 metrics,
                 log_throttle,
             }),

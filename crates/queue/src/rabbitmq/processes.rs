@@ -33,10 +33,13 @@ pub struct ProcessStatus {
     /// What it logs again and again as an error.
     #[serde(default)]
     pub errors: Vec<String>,
+    /// The LLM servers that fail, each with the reason.
+    #[serde(default)]
+    pub failing_servers: Vec<String>,
 }
 
 /// The name of this machine or container.
-pub(super) fn host() -> String {
+pub(crate) fn host() -> String {
     // All pods of worker-exec have the same host name, because programs can read it.
     let host = std::env::var("POD_NAME").or_else(|_| std::fs::read_to_string("/proc/sys/kernel/hostname"));
     host.unwrap_or_default().trim().to_owned()
@@ -45,13 +48,24 @@ pub(super) fn host() -> String {
 impl RabbitQueue {
     /// Publishes the status of this process again and again.
     pub async fn keep_reporting(&self, program: &str, problem: impl Fn() -> Option<String>) -> Infallible {
+        self.keep_reporting_servers(program, problem, Vec::new).await
+    }
+
+    /// The same for a process that asks LLM servers.
+    pub(crate) async fn keep_reporting_servers(
+        &self,
+        program: &str,
+        problem: impl Fn() -> Option<String>,
+        failing_servers: impl Fn() -> Vec<String>,
+    ) -> Infallible {
         loop {
             let status = ProcessStatus {
                 program: program.to_owned(),
                 host: host(),
                 pid: std::process::id(),
-                unacknowledged: self.metrics().unacknowledged(),
+                unacknowledged: self.held(),
                 problem: problem(),
+                failing_servers: failing_servers(),
                 errors: runtime::repeated_errors::current(),
             };
             // Plain data with string keys, so writing it as JSON cannot fail.

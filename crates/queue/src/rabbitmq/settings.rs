@@ -11,7 +11,7 @@ pub struct BrokerSettings {
     /// Separate the nodes of a cluster by commas
     #[arg(long, env = "AMQP_URL", hide_env_values = true, default_value = "amqp://127.0.0.1:5672/%2f")]
     pub amqp_url: String,
-    /// Name of the run. Its queues are called {run}.functions, {run}.inputs, …
+    /// Name of the run. Its queues are called {run}.functions, {run}.inputs, … A worker without it serves every `run --fleet`
     #[arg(long, value_name = "NAME")]
     pub run: Option<String>,
     /// Number of parts of the run. Each has its own submit, queues and sink, and together they write one dataset

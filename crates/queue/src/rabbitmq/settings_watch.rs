@@ -242,7 +242,7 @@ impl SettingsWatch {
         let has_own = statements.iter().any(|it| is_same(it, &before));
         let (mut others, sinks) = self.heard().add(statements, &before);
         let sink = sinks.iter().find(|it| it.parts == before.parts && !it.is_finished && !it.refuses);
-        self.sink_settings.set(sink.map(|it| it.settings.clone()));
+        self.sink_settings.send_replace(sink.map(|it| it.settings.clone()));
         others.extend(self.claims(before.parts).await);
         let own = Statement { differences: before.compare(&others, &sinks), ..before.clone() };
         self.metric.reset();

@@ -29,7 +29,7 @@ const PROCESS_STATUS_TTL_MS: i32 = 15_000;
 const MAX_LENGTH: i32 = 5_000_000;
 
 /// The queues to which worker-exec publishes.
-const WORKER_EXEC_QUEUES: [QueueName; 7] = [
+const WORKER_EXEC_QUEUES: [QueueName; 8] = [
     QueueName::Outcomes,
     QueueName::Repairs,
     QueueName::Inputs,
@@ -37,6 +37,7 @@ const WORKER_EXEC_QUEUES: [QueueName; 7] = [
     QueueName::InputsIsolated,
     QueueName::Dead,
     QueueName::Processes,
+    QueueName::Reports,
 ];
 
 /// The names of a run's exchanges, queues and locks.
@@ -112,7 +113,7 @@ impl Topology {
         for name in [self.exchange(), self.worker_exec_exchange()] {
             channel.exchange_declare(name, ExchangeKind::Direct, exchange, FieldTable::default()).await?;
         }
-        for name in QueueName::ALL.into_iter().filter(|name| !passive || !name.is_of_role()) {
+        for name in QueueName::ALL.into_iter().filter(|name| !passive || !name.may_be_missing()) {
             let (queue, bind) = (self.queue(name), QueueBindOptions::default());
             let options = QueueDeclareOptions { durable: true, passive, ..QueueDeclareOptions::default() };
             channel.queue_declare(queue.clone(), options, self.arguments(name)).await?;

@@ -4,9 +4,12 @@ use std::time::Duration;
 
 use queue::{
     Consumer, Queue, QueueName,
-    rabbitmq::{BrokerSettings, RabbitQueue},
+    rabbitmq::{
+        BrokerSettings, RabbitQueue,
+        announcements::{Announcements, LiveRuns},
+    },
 };
-use records::{RecordType, message::Message};
+use records::{RecordType, fleet::Announcement, message::Message};
 
 use crate::{
     broker::Broker,
@@ -56,6 +59,23 @@ async fn worker_exec_has_only_the_permissions_it_needs() {
         delivery.receipt.ack().await.expect("acknowledged");
     }
     sink.retire().await;
+
+    // It can read plans, but its own announcement does not arrive.
+    let [of_worker, of_owner] = [(&url, "worker-exec"), (&broker.url(), "run")]
+        .map(|(url, program)| Announcements::new(url, program).expect("a URL"));
+    let (live, mut runs) = tokio::sync::watch::channel(LiveRuns::new());
+    let announcing = async {
+        loop {
+            of_worker.announce(&Announcement { name: "forged".into(), ..Announcement::default() }).await;
+            of_owner.announce(&Announcement { name: "limited".into(), ..Announcement::default() }).await;
+            tokio::time::sleep(Duration::from_secs(1)).await;
+        }
+    };
+    tokio::select! {
+        runs = runs.wait_for(|runs| runs.contains_key("limited")) => assert!(!runs.expect("a sender").contains_key("forged")),
+        _ = tokio::time::timeout(DEADLINE, announcing) => panic!("worker-exec reads no plan"),
+        never = of_worker.keep_reading(&live) => match never {},
+    }
 
     // An attacker in this process would have its password. The broker closes a channel after a refusal, so each attempt
     // uses a new one.

@@ -29,7 +29,7 @@ impl Pool {
         let shared = &*self.shared;
         let permit = shared.permits.acquire().await;
         let permit = permit.map_err(|_| StageError::Unavailable("the sandboxes are being closed".into()))?;
-        let sandbox = Some(shared.get_sandbox(false).await?);
+        let sandbox = Some(shared.get_sandbox(self.memory_bytes, false).await?);
         shared.metrics.busy.inc();
         Ok(Dialog { shared, meter, sandbox, _permit: permit })
     }

@@ -4,7 +4,7 @@ use collect::{CollectSettings, Listing};
 use runtime::manifest::Identity;
 
 /// The input files and the settings.
-pub struct Plan {
+pub struct Setup {
     pub listing: Listing,
     /// Inputs on the Hub are pinned to their commits here.
     pub collect: CollectSettings,

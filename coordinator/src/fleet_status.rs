@@ -1,0 +1,181 @@
+//! The status of a run or its part, as the broker shows it.
+
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    fmt::{self, Display, Formatter},
+};
+
+use queue::{
+    QueueError, QueueName,
+    rabbitmq::{Depth, RabbitQueue, claim, processes::ProcessStatus},
+};
+use serde::Serialize;
+
+use crate::run_status::RunStatus;
+
+/// `status` reads at most this many dead letters.
+const MAX_DEAD_LETTERS: usize = 1000;
+
+/// The status of a whole fleet.
+#[derive(Debug, Serialize)]
+pub struct FleetStatus {
+    queues: Vec<QueueStatus>,
+    /// What the sink has published last, if anything.
+    pub sink: Option<RunStatus>,
+    /// When the sink published it, in seconds since 1970.
+    #[serde(skip)]
+    pub told_unix_s: Option<u64>,
+    /// The shards of an unfinished run that have an item among the dead letters.
+    shards_waiting_on_dead: BTreeSet<u64>,
+    processes: Vec<ProcessStatus>,
+    /// What keeps the run from going on, in full sentences.
+    pub problems: Vec<String>,
+}
+
+#[derive(Debug, Serialize)]
+struct QueueStatus {
+    queue: &'static str,
+    #[serde(flatten)]
+    depth: Depth,
+    /// Messages that processes have received and not yet acknowledged, as they said some seconds ago.
+    unacknowledged: u64,
+}
+
+impl FleetStatus {
+    pub async fn read(queue: &RabbitQueue) -> Result<Self, QueueError> {
+        let processes = queue.processes().await?;
+        let mut queues = Vec::new();
+        for name in QueueName::ALL.into_iter().filter(|name| name.holds_work()) {
+            let unacknowledged = processes.iter().filter_map(|process| process.unacknowledged.get(name.as_str())).sum();
+            queues.push(QueueStatus { queue: name.as_str(), depth: queue.depth(name).await?, unacknowledged });
+        }
+        let (message, told_unix_s) = queue.run_status().await?.unwrap_or_default();
+        // A sink of another version may publish something else. That is ignored.
+        let mut sink: Option<RunStatus> = serde_json::from_slice(&message).ok();
+        let holder = if sink.as_ref().is_some_and(RunStatus::is_finished) { claim::holder(queue).await? } else { None };
+        let earlier_run = sink.take_if(|sink| holder.is_some_and(|run| Some(run.run_id) != sink.run_id));
+        let mut shards_waiting_on_dead = BTreeSet::new();
+        if let Some(run_id) = sink.as_ref().filter(|sink| !sink.is_finished()).and_then(|sink| sink.run_id.as_ref()) {
+            let letters = queue.dead(MAX_DEAD_LETTERS).await?.into_iter();
+            let of_run = letters.filter(|letter| letter.run_id.as_ref() == Some(&run_id.0));
+            shards_waiting_on_dead.extend(of_run.filter_map(|letter| letter.shard));
+        }
+        let (has_submit, has_sink) = (queue.is_locked("submit").await?, queue.is_locked("sink").await?);
+        let mut status = Self { queues, sink, told_unix_s, shards_waiting_on_dead, processes, problems: Vec::new() };
+        status.problems = status.find_problems(has_submit, has_sink);
+        if earlier_run.is_some() && !has_sink {
+            let problem =
+                "the last sink has finished an earlier run of this name; the new one needs a sink with another --out";
+            status.problems.insert(0, problem.into());
+        }
+        Ok(status)
+    }
+
+    fn find_problems(&self, has_submit: bool, has_sink: bool) -> Vec<String> {
+        // Many workers may wait for the same service.
+        let mut waiting: BTreeMap<(&str, &str), usize> = BTreeMap::new();
+        for process in &self.processes {
+            if let Some(problem) = &process.problem {
+                *waiting.entry((&process.program, problem)).or_default() += 1;
+            }
+        }
+        let waiting = waiting.into_iter().map(|((program, problem), count)| match count {
+            1 => format!("{program} cannot work: {problem}"),
+            _ => format!("{count} processes of {program} cannot work: {problem}"),
+        });
+        let mut problems: Vec<String> = waiting.collect();
+        let mut failing: BTreeMap<(&str, &str), Vec<&str>> = BTreeMap::new();
+        let is_finished = self.sink.as_ref().is_some_and(RunStatus::is_finished);
+        // A process that cannot work has said why. The errors of a sink that has finished and ended are past.
+        let is_past = |process: &ProcessStatus| process.program == "sink" && is_finished && !has_sink;
+        for process in self.processes.iter().filter(|process| process.problem.is_none() && !is_past(process)) {
+            process
+                .errors
+                .iter()
+                .for_each(|error| failing.entry((&process.program, error)).or_default().push(&process.host));
+        }
+        problems.extend(failing.into_iter().map(|((program, error), hosts)| {
+            let more = if hosts.len() > 1 { format!(" and {} more", hosts.len() - 1) } else { String::new() };
+            format!("{program} on {}{more} logs again and again: {error}", hosts[0])
+        }));
+        let working = self.processes.iter().filter(|process| process.problem.is_none());
+        let servers: BTreeSet<&String> = working.flat_map(|process| &process.failing_servers).collect();
+        problems.extend(servers.into_iter().map(|server| format!("an LLM server fails: {server}")));
+        // Only `run --fleet` knows the usage. It names missing workers itself.
+        if self.sink.as_ref().is_some_and(|sink| sink.usage.is_some()) {
+            if !has_sink {
+                problems
+                    .push("the run is stopped: repeat its command, or delete its queues with `case2code purge`".into());
+            }
+            return problems;
+        }
+        let ready =
+            |name: QueueName| self.queues.iter().any(|queue| queue.queue == name.as_str() && queue.depth.ready > 0);
+        // The last message of `submit` says how many items there are. It may still be in the queue.
+        let is_submitted = self.sink.as_ref().is_some_and(|sink| sink.items.is_some()) || ready(QueueName::Outcomes);
+        if !is_submitted && !has_submit {
+            problems.push(
+                "not all items are submitted, and no `submit` is connected to the broker: its log says why".into(),
+            );
+        }
+        if !is_finished && !has_sink {
+            problems.push("no sink is connected to the broker, so no samples are written: its log says why".into());
+        }
+        for (name, worker) in [(QueueName::Functions, "worker-llm"), (QueueName::Inputs, "worker-exec")] {
+            let has_consumers = |queue: &QueueStatus| queue.queue != name.as_str() || queue.depth.consumers > 0;
+            if ready(name) && !self.queues.iter().all(has_consumers) {
+                let role = if name == QueueName::Functions { ", so nobody serves the role `writer`" } else { "" };
+                problems.push(format!("no {worker} takes messages from `{name}`{role}: start one, or read its log"));
+            }
+        }
+        for (name, role) in [(QueueName::Reviews, "reviewer"), (QueueName::Attempts, "reader")] {
+            if ready(name) && self.queues.iter().any(|it| it.queue == name.as_str() && it.depth.consumers == 0) {
+                problems.push(format!(
+                    "nobody serves the role `{role}`: start `worker-llm --role {role}`, or read its log"
+                ));
+            }
+        }
+        problems
+    }
+}
+
+impl Display for FleetStatus {
+    fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
+        writeln!(f, "{:<18}{:>10}{:>16}{:>12}", "queue", "ready", "unacknowledged", "consumers")?;
+        for QueueStatus { queue, depth: Depth { ready, consumers }, unacknowledged } in &self.queues {
+            writeln!(f, "{queue:<18}{ready:>10}{unacknowledged:>16}{consumers:>12}")?;
+        }
+        match &self.sink {
+            Some(sink) => f.write_str(&describe(sink, self.problems.is_empty()))?,
+            None => f.write_str("\nthe sink has not published a status yet\n")?,
+        }
+        if let Some(usage) = self.sink.as_ref().and_then(|sink| sink.usage) {
+            writeln!(f, "{:<18}{usage}", "usage")?;
+        }
+        for problem in &self.problems {
+            // An LLM server may have written a part of it, and control codes must not reach the terminal.
+            write!(f, "\nPROBLEM: {}\n", problem.replace(char::is_control, " "))?;
+        }
+        Ok(())
+    }
+}
+
+/// With a problem, the time left would be a guess.
+fn describe(status: &RunStatus, is_healthy: bool) -> String {
+    let RunStatus { items, outcomes, duplicates, shards, written, open, .. } = status;
+    let of = |total: &Option<u64>| total.map_or_else(|| "so far".to_owned(), |total| format!("of {total}"));
+    let left = match status.seconds_left() {
+        Some(0.0) => ", done".to_owned(),
+        Some(seconds) if is_healthy => format!(", {} min left", (seconds / 60.0).ceil()),
+        _ => String::new(),
+    };
+    let rate = status.rate_per_s();
+    format!(
+        "\n{:<18}{outcomes} {}, {rate:.1}/s{left}, {duplicates} duplicates dropped\n\
+         {:<18}{written} written {}, {open} open\n",
+        "outcomes",
+        of(items),
+        "shards",
+        of(shards)
+    )
+}

@@ -1,0 +1,53 @@
+//! How far the functions are published. A restarted coordinator does not publish those again that the queues still hold.
+
+use std::path::PathBuf;
+
+use queue::standing::unique_id;
+use runtime::saved_state;
+use serde::{Deserialize, Serialize};
+
+use super::planning::RunPlan;
+use crate::{identity::derive_run_id, resume::collector_id, sink::shards::Shards};
+
+/// It lies beside the journals, so it is lost together with the outcomes that it counts on.
+#[derive(Serialize, Deserialize)]
+pub struct Cursor {
+    /// A hash of all that must stay the same for the queued messages to be of use.
+    basis: String,
+    /// That hash with a random start. The workers drop messages that have another one.
+    pub plan_id: String,
+    /// The number after the last published item.
+    pub next: u64,
+    #[serde(skip)]
+    file: PathBuf,
+}
+
+impl Cursor {
+    pub fn file(shards: &Shards) -> PathBuf {
+        shards.folder().state_file("published.json")
+    }
+
+    /// `name` is that of the queues.
+    pub fn open(shards: &Shards, plan: &RunPlan, name: &str) -> anyhow::Result<Self> {
+        let file = Self::file(shards);
+        let basis = derive_run_id((plan, name, collector_id(), shards.state().first_shard)).0;
+        let cursor = match saved_state::read_json::<Self>(&file)? {
+            Some(saved) if saved.basis == basis => Self { file, ..saved },
+            _ => Self { plan_id: format!("{basis}-{}", unique_id()), basis, next: 0, file },
+        };
+        cursor.save()?;
+        Ok(cursor)
+    }
+
+    fn save(&self) -> anyhow::Result<()> {
+        saved_state::replace(&self.file, &serde_json::to_vec(self)?)
+    }
+
+    pub fn advance(&mut self, next: u64) {
+        if next > self.next {
+            self.next = next;
+            // The sink reports a full disk. Without this write, a restart only publishes some functions twice.
+            let _ = self.save();
+        }
+    }
+}

@@ -1,0 +1,268 @@
+//! The coordinator's link to the workers: it announces the run, and reads their reports.
+
+use std::{
+    cell::{Ref, RefCell},
+    convert::Infallible,
+    time::{Duration, Instant},
+};
+
+use futures_util::future::join_all;
+use llm::budget::Budget;
+use queue::{
+    Consumer as _, Delivery, Queue as _, QueueName, Receipt,
+    rabbitmq::{
+        BrokerSettings, RabbitQueue, Role,
+        announcements::{self, Announcements},
+        claim,
+    },
+    standing::{REPORT_INTERVAL, unique_id},
+};
+use records::{
+    RecordType,
+    fleet::{Announcement, Plan, Report},
+    message::RunId,
+};
+use runtime::{error::Failure, log_throttle::LogThrottle};
+use tokio::{
+    sync::watch,
+    time::{sleep, timeout},
+};
+
+use super::{ledger::Ledger, roster::Roster};
+use crate::destination::Destination;
+
+/// An object store takes about one write to a file in a second.
+const SAVE_INTERVAL: Duration = Duration::from_secs(2);
+const CHECK_INTERVAL: Duration = Duration::from_millis(200);
+/// A process that is told to stop must end soon, even if the broker is down.
+const END_TIMEOUT: Duration = Duration::from_secs(10);
+
+pub struct Link<'a> {
+    pub queue: RabbitQueue,
+    pub budget: &'a Budget,
+    pub destination: &'a Destination,
+    startup_wait: Duration,
+    stream: Announcements,
+    announcement: watch::Sender<Announcement>,
+    roster: RefCell<Roster>,
+    /// The roles that the announced plan needs. Empty while the run needs no worker.
+    roles: RefCell<&'static [worker_llm::roles::Role]>,
+    ledger: RefCell<Ledger>,
+    /// The reports that are not saved yet.
+    receipts: RefCell<Vec<Box<dyn Receipt>>>,
+    /// The last of its own marks that the coordinator has read among the reports.
+    mark: watch::Sender<String>,
+}
+
+impl<'a> Link<'a> {
+    /// `run_id` is that of the output, if its run has begun.
+    pub async fn connect(
+        broker: &BrokerSettings,
+        run_id: Option<&RunId>,
+        ledger: Ledger,
+        budget: &'a Budget,
+        destination: &'a Destination,
+    ) -> Result<Self, Failure> {
+        let name = broker.part_name()?;
+        let queue = RabbitQueue::connect_with_lock(broker, Role::Sink).await?;
+        if let Ok(Some(holder)) = claim::holder(&queue).await
+            && Some(&holder.run_id) != run_id
+        {
+            return Err(Failure::Usage(format!(
+                "`submit` has begun another run with the name `{name}`; choose another --run, or delete it with `case2code purge`"
+            )));
+        }
+        let run = broker.run_name()?.to_owned();
+        Ok(Self {
+            queue,
+            budget,
+            destination,
+            startup_wait: Duration::from_secs(broker.startup_wait),
+            stream: Announcements::new(&broker.amqp_url, "run")?,
+            announcement: watch::Sender::new(Announcement {
+                name,
+                run,
+                account: ledger.account.clone(),
+                ..Announcement::default()
+            }),
+            roster: RefCell::default(),
+            roles: RefCell::default(),
+            ledger: RefCell::new(ledger),
+            receipts: RefCell::default(),
+            mark: watch::Sender::default(),
+        })
+    }
+
+    pub fn roster(&self) -> Ref<'_, Roster> {
+        self.roster.borrow()
+    }
+
+    pub fn adaptations(&self) -> Vec<String> {
+        self.ledger.borrow().adaptations.iter().cloned().collect()
+    }
+
+    /// Replaces the announcement. A plan without an `id` is a draft.
+    pub fn announce(
+        &self,
+        plan: Plan,
+        roles: &'static [worker_llm::roles::Role],
+        id: Option<String>,
+        examiner: Option<String>,
+    ) {
+        self.roles.replace(roles);
+        self.announcement.send_modify(|announcement| {
+            announcement.is_fixed = id.is_some();
+            announcement.plan_id = id.unwrap_or_else(unique_id);
+            announcement.plan = Some(plan);
+            announcement.examiner = examiner;
+            self.roster.replace(Roster::new(announcement.plan_id.clone()));
+        });
+    }
+
+    /// Says which workers the run lacks.
+    pub fn missing(&self) -> Option<String> {
+        let roles = *self.roles.borrow();
+        self.roster().missing(roles).filter(|_| !roles.is_empty())
+    }
+
+    /// Must run beside all other work. Ends if the fleet cannot serve the run.
+    pub async fn keep_up(&self) -> Failure {
+        tokio::select! {
+            failure = self.watch_workers() => failure,
+            never = self.keep_announcing() => match never {},
+            never = self.keep_reading() => match never {},
+            never = self.keep_saving() => match never {},
+            never = self.queue.keep_reporting("run", || self.missing().filter(|_| !self.roster().has_starting())) => match never {},
+        }
+    }
+
+    async fn keep_announcing(&self) -> Infallible {
+        let mut changes = self.announcement.subscribe();
+        loop {
+            let announcement = changes.borrow_and_update().clone();
+            if announcement.plan.is_some() {
+                self.stream.announce(&announcement).await;
+            }
+            let _ = timeout(announcements::INTERVAL, changes.changed()).await;
+        }
+    }
+
+    /// Missing workers end a run at its start. Once it was served, it waits for them.
+    async fn watch_workers(&self) -> Failure {
+        let log_throttle = LogThrottle::default();
+        let mut last_served = Instant::now();
+        let mut was_served = false;
+        loop {
+            sleep(CHECK_INTERVAL).await;
+            if let Some(reason) = self.roster().halt() {
+                return Failure::Unavailable(reason);
+            }
+            let Some(missing) = self.missing() else {
+                last_served = Instant::now();
+                was_served |= self.announcement.borrow().is_fixed;
+                continue;
+            };
+            if last_served.elapsed() < REPORT_INTERVAL.mul_f64(1.2) {
+                continue;
+            }
+            if !was_served && last_served.elapsed() > self.startup_wait && !self.roster().has_starting() {
+                return Failure::Unavailable(format!("{missing}. To wait longer, raise --startup-wait"));
+            }
+            if log_throttle.allows(&missing) {
+                tracing::warn!("waiting, because {missing}");
+            }
+        }
+    }
+
+    async fn keep_reading(&self) -> Infallible {
+        let mut reports = self.queue.consume(QueueName::Reports, u16::MAX);
+        while let Some(Delivery { message, receipt, .. }) = reports.next().await {
+            self.receipts.borrow_mut().push(receipt);
+            match serde_json::from_slice::<Report>(&message.body) {
+                Ok(report) => self.enter(message.record_type, report),
+                Err(error) => tracing::warn!(%error, "cannot read the report of a worker"),
+            }
+        }
+        std::future::pending().await
+    }
+
+    fn enter(&self, record_type: RecordType, report: Report) {
+        if record_type == RecordType::LlmReport {
+            if report.worker.is_empty() {
+                self.mark.send_replace(report.assignment);
+                return;
+            }
+            let mut ledger = self.ledger.borrow_mut();
+            ledger.enter(&report);
+            self.budget.set_total(ledger.total());
+        }
+        self.roster.borrow_mut().enter(record_type, report);
+    }
+
+    /// Waits until all reports are read that the broker has now.
+    pub async fn catch_up(&self) {
+        let mark = Report { assignment: unique_id(), ..Report::default() };
+        let mut marks = self.mark.subscribe();
+        loop {
+            let _ = self.queue.publish(QueueName::Reports, &mark.message(RecordType::LlmReport)).await;
+            if timeout(REPORT_INTERVAL, marks.wait_for(|read| *read == mark.assignment)).await.is_ok() {
+                return;
+            }
+        }
+    }
+
+    async fn keep_saving(&self) -> Infallible {
+        let log_throttle = LogThrottle::default();
+        loop {
+            sleep(SAVE_INTERVAL).await;
+            if let Err(error) = self.save().await
+                && log_throttle.allows("usage")
+            {
+                tracing::warn!(%error, "cannot save the usage; trying again");
+            }
+        }
+    }
+
+    /// Reports are acknowledged only once they are saved, so a crash loses no usage.
+    async fn save(&self) -> Result<(), Failure> {
+        let count = self.receipts.borrow().len();
+        if count > 0 {
+            let ledger = self.ledger.borrow().clone();
+            ledger.save(self.destination).await?;
+            let saved: Vec<_> = self.receipts.borrow_mut().drain(..count).collect();
+            join_all(saved.into_iter().map(Receipt::ack)).await;
+        }
+        Ok(())
+    }
+
+    /// Tells the workers to stop. The queues stay if they may hold begun functions.
+    pub async fn end(self, keeps_queues: bool) {
+        let mut announcement = self.announcement.borrow().clone();
+        announcement.has_ended = true;
+        let ending = async {
+            let (saved, ()) = tokio::join!(self.save(), self.stream.announce(&announcement));
+            saved?;
+            if !keeps_queues {
+                self.wait_until_unused().await;
+                self.queue.delete().await?;
+            }
+            tokio::join!(self.queue.close(), self.stream.close());
+            Ok::<_, Failure>(())
+        };
+        if !matches!(timeout(END_TIMEOUT, ending).await, Ok(Ok(()))) && !keeps_queues {
+            tracing::warn!("the queues of {} may be left; `case2code purge` deletes them", announcement.name);
+        }
+    }
+
+    /// A worker whose queue is deleted would log an outage.
+    async fn wait_until_unused(&self) {
+        let waiting = async {
+            for name in [QueueName::FunctionsIsolated, QueueName::InputsIsolated, QueueName::Reports] {
+                while self.queue.depth(name).await.is_ok_and(|depth| depth.consumers > 0) {
+                    sleep(CHECK_INTERVAL).await;
+                }
+            }
+        };
+        let _ = timeout(END_TIMEOUT / 4, waiting).await;
+    }
+}

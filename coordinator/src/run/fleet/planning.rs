@@ -1,0 +1,123 @@
+//! Fixes the plan of a run. The flags give a draft. The workers add what only they know: the names of the models, the
+//! version of Python, and the result of the review test.
+
+use std::time::{Duration, Instant};
+
+use queue::standing::REPORT_INTERVAL;
+use records::fleet::{Plan, WorkerState};
+use runtime::{error::Failure, manifest::Identity, output_folder::state_file, saved_state};
+use serde_json::json;
+use tokio::time::sleep;
+use worker_exec::plan::ExecutionPlan;
+use worker_llm::{Grade, plan::WritingPlan, roles::Role, task::GRADE_FILE};
+
+use super::link::Link;
+
+const FILE: &str = "plan.json";
+const CHECK_INTERVAL: Duration = Duration::from_millis(50);
+/// After the first offers, slower workers have this long for theirs.
+const OFFER_TIME: Duration = Duration::from_millis(500);
+
+pub type RunPlan = Plan<WritingPlan, ExecutionPlan>;
+
+/// See [`Link::announce`].
+pub fn announce(link: &Link<'_>, plan: &RunPlan, id: Option<String>, examiner: Option<String>) {
+    let untyped =
+        Plan { version: plan.version.clone(), writing: json!(plan.writing), execution: json!(plan.execution) };
+    link.announce(untyped, plan.writing.roles(), id, examiner);
+}
+
+/// Completes the draft and stores it in the output. `saved` is the identity of the run if it has begun.
+pub async fn fix(
+    link: &Link<'_>,
+    mut draft: RunPlan,
+    saved: Option<&Identity>,
+    derives: bool,
+) -> Result<RunPlan, Failure> {
+    let destination = link.destination;
+    let grade_file = state_file(&destination.folder, GRADE_FILE);
+    if let Some(saved) = saved {
+        adopt_identity(&mut draft, saved);
+        if draft.writing.needs_test() {
+            draft.writing.grade = saved_state::read_json(&grade_file)?;
+        }
+    }
+    let mut plan = draft.clone();
+    if (saved.is_some() || destination.part.count > 1)
+        && let Some(stored) = destination.read_note(FILE).await?
+    {
+        adopt(&mut plan, &stored);
+    }
+    while !plan.writing.has_models() || plan.execution.python.is_none() || plan.writing.needs_test() {
+        ask_workers(link, &mut plan).await;
+    }
+    if derives && let Some(objection) = plan.writing.grade.as_ref().and_then(Grade::objection_to_deriving) {
+        return Err(Failure::Usage(objection));
+    }
+    let first = destination.first_note(FILE, plan.clone()).await?;
+    adopt(&mut draft, &first);
+    adopt(&mut draft, &plan);
+    let differences = saved_state::differences("", &json!(first), &json!(draft));
+    if saved.is_none() && first.version == draft.version && !differences.is_empty() {
+        return Err(Failure::Usage(format!(
+            "--out: another part has fixed a different plan: {:.600}; use the same settings, or choose another place",
+            differences.join(", ")
+        )));
+    }
+    if let Some(grade) = &draft.writing.grade {
+        grade.log();
+        saved_state::replace(&grade_file, &serde_json::to_vec(grade)?)?; // the run may go on without the fleet
+    }
+    Ok(draft)
+}
+
+/// Fills the gaps of a draft from a run that may have begun without a fleet.
+fn adopt_identity(draft: &mut RunPlan, saved: &Identity) {
+    let text = |key: &str| saved.settings().get(key)?.as_str().map(str::to_owned);
+    draft.execution.python = text("python");
+    draft.writing.name_models(|role| match role {
+        Role::Writer => text("model"),
+        _ => text(&format!("{}_model", role.name())),
+    });
+}
+
+/// Fills the gaps of a draft from a fixed plan.
+fn adopt(draft: &mut RunPlan, fixed: &RunPlan) {
+    draft.execution.python = draft.execution.python.take().or(fixed.execution.python.clone());
+    draft.writing.name_models(|role| fixed.writing.model_of(role).map(str::to_owned));
+    if draft.writing.needs_test() && draft.writing.model_of(Role::Reviewer) == fixed.writing.model_of(Role::Reviewer) {
+        draft.writing.grade.clone_from(&fixed.writing.grade);
+    }
+}
+
+/// One round of offers and of the test. It leaves gaps if a worker fails meanwhile.
+async fn ask_workers(link: &Link<'_>, plan: &mut RunPlan) {
+    announce(link, plan, None, None);
+    while link.missing().is_some() {
+        sleep(CHECK_INTERVAL).await;
+    }
+    sleep(OFFER_TIME).await;
+    plan.execution.python = plan.execution.python.take().or_else(|| link.roster().python());
+    plan.writing.name_models(|role| link.roster().model(role));
+    let reviewer = plan.writing.model_of(Role::Reviewer);
+    let examiner = link.roster().llm_offers().find_map(|(worker, offer)| {
+        (offer.models.get(&Role::Reviewer).map(String::as_str) == reviewer).then(|| worker.clone())
+    });
+    if let Some(examiner) = examiner.filter(|_| plan.writing.needs_test()) {
+        announce(link, plan, None, Some(examiner.clone()));
+        plan.writing.grade = wait_for_grade(link, &examiner).await;
+    }
+}
+
+async fn wait_for_grade(link: &Link<'_>, examiner: &str) -> Option<Grade> {
+    let asked = Instant::now();
+    loop {
+        sleep(CHECK_INTERVAL).await;
+        let roster = link.roster();
+        match roster.state_of(examiner) {
+            Some(WorkerState::Starting | WorkerState::Halted(_)) => {}
+            None if asked.elapsed() < 2 * REPORT_INTERVAL => {}
+            _ => return roster.llm_offers().find_map(|(_, offer)| offer.grade),
+        }
+    }
+}

@@ -1,0 +1,120 @@
+//! The workers that have answered the current announcement.
+
+use std::{
+    collections::BTreeMap,
+    time::{Duration, Instant},
+};
+
+use records::{
+    RecordType,
+    fleet::{Report, WorkerState},
+};
+use serde::Deserialize as _;
+use worker_llm::{plan::Offer, roles::Role};
+
+/// A worker that has not reported for so long is gone. The broker has requeued its messages by then.
+const MAX_SILENCE: Duration = Duration::from_secs(45);
+
+#[derive(Default)]
+pub struct Roster {
+    plan_id: String,
+    /// By whether it is a worker-llm, and by its assignment.
+    latest: BTreeMap<(bool, String), (Report, Instant)>,
+}
+
+impl Roster {
+    pub fn new(plan_id: String) -> Self {
+        Self { plan_id, latest: BTreeMap::new() }
+    }
+
+    pub fn enter(&mut self, record_type: RecordType, report: Report) {
+        if report.plan_id == self.plan_id {
+            let key = (record_type == RecordType::LlmReport, report.assignment.clone());
+            self.latest.insert(key, (report, Instant::now()));
+        }
+    }
+
+    fn live(&self, is_llm: bool) -> impl Iterator<Item = &Report> {
+        let of_program = self.latest.iter().filter(move |(key, _)| key.0 == is_llm).map(|(_, entry)| entry);
+        let recent = of_program.filter(|(_, heard_at)| heard_at.elapsed() < MAX_SILENCE).map(|(report, _)| report);
+        recent.filter(|report| report.state != WorkerState::Gone)
+    }
+
+    fn all(&self) -> impl Iterator<Item = &Report> {
+        self.live(true).chain(self.live(false))
+    }
+
+    /// The offers of worker-llm, each with the worker's id.
+    pub fn llm_offers(&self) -> impl Iterator<Item = (&String, Offer)> {
+        self.live(true).filter_map(|report| match &report.state {
+            WorkerState::Offers(offer) => Some((&report.worker, Offer::deserialize(offer).ok()?)),
+            _ => None,
+        })
+    }
+
+    /// The model that most workers offer for a role.
+    pub fn model(&self, role: Role) -> Option<String> {
+        most_common(self.llm_offers().filter_map(|(_, mut offer)| offer.models.remove(&role)))
+    }
+
+    /// The version of Python that most workers offer.
+    pub fn python(&self) -> Option<String> {
+        most_common(self.live(false).filter_map(|report| match &report.state {
+            WorkerState::Offers(python) => python.as_str().map(str::to_owned),
+            _ => None,
+        }))
+    }
+
+    /// The state of a worker-llm.
+    pub fn state_of(&self, worker: &str) -> Option<&WorkerState> {
+        self.live(true).find(|report| report.worker == worker).map(|report| &report.state)
+    }
+
+    /// Whether a worker does not know yet if it can serve the run. Its server may be loading a model.
+    pub fn has_starting(&self) -> bool {
+        self.all().any(|report| report.state == WorkerState::Starting)
+    }
+
+    pub fn is_busy(&self) -> bool {
+        self.all().any(|report| report.is_busy)
+    }
+
+    /// How many records all workers can use at once.
+    pub fn capacity(&self) -> usize {
+        self.all().map(|report| report.capacity.min(u16::MAX.into())).sum()
+    }
+
+    /// Why further requests would be useless, if a worker-llm has found that.
+    pub fn halt(&self) -> Option<String> {
+        self.live(true).find_map(|report| match &report.state {
+            WorkerState::Halted(reason) => Some(reason.clone()),
+            _ => None,
+        })
+    }
+
+    /// Says which workers are missing for these roles and for the sandboxes.
+    pub fn missing(&self, roles: &[Role]) -> Option<String> {
+        let llm = roles.iter().find(|role| self.model(**role).is_none()).map(|role| match self.llm_offers().next() {
+            Some(_) => self.explain(true, &format!("worker-llm for the role `{}`", role.name())),
+            None => self.explain(true, "worker-llm"),
+        });
+        let exec = self.python().is_none().then(|| self.explain(false, "worker-exec"));
+        llm.into_iter().chain(exec).reduce(|first, second| format!("{first}; {second}"))
+    }
+
+    fn explain(&self, is_llm: bool, worker: &str) -> String {
+        let reason = most_common(self.live(is_llm).filter_map(|report| match &report.state {
+            // Control codes of an LLM server must not reach the terminal.
+            WorkerState::Refuses(reason) => Some(format!("one says: {}", reason.replace(char::is_control, " "))),
+            WorkerState::Starting => Some("one is still starting".into()),
+            _ => None,
+        }));
+        format!("no {worker} serves this run ({})", reason.as_deref().unwrap_or("start one without --run"))
+    }
+}
+
+fn most_common(values: impl Iterator<Item = String>) -> Option<String> {
+    let mut counts = BTreeMap::<String, usize>::new();
+    values.for_each(|value| *counts.entry(value).or_default() += 1);
+    counts.into_iter().max_by_key(|(_, count)| *count).map(|(value, _)| value)
+}

@@ -1,0 +1,182 @@
+//! The queues of a run, as its coordinator uses them. Only functions and their outcomes pass through the broker, and the
+//! coordinator keeps a copy of each function until its outcome is on disk.
+
+use std::{
+    collections::BTreeMap,
+    convert::Infallible,
+    sync::{Arc, Mutex, MutexGuard, PoisonError},
+    time::{Duration, Instant},
+};
+
+use futures_util::future::join_all;
+use queue::{
+    Consumer, Delivery, Queue, QueueError, QueueName,
+    memory::{MemoryConsumer, MemoryQueue},
+    rabbitmq::{RabbitQueue, consumer::RabbitConsumer},
+    standing::REPORT_INTERVAL,
+};
+use records::message::{Message, RunId};
+use runtime::{error::Failure, shutdown::CancellationToken};
+
+use super::{cursor::Cursor, link::Link};
+use crate::{run::admission::Admission, sink::BATCH_SIZE};
+
+/// Functions are lost if no queue and no worker has had any for so long.
+const MIN_IDLE_TIME: Duration = REPORT_INTERVAL.saturating_mul(3);
+
+#[derive(Clone)]
+pub struct Transport {
+    broker: RabbitQueue,
+    /// For the collector's rejections, and for the messages that close shards.
+    local: MemoryQueue,
+    run_id: RunId,
+    plan_id: RunId,
+    /// An earlier process has published the functions below this number.
+    published_below: u64,
+    admission: Arc<Admission>,
+    copies: Arc<Mutex<BTreeMap<u64, Message>>>,
+    /// Cancelled by an outcome of a worker that follows no plan.
+    intrusion: CancellationToken,
+    stop: CancellationToken,
+}
+
+impl Transport {
+    pub fn new(
+        broker: RabbitQueue,
+        run_id: RunId,
+        cursor: &Cursor,
+        admission: Arc<Admission>,
+        stop: CancellationToken,
+    ) -> Self {
+        Self {
+            broker,
+            local: MemoryQueue::with_capacities(|_| 2 * BATCH_SIZE),
+            run_id,
+            plan_id: RunId(cursor.plan_id.clone()),
+            published_below: cursor.next,
+            admission,
+            copies: Arc::default(),
+            intrusion: CancellationToken::new(),
+            stop,
+        }
+    }
+
+    fn copies(&self) -> MutexGuard<'_, BTreeMap<u64, Message>> {
+        self.copies.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Waits until a worker with `--run` has taken work. Its settings may be other than the plan's.
+    pub async fn intrusion(&self) -> Failure {
+        self.intrusion.cancelled().await;
+        let name = self.broker.topology().exchange();
+        Failure::Usage(format!(
+            "a worker with --run takes the work of `{name}`, but reads no plan; start it without --run"
+        ))
+    }
+
+    /// Publishes functions again that the broker has lost, or that have become dead letters.
+    pub async fn keep_replacing_lost(&self, link: &Link<'_>) -> Infallible {
+        let mut max_idle_time = MIN_IDLE_TIME;
+        let mut last_activity = Instant::now();
+        let mut tokens = 0;
+        loop {
+            tokio::time::sleep(REPORT_INTERVAL / 2).await;
+            let finished = self.copies().extract_if(.., |item, _| !self.admission.is_under_way(*item)).count();
+            let tokens_before = std::mem::replace(&mut tokens, link.budget.total().tokens());
+            let is_active = finished > 0 || tokens > tokens_before || link.roster().is_busy();
+            if is_active || self.admission.is_idle() || !self.are_queues_empty().await {
+                last_activity = Instant::now();
+            }
+            if finished > 0 {
+                max_idle_time = MIN_IDLE_TIME;
+            }
+            if last_activity.elapsed() >= max_idle_time {
+                let lost: Vec<Message> = self.copies().values().cloned().collect();
+                tracing::warn!(functions = lost.len(), "the broker has lost functions; publishing them again");
+                join_all(
+                    lost.iter().map(|copy| self.broker.publish_with_retry(QueueName::Functions, copy, &self.stop)),
+                )
+                .await;
+                last_activity = Instant::now();
+                max_idle_time *= 2; // the same fault may lose them again, and each attempt costs tokens
+            }
+        }
+    }
+
+    async fn are_queues_empty(&self) -> bool {
+        for name in QueueName::ALL.into_iter().filter(|name| name.holds_work() && *name != QueueName::Dead) {
+            if !self.broker.depth(name).await.is_ok_and(|depth| depth.ready == 0) {
+                return false;
+            }
+        }
+        self.broker.held().is_empty()
+    }
+}
+
+impl Queue for Transport {
+    type Consumer = Outcomes;
+
+    async fn publish(&self, to: QueueName, message: &Message) -> Result<(), QueueError> {
+        self.publish_with_retry(to, message, &self.stop).await
+    }
+
+    async fn publish_with_retry(
+        &self,
+        to: QueueName,
+        message: &Message,
+        stop: &CancellationToken,
+    ) -> Result<(), QueueError> {
+        if to == QueueName::Outcomes {
+            return self.local.publish(to, message).await;
+        }
+        let item = message.address.index;
+        let mut message = message.clone();
+        message.address.run_id = self.plan_id.clone();
+        if item >= self.published_below && self.admission.is_under_way(item) {
+            self.broker.publish_with_retry(to, &message, stop).await?;
+        }
+        self.copies().insert(item, message);
+        Ok(())
+    }
+
+    fn consume(&self, from: QueueName, prefetch: u16) -> Outcomes {
+        Outcomes {
+            local: self.local.consume(from, prefetch),
+            of_workers: self.broker.consume(from, prefetch),
+            transport: self.clone(),
+        }
+    }
+}
+
+/// Receives the messages for the sink, until the run is stopped.
+pub struct Outcomes {
+    local: MemoryConsumer,
+    of_workers: RabbitConsumer,
+    transport: Transport,
+}
+
+impl Consumer for Outcomes {
+    async fn next(&mut self) -> Option<Delivery> {
+        loop {
+            let mut delivery = tokio::select! {
+                biased;
+                delivery = self.local.next() => return delivery,
+                () = self.transport.stop.cancelled() => return None,
+                delivery = self.of_workers.next() => delivery?,
+            };
+            let address = &mut delivery.message.address;
+            if address.run_id == self.transport.plan_id {
+                if address.workers.is_empty() {
+                    address.run_id = self.transport.run_id.clone();
+                    return Some(delivery);
+                }
+                self.transport.intrusion.cancel();
+            }
+            tokio::spawn(delivery.receipt.ack()); // its item gets an outcome under this plan
+        }
+    }
+
+    async fn retire(self) {
+        self.of_workers.retire().await;
+    }
+}

@@ -1,0 +1,238 @@
+//! `run --fleet` on standing workers. These serve all runs of a broker, so each test has its own.
+
+use std::{
+    fs,
+    path::Path,
+    sync::{Arc, OnceLock},
+    time::Duration,
+};
+
+use axum::http::StatusCode;
+use serde_json::Value;
+
+use crate::{
+    batches,
+    broker::Broker,
+    chat, histories,
+    process::{Running, command, counts, expect_exit, parts, wait_until},
+    review::Scene,
+};
+
+const DEADLINE: Duration = Duration::from_secs(600);
+const ONE_REQUEST_EACH: &str = "--writer openai --review off --repair 0 --mutants 0";
+
+struct Fleet {
+    broker: Broker,
+    scene: Scene,
+}
+
+impl Fleet {
+    fn new(scene: Scene) -> Self {
+        Self { broker: Broker::start(), scene }
+    }
+
+    fn with_functions(count: u32) -> Self {
+        let (scene, _) = histories::scene();
+        histories::write_corpus(&scene.path().join("corpus"), &Vec::from_iter(1..=count));
+        Self::new(scene)
+    }
+
+    fn line(&self, line: &str) -> String {
+        format!("{line} --amqp-url {}", self.broker.url())
+    }
+
+    fn worker(&self, program: &str, flags: &str) -> Running {
+        Running::start(program, &Vec::from_iter(self.line(flags).split_whitespace()))
+    }
+
+    fn llm_worker(&self, flags: &str) -> Running {
+        self.worker("worker-llm", &format!("--model any --llm-url {} {flags}", self.scene.url))
+    }
+
+    fn start(&self, line: &str) -> Running {
+        Running(command(self.scene.path(), &self.line(line)).spawn().expect("it starts"))
+    }
+
+    fn expect_exit(&self, code: i32, line: &str) -> String {
+        expect_exit(code, self.scene.path(), &self.line(line))
+    }
+
+    fn wait_for_status(&self, flags: &str, text: &str) {
+        wait_until(text, DEADLINE, || {
+            let status = command(self.scene.path(), &self.line(&format!("status {flags}"))).output();
+            String::from_utf8_lossy(&status.expect("it starts").stdout).contains(text)
+        });
+    }
+}
+
+fn json(file: &Path) -> Value {
+    serde_json::from_slice(&fs::read(file).expect("a file")).expect("JSON")
+}
+
+#[test]
+fn two_runs_at_once_have_the_bytes_of_one_process() {
+    let fleet = Fleet::new(batches::scene());
+    let folder = fleet.scene.path();
+    // The workers run in another folder, so they know these files only from the plan.
+    fs::write(folder.join("own.toml"), "instructions = ['Our own words.']").expect("a file");
+    fs::write(folder.join("write-inputs.jinja"), "You write test inputs, briefly.\n{{ program }}").expect("a file");
+    let hungry = "def large(n: int):\n    return len(bytes(300 << 20)) * n + n % 3\n";
+    fs::write(folder.join("hungry.py"), hungry).expect("a file");
+    let runs = [
+        ("reviewed", "--review on --shown 4 --wording own.toml --prompts-dir . --temperature 0.7"),
+        ("limited", "hungry.py --writer builtin --memory-limit 256 --mutants 5"),
+    ];
+    let _workers = [fleet.llm_worker("--role writer"), fleet.llm_worker(""), fleet.worker("worker-exec", "--slots 1")];
+    for mut run in
+        runs.map(|(name, flags)| fleet.start(&format!("run code.py {flags} --fleet --run {name} --out {name}")))
+    {
+        assert_eq!(run.wait(DEADLINE), Some(0));
+    }
+    let attempts = fleet.scene.asked("attempt");
+    assert!(!attempts.is_empty() && attempts.iter().all(|prompt| prompt.contains("Our own words.")));
+    for (name, flags) in runs {
+        let alone = format!("{name}-alone");
+        assert!(!fleet.scene.run(&alone, flags).is_empty());
+        assert!(parts(&folder.join(name)) == parts(&folder.join(alone)), "{name}");
+        assert!(fleet.expect_exit(3, &format!("status --run {name}")).contains("there is no run"));
+    }
+}
+
+#[test]
+fn a_run_names_the_workers_that_it_lacks() {
+    let fleet = Fleet::new(batches::scene());
+    let line = "run code.py --fleet --out out --review off --model large --timeout 5";
+    let said = fleet.expect_exit(3, &format!("{line} --startup-wait 1"));
+    assert!(said.contains("no worker-llm serves") && said.contains("no worker-exec serves"), "{said}");
+
+    let _unfit = [fleet.llm_worker(""), fleet.worker("worker-exec", "")];
+    let mut run = fleet.start(line);
+    fleet.wait_for_status("", "it has the model any, but the run needs large");
+    fleet.wait_for_status("", "it allows --timeout 3, but the run needs 5");
+    let large = batches::scene();
+    let _fit = [
+        fleet.worker("worker-llm", &format!("--model large --llm-url {}", large.url)),
+        fleet.worker("worker-exec", "--timeout 9"),
+    ];
+    assert_eq!(run.wait(DEADLINE), Some(0));
+    assert!(fleet.scene.asked("inputs").is_empty() && !large.asked("inputs").is_empty());
+}
+
+#[test]
+fn one_budget_and_one_review_test_hold_over_workers_parts_and_lost_folders() {
+    let fleet = Fleet::with_functions(24);
+    let folder = fleet.scene.path();
+    let _exec = fleet.worker("worker-exec", "");
+    let line = |part| {
+        format!(
+            "run corpus --fleet --out out --writer openai --repair 0 --mutants 0 --shard-size 2 --parts 2 --part {part} --llm-url http://user:secret@127.0.0.1:1/v1"
+        )
+    };
+    let tokens = || {
+        1000 * (fleet.scene.asked("inputs").len() + fleet.scene.asked("test").len())
+            + 100 * fleet.scene.asked("check").len()
+    };
+    for _restart in 0..2 {
+        let _workers = [fleet.llm_worker(""), fleet.llm_worker("")];
+        for part in 0..2 {
+            fleet.expect_exit(5, &format!("{} --max-tokens-total 14000", line(part)));
+        }
+        assert!((14_000..16_400).contains(&tokens()), "{}", tokens());
+        fs::remove_dir_all(folder.join(".case2code-sink")).expect("the work folders");
+    }
+    let plan = json(&folder.join("out/parts/plan.json"));
+    assert!(plan["writing"]["grade"]["has_passed"] == false && !plan.to_string().contains("127.0.0.1"), "{plan}");
+
+    let tests = fleet.scene.asked("test").len();
+    let _worker = fleet.llm_worker("");
+    for part in 0..2 {
+        fleet.expect_exit(0, &line(part));
+    }
+    let run = json(&folder.join("out/run.json"));
+    assert_eq!(run["usage"]["steps"]["inputs"]["answers"], fleet.scene.asked("inputs").len());
+    assert_eq!((fleet.scene.asked("test").len(), &run["counts"]["items"]), (tests, &24.into()));
+}
+
+#[test]
+fn a_killed_coordinator_pays_for_nothing_twice() {
+    let fleet = Fleet::with_functions(12);
+    let may_answer = Arc::new(OnceLock::new());
+    let (gate, complete) = (Arc::clone(&may_answer), Arc::clone(&fleet.scene.complete));
+    let url = chat::serve(async move |body: String| {
+        while body.contains("step_") && gate.get().is_none() {
+            tokio::time::sleep(Duration::from_millis(50)).await;
+        }
+        complete(body)
+    });
+    let _workers =
+        [fleet.worker("worker-llm", &format!("--model any --llm-url {url}")), fleet.worker("worker-exec", "")];
+    let line = format!("run corpus --fleet --run killed --out out {ONE_REQUEST_EACH}");
+    let killed = fleet.start(&line);
+    fleet.wait_for_status("--run killed", "0 of 12");
+    drop(killed);
+    fleet.wait_for_status("--run killed", "the run is stopped");
+    may_answer.get_or_init(|| ());
+    fleet.expect_exit(0, &line);
+    let usage = &json(&fleet.scene.path().join("out/run.json"))["usage"];
+    assert_eq!(fleet.scene.asked("inputs").len(), 12);
+    assert!(usage["completion_tokens"] == 12 * 900 && usage["cache_hits"] == 0, "{usage}");
+}
+
+/// The servers work until their first function. Then one hangs, and one fails.
+#[test]
+fn workers_without_a_healthy_server_give_their_work_back() {
+    let fleet = Fleet::with_functions(12);
+    let urls = [true, false].map(|hangs| {
+        let has_failed = Arc::new(OnceLock::new());
+        chat::serve(async move |body: String| {
+            if !body.contains("step_") && has_failed.get().is_none() {
+                return Ok(chat::reply("yes"));
+            }
+            has_failed.get_or_init(|| ());
+            if hangs { std::future::pending().await } else { Err(StatusCode::INTERNAL_SERVER_ERROR) }
+        })
+    });
+    let _unlucky =
+        urls.each_ref().map(|url| fleet.worker("worker-llm", &format!("--model any --concurrency 2 --llm-url {url}")));
+    let _exec = fleet.worker("worker-exec", "");
+    let mut run = fleet.start(&format!("run corpus --fleet --out out {ONE_REQUEST_EACH}"));
+    fleet.wait_for_status("", &format!("{}: it hangs", urls[0]));
+    fleet.wait_for_status("", &urls[1]);
+    let _healthy = fleet.llm_worker("");
+    assert_eq!(run.wait(Duration::from_secs(240)), Some(0));
+    assert_eq!(counts(&fleet.scene.path().join("out"))["accepted"], 12);
+}
+
+#[test]
+fn a_long_thought_is_paid_once_if_its_server_answers_a_short_request() {
+    let (scene, _) = histories::scene();
+    histories::write_corpus(&scene.path().join("corpus"), &[1]);
+    let complete = Arc::clone(&scene.complete);
+    let short_requests = tokio::sync::watch::Sender::new(());
+    let url = chat::serve(async move |body: String| {
+        let reply = complete(body.clone());
+        if body.contains("step_") {
+            let _ = short_requests.subscribe().changed().await;
+            tokio::time::sleep(Duration::from_secs(3)).await; // the client has the short answer first
+        }
+        short_requests.send_replace(());
+        reply
+    });
+    expect_exit(0, scene.path(), &format!("run corpus --out out --model any --llm-url {url},{url} {ONE_REQUEST_EACH}"));
+    assert_eq!(scene.asked("inputs").len(), 1);
+}
+
+#[test]
+fn workers_with_a_run_share_one_review_test() {
+    let fleet = Fleet::with_functions(4);
+    fleet.expect_exit(0, "submit corpus --run named");
+    let mut tests = Vec::new();
+    for round in 1..=2 {
+        let worker = fleet.llm_worker("--run named --writer openai");
+        wait_until("all functions have inputs", DEADLINE, || fleet.scene.asked("inputs").len() >= 4 * round);
+        tests.push(fleet.scene.asked("test").len());
+        drop(worker);
+        fleet.expect_exit(0, "submit corpus --run named --again");
+    }
+    assert!(tests[0] > 0 && tests[0] == tests[1], "{tests:?}");
+}

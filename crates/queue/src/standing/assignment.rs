@@ -1,0 +1,192 @@
+//! What a standing worker does for one announcement: it says whether it can follow the plan, and then does so.
+
+use std::{
+    convert::Infallible,
+    sync::{Arc, OnceLock},
+    time::Duration,
+};
+
+use records::{
+    RecordType,
+    fleet::{Announcement, Plan, Report, WorkerState},
+};
+use runtime::{error::Failure, format::VERSION, log_throttle::LogThrottle, shutdown::CancellationToken};
+use serde_json::Value;
+use tokio::{
+    sync::watch,
+    time::{sleep, timeout},
+};
+
+use super::run_queue::RunQueue;
+use crate::{
+    RETRY_PAUSE,
+    consume::{Route, Shares, StageMetrics, consume_share},
+    rabbitmq::{BrokerSettings, RabbitQueue, metrics::BrokerMetrics, topology::Topology},
+    stage::Stage,
+};
+
+/// A worker reports at least this often.
+pub const REPORT_INTERVAL: Duration = Duration::from_secs(5);
+/// A refused plan is tried again after this time, because a server may have another model by then.
+const REFUSAL_PAUSE: Duration = Duration::from_secs(30);
+
+/// The servers or sandboxes of a standing worker.
+pub trait Resources: Send + Sync + 'static {
+    /// The stage that works with them.
+    type Stage: Stage;
+    /// The name of the program.
+    const PROGRAM: &str;
+    /// The type of its reports.
+    const REPORT: RecordType;
+    /// Whether it serves announcements without a plan.
+    const ANSWERS_REQUESTS: bool;
+
+    /// Makes a stage that follows the plan. The error says why that is not possible.
+    fn follow(
+        &self,
+        plan: Option<&Plan>,
+        is_examiner: bool,
+    ) -> impl Future<Output = Result<Follower<Self::Stage>, Failure>> + Send;
+
+    /// Adds what only this kind of stage knows to a report.
+    fn complete(_stage: &Self::Stage, _report: &mut Report) {}
+}
+
+/// A stage that follows a plan.
+pub struct Follower<S> {
+    /// The stage.
+    pub stage: Arc<S>,
+    /// Its queues.
+    pub route: Route,
+    /// The most records that it works on at once.
+    pub concurrency: usize,
+    /// See [`WorkerState::Offers`].
+    pub offer: Value,
+}
+
+/// What all assignments of a process share.
+pub(super) struct Worker<R> {
+    pub resources: R,
+    pub id: String,
+    pub amqp_url: String,
+    pub shares: Shares,
+    pub stage_metrics: StageMetrics,
+    pub broker_metrics: BrokerMetrics,
+}
+
+/// How far an assignment is.
+struct Progress<R: Resources> {
+    /// The fields of its reports that never change.
+    head: Report,
+    state: watch::Sender<WorkerState>,
+    follower: OnceLock<Follower<R::Stage>>,
+}
+
+impl<R: Resources> Progress<R> {
+    fn report(&self) -> Report {
+        let mut report = Report { state: self.state.borrow().clone(), ..self.head.clone() };
+        if let Some(Follower { stage, concurrency, .. }) = self.follower.get() {
+            report.capacity = stage.capacity().min(*concurrency);
+            if let Some(outage) = stage.outage().filter(|_| stage.is_down()) {
+                report.state = WorkerState::Refuses(outage);
+            }
+            R::complete(stage, &mut report);
+        }
+        report
+    }
+
+    fn problem(&self) -> Option<String> {
+        match self.report().state {
+            WorkerState::Refuses(reason) | WorkerState::Halted(reason) => Some(reason),
+            _ => self.follower.get()?.stage.outage(),
+        }
+    }
+
+    fn failing_servers(&self) -> Vec<String> {
+        self.follower.get().map(|follower| follower.stage.failing_servers()).unwrap_or_default()
+    }
+
+    async fn keep_reporting(&self, queue: &RunQueue) -> Infallible {
+        let mut states = self.state.subscribe();
+        loop {
+            queue.report().await;
+            let _ = timeout(REPORT_INTERVAL, states.changed()).await;
+        }
+    }
+}
+
+impl<R: Resources> Worker<R> {
+    /// Serves a run until `end` is cancelled.
+    pub async fn serve(self: Arc<Self>, run: Announcement, assignment: String, end: CancellationToken) {
+        let Some(queue) = end.run_until_cancelled(self.connect(&run.name)).await else { return };
+        let head = Report {
+            worker: self.id.clone(),
+            assignment,
+            account: run.account.clone(),
+            plan_id: run.plan_id.clone(),
+            ..Report::default()
+        };
+        let progress = Arc::new(Progress::<R> { head, state: watch::Sender::default(), follower: OnceLock::new() });
+        let reported = Arc::clone(&progress);
+        let run_queue = RunQueue::new(queue.clone(), &run, R::REPORT, move || reported.report());
+        tokio::select! {
+            () = self.work(&run, &progress, &run_queue, &end) => {}
+            never = progress.keep_reporting(&run_queue) => match never {},
+            never = queue.keep_reporting_servers(R::PROGRAM, || progress.problem(), || progress.failing_servers()) => match never {},
+        }
+        progress.state.send_replace(WorkerState::Gone);
+        let _ = timeout(REPORT_INTERVAL, run_queue.report()).await;
+        queue.close().await;
+    }
+
+    async fn work(&self, run: &Announcement, progress: &Progress<R>, queue: &RunQueue, end: &CancellationToken) {
+        let Some(follower) = end.run_until_cancelled(self.wait_until_able(run, progress)).await else { return };
+        let Follower { stage, route, concurrency, offer } = progress.follower.get_or_init(|| follower);
+        progress.state.send_replace(WorkerState::Offers(offer.clone()));
+        if run.plan.is_some() && !run.is_fixed {
+            return end.cancelled().await;
+        }
+        tracing::info!(run = run.name, concurrency, "working");
+        let share = self.shares.add(&run.run);
+        let metrics = self.stage_metrics.clone();
+        consume_share(Arc::clone(stage), queue.clone(), *route, *concurrency, metrics, share, end.clone()).await;
+    }
+
+    async fn wait_until_able(&self, run: &Announcement, progress: &Progress<R>) -> Follower<R::Stage> {
+        let log_throttle = LogThrottle::default();
+        loop {
+            let failure = match &run.plan {
+                Some(plan) if plan.version != VERSION => {
+                    Failure::Usage(format!("it has version {VERSION}, but the run needs {}", plan.version))
+                }
+                plan => match self.resources.follow(plan.as_ref(), run.examiner.as_ref() == Some(&self.id)).await {
+                    Ok(follower) => return follower,
+                    Err(failure) => failure,
+                },
+            };
+            let reason = failure.to_string();
+            if log_throttle.allows(&reason) {
+                tracing::info!(run = run.name, reason, "this worker cannot serve a run");
+            }
+            progress.state.send_replace(WorkerState::Refuses(reason));
+            sleep(if matches!(failure, Failure::Usage(_)) { REFUSAL_PAUSE } else { RETRY_PAUSE }).await;
+        }
+    }
+
+    /// Only the coordinator declares queues, so no worker brings back those of a finished run.
+    async fn connect(&self, name: &str) -> RabbitQueue {
+        let settings = BrokerSettings::new(self.amqp_url.clone(), name, 0);
+        let mut topology = Topology::new(name);
+        topology.must_exist = true;
+        let log_throttle = LogThrottle::default();
+        loop {
+            let metrics = self.broker_metrics.clone();
+            match RabbitQueue::connect_with(&settings, R::PROGRAM, topology.clone(), None, metrics).await {
+                Ok(queue) => return queue,
+                Err(error) if log_throttle.allows(name) => tracing::warn!(%error, "cannot reach the queues of a run"),
+                Err(_) => {}
+            }
+            sleep(RETRY_PAUSE).await;
+        }
+    }
+}

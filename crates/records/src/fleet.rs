@@ -1,0 +1,90 @@
+//! What coordinators and standing workers tell each other.
+
+use serde::{Deserialize, Serialize};
+use serde_json::{Value, json};
+
+use crate::{
+    RecordType,
+    message::{Address, Message, RunId},
+};
+
+/// All that a worker must know to give the results that a run wants. It has no key and no address.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct Plan<Writing = Value, Execution = Value> {
+    /// The version of the program, which stands for its built-in templates and rules.
+    pub version: String,
+    /// The part for worker-llm.
+    pub writing: Writing,
+    /// The part for worker-exec.
+    pub execution: Execution,
+}
+
+/// What a coordinator says again and again while it runs.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Announcement {
+    /// What the names of its queues begin with. Each part has its own.
+    pub name: String,
+    /// The name of the whole run.
+    pub run: String,
+    /// Identifies the output that pays. A deleted output may have had the same name.
+    pub account: String,
+    /// `None` for `serve`, `eval` and `solve`, whose programs run with the workers' own limits.
+    pub plan: Option<Plan>,
+    /// A hash of the plan and of the start of the work. Each message has it in place of the run's id.
+    pub plan_id: String,
+    /// Whether the plan is fixed, and its work may begin. Until then, workers only make offers.
+    pub is_fixed: bool,
+    /// The worker that is asked to take the review test.
+    pub examiner: Option<String>,
+    /// Whether the coordinator has stopped.
+    pub has_ended: bool,
+}
+
+/// Whether a worker can follow a plan.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum WorkerState {
+    /// It does not know yet.
+    #[default]
+    Starting,
+    /// It can. The value has what the plan may have left open, such as the model's name.
+    Offers(Value),
+    /// It cannot, for this reason.
+    Refuses(String),
+    /// Further requests would be useless for every worker, for this reason.
+    Halted(String),
+    /// It has stopped.
+    Gone,
+}
+
+/// What a worker says about one announcement. A later report replaces the earlier ones, so none counts twice.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Report {
+    /// Identifies the process.
+    pub worker: String,
+    /// Identifies its work on this announcement.
+    pub assignment: String,
+    /// See [`Announcement::account`].
+    pub account: String,
+    /// See [`Announcement::plan_id`].
+    pub plan_id: String,
+    /// Whether it can follow the plan.
+    pub state: WorkerState,
+    /// How many records it can use at once.
+    pub capacity: usize,
+    /// Whether it has unacknowledged messages of the run.
+    pub is_busy: bool,
+    /// All that the assignment has used so far. Null without a model.
+    pub usage: Value,
+}
+
+impl Report {
+    /// `record_type` says which program reports.
+    pub fn message(&self, record_type: RecordType) -> Message {
+        let run_id = RunId(self.plan_id.clone());
+        let address = Address { run_id, seed: 0, shard: 0, index: 0, reply_to: None, workers: Vec::new() };
+        Message { record_type, address, attempt: 0, body: json!(self).to_string().into() }
+    }
+}

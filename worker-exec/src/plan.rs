@@ -1,0 +1,104 @@
+//! The part of a run's plan for worker-exec, and how a standing worker follows it.
+
+use std::sync::Arc;
+
+use assemble::AssembleSettings;
+use queue::{
+    consume::Route,
+    standing::{Follower, Resources},
+};
+use records::{RecordType, fleet::Plan};
+use runtime::error::Failure;
+use sandbox::{ExecSettings, Executor};
+use serde::{Deserialize, Serialize};
+use serde_json::json;
+
+use crate::{metrics::CheckMetrics, samples::SampleSettings, task::ExecWorker};
+
+/// All that changes the results of worker-exec. It cannot name a sandbox, an image or an interpreter.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct ExecutionPlan {
+    /// The version of Python. `None` until a worker has offered one.
+    pub python: Option<String>,
+    timeout_s: f64,
+    memory_limit_mib: u64,
+    stability: bool,
+    mutants: usize,
+    imports: Vec<String>,
+    samples: AssembleSettings,
+}
+
+impl ExecutionPlan {
+    /// The plan of a run with these settings.
+    ///
+    /// # Errors
+    /// [`Failure::Usage`] for a wrong setting.
+    pub fn draft(exec: &ExecSettings, samples: &AssembleSettings) -> Result<Self, Failure> {
+        exec.check()?;
+        Ok(Self {
+            python: None,
+            timeout_s: exec.timeout,
+            memory_limit_mib: exec.memory_limit,
+            stability: exec.stability,
+            mutants: exec.mutants,
+            imports: exec.imports.clone(),
+            samples: samples.portable()?,
+        })
+    }
+
+    /// Why a worker with these settings and this Python cannot follow the plan.
+    fn objection(&self, own: &ExecSettings, python: &str) -> Option<String> {
+        if let Some(wanted) = self.python.as_ref().filter(|wanted| *wanted != python) {
+            return Some(format!("it has Python {python}, but the run needs {wanted}"));
+        }
+        if self.timeout_s > own.timeout {
+            return Some(format!("it allows --timeout {}, but the run needs {}", own.timeout, self.timeout_s));
+        }
+        if self.memory_limit_mib > own.memory_limit {
+            return Some(format!(
+                "it allows --memory-limit {}, but the run needs {}",
+                own.memory_limit, self.memory_limit_mib
+            ));
+        }
+        let missing = self.imports.iter().find(|module| !own.imports.contains(module))?;
+        Some(format!("its --imports lack {missing}, which the run needs"))
+    }
+}
+
+/// The resources of a standing worker-exec. The limits of its settings are the highest that it allows.
+pub(crate) struct Sandboxes {
+    pub executor: Arc<Executor>,
+    pub settings: ExecSettings,
+    pub metrics: CheckMetrics,
+}
+
+impl Resources for Sandboxes {
+    type Stage = ExecWorker;
+    const PROGRAM: &str = "worker-exec";
+    const REPORT: RecordType = RecordType::ExecReport;
+    const ANSWERS_REQUESTS: bool = true;
+
+    async fn follow(&self, plan: Option<&Plan>, _is_examiner: bool) -> Result<Follower<ExecWorker>, Failure> {
+        let plan = match plan {
+            Some(plan) => ExecutionPlan::deserialize(&plan.execution)?,
+            None => ExecutionPlan::draft(&self.settings, &AssembleSettings::default())?,
+        };
+        let python = self.executor.info().python;
+        if let Some(objection) = plan.objection(&self.settings, &python) {
+            return Err(Failure::Usage(objection));
+        }
+        let settings = ExecSettings {
+            timeout: plan.timeout_s,
+            memory_limit: plan.memory_limit_mib,
+            stability: plan.stability,
+            mutants: plan.mutants,
+            ..self.settings.clone()
+        };
+        settings.check()?;
+        let executor = Arc::new(self.executor.narrowed(&settings));
+        // A plan must not name a file of this machine.
+        let samples = SampleSettings::Own(Box::new(AssembleSettings { wording: None, ..plan.samples }));
+        let stage = Arc::new(ExecWorker::new(&executor, samples, self.metrics.clone()));
+        Ok(Follower { stage, route: Route::EXECUTE, concurrency: executor.concurrency(), offer: json!(python) })
+    }
+}

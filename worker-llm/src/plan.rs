@@ -1,0 +1,196 @@
+//! The part of a run's plan for worker-llm.
+
+use std::collections::BTreeMap;
+
+use llm::{
+    budget::Usage,
+    settings::{AnswersPerRequest, Api, LlmSettings, RoleOfModel},
+};
+use runtime::error::Failure;
+use serde::{Deserialize, Serialize};
+use serde_json::{Value, json};
+
+use crate::{
+    prompts::Prompts,
+    questions::exam::Grade,
+    role::Role,
+    settings::{ReviewMode, Structured, WriterKind, WriterSettings},
+};
+
+/// All that changes the results of worker-llm. The fields are those of [`WriterSettings`].
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct WritingPlan {
+    writer: WriterKind,
+    frugal: bool,
+    review: ReviewMode,
+    ignores_calls: bool,
+    prompt: String,
+    structured_prompt: String,
+    repair_prompt: String,
+    templates: BTreeMap<String, String>,
+    structured: Structured,
+    rounds: u32,
+    repair: u32,
+    inputs: u32,
+    /// The writer's model, and those of the roles that have their own. Empty for the builtin writer.
+    models: BTreeMap<Role, ModelPlan>,
+    /// The result of the test of `--review auto`.
+    pub grade: Option<Grade>,
+}
+
+/// All that changes a model's answers.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+struct ModelPlan {
+    /// `None` until a worker has offered a model.
+    name: Option<String>,
+    temperature: f64,
+    top_p: f64,
+    max_tokens: u32,
+    answers: u32,
+    api: Api,
+    stop: Vec<String>,
+    extra_body: Option<String>,
+}
+
+/// What a worker-llm offers for a plan.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct Offer {
+    /// The roles that it serves, each with the name of its model.
+    pub models: BTreeMap<Role, String>,
+    /// The result of the review test, if it was asked to take that.
+    pub grade: Option<Grade>,
+}
+
+/// The field `usage` in the report of a worker-llm.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct WorkerUsage {
+    /// Its calls and tokens.
+    pub usage: Usage,
+    /// How it has changed the requests to suit its servers.
+    pub adaptations: Vec<String>,
+}
+
+impl ModelPlan {
+    fn of(settings: &LlmSettings) -> Self {
+        let LlmSettings { model: name, temperature, top_p, max_tokens, n, api, stop, extra_body, .. } =
+            settings.clone();
+        Self { name, temperature, top_p, max_tokens, answers: n.0, api, stop, extra_body }
+    }
+
+    /// The settings with which a worker asks its `own` servers for this model.
+    fn on(&self, own: &LlmSettings) -> LlmSettings {
+        let Self { name, temperature, top_p, max_tokens, answers, api, stop, extra_body } = self.clone();
+        let model = own.model.clone().or(name);
+        let n = AnswersPerRequest(answers);
+        LlmSettings { model, temperature, top_p, max_tokens, n, api, stop, extra_body, ..own.clone() }
+    }
+}
+
+impl WritingPlan {
+    /// The plan of a run with these settings.
+    ///
+    /// # Errors
+    /// [`Failure::Usage`] for a wrong setting or template.
+    pub fn draft(settings: &WriterSettings) -> Result<Self, Failure> {
+        settings.check()?;
+        let mut models = BTreeMap::new();
+        let mut templates = BTreeMap::new();
+        if settings.writer != WriterKind::Builtin {
+            models.insert(Role::Writer, ModelPlan::of(&settings.llm));
+            models.extend(settings.own_models.iter().map(|(role, llm)| (*role, ModelPlan::of(llm))));
+            templates = Prompts::load(settings)?.own_texts;
+        }
+        Ok(Self {
+            writer: settings.writer,
+            frugal: settings.frugal,
+            review: settings.review,
+            ignores_calls: settings.ignores_calls,
+            prompt: settings.prompt.clone(),
+            structured_prompt: settings.structured_prompt.clone(),
+            repair_prompt: settings.repair_prompt.clone(),
+            templates,
+            structured: settings.structured,
+            rounds: settings.rounds,
+            repair: settings.repair,
+            inputs: settings.inputs,
+            models,
+            grade: None,
+        })
+    }
+
+    /// The name of a role's model, once it is known.
+    pub fn model_of(&self, role: Role) -> Option<&str> {
+        self.models.range(..=role).next_back()?.1.name.as_deref()
+    }
+
+    /// Names the models that have no name yet.
+    pub fn name_models(&mut self, name_of: impl Fn(Role) -> Option<String>) {
+        for (role, model) in &mut self.models {
+            model.name = model.name.take().or_else(|| name_of(*role));
+        }
+    }
+
+    /// Whether all models have their names.
+    pub fn has_models(&self) -> bool {
+        self.models.values().all(|model| model.name.is_some())
+    }
+
+    /// Whether the review test has yet to be taken.
+    pub fn needs_test(&self) -> bool {
+        !self.models.is_empty() && self.review == ReviewMode::Auto && self.grade.is_none()
+    }
+
+    /// The roles that some worker must serve.
+    pub fn roles(&self) -> &'static [Role] {
+        let has_failed = self.grade.as_ref().is_some_and(|grade| !grade.has_passed);
+        if self.models.is_empty() || self.review == ReviewMode::Off || has_failed {
+            &[Role::Writer]
+        } else {
+            &Role::ALL
+        }
+    }
+
+    /// What [`crate::Writer::identity`] is in one process. `settings` are those of the draft.
+    ///
+    /// # Errors
+    /// [`Failure::Usage`] for a wrong template.
+    pub fn identity(&self, settings: &WriterSettings) -> Result<Value, Failure> {
+        if self.models.is_empty() {
+            return Ok(json!({ "model": "builtin" }));
+        }
+        Ok(Prompts::load(&self.on(settings))?.identity(Role::ALL.map(|role| self.model_of(role))))
+    }
+
+    /// The settings with which a worker follows the plan. Of its `own`, only the servers and the role count.
+    pub(crate) fn on(&self, own: &WriterSettings) -> WriterSettings {
+        let mut llm = own.llm.clone();
+        let mut own_models = Vec::new();
+        for (role, model) in &self.models {
+            let servers = own.llm_of(own.only_role.unwrap_or(*role));
+            if *role == Role::Writer {
+                llm = model.on(servers);
+            } else {
+                let account = RoleOfModel { name: role.name(), key_variable: servers.key_variable() };
+                own_models.push((*role, LlmSettings { role: Some(account), ..model.on(servers) }));
+            }
+        }
+        WriterSettings {
+            writer: self.writer,
+            frugal: self.frugal,
+            review: self.review,
+            ignores_calls: self.ignores_calls,
+            llm,
+            own_models,
+            only_role: own.only_role,
+            prompt: self.prompt.clone(),
+            structured_prompt: self.structured_prompt.clone(),
+            repair_prompt: self.repair_prompt.clone(),
+            prompts_dir: None,
+            templates: self.templates.clone(),
+            structured: self.structured,
+            rounds: self.rounds,
+            repair: self.repair,
+            inputs: self.inputs,
+        }
+    }
+}

@@ -1,0 +1,84 @@
+//! The templates that a run uses.
+
+use std::collections::BTreeMap;
+
+use runtime::error::Failure;
+use serde_json::{Value, json};
+
+use crate::{prompt::PromptTemplate, settings::WriterSettings};
+
+/// The templates of all questions.
+#[derive(Debug)]
+pub struct Prompts {
+    /// Asks for Python code.
+    pub python: PromptTemplate,
+    /// Asks for JSON.
+    pub json: PromptTemplate,
+    /// Shows what was wrong with an answer. It can ask for both.
+    pub repair: PromptTemplate,
+    /// Asks for a review of a function.
+    pub review: PromptTemplate,
+    /// Asks which further calls to keep.
+    pub review_calls: PromptTemplate,
+    /// Asks which calls of a blind reader to keep, and whether they show a bug.
+    pub review_questions: PromptTemplate,
+    /// Shows what was wrong with a generator.
+    pub repair_generator: PromptTemplate,
+    /// Asks for a new function that grows out of a seed.
+    pub derive: PromptTemplate,
+    /// Asks for such a function with switches.
+    pub switches: PromptTemplate,
+    /// Asks whether its sentences say all that it does.
+    pub review_switches: PromptTemplate,
+    /// Shows what a blind reader could not tell from them.
+    pub clarify_switches: PromptTemplate,
+    /// The texts of those that are not built in, by name.
+    pub(crate) own_texts: BTreeMap<String, String>,
+}
+
+impl Prompts {
+    /// Loads the templates.
+    ///
+    /// # Errors
+    /// [`Failure::Usage`] for a wrong template.
+    pub fn load(settings: &WriterSettings) -> Result<Self, Failure> {
+        let mut own_texts = BTreeMap::new();
+        let mut load = |name: &str| {
+            let template = match settings.templates.get(name) {
+                Some(text) => PromptTemplate::new(name, Some(text.clone()))?,
+                None => PromptTemplate::load(name, settings.prompts_dir.as_deref())?,
+            };
+            own_texts.extend(template.own_text.clone().map(|text| (name.to_owned(), text)));
+            Ok::<_, Failure>(template)
+        };
+        Ok(Self {
+            python: load(&settings.prompt)?,
+            json: load(&settings.structured_prompt)?,
+            repair: load(&settings.repair_prompt)?,
+            review: load("review")?,
+            review_calls: load("review-calls")?,
+            review_questions: load("review-questions")?,
+            repair_generator: load("repair-generator")?,
+            derive: load("derive")?,
+            switches: load("switches")?,
+            review_switches: load("review-switches")?,
+            clarify_switches: load("clarify-switches")?,
+            own_texts,
+        })
+    }
+
+    /// The part of a run's identity with the hashes of these templates, and the names of the writer, reviewer and reader.
+    pub(crate) fn identity(&self, [model, reviewer, reader]: [Option<&str>; 3]) -> Value {
+        json!({
+            "prompt_sha256": self.python.sha256,
+            "structured_prompt_sha256": self.json.sha256,
+            "repair_prompt_sha256": self.repair.sha256,
+            "review_prompt_sha256": [&self.review.sha256, &self.review_calls.sha256],
+            "further_prompt_sha256": [&self.review_questions.sha256, &self.repair_generator.sha256],
+            "derive_prompt_sha256": self.derive.sha256,
+            "model": model,
+            "reviewer_model": reviewer,
+            "reader_model": reader,
+        })
+    }
+}

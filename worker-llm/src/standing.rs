@@ -1,0 +1,132 @@
+//! How a standing worker-llm follows a plan.
+
+use std::sync::Arc;
+
+use llm::{SharedServers, budget::Usage};
+use queue::{
+    consume::Route,
+    standing::{Follower, Resources},
+};
+use records::{
+    RecordType,
+    fleet::{Plan, Report, WorkerState},
+};
+use runtime::error::Failure;
+use serde::Deserialize as _;
+use serde_json::json;
+
+use crate::{
+    metrics::Metrics,
+    model::ModelWriter,
+    plan::{Offer, WorkerUsage, WritingPlan},
+    role::Role,
+    settings::WriterSettings,
+    task::LlmWorker,
+    writer::Writer,
+};
+
+/// The flags that a run decides.
+pub(crate) const PLANNED_FLAGS: [&str; 20] = [
+    "api",
+    "extra-body",
+    "frugal",
+    "inputs",
+    "max-cost",
+    "max-tokens",
+    "max-tokens-total",
+    "n",
+    "prompt",
+    "prompts-dir",
+    "repair",
+    "repair-prompt",
+    "review",
+    "rounds",
+    "stop",
+    "structured",
+    "structured-prompt",
+    "temperature",
+    "top-p",
+    "writer",
+];
+
+/// The resources of a standing worker-llm.
+pub(crate) struct Servers {
+    settings: WriterSettings,
+    metrics: Metrics,
+}
+
+impl Servers {
+    pub fn new(mut settings: WriterSettings, metrics: Metrics) -> Result<Self, Failure> {
+        settings.check()?;
+        for llm in settings.own_models.iter_mut().map(|(_, llm)| llm).chain([&mut settings.llm]) {
+            llm.shared_servers = Some(SharedServers::default());
+            llm.max_cost = None;
+            llm.max_tokens_total = None;
+        }
+        Ok(Self { settings, metrics })
+    }
+
+    fn roles(&self) -> impl Iterator<Item = Role> {
+        Role::ALL.into_iter().filter(|role| self.settings.serves(*role))
+    }
+}
+
+fn other_model(own: &str, wanted: &str, role: Role) -> Failure {
+    Failure::Usage(format!("it has the model {own}, but the run needs {wanted} as its {}", role.name()))
+}
+
+impl Resources for Servers {
+    type Stage = LlmWorker;
+    const PROGRAM: &str = "worker-llm";
+    const REPORT: RecordType = RecordType::LlmReport;
+    const ANSWERS_REQUESTS: bool = false;
+
+    async fn follow(&self, plan: Option<&Plan>, is_examiner: bool) -> Result<Follower<LlmWorker>, Failure> {
+        let plan = plan.ok_or_else(|| Failure::Usage("the run has no plan".into()))?;
+        let plan = WritingPlan::deserialize(&plan.writing)?;
+        let settings = plan.on(&self.settings);
+        for role in self.roles() {
+            if let (Some(own), Some(wanted)) = (&settings.llm_of(role).model, plan.model_of(role))
+                && own != wanted
+            {
+                return Err(other_model(own, wanted, role));
+            }
+        }
+        let budget = settings.budget(Usage::default())?;
+        let writer = Writer::start_with_metrics(&settings, budget, self.metrics.clone()).await?;
+        let mut offer = Offer::default();
+        for role in self.roles() {
+            let name = writer.model(role).map_or("builtin", ModelWriter::model);
+            // Some servers answer under any name. So the server or the worker's own flags must have this one.
+            let is_named = self.settings.models().iter().any(|own| own.model.as_deref() == Some(name));
+            if let Some(listed) = writer.model(role).and_then(|model| model.client().other_models.as_ref())
+                && !is_named
+            {
+                return Err(other_model(listed, name, role));
+            }
+            offer.models.insert(role, name.to_owned());
+        }
+        if is_examiner {
+            match writer.take_test().await {
+                Ok(grade) => offer.grade = Some(grade),
+                Err(_) if writer.budget().why().is_some() => {} // the report halts the run
+                Err(failure) => return Err(failure),
+            }
+        }
+        Ok(Follower {
+            stage: Arc::new(LlmWorker::planned(writer, plan.grade)),
+            route: settings.only_role.map_or(Route::WRITE_INPUTS, Role::route),
+            // The next request is at hand when a server has answered one.
+            concurrency: 2 * settings.concurrency(),
+            offer: json!(offer),
+        })
+    }
+
+    fn complete(stage: &LlmWorker, report: &mut Report) {
+        let budget = stage.writer.budget();
+        report.usage = json!(WorkerUsage { usage: budget.total(), adaptations: stage.writer.adaptations() });
+        if let Some(reason) = budget.why() {
+            report.state = WorkerState::Halted(reason);
+        }
+    }
+}
