@@ -59,7 +59,7 @@ services:
 
   submit:
     <<: *locked
-    image: ${IMAGES:-case2code}/coordinator:${TAG:-0.7.0}
+    image: ${IMAGES:-case2code}/coordinator:${TAG:-0.8.0}
     build: &build
       context: ..
       dockerfile: deploy/Dockerfile
@@ -91,7 +91,7 @@ services:
 
   sink:
     <<: *locked
-    image: ${IMAGES:-case2code}/coordinator:${TAG:-0.7.0}
+    image: ${IMAGES:-case2code}/coordinator:${TAG:-0.8.0}
     user: *user
     userns_mode: *userns
     command: [sink, --out, "/data/${RUN:-demo}"]
@@ -110,10 +110,38 @@ services:
     depends_on:
       rabbitmq: {condition: service_healthy}
 
+  # `make fleet` starts this in place of submit and the sink, together with compose.standing.yaml.
+  coordinator:
+    <<: *locked
+    restart: on-failure:10
+    profiles: [coordinator]
+    image: ${IMAGES:-case2code}/coordinator:${TAG:-0.8.0}
+    user: *user
+    userns_mode: *userns
+    command: [run, "${INPUT:-/input}", --out, "/data/${RUN:-demo}", --fleet, --run, "${RUN:-demo}", --stay]
+    environment:
+      <<: *environment
+      CASE2CODE_SHARD_SIZE: "${SHARD_SIZE:-1000}"
+      CASE2CODE_MODEL: "${LLM_MODEL:-}"
+      CASE2CODE_WRITER: "${LLM_WRITER:-}"
+      CASE2CODE_PRICE: "${PRICE:-}"
+      HF_TOKEN: "${HF_TOKEN:-}"
+      HF_ENDPOINT: "${HF_ENDPOINT:-}"
+    volumes:
+      - ${INPUT_DIR:-../examples}:/input:ro
+      - ${SETTINGS:-./settings.toml}:/etc/case2code/settings.toml:ro
+      - *output
+    tmpfs: ["/tmp:mode=1777,size=64m"]
+    networks: [broker, edge]
+    mem_limit: 3g
+    cpus: ${BROKER_CPUS:-2.0}
+    depends_on:
+      rabbitmq: {condition: service_healthy}
+
   worker-llm:
     <<: *locked
     restart: unless-stopped
-    image: ${IMAGES:-case2code}/worker-llm:${TAG:-0.7.0}
+    image: ${IMAGES:-case2code}/worker-llm:${TAG:-0.8.0}
     build: {<<: *build, target: worker-llm}
     environment:
       <<: *environment
@@ -135,7 +163,7 @@ services:
 
   # Runs the programs, one at a time in each container. worker-exec reaches it over a socket in the volume `sandboxes`.
   sandbox:
-    image: ${IMAGES:-case2code}/worker-exec:${TAG:-0.7.0}
+    image: ${IMAGES:-case2code}/worker-exec:${TAG:-0.8.0}
     build: {<<: *build, target: worker-exec}
     command: [sandbox, /run/sandboxes]
     scale: ${SANDBOXES:-2}
@@ -163,7 +191,7 @@ services:
   worker-exec:
     <<: *locked
     restart: unless-stopped
-    image: ${IMAGES:-case2code}/worker-exec:${TAG:-0.7.0}
+    image: ${IMAGES:-case2code}/worker-exec:${TAG:-0.8.0}
     environment:
       <<: *environment
       AMQP_URL: "amqp://worker-exec:${EXEC_BROKER_PASSWORD:?run deploy/init first}@rabbitmq:5672/%2f"
@@ -204,7 +232,7 @@ services:
     <<: *locked
     restart: unless-stopped
     profiles: [serve]
-    image: ${IMAGES:-case2code}/coordinator:${TAG:-0.7.0}
+    image: ${IMAGES:-case2code}/coordinator:${TAG:-0.8.0}
     command: [serve, --address, "0.0.0.0:8080"]
     environment:
       <<: *environment

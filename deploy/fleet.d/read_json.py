@@ -12,6 +12,8 @@ def print_progress(status: dict[str, Any]) -> None:
         line = f"items done: {sink['outcomes']} {total}, {sink['rate_per_s']:.1f}/s"
         if status["seconds_left"] and not status["problems"]:
             line += f", {math.ceil(status['seconds_left'] / 60)} min left"
+        if tokens := sink.get("usage", {}).get("tokens"):
+            line += f", {tokens} tokens"
         print(line)
     for problem in status["problems"]:
         # An LLM server may have written a part of it, and control codes must not reach the terminal.

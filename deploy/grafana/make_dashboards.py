@@ -17,7 +17,9 @@ DATASOURCE = {"type": "prometheus", "uid": "prometheus"}
 # the queues begin with that. Selecting NAME selects all of them, and selecting a part selects only that part.
 PART = r"(\\.part-[0-9]+-of-[0-9]+)?"
 RUN = f'run=~"($run){PART}"'
-I = f'{RUN}, instance=~"$instance"'
+# Standing workers serve all runs, so they are shown with each.
+WITH_STANDING = f'run=~"($run){PART}|_standing"'
+I = f'{WITH_STANDING}, instance=~"$instance"'
 ALERT_NAMES = "|".join(re.findall(r"- alert: (\w+)", (HERE.parent.parent / "prometheus/alerts.yml").read_text()))
 
 
@@ -26,12 +28,12 @@ def queues(names: str) -> str:
     return rf'queue=~"($run){PART}\\.({names})"'
 
 
-def last(metric: str, by: str = "run") -> str:
+def last(metric: str, by: str = "run", labels: str = "") -> str:
     """The last value of each part in the time range, also after its process has ended.
 
     A restarted sink may be another instance. It counts the work of earlier ones too, so instances are not added up.
     """
-    return f"max by ({by}) (last_over_time({metric}{{{RUN}}}[$__range]))"
+    return f"max by ({by}) (last_over_time({metric}{{{RUN}{labels}}}[$__range]))"
 
 
 def now(metric: str) -> str:
@@ -86,8 +88,12 @@ PIPELINE = [
     ("Since the last outcome", "s", "stat", "How long ago the sink wrote an outcome; with parts, the sink that has waited longest. After some minutes, ask `case2code status` why.",
      [(whole(f"0 * ({FINISHED}) - 1 or clamp_min(time() - {last('case2code_sink_last_progress_timestamp_seconds')}, 0)", "max"), "{{whole_run}}")],
      {**colours("green", (120, "orange"), (600, "red")), **finished_at(-1)}),
+    ("Tokens of the run", "short", "stat", "What a run has used since its start, with all its workers, parts and restarts.",
+     [(whole(last("case2code_run_usage", labels=', measure="tokens"')), "{{whole_run}}")], {"noValue": "needs run --fleet"}),
+    ("Cost of the run", "short", "stat", "What these tokens have cost, in the currency of --price.",
+     [(whole(last("case2code_run_usage", labels=', measure="cost"')), "{{whole_run}}")], {"noValue": "needs --price", "decimals": 2}),
     ("Alerts", "short", "table", "The alerts of all runs that fire, or will fire if nothing changes (`pending`). docs/fleet.md says what to do.",
-     [(f'max by (alertname, alertstate, run, instance, queue, program, host, setting) (ALERTS{{alertname=~"{ALERT_NAMES}"}})', "")], {"noValue": "none"}),
+     [(f'max by (alertname, alertstate, run, instance, queue, program, host, setting, endpoint) (ALERTS{{alertname=~"{ALERT_NAMES}"}})', "")], {"noValue": "none"}),
     ("Processes", "short", "table", "How many processes of each program and version are running. If two versions stay for long, finish the upgrade.",
      [(f"count by (process, version) (case2code_process_info{{{RUN}}})", "processes")], {"noValue": "none"}),
     ("Records a second, by stage", "ops", "timeseries", "The slowest stage sets the pace. With reviews, each function passes the workers several times.",
@@ -291,7 +297,7 @@ def dashboard(uid, title, rows):
     return {"uid": uid, "title": title, "tags": ["case2code"], "schemaVersion": 39, "editable": True, "refresh": "10s",
             "time": {"from": "now-1h", "to": "now"}, "timezone": "", "links": links, "panels": panels,
             "templating": {"list": [variable("run", "label_values(case2code_process_info, run)"),
-                                    variable("instance", f"label_values(case2code_process_info{{{RUN}}}, instance)")]}}
+                                    variable("instance", f"label_values(case2code_process_info{{{WITH_STANDING}}}, instance)")]}}
 
 
 ALL = {"pipeline": ("Pipeline", PIPELINE), "llm": ("LLM", LLM), "execution": ("Execution", EXECUTION), "broker": ("Broker", BROKER),

@@ -2,6 +2,7 @@
 # BrokerDown, ProcessDown and CrashLoop come first: without these processes the others have nothing to go by.
 # In a run with parts, workers have the label run="NAME". submit and the sinks have run="NAME.part-K-of-N", and the names of
 # the queues begin with that. An alert about one part names the part. Rules that compare both sides join on `whole_run`.
+# Standing workers have run="_standing", and their coordinators have the labels of a sink.
 groups:
   - name: case2code
     rules:
@@ -15,7 +16,7 @@ groups:
       - alert: ProcessDown
         # submit and the sink end on their own, and stay targets where no DNS server answers for names that are gone. The
         # alerts SubmitStopped and WorkersWithoutSink watch them.
-        expr: up{job="case2code", instance!~"(submit|sink) .+"} == 0
+        expr: up{job="case2code", instance!~"(coordinator|submit|sink) .+"} == 0
         for: 2m
         labels: {severity: ticket}
         annotations:
@@ -49,7 +50,7 @@ groups:
           runbook: docs/fleet.md#alerts
       - alert: SubmitStopped
         # The sink knows the number of items as soon as all are submitted.
-        expr: max by (run) (case2code_sink_items) == 0 unless on (run) case2code_process_info{process="submit"}
+        expr: max by (run) (case2code_sink_items) == 0 unless on (run) case2code_process_info{process=~"submit|run"}
         for: 3m
         labels: {severity: page}
         annotations:
@@ -121,6 +122,15 @@ groups:
         labels: {severity: page}
         annotations:
           summary: "Run {{ $labels.run }}: no worker reaches any LLM server"
+          runbook: docs/fleet.md#alerts
+      - alert: LlmServerDown
+        expr: |
+          min by (run, endpoint) (case2code_llm_resting) == 1
+          unless on (run) min by (run) (case2code_llm_resting) == 1
+        for: 2m
+        labels: {severity: ticket}
+        annotations:
+          summary: "The LLM server {{ $labels.endpoint }} fails or hangs, and the others do its work"
           runbook: docs/fleet.md#alerts
       - alert: SandboxAnomalies
         expr: |

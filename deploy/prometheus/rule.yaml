@@ -16,7 +16,7 @@ spec:
         - alert: ProcessDown
           # submit and the sink end on their own, and stay targets where no DNS server answers for names that are gone. The
           # alerts SubmitStopped and WorkersWithoutSink watch them.
-          expr: up{job="case2code", instance!~"(submit|sink) .+"} == 0
+          expr: up{job="case2code", instance!~"(coordinator|submit|sink) .+"} == 0
           for: 2m
           labels: {severity: ticket}
           annotations:
@@ -50,7 +50,7 @@ spec:
             runbook: docs/fleet.md#alerts
         - alert: SubmitStopped
           # The sink knows the number of items as soon as all are submitted.
-          expr: max by (run) (case2code_sink_items) == 0 unless on (run) case2code_process_info{process="submit"}
+          expr: max by (run) (case2code_sink_items) == 0 unless on (run) case2code_process_info{process=~"submit|run"}
           for: 3m
           labels: {severity: page}
           annotations:
@@ -122,6 +122,15 @@ spec:
           labels: {severity: page}
           annotations:
             summary: "Run {{ $labels.run }}: no worker reaches any LLM server"
+            runbook: docs/fleet.md#alerts
+        - alert: LlmServerDown
+          expr: |
+            min by (run, endpoint) (case2code_llm_resting) == 1
+            unless on (run) min by (run) (case2code_llm_resting) == 1
+          for: 2m
+          labels: {severity: ticket}
+          annotations:
+            summary: "The LLM server {{ $labels.endpoint }} fails or hangs, and the others do its work"
             runbook: docs/fleet.md#alerts
         - alert: SandboxAnomalies
           expr: |

@@ -19,11 +19,11 @@ import urllib.request
 from panels import RANGE_S, STEP_S, boards, filled
 
 # Panels that can be empty in a run without problems.
-EMPTY = {"Pipeline/Alerts", "Pipeline/Rejected, by reason",
+EMPTY = {"Pipeline/Tokens of the run", "Pipeline/Cost of the run", "Pipeline/Alerts", "Pipeline/Rejected, by reason",
          "Execution/Opening a sandbox, 90 %", "Rewards/Time of a request to `case2code serve`",
          "Rewards/Mean reward, by level", "Rewards/Uses of tools for each answer", "Rewards/Time to score an answer, 90 %"}
 # Metrics that appear only after their event has happened.
-UNSEEN = {"case2code_writer_asked_again_total", "case2code_writer_repairs_total"}
+UNSEEN = {"case2code_run_usage", "case2code_writer_asked_again_total", "case2code_writer_repairs_total"}
 NAME = re.compile(r"\b((?:case2code|rabbitmq|process)_[a-z0-9_]+)\b")
 
 

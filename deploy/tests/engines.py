@@ -26,9 +26,10 @@ image = home / words[-1].replace("/", "_")
 if words[0] in ("info", "version") and "--format" in words:
     print(json.dumps(facts.get(words[-1].removeprefix("{{json .").removesuffix("}}"))))
 elif words[0] == "tag":
-    image.touch()
+    source = home / words[1].replace("/", "_")
+    image.write_text(source.read_text() if source.exists() else facts.get("build", "first"))
 elif words[0] == "image":
-    sys.exit(not image.exists())
+    print(image.read_text())
 elif "check" in words:
     sys.exit(facts.get("check"))
 sys.exit("up" in words)
@@ -101,10 +102,12 @@ class Engines(unittest.TestCase):
         tag = self.fleet(RUN="first")["TAG"]
         self.assertEqual(self.targets_of("build"), ["submit", "worker-llm", "sandbox"])
         (self.home / "output/first").mkdir()
-        self.assertNotEqual(self.fleet(RUN="second")["TAG"], tag)
-        self.assertEqual(self.fleet(RUN="first")["TAG"], tag)
+        self.assertEqual(self.fleet(RUN="second")["TAG"], tag)
+        edited = {"build": "edited"}
+        self.assertNotEqual(self.fleet(edited, RUN="third")["TAG"], tag)
+        self.assertEqual(self.fleet(edited, RUN="first")["TAG"], tag)
         self.assertEqual(self.targets_of("build") + self.targets_of("pull"), [])
-        self.assertNotEqual(self.fleet(RUN="first", PACKAGES="numpy")["TAG"], tag)
+        self.assertNotEqual(self.fleet(edited, RUN="first", PACKAGES="numpy")["TAG"], tag)
         self.assertTrue(self.targets_of("build"))
 
     def test_ready_images_are_pulled(self):

@@ -12,7 +12,7 @@ spec:
     spec:
       containers:
         - name: case2code
-          image: case2code/coordinator:0.7.0
+          image: case2code/coordinator:0.8.0
           args: [serve, --address, "0.0.0.0:8080"]
           envFrom: [{configMapRef: {name: case2code}}]
           env:

@@ -12,7 +12,7 @@ spec:
       hostname: sandbox # programs see this name
       containers:
         - name: case2code
-          image: case2code/worker-exec:0.7.0
+          image: case2code/worker-exec:0.8.0
           envFrom: [{configMapRef: {name: case2code}}]
           env:
             - {name: CASE2CODE_SANDBOX, value: "socket:/run/sandboxes"}
@@ -27,7 +27,7 @@ spec:
           volumeMounts: [{name: sandboxes, mountPath: /run/sandboxes, readOnly: true}]
         - &sandbox
           name: sandbox-1
-          image: case2code/worker-exec:0.7.0
+          image: case2code/worker-exec:0.8.0
           args: [sandbox, /run/sandboxes]
           resources:
             requests: {cpu: "1", memory: 256Mi}

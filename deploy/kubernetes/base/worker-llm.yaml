@@ -12,7 +12,7 @@ spec:
     spec:
       containers:
         - name: case2code
-          image: case2code/worker-llm:0.7.0
+          image: case2code/worker-llm:0.8.0
           envFrom:
             - configMapRef: {name: case2code}
             - configMapRef: {name: llm}

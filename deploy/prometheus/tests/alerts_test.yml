@@ -342,3 +342,17 @@ tests:
             exp_annotations:
               summary: "Run big.part-1-of-3: the sink's disk is nearly full, or refuses writes"
               runbook: docs/fleet.md#alerts
+  - name: one of two LLM servers is down
+    interval: 15s
+    input_series:
+      - {series: 'case2code_llm_resting{run="_standing", endpoint="http://a/v1"}', values: 1x40}
+      - {series: 'case2code_llm_resting{run="_standing", endpoint="http://b/v1"}', values: 0x20 1x20}
+    alert_rule_test:
+      - eval_time: 3m
+        alertname: LlmServerDown
+        exp_alerts:
+          - exp_labels: {severity: ticket, run: _standing, endpoint: "http://a/v1"}
+            exp_annotations:
+              summary: The LLM server http://a/v1 fails or hangs, and the others do its work
+              runbook: docs/fleet.md#alerts
+      - {eval_time: 8m, alertname: LlmServerDown, exp_alerts: []}
