@@ -1,0 +1,97 @@
+"""An LLM server for generated functions. Like vLLM, it works on some requests at once, and queues all others."""
+
+from __future__ import annotations
+
+import json
+import pathlib
+import re
+import threading
+import time
+from contextlib import suppress
+from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+
+TOKENS_PER_ANSWER = 1000
+INPUTS = ", ".join(f"dict(size={size})" for size in (0, 1, 2, 3, 5, 7, 8, 9, 12, 15, 20, 31))
+# The right answers in the test of `--review auto`.
+FAULTS = {"count_vowels": "buggy", "is_ascending": "buggy", "welcome": "trivial", "rate": "not_inferable"}
+DROPPED_CALLS = {"count_runs": "4", "split_evenly": "5"}
+
+
+def source_of(number: int) -> str:
+    return f"def fee_{number}(size):\n    if size > 7:\n        return size * 3\n    return size + {number + 1}\n"
+
+
+def write_corpus(path: pathlib.Path, functions: int) -> None:
+    with path.open("w") as file:
+        for number in range(functions):
+            print(json.dumps({"id": str(number), "content": source_of(number)}), file=file)
+
+
+class MockModel(ThreadingHTTPServer):
+    request_queue_size = 1024
+
+    def __init__(self, slots: int, latency_s: float) -> None:
+        super().__init__(("127.0.0.1", 0), Handler)
+        self.url = f"http://127.0.0.1:{self.server_port}/v1"
+        self.slots = slots
+        self.free_slots = threading.Semaphore(slots)
+        self.latency_s = latency_s
+        # Which review test goes wrong, counted from 1.
+        self.slips_in_test = 0
+        self.tests = 0
+        # After so many answers about functions, no request gets an answer.
+        self.hangs_after: int | None = None
+        # For each answer about a function: its number, and the time.
+        self.answers: list[tuple[int, float]] = []
+        self.tokens = 0
+        threading.Thread(target=self.serve_forever, daemon=True).start()
+
+    def review(self, name: str) -> str:
+        verdict = FAULTS.get(name, "keep")
+        if name == "count_runs":
+            self.tests += 1
+            if self.tests == self.slips_in_test:
+                verdict = "trivial"
+        return f"verdict: {verdict}\nreason: As shown.\ndrop: {DROPPED_CALLS.get(name, 'none')}\ninvalid: none"
+
+    def answer(self, prompt: str) -> tuple[str, int]:
+        """Returns the text and its tokens."""
+        if self.hangs_after is not None and len(self.answers) >= self.hangs_after:
+            threading.Event().wait()
+        if prompt == "Say yes.":
+            return "yes", 2
+        function = re.search(r"fee_(\d+)", prompt)
+        if function:
+            with self.free_slots:
+                time.sleep(self.latency_s)
+            self.answers.append((int(function[1]), time.monotonic()))
+        if prompt.startswith("You review"):
+            text = self.review(re.findall(r"def (\w+)\(", prompt)[-1])
+        elif prompt.startswith("Calls of a Python"):
+            text = "drop: none"
+        elif function and "size * 3" not in prompt:
+            text = f"```python\n{source_of(int(function[1]))}```"
+        else:
+            text = f"```python\nexamples = [{INPUTS}]\n```"
+        return text, TOKENS_PER_ANSWER
+
+
+class Handler(BaseHTTPRequestHandler):
+    server: MockModel
+
+    def do_POST(self) -> None:
+        request = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
+        text, tokens = self.server.answer(request["messages"][-1]["content"])
+        self.server.tokens += tokens
+        usage = {"prompt_tokens": tokens * 4 // 5, "completion_tokens": tokens - tokens * 4 // 5}
+        reply = {"choices": [{"message": {"content": text}, "finish_reason": "stop"}], "usage": usage}
+        with suppress(ConnectionError):
+            self.send_response(200)
+            self.end_headers()
+            self.wfile.write(json.dumps(reply).encode())
+
+    def do_GET(self) -> None:
+        self.send_error(404)
+
+    def log_message(self, *_: object) -> None:
+        pass
