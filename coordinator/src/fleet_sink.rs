@@ -118,7 +118,7 @@ impl SinkArgs {
         let outcomes = queue.consume(QueueName::Outcomes, prefetch);
         let watched = queue.clone();
         context.telemetry.ready_while(move || watched.is_connected() && !repeated_errors::is_failing());
-        let unannounced = shards.run().is_none().then(|| (queue.clone(), monitor.status.borrow().clone()));
+        let unannounced = shards.run().is_none().then(|| (queue.clone(), monitor.status.clone()));
         let mut consumer = SinkConsumer { outcomes, stop: context.stop.clone(), unannounced };
         let result = tokio::select! {
             result = drain(shards, &queue, &mut consumer, &monitor, drop, &context.stop) => result,
@@ -185,14 +185,14 @@ struct SinkConsumer<C> {
     outcomes: C,
     stop: CancellationToken,
     /// Set in a sink without a run, until its first message comes.
-    unannounced: Option<(RabbitQueue, RunStatus)>,
+    unannounced: Option<(RabbitQueue, tokio::sync::watch::Sender<RunStatus>)>,
 }
 
 impl<C: Consumer> Consumer for SinkConsumer<C> {
     async fn next(&mut self) -> Option<Delivery> {
         let delivery = self.stop.run_until_cancelled(self.outcomes.next()).await.flatten()?;
         if let Some((queue, status)) = self.unannounced.take() {
-            submission::announce_run(&queue, status).await;
+            submission::announce_run(&queue, &status).await;
         }
         Some(delivery)
     }

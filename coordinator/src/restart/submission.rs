@@ -8,6 +8,7 @@ use queue::{
 };
 use records::message::RunId;
 use runtime::{error::Failure, print_note};
+use tokio::sync::watch;
 
 use super::decision::{SubmitDecision, for_submission};
 use crate::run_status::RunStatus;
@@ -18,10 +19,12 @@ async fn last_status(queue: &RabbitQueue) -> Option<RunStatus> {
 }
 
 /// A sink does this before it takes its first message. So the next one knows the run, however soon this one is killed.
-pub async fn announce_run(queue: &RabbitQueue, status: RunStatus) {
+pub async fn announce_run(queue: &RabbitQueue, status: &watch::Sender<RunStatus>) {
     let run_id = claim::holder(queue).await.ok().flatten().map(|run| run.run_id);
-    let status = RunStatus { run_id, ..status };
-    if let Err(error) = queue.tell(serde_json::json!(status).to_string().as_bytes()).await {
+    // The sink also publishes this status regularly, which must not take the announcement back.
+    status.send_modify(|status| status.run_id = run_id);
+    let text = serde_json::json!(*status.borrow()).to_string();
+    if let Err(error) = queue.tell(text.as_bytes()).await {
         tracing::debug!(%error, "could not announce the run");
     }
 }

@@ -56,14 +56,25 @@ pub struct Operator<'a> {
 
 struct Process {
     running: Running,
-    log: tempfile::NamedTempFile,
+    log: Log,
+}
+
+/// It is printed if the test fails.
+struct Log(tempfile::NamedTempFile);
+
+impl Drop for Log {
+    fn drop(&mut self) {
+        if std::thread::panicking() {
+            runtime::print_note!("{}", fs::read_to_string(&self.0).unwrap_or_default());
+        }
+    }
 }
 
 impl Process {
     /// Returns the exit code if that is 0 or 4.
     fn finish(mut self) -> Result<i32, Failed> {
         let code = self.running.wait(DEADLINE).ok_or(None)?;
-        let log = fs::read_to_string(&self.log).expect("a log");
+        let log = fs::read_to_string(&self.log.0).expect("a log");
         match code {
             0 | 4 => Ok(code),
             2 | 3 => Err(log.lines().last().map(str::to_owned)),
@@ -102,7 +113,7 @@ impl<'a> Operator<'a> {
         let file = File::create(&log).expect("a file");
         command.args(line.split_whitespace()).current_dir(self.scene.path()).env("CASE2CODE_FAILPOINT", failpoint);
         command.stdout(file.try_clone().expect("a file")).stderr(file);
-        Process { running: Running(command.spawn().expect("it starts")), log }
+        Process { running: Running(command.spawn().expect("it starts")), log: Log(log) }
     }
 
     fn model(&self) -> String {
