@@ -27,7 +27,7 @@ fn parts_that_are_killed_or_repeated_write_the_files_of_a_whole_run() {
     assert!(expect_exit(2, folder, &part(3)).contains("must be below --parts 3"));
     expect_exit(0, folder, &part(2));
     assert_eq!(status(folder)["missing"], json!([0, 1]));
-    assert!(expect_exit(3, folder, "select out --out chosen").contains("parts are missing"));
+    assert!(expect_exit(0, folder, "select out --out chosen").contains("is unfinished"));
     for other in ["--seed 1", "--timeout 2"] {
         let refusal = expect_exit(2, folder, &format!("{} {other}", part(0)));
         assert!(refusal.contains("part 2 was begun with different inputs or settings"), "{refusal}");

@@ -243,12 +243,9 @@ fn auto_reviews_only_with_a_model_that_passes_the_test() {
 }
 
 #[test]
-fn a_limit_between_two_steps_loses_no_answer() {
+fn a_limit_between_two_steps_lets_the_function_finish() {
     let scene = Scene::new(SPREAD, |step, _| if step == "review" { review("none", CLEAN) } else { fenced(CLEAN) });
-    for limit in [1_000, 2_000] {
-        expect_exit(5, scene.path(), &scene.line("out", &format!("--review on --max-tokens-total {limit}")));
-    }
-    scene.run("out", "--review on");
+    assert!(scene.run("out", "--review on --max-tokens-total 1000")[0].traits.reviewed);
     assert_eq!(["inputs", "review", "attempt"].map(|step| scene.asked(step).len()), [1, 1, 1]);
     for out in ["cached", "again"] {
         scene.run(out, "--review on --cache cache");
@@ -265,14 +262,14 @@ fn a_run_that_an_older_release_began_gets_no_reviews() {
     expect_exit(5, scene.path(), &scene.line("out", flags));
     let state = scene.path().join("out/.state/run.jsonl");
     let events = fs::read_to_string(&state).expect("a state");
-    assert!(events.contains(r#""review":"off","#) && events.contains(r#""schema":8"#), "{events}");
+    assert!(events.contains(r#""review":"off","#) && events.contains(r#""schema":9"#), "{events}");
     fs::write(
         &state,
         events
             .replace(r#""review":"off","#, "")
-            .replace(r#""first_format":8,"#, "")
+            .replace(r#""first_format":9,"#, "")
             .replace(r#""item_rules":2,"#, "")
-            .replace(r#""schema":8"#, r#""schema":3"#),
+            .replace(r#""schema":9"#, r#""schema":3"#),
     )
     .expect("a file");
     let log = expect_exit(0, scene.path(), &scene.line("out", ""));
