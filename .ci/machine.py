@@ -25,6 +25,7 @@ REMEDIES = {
     "OrdinaryUser": "Run the tests without root, or in a folder that all users can read.",
     "Landlock": "Use Linux 6.2 or newer, with Landlock among its security modules.",
     "OpenSsl": "Install the package openssl.",
+    "Git": "Install the package git.",
     "PythonWithZlib": "Use the package python3 of Debian or Ubuntu.",
 }
 
@@ -82,8 +83,9 @@ class Machine:
             self.missing["Docker"] = "no Docker engine answers at /var/run/docker.sock"
         if not self.rabbitmq():
             self.missing["RabbitMq"] = "RabbitMQ is not installed"
-        if not shutil.which("openssl"):
-            self.missing["OpenSsl"] = "openssl is not installed"
+        for need in ("OpenSsl", "Git"):
+            if not shutil.which(need.lower()):
+                self.missing[need] = f"{need.lower()} is not installed"
         if b"libz.so.1\0" not in Path(self.python).read_bytes():
             self.missing["PythonWithZlib"] = f"{self.python} does not link to zlib"
 

@@ -115,8 +115,10 @@ fn contest_idioms_behave_as_in_plain_python() {
 fn requests_set_files_and_limits() {
     let server = Server::start(&[]);
     let post = |request: Value| server.post("/run_code", &request.to_string());
+    // The weaker sandboxes fetch only closed files.
+    let close = if testing::sandbox() == "namespace" { "" } else { "out.close()" };
     let (_, response) = post(json!({
-        "code": "out = open('out', 'w')\nout.write(open('a/in').read() * 2)\nopen('big', 'wb').write(bytes(5 << 20))",
+        "code": format!("out = open('out', 'w')\nout.write(open('a/in').read() * 2)\nopen('big', 'wb').write(bytes(5 << 20))\n{close}"),
         "files": { "a/in": "YWJj", "skipped": null },
         "fetch_files": ["missing", "big", "out"],
     }));

@@ -24,11 +24,19 @@ fn unpack(release: &str) -> TempDir {
     for out in ["stopped", "stopped-without-stages"] {
         let state = folder.path().join(out).join(".state/run.jsonl");
         if state.exists() {
-            // The tests run with any version of Python.
-            edit(&state, |event| _ = event["open"]["identity"].as_object_mut().expect("a table").remove("python"));
+            edit(&state, |event| fit_to_machine(&mut event["open"]));
         }
     }
     folder
+}
+
+/// The tests run with any sandbox, and any version of Python.
+fn fit_to_machine(run: &mut Value) {
+    let identity = run["identity"].as_object_mut().expect("a table");
+    identity.remove("python");
+    if let Some(sandbox) = identity.get_mut("sandbox") {
+        *sandbox = json!(testing::sandbox());
+    }
 }
 
 /// Edits the first JSON value of a file.
@@ -255,13 +263,11 @@ fn a_fleet_has_every_function_once_if_the_collector_finds_more_or_fewer() {
 fn a_run_in_parts_of_a_release_is_finished() {
     let folder = unpack("ba0f5f8");
     let folder = folder.path();
-    // The tests run with any version of Python.
-    let forget_python = |run: &mut Value| _ = run["identity"].as_object_mut().expect("a table").remove("python");
     for name in ["0.json", "0.status.json", "1.status.json"] {
-        edit(&folder.join("divided/parts").join(name), forget_python);
+        edit(&folder.join("divided/parts").join(name), fit_to_machine);
     }
-    edit(&folder.join("work/run.part-0-of-3/run.json"), forget_python);
-    edit(&folder.join("work/run.part-1-of-3/.state/run.jsonl"), |event| forget_python(&mut event["open"]));
+    edit(&folder.join("work/run.part-0-of-3/run.json"), fit_to_machine);
+    edit(&folder.join("work/run.part-1-of-3/.state/run.jsonl"), |event| fit_to_machine(&mut event["open"]));
     for part in [2, 1, 0] {
         let line = format!("{RUN} --out divided --parts 3 --shared-index index --work-dir work --part {part}");
         let said = expect_exit(0, folder, &line);

@@ -18,6 +18,7 @@ fn output(folder: &Path, program: &str, arguments: &[&str]) -> String {
 }
 
 fn git(folder: &Path, line: &str) -> String {
+    testing::need(testing::Need::Git);
     let line = format!("-c user.name=test -c user.email=test@example.org -c commit.gpgsign=false {line}");
     output(folder, "git", &Vec::from_iter(line.split(' ')))
 }

@@ -17,6 +17,8 @@ pub enum Need {
     Landlock,
     /// The program `openssl`.
     OpenSsl,
+    /// The program `git`.
+    Git,
     /// A Python whose executable links to zlib, so that a test can move that library.
     PythonWithZlib,
 }
