@@ -43,6 +43,9 @@ pub struct RunStatus {
     /// Only `run` knows it. A sink does not.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub usage: Option<UsageStatus>,
+    /// Identifies the `--out` of a `run --fleet`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub output: Option<String>,
 }
 
 /// What a run or its part has used, with all its workers and earlier processes.
@@ -90,7 +93,7 @@ impl RunStatus {
     pub fn after(self, previous: &Self) -> Self {
         let submitted_at = self.items.map(|_| previous.submitted_at.unwrap_or((unix_time(), self.outcomes)));
         let lost_run = previous.lost_run.clone().filter(|_| self.run_id.is_none());
-        Self { submitted_at, lost_run, usage: previous.usage, ..self }
+        Self { submitted_at, lost_run, usage: previous.usage, output: previous.output.clone(), ..self }
     }
 
     /// Whether all samples are written.

@@ -2,11 +2,15 @@
 
 use std::{collections::BTreeMap, path::Path};
 
-use llm::budget::{Account, Budget, StepUsage, Usage};
+use llm::{
+    budget::{Account, Budget, StepUsage, Usage},
+    settings::LlmSettings,
+};
 use runtime::{output_folder::state_file, saved_state};
 use serde::{Deserialize, Serialize};
 
 const FILE: &str = "usage.json";
+const LIMIT_FILE: &str = "limit.json";
 
 /// The usage of earlier processes in the output folder `out`.
 pub fn saved(out: &Path) -> anyhow::Result<Usage> {
@@ -21,6 +25,19 @@ pub fn copy(from: &Path, to: &Path) -> anyhow::Result<()> {
         None => saved(from)?,
     };
     save_total(to, &usage)
+}
+
+/// A command without a limit lifts that of its run. This warns of it, because it may be a slip.
+pub fn note_limits(out: &Path, llm: &LlmSettings) -> anyhow::Result<()> {
+    let file = state_file(out, LIMIT_FILE);
+    let of_tokens = llm.max_tokens_total.map(|tokens| format!("--max-tokens-total {tokens}"));
+    if let Some(limit) = llm.max_cost.map(|cost| format!("--max-cost {cost}")).or(of_tokens) {
+        return saved_state::replace(&file, &serde_json::to_vec(&limit)?);
+    }
+    if let Some(limit) = saved_state::read_json::<String>(&file)? {
+        tracing::warn!("the run goes on without a limit; to keep it, repeat {limit}");
+    }
+    Ok(())
 }
 
 pub fn save_total(out: &Path, total: &Usage) -> anyhow::Result<()> {

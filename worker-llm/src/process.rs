@@ -18,7 +18,7 @@ use crate::{
 };
 
 /// The settings of the writer that `-h` shows. `--help` shows all.
-const COMMON: [&str; 8] = ["role", "writer", "review", "llm_url", "model", "cache", "price", "max_cost"];
+const COMMON: [&str; 5] = ["role", "llm_url", "model", "concurrency", "cache"];
 
 /// Which tasks a worker takes.
 #[derive(Args)]

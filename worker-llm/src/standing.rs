@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use llm::{SharedServers, budget::Usage};
+use llm::budget::Usage;
 use queue::{
     consume::Route,
     standing::{Follower, Resources},
@@ -58,8 +58,9 @@ pub(crate) struct Servers {
 impl Servers {
     pub fn new(mut settings: WriterSettings, metrics: Metrics) -> Result<Self, Failure> {
         settings.check()?;
-        for llm in settings.own_models.iter_mut().map(|(_, llm)| llm).chain([&mut settings.llm]) {
-            llm.shared_servers = Some(SharedServers::default());
+        let models = settings.own_models.iter_mut().map(|(_, llm)| llm).chain([&mut settings.llm]);
+        for (group, llm) in models.enumerate() {
+            llm.server_group = Some(group);
             llm.max_cost = None;
             llm.max_tokens_total = None;
         }

@@ -38,7 +38,7 @@ const COMMANDS: [(&str, &[Entry]); 5] = [
         ("submit", "corpus/ --run demo", "run amqp-url parts part derive imports max-functions validation"),
         ("sink", "--run demo --out OUT", "run amqp-url parts part chat format"),
         ("dead", "--run demo", "run amqp-url limit json"),
-        ("purge", "--run demo --yes", "run amqp-url yes force"),
+        ("purge", "--run demo --yes", "run amqp-url parts part yes force"),
     ]),
     ("Single stages", &[
         ("collect", "corpus/ > functions.jsonl", "explain rejected imports max-functions"),

@@ -55,6 +55,9 @@ pub fn of_run(command: &str, given: &ArgMatches) -> Result<Map<String, Value>, F
     {
         settings.remove("answer"); // the profile implies it
     }
+    if command == "run" && given.try_get_one("fleet").is_ok_and(|flag| flag == Some(&true)) {
+        settings.remove("sandbox"); // the workers have their own
+    }
     Ok(settings)
 }
 

@@ -14,7 +14,7 @@ use super::decision::{SubmitDecision, for_submission};
 use crate::run_status::RunStatus;
 
 /// What a sink under this name has published last.
-async fn last_status(queue: &RabbitQueue) -> Option<RunStatus> {
+pub async fn last_status(queue: &RabbitQueue) -> Option<RunStatus> {
     serde_json::from_slice(&queue.peek(QueueName::Progress).await.ok()??).ok()
 }
 

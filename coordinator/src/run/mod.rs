@@ -44,13 +44,14 @@ use crate::{
     destination::local_folder,
     finish::FinishedRun,
     identity::{self, SharedSettings},
+    part::Part,
     restart::Places,
     resume::Corpus,
     sink::{
         monitor::RunMonitor,
         shards::{Shards, StageSettings},
     },
-    usage::RunUsage,
+    usage::{self, RunUsage},
 };
 
 #[derive(Debug, Args)]
@@ -99,7 +100,13 @@ pub(crate) struct RunArgs {
 impl RunArgs {
     /// The broker and the names of the queues. `None` without `--fleet`.
     pub(crate) fn broker(&self) -> Result<Option<BrokerSettings>, Failure> {
-        self.fleet.broker(&self.out, self.parts.part()?)
+        let part = self.parts.part()?;
+        self.fleet.broker(&self.out, &self.folder(part), part)
+    }
+
+    /// The folder with the state of the run.
+    fn folder(&self, part: Part) -> PathBuf {
+        local_folder(&self.out, self.work_dir.as_deref(), &work_name(part), part)
     }
 
     pub(crate) async fn run(mut self, context: &Context) -> Result<(), Failure> {
@@ -126,7 +133,7 @@ impl RunArgs {
             let text = tokio::task::spawn_blocking(estimate).await.map_err(anyhow::Error::from)??;
             return print(&text);
         }
-        let folder = local_folder(&self.out, self.work_dir.as_deref(), &work_name(part), part);
+        let folder = self.folder(part);
         let job = PartJob::begin(&self.parts, &self.out, &folder).await?;
         let places = Places::open(&self.out, folder, part, Command::Run).await?;
         let result = self.run_all(&places, &job, context).await;
@@ -149,11 +156,13 @@ impl RunArgs {
         };
         let Some(corpus) = job.collect(&setup, places, stop).await? else { return Ok(()) };
         let mut shards = Shards::open(folder, self.assemble.clone(), self.stages)?;
+        usage::note_limits(&places.destination.folder, &self.writer.llm)?;
         if let Some(broker) = &self.broker()? {
             let writer = &self.writer;
             let draft = fleet::draft(writer, ExecutionPlan::draft(&self.exec, &self.assemble)?)?;
             let coordinator = Coordinator {
                 broker,
+                out: &self.out,
                 writer,
                 setup: &setup,
                 places,

@@ -167,12 +167,14 @@ fn a_killed_coordinator_pays_for_nothing_twice() {
     let _workers =
         [fleet.worker("worker-llm", &format!("--model any --llm-url {url}")), fleet.worker("worker-exec", "")];
     let line = format!("run corpus --fleet --run killed --out out {ONE_REQUEST_EACH}");
-    let killed = fleet.start(&line);
+    let killed = fleet.start(&format!("{line} --max-tokens-total 9000000"));
     fleet.wait_for_status("--run killed", "0 of 12");
     drop(killed);
     fleet.wait_for_status("--run killed", "the run is stopped");
+    assert!(fleet.expect_exit(2, &line.replace("--out out", "--out other")).contains("has the name `killed`"));
     may_answer.get_or_init(|| ());
-    fleet.expect_exit(0, &line);
+    let said = fleet.expect_exit(0, &line.replace("--run killed", ""));
+    assert!(said.contains("on the fleet is killed") && said.contains("repeat --max-tokens-total 9000000"), "{said}");
     let usage = &json(&fleet.scene.path().join("out/run.json"))["usage"];
     assert_eq!(fleet.scene.asked("inputs").len(), 12);
     assert!(usage["completion_tokens"] == 12 * 900 && usage["cache_hits"] == 0, "{usage}");

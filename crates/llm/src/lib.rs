@@ -33,7 +33,6 @@ pub use answer::Answer;
 pub use client::{Client, MAX_WAIT};
 pub use error::CallError;
 pub use metrics::Metrics;
-pub use pool::SharedServers;
 pub use protocol::{Choice, Reply, Request, request_seed};
 pub use recent::RecentReplies;
 pub use schema::tuple_key;

@@ -1,7 +1,8 @@
 //! Chooses the server for each request: the least loaded one that works.
 
 use std::{
-    sync::{Arc, Mutex, OnceLock, PoisonError},
+    collections::BTreeMap,
+    sync::{Arc, Mutex, PoisonError},
     time::{Duration, Instant},
 };
 
@@ -31,9 +32,8 @@ pub(crate) struct Pool {
     shared: Arc<Servers>,
 }
 
-/// Clients with clones of this share the limits and the health of their servers. They must have the same servers.
-#[derive(Clone, Debug, Default)]
-pub struct SharedServers(Arc<OnceLock<Arc<Servers>>>);
+/// The clients of one group share the limits and the health of their servers.
+static GROUPS: Mutex<BTreeMap<usize, Arc<Servers>>> = Mutex::new(BTreeMap::new());
 
 #[derive(Debug)]
 struct Servers {
@@ -147,14 +147,14 @@ impl Servers {
 
 impl Pool {
     /// A pool with the same fixed limit for each server, or with limits that adapt.
-    pub fn new(
-        endpoints: Vec<Endpoint>,
-        fixed_limit: Option<usize>,
-        metrics: &Metrics,
-        shared: &SharedServers,
-    ) -> Self {
+    pub fn new(endpoints: Vec<Endpoint>, fixed_limit: Option<usize>, metrics: &Metrics, group: Option<usize>) -> Self {
         let endpoints: Vec<_> = endpoints.into_iter().map(Arc::new).collect();
-        let shared = Arc::clone(shared.0.get_or_init(|| Arc::new(Servers::new(&endpoints, fixed_limit, metrics))));
+        let new = || Arc::new(Servers::new(&endpoints, fixed_limit, metrics));
+        let mut groups = GROUPS.lock().unwrap_or_else(PoisonError::into_inner);
+        let shared = match group {
+            Some(group) => Arc::clone(groups.entry(group).or_insert_with(new)),
+            None => new(),
+        };
         for server in &shared.all {
             server.with_state(|_| ()); // shows the state in the metrics before the first request
         }
@@ -352,12 +352,7 @@ mod tests {
         let timeouts = crate::http::Timeouts { connect: timeout, first_byte: timeout, answer: timeout };
         let endpoint =
             Endpoint::new("http://127.0.0.1:1/v1", None, reqwest::header::HeaderMap::new(), timeouts).expect("a URL");
-        let pool = Pool::new(
-            vec![endpoint],
-            Some(8),
-            &Metrics::unregistered().expect("valid names"),
-            &SharedServers::default(),
-        );
+        let pool = Pool::new(vec![endpoint], Some(8), &Metrics::unregistered().expect("valid names"), None);
         let lease = pool.lease().await;
         lease.record_rate_limit();
         assert!(!lease.is_resting());

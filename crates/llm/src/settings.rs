@@ -11,7 +11,6 @@ use serde_json::{Map, Value, json};
 use crate::{
     batch_mode::BatchMode,
     budget::{Budget, Usage},
-    pool::SharedServers,
     price::{Price, Prices},
 };
 
@@ -104,10 +103,10 @@ pub struct LlmSettings {
     #[arg(skip)]
     #[serde(skip)]
     pub is_in_fleet: bool,
-    /// Set in a standing worker, whose runs share its servers.
+    /// Set in a standing worker, whose runs share its servers. Clients with the same number must have the same servers.
     #[arg(skip)]
     #[serde(skip)]
-    pub shared_servers: Option<SharedServers>,
+    pub server_group: Option<usize>,
     /// Name of the model [default: the server's model, if it has only one]
     #[arg(long, value_name = "NAME")]
     pub model: Option<String>,

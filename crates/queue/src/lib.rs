@@ -139,7 +139,7 @@ pub enum QueueError {
     #[error("{0}")]
     Refused(String),
     /// Another process holds the lock of this role. Trying again helps only after that process has ended.
-    #[error("another process works on this run: it holds the lock `{0}`")]
+    #[error("another process works on this run: it holds the lock `{0}`; a different run needs another --run")]
     Taken(String),
     /// The run does not exist.
     #[error("{0}")]

@@ -114,6 +114,7 @@ impl WorkerProcess {
     pub async fn stand(&self, resources: impl Resources, planned: &[&str]) -> Result<(), Failure> {
         let unread = planned.iter().chain(&["profile", "parts", "part"]);
         settings::warn_of(unread, "without --run; give it to `case2code run --fleet`");
+        settings::warn_of(["same-settings"], "without --run, because the worker follows each run's plan");
         standing::serve(resources, &self.args.broker, &self.telemetry, &self.stop).await
     }
 

@@ -6,6 +6,7 @@ use clap::Args;
 use queue::rabbitmq::BrokerSettings;
 use runtime::error::Failure;
 
+use super::cursor::Cursor;
 use crate::{destination::remote::Remote, identity::derive_run_id, part::Part};
 
 #[derive(Debug, Args)]
@@ -28,12 +29,12 @@ pub struct FleetArgs {
 }
 
 impl FleetArgs {
-    /// The broker and the names of the queues. `None` without `--fleet`.
-    pub fn broker(&self, out: &Path, part: Part) -> Result<Option<BrokerSettings>, Failure> {
+    /// The broker and the names of the queues. `None` without `--fleet`. `folder` has the state of the run.
+    pub fn broker(&self, out: &Path, folder: &Path, part: Part) -> Result<Option<BrokerSettings>, Failure> {
         if !self.fleet {
             return Ok(None);
         }
-        let name = self.name.clone().map_or_else(|| name_of(out), Ok)?;
+        let name = self.name.clone().or_else(|| Cursor::saved_name(folder)).map_or_else(|| name_of(out), Ok)?;
         let whole = BrokerSettings::new(self.amqp_url.clone(), &name, self.startup_wait);
         whole.run_name()?;
         Ok(Some(BrokerSettings { parts: part.count as u32, part: Some(part.number as u32), ..whole }))
@@ -41,7 +42,7 @@ impl FleetArgs {
 }
 
 /// The same output always has the same name. So a run that starts anew takes over the queues of the deleted one.
-fn name_of(out: &Path) -> Result<String, Failure> {
+pub(super) fn name_of(out: &Path) -> Result<String, Failure> {
     let url = Remote::new(out)?.url();
     let url = url.trim_end_matches('/');
     let last_name = url.rsplit('/').next().unwrap_or_default();

@@ -1,17 +1,21 @@
 //! How far the functions are published. A restarted coordinator does not publish those again that the queues still hold.
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use queue::standing::unique_id;
-use runtime::saved_state;
+use runtime::{output_folder::state_file, saved_state};
 use serde::{Deserialize, Serialize};
 
 use super::planning::RunPlan;
 use crate::{identity::derive_run_id, resume::collector_id, sink::shards::Shards};
 
+const FILE: &str = "published.json";
+
 /// It lies beside the journals, so it is lost together with the outcomes that it counts on.
 #[derive(Serialize, Deserialize)]
 pub struct Cursor {
+    /// The name of the run on the broker.
+    name: String,
     /// A hash of all that must stay the same for the queued messages to be of use.
     basis: String,
     /// That hash with a random start. The workers drop messages that have another one.
@@ -24,16 +28,21 @@ pub struct Cursor {
 
 impl Cursor {
     pub fn file(shards: &Shards) -> PathBuf {
-        shards.folder().state_file("published.json")
+        shards.folder().state_file(FILE)
     }
 
-    /// `name` is that of the queues.
+    /// The name under which the run in this folder has left functions in the queues.
+    pub fn saved_name(folder: &Path) -> Option<String> {
+        let saved: Self = saved_state::read_json(&state_file(folder, FILE)).ok()??;
+        Some(saved.name)
+    }
+
     pub fn open(shards: &Shards, plan: &RunPlan, name: &str) -> anyhow::Result<Self> {
         let file = Self::file(shards);
         let basis = derive_run_id((plan, name, collector_id(), shards.state().first_shard)).0;
         let cursor = match saved_state::read_json::<Self>(&file)? {
             Some(saved) if saved.basis == basis => Self { file, ..saved },
-            _ => Self { plan_id: format!("{basis}-{}", unique_id()), basis, next: 0, file },
+            _ => Self { plan_id: format!("{basis}-{}", unique_id()), name: name.into(), basis, next: 0, file },
         };
         cursor.save()?;
         Ok(cursor)

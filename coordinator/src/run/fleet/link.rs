@@ -1,7 +1,7 @@
 //! The coordinator's link to the workers: it announces the run, and reads their reports.
 
 use std::{
-    cell::{Ref, RefCell},
+    cell::{Cell, Ref, RefCell},
     convert::Infallible,
     time::{Duration, Instant},
 };
@@ -34,6 +34,8 @@ use crate::destination::Destination;
 /// An object store takes about one write to a file in a second.
 const SAVE_INTERVAL: Duration = Duration::from_secs(2);
 const CHECK_INTERVAL: Duration = Duration::from_millis(200);
+/// A running worker answers an announcement within this time.
+const ANSWER_TIME: Duration = REPORT_INTERVAL.saturating_add(Duration::from_secs(1));
 /// A process that is told to stop must end soon, even if the broker is down.
 const END_TIMEOUT: Duration = Duration::from_secs(10);
 
@@ -47,6 +49,8 @@ pub struct Link<'a> {
     roster: RefCell<Roster>,
     /// The roles that the announced plan needs. Empty while the run needs no worker.
     roles: RefCell<&'static [worker_llm::roles::Role]>,
+    /// When the run last had all workers that it needs.
+    last_served: Cell<Instant>,
     ledger: RefCell<Ledger>,
     /// The reports that are not saved yet.
     receipts: RefCell<Vec<Box<dyn Receipt>>>,
@@ -87,6 +91,7 @@ impl<'a> Link<'a> {
             }),
             roster: RefCell::default(),
             roles: RefCell::default(),
+            last_served: Cell::new(Instant::now()),
             ledger: RefCell::new(ledger),
             receipts: RefCell::default(),
             mark: watch::Sender::default(),
@@ -125,6 +130,11 @@ impl<'a> Link<'a> {
         self.roster().missing(roles).filter(|_| !roles.is_empty())
     }
 
+    /// The missing workers, once they have had the time to answer.
+    fn problem(&self) -> Option<String> {
+        self.missing().filter(|_| self.last_served.get().elapsed() >= ANSWER_TIME && !self.roster().has_starting())
+    }
+
     /// Must run beside all other work. Ends if the fleet cannot serve the run.
     pub async fn keep_up(&self) -> Failure {
         tokio::select! {
@@ -132,7 +142,7 @@ impl<'a> Link<'a> {
             never = self.keep_announcing() => match never {},
             never = self.keep_reading() => match never {},
             never = self.keep_saving() => match never {},
-            never = self.queue.keep_reporting("run", || self.missing().filter(|_| !self.roster().has_starting())) => match never {},
+            never = self.queue.keep_reporting("run", || self.problem()) => match never {},
         }
     }
 
@@ -150,7 +160,6 @@ impl<'a> Link<'a> {
     /// Missing workers end a run at its start. Once it was served, it waits for them.
     async fn watch_workers(&self) -> Failure {
         let log_throttle = LogThrottle::default();
-        let mut last_served = Instant::now();
         let mut was_served = false;
         loop {
             sleep(CHECK_INTERVAL).await;
@@ -158,14 +167,15 @@ impl<'a> Link<'a> {
                 return Failure::Unavailable(reason);
             }
             let Some(missing) = self.missing() else {
-                last_served = Instant::now();
+                self.last_served.set(Instant::now());
                 was_served |= self.announcement.borrow().is_fixed;
                 continue;
             };
-            if last_served.elapsed() < REPORT_INTERVAL.mul_f64(1.2) {
+            let waited = self.last_served.get().elapsed();
+            if waited < ANSWER_TIME {
                 continue;
             }
-            if !was_served && last_served.elapsed() > self.startup_wait && !self.roster().has_starting() {
+            if !was_served && waited > self.startup_wait && !self.roster().has_starting() {
                 return Failure::Unavailable(format!("{missing}. To wait longer, raise --startup-wait"));
             }
             if log_throttle.allows(&missing) {
@@ -246,7 +256,8 @@ impl<'a> Link<'a> {
                 self.wait_until_unused().await;
                 self.queue.delete().await?;
             }
-            tokio::join!(self.queue.close(), self.stream.close());
+            // An outcome or a report that comes again changes nothing.
+            let _ = tokio::join!(self.queue.try_close(), self.stream.close());
             Ok::<_, Failure>(())
         };
         if !matches!(timeout(END_TIMEOUT, ending).await, Ok(Ok(()))) && !keeps_queues {

@@ -16,6 +16,7 @@ mod transport;
 use std::{
     cell::{Cell, RefCell},
     convert::Infallible,
+    path::Path,
     sync::Arc,
     time::Duration,
 };
@@ -39,7 +40,7 @@ use super::{
 };
 use crate::{
     command::Context,
-    restart::Places,
+    restart::{Places, submission},
     resume::Corpus,
     sink::{monitor::RunMonitor, shards::Shards},
     usage::RunUsage,
@@ -59,6 +60,7 @@ pub fn draft(writer: &WriterSettings, execution: ExecutionPlan) -> Result<RunPla
 
 pub struct Coordinator<'a> {
     pub broker: &'a BrokerSettings,
+    pub out: &'a Path,
     pub writer: &'a WriterSettings,
     pub setup: &'a Setup,
     pub places: &'a Places,
@@ -78,9 +80,20 @@ impl Coordinator<'_> {
         let budget = self.writer.budget(ledger.total())?.divided(destination.part.count);
         let run_id = shards.run().map(|run| &run.run_id);
         let link = unless_stopped(stop, Link::connect(self.broker, run_id, ledger, &budget, destination)).await?;
-        print_note!("the run's name on the fleet is {}", self.broker.run_name()?);
+        let name = self.broker.run_name()?;
+        let output = args::name_of(self.out)?;
+        let last_output = submission::last_status(&link.queue).await.and_then(|status| status.output);
+        let has_used_name = Cursor::saved_name(&destination.folder).as_deref() == Some(name);
+        if !has_used_name && last_output.is_some_and(|last| last != output) {
+            return Err(Failure::Usage(format!(
+                "a stopped run with another output has the name `{name}`; choose another --run, or give that run up with `{}`",
+                self.purge_command(name)
+            )));
+        }
+        print_note!("the run's name on the fleet is {name}");
         let monitor = RunMonitor::new(telemetry, link.queue.metrics().collectors())?;
         register(&telemetry.registry, monitor.metrics.submit_collectors())?;
+        monitor.status.send_modify(|status| status.output = Some(output));
         monitor.update(&shards);
         monitor.show_usage(&budget);
         monitor.publish(&link.queue).await;
@@ -92,7 +105,12 @@ impl Coordinator<'_> {
             never = monitor.keep_publishing(&link.queue) => match never {},
         };
         monitor.show_usage(&budget);
-        if !self.has_queued.get() {
+        if self.has_queued.get() {
+            print_note!(
+                "begun functions stay on the broker; if you give the run up, run `{}`",
+                self.purge_command(name)
+            );
+        } else {
             let _ = std::fs::remove_file(cursor_file); // a run that has published nothing has none
         }
         link.end(self.has_queued.get()).await;
@@ -102,6 +120,14 @@ impl Coordinator<'_> {
             }
             (failure, _) => failure,
         })
+    }
+
+    fn purge_command(&self, name: &str) -> String {
+        let part = self.places.destination.part;
+        match part.count {
+            1 => format!("case2code purge --run {name} --yes"),
+            count => format!("case2code purge --run {name} --parts {count} --part {} --yes", part.number),
+        }
     }
 
     async fn plan_and_process(
@@ -148,7 +174,7 @@ impl Coordinator<'_> {
     ) -> Result<Shards, Failure> {
         let stop = &self.context.stop.child_token();
         let (remaining, shards) = items::remaining(self.corpus, shards, stop).await?;
-        let cursor = Cursor::open(&shards, plan, &self.broker.part_name()?)?;
+        let cursor = Cursor::open(&shards, plan, self.broker.run_name()?)?;
         self.has_queued.set(true);
         planning::announce(link, plan, Some(cursor.plan_id.clone()), None);
         let admission = &Arc::new(Admission::new(link.budget.clone(), cursor.next));

@@ -149,12 +149,7 @@ impl Client {
             is_in_fleet: settings.is_in_fleet,
             context: context::Context::default(),
             takes_only_batches: false.into(),
-            pool: Pool::new(
-                endpoints,
-                settings.fixed_concurrency()?,
-                metrics,
-                &settings.shared_servers.clone().unwrap_or_default(),
-            ),
+            pool: Pool::new(endpoints, settings.fixed_concurrency()?, metrics, settings.server_group),
             max_wait: settings.max_wait.unwrap_or(MAX_WAIT),
             cache,
             batches: Batches::open(settings, budget)?,

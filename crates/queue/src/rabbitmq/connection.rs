@@ -118,7 +118,7 @@ impl BrokerConnection {
         Err(match reply_code(&error) {
             Some(404) if let Some(topology) = self.topology.as_ref().filter(|topology| topology.must_exist) => {
                 QueueError::Unknown(format!(
-                    "there is no run `{}` on this broker; check --run and --parts. If not all parts have begun, choose one with --part",
+                    "there is no run `{}` on this broker; check --run and --parts. If not all parts have begun, choose one with --part. `run --fleet` removes its queues at its end and at a limit",
                     topology.exchange()
                 ))
             }

@@ -185,11 +185,16 @@ impl RabbitQueue {
     }
 
     /// Closes the connections after everything that was sent on them.
-    pub async fn close(&self) {
+    pub async fn try_close(&self) -> Result<(), QueueError> {
         let Inner { publisher, consume, other_parts, .. } = &*self.inner;
         let (publish, consume, _) = tokio::join!(publisher.connection().close(), consume.close(), other_parts.close());
+        publish.and(consume)
+    }
+
+    /// Like [`Self::try_close`], but a failure is only a warning.
+    pub async fn close(&self) {
         // `submit` acknowledges nothing, and all that it has published is confirmed.
-        if let Some(error) = publish.and(consume).err().filter(|_| self.inner.locked_role != Some(Role::Submit)) {
+        if let Some(error) = self.try_close().await.err().filter(|_| self.inner.locked_role != Some(Role::Submit)) {
             tracing::warn!(%error, "could not acknowledge the last messages; the broker will deliver them again");
         }
     }
