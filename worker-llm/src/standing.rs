@@ -60,6 +60,7 @@ impl Servers {
         settings.check()?;
         let models = settings.own_models.iter_mut().map(|(_, llm)| llm).chain([&mut settings.llm]);
         for (group, llm) in models.enumerate() {
+            llm.price()?;
             llm.server_group = Some(group);
             llm.max_cost = None;
             llm.max_tokens_total = None;

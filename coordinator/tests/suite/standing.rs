@@ -105,6 +105,7 @@ fn a_run_names_the_workers_that_it_lacks() {
     let said = fleet.expect_exit(3, &format!("{line} --startup-wait 1"));
     assert!(said.contains("no worker-llm serves") && said.contains("no worker-exec serves"), "{said}");
 
+    assert_eq!(fleet.llm_worker("--price cheap").wait(DEADLINE), Some(2));
     let _unfit = [fleet.llm_worker(""), fleet.worker("worker-exec", "")];
     let mut run = fleet.start(line);
     fleet.wait_for_status("", "it has the model any, but the run needs large");

@@ -16,6 +16,7 @@ use crate::{
 
 /// The time for an answer of one token.
 const PROBE_TIMEOUT: Duration = Duration::from_secs(15);
+const MAX_PROBE_TIMEOUT: Duration = Duration::from_secs(180);
 /// A worker keeps its work through a shorter outage.
 const MAX_DOWNTIME: Duration = Duration::from_secs(5);
 
@@ -90,8 +91,10 @@ impl Client {
         endpoint.wait_out_pause().await;
         let mut probe = self.fresh_canary();
         probe.change_limit(|_| 1);
+        // A server behind a long queue is slow even with one token. It gets more time while no other server works.
+        let patience = (PROBE_TIMEOUT + 4 * self.pool.downtime().unwrap_or_default()).min(MAX_PROBE_TIMEOUT);
         let (response, tokens_before) =
-            tokio::join!(timeout(PROBE_TIMEOUT, self.send(endpoint, &probe)), endpoint.written_tokens());
+            tokio::join!(timeout(patience, self.send(endpoint, &probe)), endpoint.written_tokens());
         match response {
             Ok(Ok(_)) => true,
             Ok(Err(error)) if error.is_refusal() || error.is_rate_limit() => true,
