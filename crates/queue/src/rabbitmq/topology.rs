@@ -47,6 +47,8 @@ pub struct Topology {
     /// Whether to fail if the run does not exist, instead of declaring its queues. Commands that only look at a run set
     /// this, so that they never create one.
     pub must_exist: bool,
+    /// Whether a coordinator has announced the run. Many workers connect at once then, and none checks the queues.
+    pub is_announced: bool,
     /// Whether to go on if the broker does not say whether the run exists. Only worker-exec has so few rights.
     pub may_be_unseen: bool,
 }
@@ -54,7 +56,7 @@ pub struct Topology {
 impl Topology {
     /// The topology of the run with this name.
     pub fn new(run: &str) -> Self {
-        Self { run: run.to_owned(), must_exist: false, may_be_unseen: false }
+        Self { run: run.to_owned(), must_exist: false, is_announced: false, may_be_unseen: false }
     }
 
     /// The exchange to which all processes except worker-exec publish. Each queue is bound to it with its own name as
@@ -94,6 +96,9 @@ impl Topology {
 
     /// Declares the exchanges and all queues.
     pub async fn declare(&self, connection: &Connection) -> lapin::Result<()> {
+        if self.is_announced {
+            return Ok(());
+        }
         match self.declare_all(connection, self.must_exist).await {
             // worker-exec may not declare queues (deploy/rabbitmq/definitions.template.json). It waits until they exist.
             Err(error) if reply_code(&error) == Some(403) => {}

@@ -177,7 +177,7 @@ impl<R: Resources> Worker<R> {
     async fn connect(&self, name: &str) -> RabbitQueue {
         let settings = BrokerSettings::new(self.amqp_url.clone(), name, 0);
         let mut topology = Topology::new(name);
-        topology.must_exist = true;
+        topology.is_announced = true;
         let log_throttle = LogThrottle::default();
         loop {
             let metrics = self.broker_metrics.clone();
