@@ -19,7 +19,8 @@ NOBODY = 65534
 # The keys are the names of `Need` in crates/testing.
 REMEDIES = {
     "RabbitMq": "Install the package rabbitmq-server. With micromamba or conda on the PATH, `make test` needs no root.",
-    "Docker": "Start Docker, and join the group `docker`. On Debian and Ubuntu, deploy/tests/services installs it.",
+    "Docker": "These need an engine that runs as root, and your user in the group `docker`. "
+    "On Debian and Ubuntu, deploy/tests/services installs it.",
     "Namespaces": "On Ubuntu, run `sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0`. "
     "Start a container with `--security-opt seccomp=unconfined --security-opt apparmor=unconfined`.",
     "OrdinaryUser": "Run the tests without root, or in a folder that all users can read.",

@@ -176,15 +176,16 @@ def main() -> None:
     if arguments.complete and machine.missing:
         sys.exit("\n".join(f"All tests must run, but {why}. {REMEDIES[need]}" for need, why in machine.missing.items()))
     quick = [test for test in tests if not test.is_long]
-    if not quick:
-        sys.exit("No test has such a name, apart from any long ones of `make test-all`.")
+    for name in arguments.names:
+        if not any(name in str(test) for test in quick):
+            sys.exit(f"No test of `make test` has `{name}` in its name. `cargo test --workspace -- --list` lists all.")
     shared = Path(tempfile.mkdtemp())
     try:
         results = Runner(machine, shared).run_all(quick)
     finally:
         shutil.rmtree(shared, ignore_errors=True)  # this also ends the brokers
     if len(quick) < len(tests):
-        print(f"\n{len(tests) - len(quick)} long tests are not counted here. `make test-all` runs them.")
+        print(f"\nLong tests, which only `make test-all` runs: {len(tests) - len(quick)}")
     sys.exit(0 if summarise(results, machine) else 1)
 
 

@@ -52,7 +52,7 @@ choose_images() {
   IMAGES=$(setting IMAGES case2code)
   TAG=$(setting TAG 0.8.0)
   export IMAGES TAG
-  run_tag=run-$(echo "$out $TAG $(setting PACKAGES)" | checksum)
+  run_tag=run-${RUN:0:60}-$(echo "$out $TAG $(setting PACKAGES)" | checksum)
   if [ -d "$out" ] && has_images "$run_tag"; then
     echo "Using the images with which this run began."
   elif [ -n "$registry" ]; then
