@@ -21,7 +21,7 @@ pub struct FolderStatus {
     parts: Vec<PartLine>,
     /// The parts that are neither finished nor running.
     missing: Vec<u64>,
-    /// Of all parts together, as far as they have said it.
+    /// The sum of the usage that the parts have reported.
     usage: Option<UsageStatus>,
 }
 
