@@ -17,7 +17,7 @@ DATASOURCE = {"type": "prometheus", "uid": "prometheus"}
 # the queues begin with that. Selecting NAME selects all of them, and selecting a part selects only that part.
 PART = r"(\\.part-[0-9]+-of-[0-9]+)?"
 RUN = f'run=~"($run){PART}"'
-# Standing workers serve all runs, so they are shown with each.
+# The servers and sandboxes of standing workers serve all runs, so they are shown with each.
 WITH_STANDING = f'run=~"($run){PART}|_standing"'
 I = f'{WITH_STANDING}, instance=~"$instance"'
 ALERT_NAMES = "|".join(re.findall(r"- alert: (\w+)", (HERE.parent.parent / "prometheus/alerts.yml").read_text()))
@@ -95,7 +95,7 @@ PIPELINE = [
     ("Alerts", "short", "table", "The alerts of all runs that fire, or will fire if nothing changes (`pending`). docs/fleet.md says what to do.",
      [(f'max by (alertname, alertstate, run, instance, queue, program, host, setting, endpoint) (ALERTS{{alertname=~"{ALERT_NAMES}"}})', "")], {"noValue": "none"}),
     ("Processes", "short", "table", "How many processes of each program and version are running. If two versions stay for long, finish the upgrade.",
-     [(f"count by (process, version) (case2code_process_info{{{RUN}}})", "processes")], {"noValue": "none"}),
+     [(f"count by (process, version) (group by (process, version, instance) (case2code_process_info{{{RUN}}}))", "processes")], {"noValue": "none"}),
     ("Records a second, by stage", "ops", "timeseries", "The slowest stage sets the pace. With reviews, each function passes the workers several times.",
      [(f"sum by (stage) (rate(case2code_stage_done_total{{{I}}}[$__rate_interval]))", "{{stage}}"),
       (f"sum(rate(case2code_sink_outcomes_total{{{I}}}[$__rate_interval]))", "sink"),

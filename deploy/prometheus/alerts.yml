@@ -2,7 +2,7 @@
 # BrokerDown, ProcessDown and CrashLoop come first: without these processes the others have nothing to go by.
 # In a run with parts, workers have the label run="NAME". submit and the sinks have run="NAME.part-K-of-N", and the names of
 # the queues begin with that. An alert about one part names the part. Rules that compare both sides join on `whole_run`.
-# Standing workers have run="_standing", and their coordinators have the labels of a sink.
+# The servers and sandboxes of standing workers have run="_standing". A coordinator has the labels of a sink.
 groups:
   - name: case2code
     rules:
@@ -99,7 +99,9 @@ groups:
           summary: "{{ $value }} messages wait in {{ $labels.queue }} and nobody consumes them"
           runbook: docs/fleet.md#alerts
       - alert: DeadLetters
-        expr: sum by (queue) (rabbitmq_detailed_queue_messages_ready{queue=~".+\\.dead"}) > 0
+        expr: |
+          sum by (run, queue) (
+            label_replace(rabbitmq_detailed_queue_messages_ready{queue=~".+\\.dead"}, "run", "$1", "queue", "(.+)\\.dead")) > 0
         for: 1m
         labels: {severity: ticket}
         annotations:

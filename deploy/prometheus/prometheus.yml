@@ -1,4 +1,4 @@
-# For one machine with compose. On Kubernetes the ServiceMonitors of ../kubernetes do this.
+# For one machine with compose. On Kubernetes PodMonitors do this.
 global:
   scrape_interval: 5s
   evaluation_interval: 5s

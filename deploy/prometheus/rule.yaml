@@ -1,160 +1,129 @@
-# Written by make_rule.py from alerts.yml; do not edit.
+# Written by deploy/generate.py from the chart; do not edit.
 apiVersion: monitoring.coreos.com/v1
 kind: PrometheusRule
 metadata: {name: case2code, namespace: case2code}
 spec:
   groups:
-    - name: case2code
-      rules:
-        - alert: BrokerDown
-          expr: (max(up{job=~"rabbitmq.*"}) or vector(0)) == 0
-          for: 1m
-          labels: {severity: page}
-          annotations:
-            summary: "Prometheus reaches no node of the broker: nothing moves"
-            runbook: docs/fleet.md#alerts
-        - alert: ProcessDown
-          # submit and the sink end on their own, and stay targets where no DNS server answers for names that are gone. The
-          # alerts SubmitStopped and WorkersWithoutSink watch them.
-          expr: up{job="case2code", instance!~"(coordinator|submit|sink) .+"} == 0
-          for: 2m
-          labels: {severity: ticket}
-          annotations:
-            summary: "{{ $labels.instance }} does not answer"
-            runbook: docs/fleet.md#alerts
-        - alert: CrashLoop
-          # A worker that reaches no LLM server at its start ends and tries again. The alert for that is LlmAllDown.
-          expr: |
-            max by (instance) (changes(process_start_time_seconds{job="case2code"}[15m])) >= 4
-            unless on (instance) min by (instance) (min_over_time(case2code_llm_resting[5m])) == 1
-          labels: {severity: page}
-          annotations:
-            summary: "{{ $labels.instance }} was started {{ $value }} times again within 15 minutes"
-            runbook: docs/fleet.md#alerts
-        - alert: SettingsDiffer
-          # A process reports its own difference, and each sink that sees it reports it too.
-          expr: |
-            max by (run, program, host, setting) (
-              label_replace(case2code_settings_differ, "run", "$1", "run", "(.+)\\.part-[0-9]+-of-[0-9]+")) > 0
-          labels: {severity: page}
-          annotations:
-            summary: "Run {{ $labels.run }}: the setting {{ $labels.setting }} of {{ $labels.program }} on {{ $labels.host }} differs from the run's"
-            runbook: docs/fleet.md#alerts
-        - alert: RepeatedError
-          # Without the broker, every process repeats an error.
-          expr: max by (run, instance) (case2code_process_problems) > 0 unless on () ALERTS{alertname="BrokerDown"}
-          for: 1m
-          labels: {severity: ticket}
-          annotations:
-            summary: "Run {{ $labels.run }}: {{ $labels.instance }} logs an error again and again; `case2code status` shows it"
-            runbook: docs/fleet.md#alerts
-        - alert: SubmitStopped
-          # The sink knows the number of items as soon as all are submitted.
-          expr: max by (run) (case2code_sink_items) == 0 unless on (run) case2code_process_info{process=~"submit|run"}
-          for: 3m
-          labels: {severity: page}
-          annotations:
-            summary: "Run {{ $labels.run }}: not all items are submitted, and submit is not running"
-            runbook: docs/fleet.md#alerts
-        - alert: WorkersWithoutSink
-          # The queue .run has a message from the first submit until the sink is done.
-          expr: |
-            max by (run) (
-              count by (whole_run) (label_replace(case2code_process_info{process=~"worker-.+"}, "whole_run", "$1", "run", "(.+)"))
-              * on (whole_run) group_right ()
-              group by (run, whole_run) (label_replace(
-                label_replace(rabbitmq_detailed_queue_messages{queue=~".+\\.run"} > 0, "run", "$1", "queue", "(.+)\\.run"),
-                "whole_run", "$1", "run", "(.+?)(\\.part-[0-9]+-of-[0-9]+)?")))
-            unless on (run) case2code_process_info{process="sink"}
-          for: 15m
-          labels: {severity: ticket}
-          annotations:
-            summary: "Run {{ $labels.run }}: {{ $value }} workers are up and nobody takes what they do"
-            runbook: docs/fleet.md#alerts
-        - alert: NoProgress
-          expr: |
-            (time() - max by (run) (case2code_sink_last_progress_timestamp_seconds) > 600)
-            and on (run) (max by (run) (case2code_sink_items) == 0 or max by (run) (case2code_sink_items) > max by (run) (case2code_sink_outcomes_total))
-            and on (run) sum by (run) (label_replace(rabbitmq_detailed_queue_messages{queue=~".+\\.(functions|inputs|outcomes|repairs|reviews|attempts)"}, "run", "$1", "queue", "(.+)\\.[^.]+")) > 0
-          labels: {severity: page}
-          annotations:
-            summary: "Run {{ $labels.run }}: no outcome reached the disk for 10 minutes, with work in the queues"
-            runbook: docs/fleet.md#alerts
-        - alert: QueueWithoutConsumers
-          # Two cases have other reasons: workers that reach no LLM server at their start, and outcomes that came twice and
-          # are left over when the sink is done.
-          expr: |
-            max by (run, queue) (
-              label_replace(
-                label_replace(
-                  (sum by (queue) (rabbitmq_detailed_queue_messages_ready{queue=~".+\\.(functions|inputs|outcomes|repairs|reviews|attempts)"}) > 0)
-                  unless on (queue) (sum by (queue) (rabbitmq_detailed_queue_consumers) > 0)
-                  unless on (queue) label_replace(rabbitmq_detailed_queue_messages{queue=~".+\\.run"} == 0, "queue", "$1.outcomes", "queue", "(.+)\\.run"),
-                  "run", "$1", "queue", "(.+)\\.[^.]+"),
-                "whole_run", "$1", "run", "(.+?)(\\.part-[0-9]+-of-[0-9]+)?")
-              unless on (whole_run) label_replace(ALERTS{alertname="LlmAllDown"}, "whole_run", "$1", "run", "(.+)"))
-          for: 5m
-          labels: {severity: page}
-          annotations:
-            summary: "{{ $value }} messages wait in {{ $labels.queue }} and nobody consumes them"
-            runbook: docs/fleet.md#alerts
-        - alert: DeadLetters
-          expr: sum by (queue) (rabbitmq_detailed_queue_messages_ready{queue=~".+\\.dead"}) > 0
-          for: 1m
-          labels: {severity: ticket}
-          annotations:
-            summary: "{{ $value }} messages in {{ $labels.queue }} that nobody could attribute"
-            runbook: docs/fleet.md#alerts
-        - alert: YieldCollapsed
-          expr: |
-            (sum by (run, stage) (rate(case2code_stage_done_total{outcome=~"pass|repair|review"}[15m]))
-              / sum by (run, stage) (rate(case2code_stage_done_total[15m])) < 0.3)
-            and (sum by (run, stage) (increase(case2code_stage_done_total[15m])) > 100)
-          for: 5m
-          labels: {severity: ticket}
-          annotations:
-            summary: "Run {{ $labels.run }}: {{ $labels.stage }} passes only {{ $value | humanizePercentage }} of its records"
-            runbook: docs/fleet.md#alerts
-        - alert: LlmAllDown
-          # A minute bridges the restart of a worker that reaches no server at its start.
-          expr: min by (run) (min_over_time(case2code_llm_resting[1m])) == 1
-          for: 2m
-          labels: {severity: page}
-          annotations:
-            summary: "Run {{ $labels.run }}: no worker reaches any LLM server"
-            runbook: docs/fleet.md#alerts
-        - alert: LlmServerDown
-          expr: |
-            min by (run, endpoint) (case2code_llm_resting) == 1
-            unless on (run) min by (run) (case2code_llm_resting) == 1
-          for: 2m
-          labels: {severity: ticket}
-          annotations:
-            summary: "The LLM server {{ $labels.endpoint }} fails or hangs, and the others do its work"
-            runbook: docs/fleet.md#alerts
-        - alert: SandboxAnomalies
-          expr: |
-            sum by (run) (increase(case2code_exec_sandboxes_retired_total{reason=~"anomaly|failed_check"}[15m])) > 3
-            or sum by (run) (increase(case2code_exec_sandboxes_failed_total[15m])) > 10
-          labels: {severity: ticket}
-          annotations:
-            summary: "Run {{ $labels.run }}: {{ $value }} sandboxes broke or did not open within 15 minutes"
-            runbook: docs/fleet.md#alerts
-        - alert: SinkDisk
-          expr: |
-            min by (run) (case2code_sink_disk_free_bytes) < 5e9
-            or sum by (run) (increase(case2code_sink_disk_errors_total[5m])) > 0
-          for: 1m
-          labels: {severity: page}
-          annotations:
-            summary: "Run {{ $labels.run }}: the sink's disk is nearly full, or refuses writes"
-            runbook: docs/fleet.md#alerts
-        - alert: PublisherBlocked
-          expr: |
-            (sum by (run, instance) (case2code_broker_publishes_in_flight) > 0)
-            and on (run, instance) (sum by (run, instance) (increase(case2code_broker_publishes_total{outcome="confirmed"}[2m])) == 0)
-          for: 2m
-          labels: {severity: page}
-          annotations:
-            summary: "{{ $labels.instance }} waits for the broker's confirms and gets none"
-            runbook: docs/fleet.md#alerts
+  - name: case2code
+    rules:
+    - alert: BrokerDown
+      expr: (max(up{job=~"rabbitmq.*"}) or vector(0)) == 0
+      for: 1m
+      labels: {severity: page}
+      annotations: {summary: 'Prometheus reaches no node of the broker: nothing moves', runbook: docs/fleet.md#alerts}
+    - alert: ProcessDown
+      expr: up{job="case2code", instance!~"(coordinator|submit|sink) .+"} == 0
+      for: 2m
+      labels: {severity: ticket}
+      annotations: {summary: '{{ $labels.instance }} does not answer', runbook: docs/fleet.md#alerts}
+    - alert: CrashLoop
+      expr: 'max by (instance) (changes(process_start_time_seconds{job="case2code"}[15m])) >= 4
+
+        unless on (instance) min by (instance) (min_over_time(case2code_llm_resting[5m])) == 1
+
+        '
+      labels: {severity: page}
+      annotations: {summary: '{{ $labels.instance }} was started {{ $value }} times again within 15 minutes', runbook: docs/fleet.md#alerts}
+    - alert: SettingsDiffer
+      expr: "max by (run, program, host, setting) (\n  label_replace(case2code_settings_differ, \"run\", \"$1\", \"run\",\
+        \ \"(.+)\\\\.part-[0-9]+-of-[0-9]+\")) > 0\n"
+      labels: {severity: page}
+      annotations: {summary: 'Run {{ $labels.run }}: the setting {{ $labels.setting }} of {{ $labels.program }} on {{ $labels.host
+          }} differs from the run''s', runbook: docs/fleet.md#alerts}
+    - alert: RepeatedError
+      expr: max by (run, instance) (case2code_process_problems) > 0 unless on () ALERTS{alertname="BrokerDown"}
+      for: 1m
+      labels: {severity: ticket}
+      annotations: {summary: 'Run {{ $labels.run }}: {{ $labels.instance }} logs an error again and again; `case2code status`
+          shows it', runbook: docs/fleet.md#alerts}
+    - alert: SubmitStopped
+      expr: max by (run) (case2code_sink_items) == 0 unless on (run) case2code_process_info{process=~"submit|run"}
+      for: 3m
+      labels: {severity: page}
+      annotations: {summary: 'Run {{ $labels.run }}: not all items are submitted, and submit is not running', runbook: docs/fleet.md#alerts}
+    - alert: WorkersWithoutSink
+      expr: "max by (run) (\n  count by (whole_run) (label_replace(case2code_process_info{process=~\"worker-.+\"}, \"whole_run\"\
+        , \"$1\", \"run\", \"(.+)\"))\n  * on (whole_run) group_right ()\n  group by (run, whole_run) (label_replace(\n  \
+        \  label_replace(rabbitmq_detailed_queue_messages{queue=~\".+\\\\.run\"} > 0, \"run\", \"$1\", \"queue\", \"(.+)\\\
+        \\.run\"),\n    \"whole_run\", \"$1\", \"run\", \"(.+?)(\\\\.part-[0-9]+-of-[0-9]+)?\")))\nunless on (run) case2code_process_info{process=\"\
+        sink\"}\n"
+      for: 15m
+      labels: {severity: ticket}
+      annotations: {summary: 'Run {{ $labels.run }}: {{ $value }} workers are up and nobody takes what they do', runbook: docs/fleet.md#alerts}
+    - alert: NoProgress
+      expr: '(time() - max by (run) (case2code_sink_last_progress_timestamp_seconds) > 600)
+
+        and on (run) (max by (run) (case2code_sink_items) == 0 or max by (run) (case2code_sink_items) > max by (run) (case2code_sink_outcomes_total))
+
+        and on (run) sum by (run) (label_replace(rabbitmq_detailed_queue_messages{queue=~".+\\.(functions|inputs|outcomes|repairs|reviews|attempts)"},
+        "run", "$1", "queue", "(.+)\\.[^.]+")) > 0
+
+        '
+      labels: {severity: page}
+      annotations: {summary: 'Run {{ $labels.run }}: no outcome reached the disk for 10 minutes, with work in the queues',
+        runbook: docs/fleet.md#alerts}
+    - alert: QueueWithoutConsumers
+      expr: "max by (run, queue) (\n  label_replace(\n    label_replace(\n      (sum by (queue) (rabbitmq_detailed_queue_messages_ready{queue=~\"\
+        .+\\\\.(functions|inputs|outcomes|repairs|reviews|attempts)\"}) > 0)\n      unless on (queue) (sum by (queue) (rabbitmq_detailed_queue_consumers)\
+        \ > 0)\n      unless on (queue) label_replace(rabbitmq_detailed_queue_messages{queue=~\".+\\\\.run\"} == 0, \"queue\"\
+        , \"$1.outcomes\", \"queue\", \"(.+)\\\\.run\"),\n      \"run\", \"$1\", \"queue\", \"(.+)\\\\.[^.]+\"),\n    \"whole_run\"\
+        , \"$1\", \"run\", \"(.+?)(\\\\.part-[0-9]+-of-[0-9]+)?\")\n  unless on (whole_run) label_replace(ALERTS{alertname=\"\
+        LlmAllDown\"}, \"whole_run\", \"$1\", \"run\", \"(.+)\"))\n"
+      for: 5m
+      labels: {severity: page}
+      annotations: {summary: '{{ $value }} messages wait in {{ $labels.queue }} and nobody consumes them', runbook: docs/fleet.md#alerts}
+    - alert: DeadLetters
+      expr: "sum by (run, queue) (\n  label_replace(rabbitmq_detailed_queue_messages_ready{queue=~\".+\\\\.dead\"}, \"run\"\
+        , \"$1\", \"queue\", \"(.+)\\\\.dead\")) > 0\n"
+      for: 1m
+      labels: {severity: ticket}
+      annotations: {summary: '{{ $value }} messages in {{ $labels.queue }} that nobody could attribute', runbook: docs/fleet.md#alerts}
+    - alert: YieldCollapsed
+      expr: "(sum by (run, stage) (rate(case2code_stage_done_total{outcome=~\"pass|repair|review\"}[15m]))\n  / sum by (run,\
+        \ stage) (rate(case2code_stage_done_total[15m])) < 0.3)\nand (sum by (run, stage) (increase(case2code_stage_done_total[15m]))\
+        \ > 100)\n"
+      for: 5m
+      labels: {severity: ticket}
+      annotations: {summary: 'Run {{ $labels.run }}: {{ $labels.stage }} passes only {{ $value | humanizePercentage }} of
+          its records', runbook: docs/fleet.md#alerts}
+    - alert: LlmAllDown
+      expr: min by (run) (min_over_time(case2code_llm_resting[1m])) == 1
+      for: 2m
+      labels: {severity: page}
+      annotations: {summary: 'Run {{ $labels.run }}: no worker reaches any LLM server', runbook: docs/fleet.md#alerts}
+    - alert: LlmServerDown
+      expr: 'min by (run, endpoint) (case2code_llm_resting) == 1
+
+        unless on (run) min by (run) (case2code_llm_resting) == 1
+
+        '
+      for: 2m
+      labels: {severity: ticket}
+      annotations: {summary: 'The LLM server {{ $labels.endpoint }} fails or hangs, and the others do its work', runbook: docs/fleet.md#alerts}
+    - alert: SandboxAnomalies
+      expr: 'sum by (run) (increase(case2code_exec_sandboxes_retired_total{reason=~"anomaly|failed_check"}[15m])) > 3
+
+        or sum by (run) (increase(case2code_exec_sandboxes_failed_total[15m])) > 10
+
+        '
+      labels: {severity: ticket}
+      annotations: {summary: 'Run {{ $labels.run }}: {{ $value }} sandboxes broke or did not open within 15 minutes', runbook: docs/fleet.md#alerts}
+    - alert: SinkDisk
+      expr: 'min by (run) (case2code_sink_disk_free_bytes) < 5e9
+
+        or sum by (run) (increase(case2code_sink_disk_errors_total[5m])) > 0
+
+        '
+      for: 1m
+      labels: {severity: page}
+      annotations: {summary: 'Run {{ $labels.run }}: the sink''s disk is nearly full, or refuses writes', runbook: docs/fleet.md#alerts}
+    - alert: PublisherBlocked
+      expr: '(sum by (run, instance) (case2code_broker_publishes_in_flight) > 0)
+
+        and on (run, instance) (sum by (run, instance) (increase(case2code_broker_publishes_total{outcome="confirmed"}[2m]))
+        == 0)
+
+        '
+      for: 2m
+      labels: {severity: page}
+      annotations: {summary: '{{ $labels.instance }} waits for the broker''s confirms and gets none', runbook: docs/fleet.md#alerts}

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
-"""Builds every overlay, checks it against the Kubernetes schemas and the custom resources' own, and against our policy.
+"""Builds every overlay and the chart, checks them against the Kubernetes schemas and the custom resources' own, and against our policy.
 
-needs: kubectl (or kustomize), kubernetes-validate and PyYAML (PyPI). usage: kubernetes.py [VERSION...]
+needs: kubectl (or kustomize), helm, kubernetes-validate and PyYAML (PyPI). usage: kubernetes.py [VERSION...]
 """
 import base64
 import hashlib
@@ -16,6 +16,8 @@ import urllib.parse
 
 import kubernetes_validate
 import yaml
+
+import chart
 
 # A copy, because deploy/init creates files that the overlays need.
 COPY = tempfile.TemporaryDirectory()
@@ -151,8 +153,9 @@ def policy(document):
                 wrong.append(f"{name}: not `restricted`")
     if not pod:
         return wrong
+    is_idle = pod["containers"][0].get("command") == ["sleep", "infinity"]
     grace = pod.get("terminationGracePeriodSeconds", 30)
-    if grace < 40 and document["kind"] != "Pod":
+    if grace < 40 and not is_idle:
         wrong.append(f"a grace of {grace} s is shorter than what a worker needs to requeue its work")
     if any("hostPath" in volume for volume in pod.get("volumes", [])):
         wrong.append("a host path")
@@ -170,7 +173,7 @@ def policy(document):
         run_as = {**pod.get("securityContext", {}), **security}
         if security.get("allowPrivilegeEscalation") is not False or not run_as.get("seccompProfile"):
             wrong.append(f"{name}: may get more privileges, or has no seccomp profile")
-        if document["metadata"]["name"] == "worker-exec" and name.startswith("sandbox-"):
+        if document["metadata"]["name"].endswith("worker-exec") and name.startswith("sandbox-"):
             # The Pod Security Standard `baseline` allows these capabilities.
             if security.get("capabilities") != {"drop": ["ALL"], "add": ["SETUID", "SETGID"]}:
                 wrong.append(f"{name}: other capabilities than SETUID and SETGID")
@@ -178,7 +181,7 @@ def policy(document):
         if security.get("capabilities") != {"drop": ["ALL"]} or not run_as.get("runAsUser"):
             wrong.append(f"{name}: not `restricted`")
         for probe in ("startupProbe", "livenessProbe", "readinessProbe"):
-            if probe not in container and document["kind"] != "Pod":
+            if probe not in container and container in pod["containers"] and not is_idle:
                 wrong.append(f"{name}: no {probe}")
     return wrong
 
@@ -192,6 +195,8 @@ def newest():
 versions, wrong, documents = sys.argv[1:] or newest(), [], 0
 everything = {overlay: build(HERE / "overlays" / overlay) for overlay in OVERLAYS}
 everything["files.yaml"] = list(yaml.safe_load_all((HERE / "input/files.yaml").read_text()))
+everything["chart"] = chart.render(chart.EVERYTHING)
+everything["chart with existing parts"] = chart.render(chart.EXISTING)
 for overlay, built in everything.items():
     documents += len(built)
     for document in built:
@@ -207,6 +212,6 @@ for overlay, built in everything.items():
         wrong += [f"{place}: {problem}" for problem in policy(document)]
     if overlay in OVERLAYS:
         wrong += [f"{overlay}: {problem}" for problem in references(built)]
-print(f"{documents} documents of {', '.join(OVERLAYS)} against Kubernetes {', '.join(versions)}: {len(wrong)} wrong")
+print(f"{documents} documents of {', '.join(everything)} against Kubernetes {', '.join(versions)}: {len(wrong)} wrong")
 print("\n".join(wrong), file=sys.stderr)
 sys.exit(bool(wrong))

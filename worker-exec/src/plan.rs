@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use assemble::AssembleSettings;
+use prometheus::Registry;
 use queue::{
     consume::Route,
     standing::{Follower, Resources},
@@ -69,16 +70,27 @@ impl ExecutionPlan {
 pub(crate) struct Sandboxes {
     pub executor: Arc<Executor>,
     pub settings: ExecSettings,
-    pub metrics: CheckMetrics,
 }
 
 impl Resources for Sandboxes {
     type Stage = ExecWorker;
+    type Metrics = CheckMetrics;
     const PROGRAM: &str = "worker-exec";
     const REPORT: RecordType = RecordType::ExecReport;
     const ANSWERS_REQUESTS: bool = true;
 
-    async fn follow(&self, plan: Option<&Plan>, _is_examiner: bool) -> Result<Follower<ExecWorker>, Failure> {
+    fn run_metrics(&self, registry: &Registry) -> prometheus::Result<CheckMetrics> {
+        let metrics = CheckMetrics::unregistered()?;
+        runtime::telemetry::register(registry, metrics.collectors())?;
+        Ok(metrics)
+    }
+
+    async fn follow(
+        &self,
+        plan: Option<&Plan>,
+        _is_examiner: bool,
+        metrics: &CheckMetrics,
+    ) -> Result<Follower<ExecWorker>, Failure> {
         let plan = match plan {
             Some(plan) => ExecutionPlan::deserialize(&plan.execution)?,
             None => ExecutionPlan::draft(&self.settings, &AssembleSettings::default())?,
@@ -98,7 +110,7 @@ impl Resources for Sandboxes {
         let executor = Arc::new(self.executor.narrowed(&settings));
         // A plan must not name a file of this machine.
         let samples = SampleSettings::Own(Box::new(AssembleSettings { wording: None, ..plan.samples }));
-        let stage = Arc::new(ExecWorker::new(&executor, samples, self.metrics.clone()));
+        let stage = Arc::new(ExecWorker::new(&executor, samples, metrics.clone()));
         Ok(Follower { stage, route: Route::EXECUTE, concurrency: executor.concurrency(), offer: json!(python) })
     }
 }

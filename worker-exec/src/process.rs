@@ -34,16 +34,16 @@ async fn work(worker: WorkerProcess) -> Result<(), Failure> {
     let settings = settings.under(worker.settings::<ProfileArg>()?.profile);
     let settings = settings.with_imports(&worker.settings::<ImportsArg>()?.imports);
     let executor = Arc::new(worker.start(|| Executor::start(&settings)).await?);
-    let metrics = CheckMetrics::unregistered()?;
     worker.register(executor.metrics().collectors())?;
-    worker.register(metrics.collectors())?;
     let worked = if worker.own_run().is_some() {
+        let metrics = CheckMetrics::unregistered()?;
+        worker.register(metrics.collectors())?;
         let stage = Arc::new(ExecWorker::new(&executor, SampleSettings::OfSink(worker.sink_settings.clone()), metrics));
         let identity =
             vec![settings.identity(), json!({ "imports": settings.imports, "python": executor.info().python })];
         worker.consume((stage, identity), Route::EXECUTE, executor.concurrency(), worker.stop.clone(), || None).await
     } else {
-        let sandboxes = Sandboxes { executor: Arc::clone(&executor), settings, metrics };
+        let sandboxes = Sandboxes { executor: Arc::clone(&executor), settings };
         worker.stand(sandboxes, &["mutants", "stability"]).await
     };
     executor.shutdown().await;

@@ -51,7 +51,7 @@ async fn work(worker: WorkerProcess) -> Result<(), Failure> {
     let metrics = Metrics::unregistered()?;
     worker.register(metrics.collectors())?;
     let Some(run) = worker.own_run() else {
-        return worker.stand(Servers::new(settings, metrics)?, &PLANNED_FLAGS).await;
+        return worker.stand(Servers::new(settings, metrics.client)?, &PLANNED_FLAGS).await;
     };
     let budget = settings.budget(Usage::default())?;
     let writer = worker.start(|| Writer::start_with_metrics(&settings, budget.clone(), metrics.clone())).await?;

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use llm::budget::Usage;
+use prometheus::Registry;
 use queue::{
     consume::Route,
     standing::{Follower, Resources},
@@ -52,11 +53,12 @@ pub(crate) const PLANNED_FLAGS: [&str; 20] = [
 /// The resources of a standing worker-llm.
 pub(crate) struct Servers {
     settings: WriterSettings,
-    metrics: Metrics,
+    /// Only its metrics of the servers are used.
+    metrics: llm::Metrics,
 }
 
 impl Servers {
-    pub fn new(mut settings: WriterSettings, metrics: Metrics) -> Result<Self, Failure> {
+    pub fn new(mut settings: WriterSettings, metrics: llm::Metrics) -> Result<Self, Failure> {
         settings.check()?;
         let models = settings.own_models.iter_mut().map(|(_, llm)| llm).chain([&mut settings.llm]);
         for (group, llm) in models.enumerate() {
@@ -79,11 +81,24 @@ fn other_model(own: &str, wanted: &str, role: Role) -> Failure {
 
 impl Resources for Servers {
     type Stage = LlmWorker;
+    type Metrics = Metrics;
     const PROGRAM: &str = "worker-llm";
     const REPORT: RecordType = RecordType::LlmReport;
     const ANSWERS_REQUESTS: bool = false;
 
-    async fn follow(&self, plan: Option<&Plan>, is_examiner: bool) -> Result<Follower<LlmWorker>, Failure> {
+    fn run_metrics(&self, registry: &Registry) -> prometheus::Result<Metrics> {
+        let mut metrics = Metrics::unregistered()?;
+        runtime::telemetry::register(registry, metrics.collectors())?;
+        metrics.client.share_servers_with(&self.metrics);
+        Ok(metrics)
+    }
+
+    async fn follow(
+        &self,
+        plan: Option<&Plan>,
+        is_examiner: bool,
+        metrics: &Metrics,
+    ) -> Result<Follower<LlmWorker>, Failure> {
         let plan = plan.ok_or_else(|| Failure::Usage("the run has no plan".into()))?;
         let plan = WritingPlan::deserialize(&plan.writing)?;
         let settings = plan.on(&self.settings);
@@ -95,7 +110,7 @@ impl Resources for Servers {
             }
         }
         let budget = settings.budget(Usage::default())?;
-        let writer = Writer::start_with_metrics(&settings, budget, self.metrics.clone()).await?;
+        let writer = Writer::start_with_metrics(&settings, budget, metrics.clone()).await?;
         let mut offer = Offer::default();
         for role in self.roles() {
             let name = writer.model(role).map_or("builtin", ModelWriter::model);

@@ -58,5 +58,10 @@ fn is_in_use_elsewhere(claim: &Claim, folder: &Path) -> bool {
     let other = job_folder(&claim.work_folder);
     other.canonicalize().ok() != job_folder(folder).canonicalize().ok()
         && start_of(&claim.work_folder).as_ref() == Some(&claim.start)
-        && matches!(LockFile::take(&other.join("lock")), Err(TryLockError::WouldBlock))
+        && is_locked(&other)
+}
+
+pub fn is_locked(folder: &Path) -> bool {
+    let lock = folder.join("lock");
+    lock.exists() && matches!(LockFile::take(&lock), Err(TryLockError::WouldBlock))
 }

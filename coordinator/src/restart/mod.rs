@@ -22,6 +22,7 @@ mod work_folder;
 use std::{
     fs,
     path::{Path, PathBuf},
+    time::Duration,
 };
 
 use collect::Division;
@@ -29,7 +30,7 @@ use runtime::{
     error::Failure,
     lock_file::{LockFile, local_lock_option},
     manifest::Identity,
-    output_folder::{Command, OutputFolder, is_unfinished, saved_identity},
+    output_folder::{Command, OutputFolder, is_unfinished, saved_identity, state_file},
     saved_state::{self, lock_folder, with_advice},
 };
 
@@ -117,6 +118,17 @@ impl Places {
     pub async fn restore(&self, shards: &mut Shards) -> Result<(), Failure> {
         let (Some(remote), Some(found)) = (&self.destination.remote, &self.found) else { return Ok(()) };
         work_folder::restore(shards, remote, found).await.map_err(|error| unavailable(remote, error))
+    }
+}
+
+/// Waits while another process works in `folder`. A scheduler may start a process before the one that it replaces has ended.
+pub async fn wait_until_free(folder: &Path, timeout_s: u64) {
+    let is_used = || found::is_locked(&job_folder(folder)) || found::is_locked(&state_file(folder, ""));
+    if is_used() {
+        tracing::warn!("another process works in {}; waiting up to {timeout_s} s for its end", folder.display());
+    }
+    for _ in (0..timeout_s).take_while(|_| is_used()) {
+        tokio::time::sleep(Duration::from_secs(1)).await;
     }
 }
 

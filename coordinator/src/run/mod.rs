@@ -45,7 +45,7 @@ use crate::{
     finish::FinishedRun,
     identity::{self, SharedSettings},
     part::Part,
-    restart::Places,
+    restart::{self, Places},
     resume::Corpus,
     sink::{
         monitor::RunMonitor,
@@ -134,6 +134,10 @@ impl RunArgs {
             return print(&text);
         }
         let folder = self.folder(part);
+        if let Some(broker) = self.broker()? {
+            let waiting = restart::wait_until_free(&folder, broker.startup_wait);
+            context.stop.run_until_cancelled(waiting).await.ok_or(Failure::Interrupted)?;
+        }
         let job = PartJob::begin(&self.parts, &self.out, &folder).await?;
         let places = Places::open(&self.out, folder, part, Command::Run).await?;
         let result = self.run_all(&places, &job, context).await;

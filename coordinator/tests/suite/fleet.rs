@@ -12,6 +12,15 @@ use crate::{
 
 const DEADLINE: Duration = Duration::from_secs(900);
 
+/// The metrics of the process at this address.
+pub fn scrape(address: &str) -> String {
+    let mut answer = String::new();
+    let mut connection = std::net::TcpStream::connect(address).expect("the process serves metrics");
+    connection.write_all(b"GET /metrics HTTP/1.0\r\n\r\n").expect("a request");
+    connection.read_to_string(&mut answer).expect("an answer");
+    answer
+}
+
 #[test]
 fn a_worker_can_be_stopped_while_it_starts() {
     let no_broker = ["--run", "early", "--amqp-url", "amqp://127.0.0.1:1/%2f", "--startup-wait", "60"];
@@ -51,10 +60,7 @@ fn the_status_says_what_keeps_a_run_from_going_on() {
     ];
     wait_until("the status names both problems", DEADLINE, || problems() == expected);
     // The alert for this is LlmAllDown.
-    let mut answer = String::new();
-    let mut connection = std::net::TcpStream::connect(&metrics).expect("the worker serves metrics");
-    connection.write_all(b"GET /metrics HTTP/1.0\r\n\r\n").expect("a request");
-    connection.read_to_string(&mut answer).expect("an answer");
+    let answer = scrape(&metrics);
     let resting = format!("case2code_llm_resting{{endpoint=\"{llm}\",run=\"stuck\"}} 1");
     assert!(answer.contains(&resting), "{answer}");
 }

@@ -239,3 +239,35 @@ fn workers_with_a_run_share_one_review_test() {
     }
     assert!(tests[0] > 0 && tests[0] == tests[1], "{tests:?}");
 }
+
+#[test]
+fn a_worker_counts_each_run_under_its_name() {
+    let fleet = Fleet::with_functions(3);
+    let address = format!("127.0.0.1:{}", crate::broker::free_port());
+    let _workers = [fleet.llm_worker(&format!("--metrics-addr {address}")), fleet.worker("worker-exec", "")];
+    for count in [2, 3] {
+        let flags = format!("--run r{count} --out r{count} --max-functions {count} {ONE_REQUEST_EACH}");
+        fleet.expect_exit(0, &format!("run corpus --fleet {flags}"));
+        let metrics = crate::fleet::scrape(&address);
+        let records = format!("case2code_stage_received_total{{stage=\"write-inputs\",run=\"r{count}\"}} {count}\n");
+        let tokens = format!("{{kind=\"completion\",step=\"inputs\",run=\"r{count}\"}} {}\n", 900 * count);
+        let health = format!("case2code_llm_resting{{endpoint=\"{}\",run=\"_standing\"}} 0", fleet.scene.url);
+        assert!([records, tokens, health].iter().all(|series| metrics.contains(series)), "{metrics}");
+        assert_eq!(metrics.matches("# TYPE case2code_process_info").count(), 1);
+    }
+}
+
+#[test]
+fn a_coordinator_waits_for_the_one_that_it_replaces() {
+    let fleet = Fleet::with_functions(2);
+    let line = "run corpus --fleet --run replaced --out out --writer builtin --startup-wait 600";
+    let old = fleet.start(line);
+    fleet.wait_for_status("", "replaced");
+    let log = fleet.scene.path().join("log");
+    let mut replacement = command(fleet.scene.path(), &fleet.line(line));
+    let mut new = Running(replacement.stderr(fs::File::create(&log).expect("a file")).spawn().expect("it starts"));
+    wait_until("it waits", DEADLINE, || fs::read_to_string(&log).is_ok_and(|said| said.contains("for its end")));
+    drop(old);
+    let _workers = [fleet.llm_worker(""), fleet.worker("worker-exec", "")];
+    assert_eq!(new.wait(DEADLINE), Some(0));
+}

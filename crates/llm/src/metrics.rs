@@ -137,6 +137,13 @@ impl Metrics {
         })
     }
 
+    /// From now on, the load and the health of the servers are shown in `shared` instead.
+    pub fn share_servers_with(&mut self, shared: &Self) {
+        self.in_flight = shared.in_flight.clone();
+        self.limit = shared.limit.clone();
+        self.resting = shared.resting.clone();
+    }
+
     /// Whether a server has a request, or has asked for a pause.
     pub fn is_waiting(&self) -> bool {
         let families = [&self.in_flight, &self.resting].into_iter().flat_map(prometheus::core::Collector::collect);

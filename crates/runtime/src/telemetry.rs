@@ -1,16 +1,18 @@
 //! Logs on stderr, and an HTTP server for `/metrics`, `/livez` and `/readyz` if `--metrics-addr` is set.
 
 use std::{
+    collections::BTreeMap,
     io::{IsTerminal, Read, Write},
     net::{SocketAddr, TcpListener, TcpStream},
     process::ExitCode,
-    sync::{Arc, Mutex, PoisonError},
+    sync::{Arc, Mutex, PoisonError, Weak},
     time::{Duration, Instant},
 };
 
 use axum::{Router, http::StatusCode, routing::get};
 use prometheus::{
     IntGauge, IntGaugeVec, Opts, Registry, TextEncoder, core::Collector, process_collector::ProcessCollector,
+    proto::MetricFamily,
 };
 
 use tokio::sync::watch;
@@ -87,6 +89,8 @@ type Condition = Box<dyn Fn() -> bool + Send>;
 pub struct Telemetry {
     /// All metrics of the process.
     pub registry: Registry,
+    /// The metrics of the runs that a standing worker serves.
+    runs: Arc<Mutex<Vec<Weak<Registry>>>>,
     is_ready: Arc<Mutex<Condition>>,
     problems: IntGauge,
     /// When the metrics were fetched the last time, and the time before.
@@ -108,23 +112,50 @@ pub fn process_problems() -> prometheus::Result<IntGauge> {
     )
 }
 
+fn new_registry(name: &str, run: Option<&str>) -> prometheus::Result<Registry> {
+    let labels = run.map(|run| [("run".to_owned(), run.to_owned())].into_iter().collect());
+    let registry = Registry::new_custom(None, labels)?;
+    let info = process_info()?;
+    info.with_label_values(&[name, env!("CARGO_PKG_VERSION")]).set(1);
+    registry.register(Box::new(info))?;
+    Ok(registry)
+}
+
 impl Telemetry {
     /// Creates the metrics of the process `name`. If it works for a run, all metrics get the label `run`.
     pub fn of(name: &str, run: Option<&str>) -> anyhow::Result<Self> {
-        let labels = run.map(|run| [("run".to_owned(), run.to_owned())].into_iter().collect());
-        let registry = Registry::new_custom(None, labels)?;
-        let info = process_info()?;
-        info.with_label_values(&[name, env!("CARGO_PKG_VERSION")]).set(1);
-        registry.register(Box::new(info))?;
+        let registry = new_registry(name, run)?;
         registry.register(Box::new(ProcessCollector::for_self()))?;
         let problems = process_problems()?;
         registry.register(Box::new(problems.clone()))?;
         Ok(Self {
             registry,
+            runs: Arc::default(),
             is_ready: Arc::new(Mutex::new(Box::new(|| false))),
             problems,
             scrapes: watch::Sender::default(),
         })
+    }
+
+    /// Makes a registry for the work of the process `name` on one run. It is served until it is dropped.
+    pub fn add_run(&self, name: &str, run: &str) -> prometheus::Result<Arc<Registry>> {
+        let registry = Arc::new(new_registry(name, Some(run))?);
+        let mut runs = self.runs.lock().unwrap_or_else(PoisonError::into_inner);
+        runs.retain(|registry| registry.strong_count() > 0);
+        runs.push(Arc::downgrade(&registry));
+        Ok(registry)
+    }
+
+    /// The text format needs all series of a metric in one place.
+    fn gather(&self) -> Vec<MetricFamily> {
+        let runs = self.runs.lock().unwrap_or_else(PoisonError::into_inner);
+        let of_runs = runs.iter().filter_map(Weak::upgrade).flat_map(|registry| registry.gather());
+        let mut families = BTreeMap::<String, MetricFamily>::new();
+        for mut family in self.registry.gather().into_iter().chain(of_runs) {
+            let series = family.take_metric();
+            families.entry(family.name().to_owned()).or_insert(family).mut_metric().extend(series);
+        }
+        families.into_values().collect()
     }
 
     /// From now on `/readyz` reports the process as ready whenever `condition` is true. Replaces an earlier condition.
@@ -150,12 +181,12 @@ impl Telemetry {
             tokio::net::TcpListener::from_std(listener)
         };
         let listener = listen().map_err(|error| Failure::Usage(format!("--metrics-addr {address}: {error}")))?;
-        let (registry, is_ready) = (self.registry.clone(), Arc::clone(&self.is_ready));
+        let (telemetry, is_ready) = (self.clone(), Arc::clone(&self.is_ready));
         let (problems, scrapes) = (self.problems.clone(), self.scrapes.clone());
         let metrics = move || {
             problems.set(repeated_errors::current().len() as i64);
             scrapes.send_modify(|times| *times = [Some(Instant::now()), times[0]]);
-            let text = TextEncoder::new().encode_to_string(&registry.gather());
+            let text = TextEncoder::new().encode_to_string(&telemetry.gather());
             async move { text.map_err(|error| (StatusCode::INTERNAL_SERVER_ERROR, error.to_string())) }
         };
         let readyz = move || {

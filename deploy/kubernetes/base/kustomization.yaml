@@ -8,7 +8,18 @@ labels:
 resources: [../../rabbitmq, namespace.yaml, submit.yaml, sink.yaml, worker-llm.yaml, worker-exec.yaml, serve.yaml, network.yaml]
 patches:
   - path: pod.yaml
-    target: {labelSelector: "app in (submit, sink, worker-llm, worker-exec, serve)"}
+    target: {labelSelector: "app in (submit, sink)"}
+  - target: {kind: NetworkPolicy, name: broker}
+    patch: |
+      - op: add
+        path: /spec/ingress/1
+        value:
+          from: [{namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: keda}}}]
+          ports: [{protocol: TCP, port: 15672}]
+      # The nodes of a broker talk to each other, and find each other through the API server.
+      - {op: add, path: /spec/ingress/-, value: {from: [{podSelector: {matchLabels: {app.kubernetes.io/name: rabbitmq}}}]}}
+      - {op: add, path: /spec/egress/0, value: {to: [{podSelector: {matchLabels: {app.kubernetes.io/name: rabbitmq}}}]}}
+      - {op: add, path: /spec/egress/2, value: {ports: [{protocol: TCP, port: 443}, {protocol: TCP, port: 6443}]}}
 configMapGenerator:
   - name: case2code
     literals:

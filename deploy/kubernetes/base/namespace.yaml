@@ -10,3 +10,11 @@ metadata:
 apiVersion: v1
 kind: ServiceAccount
 metadata: {name: storage}
+---
+# Forbids all connections that network.yaml does not list.
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata: {name: default-deny}
+spec:
+  podSelector: {}
+  policyTypes: [Ingress, Egress]

@@ -1,25 +1,59 @@
-# One worker keeps two or three LLM servers busy. For more servers, raise `replicas`. More workers do not make a server
-# faster.
+# Written by deploy/generate.py from the chart; do not edit.
 apiVersion: apps/v1
 kind: Deployment
-metadata: {name: worker-llm, labels: {app: worker-llm}}
+metadata:
+  name: worker-llm
+  namespace: case2code
+  labels: {app: worker-llm}
 spec:
   replicas: 1
-  strategy: {rollingUpdate: {maxSurge: 0, maxUnavailable: 25%}} # old pods go first, because the nodes may be full
-  selector: {matchLabels: {app: worker-llm}}
+  strategy:
+    rollingUpdate: {maxSurge: 0, maxUnavailable: 25%}
+  selector:
+    matchLabels: {app: worker-llm}
   template:
-    metadata: {labels: {app: worker-llm}}
+    metadata:
+      labels: {app: worker-llm}
     spec:
+      terminationGracePeriodSeconds: 60
+      automountServiceAccountToken: false
+      enableServiceLinks: false
+      securityContext:
+        runAsNonRoot: true
+        runAsUser: 10001
+        runAsGroup: 10001
+        seccompProfile: {type: RuntimeDefault}
       containers:
-        - name: case2code
-          image: case2code/worker-llm:0.8.0
-          envFrom:
-            - configMapRef: {name: case2code}
-            - configMapRef: {name: llm}
-            - secretRef: {name: llm, optional: true} # OPENAI_API_KEY, and the keys of roles
-          env:
-            - name: AMQP_URL
-              valueFrom: {secretKeyRef: {name: broker, key: AMQP_URL}}
-          resources:
-            requests: {cpu: 250m, memory: 256Mi}
-            limits: {cpu: "2", memory: 1Gi}
+      - name: case2code
+        image: case2code/worker-llm:0.8.0
+        ports:
+        - {name: metrics, containerPort: 9090}
+        startupProbe:
+          httpGet: {path: /livez, port: metrics}
+          periodSeconds: 2
+          failureThreshold: 30
+        livenessProbe:
+          httpGet: {path: /livez, port: metrics}
+          periodSeconds: 10
+          timeoutSeconds: 5
+          failureThreshold: 6
+        readinessProbe:
+          httpGet: {path: /readyz, port: metrics}
+          periodSeconds: 5
+          timeoutSeconds: 5
+        securityContext:
+          allowPrivilegeEscalation: false
+          readOnlyRootFilesystem: true
+          capabilities:
+            drop: [ALL]
+        resources:
+          limits: {cpu: '2', memory: 1Gi}
+          requests: {cpu: 250m, memory: 256Mi}
+        env:
+        - name: AMQP_URL
+          valueFrom:
+            secretKeyRef: {name: broker, key: AMQP_URL}
+        envFrom:
+        - configMapRef: {name: case2code}
+        - configMapRef: {name: llm}
+        - secretRef: {name: llm, optional: true}

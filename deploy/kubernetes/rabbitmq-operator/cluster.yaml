@@ -57,3 +57,13 @@ metadata: {name: rabbitmq, namespace: case2code}
 spec:
   maxUnavailable: 1 # two of three nodes must keep running
   selector: {matchLabels: {app.kubernetes.io/name: rabbitmq}}
+---
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata: {name: from-operator, namespace: case2code}
+spec:
+  podSelector: {matchLabels: {app.kubernetes.io/name: rabbitmq}}
+  policyTypes: [Ingress]
+  ingress:
+    - from: [{namespaceSelector: {}, podSelector: {matchLabels: {app.kubernetes.io/component: rabbitmq-operator}}}]
+      ports: [{protocol: TCP, port: 15672}, {protocol: TCP, port: 15671}]

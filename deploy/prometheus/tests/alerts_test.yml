@@ -144,7 +144,7 @@ tests:
       - eval_time: 8m
         alertname: DeadLetters
         exp_alerts:
-          - exp_labels: {severity: ticket, queue: demo.dead}
+          - exp_labels: {severity: ticket, run: demo, queue: demo.dead}
             exp_annotations:
               summary: "2 messages in demo.dead that nobody could attribute"
               runbook: docs/fleet.md#alerts

@@ -23,7 +23,7 @@ pub struct FleetArgs {
     /// Name of the run in `status` and in metrics [default: the last name in --out, and a hash of its path]
     #[arg(id = "run_name", long = "run", value_name = "NAME")]
     name: Option<String>,
-    /// Seconds to wait at the start for the broker, and for workers that can serve the run
+    /// Seconds to wait at the start for the broker, for workers that can serve the run, and for its earlier coordinator to end
     #[arg(long, default_value_t = 30)]
     startup_wait: u64,
 }
@@ -37,7 +37,12 @@ impl FleetArgs {
         let name = self.name.clone().or_else(|| Cursor::saved_name(folder)).map_or_else(|| name_of(out), Ok)?;
         let whole = BrokerSettings::new(self.amqp_url.clone(), &name, self.startup_wait);
         whole.run_name()?;
-        Ok(Some(BrokerSettings { parts: part.count as u32, part: Some(part.number as u32), ..whole }))
+        Ok(Some(BrokerSettings {
+            parts: part.count as u32,
+            part: Some(part.number as u32),
+            waits_for_lock: true,
+            ..whole
+        }))
     }
 }
 

@@ -152,6 +152,9 @@ impl RabbitQueue {
         while let Err(error) = first.get().await {
             let timeout = match error {
                 QueueError::Unavailable(_) => Duration::from_secs(settings.startup_wait),
+                QueueError::Taken(_) if settings.waits_for_lock => {
+                    LOCK_TIMEOUT.max(Duration::from_secs(settings.startup_wait))
+                }
                 QueueError::Taken(_) => LOCK_TIMEOUT,
                 QueueError::Refused(_) | QueueError::Unknown(_) => Duration::ZERO,
             };

@@ -6,6 +6,7 @@ use std::{
     time::Duration,
 };
 
+use prometheus::Registry;
 use records::{
     RecordType,
     fleet::{Announcement, Plan, Report, WorkerState},
@@ -17,10 +18,10 @@ use tokio::{
     time::{sleep, timeout},
 };
 
-use super::run_queue::RunQueue;
+use super::{run_metrics::RunMetrics, run_queue::RunQueue};
 use crate::{
     RETRY_PAUSE,
-    consume::{Route, Shares, StageMetrics, consume_share},
+    consume::{Route, Shares, consume_share},
     rabbitmq::{BrokerSettings, RabbitQueue, metrics::BrokerMetrics, topology::Topology},
     stage::Stage,
 };
@@ -34,6 +35,8 @@ const REFUSAL_PAUSE: Duration = Duration::from_secs(30);
 pub trait Resources: Send + Sync + 'static {
     /// The stage that works with them.
     type Stage: Stage;
+    /// What that stage counts for each run.
+    type Metrics: Send + Sync;
     /// The name of the program.
     const PROGRAM: &str;
     /// The type of its reports.
@@ -41,11 +44,15 @@ pub trait Resources: Send + Sync + 'static {
     /// Whether it serves announcements without a plan.
     const ANSWERS_REQUESTS: bool;
 
+    /// Creates and registers the metrics of one run.
+    fn run_metrics(&self, registry: &Registry) -> prometheus::Result<Self::Metrics>;
+
     /// Makes a stage that follows the plan. The error says why that is not possible.
     fn follow(
         &self,
         plan: Option<&Plan>,
         is_examiner: bool,
+        metrics: &Self::Metrics,
     ) -> impl Future<Output = Result<Follower<Self::Stage>, Failure>> + Send;
 
     /// Adds what only this kind of stage knows to a report.
@@ -70,7 +77,6 @@ pub(super) struct Worker<R> {
     pub id: String,
     pub amqp_url: String,
     pub shares: Shares,
-    pub stage_metrics: StageMetrics,
     pub broker_metrics: BrokerMetrics,
 }
 
@@ -80,6 +86,7 @@ struct Progress<R: Resources> {
     head: Report,
     state: watch::Sender<WorkerState>,
     follower: OnceLock<Follower<R::Stage>>,
+    metrics: Arc<RunMetrics<R::Metrics>>,
 }
 
 impl<R: Resources> Progress<R> {
@@ -117,7 +124,13 @@ impl<R: Resources> Progress<R> {
 
 impl<R: Resources> Worker<R> {
     /// Serves a run until `end` is cancelled.
-    pub async fn serve(self: Arc<Self>, run: Announcement, assignment: String, end: CancellationToken) {
+    pub async fn serve(
+        self: Arc<Self>,
+        run: Announcement,
+        assignment: String,
+        metrics: Arc<RunMetrics<R::Metrics>>,
+        end: CancellationToken,
+    ) {
         let Some(queue) = end.run_until_cancelled(self.connect(&run.name)).await else { return };
         let head = Report {
             worker: self.id.clone(),
@@ -126,7 +139,8 @@ impl<R: Resources> Worker<R> {
             plan_id: run.plan_id.clone(),
             ..Report::default()
         };
-        let progress = Arc::new(Progress::<R> { head, state: watch::Sender::default(), follower: OnceLock::new() });
+        let progress =
+            Arc::new(Progress::<R> { head, state: watch::Sender::default(), follower: OnceLock::new(), metrics });
         let reported = Arc::clone(&progress);
         let run_queue = RunQueue::new(queue.clone(), &run, R::REPORT, move || reported.report());
         tokio::select! {
@@ -137,6 +151,7 @@ impl<R: Resources> Worker<R> {
         progress.state.send_replace(WorkerState::Gone);
         let _ = timeout(REPORT_INTERVAL, run_queue.report()).await;
         queue.close().await;
+        tokio::spawn(Arc::clone(&progress.metrics).linger());
     }
 
     async fn work(&self, run: &Announcement, progress: &Progress<R>, queue: &RunQueue, end: &CancellationToken) {
@@ -148,18 +163,19 @@ impl<R: Resources> Worker<R> {
         }
         tracing::info!(run = run.name, concurrency, "working");
         let share = self.shares.add(&run.run);
-        let metrics = self.stage_metrics.clone();
+        let metrics = progress.metrics.stage.clone();
         consume_share(Arc::clone(stage), queue.clone(), *route, *concurrency, metrics, share, end.clone()).await;
     }
 
     async fn wait_until_able(&self, run: &Announcement, progress: &Progress<R>) -> Follower<R::Stage> {
         let log_throttle = LogThrottle::default();
+        let is_examiner = run.examiner.as_ref() == Some(&self.id);
         loop {
             let failure = match &run.plan {
                 Some(plan) if plan.version != VERSION => {
                     Failure::Usage(format!("it has version {VERSION}, but the run needs {}", plan.version))
                 }
-                plan => match self.resources.follow(plan.as_ref(), run.examiner.as_ref() == Some(&self.id)).await {
+                plan => match self.resources.follow(plan.as_ref(), is_examiner, &progress.metrics.own).await {
                     Ok(follower) => return follower,
                     Err(failure) => failure,
                 },

@@ -2,8 +2,10 @@
 //!
 //! - `assignment`: the work for one announcement
 //! - `run_queue`: its messages and its reports
+//! - `run_metrics`: its metrics
 
 mod assignment;
+mod run_metrics;
 mod run_queue;
 
 use std::{
@@ -22,10 +24,10 @@ use runtime::{
 use tokio::sync::watch;
 use tokio_util::{sync::DropGuard, task::TaskTracker};
 
-use self::assignment::Worker;
 pub use self::assignment::{Follower, REPORT_INTERVAL, Resources};
+use self::{assignment::Worker, run_metrics::MetricsByRun};
 use crate::{
-    consume::{Shares, StageMetrics},
+    consume::Shares,
     rabbitmq::{
         self, BrokerSettings,
         announcements::{Announcements, LiveRuns},
@@ -33,7 +35,7 @@ use crate::{
     },
 };
 
-/// The label `run` in the metrics of a standing worker. No run has such a name.
+/// The label `run` in those metrics of a standing worker that concern all runs. No run has such a name.
 pub const RUN_LABEL: &str = "_standing";
 
 /// A text that no other call in any process returns.
@@ -54,7 +56,6 @@ pub(crate) async fn serve<R: Resources>(
         id: unique_id(),
         amqp_url: broker.amqp_url.clone(),
         shares: Shares::default(),
-        stage_metrics: StageMetrics::register(&telemetry.registry)?,
         broker_metrics: BrokerMetrics::unregistered()?,
     });
     register(&telemetry.registry, worker.broker_metrics.collectors())?;
@@ -66,21 +67,24 @@ pub(crate) async fn serve<R: Resources>(
     let tasks = TaskTracker::new();
     let assign = async {
         let mut assigned: BTreeMap<String, (Announcement, DropGuard)> = BTreeMap::new();
+        let mut by_run = MetricsByRun::new(telemetry, R::PROGRAM);
         while stop.run_until_cancelled(changes.changed()).await.is_some() {
             let mut runs = changes.borrow_and_update().clone();
             runs.retain(|_, run| run.plan.is_some() || R::ANSWERS_REQUESTS);
             assigned.retain(|name, (run, _)| runs.get(name) == Some(run));
             for (name, run) in runs {
+                let metrics = by_run.get(&run.run, |registry| worker.resources.run_metrics(registry))?;
                 assigned.entry(name).or_insert_with(|| {
                     let end = stop.child_token();
-                    tasks.spawn(Arc::clone(&worker).serve(run.clone(), unique_id(), end.clone()));
+                    tasks.spawn(Arc::clone(&worker).serve(run.clone(), unique_id(), metrics, end.clone()));
                     (run, end.drop_guard())
                 });
             }
         }
+        Ok::<_, Failure>(())
     };
     tokio::select! {
-        () = assign => {}
+        result = assign => result?,
         never = announcements.keep_reading(&live) => match never {},
     }
     tasks.close();
