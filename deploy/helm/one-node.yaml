@@ -4,4 +4,4 @@ jobs: {resources: &small {requests: {cpu: 50m, memory: 256Mi}}}
 workerLlm: {resources: *small}
 workerExec: {resources: *small, sandboxCpu: 100m}
 serve: {resources: *small}
-broker: {resources: *small, size: 5Gi} # it accepts no messages below 2 GB of free space
+broker: {resources: *small, size: 5Gi}

@@ -51,6 +51,7 @@ jobs:
   volumes: []
   volumeMounts: []
   initContainers: []
+  podAnnotations: {} # such as karpenter.sh/do-not-disrupt
   retries: 6 # after crashes and outages
   resources:
     requests: {cpu: 500m, memory: 1Gi}
@@ -82,8 +83,9 @@ workerExec:
 broker:
   image: rabbitmq:4.2.5-management
   persistent: true # with false, it needs no StorageClass, and begun functions are paid for again when its pod is lost
-  size: 50Gi
-  resources:
+  size: 50Gi # an upgrade cannot change it; enlarge the claim instead
+  podAnnotations: {}
+  resources: # it holds back publishers at 1200 MB of memory, whatever the limit
     requests: {cpu: 500m, memory: 2Gi}
     limits: {cpu: "2", memory: 2Gi}
   # Your own broker, in place of the chart's. The network policies need its addresses or its pods.

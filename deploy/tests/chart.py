@@ -106,7 +106,10 @@ class Values(unittest.TestCase):
             "runs: {a: {out: /data/a}}": "corpus",
             "runs: {a: {corpus: /data/code, out: /data/../tmp/a}}": "would be lost",
             run_with("") + "volume: {enabled: false}": "would be lost",
-            MODEL + "runs: {a: {corpus: c, out: /data/a}, b: {corpus: c, out: /data/a/}}": "the same `out`",
+            MODEL + "runs: {a: {corpus: /c, out: /data/a}, b: {corpus: /c, out: /data/a/}}": "the same `out`",
+            "runs: {a: {corpus: code, out: /data/a}}": "absolute path",
+            "runs: {a: {corpus: /data/code, out: 's3://a/b', volume: false}}": "on a volume",
+            "broker: {size: 1Gi}": "broker.size",
             run_with("stay: true"): "stay",
             run_with("model: large"): "llm.model",
             run_with("timeout: 3.5"): "workerExec.timeout",
@@ -116,10 +119,11 @@ class Values(unittest.TestCase):
 
     def test_settings_become_flags(self):
         settings = "review: off, n: 2, chat: true, frugal: false, stability: false, max-tokens-total: 30000000"
+        settings += ", price: [0.15, 0.6]"
         run = templates(render(run_with(settings + ", task: [induction, deduction], extra-body: {k: 1}")))["run"]
         flags = "--review=off --n=2 --chat --stability=false --max-tokens-total=30000000 --task=induction"
         flags += ' --task=deduction --extra-body={"k":1} /data/code --out=/data/a --fleet --run=a --startup-wait=600'
-        self.assertCountEqual(run["spec"]["containers"][0]["args"], flags.split())
+        self.assertCountEqual(run["spec"]["containers"][0]["args"], [*flags.split(), "--price=0.15,0.6"])
 
     def test_a_job_is_replaced_only_if_it_changes(self):
         variants = run_with("max-cost: 1"), run_with("max-cost: 1") + "workerExec: {replicas: 9}", run_with("max-cost: 2")

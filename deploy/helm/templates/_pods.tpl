@@ -75,6 +75,9 @@ securityContext: {{ include "case2code.restricted" . }}
 {{- end }}
 {{- range $key, $values := . }}
   {{- $flag := eq $key "false" | ternary "n" $key }}
+  {{- if and (hasSuffix "price" $flag) (kindIs "slice" $values) }}
+    {{- $values = join "," $values }}
+  {{- end }}
   {{- range $value := kindIs "slice" $values | ternary $values (list $values) }}
     {{- if kindIs "string" $value }}
 - {{ printf "--%s=%s" $flag $value | quote }}

@@ -24,7 +24,7 @@ spec:
   template:
     metadata:
       labels: {{ $labels }}
-      annotations: {checksum/config: {{ sha256sum $config | quote }}}
+      annotations: {{ merge (dict "checksum/config" (sha256sum $config)) $own.podAnnotations | toJson }}
     spec:
       {{- include "case2code.pod" (list . $own) | nindent 6 }}
       terminationGracePeriodSeconds: 300

@@ -7,6 +7,9 @@
   {{- fail "give either llm.apiKey or llm.existingSecret" }}
 {{- end }}
 
+{{- if regexMatch "^([0-2](\\.[0-9]+)?G|[12]?[0-9]{1,3}M)" .Values.broker.size }}
+  {{- fail "broker.size must be at least 3Gi, because the broker keeps 2 GB free" }}
+{{- end }}
 {{- $broker := .Values.broker.existing }}
 {{- $policy := .Values.networkPolicy }}
 {{- $hasPlace := or $broker.addresses $broker.podLabels }}
@@ -48,6 +51,13 @@
   {{- end }}
   {{- if not $isKept }}
     {{- fail (printf "runs.%s.out would be lost with its pod: use a bucket, or the volume and a folder below /data" $name) }}
+  {{- end }}
+
+  {{- range kindIs "slice" $run.corpus | ternary $run.corpus (list $run.corpus) }}
+    {{- $hasFiles := or $hasVolume $.Values.jobs.volumeMounts $.Values.jobs.initContainers }}
+    {{- if not (or (contains "://" .) (and $hasFiles (isAbs .))) }}
+      {{- fail (printf "runs.%s.corpus must be a URL, or an absolute path on a volume of the run" $name) }}
+    {{- end }}
   {{- end }}
 
   {{- range list "out" "parts" "part" "run" "fleet" "stay" "work-dir" "amqp-url" "metrics-addr" }}

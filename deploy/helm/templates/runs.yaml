@@ -28,7 +28,7 @@ podFailurePolicy:
 template:
   metadata:
     labels: {app: run, run: {{ quote $name }}, volume: {{ quote $hasVolume }}, {{ include "case2code.labels" $root }} }
-    annotations: {kubectl.kubernetes.io/default-container: case2code}
+    annotations: {{ merge (dict "kubectl.kubernetes.io/default-container" "case2code") $jobs.podAnnotations | toJson }}
   spec:
     restartPolicy: Never
     terminationGracePeriodSeconds: 60
@@ -43,9 +43,10 @@ template:
           - bash
           - -c
           - |
+            shopt -s globstar dotglob
             for path; do
               [[ $path != --* ]] || break
-              if [[ $path != *://* && $path != *[*?[]* && ! -e $path ]]; then
+              if [[ $path != *://* && ! -e $path ]] && ! compgen -G "$path" >/dev/null; then
                 echo "error: the corpus $path does not exist" >&2
                 exit 2
               fi

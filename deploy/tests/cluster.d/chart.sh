@@ -6,7 +6,7 @@ mkdir chart
 cd chart
 ln -s ../deploy deploy
 cp -r "$corpus" corpus
-upgrade() { helm upgrade fleet deploy/helm -n $namespace --reuse-values "$@" >/dev/null; }
+upgrade() { helm upgrade fleet deploy/helm -n $namespace --reset-then-reuse-values "$@" >/dev/null; }
 in_files() { k exec fleet-files-0 -- "$@"; }
 ends_as() { # CONDITION RUN
   k wait job -l "run=$2" --for 'jsonpath={.status.conditions[0].type}' --timeout 20m
@@ -161,7 +161,7 @@ workerLlm: {replicas: 1}
 serve: {enabled: true, replicas: 1}
 runs:
   wrong: {corpus: /data/corpus, out: /data/wrong, settings: {shard-size: many}}
-  missing: {corpus: /data/corpuss, out: /data/missing}
+  missing: {corpus: "/data/corpuss/*.py", out: /data/missing}
   poor:
     corpus: /data/corpus
     out: /data/poor
@@ -173,6 +173,7 @@ test "$(exit_codes wrong), $(exit_codes missing), $(exit_codes poor)" = "2, 2, 5
 logged wrong --shard-size
 logged poor --max-tokens-total
 upgrade --set runs.poor.settings.max-tokens-total=10000000,runs.wrong=null,runs.missing=null
+test -z "$(k get jobs -l run=wrong -o name)"
 ends_as Complete poor
 
 step "rewards"

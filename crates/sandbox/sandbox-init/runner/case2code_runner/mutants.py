@@ -23,6 +23,8 @@ if TYPE_CHECKING:
 
 ORIGINAL = -1  # stands for the unchanged function where the index of a mutant is expected
 STEPS_PER_FRAME = 2000  # Each frame restarts the clock of the time limit.
+SIZED = {list, tuple, set, dict}
+FEW_VALUES, MAX_VALUES = 64, 20_000
 FAILED, TOO_SLOW = "<failed>", "<too slow>"
 
 steps_left: Callable[[Iterator[int]], int] = vars(type(iter(range(1))))["__length_hint__"]
@@ -74,13 +76,20 @@ class Mutants:
             names = self.module_of(ORIGINAL)
             names["_mutant_"], names["_steps_"] = NoMutant() if is_traced else ORIGINAL, steps
             value = names[self.job.function_name](**build(names))
-            result = comparable(value) if steps_left(steps) else TOO_SLOW
+            result = comparable(value) if steps_left(steps) and not is_huge(value) else TOO_SLOW
         except BaseException as error:
             result = describe_error(error)
         left = steps_left(steps)
         self.last_steps = max_steps - left
         self.steps += self.last_steps + self.plan.budget.call_steps + len(result) // 16
         return result if left else TOO_SLOW
+
+
+def is_huge(value: Any) -> bool:
+    """A few steps can build a result whose description takes longer than the time limit, but only on a busy machine."""
+    if type(value) not in SIZED or len(value) < FEW_VALUES:
+        return False
+    return len(value) > MAX_VALUES or sum([len(inner) for inner in value if type(inner) in SIZED]) > MAX_VALUES
 
 
 def describe_error(error: BaseException) -> str:
