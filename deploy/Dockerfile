@@ -45,6 +45,8 @@ STOPSIGNAL SIGTERM
 
 FROM base AS coordinator
 LABEL org.opencontainers.image.title="case2code coordinator"
+# It says which files of a clone are tracked.
+RUN apt-get update && apt-get install -y --no-install-recommends git && rm -r /var/lib/apt/lists/*
 COPY --from=binaries /dist/case2code /usr/local/bin/case2code
 RUN mkdir /data && chown 10001:10001 /data
 USER 10001:10001

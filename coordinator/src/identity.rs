@@ -77,11 +77,19 @@ pub async fn list_inputs(
     // Listing millions of files takes a while, so it runs on its own thread.
     let listed = tokio::task::spawn_blocking(move || {
         let collect = collect.pinned(&arguments, saved.as_ref())?;
-        let (listing, collect) = list_as_saved(&arguments, collect, saved.as_ref())?;
+        let (mut listing, collect) = list_as_saved(&arguments, collect, saved.as_ref())?;
         if saved.is_none() {
             note_many_shards(&listing, &collect, shard_size);
         }
-        let inputs = InputIdentity::of(&spelled_as_saved(arguments, saved.as_ref()), &listing.inputs)?;
+        // A corpus may move, because its files are compared. The run keeps the arguments with which it began.
+        let earlier =
+            saved.as_ref().and_then(input_of).map(|input| Vec::from_iter(input.arguments.iter().map(PathBuf::from)));
+        listing.rename_as(earlier.as_deref().unwrap_or_default(), &arguments);
+        let (mut inputs, digests) = InputIdentity::of(&arguments, &listing.inputs, &collect)?;
+        if let Some(same) = saved.as_ref().and_then(input_of).filter(|earlier| earlier.hash == inputs.hash) {
+            inputs = same;
+        }
+        listing.digests = digests;
         let identity = identity.with(json!({ "inputs": inputs }))?.with(collect.identity_as_saved(saved.as_ref())?)?;
         Ok((listing, identity, collect))
     });
@@ -91,11 +99,9 @@ pub async fn list_inputs(
     Ok((listing, identity))
 }
 
-/// The saved arguments if they name the same paths, as `corpus/` and `./corpus` do.
-fn spelled_as_saved(arguments: Vec<PathBuf>, saved: Option<&Identity>) -> Vec<PathBuf> {
-    let saved = saved.and_then(|saved| Vec::<PathBuf>::deserialize(&saved.settings().get("inputs")?["arguments"]).ok());
-    let absolute = |paths: &[PathBuf]| Vec::from_iter(paths.iter().flat_map(std::path::absolute));
-    saved.filter(|saved| absolute(saved) == absolute(&arguments)).unwrap_or(arguments)
+/// `None` for a run of format 1, and for the output of another command.
+pub fn input_of(identity: &Identity) -> Option<InputIdentity> {
+    InputIdentity::deserialize(identity.settings().get("inputs")?).ok()
 }
 
 /// Lists the files. A run that an older release has begun keeps that release's choice of them.

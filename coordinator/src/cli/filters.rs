@@ -84,7 +84,8 @@ pub(crate) struct CollectArgs {
 impl CollectArgs {
     pub(crate) async fn run(self, context: &Context) -> Result<(), Failure> {
         let seed = self.seed.seed.unwrap_or(0);
-        let settings = CollectSettings { seed, ..self.collect };
+        let mut settings = CollectSettings { seed, ..self.collect };
+        let _snapshots = crate::sink::snapshot::of_excluded(&mut settings)?;
         let is_saved = self.rejected.is_some();
         let work = move || {
             let mut out = BufWriter::new(io::stdout().lock());

@@ -10,10 +10,12 @@
 //! | `--state` of `submit` | by the identity, and by the run's id on the broker |
 //!
 //! - [`decision`]: whether to continue, to make something again, or to refuse
+//! - [`changed_input`]: explains a refusal for other input files
 //! - `found`: reads what the decision needs
 //! - `work_folder`: carries it out
 //! - [`submission`]: the same for `--state`
 
+pub mod changed_input;
 pub mod decision;
 mod found;
 pub mod submission;

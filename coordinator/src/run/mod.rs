@@ -45,11 +45,12 @@ use crate::{
     finish::FinishedRun,
     identity::{self, SharedSettings},
     part::Part,
-    restart::{self, Places},
+    restart::{self, Places, changed_input},
     resume::Corpus,
     sink::{
         monitor::RunMonitor,
         shards::{Shards, StageSettings},
+        snapshot,
     },
     usage::{self, RunUsage},
 };
@@ -127,6 +128,7 @@ impl RunArgs {
             return Err(Failure::Usage("--no-wait needs --batch-dir or --batch".into()));
         }
         let part = self.parts.part()?;
+        let _snapshots = snapshot::of_excluded(&mut self.collect)?;
         if self.dry_run {
             let estimate =
                 move || dry_run::estimate(&self.inputs.paths, &self.collect, &self.writer, self.shared.variants);
@@ -153,13 +155,15 @@ impl RunArgs {
     async fn run_all(&self, places: &Places, job: &PartJob, context: &Context) -> Result<(), Failure> {
         let stop = &context.stop;
         let setup = self.setup(places, job, stop).await?;
-        let Some(folder) = places.resume(Command::Run, &setup.comparable)? else {
+        let resumed = places.resume(Command::Run, &setup.comparable);
+        let Some(folder) = resumed.map_err(|refusal| self.with_changed_files(refusal, &setup, places))? else {
             let metrics = RunMonitor::new(&context.telemetry, Vec::new())?.metrics;
             metrics.show_finished(read_manifest(&places.destination.folder)?);
             return Ok(());
         };
         let Some(corpus) = job.collect(&setup, places, stop).await? else { return Ok(()) };
         let mut shards = Shards::open(folder, self.assemble.clone(), self.stages)?;
+        changed_input::remember(&places.destination.folder, &setup.listing)?;
         usage::note_limits(&places.destination.folder, &self.writer.llm)?;
         if let Some(broker) = &self.broker()? {
             let writer = &self.writer;
@@ -188,6 +192,18 @@ impl RunArgs {
         let shards = pipeline.process(&run, &corpus, shards, &places.destination).await?;
         let usage = models.usage(identity.model.clone().unwrap_or_default(), shards.total().accepted);
         self.finish(&setup, identity, &corpus, usage, shards)
+    }
+
+    fn with_changed_files(&self, refusal: Failure, setup: &Setup, places: &Places) -> Failure {
+        let saved = places.saved_identity().ok().flatten();
+        let describe =
+            |saved| changed_input::describe(&places.destination.folder, &setup.listing, &saved, &setup.identity);
+        match (refusal, saved.and_then(describe)) {
+            (Failure::Usage(text), Some(files)) => {
+                Failure::Usage(text + &files + &changed_input::commands(&self.out, &self.collect.exclude))
+            }
+            (refusal, _) => refusal,
+        }
     }
 
     /// Lists the input, and puts the identity together.

@@ -48,6 +48,18 @@ impl Readable {
     }
 }
 
+/// Lets `--exclude` read unfinished runs, for as long as the result is kept.
+pub fn of_excluded(settings: &mut collect::CollectSettings) -> Result<Vec<TempDir>, Failure> {
+    let mut snapshots = Vec::new();
+    for out in &settings.exclude {
+        if let Some(snapshot) = take(out)? {
+            settings.snapshots.insert(out.clone(), snapshot.path().to_owned());
+            snapshots.push(snapshot);
+        }
+    }
+    Ok(snapshots)
+}
+
 fn take(out: &Path) -> Result<Option<TempDir>, Failure> {
     if out.join("run.json").exists() || is_deleted(out) {
         return Ok(None);

@@ -41,7 +41,7 @@ use crate::{
     identity::{self, SharedSettings},
     metrics::CoordinatorMetrics,
     part::Part,
-    restart::{decision::SubmitDecision, submission},
+    restart::{changed_input, decision::SubmitDecision, submission},
     resume::{Corpus, collector_id},
     run_status::unix_time,
 };
@@ -99,7 +99,8 @@ impl SubmitArgs {
         let mut collect = shared.for_collecting(self.collect);
         let (name, part, stop) = (&broker.part_name()?, Part::of(&broker)?, &context.stop);
         let state = state_folder(settings.state.as_deref(), name);
-        let (Listing { inputs, skipped }, identity) = identity::list_inputs(
+        let _snapshots = crate::sink::snapshot::of_excluded(&mut collect)?;
+        let (listing, identity) = identity::list_inputs(
             &self.inputs.paths,
             &mut collect,
             &shared,
@@ -107,7 +108,7 @@ impl SubmitArgs {
             stop,
         )
         .await?;
-        skipped.print();
+        listing.skipped.print();
         let mut identity = part.identity(identity)?;
         if part != Part::WHOLE {
             identity = identity.with(json!({ "shared_index": settings.shared_index.is_some() }))?;
@@ -133,9 +134,13 @@ impl SubmitArgs {
                 content_identity::comparable(&identity, Some(&saved.identity), &self.inputs.paths, &collect)
             })?;
             saved.identity.ensure_continued_by(&comparable, &location).map_err(|refusal| {
-                saved_state::with_advice(&format!("{refusal}. A new run also needs an empty output, and `case2code purge` if the old one is unfinished"), &state)
+                let refusal = saved_state::with_advice(&format!("{refusal}. A new run also needs an empty output, and `case2code purge` if the old one is unfinished"), &state);
+                let files = changed_input::describe(&state, &listing, &saved.identity, &identity);
+                Failure::Usage(refusal.to_string() + &files.unwrap_or_default())
             })?;
         }
+        changed_input::remember(&state, &listing)?;
+        let Listing { inputs, .. } = listing;
         // It also ends the thread of the division if this function returns early.
         let division_stop = stop.child_token();
         let _ends_division = division_stop.drop_guard_ref();

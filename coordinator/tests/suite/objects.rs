@@ -343,7 +343,7 @@ fn a_changed_object_changes_the_identity_of_the_input() {
     let identity = || {
         let urls = [format!("file://{}/", folder.path().display()).into()];
         let found = Input::discover(&urls, &CollectSettings::default()).expect("it is there");
-        InputIdentity::of(&urls, &found).expect("no stdin")
+        InputIdentity::of(&urls, &found, &CollectSettings::default()).expect("no stdin").0
     };
     let first = identity();
     assert_eq!((first.bytes, identity()), (6, first.clone()));

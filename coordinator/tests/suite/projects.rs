@@ -1,8 +1,13 @@
-//! A method of a licensed file goes through a whole reviewed run.
+//! Whole runs on the code of projects: with methods and licences, and after the code has changed.
 
 use std::fs;
 
-use crate::review::{Scene, fenced};
+use dataset::output::read_samples;
+
+use crate::{
+    process::{command, expect_exit},
+    review::{Scene, fenced},
+};
 
 const SOURCE: &str = "# SPDX-License-Identifier: ISC
 class Till:
@@ -76,4 +81,48 @@ fn records_survive_a_rewrite_that_repeats_their_class() {
     assert!(sample.traits.rewritten && sample.traits.generator.is_some(), "{sample:?}");
     assert_eq!(scene.asked("generator"), [""; 0]);
     assert_eq!(sample.completion.matches("import dataclass").count(), 1);
+}
+
+fn fee(name: &str, rate: u32) -> String {
+    format!("def {name}(n):\n    return max(n * {rate} - 4, n + 9)\n")
+}
+
+fn with_inputs(code: &str) -> Scene {
+    Scene::new(code, |_, _| fenced("examples = [dict(n=n) for n in range(12)]\n"))
+}
+
+#[test]
+fn a_corpus_may_move_and_only_its_new_functions_are_paid_for() {
+    let scene = with_inputs(&fee("toll", 3));
+    scene.run("out", "--review off");
+    let moved = scene.path().join("moved/code.py");
+    fs::create_dir(scene.path().join("moved")).and_then(|()| fs::write(&moved, fee("toll", 3))).expect("a file");
+    let line = |out| scene.line(out, "--review off").replace("code.py", "moved/code.py");
+    expect_exit(0, scene.path(), &line("out"));
+
+    fs::write(&moved, fee("fare", 5) + &fee("toll", 3).replace("(n)", "(n: int)")).expect("a file");
+    let refusal = command(scene.path(), &line("out")).output().expect("it starts");
+    let message = String::from_utf8_lossy(&refusal.stderr);
+    assert!(refusal.status.code() == Some(2) && message.contains("licence: code.py"), "{message}");
+    for printed in message.lines().filter_map(|line| line.strip_prefix("  case2code ")) {
+        expect_exit(0, scene.path(), printed);
+    }
+    assert_eq!(scene.asked("inputs").len(), 2);
+
+    expect_exit(0, scene.path(), &line("again"));
+    expect_exit(0, scene.path(), "select out again --out both");
+    for merged in ["out-all1", "both"] {
+        assert_eq!(read_samples(&scene.path().join(merged)).expect("samples").len(), 2, "{merged}");
+    }
+}
+
+#[test]
+fn the_card_counts_a_disguised_solution_of_a_benchmark() {
+    let copy = "class Solution:\n    def cost(self, km: int):\n        return max((km*3)-4,km+9)\n";
+    let scene = with_inputs(&(fee("fare", 5) + copy));
+    let task = serde_json::json!({ "task_id": 7, "text": "Find the toll.", "code": fee("toll", 3) });
+    fs::write(scene.path().join("tolls.jsonl"), task.to_string()).expect("a file");
+    assert_eq!(scene.run("out", "--review off --decontaminate tolls.jsonl").len(), 1);
+    let card = fs::read_to_string(scene.path().join("out/README.md")).expect("a card");
+    assert!(card.contains("| `tolls.jsonl` | 1 |"), "{card}");
 }

@@ -1,6 +1,7 @@
-use std::{collections::HashSet, path::PathBuf};
+use std::{collections::HashMap, path::PathBuf};
 
-use python::{Fingerprint, NGRAM_WORDS, SimilarityHashes, ngram_hashes, word_hashes};
+use python::{CanonicalFunction, Fingerprint, NGRAM_WORDS, SimilarityHashes, ngram_hashes, word_hashes};
+use records::Rejection;
 use remote::{Named, hub::Commits};
 use runtime::{error::Failure, output_folder::SampleFiles};
 use serde_json::Value;
@@ -10,10 +11,22 @@ use super::{Input, input::InputKind};
 /// Prompts and solutions of benchmarks (`--decontaminate`).
 #[derive(Debug, Default)]
 pub struct Benchmarks {
+    names: Vec<String>,
+    /// The position of each task's benchmark, and the task's name. The tables below lead to the first task that fits.
+    tasks: Vec<(usize, String)>,
     /// N-grams of prompts and solutions.
-    ngrams: HashSet<u64>,
-    /// Structures of the solutions.
-    structures: HashSet<Fingerprint>,
+    ngrams: HashMap<u64, usize>,
+    fingerprints: HashMap<Fingerprint, usize>,
+    /// What runs of 0.7.0 and older compare in place of fingerprints.
+    structures: HashMap<Fingerprint, usize>,
+}
+
+/// What a function has in common with a benchmark.
+pub struct Overlap {
+    /// The position of the benchmark.
+    pub benchmark: usize,
+    /// A description for a rejection.
+    pub detail: String,
 }
 
 impl Benchmarks {
@@ -23,8 +36,12 @@ impl Benchmarks {
     /// # Errors
     /// [`Failure::Unavailable`] if a file cannot be read. [`Failure::Usage`] if a row has other columns.
     pub fn read(files: &[PathBuf], commits: &Commits) -> Result<Self, Failure> {
-        let mut benchmarks = Self::default();
-        for file in &tables_of(files, commits, true)? {
+        let mut benchmarks = Self { names: records::benchmark_names(files), ..Self::default() };
+        let mut tables = Vec::new();
+        for (position, argument) in files.chunks(1).enumerate() {
+            tables.extend(tables_of(argument, commits, true)?.into_iter().map(|table| (position, table)));
+        }
+        for (position, file) in tables {
             let name = file.display_path();
             let unavailable = |error: std::io::Error| Failure::Unavailable(format!("--decontaminate {name}: {error}"));
             let usage = |message: String| Failure::Usage(format!("--decontaminate {name}: {message}"));
@@ -37,6 +54,8 @@ impl Benchmarks {
             for row in table.map_err(unavailable)? {
                 let tables::Row { number, columns, .. } = row.map_err(unavailable)?;
                 let columns = columns.map_err(|error| usage(format!("row {number}: {error}")))?;
+                let id = columns.get("task_id").map(|id| format!("task {:.80}", id.to_string().trim_matches('"')));
+                benchmarks.tasks.push((position, id.unwrap_or_else(|| format!("row {number}"))));
                 if !benchmarks.add_row(&Value::Object(columns)) {
                     return Err(usage(format!(
                         "row {number} does not have the columns of HumanEval (prompt, canonical_solution), MBPP (text \
@@ -52,11 +71,11 @@ impl Benchmarks {
         Ok(benchmarks)
     }
 
-    /// Returns false if the row does not have the columns of a benchmark.
+    /// Returns false if the row does not have the columns of a benchmark. It belongs to the last of the tasks.
     fn add_row(&mut self, row: &Value) -> bool {
         let column = |name: &str| row[name].as_str();
         if let (Some(prompt), Some(solution)) = (column("prompt"), column("canonical_solution")) {
-            self.add_text(prompt);
+            self.add_words(&word_hashes(prompt));
             self.add_code(&format!("{prompt}{solution}"));
             return true;
         }
@@ -64,49 +83,87 @@ impl Benchmarks {
         self.add_code(code);
         if row.get("task_id").is_some() {
             for text in [column("text"), column("prompt")].into_iter().flatten() {
-                self.add_text(text);
+                self.add_words(&word_hashes(text));
             }
         }
         true
     }
 
-    fn add_text(&mut self, text: &str) {
-        self.ngrams.extend(ngram_hashes(&word_hashes(text)));
+    fn add_words(&mut self, words: &[u64]) {
+        for ngram in ngram_hashes(words) {
+            self.ngrams.entry(ngram).or_insert(self.tasks.len() - 1);
+        }
     }
 
     fn add_code(&mut self, code: &str) {
-        let functions = python::with_module(&python::normalize(code), |module| {
-            module.definitions().iter().map(|definition| module.similarity_hashes(definition, None)).collect::<Vec<_>>()
+        let task = self.tasks.len() - 1;
+        let read = python::with_module(&python::normalize(code), |module| {
+            let definitions = module.definitions();
+            let hashes =
+                Vec::from_iter(definitions.iter().map(|definition| module.similarity_hashes(definition, None)));
+            // A seed has no context.
+            let mut functions = Vec::from_iter(definitions.iter().map(|definition| module.canonical(definition, None)));
+            functions.extend(module.canonical_functions());
+            (hashes, functions)
         });
-        match functions {
-            Ok(functions) if !functions.is_empty() => {
-                for SimilarityHashes { code_words, docstring_words, structure, .. } in functions {
-                    let texts = [code_words].into_iter().chain(docstring_words);
-                    texts.for_each(|words| self.ngrams.extend(ngram_hashes(&words)));
-                    self.structures.insert(structure);
-                }
-            }
-            // A class, or code that does not parse. It is compared as text.
-            _ => self.add_text(code),
+        let (hashes, functions) = read.unwrap_or_default();
+        // A class, or code that does not parse, is compared as text.
+        if hashes.is_empty() {
+            self.add_words(&word_hashes(code));
+        }
+        for SimilarityHashes { code_words, docstring_words, structure, .. } in hashes {
+            [code_words].iter().chain(&docstring_words).for_each(|words| self.add_words(words));
+            self.structures.entry(structure).or_insert(task);
+        }
+        for function in functions {
+            self.fingerprints.entry(function.fingerprint()).or_insert(task);
         }
     }
 
     /// Whether there is no benchmark.
     pub fn is_empty(&self) -> bool {
-        self.ngrams.is_empty() && self.structures.is_empty()
+        self.tasks.is_empty()
     }
 
-    /// Describes what a function has in common with a benchmark.
-    pub fn overlap(&self, function: &SimilarityHashes) -> Option<String> {
-        let is_known = |words: &[u64]| ngram_hashes(words).any(|ngram| self.ngrams.contains(&ngram));
-        if is_known(&function.code_words) {
-            return Some(format!("{NGRAM_WORDS} consecutive words of its code occur in a benchmark"));
+    /// The name of each benchmark.
+    pub fn names(&self) -> &[String] {
+        &self.names
+    }
+
+    /// What a program has in common with a benchmark. `functions` gives its helpers, and last its own function.
+    pub fn overlap(
+        &self,
+        words: &SimilarityHashes,
+        functions: impl FnOnce() -> Vec<CanonicalFunction>,
+    ) -> Option<Overlap> {
+        self.tasks.first()?;
+        for (position, function) in functions().iter().rev().enumerate() {
+            if let Some(task) = self.fingerprints.get(&function.fingerprint()) {
+                let subject = if position == 0 { "it".to_owned() } else { format!("its helper `{}`", function.name) };
+                return Some(self.with_task(*task, &format!("{subject} is a function of")));
+            }
         }
-        if function.docstring_words.iter().any(|words| is_known(words)) {
-            return Some(format!("{NGRAM_WORDS} consecutive words of a docstring occur in a benchmark"));
-        }
-        let has_same_structure = self.structures.contains(&function.structure);
-        has_same_structure.then(|| "a benchmark has the same solution with other names".to_owned())
+        self.shared_words(words)
+    }
+
+    /// The same by the rules of 0.7.0 and older.
+    pub(super) fn older_overlap(&self, function: &SimilarityHashes) -> Option<Overlap> {
+        self.shared_words(function)
+            .or_else(|| Some(self.with_task(*self.structures.get(&function.structure)?, "it is a function of")))
+    }
+
+    fn shared_words(&self, function: &SimilarityHashes) -> Option<Overlap> {
+        let docstrings = function.docstring_words.iter().map(|words| ("a docstring", words));
+        [("its code", &function.code_words)].into_iter().chain(docstrings).find_map(|(place, words)| {
+            let task = ngram_hashes(words).find_map(|ngram| self.ngrams.get(&ngram))?;
+            Some(self.with_task(*task, &format!("{NGRAM_WORDS} consecutive words of {place} occur in")))
+        })
+    }
+
+    fn with_task(&self, task: usize, start: &str) -> Overlap {
+        let (benchmark, task) = &self.tasks[task];
+        let detail = format!("{start} {task}{}{}", Rejection::BENCHMARK, self.names[*benchmark]);
+        Overlap { benchmark: *benchmark, detail }
     }
 }
 

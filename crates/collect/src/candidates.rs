@@ -53,6 +53,9 @@ pub(super) fn candidates_of(
     let text = header + &python::normalize(&raw.content);
     let allowed_imports = settings.allowed_imports();
     let candidates = python::with_module_for(&text, &allowed_imports, |module| {
+        if let Some(error) = module.newer_syntax.as_ref().filter(|_| settings.is_older()) {
+            return reject_all(Reason::SyntaxError, location.syntax_error_detail(error, header_lines));
+        }
         let definitions = module.definitions();
         let own: Vec<Definition> = definitions.into_iter().filter(|def| def.line > header_lines).collect();
         let has_candidates = own.iter().any(|definition| definition.reasons.is_empty());
@@ -101,9 +104,10 @@ fn candidates_in(
 ) -> Result<Vec<Candidate>, Failure> {
     let FunctionChecker { settings, module, header_lines, .. } = *checker;
     let raw = &source.raw;
-    let outline = Outline::of(module);
-    let extractor = settings.counts_all_functions().then(|| Extractor::new(checker, &outline));
-    let has_one_function = definitions.iter().filter(|definition| !module.is_method(definition)).count() == 1;
+    let mut outline = Outline::of(module);
+    outline.follows_constructors = !settings.is_older();
+    let extractor = Extractor::new(checker, &outline);
+    let has_one_function = definitions.len() == 1;
     // In a loose file, somebody may have put such pairs together on purpose.
     let is_from_project = origin(&raw.meta).is_some();
     let mut definitions = definitions.iter().peekable();
@@ -111,10 +115,10 @@ fn candidates_in(
     for found in outline.functions.iter().filter(|found| found.line > header_lines) {
         let definition = definitions.next_if(|definition| definition.line == found.line);
         let copy = definition.map(|definition| checker.check_copy(definition)).transpose()?;
-        let checked = match (&extractor, copy) {
-            (Some(extractor), copy) => extractor.check(found, copy)?,
-            (None, Some(copy)) => copy,
-            (None, None) => continue,
+        let checked = match copy {
+            _ if settings.counts_all_functions() || extractor.is_independent(found) => extractor.check(found, copy)?,
+            Some(copy) => copy,
+            None => continue,
         };
         let checked = checked.and_then(|(function, hashes)| match near_twin(&hashes, &candidates) {
             Some(twin) if is_from_project && settings.is_enabled(Reason::Duplicate) => {
@@ -132,7 +136,7 @@ fn candidates_in(
                 Ok(Box::new(ParsedFunction { function, hashes, source: Arc::clone(source), line, project: None }))
             }
             Err((reason, message)) => {
-                let code = definition.map_or_else(|| outline.source_of(found), |definition| definition.code.clone());
+                let code = definition.map_or_else(|| extractor.source_of(found), |definition| definition.code.clone());
                 let function = Function { id, name: found.name.to_owned(), code, ..Function::default() };
                 Err(source.reject_function(&function, line, reason, &message))
             }

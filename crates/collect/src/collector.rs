@@ -6,7 +6,7 @@ use runtime::error::Failure;
 use super::{
     CollectSettings, Input, Progress,
     benchmarks::Benchmarks,
-    excluded_ids::ExcludedIds,
+    excluded::Excluded,
     index::{Checkpoint, Index, Kind},
     near_duplicates::MinHashIndex,
     parsed::{Hashes, ParsedFunction, Similarity, short},
@@ -76,7 +76,7 @@ impl Collector {
         item: u64,
     ) -> Result<Self, Failure> {
         let benchmarks = Benchmarks::read(&settings.decontaminate, &settings.commits)?;
-        let excluded = ExcludedIds::read(&settings.exclude)?;
+        let excluded = Excluded::read(settings)?;
         let Checkpoint { mut position, items, accepted, skipped } = index.checkpoint_before(item);
         position.file = position.file.max(files.start);
         let repository = reader::repository_of(&inputs, settings);

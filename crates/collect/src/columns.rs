@@ -72,7 +72,7 @@ const REPOSITORY: [&str; 2] = ["repo_name", "max_stars_repo_name"];
 const PATH: [&str; 2] = ["path", "max_stars_repo_path"];
 
 /// Columns with the licence of a row.
-const LICENSE: [&str; 4] = ["license", "licenses", "max_stars_repo_licenses", "detected_licenses"];
+pub(super) const LICENSE: [&str; 4] = ["license", "licenses", "max_stars_repo_licenses", "detected_licenses"];
 
 fn other_names(column: &str) -> &'static [&'static str] {
     OTHER_NAMES.iter().find(|(name, _)| *name == column).map_or(&[], |(_, others)| others)

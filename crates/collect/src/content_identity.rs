@@ -9,7 +9,7 @@ use std::{
 use runtime::{error::Failure, manifest::Identity};
 use serde_json::{Value, json};
 
-use crate::{CollectSettings, Listing, excluded_ids::parts_of, input::InputKind};
+use crate::{CollectSettings, Listing, excluded::parts_of, input::InputKind};
 
 /// The identity of a command, with its files identified as in `saved`. This may read all local files.
 ///

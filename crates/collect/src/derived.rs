@@ -83,17 +83,19 @@ impl Comparer {
         program: &str,
         is_accepted: bool,
     ) -> anyhow::Result<Option<(Reason, String)>> {
-        let Ok(hashes) = python::with_module(program, |module| module.similarity_hashes_of_all()) else {
+        let read = |module: &python::Module| (module.similarity_hashes_of_all(), module.canonical_functions());
+        let Ok((hashes, functions)) = python::with_module(program, read) else {
             return Ok(None);
         };
-        if let Some(message) = self.benchmarks.overlap(&hashes) {
-            return Ok(Some((Reason::Contaminated, message)));
+        let fingerprint = functions.last().map_or(hashes.structure, python::CanonicalFunction::fingerprint);
+        if let Some(overlap) = self.benchmarks.overlap(&hashes, || functions) {
+            return Ok(Some((Reason::Contaminated, overlap.detail)));
         }
         if !is_accepted {
             return Ok(None);
         }
         if self.settings.is_enabled(Reason::Duplicate)
-            && self.index.claim(Kind::Fingerprint, short(hashes.structure), item)?.is_some()
+            && self.index.claim(Kind::Fingerprint, short(fingerprint), item)?.is_some()
         {
             return Ok(Some((Reason::Duplicate, "an earlier derived function differs only in its names".into())));
         }

@@ -13,11 +13,14 @@ use runtime::{
 };
 
 use super::{
-    CollectSettings, Input, folder,
+    CollectSettings, Input,
+    digests::FileDigest,
+    folder,
     input::{InputKind, name},
     objects,
     origin::Origins,
     probe,
+    settings::ItemRules,
     skipped::Skipped,
     subjects,
 };
@@ -29,6 +32,10 @@ pub struct Listing {
     pub inputs: Vec<Input>,
     /// What the folders contain besides.
     pub skipped: Skipped,
+    /// By these, a run recognises the files. Empty until it has read them.
+    pub digests: Vec<FileDigest>,
+    /// Whether the names of the files begin with their arguments.
+    has_whole_paths: bool,
 }
 
 impl Listing {
@@ -47,6 +54,7 @@ impl Listing {
         let inputs = &mut listing.inputs;
         let mut names = HashSet::new();
         if !inputs.iter().all(|input| names.insert(&input.name)) {
+            listing.has_whole_paths = true;
             // Two files have the same name. Use the whole paths, so that ids stay unique.
             for input in inputs.iter_mut() {
                 input.name = input.object.as_ref().map_or_else(|| name(&input.path), |object| object.url.clone());
@@ -56,9 +64,29 @@ impl Listing {
         Ok(listing)
     }
 
+    /// Gives the files of a corpus that has moved the names that they had under the `earlier` arguments.
+    pub fn rename_as(&mut self, earlier: &[PathBuf], arguments: &[PathBuf]) {
+        if !self.has_whole_paths || earlier.len() != arguments.len() {
+            return;
+        }
+        let mut moves = Vec::new();
+        for (before, now) in earlier.iter().zip(arguments).filter(|(before, now)| before != now) {
+            let same = before.iter().rev().zip(now.iter().rev()).take_while(|(one, other)| one == other).count();
+            moves.extend(before.ancestors().nth(same).zip(now.ancestors().nth(same)));
+        }
+        moves.dedup();
+        for input in self.inputs.iter_mut().filter(|input| input.object.is_none()) {
+            if let Some(path) =
+                moves.iter().find_map(|(before, now)| Some(before.join(input.path.strip_prefix(now).ok()?)))
+            {
+                input.name = name(&path);
+            }
+        }
+    }
+
     pub(super) fn unchecked(arguments: &[PathBuf], settings: &CollectSettings) -> Result<Self, Failure> {
         let mut listing = Self::default();
-        let mut origins = Origins::default();
+        let mut origins = Origins::new(settings.threads(), settings.is_older());
         if arguments.is_empty() {
             listing.inputs.push(Input::stdin());
         }
@@ -68,7 +96,7 @@ impl Listing {
                 None => {
                     for path in expand_pattern(argument)? {
                         let mut inputs = inputs_of(&path, settings, &mut listing.skipped)?;
-                        add_origins(&mut inputs, &path, &mut origins, settings);
+                        add_origins(&mut inputs, &path, &mut origins, settings)?;
                         listing.inputs.extend(inputs);
                     }
                 }
@@ -84,7 +112,7 @@ impl Input {
     /// # Errors
     /// The same as for [`Listing::of`].
     pub fn discover(arguments: &[PathBuf], settings: &CollectSettings) -> Result<Vec<Self>, Failure> {
-        let Listing { inputs, skipped } = Listing::of(arguments, settings)?;
+        let Listing { inputs, skipped, .. } = Listing::of(arguments, settings)?;
         skipped.print();
         Ok(inputs)
     }
@@ -116,16 +144,22 @@ fn inputs_of(argument: &Path, settings: &CollectSettings, skipped: &mut Skipped)
 }
 
 /// Tells the source files among the inputs of an argument where they come from.
-fn add_origins(inputs: &mut [Input], argument: &Path, origins: &mut Origins, settings: &CollectSettings) {
+fn add_origins(
+    inputs: &mut [Input],
+    argument: &Path,
+    origins: &mut Origins,
+    settings: &CollectSettings,
+) -> Result<(), Failure> {
     let sources: Vec<&mut Input> = inputs.iter_mut().filter(|input| input.kind.is_source()).collect();
-    if sources.is_empty() || settings.has_older_items {
-        return;
+    if sources.is_empty() || settings.item_rules == ItemRules::V1 {
+        return Ok(());
     }
     let files: Vec<&Path> = sources.iter().map(|input| input.path.as_path()).collect();
-    let found = origins.of_files(argument, &files, settings.threads());
+    let found = origins.of_files(argument, &files)?;
     for (input, origin) in sources.into_iter().zip(found) {
         input.origin = Some(origin);
     }
+    Ok(())
 }
 
 /// The tables of a finished dataset. Their names tell their split.

@@ -42,8 +42,8 @@ fn items_in(code: &str, settings: &CollectSettings) -> u64 {
     if settings.derive > 0 {
         return (code.matches("def ").count() as u64 * u64::from(settings.derive)).max(1);
     }
-    let imports = settings.allowed_imports();
-    let parsed = python::with_module_for(&python::normalize(code), &imports, |module| module.definitions().len());
+    let parsed =
+        python::with_module(&python::normalize(code), |module| python::extract::Outline::of(module).functions.len());
     parsed.unwrap_or(0).max(1) as u64
 }
 

@@ -37,12 +37,7 @@ impl<'m, 'a> Extractor<'m, 'a> {
     pub fn check(&self, found: &FoundFunction<'a>, copy: Option<Checked>) -> Result<Checked, Failure> {
         let takes_all = self.checker.settings.collect == CollectProfile::Broad;
         Ok(match copy {
-            Some(Ok((mut function, hashes))) if !self.has_own_class(found, &function) => {
-                let method = self.outline.class_of(found).map(|class| format!("{class}.{}", found.name));
-                function.extraction =
-                    method.is_some().then(|| Box::new(Extraction { method, ..Extraction::default() }));
-                Ok((function, hashes))
-            }
+            Some(Ok(accepted)) => Ok(accepted),
             Some(Err(problem)) if !takes_all || !REASONS_OF_CONTEXT.contains(&problem.0) => Err(problem),
             Some(Err(problem)) => self.extract(found, true)?.or(Err(problem)),
             _ if let Some(problem) = found.basic_problem() => Err(problem),
@@ -50,6 +45,17 @@ impl<'m, 'a> Extractor<'m, 'a> {
             _ if found.is_method() => Err((Reason::NeedsSelf, "only --collect broad takes methods".into())),
             _ => Err((Reason::NestedDef, "only --collect broad takes a function inside another statement".into())),
         })
+    }
+
+    /// Whether it is a method that counts as a function.
+    pub fn is_independent(&self, found: &FoundFunction) -> bool {
+        self.checker.settings.collect == CollectProfile::Broad && self.outline.is_independent(found)
+    }
+
+    /// The code for the record of a rejection.
+    pub fn source_of(&self, found: &FoundFunction<'a>) -> String {
+        let extract = self.is_independent(found).then(|| Extract::of(self.outline, found).ok()).flatten();
+        extract.map_or_else(|| self.outline.source_of(found), |extract| extract.function_source(self.file()))
     }
 
     /// Whether the context has the method's class. A prompt would show that class, and with it the answer.
@@ -71,7 +77,9 @@ impl<'m, 'a> Extractor<'m, 'a> {
         let extract = Extract::of(self.outline, found)?;
         // The values of further packages have methods of their own.
         let applies = |(reason, _): &Problem| {
-            settings.is_enabled(*reason) && (*reason != Reason::CallsObject || settings.imports.is_empty())
+            !self.is_independent(found)
+                && settings.is_enabled(*reason)
+                && (*reason != Reason::CallsObject || settings.imports.is_empty())
         };
         if self.outline.class_of(found).is_some_and(|class| extract.reads().contains(class)) {
             return Err(needs_class());

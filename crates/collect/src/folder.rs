@@ -21,6 +21,7 @@ use super::{
     input::{InputKind, name},
     probe,
     settings::Files,
+    settings::ItemRules,
     skipped::{Skip, Skipped},
 };
 
@@ -114,7 +115,7 @@ fn walk(
     for folder in folders {
         // Some projects ignore `*`, and add their files by force.
         let is_all_ignored = ignores && folder != root && !read_folders.contains(folder.as_path());
-        if is_all_ignored && !settings.has_older_items && folder.join(".git").exists() {
+        if is_all_ignored && settings.item_rules > ItemRules::V1 && folder.join(".git").exists() {
             for mut input in self::walk(&folder, settings, false, skipped)? {
                 input.name = name(input.path.strip_prefix(root).unwrap_or(&input.path));
                 inputs.push(input);

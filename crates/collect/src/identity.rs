@@ -8,12 +8,19 @@ use runtime::{error::Failure, format::ITEM_RULES, manifest::Identity};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
-use super::{CollectSettings, Input, benchmarks::tables_of, excluded_ids::parts_of, input::FileVersion};
+use super::{
+    CollectSettings, Input,
+    benchmarks::tables_of,
+    digests::{FileDigest, digests_of},
+    excluded::parts_of,
+    input::FileVersion,
+    settings::ItemRules,
+};
 
 /// Identifies the input files of a run, which can only resume with the same ones.
 ///
-/// Files are not read, but compared by names, sizes and modification time. Copies with `cp -a` or `rsync -a` keep
-/// these. Objects in a store have an ETag instead of a time.
+/// A run compares the bytes of local files. Runs of 0.7.0 and older, and other commands, compare names, sizes and
+/// modification times. Objects in a store have an ETag instead.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct InputIdentity {
     /// The command's arguments.
@@ -22,22 +29,30 @@ pub struct InputIdentity {
     pub files: u64,
     /// Total size of the files.
     pub bytes: u64,
-    /// Latest modification time of a local file, in seconds since 1970. Many copies lose smaller units.
+    /// Latest modification time of a local file, in seconds since 1970. 0 if the bytes are compared.
     pub modified_unix_s: i64,
-    /// BLAKE3 hash of the names, sizes, times, licences and ETags of all files, in hexadecimal.
+    /// BLAKE3 hash of the names, sizes, bytes or times, licences and ETags of all files, in hexadecimal.
     pub hash: String,
 }
 
 impl InputIdentity {
-    /// The identity of `inputs`, which [`Input::discover`] found for `arguments`.
+    /// The identity of `inputs`, which [`Input::discover`] found for `arguments`, and the digests that it rests on.
     ///
     /// # Errors
     /// [`Failure::Usage`] for stdin, which cannot be read again.
-    pub fn of(arguments: &[PathBuf], inputs: &[Input]) -> Result<Self, Failure> {
+    pub fn of(
+        arguments: &[PathBuf],
+        inputs: &[Input],
+        settings: &CollectSettings,
+    ) -> Result<(Self, Vec<FileDigest>), Failure> {
         if inputs.iter().any(Input::is_stdin) {
             let message =
                 "stdin cannot be read a second time, so the run could not be resumed: give the input as a file";
             return Err(Failure::Usage(message.into()));
+        }
+        if !settings.is_older() {
+            let digests = digests_of(inputs, settings.threads())?;
+            return Ok((Self::of_digests(arguments, &digests), digests));
         }
         let name_and_version = |input: &Input| match &input.object {
             Some(object) => {
@@ -45,13 +60,19 @@ impl InputIdentity {
                 (format!("{}\0{}", input.name, object.version), version)
             }
             None => {
-                // A later commit is as true of unchanged files, so only the licence counts.
                 let license = input.origin.as_ref().and_then(|origin| origin.license.as_ref());
                 let name = license.map_or_else(|| input.name.clone(), |license| format!("{}\0{license}", input.name));
                 (name, input.version.unwrap_or_default())
             }
         };
-        Ok(Self::of_versions(arguments, inputs.iter().map(name_and_version)))
+        Ok((Self::of_versions(arguments, inputs.iter().map(name_and_version)), Vec::new()))
+    }
+
+    fn of_digests(arguments: &[PathBuf], digests: &[FileDigest]) -> Self {
+        let version = |file: &FileDigest| {
+            (format!("{}\0{}", file.name, file.hash), FileVersion { bytes: file.bytes, ..FileVersion::default() })
+        };
+        Self::of_versions(arguments, digests.iter().map(version))
     }
 
     /// The identity of other files, such as benchmarks.
@@ -120,20 +141,39 @@ impl CollectSettings {
     pub fn identity(&self) -> Result<Value, Failure> {
         let mut identity = json!(self);
         if let Value::Object(table) = &mut identity {
-            if !self.has_older_items {
-                table.insert(ITEM_RULES.into(), json!(2));
+            if self.item_rules > ItemRules::V1 {
+                table.insert(ITEM_RULES.into(), json!(self.item_rules as u8));
             }
             if !self.decontaminate.is_empty() {
-                table.insert(
-                    "decontaminate".into(),
-                    json!(InputIdentity::of_benchmarks(&self.decontaminate, &self.commits)?),
-                );
+                table.insert("decontaminate".into(), json!(self.benchmark_identity()?));
             }
             if !self.exclude.is_empty() {
-                table.insert("exclude".into(), json!(InputIdentity::of_outputs(&self.exclude)?));
+                table.insert("exclude".into(), json!(self.excluded_identity()?));
             }
         }
         Ok(identity)
+    }
+
+    fn benchmark_identity(&self) -> Result<InputIdentity, Failure> {
+        if self.is_older() {
+            return InputIdentity::of_benchmarks(&self.decontaminate, &self.commits);
+        }
+        let tables = tables_of(&self.decontaminate, &self.commits, true)?;
+        Ok(InputIdentity::of_digests(&self.decontaminate, &digests_of(&tables, self.threads())?))
+    }
+
+    fn excluded_identity(&self) -> Result<InputIdentity, Failure> {
+        if self.is_older() {
+            return InputIdentity::of_outputs(&self.exclude);
+        }
+        let mut tables = Vec::new();
+        for folder in self.excluded_paths() {
+            for part in parts_of(folder)? {
+                let metadata = fs::metadata(&part)?;
+                tables.push(Input::local(part, String::new(), Some(&metadata)));
+            }
+        }
+        Ok(InputIdentity::of_digests(&self.exclude, &digests_of(&tables, self.threads())?))
     }
 
     /// Like [`Self::identity`], but keeps the `saved` identity of the benchmarks if only matched folders are new. Up to

@@ -11,7 +11,7 @@
 //!    can take code from other files of their `repository`, and calls from their `projects`. The `extractor` takes methods
 //!    out of their classes.
 //! 4. [`Collector`] numbers the results in input order. It rejects duplicates (`near_duplicates`), skips functions of
-//!    earlier runs (`excluded_ids`), and chooses those for validation (`splits`). It remembers them in an [`Index`].
+//!    earlier runs (`excluded`), and chooses those for validation (`splits`). It remembers them in an [`Index`].
 //!
 //! With `--derive`, `seeds` takes the place of `candidates`, and [`derived`] checks what a model has made of them.
 //!
@@ -25,16 +25,18 @@ mod benchmarks;
 mod blobs;
 mod candidates;
 mod card;
+mod cells;
 mod checker;
 mod collector;
 mod columns;
 pub mod content_identity;
 pub mod derived;
+mod digests;
 mod discover;
 mod division;
 mod entry;
 mod estimate;
-mod excluded_ids;
+mod excluded;
 mod explain;
 mod extractor;
 mod filter;
@@ -67,8 +69,9 @@ mod subjects;
 mod table_rows;
 mod unique_ids;
 
-pub use benchmarks::Benchmarks;
+pub use benchmarks::{Benchmarks, Overlap};
 pub use collector::{Collector, Item};
+pub use digests::FileDigest;
 pub use discover::Listing;
 pub use division::{Division, Share};
 pub use estimate::items_beyond;
@@ -78,5 +81,5 @@ pub use identity::InputIdentity;
 pub use index::Index;
 pub use input::Input;
 pub use progress::Progress;
-pub use settings::{CollectProfile, CollectSettings, Files};
+pub use settings::{CollectProfile, CollectSettings, Files, ItemRules};
 pub use skipped::Skipped;

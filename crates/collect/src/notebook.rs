@@ -3,34 +3,15 @@
 use std::io::{self, BufRead as _, BufReader, Read};
 
 use records::{RawCode, Rejection, reason::Reason};
-use serde::Deserialize;
-use serde_json::{Value, json};
+use serde_json::json;
 
 use super::{
     CollectSettings,
+    cells::Notebook,
     location::SourceLocation,
     origin::Origin,
     row::{self, Code},
 };
-
-/// Outputs are left out, so their size does not count.
-#[derive(Deserialize)]
-struct Notebook {
-    cells: Option<Vec<Cell>>,
-    /// Format 3 has its cells here.
-    #[serde(default)]
-    worksheets: Vec<Notebook>,
-    #[serde(default)]
-    metadata: Value,
-}
-
-#[derive(Deserialize)]
-struct Cell {
-    cell_type: String,
-    /// A text, or a list of lines.
-    #[serde(default, alias = "input")]
-    source: Value,
-}
 
 /// The module, and then a rejection for each cell that is not valid Python.
 pub(super) fn read(
@@ -48,7 +29,7 @@ pub(super) fn read(
         file.consume(3);
     }
     let notebook: Notebook = match serde_json::from_reader(file) {
-        Ok(Notebook { cells: None, worksheets, .. }) if worksheets.is_empty() => {
+        Ok(notebook) if !Notebook::has_cells(&notebook) => {
             return unreadable("not a notebook: it has no cells".into());
         }
         Ok(notebook) => notebook,
@@ -58,35 +39,14 @@ pub(super) fn read(
     if let Some(language) = notebook.other_language() {
         return unreadable(format!("the language of the notebook is {language:.40}"));
     }
+    let prose = if settings.is_older() { String::new() } else { notebook.prose() };
     let cells = notebook.code_cells();
     let bytes = cells.iter().map(|(_, text)| text.len() as u64).sum();
     if bytes > settings.max_line_bytes {
         return Ok(vec![Err(location.reject_too_large(bytes, cells[0].1.as_bytes(), settings))]);
     }
     let (module, rejections) = joined(cells, "cell", &location.file, location);
-    Ok([row::of_module(module, origin, location, settings)].into_iter().chain(rejections).collect())
-}
-
-impl Notebook {
-    fn other_language(&self) -> Option<&str> {
-        let language =
-            self.metadata["language_info"]["name"].as_str().or(self.metadata["kernelspec"]["language"].as_str());
-        language.filter(|it| !it.is_empty() && !it.to_ascii_lowercase().contains("python"))
-    }
-
-    /// Each with its number among all cells.
-    fn code_cells(self) -> Vec<(usize, String)> {
-        let cells = self.cells.into_iter().chain(self.worksheets.into_iter().filter_map(|sheet| sheet.cells)).flatten();
-        let text_of = |source: &Value| match source {
-            Value::Array(lines) => lines.iter().filter_map(Value::as_str).collect(),
-            other => other.as_str().unwrap_or_default().to_owned(),
-        };
-        (1..)
-            .zip(cells)
-            .filter(|(_, cell)| cell.cell_type == "code")
-            .map(|(at, cell)| (at, text_of(&cell.source)))
-            .collect()
-    }
+    Ok([row::of_module(module, &prose, origin, location, settings)].into_iter().chain(rejections).collect())
 }
 
 /// The valid cells as one module, and a rejection for each of the others.
@@ -110,9 +70,7 @@ fn joined(cells: Vec<(usize, String)>, kind: &str, name: &str, location: &Source
 /// If the code of a row is a notebook or Markdown, replaces it by the Python in it. Rejections of bad cells follow. Returns
 /// `None` for a notebook in another language.
 pub(super) fn unwrapped(mut raw: RawCode, location: &SourceLocation) -> Option<Vec<Code>> {
-    let text = raw.content.trim_start_matches('\u{feff}').trim_start();
-    let notebook = text.starts_with('{').then(|| serde_json::from_str::<Notebook>(text).ok()).flatten();
-    let (cells, kind) = match notebook.filter(|it| it.cells.is_some() || !it.worksheets.is_empty()) {
+    let (cells, kind) = match Notebook::in_text(&raw.content) {
         Some(notebook) if notebook.other_language().is_some() => return None,
         Some(notebook) => (notebook.code_cells(), "cell"),
         None => match python::notebook::fenced_code(&raw.content) {

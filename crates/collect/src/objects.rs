@@ -8,8 +8,10 @@ use runtime::error::Failure;
 use super::{
     CollectSettings, card, folder,
     input::{Input, InputKind},
+    origin::Origin,
     probe,
     settings::Files,
+    settings::ItemRules,
     skipped::{Skip, Skipped},
 };
 
@@ -50,7 +52,7 @@ fn inputs_of(
             name,
             object: Some(object),
             version: None,
-            origin: (!settings.has_older_items).then(Default::default),
+            origin: (settings.item_rules > ItemRules::V1).then(|| Origin::unknown(settings.is_older()).into()),
         }
     };
     let mut inputs: Vec<Input> = objects.into_iter().map(input_of).collect();

@@ -7,7 +7,7 @@ use records::{Function, KnownCall, Origin, RawCode, Rejection, reason::Reason};
 use runtime::error::Failure;
 
 use super::{
-    CollectSettings,
+    CollectProfile, CollectSettings,
     benchmarks::Benchmarks,
     location::SourceLocation,
     near_duplicates::{self, Signature},
@@ -55,8 +55,12 @@ impl Hashes {
         let mut similarity = None;
         if needs_similarity || !benchmarks.is_empty() {
             let hashes = module.similarity_hashes(definition, dependencies);
-            if let Some(message) = benchmarks.overlap(&hashes) {
-                return Err((Reason::Contaminated, message));
+            let overlap = match settings.is_older() {
+                true => benchmarks.older_overlap(&hashes),
+                false => benchmarks.overlap(&hashes, || module.canonical_with_helpers(definition, dependencies)),
+            };
+            if let Some(overlap) = overlap {
+                return Err((Reason::Contaminated, overlap.detail));
             }
             // A function shows the source of its helpers, so it follows one that is for validation.
             let mut helpers = dependencies.into_iter().flat_map(|it| module.shapes_of_helpers(it));
@@ -65,10 +69,17 @@ impl Hashes {
             similarity = needs_similarity
                 .then(|| Similarity { signature: near_duplicates::signature(&hashes.code_words), shape });
         }
+        if !settings.is_older() && settings.collect != CollectProfile::Reference {
+            let function = module.canonical(definition, dependencies);
+            return Ok(match settings.rejects_renamed_copies() {
+                true => Self { fingerprint: function.duplicate_key(), similarity, unnamed: function.into_unnamed() },
+                false => Self { fingerprint: function.with_names(&function.name), similarity, unnamed: None },
+            });
+        }
         let unnamed =
             settings.rejects_renamed_copies().then(|| module.unnamed_code(definition, dependencies)).flatten();
         let fingerprint =
-            unnamed.as_ref().map_or_else(|| module.fingerprint(definition, dependencies), UnnamedCode::fingerprint);
+            unnamed.as_ref().map_or_else(|| module.token_hash(definition, dependencies), UnnamedCode::fingerprint);
         Ok(Self { fingerprint, similarity, unnamed })
     }
 }

@@ -21,7 +21,7 @@ use super::{
     benchmarks::Benchmarks,
     candidates::candidates_of,
     entry::Entry,
-    excluded_ids::ExcludedIds,
+    excluded::Excluded,
     location::Position,
     parsed::{Candidate, without_secret},
     reader::{MIN_ROW_BYTES, Row},
@@ -67,7 +67,7 @@ struct Batch {
 pub(super) fn parse_all(
     rows: impl Iterator<Item = Result<(Row, Position), Failure>> + Send + 'static,
     benchmarks: Benchmarks,
-    excluded: ExcludedIds,
+    excluded: Excluded,
     settings: &CollectSettings,
 ) -> Box<dyn Iterator<Item = Result<Parsed, Failure>> + Send> {
     let (settings, threads) = (Arc::new(settings.clone()), settings.threads());
@@ -125,7 +125,7 @@ fn batches_of(
 }
 
 /// The first pass.
-fn parse(rows: Rows, benchmarks: &Benchmarks, excluded: &ExcludedIds, settings: &CollectSettings) -> Batch {
+fn parse(rows: Rows, benchmarks: &Benchmarks, excluded: &Excluded, settings: &CollectSettings) -> Batch {
     let bytes = rows.iter().map(size_bytes).sum();
     let mut batch = Batch { parsed: Vec::new(), bytes, projects: Vec::new(), last_file: None };
     let end = rows.last().and_then(|row| Some(row.as_ref().ok()?.1));

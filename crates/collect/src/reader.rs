@@ -10,7 +10,7 @@ use runtime::error::Failure;
 
 use super::{
     CollectProfile, CollectSettings, Input,
-    columns::origin,
+    columns::{origin, value_of},
     entry::{Entry, LocatedCode, is_sampled},
     index::Index,
     input::InputKind,
@@ -142,7 +142,13 @@ fn connect(group: &mut Group, settings: &Arc<CollectSettings>) {
     }
     // They may be from several versions of the repository.
     files.retain(|path, _| !repeated_paths.contains(path));
-    let repository = Repository::of_texts(files, settings);
+    let mut licenses = HashMap::new();
+    for row in group.iter().filter(|_| !settings.is_older()) {
+        let license = code_of(row).and_then(|raw| value_of(&raw.meta, "license"));
+        licenses
+            .extend(file_of(row).zip(license).map(|((_, path, _), license)| (path.to_owned(), license.to_string())));
+    }
+    let repository = Repository::of_texts(files, licenses, settings);
     for row in group {
         let path = file_of(row).map(|(_, path, _)| path.to_owned());
         if let (Ok([Entry::Code(located), ..]), Some(path)) = (row.as_deref_mut(), path) {
@@ -153,6 +159,10 @@ fn connect(group: &mut Group, settings: &Arc<CollectSettings>) {
 
 /// The repository of a row, the path in it, and the code.
 fn file_of(row: &Result<Row, Failure>) -> Option<(&str, &str, &str)> {
-    let raw = row.as_ref().ok()?.first()?.code()?.as_ref().ok()?;
+    let raw = code_of(row)?;
     origin(&raw.meta).map(|(repository, path)| (repository, path, raw.content.as_str()))
+}
+
+fn code_of(row: &Result<Row, Failure>) -> Option<&records::RawCode> {
+    row.as_ref().ok()?.first()?.code()?.as_ref().ok()
 }

@@ -25,6 +25,8 @@ const MAX_PARSED_BYTES: usize = 64 << 20;
 #[derive(Debug)]
 pub(super) struct Repository {
     files: HashMap<String, File>,
+    /// The licence column of each row.
+    licenses: HashMap<String, String>,
     settings: Arc<CollectSettings>,
     allowed_imports: AllowedImports,
     parsed: Mutex<ParsedFiles>,
@@ -59,24 +61,36 @@ pub(super) struct RepositoryPath {
 }
 
 impl Repository {
-    fn new(files: HashMap<String, File>, settings: &Arc<CollectSettings>) -> Arc<Self> {
+    fn new(
+        files: HashMap<String, File>,
+        licenses: HashMap<String, String>,
+        settings: &Arc<CollectSettings>,
+    ) -> Arc<Self> {
         let (settings, allowed_imports) = (Arc::clone(settings), settings.allowed_imports());
         let projects = Projects::new(files.iter().map(|(path, file)| match file {
             File::Input(input) => (path, input.size_bytes()),
             File::Text(text) => (path, text.len() as u64),
         }));
-        Arc::new(Self { files, settings, allowed_imports, parsed: Mutex::default(), projects })
+        Arc::new(Self { files, licenses, settings, allowed_imports, parsed: Mutex::default(), projects })
     }
 
     /// A repository with these files: their paths and source code.
-    pub fn of_texts(files: HashMap<String, String>, settings: &Arc<CollectSettings>) -> Arc<Self> {
-        Self::new(files.into_iter().map(|(path, text)| (path, File::Text(text))).collect(), settings)
+    pub fn of_texts(
+        files: HashMap<String, String>,
+        licenses: HashMap<String, String>,
+        settings: &Arc<CollectSettings>,
+    ) -> Arc<Self> {
+        Self::new(files.into_iter().map(|(path, text)| (path, File::Text(text))).collect(), licenses, settings)
     }
 
     /// A repository that consists of all Python files of the input.
     pub fn of_inputs(inputs: &[Input], settings: &Arc<CollectSettings>) -> Arc<Self> {
         let python_files = inputs.iter().filter(|input| input.kind == InputKind::Python);
-        Self::new(python_files.map(|input| (path_of(input), File::Input(Box::new(input.clone())))).collect(), settings)
+        Self::new(
+            python_files.map(|input| (path_of(input), File::Input(Box::new(input.clone())))).collect(),
+            HashMap::new(),
+            settings,
+        )
     }
 
     /// Reads and parses a file. `None` if there is none with this path, or if it is not valid Python. A file that `collect`
@@ -110,7 +124,10 @@ impl Repository {
     }
 
     fn remember(&self, path: &str, names: Option<RepositoryFile>, source: &str) -> Option<ParsedFile> {
-        let license = self.origin_of(path).and_then(|origin| origin.license_of(source));
+        let license = match self.origin_of(path) {
+            Some(origin) => origin.license_of(source),
+            None => self.licenses.get(path).cloned(),
+        };
         let license = license.map(|license| without_later_versions(&license).to_owned());
         let file = names.map(|names| ParsedFile { names: Arc::new(names), license });
         let mut parsed = self.parsed.lock().unwrap_or_else(PoisonError::into_inner);
@@ -192,7 +209,7 @@ impl RepositoryPath {
     pub fn load(&self, other: &str) -> Result<Option<Arc<RepositoryFile>>, Failure> {
         let Self { repository, path } = self;
         let Some(file) = repository.load(other)? else { return Ok(None) };
-        if other == path || repository.origin_of(other).is_none() {
+        if other == path || repository.origin_of(other).is_none() && repository.licenses.is_empty() {
             return Ok(Some(file.names));
         }
         let root_of = |path| repository.origin_of(path).and_then(|origin| origin.root.as_ref());

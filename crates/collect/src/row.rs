@@ -5,10 +5,12 @@ use tables::{Columns, RowError, type_name};
 use super::{
     CollectSettings,
     ancestor::ancestor_in,
-    columns::{other_origin, value_of},
+    cells::Notebook,
+    columns::{LICENSE, other_origin, value_of},
     location::SourceLocation,
-    origin::{Origin, names::is_satisfied},
+    origin::{Origin, names::is_satisfied, rows},
     secrets,
+    settings::ItemRules,
     size_limit::{MAX_DEPTH, depth},
 };
 
@@ -30,18 +32,19 @@ pub(super) fn parse_python_file(
         let record = json!({"id": id, "content": String::from_utf8_lossy(bytes)});
         location.reject(Reason::Unreadable, error, &record)
     })?;
-    of_module(content.into_owned(), origin, location, settings)
+    of_module(content.into_owned(), "", origin, location, settings)
 }
 
-/// The raw code of a whole file. Rejects it if its licence is not accepted.
+/// The raw code of a whole file. Rejects it if its licence is not accepted. `prose` has the text of a notebook as comments.
 pub(super) fn of_module(
     content: String,
+    prose: &str,
     origin: Option<&Origin>,
     location: &SourceLocation,
     settings: &CollectSettings,
 ) -> Code {
     let mut meta = Meta::from_iter([("path".to_owned(), location.file.as_str().into())]);
-    meta.extend(origin.into_iter().flat_map(|origin| origin.meta(&content)));
+    meta.extend(origin.into_iter().flat_map(|origin| origin.meta(&[prose, &content].concat())));
     // The path of a remote may contain a token too.
     if meta.get("repo_url").and_then(Value::as_str).is_some_and(secrets::has_secret) {
         meta.retain(|key, _| !key.starts_with("repo_"));
@@ -58,28 +61,49 @@ pub(super) fn parse(row: Result<Columns, RowError>, location: &SourceLocation, s
         RowError::Invalid { message, content } => location.reject(Reason::Unreadable, message, &content),
     })?;
     match raw_code(&columns, location, settings) {
-        Ok(raw) => {
+        Ok(mut raw) => {
+            let column = value_of(&columns, &settings.license_column);
+            if let Some(own) = own_license(&raw, column, settings) {
+                raw.meta.retain(|key, _| !LICENSE.contains(&key.as_str()) && *key != settings.license_column);
+                raw.meta.extend((!own.is_null()).then(|| ("license".to_owned(), own.clone())));
+                return with_license(raw, Some(&own), location, settings);
+            }
             let inherited = raw.ancestor.as_ref().and_then(|_| value_of(&raw.meta, "license")).cloned();
-            with_license(raw, value_of(&columns, &settings.license_column).or(inherited.as_ref()), location, settings)
+            with_license(raw, column.or(inherited.as_ref()), location, settings)
         }
         Err(message) => Err(location.reject(Reason::Unreadable, message, &columns)),
     }
 }
 
-/// Rejects raw code without an accepted licence.
-fn with_license(raw: RawCode, license: Option<&Value>, location: &SourceLocation, settings: &CollectSettings) -> Code {
+fn names_in(license: Option<&Value>) -> Vec<&str> {
     let mut names: Vec<&str> = match license {
         Some(Value::Array(names)) => names.iter().filter_map(Value::as_str).collect(),
         Some(Value::String(name)) => vec![name],
         _ => Vec::new(),
     };
     names.retain(|name| !name.trim().is_empty());
+    names
+}
+
+/// What takes the place of the `column`, if the code says something else about itself. Null is an unknown licence.
+fn own_license(raw: &RawCode, column: Option<&Value>, settings: &CollectSettings) -> Option<Value> {
+    if settings.is_older() || raw.ancestor.is_some() {
+        return None;
+    }
+    let cells = Notebook::in_text(&raw.content).map(Notebook::into_source_with_prose);
+    let licenses = rows::corrected(&names_in(column), cells.as_ref().unwrap_or(&raw.content))?;
+    Some(if licenses.len() > 1 { json!(licenses) } else { json!(licenses.first()) })
+}
+
+/// Rejects raw code without an accepted licence.
+fn with_license(raw: RawCode, license: Option<&Value>, location: &SourceLocation, settings: &CollectSettings) -> Code {
+    let mut names = names_in(license);
     if names.is_empty() {
         names.push("unknown");
     }
     let is_accepted =
         |name: &&str| settings.licenses.iter().any(|accepted| accepted.trim().eq_ignore_ascii_case(name.trim()));
-    let is_allowed = |name: &&str| !settings.has_older_items && is_satisfied(name, &settings.licenses);
+    let is_allowed = |name: &&str| settings.item_rules > ItemRules::V1 && is_satisfied(name, &settings.licenses);
     if settings.licenses.is_empty() || names.iter().any(is_accepted) || names.iter().any(is_allowed) {
         return Ok(raw);
     }

@@ -88,7 +88,7 @@ pub struct CollectSettings {
     /// Read only this fraction of the rows and Python files, from 0 to 1. The same ones are read when the input grows
     #[arg(long, value_name = "FRACTION", value_parser = runtime::usage::share)]
     pub sample: Option<f64>,
-    /// Output folders of earlier runs, or tables of their samples. Everything that they accepted or rejected is skipped
+    /// Output folders of earlier runs, or tables of their samples. Their functions are skipped, also if they have moved
     #[arg(long, value_delimiter = ',', value_name = "OUT,…")]
     pub exclude: Vec<PathBuf>,
     /// Checks to switch off, by the rejection reason that they give
@@ -142,10 +142,26 @@ pub struct CollectSettings {
     #[arg(skip)]
     #[serde(skip)]
     pub has_older_listing: bool,
-    /// Whether the items are those of 0.6.0. See [`ITEM_RULES`].
+    /// The rules with which the run began.
     #[arg(skip)]
     #[serde(skip)]
-    pub has_older_items: bool,
+    pub item_rules: ItemRules,
+    /// For each unfinished run in `exclude`, a folder with its finished functions.
+    #[arg(skip)]
+    #[serde(skip)]
+    pub snapshots: std::collections::BTreeMap<PathBuf, PathBuf>,
+}
+
+/// The versions of the rules for items. See [`ITEM_RULES`].
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub enum ItemRules {
+    /// Up to 0.6.0: files have no origin, and only methods that need no object are items.
+    V1 = 1,
+    /// 0.7.0: copies are found by their tokens, and files are identified by their times.
+    V2,
+    /// The current ones.
+    #[default]
+    V3,
 }
 
 fn module_name(text: &str) -> Result<String, &'static str> {
@@ -160,20 +176,34 @@ impl CollectSettings {
     /// # Errors
     /// The Hub does not give a dataset.
     pub fn pinned(self, inputs: &[PathBuf], saved: Option<&Identity>) -> Result<Self, Failure> {
-        let has_older_items = saved.is_some_and(|identity| !identity.settings().contains_key(ITEM_RULES));
+        let item_rules = match saved.map(|identity| identity.settings().get(ITEM_RULES)) {
+            Some(None) => ItemRules::V1,
+            Some(Some(number)) if number == 2 => ItemRules::V2,
+            _ => ItemRules::V3,
+        };
         let saved = saved.and_then(|identity| Commits::deserialize(identity.settings().get("commits")?).ok());
         let arguments = inputs.iter().chain(&self.decontaminate).filter_map(|argument| argument.to_str());
-        Ok(Self { commits: remote::hub::pin(arguments, &saved.unwrap_or_default())?, has_older_items, ..self })
+        Ok(Self { commits: remote::hub::pin(arguments, &saved.unwrap_or_default())?, item_rules, ..self })
+    }
+
+    /// Whether the run began with 0.7.0 or earlier.
+    pub(super) fn is_older(&self) -> bool {
+        self.item_rules < ItemRules::V3
+    }
+
+    /// The folders and tables to read for `--exclude`.
+    pub(super) fn excluded_paths(&self) -> impl Iterator<Item = &PathBuf> {
+        self.exclude.iter().map(|path| self.snapshots.get(path).filter(|_| !self.is_older()).unwrap_or(path))
     }
 
     /// Whether every method and every `async` function is an item.
     pub(super) fn counts_all_functions(&self) -> bool {
-        !self.has_older_items && self.collect != CollectProfile::Reference
+        self.item_rules > ItemRules::V1 && self.collect != CollectProfile::Reference
     }
 
     /// Whether a function is a duplicate of one that has other names.
     pub(super) fn rejects_renamed_copies(&self) -> bool {
-        !self.has_older_items && self.collect == CollectProfile::Broad && self.derive == 0
+        self.item_rules > ItemRules::V1 && self.collect == CollectProfile::Broad && self.derive == 0
     }
 
     /// Number of threads that parse.

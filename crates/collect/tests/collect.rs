@@ -178,7 +178,10 @@ fn wrong_inputs_are_clear_errors() -> TestResult {
         assert!(failure.to_string().contains(&path.display().to_string()), "{failure}");
     }
     let stdin = [PathBuf::from("-")];
-    assert!(matches!(InputIdentity::of(&stdin, &Input::discover(&stdin, &settings)?), Err(Failure::Usage(_))));
+    assert!(matches!(
+        InputIdentity::of(&stdin, &Input::discover(&stdin, &settings)?, &settings),
+        Err(Failure::Usage(_))
+    ));
     Ok(())
 }
 
@@ -362,9 +365,8 @@ fn earlier_outputs_are_excluded() -> TestResult {
     Ok(())
 }
 
-/// The identity of the input changes with the name, size or modification time of a file.
 #[test]
-fn identity_follows_names_sizes_and_times() -> TestResult {
+fn identity_follows_names_and_bytes() -> TestResult {
     let folder = tempfile::tempdir()?;
     let (one, inside) = (folder.path().join("one.py"), folder.path().join("sub"));
     fs::create_dir(&inside)?;
@@ -374,16 +376,17 @@ fn identity_follows_names_sizes_and_times() -> TestResult {
     };
     let identity = || {
         let arguments = [folder.path().to_owned()];
-        InputIdentity::of(&arguments, &Input::discover(&arguments, &CollectSettings::default())?)
+        let settings = CollectSettings::default();
+        InputIdentity::of(&arguments, &Input::discover(&arguments, &settings)?, &settings).map(|(identity, _)| identity)
     };
     write("a = 1\n", 100)?;
     let first = identity()?;
-    assert_eq!((first.files, first.bytes, first.modified_unix_s), (1, 6, 100));
-    write("a = 2\n", 101)?;
+    assert_eq!((first.files, first.bytes), (1, 6));
+    write("a = 2\n", 100)?;
     assert_ne!(identity()?, first);
     write("a = 22\n", 100)?;
     assert_ne!(identity()?, first);
-    write("a = 1\n", 100)?;
+    write("a = 1\n", 200)?;
     assert_eq!(identity()?, first);
     fs::write(inside.join("newer.py"), "a = 3\n")?;
     let two = identity()?;

@@ -30,7 +30,7 @@ fn folder(files: &[(&str, &str)]) -> TestResult<tempfile::TempDir> {
 
 /// The functions, and the lines about files that were not read.
 fn collect(path: &Path, settings: &CollectSettings) -> TestResult<(Vec<Function>, String)> {
-    let Listing { inputs, skipped } = Listing::of(&[path.to_owned()], settings)?;
+    let Listing { inputs, skipped, .. } = Listing::of(&[path.to_owned()], settings)?;
     let (mut functions, mut unread) = (Vec::new(), UnreadFiles::default());
     for item in Collector::from_inputs(inputs, settings)? {
         item?.outcome.map_or_else(|rejection| unread.add(&rejection), |function| functions.push(function));

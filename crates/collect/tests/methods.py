@@ -34,10 +34,12 @@ class Thing{number}(Base{number}):
     count = 3
     GROWN = [1]
     GROWN.append(2)
-    def __init__(self, values):
+    def __init__(self, values, items, count):
+        self.bonus = {limit}
         self.table = {{0: 4, 1: 8, 2: 5}}
-        self.items = values[:3]
-        self.count = values[0]
+        self.items = items
+        self.length = len(items) + 1
+        self.count = count
         {attributes} = values
     def hook(self, n, k=LIMIT):
         return n + k * self.size
@@ -80,6 +82,7 @@ def method(rng, owner, name, earlier):
     if has_object:
         leaves.append(f"sum({me}.GROWN)")
         members = [*rng.sample(ATTRIBUTES, 3), "rate", "get_n()", "count", "items[-1]", "__class__.LIMIT"]
+        members += ["bonus", "length"]
         leaves += [f"{me}.{member}" for member in members] + [f"len(f'{{{me}.size}}')"]
         calls += [f"{me}.inherited({{}})", f"{me}.table[({{}}) % 3]", f"{me}.add(i * {{}} for i in {me}.items)"]
         if rng.random() < 0.4:
@@ -117,11 +120,13 @@ def compare(module, functions):
         assert "self" not in program and "class " not in program, program
         exec(program, names)
         for _ in range(5):
-            thing = classes[owner]([rng.randint(-9, 30) for _ in ATTRIBUTES])
+            numbers = [rng.randint(-9, 30) for _ in ATTRIBUTES]
+            thing = classes[owner](numbers, numbers[:3], numbers[0])
             state = copy.deepcopy(vars(thing))
             values = {key.removeprefix(f"_{owner}").strip("_"): value for key, value in state.items()}
             values["GROWN"] = thing.GROWN
             attributes = function["extraction"].get("attributes", [])
+            assert not {"bonus", "length"} & set(attributes), program
             given = {parameter: values[parameter.removeprefix(f"{owner.lower()}_")] for parameter in attributes}
             expected = getattr(thing, f"_{owner}{name}" if name.startswith("__") else name)
             if callable(expected):

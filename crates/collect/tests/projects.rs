@@ -82,6 +82,7 @@ fn a_clone_gives_its_name_and_commit_only_to_its_own_code() {
 
     write(&shop, "downloads/fees.py", FUNCTION);
     assert_eq!(json!(collected(&shop.join("downloads"), &[])), json!({ "fees.py": { "path": "fees.py" } }));
+    assert_eq!(json!(collected(&shop, &[])["downloads/fees.py"]), json!({ "path": "downloads/fees.py" }));
     git(&shop.join("downloads"), "init -q");
     let inner = json!({ "path": "downloads/fees.py", "repo_name": "downloads" });
     assert_eq!(json!(collected(&shop, &["unknown"])), json!({ "downloads/fees.py": inner }));
@@ -90,10 +91,51 @@ fn a_clone_gives_its_name_and_commit_only_to_its_own_code() {
 }
 
 #[test]
+fn each_layout_of_a_clone_is_read_and_nothing_of_it_runs() {
+    let layouts = [
+        ("init -q", "update-index --index-version 4"),
+        ("init -q", "update-index --split-index"),
+        ("init -q --object-format=sha256", "gc -q"),
+        ("init -q --separate-git-dir ../store", "checkout -q --detach"),
+    ];
+    for (first, last) in layouts {
+        let folder = tempfile::tempdir().expect("a folder");
+        let shop = folder.path().join("shop");
+        write(&shop, "src/fees.py", FUNCTION);
+        for line in [first, "add .", "commit -qm first", last] {
+            git(&shop, line);
+        }
+        write(&shop, "src/added.py", FUNCTION);
+        git(&shop, "add .");
+        let commit = git(&shop, "rev-parse HEAD");
+        output(&shop, "git", &["config", "core.fsmonitor", "touch ran"]);
+
+        let all = collected(&shop.join("src"), &[]);
+        assert_eq!(all["fees.py"]["commit"], commit, "{first}, {last}");
+        assert_eq!(all["added.py"].get("commit"), None);
+        assert!(!shop.join("ran").exists());
+    }
+}
+
+#[test]
+fn the_statement_in_a_row_wins_over_its_column() {
+    let folder = tempfile::tempdir().expect("a folder");
+    let headers = [("plain.py", ""), ("gnu.py", "# License: GPLv3"), ("own.py", "# Proprietary and confidential.")];
+    let row = |(path, header)| json!({ "path": path, "license": "mit", "content": format!("{header}\n{FUNCTION}") });
+    write(folder.path(), "rows.jsonl", &headers.map(|header| row(header).to_string()).join("\n"));
+    for (license, path) in [("mit", "plain.py"), ("gpl-3.0", "gnu.py"), ("unknown", "own.py")] {
+        assert_eq!(Vec::from_iter(collected(&folder.path().join("rows.jsonl"), &[license]).into_keys()), [path]);
+    }
+}
+
+#[test]
 fn the_nearest_clear_statement_gives_the_licence() {
     let bsd_comment = format!("# {}", text("BSD-3-Clause").replace('\n', "\n# "));
     let restricted = format!("{}Not for commercial use.", text("MIT"));
     let lesser = text("LGPL-3.0").split("GNU GENERAL PUBLIC LICENSE").next().expect("a text");
+    let reuse = "version = 1\n[[annotations]]\npath = '*.py'\nSPDX-License-Identifier = 'Zlib'\n";
+    let installed =
+        [("fees-1.dist-info/RECORD", "fees.py,,\n"), ("fees-1.dist-info/METADATA", "License-Expression: ISC\n")];
     // A folder of an MIT project, the top of its Python file, its other files, and the licence.
     let cases = [
         ("plain", "# Copyright 2020 The Shop. See LICENSE.", vec![], "MIT"),
@@ -104,6 +146,20 @@ fn the_nearest_clear_statement_gives_the_licence() {
         ("named", "'''Fees.\n\nThis script is licensed under GPLv2.\n'''", vec![], "GPL-2.0"),
         ("vague", "# License: BSD", vec![], "unknown"),
         ("research", "# For non-commercial research use only.", vec![], "unknown"),
+        ("community", "# Use it according to the terms of the Lynx 2 Community License Agreement.", vec![], "unknown"),
+        ("business", "# Use of this software is governed by the Business Source License.", vec![], "unknown"),
+        ("tagged_and_limited", "# SPDX-License-Identifier: MIT\n# Commercial use is prohibited.", vec![], "unknown"),
+        ("listed", "", vec![("REUSE.toml", reuse)], "Zlib"),
+        ("listed_and_tagged", "# SPDX-License-Identifier: ISC", vec![("REUSE.toml", reuse)], "ISC"),
+        ("broken_list", "", vec![("REUSE.toml", "[[annotations")], "unknown"),
+        (
+            "debian",
+            "",
+            vec![(".reuse/dep5", "Files: *\nLicense: ISC\n\nFiles: a.py\n fe*.py\nLicense: Zlib\n")],
+            "Zlib",
+        ),
+        ("sidecar", "", vec![("fees.py.license", "SPDX-License-Identifier: Zlib")], "Zlib"),
+        ("installed", "", installed.to_vec(), "ISC"),
         ("quoted", "# From a forum, CC BY-SA 4.0", vec![], "unknown"),
         ("reuse", "", vec![("LICENSES/GPL-3.0-only.txt", text("GPL-3.0"))], "GPL-3.0"),
         ("by_name", "", vec![("gpl-3.0.txt", text("GPL-3.0")), ("apache.txt", "Listen 80")], "GPL-3.0"),
@@ -145,7 +201,7 @@ fn a_run_does_not_continue_with_another_licence() {
         write(folder.path(), "LICENSE", license);
         let arguments = [folder.path().to_owned()];
         let inputs = Input::discover(&arguments, &CollectSettings::default()).expect("input");
-        InputIdentity::of(&arguments, &inputs).expect("an identity")
+        InputIdentity::of(&arguments, &inputs, &CollectSettings::default()).expect("an identity").0
     };
     assert_eq!(identity_with(text("MIT")), identity_with("MIT License"));
     assert_ne!(identity_with(text("MIT")), identity_with(text("ISC")));
@@ -163,7 +219,7 @@ fn a_run_of_an_older_release_keeps_its_items() {
     let newer = Identity::new(CollectSettings::default().identity().expect("settings")).expect("an identity");
     assert_eq!(ids_after(&older), ["module.py:1"]);
     assert_eq!(ids_after(&newer).len(), fs::read_to_string(&input[0]).expect("a file").matches("def ").count());
-    assert_eq!(older.differences_to_part(&newer), ["item_rules (was 1, is 2)"]);
+    assert_eq!(older.differences_to_part(&newer), ["item_rules (was 1, is 3)"]);
 }
 
 #[test]

@@ -42,6 +42,9 @@ pub struct ShardSummary {
     /// Rejected items by stage. This cannot be derived from `rejected`, because any stage can reject an item as
     /// `poison`.
     pub rejected_by_stage: BTreeMap<StageName, u64>,
+    /// Contaminated functions by the name of their benchmark.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub rejected_by_benchmark: BTreeMap<String, u64>,
     /// Executed functions whose inputs come from the builtin writer alone.
     #[serde(default)]
     pub without_model: u64,
@@ -81,6 +84,7 @@ impl ShardSummary {
             samples: self.samples,
             rejected_by_stage: self.rejected_by_stage.clone(),
             rejected_by_reason: self.rejected.clone(),
+            rejected_by_benchmark: self.rejected_by_benchmark.clone(),
             without_model: self.without_model,
             prompt_tokens: self.prompt_tokens,
             completion_tokens: self.completion_tokens,
@@ -100,6 +104,7 @@ impl ShardSummary {
         self.completion_tokens += other.completion_tokens;
         add_counts(&mut self.rejected, &other.rejected);
         add_counts(&mut self.rejected_by_stage, &other.rejected_by_stage);
+        add_counts(&mut self.rejected_by_benchmark, &other.rejected_by_benchmark);
         add_counts(&mut self.made_by, &other.made_by);
         add_counts(&mut self.by_worker, &other.by_worker);
         self.unread.merge(&other.unread);
@@ -211,6 +216,11 @@ fn assemble_item(outcome: ItemOutcome, assembler: &Assembler) -> (ShardSummary, 
         }
         Err(rejection) => {
             summary.unread.add(rejection);
+            if let (Reason::Contaminated, Some((_, name))) =
+                (rejection.reason, rejection.detail.rsplit_once(Rejection::BENCHMARK))
+            {
+                summary.rejected_by_benchmark.insert(name.to_owned(), 1);
+            }
             summary.rejected.insert(rejection.reason, 1);
             summary.rejected_by_stage.insert(rejection.stage, 1);
         }

@@ -44,7 +44,7 @@ pub struct Bindings<'m, 'a> {
     pub(super) defining_statements: HashMap<&'m str, Option<usize>>,
     /// The import that binds a name. If there are several, it is one that is not allowed, or else the first.
     pub(super) imports: HashMap<&'m str, Import>,
-    /// What each statement and method uses of imports, found when it is first needed.
+    /// What each statement uses of imports, found when it is first needed.
     pub(super) imported_names: Vec<OnceCell<Vec<ImportedName>>>,
     /// The names whose values the module changes later.
     pub(super) changed_names: HashSet<&'m str>,
@@ -80,7 +80,7 @@ impl<'a> Module<'a> {
             defining_statements.extend(self.names_hidden_by_star_imports().into_iter().map(|name| (name, None)));
         }
         let changed_names = changed_names(self.statements.iter().map(|it| it.node));
-        let imported_names = self.statements.iter().chain(&self.methods).map(|_| OnceCell::new()).collect();
+        let imported_names = self.statements.iter().map(|_| OnceCell::new()).collect();
         Bindings { module: self, allowed_imports, defining_statements, imports, imported_names, changed_names }
     }
 }
@@ -104,10 +104,8 @@ impl Bindings<'_, '_> {
         while context.len() <= max_statements
             && let Some(reader) = pending.pop()
         {
-            let mut needed = self.module.statement(reader).called_methods.clone();
-            // A method's name is not global, so a global of that name is something else.
-            let is_function = |name: &str| name == definition.name && !self.module.is_method(definition);
-            for name in self.global_reads(reader).filter(|name| !is_function(name)) {
+            let mut needed = Vec::new();
+            for name in self.global_reads(reader).filter(|name| *name != definition.name) {
                 match self.defining_statements.get(name).copied().flatten() {
                     Some(index) => needed.push(index),
                     None => _ = missing.insert(name),

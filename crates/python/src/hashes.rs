@@ -46,8 +46,8 @@ pub fn ngram_hashes(word_hashes: &[u64]) -> impl Iterator<Item = u64> {
 }
 
 impl Module<'_> {
-    /// The fingerprint of a function with its context. It does not depend on comments, docstrings and layout.
-    pub fn fingerprint(&self, definition: &Definition, dependencies: Option<&Dependencies>) -> Fingerprint {
+    /// Hashes the tokens of a function and its context, for `--collect reference` and for runs of 0.7.0 and older.
+    pub fn token_hash(&self, definition: &Definition, dependencies: Option<&Dependencies>) -> Fingerprint {
         let mut bytes = Vec::new();
         for index in program_statements(definition, dependencies) {
             for token in self.code_tokens(index) {
@@ -100,11 +100,6 @@ impl Module<'_> {
         let imported: Vec<&str> = imports.split(|it: char| !it.is_alphanumeric() && it != '_').collect();
         let mut numbers = HashMap::default();
         (0..self.statements.len()).map(|index| self.structure_with(index, true, &imported, &mut numbers)).collect()
-    }
-
-    /// The structure of each top-level function by itself, as in [`SimilarityHashes::structure`].
-    pub fn structures_of_functions(&self) -> Vec<Fingerprint> {
-        self.definitions().iter().map(|definition| self.structure(definition.index, true)).collect()
     }
 
     /// The [`SimilarityHashes::shape`] of each function in a context.

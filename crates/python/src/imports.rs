@@ -61,7 +61,7 @@ pub struct AllowedImports {
     /// Further modules, or names inside modules such as `os.path.join`.
     names: Vec<String>,
     /// Whether the rules of `--collect broad` apply, which allow the harmless names of further standard modules.
-    pub(super) is_broad: bool,
+    pub is_broad: bool,
     pub(super) has_all: bool,
 }
 

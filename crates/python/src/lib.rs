@@ -7,6 +7,7 @@
 //!   source.
 //! - [`Module::context_from_repository`] finds what a function needs from other files of its repository.
 //! - [`extract`] turns methods into functions, and leaves out what a function does not need.
+//! - [`CanonicalFunction`] says whether two functions are the same.
 //! - [`examples_block`] finds the example inputs in a model's answer.
 //! - [`answer`] reads the answer to a task, and [`equality`] compares its results with the expected ones.
 //! - [`literals`] reads and writes literals and the output of `repr`.
@@ -22,13 +23,13 @@ mod depth;
 pub mod equality;
 mod examples;
 pub mod extract;
+mod fingerprint;
 mod hashes;
 pub mod highlight;
 mod imports;
 mod length;
 pub mod literals;
 mod lone_method;
-mod methods;
 mod module;
 pub mod notebook;
 mod optional_annotations;
@@ -47,6 +48,7 @@ mod source;
 mod star_imports;
 mod statement;
 mod stdlib;
+mod unnamed_code;
 mod versions;
 
 pub use anatomy::{CodeSpan, CoveragePoint, CoveragePoints};
@@ -57,13 +59,13 @@ pub use examples::{
     ExamplesBlock, dict_of, entries, examples_block, examples_code, follow_up_examples_block, keyword_arguments,
     literal_examples, marshalled_examples, merged, questions_in, sees_identity,
 };
+pub use fingerprint::CanonicalFunction;
 pub use hashes::{Fingerprint, NGRAM_WORDS, SimilarityHashes, ngram_hashes, word_hashes};
 pub use imports::{AllowedImports, Import, imports_of};
 pub use lone_method::standalone;
 pub use module::{Definition, Module, SyntaxError, with_module, with_module_for};
 pub use optional_annotations::Annotations;
 pub use reformat::reformatted;
-pub use renamed_copies::UnnamedCode;
 pub use repository::{ContextSearch, LoadFile};
 pub use repository_file::RepositoryFile;
 pub use rewrite::RemovedParts;
@@ -71,4 +73,5 @@ pub use seeds::{SeedSource, family_of};
 pub use source::{DecodeError, decode, normalize};
 pub use statement::Statement;
 pub use stdlib::ALLOWED_MODULES;
+pub use unnamed_code::UnnamedCode;
 pub use versions::{needs_python_2, too_new_for};

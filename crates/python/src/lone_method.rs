@@ -1,6 +1,10 @@
 //! Reads a function that was cut out of its class, as in the rows of CodeSearchNet.
 
-use crate::{AllowedImports, normalize, with_module_for};
+use crate::{
+    AllowedImports, Annotations, RepositoryFile,
+    extract::{Extract, Outline},
+    normalize, with_module_for,
+};
 
 /// The source as a top-level function, if it is a single method that does not need its object. `imports` must allow
 /// methods.
@@ -36,9 +40,13 @@ pub fn standalone(source: &str, imports: &AllowedImports) -> Option<String> {
     }
     let only_method = |module: &crate::Module| {
         let [class] = &module.statements[..] else { return None };
-        module.definitions().pop().filter(|_| class.node.as_class_def_stmt().is_some_and(|it| it.body.len() == 1))
+        class.node.as_class_def_stmt().filter(|class| class.body.len() == 1 && imports.is_broad)?;
+        let outline = Outline::of(module);
+        let method = outline.functions.first().filter(|method| outline.is_independent(method))?;
+        let extract = Extract::of(&outline, method).ok()?;
+        Some(extract.write(&RepositoryFile::new(module, imports), Annotations::All).source)
     };
-    with_module_for(&class, imports, only_method).ok()?.map(|definition| definition.code)
+    with_module_for(&class, imports, only_method).ok()?
 }
 
 #[cfg(test)]

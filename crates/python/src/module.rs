@@ -14,13 +14,12 @@ use ruff_text_size::{Ranged, TextSize};
 use super::{
     depth::{max_depth, max_depth_of_source},
     imports::{AllowedImports, imports_of},
-    methods::{MethodReader, object_of},
-    python_2::python_2_construct,
+    python_2::{is_outdated, python_2_construct},
     source::encoding_in_comment,
     statement::{Statement, contains_statement, is_import},
 };
 
-/// Newest syntax that is accepted: that of the newest Python that a sandbox runs.
+/// Newer syntax is read too, but noted. The sandbox decides what can run.
 const TARGET_VERSION: PythonVersion = PythonVersion::PY313;
 
 /// Depth up to which the stack of any thread suffices. Deeper trees get [`DEEP_STACK_BYTES`].
@@ -57,12 +56,11 @@ pub struct Module<'a> {
     inner_imports: Option<&'a AllowedImports>,
     /// The module's top-level statements.
     pub statements: Vec<Statement<'a>>,
-    /// The methods that do not need their object. Their indices follow those of `statements`. Empty unless the rules
-    /// of `--collect broad` apply.
-    pub(super) methods: Vec<Statement<'a>>,
+    /// The first place with syntax that Python 3.13 lacks.
+    pub newer_syntax: Option<SyntaxError>,
 }
 
-/// A function that is not `async`: a top-level one, or a method that does not need its object.
+/// A top-level function that is not `async`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Definition {
     /// The function's name.
@@ -87,8 +85,8 @@ pub fn with_module<R>(source: &str, work: impl FnOnce(&Module) -> R) -> Result<R
     with_module_for(source, &AllowedImports::default(), work)
 }
 
-/// Like [`with_module`], but `imports` can switch on the rules of `--collect broad`. [`Module::definitions`] then
-/// includes methods that do not need their object. A function may then contain allowed imports and helpers.
+/// Like [`with_module`], but `imports` can switch on the rules of `--collect broad`. A function may then
+/// contain allowed imports and helpers.
 ///
 /// # Errors
 /// The same as for [`with_module`].
@@ -132,17 +130,14 @@ pub fn with_module_for<R>(
         if let Some(first) = parsed.errors().first() {
             return Err(error(first.location.start().to_usize(), first.error.to_string()));
         }
-        if let Some(first) = parsed.unsupported_syntax_errors().first() {
+        let unsupported = parsed.unsupported_syntax_errors();
+        if let Some(first) = unsupported.iter().find(|syntax| is_outdated(syntax, source)) {
             return Err(error(first.range.start().to_usize(), first.to_string()));
         }
+        let newer_syntax = unsupported.first().map(|first| error(first.range.start().to_usize(), first.to_string()));
         let statements = parsed.suite().iter().map(Statement::new).collect();
         let (lines, inner_imports) = (OnceCell::new(), imports.is_broad.then_some(imports));
-        let mut module =
-            Module { source, tokens: parsed.tokens(), lines, inner_imports, statements, methods: Vec::new() };
-        if imports.is_broad {
-            module.methods = module.method_reader().independent_methods(&module.statements);
-        }
-        Ok(work(&module))
+        Ok(work(&Module { source, tokens: parsed.tokens(), lines, inner_imports, statements, newer_syntax }))
     };
     if depth <= SHALLOW_DEPTH { run() } else { stacker::maybe_grow(DEEP_STACK_BYTES, DEEP_STACK_BYTES, run) }
 }
@@ -183,12 +178,9 @@ impl<'a> Module<'a> {
         )
     }
 
-    /// The module's top-level functions in order, without `async def`, and the methods that do not need their object.
+    /// The module's top-level functions in order, without `async def`.
     pub fn definitions(&self) -> Vec<Definition> {
-        let indices = 0..self.statements.len() + self.methods.len();
-        let mut definitions: Vec<Definition> = indices.filter_map(|index| self.definition(index)).collect();
-        definitions.sort_by_key(|definition| definition.line);
-        definitions
+        (0..self.statements.len()).filter_map(|index| self.definition(index)).collect()
     }
 
     /// The source of the module's top-level imports.
@@ -197,35 +189,24 @@ impl<'a> Module<'a> {
         (0..self.statements.len()).filter(is_import).map(|index| self.statement_source(index)).collect()
     }
 
-    pub(super) fn method_reader(&self) -> MethodReader<'a> {
-        MethodReader { source: self.source, tokens: self.tokens }
-    }
-
     fn definition(&self, index: usize) -> Option<Definition> {
         let statement = self.statement(index);
         let Stmt::FunctionDef(def) = statement.node else { return None };
         if def.is_async {
             return None;
         }
-        let objects = usize::from(index >= self.statements.len() && object_of(def).is_some());
         Some(Definition {
             name: def.name.to_string(),
             line: self.statement_line(index),
-            parameters: def.parameters.iter_non_variadic_params().skip(objects).map(|p| p.name().to_string()).collect(),
+            parameters: def.parameters.iter_non_variadic_params().map(|p| p.name().to_string()).collect(),
             code: self.statement_source(index),
             reasons: self.basic_reasons(statement.node, def),
             index,
         })
     }
 
-    /// Whether the function was a method.
-    pub fn is_method(&self, definition: &Definition) -> bool {
-        definition.index >= self.statements.len()
-    }
-
-    /// A top-level statement or a method.
     pub(super) fn statement(&self, index: usize) -> &Statement<'a> {
-        self.statements.get(index).unwrap_or_else(|| &self.methods[index - self.statements.len()])
+        &self.statements[index]
     }
 
     /// Number of the line with this offset, from 1.
@@ -247,9 +228,6 @@ impl<'a> Module<'a> {
     /// directly above it, the one at the end of its last line, and the indented ones below a function or class.
     pub(super) fn statement_source(&self, index: usize) -> String {
         let node = self.statement(index).node;
-        if let (Stmt::FunctionDef(method), true) = (node, index >= self.statements.len()) {
-            return self.method_reader().method_source(node, method);
-        }
         let (mut start, mut end) = (node.start().to_usize(), node.end().to_usize());
         let previous_end = index.checked_sub(1).map_or(0, |before| self.statements[before].node.end().to_usize());
         let mut lines_above = self.source[previous_end..start].rsplit('\n');

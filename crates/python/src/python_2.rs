@@ -1,7 +1,18 @@
 //! Recognises the syntax of Python 2 in a line that does not parse.
 
 use ruff_python_ast::token::TokenKind;
-use ruff_python_parser::{Mode, lexer};
+use ruff_python_parser::{Mode, UnsupportedSyntaxError, UnsupportedSyntaxErrorKind as Kind, lexer};
+
+/// Whether this syntax is too old, and not too new.
+pub(super) fn is_outdated(syntax: &UnsupportedSyntaxError, source: &str) -> bool {
+    // `except A, B` has two classes since Python 3.14. In Python 2, the second name is a variable.
+    let is_variable = |name: &str| !name.contains(['.', ',']) && !name.contains(char::is_uppercase);
+    match syntax.kind {
+        Kind::UnparenthesizedExceptionTypes => source[syntax.range].rsplit(',').next().is_some_and(is_variable),
+        Kind::ParenthesizedKeywordArgumentName => true,
+        _ => false,
+    }
+}
 
 /// Names what a line has that only Python 2 allows.
 pub(super) fn python_2_construct(line: &str) -> Option<&'static str> {

@@ -13,7 +13,6 @@ use super::{
     imports::Import,
     optional_annotations::Annotations,
     repository_file::{BoundName, MAX_LINES, RepositoryFile},
-    scope::defined_names,
     statement::{Statement, contains_statement, is_import},
     stdlib, with_module,
 };
@@ -96,33 +95,16 @@ impl Module<'_> {
         path: &str,
         load: &LoadFile<E>,
     ) -> Result<Option<String>, E> {
-        let mut found = FoundCode::default();
-        let (mut reads, mut methods) = (BTreeSet::new(), BTreeSet::from([definition.index]));
-        let mut unread = vec![definition.index];
-        while let Some(index) = unread.pop() {
-            reads.extend(global_reads(self.statement(index)).into_iter().filter(|name| *name != definition.name));
-            for method in self.statement(index).called_methods.iter().filter(|method| methods.insert(**method)) {
-                unread.push(*method);
-                found
-                    .statements
-                    .entry(path.to_owned())
-                    .or_default()
-                    .insert((*method, self.statement_source(*method).into()));
-            }
-            if methods.len() > MAX_NAMES {
-                return Ok(None);
-            }
-        }
-        let own_names = methods.iter().flat_map(|index| defined_names(self.statement(*index).node));
-        let own_names = Vec::from_iter(own_names.map(str::to_owned));
+        let reads = global_reads(self.statement(definition.index)).into_iter();
+        let reads = reads.filter(|name| *name != definition.name).collect();
         let search = ContextSearch {
             path,
             function: &definition.name,
-            own_names: &own_names,
+            own_names: std::slice::from_ref(&definition.name),
             code: &definition.code,
             annotations: None,
         };
-        let found = search.follow(found, reads, load)?.filter(|found| !found.file_imports.is_empty());
+        let found = search.follow(reads, load)?.filter(|found| !found.file_imports.is_empty());
         Ok(found.and_then(|found| found.context_in(path, &definition.code)))
     }
 }
@@ -148,15 +130,11 @@ impl ContextSearch<'_> {
     /// Those of `load`.
     pub fn context<E>(&self, reads: &BTreeSet<&str>, load: &LoadFile<E>) -> Result<Option<String>, E> {
         let reads = reads.iter().map(ToString::to_string).collect();
-        Ok(self.follow(FoundCode::default(), reads, load)?.and_then(|found| found.context_in(self.path, self.code)))
+        Ok(self.follow(reads, load)?.and_then(|found| found.context_in(self.path, self.code)))
     }
 
-    fn follow<E>(
-        &self,
-        mut found: FoundCode,
-        reads: BTreeSet<String>,
-        load: &LoadFile<E>,
-    ) -> Result<Option<FoundCode>, E> {
+    fn follow<E>(&self, reads: BTreeSet<String>, load: &LoadFile<E>) -> Result<Option<FoundCode>, E> {
+        let mut found = FoundCode::default();
         let (path, mut line_count) = (self.path, 0);
         let mut pending: VecDeque<(String, String)> = reads.into_iter().map(|name| (path.to_owned(), name)).collect();
         // Imports are followed last, because reading another file takes long and the search often fails before.

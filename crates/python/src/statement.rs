@@ -1,4 +1,4 @@
-//! A top-level statement or a method. Most of them are never needed, so they are analysed on demand.
+//! A top-level statement. Most of them are never needed, so they are analysed on demand.
 
 use std::cell::OnceCell;
 
@@ -10,13 +10,11 @@ use ruff_text_size::Ranged;
 
 use super::scope::{StatementFacts, defined_names};
 
-/// A top-level statement or a method.
+/// A top-level statement.
 #[derive(Debug)]
 pub struct Statement<'a> {
     /// Its syntax tree.
     pub node: &'a Stmt,
-    /// For a method, the indices of the methods that it calls.
-    pub called_methods: Vec<usize>,
     facts: OnceCell<StatementFacts<'a>>,
     /// Whether its text has `global` or `:=`. Only with these can code inside a definition bind a name of the module.
     may_bind_inside: OnceCell<bool>,
@@ -24,7 +22,7 @@ pub struct Statement<'a> {
 
 impl<'a> Statement<'a> {
     pub(super) fn new(node: &'a Stmt) -> Self {
-        Self { node, called_methods: Vec::new(), facts: OnceCell::new(), may_bind_inside: OnceCell::new() }
+        Self { node, facts: OnceCell::new(), may_bind_inside: OnceCell::new() }
     }
 
     pub(super) fn facts(&self) -> &StatementFacts<'a> {

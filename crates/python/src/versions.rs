@@ -70,5 +70,9 @@ mod tests {
             assert!(super::too_new_for(source, "3.11.2").is_some_and(|it| it.contains("3.12")), "{source}");
             assert_eq!(super::too_new_for(source, "3.12.0"), None);
         }
+        for source in ["t'{a}'", "try: a\nexcept KeyError, re.error: pass"] {
+            assert!(super::too_new_for(source, "3.13.1").is_some_and(|syntax| syntax.contains("3.14")), "{source}");
+            assert_eq!(super::too_new_for(source, "3.14.0"), None);
+        }
     }
 }

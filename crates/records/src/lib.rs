@@ -50,3 +50,4 @@ pub use unread::UnreadFiles;
 fn is_false(flag: &bool) -> bool {
     !*flag
 }
+pub use rejection::benchmark_names;

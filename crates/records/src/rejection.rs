@@ -1,5 +1,7 @@
 use std::{cmp::Reverse, collections::BTreeMap};
 
+use std::path::PathBuf;
+
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
@@ -22,9 +24,22 @@ pub struct Rejection {
     pub record: Value,
 }
 
+/// Names the benchmarks of `--decontaminate`. A path keeps only as many of its folders as tell it from the others.
+pub fn benchmark_names(arguments: &[PathBuf]) -> Vec<String> {
+    let name_of = |argument: &PathBuf| {
+        let mut ends = argument.ancestors().skip(1).filter_map(|folder| argument.strip_prefix(folder).ok());
+        let is_url = argument.to_string_lossy().contains("://");
+        let end = ends.find(|end| !is_url && arguments.iter().all(|other| other == argument || !other.ends_with(end)));
+        end.unwrap_or(argument).display().to_string()
+    };
+    arguments.iter().map(name_of).collect()
+}
+
 impl Rejection {
     /// Stands in `detail` before the flag with which the item would not have been rejected for this reason.
     pub const FLAG_HINT: &str = "; allowed with ";
+    /// Stands in `detail` before the name of the benchmark that has the function.
+    pub const BENCHMARK: &str = " in the benchmark ";
 
     /// The flag with which the item would not have been rejected for this reason, if `detail` names one.
     pub fn flag(&self) -> Option<&str> {

@@ -201,6 +201,7 @@ pub fn differences(name: &str, before: &Value, now: &Value) -> Vec<String> {
             };
             keys.flat_map(inside).collect()
         }
+        _ if name.ends_with(".hash") => vec![name.to_owned()],
         (Value::Array(_), _) if before.to_string().len() + now.to_string().len() > MAX_SHOWN_BYTES => {
             vec![name.to_owned()]
         }

@@ -25,6 +25,9 @@ use crate::{error::Failure, log_throttle::LogThrottle};
 /// Options that say what a single command does. They have no effect in a settings file.
 const ONLY_ON_THE_COMMAND_LINE: [&str; 4] = ["dry_run", "out", "raw", "until_eof"];
 
+/// The flags that this process has taken from the run that it continues.
+pub static INHERITED: std::sync::OnceLock<Vec<OsString>> = std::sync::OnceLock::new();
+
 /// Reads the settings of this process. `command` may have subcommands, and a flag `--config` for the settings file.
 /// Ends the process after `--help` and after wrong flags.
 pub fn read(command: Command) -> Result<ArgMatches, Failure> {
@@ -74,6 +77,7 @@ pub fn read_with_saved(
         return Ok(all);
     }
     crate::print_note!("settings taken from the run: {}", inherited.join(" ".as_ref()).display());
+    INHERITED.get_or_init(|| inherited.clone());
     arguments.splice(end..end, inherited);
     Ok(parse(&arguments))
 }

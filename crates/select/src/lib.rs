@@ -7,6 +7,7 @@
 //! 3. `output` writes the samples, and the answers that belong to them.
 //! 4. [`pages`] writes the report and the dataset card from the [`Counts`].
 
+mod copies;
 mod counts;
 mod hashes;
 mod ids;
@@ -73,31 +74,36 @@ fn copy(
         Progress::start("samples"),
     );
     let (mut per_function, mut capped) = (HashMap::<u64, u32>::new(), Step::new("--max-per-function"));
+    let mut copies = copies::Copies::default();
     for (position, input) in inputs.iter().enumerate() {
         let (mut samples, before) = (input.samples(), counts.items);
         let screen = |sample: Result<_, Failure>| {
             let (mut sample, is_for_validation) = sample?;
             pass_rates.inspect(|rates| rates.apply(&mut sample));
-            Ok((screens.objection(&sample, is_for_validation, position)?, sample, is_for_validation))
+            let key = (inputs.len() > 1 || settings.max_per_function.is_some()).then(|| hashes::duplicate_key(&sample));
+            Ok((screens.objection(&sample, is_for_validation, position)?, key, sample, is_for_validation))
         };
         output.begin_input(input);
         parallel::for_each_in_order(
             || samples.next(),
             screen,
             |screened: Result<_, Failure>| {
-                let (objection, sample, is_for_validation) = screened?;
+                let (objection, key, sample, is_for_validation) = screened?;
                 counts.items += 1;
                 if counts.items.is_multiple_of(256) {
                     progress.update(counts.items, None, format!("{} kept", counts.samples));
                 }
                 if let Some(objection) = objection {
                     counts.removed[objection.step].add(objection.is_for_empty_value);
+                } else if key.is_some_and(|key| copies.removes(key, position, &sample)) {
+                    return Ok(());
                 } else if let Some(id) = ids.free_id(&sample) {
-                    let function = settings.max_per_function.map(|cap| (hashes::function_of(&sample), cap.get()));
+                    let function = key.zip(settings.max_per_function.map(|cap| cap.get()));
                     if function.is_some_and(|(key, cap)| per_function.get(&key) >= Some(&cap)) {
                         capped.add(false);
                     } else if limit.admits(&sample) {
                         function.inspect(|(key, _)| *per_function.entry(*key).or_default() += 1);
+                        key.inspect(|key| copies.keep(*key, position, &sample));
                         ids.take(&id, &sample);
                         counts.add(&sample, &id, is_for_validation);
                         output.add(sample, id, is_for_validation)?;
@@ -113,6 +119,8 @@ fn copy(
         counts.inputs.push((input.path.display().to_string(), counts.items - before));
     }
     output.finish()?;
-    counts.removed.extend([repeated, capped].into_iter().filter(|step| step.rows > 0).chain(limit.step()));
+    counts
+        .removed
+        .extend([repeated, copies.step(), capped].into_iter().filter(|step| step.rows > 0).chain(limit.step()));
     Ok(counts)
 }

@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use dataset::output::{Layout, card, pages, recipes::recipe, report::with_samples};
+use dataset::output::{Layout, benchmarks, card, pages, recipes::recipe, report::with_samples};
 use runtime::manifest::Manifest;
 use serde_json::json;
 
@@ -29,9 +29,12 @@ pub fn card(run: &Manifest<Counts>, layout: Layout, out: &Path) -> anyhow::Resul
         run.counts,
         recipe("sft"),
     );
+    let removed_by =
+        |flag: &str| run.counts.removed.iter().filter(|step| step.condition == flag).map(|step| step.rows).sum();
     let text = text.trim_end().to_owned()
         + &card::about_variants(run.counts.functions_with_switches, run.counts.variants)
-        + "\n";
+        + "\n"
+        + &benchmarks::section(&run.identity, |name| removed_by(&format!("--decontaminate {name}")));
     card::of_tables(run, layout, out, "Case2Code samples", &text)
 }
 

@@ -79,7 +79,7 @@ impl Screens {
         let names = self.0.iter().flat_map(|screen| match screen {
             Screen::Where(condition) => vec![format!("--where {}", condition.text)],
             Screen::Exclude(name, _) => vec![format!("--exclude {name}"), format!("--exclude {name}: twins")],
-            Screen::Benchmarks(_) => vec!["--decontaminate".to_owned()],
+            Screen::Benchmarks(all) => all.names().iter().map(|name| format!("--decontaminate {name}")).collect(),
             Screen::OtherValidation(_) => vec!["the validation split of another input has it, or a twin".to_owned()],
         });
         names.map(Step::new).collect()
@@ -103,7 +103,10 @@ impl Screens {
                     verdicts.push(condition.check(&row).map_err(at_sample)?);
                 }
                 Screen::Exclude(_, set) => verdicts.extend([set.has(&keys), set.has_twin(&keys)].map(failed_if)),
-                Screen::Benchmarks(benchmarks) => verdicts.push(failed_if(is_contaminated(sample, benchmarks)?)),
+                Screen::Benchmarks(benchmarks) => {
+                    let found = benchmark_with(sample, benchmarks)?;
+                    verdicts.extend((0..benchmarks.names().len()).map(|position| failed_if(found == Some(position))));
+                }
                 Screen::OtherValidation(splits) => {
                     let mut others = splits.iter().filter(|(same, _)| !is_for_validation && !same.contains(&input));
                     verdicts.push(failed_if(others.any(|(_, set)| set.has(&keys) || set.has_twin(&keys))));
@@ -121,16 +124,16 @@ fn invalid(condition: &str, problem: &str) -> Failure {
     Failure::Usage(format!("--where '{condition}': {problem}"))
 }
 
-/// Looks at the original program, and at the answer, which may be a rewrite of it.
-fn is_contaminated(sample: &Sample, benchmarks: &Benchmarks) -> Result<bool, Failure> {
+/// The position of a benchmark that has the function. Looks at the original program, and at the answer, which may be a rewrite of it.
+fn benchmark_with(sample: &Sample, benchmarks: &Benchmarks) -> Result<Option<usize>, Failure> {
     let mut programs = python::closed_python_blocks(&sample.completion);
     programs.extend([&sample.code, &sample.completion].map(String::clone));
     let overlaps = |module: &python::Module<'_>| {
-        let functions = module.definitions();
-        let has_overlap = |it| benchmarks.overlap(&module.similarity_hashes(it, None)).is_some();
-        (!functions.is_empty()).then(|| functions.iter().any(has_overlap))
+        let functions = module.canonical_functions();
+        functions.first()?;
+        Some(benchmarks.overlap(&module.similarity_hashes_of_all(), || functions).map(|overlap| overlap.benchmark))
     };
     let verdicts = programs.iter().filter_map(|program| python::with_module(program, overlaps).ok().flatten());
     let unreadable = || Failure::Usage(format!("--decontaminate: the sample {} has no function to compare", sample.id));
-    verdicts.reduce(|a, b| a || b).ok_or_else(unreadable)
+    verdicts.reduce(Option::or).ok_or_else(unreadable)
 }

@@ -10,18 +10,21 @@ use records::{Sample, Traits};
 use runtime::{error::Failure, output_folder::SampleFile};
 use serde_json::Value;
 
-use crate::{counts::Step, hashes::hash};
+use crate::{
+    counts::Step,
+    hashes::{hash, short},
+};
 
 /// What a sample is recognised by. A row may lack any of them.
 pub(crate) struct Keys {
-    /// The program without names, comments and layout.
+    /// The fingerprint of its function.
     code: Option<u64>,
     prompt: Option<u64>,
     behaviour: Option<u64>,
     /// The collected function that it is, or is derived from.
     family: Option<u64>,
     is_derived: bool,
-    /// Each function of the program by itself. The last one is that of the sample, and the others are its helpers.
+    /// The fingerprint of each function of the program. The last one is that of the sample, and the others are its helpers.
     functions: Vec<u64>,
 }
 
@@ -29,15 +32,15 @@ const COLUMNS: [&str; 4] = ["code", "prompt", "behaviour", "family"];
 
 impl Keys {
     fn new([code, prompt, behaviour, family]: [&str; 4]) -> Self {
-        let structure = python::with_module(code, |module| format!("{:?}", module.structure_of_all()));
-        let functions = python::with_module(code, |module| module.structures_of_functions()).unwrap_or_default();
+        let functions = python::with_module(code, |module| module.canonical_functions()).unwrap_or_default();
+        let functions = Vec::from_iter(functions.iter().map(|function| short(function.fingerprint())));
         let key = |kind, text: &str| (!text.is_empty()).then(|| hash(&[kind, text]));
         Self {
-            code: key("code", structure.as_deref().ok().filter(|_| !code.is_empty()).unwrap_or(code)),
+            code: functions.last().copied().or(key("code", code)),
             prompt: key("prompt", prompt.trim()),
             behaviour: key("behaviour", behaviour),
             family: key("family", family).or_else(|| key("family", &python::family_of(code, "")?)),
-            functions: functions.iter().map(|it| hash(&["function", &format!("{it:?}")])).collect(),
+            functions,
             is_derived: !family.is_empty(),
         }
     }
@@ -70,7 +73,6 @@ impl SampleSet {
             for row in input::rows_of(file, Some(&COLUMNS)) {
                 let (number, row) = row?;
                 let keys @ Keys { code, prompt, behaviour, .. } = Keys::of_row(&row);
-                set.keys.extend(keys.functions.last());
                 set.add_family(&keys);
                 if code.or(prompt).is_none() {
                     let place = file.path.display();

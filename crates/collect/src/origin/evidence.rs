@@ -5,28 +5,34 @@ use std::{fs, path::Path};
 use super::{
     metadata,
     names::{Claim, families_in},
+    older,
     small_files::read,
-    texts::recognise,
+    statement,
 };
 
 const STEMS: [&str; 5] = ["license", "licence", "copying", "unlicense", "licenses"];
+const FURTHER_TERMS: [&str; 6] = ["COPYRIGHT", "PATENTS", "EULA", "TERMS", "USE_POLICY", "COMMONS-CLAUSE"];
 /// A file may also be named after its licence, as in `gpl-3.0.txt`.
 const NAMED: [&str; 7] = ["agpl", "apache", "bsd", "gpl", "lgpl", "mit", "mpl"];
 /// These parts of a file's name do not limit what it is about.
 const NEUTRAL_PARTS: [&str; 8] = ["txt", "md", "rst", "markdown", "text", "lesser", "lib", "v"];
 const CODE_ENDINGS: [&str; 14] =
     ["py", "pyc", "pyi", "ipynb", "js", "json", "sh", "html", "png", "svg", "jpg", "csv", "yml", "yaml"];
-/// A longer text is no mere name of a licence.
-const MAX_NAME_BYTES: usize = 150;
 
-/// What the files of the folder agree on. `None` if none speaks of a licence.
-pub(super) fn claim_in(folder: &Path) -> Option<Claim> {
-    let Some(names) = names_in(folder) else { return Some(Claim::Unclear) };
-    let mut claims: Vec<Claim> = names.iter().filter_map(|name| of_license_file(folder, name)).collect();
-    // Beside a licence file, this folder mostly has the licences of bundled code.
-    if claims.is_empty() && names.iter().any(|name| name == "LICENSES") {
+/// Reads a licence file, or a field of metadata.
+fn of_text(text: &str, is_older: bool) -> Claim {
+    if is_older { older::of_text(text) } else { statement::of_file(text) }
+}
+
+/// What the files with these names say about their folder.
+pub(super) fn claims_in(folder: &Path, names: &[String], is_older: bool) -> Vec<Claim> {
+    let mut claims: Vec<Claim> = names.iter().filter_map(|name| of_license_file(folder, name, is_older)).collect();
+    if !is_older {
+        claims.extend(names.iter().filter_map(|name| of_further_terms(folder, name)));
+    }
+    if (claims.is_empty() || !is_older) && names.iter().any(|name| name == "LICENSES") {
         let texts = folder.join("LICENSES");
-        let of_file = |name| read(&texts.join(name)).map_or(Claim::Unclear, |text| of_text(&text));
+        let of_file = |name| read(&texts.join(name)).map_or(Claim::Unclear, |text| of_text(&text, is_older));
         claims.extend(names_in(&texts).into_iter().flatten().map(of_file));
     }
     // The LGPL 3 only adds to the GPL, so projects ship both.
@@ -35,30 +41,26 @@ pub(super) fn claim_in(folder: &Path) -> Option<Claim> {
     }
     for name in names.iter().filter(|name| metadata::FILES.contains(&name.as_str())) {
         let text = read(&folder.join(name)).unwrap_or_default();
-        claims.extend(metadata::licenses_in(name, &text).iter().map(|field| of_text(field)));
+        claims.extend(metadata::licenses_in(name, &text).iter().map(|field| of_text(field, is_older)));
     }
-    claims.first()?;
-    let agreed =
-        claims.iter().filter_map(Claim::exact).filter(|license| claims.iter().all(|claim| claim.fits(license)));
-    Some(agreed.max_by_key(|license| license.len()).map_or(Claim::Unclear, |license| Claim::Exact(license.to_owned())))
+    claims
 }
 
-fn names_in(folder: &Path) -> Option<Vec<String>> {
+pub(super) fn names_in(folder: &Path) -> Option<Vec<String>> {
     let entries = fs::read_dir(folder).ok()?.flatten();
     let mut names: Vec<String> = entries.map(|entry| entry.file_name().to_string_lossy().into_owned()).collect();
     names.sort();
     Some(names)
 }
 
-fn of_text(text: &str) -> Claim {
-    if text.len() <= MAX_NAME_BYTES {
-        return Claim::of_name(text);
-    }
-    recognise(text).map_or(Claim::Unclear, |id| Claim::Exact(id.to_owned()))
+/// Such a file names no licence by itself, but may add to one.
+fn of_further_terms(folder: &Path, name: &str) -> Option<Claim> {
+    let stem = name.strip_suffix(".txt").or(name.strip_suffix(".md")).unwrap_or(name);
+    FURTHER_TERMS.contains(&stem).then(|| statement::of_comment(&read(&folder.join(name))?))?
 }
 
 /// `None` if the name is not that of a licence file.
-fn of_license_file(folder: &Path, name: &str) -> Option<Claim> {
+fn of_license_file(folder: &Path, name: &str, is_older: bool) -> Option<Claim> {
     let lower = name.to_lowercase();
     let is_code = lower.rsplit_once('.').is_some_and(|(_, ending)| CODE_ENDINGS.contains(&ending));
     let has_stem = lower.split(|letter: char| !letter.is_alphabetic()).any(|part| STEMS.contains(&part));
@@ -69,7 +71,8 @@ fn of_license_file(folder: &Path, name: &str) -> Option<Claim> {
     // `LICENSE.fonts` covers only a part of the folder, and does not say which.
     let is_neutral = |part: &str| STEMS.contains(&part) || NEUTRAL_PARTS.contains(&part) || part.parse::<u8>().is_ok();
     let is_for_all = families_in(name).1.split_whitespace().all(is_neutral);
-    let claim = read(&folder.join(name)).filter(|_| is_for_all).map(|text| of_text(&text));
+    let is_for_all = is_for_all || !is_older && lower.contains("header");
+    let claim = read(&folder.join(name)).filter(|_| is_for_all).map(|text| of_text(&text, is_older));
     // `apache.txt` may be about something else.
-    claim.filter(|claim| claim.exact().is_some()).or(has_stem.then_some(Claim::Unclear))
+    claim.filter(|claim| claim.exact().is_some() || has_stem && !is_older).or(has_stem.then_some(Claim::Unclear))
 }

@@ -1,15 +1,30 @@
-//! Reads the remote and the commit of a clone. It starts no `git`, because the settings of a stranger's clone can make
-//! that run other programs.
+//! Asks `git` for the remote, the commit and the files of a clone. Nothing that the clone's configuration names is run.
 
 use std::{
-    fs,
+    collections::BTreeMap,
+    ffi::OsStr,
+    io::{self, Read as _},
+    ops::Bound,
+    os::unix::ffi::OsStrExt as _,
     path::{Path, PathBuf},
+    process::{Command, Stdio},
+    sync::{Once, mpsc},
+    thread,
+    time::Duration,
 };
 
-use super::small_files::{ini_entries, read};
+use runtime::error::Failure;
+
+/// A configuration may include a pipe, on which git would wait for ever.
+const TIMEOUT: Duration = Duration::from_secs(120);
+/// The commands here could run a monitor of the file system, a hook, or a fetch in a partial clone.
+const SAFE_ARGUMENTS: [&str; 7] =
+    ["--no-pager", "-c", "core.fsmonitor=", "-c", "core.hooksPath=/dev/null", "-c", "core.bare=false"];
+const SAFE_VARIABLES: [(&str, &str); 4] =
+    [("GIT_ALLOW_PROTOCOL", ""), ("GIT_NO_LAZY_FETCH", "1"), ("GIT_OPTIONAL_LOCKS", "0"), ("GIT_CONFIG_NOSYSTEM", "1")];
 
 /// What a clone says about itself.
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct Checkout {
     /// Such as `owner/project`.
     pub name: Option<String>,
@@ -17,48 +32,100 @@ pub(super) struct Checkout {
     pub commit: Option<String>,
 }
 
-impl Checkout {
-    /// `None` unless the folder is the top of a clone, a submodule or a linked work tree.
-    pub fn in_folder(folder: &Path) -> Option<Self> {
-        let own = git_folder(folder)?;
-        let common = read(&own.join("commondir")).map_or_else(|| own.clone(), |path| own.join(path.trim()));
-        let config = read(&common.join("config")).unwrap_or_default();
-        let remotes = ini_entries(&config)
-            .into_iter()
-            .filter(|(section, key, _)| section.starts_with("remote ") && *key == "url");
-        let remote = remotes.min_by_key(|(section, ..)| *section != "remote \"origin\"");
-        let (url, name) = remote.and_then(|(.., url)| public_url(url)).unzip();
-        Some(Self { name, url, commit: commit(&own, &common) })
+/// A clone, a submodule or a linked work tree.
+#[derive(Default)]
+pub(super) struct WorkTree {
+    pub checkout: Checkout,
+    /// The tracked files, relative to its top, and whether the commit has each.
+    files: BTreeMap<PathBuf, bool>,
+    /// Whether git has said which files these are.
+    is_listed: bool,
+}
+
+impl WorkTree {
+    /// `None` unless the folder is the top of one.
+    pub fn in_folder(folder: &Path) -> Result<Option<Self>, Failure> {
+        static WARNING: Once = Once::new();
+        if !folder.join(".git").exists() {
+            return Ok(None);
+        }
+        match Self::read(folder) {
+            Err(error) if error.kind() == io::ErrorKind::NotFound => {
+                WARNING.call_once(|| tracing::warn!("git is not installed, so clones give no commit and no licence"));
+                Ok(Some(Self::default()))
+            }
+            tree => tree
+                .map(Some)
+                .map_err(|error| Failure::Unavailable(format!("running git in {}: {error}", folder.display()))),
+        }
+    }
+
+    fn read(folder: &Path) -> io::Result<Self> {
+        let Some(index) = git(folder, &["ls-files", "-z"])? else {
+            tracing::warn!("git cannot read the clone {}, so it gives no commit and no licence", folder.display());
+            return Ok(Self::default());
+        };
+        let remotes = git(folder, &["config", "-z", "--get-regexp", r"^remote\..*\.url$"])?.unwrap_or_default();
+        let remotes = String::from_utf8_lossy(&remotes);
+        let remotes = remotes.split('\0').filter_map(|entry| entry.split_once('\n'));
+        let remote = remotes.min_by_key(|(key, _)| *key != "remote.origin.url");
+        let (url, name) = remote.and_then(|(_, url)| public_url(url)).unzip();
+        let commit = git(folder, &["rev-parse", "--verify", "HEAD"])?
+            .map(|hash| String::from_utf8_lossy(&hash).trim().to_owned());
+        let committed = git(folder, &["ls-tree", "-r", "-z", "--name-only", "HEAD"])?.unwrap_or_default();
+        let mut files = BTreeMap::from_iter(paths_in(&index).map(|path| (path.to_owned(), false)));
+        for path in paths_in(&committed) {
+            if let Some(is_committed) = files.get_mut(path) {
+                *is_committed = true;
+            }
+        }
+        Ok(Self { checkout: Checkout { name, url, commit }, files, is_listed: true })
+    }
+
+    /// `None` unless it tracks the file. A file that was only added has no commit yet.
+    pub fn checkout_of(&self, file: &Path) -> Option<Checkout> {
+        let is_committed = *self.files.get(file)?;
+        Some(Checkout { commit: self.checkout.commit.clone().filter(|_| is_committed), ..self.checkout.clone() })
+    }
+
+    /// The tracked files at or below a path.
+    pub fn files_below<'t>(&'t self, path: &'t Path) -> impl Iterator<Item = &'t PathBuf> {
+        let later = self.files.range::<Path, _>((Bound::Included(path), Bound::Unbounded));
+        later.map(|(file, _)| file).take_while(move |file| file.starts_with(path))
+    }
+
+    /// Whether a folder is a part of the clone's project. Its licence then holds only for tracked files.
+    pub fn owns(&self, folder: &Path) -> bool {
+        self.files_below(folder).next().is_some() || !self.is_listed && folder.as_os_str().is_empty()
     }
 }
 
-fn git_folder(clone: &Path) -> Option<PathBuf> {
-    let entry = clone.join(".git");
-    if fs::metadata(&entry).ok()?.is_dir() {
-        return Some(entry);
+fn paths_in(output: &[u8]) -> impl Iterator<Item = &Path> {
+    output.split(|byte| *byte == 0).filter(|path| !path.is_empty()).map(|path| Path::new(OsStr::from_bytes(path)))
+}
+
+/// The output of a command, or `None` if it fails. With `--git-dir`, git also reads the clones of other users.
+fn git(folder: &Path, arguments: &[&str]) -> io::Result<Option<Vec<u8>>> {
+    let mut command = Command::new("git");
+    // With `current_dir`, a `.` in the PATH would find a program of the clone.
+    command.arg("-C").arg(folder).args(["--git-dir=.git", "--work-tree=."]).args(SAFE_ARGUMENTS).args(arguments);
+    for (name, _) in std::env::vars_os().filter(|(name, _)| name.as_bytes().starts_with(b"GIT_")) {
+        command.env_remove(name);
     }
-    Some(clone.join(read(&entry)?.strip_prefix("gitdir:")?.trim()))
-}
-
-fn read_large(path: &Path) -> Option<Vec<u8>> {
-    path.is_file().then(|| fs::read(path).ok())?
-}
-
-fn commit(own: &Path, common: &Path) -> Option<String> {
-    let head = read(&own.join("HEAD"))?;
-    let packed = |branch: &str| {
-        let all = read_large(&common.join("packed-refs"))?;
-        String::from_utf8_lossy(&all)
-            .lines()
-            .find_map(|line| Some(line.strip_suffix(branch)?.strip_suffix(' ')?.to_owned()))
-    };
-    let hash = match head.trim().strip_prefix("ref: ") {
-        Some(branch) if !branch.starts_with("refs/") || branch.contains("..") => return None,
-        Some(branch) => read(&common.join(branch)).or_else(|| packed(branch))?,
-        None => head,
-    };
-    let hash = hash.trim();
-    (matches!(hash.len(), 40 | 64) && hash.bytes().all(|byte| byte.is_ascii_hexdigit())).then(|| hash.to_owned())
+    let mut child =
+        command.envs(SAFE_VARIABLES).stdin(Stdio::null()).stderr(Stdio::null()).stdout(Stdio::piped()).spawn()?;
+    let mut stdout = child.stdout.take().expect("it is piped");
+    let (sender, receiver) = mpsc::channel();
+    thread::Builder::new().spawn(move || {
+        let mut output = Vec::new();
+        let _ = sender.send(stdout.read_to_end(&mut output).map(|_| output)); // the receiver may have given up
+    })?;
+    let output = receiver.recv_timeout(TIMEOUT).ok();
+    if output.is_none() {
+        child.kill()?;
+    }
+    let has_succeeded = child.wait()?.success();
+    Ok(output.transpose()?.filter(|_| has_succeeded))
 }
 
 /// The remote as a web address, and its path. Only host and path are taken, so no user, password or query comes along.
@@ -82,20 +149,6 @@ fn public_url(remote: &str) -> Option<(String, String)> {
     };
     let url = format!("{}://{host}/{path}", if scheme == "http" { scheme } else { "https" });
     (host.len() > 1 && consists_of(host, ".-_:") && consists_of(path, "/.-_~%+")).then(|| (url, path.to_owned()))
-}
-
-/// Whether the index of a clone lists this file, or Python code below this folder.
-pub(super) fn tracks(clone: &Path, path: &Path) -> bool {
-    let Some(index) = git_folder(clone).and_then(|folder| read_large(&folder.join("index"))) else { return false };
-    let wanted = path.strip_prefix(clone).unwrap_or(path).as_os_str().as_encoded_bytes();
-    // An entry has the length of its path in the 12 bits before it. In an index of version 4, nothing is found.
-    memchr::memmem::find_iter(&index, wanted).any(|start| {
-        let name = index[start..].split(|byte| *byte == 0).next().unwrap_or_default();
-        let length = index[..start].last_chunk().map(|flags| usize::from(u16::from_be_bytes(*flags) & 0xfff));
-        let is_code_below =
-            name.get(wanted.len()) == Some(&b'/') && (name.ends_with(b".py") || name.ends_with(b".ipynb"));
-        length == Some(name.len()) && (name == wanted || is_code_below)
-    })
 }
 
 #[cfg(test)]

@@ -1,101 +1,88 @@
-//! Reads what the top of a source file says about its licence. A file that was copied into a project keeps its own.
+//! Reads what a source file says about its own licence. A file that was copied into a project keeps its own.
 
-use super::{
-    names::{Claim, families_in, is_restricted},
-    texts::recognise,
-};
+use super::{names::Claim, statement, vocabulary::is_legal};
 
 const SPDX_TAG: &str = "SPDX-License-Identifier:";
-/// Only so many bytes of a file are searched.
-const MAX_BYTES: usize = 8_000;
-/// The terms in a header begin with one of these phrases, and mostly end with one of the others.
-const OPENINGS: [&str; 7] = [
-    "permission is hereby granted",
-    "permission to use",
-    "redistribution and use",
-    "is free software",
-    "licensed under",
-    "subject to the terms",
-    "provided 'as-is'",
+/// Below the top of a file, only a comment or docstring with one of these is read. Others are about the code.
+const SIGNS: [&str; 10] = [
+    "icensed under",
+    "icenced under",
+    "icense:",
+    "icence:",
+    "License-Id",
+    "Copyright ",
+    "GPL",
+    "CC BY",
+    "CC-BY",
+    " License",
 ];
-const ENDINGS: [&str; 7] =
-    ["in the software.", "such damage.", "this software.", "under the license.", "gnu.org/", " usa", "mozilla.org/"];
-/// Without an opening or one of these, a header says nothing about a licence.
-#[rustfmt::skip]
-const SIGNS: [&str; 12] = [
-    "licen", "copyright", "gpl", "proprietary", "cc by", "cc-by", "creative commons", "creativecommons", "non-commercial",
-    "noncommercial", "commercial use", "research use",
-];
-/// The name of a licence follows these.
-const LEADS: [&str; 4] = ["license:", "__license__ =", "licensed under", "released under"];
 
-/// The licence of a file with this source, in a folder that has the licence `inherited`.
-pub(super) fn license_of(source: &str, inherited: Option<&str>) -> Option<String> {
-    let lines = prose_of(&source[..source.floor_char_boundary(MAX_BYTES)]);
-    let tagged = lines.iter().filter(|line| line.contains(SPDX_TAG));
-    let mut tags: Vec<&str> = tagged.filter_map(|line| Some(line.split_once(SPDX_TAG)?.1.trim())).collect();
+/// A docstring, or comment lines in a row.
+struct Block {
+    text: String,
+    /// Whether it stands before the first function or class.
+    is_at_top: bool,
+}
+
+/// `None` if the file says nothing. It has not been parsed yet, and need not be valid.
+pub(crate) fn claim_of(source: &str) -> Option<Claim> {
+    let has_sign =
+        |text: &str| SIGNS.iter().any(|sign| memchr::memmem::find(text.as_bytes(), sign.as_bytes()).is_some());
+    let mut blocks = blocks_of(source, has_sign);
+    blocks.retain(|block| (block.is_at_top || has_sign(&block.text)) && is_legal(&block.text));
+    let lines = blocks.iter().flat_map(|block| block.text.lines());
+    let mut tags = Vec::from_iter(lines.filter_map(|line| Some(line.split_once(SPDX_TAG)?.1.trim())));
     tags.dedup();
     match tags[..] {
         [] => {}
-        [tag] => return Claim::of_name(tag).exact().map(str::to_owned),
-        _ => return None,
+        [tag] if let exact @ Claim::Exact(_) = Claim::of_name(tag) => return Some(exact),
+        _ => return Some(Claim::Unclear),
     }
-    let Some(claim) = claim_in(&lines) else { return inherited.map(str::to_owned) };
-    inherited.filter(|license| claim.fits(license)).or(claim.exact()).map(str::to_owned)
+    let claims = Vec::from_iter(blocks.iter().filter_map(|block| statement::of_comment(&block.text)));
+    match Claim::agreed(&claims)? {
+        // A statement beside one function does not speak for the others, so it can only cast doubt.
+        Claim::Exact(license) if !blocks[0].is_at_top => {
+            let (families, _) = super::names::families_in(&license);
+            Some(if families.is_empty() { Claim::Unclear } else { Claim::Vague(families) })
+        }
+        Claim::Vague(families) if families.is_empty() => None,
+        claim => Some(claim),
+    }
 }
 
-/// The lines of comments and docstrings before the first function or class, and one that sets `__license__`. The file
-/// has not been parsed yet, and need not be valid.
-fn prose_of(source: &str) -> Vec<&str> {
-    let (mut lines, mut is_in_text, mut is_docstring) = (Vec::new(), false, false);
-    for line in source.split(['\n', '\r']).filter(|line| !line.is_empty()) {
-        if !is_in_text {
-            if ["def ", "class ", "async def "].iter().any(|start| line.starts_with(start)) {
+/// Stops at the first function or class, unless the rest of the source `may_matter`.
+fn blocks_of(source: &str, may_matter: impl Fn(&str) -> bool) -> Vec<Block> {
+    let mut blocks = Vec::<Block>::new();
+    let (mut is_at_top, mut is_in_text, mut is_docstring, mut follows_comment) = (true, false, false, false);
+    let source = source.trim_start_matches('\u{feff}');
+    let mut offset = 0;
+    for line in source.split_inclusive(if source.contains('\n') { '\n' } else { '\r' }) {
+        let code = line.trim();
+        if is_at_top && !is_in_text && ["def ", "class ", "async def "].iter().any(|start| line.starts_with(start)) {
+            if !may_matter(&source[offset..]) {
                 break;
             }
-            is_docstring = line.trim_start_matches(['r', 'u']).starts_with(['"', '\'']) || line.starts_with("__licen");
+            is_at_top = false;
         }
-        let is_comment = !is_in_text && line.trim_start().starts_with('#');
-        if is_docstring || is_comment {
-            lines.push(line.trim_matches(['#', '"', '\'', '*', ' ', '\t']));
+        offset += line.len();
+        let is_comment = !is_in_text && (code.starts_with('#') || code.is_empty() && follows_comment);
+        if !is_in_text {
+            let starts_text = |text: &str, quotes: [&str; 2]| {
+                quotes.iter().any(|quote| text.trim_start_matches(['r', 'u']).starts_with(quote))
+            };
+            is_docstring = starts_text(line, ["\"", "'"])
+                || starts_text(code, ["\"\"\"", "'''"])
+                || line.starts_with("__licen")
+                || line.starts_with("__copyright");
+            if is_docstring || is_comment && !follows_comment {
+                blocks.push(Block { text: String::new(), is_at_top });
+            }
         }
-        let quotes = line.as_bytes().windows(3).filter(|three| matches!(*three, b"\"\"\"" | b"'''")).count();
-        is_in_text ^= !is_comment && quotes % 2 == 1;
-    }
-    lines
-}
-
-fn claim_in(lines: &[&str]) -> Option<Claim> {
-    let text = lines.join(" ").to_ascii_lowercase();
-    let opening = OPENINGS.iter().filter(|phrase| text.contains(**phrase)).filter_map(|phrase| text.find(phrase)).min();
-    if opening.is_none() && !SIGNS.iter().any(|word| text.contains(word)) {
-        return None;
-    }
-    if let Some((before, rest)) = opening.map(|start| text.split_at(start)) {
-        // A description may follow the terms.
-        let end = ENDINGS.iter().filter_map(|words| Some(rest.rfind(words)? + words.len())).max();
-        let (terms, after) = rest.split_at(end.unwrap_or(rest.len()));
-        if let Some(id) = recognise(terms) {
-            let is_alone = of_prose(&format!("{before} {after}")).fits(id);
-            return Some(if is_alone { Claim::Exact(id.to_owned()) } else { Claim::Unclear });
+        if let Some(block) = blocks.last_mut().filter(|_| is_docstring || is_comment) {
+            block.text.extend([code.trim_matches(['#', '"', '\'', '*', '|', ' ', '\t']), "\n"]);
         }
+        follows_comment = is_comment;
+        is_in_text ^= !is_comment && (code.matches("\"\"\"").count() + code.matches("'''").count()) % 2 == 1;
     }
-    let prose = of_prose(&text);
-    let named = lines.iter().find_map(|line| {
-        let line = line.to_ascii_lowercase().replace("licence", "license");
-        let (_, name) = LEADS.iter().find_map(|lead| line.split_once(lead))?;
-        Claim::of_name(name.trim_matches([' ', '.', '"', '\''])).exact().map(str::to_owned)
-    });
-    let points_to_file = lines.iter().any(|line| line.contains("LICENSE") || line.contains("COPYING"));
-    Some(match named {
-        Some(license) if prose.fits(&license) => Claim::Exact(license),
-        // These are terms of no known family.
-        None if opening.is_some() && prose == Claim::Vague([].into()) && !points_to_file => Claim::Unclear,
-        _ => prose,
-    })
-}
-
-fn of_prose(text: &str) -> Claim {
-    let (families, words) = families_in(text);
-    if is_restricted(&words) { Claim::Unclear } else { Claim::Vague(families) }
+    blocks
 }

@@ -21,6 +21,13 @@ pub(super) fn licenses_in(file: &str, text: &str) -> Vec<String> {
     fields
 }
 
+/// The same for the file `METADATA` of an installed package, in which a field may hold a whole licence text.
+pub(super) fn licenses_of_package(text: &str) -> Vec<String> {
+    const FOLD: &str = "\u{1}";
+    let fields = licenses_in("PKG-INFO", &text.replace("\n ", FOLD).replace("\n\t", FOLD));
+    fields.into_iter().map(|field| field.replace(FOLD, "\n")).collect()
+}
+
 /// The fields, and texts among which the classifiers are.
 type Found = (Vec<String>, Vec<String>);
 

@@ -40,7 +40,7 @@ const FILLERS: [&str; 10] =
 
 /// What a file says about the licence.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) enum Claim {
+pub(crate) enum Claim {
     /// An SPDX expression.
     Exact(String),
     /// Only families, such as BSD. Without any, it fits every licence, as "see LICENSE" does.
@@ -82,6 +82,33 @@ impl Claim {
             _ => String::new(),
         };
         if spdx::license_id(&id).is_some() { Self::Exact(id) } else { Self::Vague(families) }
+    }
+
+    /// What all these claims agree on. `None` if there is none.
+    pub fn agreed(claims: &[Self]) -> Option<Self> {
+        claims.first()?;
+        let fitting =
+            claims.iter().filter_map(Self::exact).filter(|license| claims.iter().all(|claim| claim.fits(license)));
+        if let Some(license) = fitting.max_by_key(|license| license.len()) {
+            return Some(Self::Exact(license.to_owned()));
+        }
+        let mut all = BTreeSet::new();
+        for claim in claims {
+            let Self::Vague(families) = claim else { return Some(Self::Unclear) };
+            all.extend(families);
+        }
+        Some(Self::Vague(all))
+    }
+
+    /// Whether a file with this claim has that licence, and not only one of its choices.
+    pub fn confirms(&self, expression: &str) -> bool {
+        match self {
+            Self::Exact(own) => without_later_versions(own) == without_later_versions(expression),
+            Self::Vague(families) if expression.contains(" OR ") => {
+                families.is_empty() || *families == families_in(expression).0
+            }
+            _ => self.fits(expression),
+        }
     }
 
     pub fn exact(&self) -> Option<&str> {

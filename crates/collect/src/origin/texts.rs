@@ -1,175 +1,135 @@
-//! Recognises the text of a licence. `spdx` finds the most similar one, which counts only if no terms were added to it.
+//! Finds the text of a licence inside another text. It counts only if each difference is harmless, such as a name.
 
-use std::sync::{LazyLock, Mutex, OnceLock, PoisonError};
+use std::{borrow::Cow, ops::Range};
 
-use foldhash::{HashMap, HashSet};
-use spdx::detection::TextData;
+use foldhash::HashSet;
+use similar::{Algorithm, DiffOp};
 
-use super::names::without_later_versions;
+use super::{
+    names::{Claim, families_in},
+    references::{GNU_NOTICE, Prepared, REFERENCES, Reference},
+    vocabulary::{Vocabulary, is_name},
+    words::{Words, addresses},
+};
 
-/// These are compared first, because preparing the hundreds of other texts takes long.
-#[rustfmt::skip]
-const COMMON: [&str; 15] = [
-    "MIT", "MIT-0", "Apache-2.0", "GPL-2.0", "GPL-3.0", "LGPL-2.0", "LGPL-2.1", "LGPL-3.0", "AGPL-3.0", "BSD-2-Clause",
-    "BSD-3-Clause", "ISC", "0BSD", "MPL-2.0", "Unlicense",
-];
-/// The words at which the notices begin and end that licences recommend for the top of a file.
-const NOTICES: [(&str, &str); 4] = [
-    ("Licensed under the Apache License", "limitations under the License."),
-    ("This program is free software", "Also add information"),
-    ("This library is free software", "Also add information"),
-    ("This Source Code Form is subject", "If it is not possible"),
-];
-const MIN_SCORE: f32 = 0.8;
-/// A text may have so many words of its own, such as a title and names, and one more in each hundred.
-const OWN_WORDS: usize = 14;
-/// Among its own words, these may change the terms.
-#[rustfmt::skip]
-const TERMS: [&str; 28] = [
-    "academic", "additional", "affero", "cannot", "commercial", "commercially", "except", "excluding", "forbidden", "lesser",
-    "may", "military", "must", "never", "no", "non", "noncommercial", "not", "only", "personal", "prohibited", "requires",
-    "restricted", "sell", "shall", "train", "training", "unless",
-];
-/// A text that lacks one of these words of its reference grants less.
-const RIGHTS: [&str; 3] = ["distribute", "modify", "sell"];
-/// A long licence has the first words of most bans, such as "you may not use this". So many may follow the "not".
-const BAN_WORDS: usize = 4;
-/// The results for so many texts are remembered.
-const MAX_REMEMBERED: usize = 100_000;
+/// A text is aligned with a licence if it has this share of the licence's runs of words.
+const MIN_OVERLAP: f64 = 0.6;
+/// Fewer equal words in a row may be chance.
+const MIN_RUN: usize = 3;
+/// A text that is longer than a licence by more than this has further terms.
+const MAX_EXTRA_BYTES: usize = 3_000;
+const MAX_ALIGNED: usize = 5;
 
-struct Reference {
-    id: &'static str,
-    text: &'static str,
-    data: OnceLock<TextData>,
+/// A licence in a text.
+pub(super) struct Found {
+    pub claim: Claim,
+    /// What stands before and after this must still be judged.
+    pub place: Range<usize>,
 }
 
-static REFERENCES: LazyLock<Vec<Reference>> = LazyLock::new(|| {
-    let mut references = Vec::new();
-    for (id, text) in spdx::text::LICENSE_TEXTS.iter().copied().filter(|(id, _)| without_later_versions(id) == *id) {
-        let notice = |(first, last): &(&str, &str)| text[text.rfind(first)?..].split_inclusive(last).next();
-        let part = match id {
-            // The list of SPDX appends the GPL to it.
-            "LGPL-3.0" => text.split("GNU GENERAL PUBLIC LICENSE").next(),
-            _ if COMMON.contains(&id) => NOTICES.iter().find_map(notice),
-            _ => None,
-        };
-        references.extend([text].into_iter().chain(part).map(|text| Reference { id, text, data: OnceLock::new() }));
-    }
-    references
-});
-
-/// The SPDX id of the licence that is this text, or whose usual notice it is.
-pub(super) fn recognise(text: &str) -> Option<&'static str> {
-    static REMEMBERED: LazyLock<Mutex<HashMap<blake3::Hash, Option<&str>>>> = LazyLock::new(Mutex::default);
-    let remembered = || REMEMBERED.lock().unwrap_or_else(PoisonError::into_inner);
-    let words = words_of(&Vec::from_iter(text.lines().filter(|line| !is_copyright(line))).join("\n"));
-    let key = blake3::hash(words.as_bytes());
-    if let Some(id) = remembered().get(&key) {
-        return *id;
-    }
-    let data = data_of(&words);
-    let among = |are_common: bool| {
-        let has_like_length =
-            |reference: &&Reference| (words.len() * 4 / 5..words.len() * 3 / 2).contains(&reference.text.len());
-        let references =
-            REFERENCES.iter().filter(has_like_length).filter(|reference| COMMON.contains(&reference.id) == are_common);
-        let score = |reference: &Reference| {
-            reference.data.get_or_init(|| data_of(&words_of(reference.text))).match_score(&data)
-        };
-        references.map(|reference| (score(reference), reference)).max_by(|one, other| one.0.total_cmp(&other.0))
+/// The common or the rare licences that a text contains. The one that explains most of the text comes first.
+pub(super) fn find<'t>(text: &'t str, own: &'t Words, are_common: bool) -> impl Iterator<Item = Found> + 't {
+    let bytes: usize = own.words.iter().map(|word| word.len() + 1).sum();
+    let may_fit = |reference: &&Reference| {
+        reference.is_common == are_common
+            && (reference.required_bytes * 3 / 5..reference.text.len() + MAX_EXTRA_BYTES).contains(&bytes)
     };
-    let fits = |(score, reference): &(f32, &Reference)| {
-        *score >= MIN_SCORE && !has_own_terms(&words, &words_of(reference.text))
-    };
-    let common = among(true);
-    let rare = || among(false).filter(|rare| common.is_none_or(|common| common.0 < rare.0));
-    let id = common.filter(fits).or_else(|| rare().filter(fits)).map(|(_, reference)| reference.id);
-    if remembered().len() < MAX_REMEMBERED {
-        remembered().insert(key, id);
-    }
-    id
-}
-
-/// `spdx` drops a first line that has the word "copyright", so the words get a line before them.
-fn data_of(words: &str) -> TextData {
-    TextData::new(&format!("text\nof {words}")).without_text()
-}
-
-/// The words in lower case, with one space between them, and without addresses.
-fn words_of(text: &str) -> String {
-    let parts = text.split_whitespace().filter(|part| !part.contains("://") && !part.contains('@'));
-    let words = parts.flat_map(|part| part.split(|letter: char| !letter.is_alphanumeric()));
-    Vec::from_iter(words.filter(|word| !word.is_empty())).join(" ").to_lowercase()
-}
-
-/// Whether the line only says whose the code is.
-fn is_copyright(line: &str) -> bool {
-    let line = line.trim_start_matches(|letter: char| !letter.is_alphabetic() && letter != '©').to_lowercase();
-    let has_mark = || line.contains("(c)") || line.contains(|letter: char| letter == '©' || letter.is_numeric());
-    let is_notice =
-        line.starts_with('©') || line.starts_with("all rights reserved") || line.starts_with("copyright") && has_mark();
-    is_notice && line.len() < 200 && !words_of(&line).split(' ').any(|word| TERMS.contains(&word))
-}
-
-/// A word is the text's own unless the reference has it with two of its neighbours.
-fn has_own_terms(words: &str, reference: &str) -> bool {
-    let [words, reference] = [words, reference].map(|text| Vec::from_iter(text.split(' ')));
-    let known: HashSet<&[&str]> = reference.windows(3).collect();
-    let mut is_own = vec![true; words.len()];
-    for (at, _) in words.windows(3).enumerate().filter(|(_, three)| known.contains(three)) {
-        is_own[at..at + 3].fill(false);
-    }
-    let own: Vec<usize> = (0..words.len()).filter(|at| is_own[*at]).collect();
-    let is_term = |at: &usize| {
-        let is_other_version = words[..*at].last() == Some(&"version") && !reference.contains(&words[*at]);
-        let before = &words[at.saturating_sub(BAN_WORDS + 1)..*at];
-        let is_banned = before.windows(2).any(|pair| pair[0] != "if" && pair[1] == "not");
-        // Terms in another script cannot be judged.
-        let is_foreign = words[*at].chars().any(|letter| letter > '\u{24f}');
-        is_other_version || is_banned || is_foreign || TERMS.contains(&words[*at])
-    };
-    let lacks_right = RIGHTS.iter().any(|right| reference.contains(right) && !words.contains(right));
-    lacks_right || own.len() > OWN_WORDS + words.len() / 100 || own.iter().any(is_term)
-}
-
-#[cfg(test)]
-mod tests {
-    use super::{COMMON, recognise};
-
-    fn text(id: &str) -> String {
-        let (_, text) = spdx::text::LICENSE_TEXTS.iter().find(|(known, _)| *known == id).expect("an id");
-        text.replace("<year>", "2021").replace("<copyright holders>", "The Shop")
-    }
-
-    #[test]
-    fn a_licence_is_told_from_those_that_are_like_it() {
-        for id in COMMON.into_iter().chain([
-            "JSON",
-            "BSD-4-Clause",
-            "BSD-3-Clause-Clear",
-            "X11",
-            "CC0-1.0",
-            "Zlib",
-            "SSPL-1.0",
-        ]) {
-            assert_eq!(recognise(&text(id)), Some(id));
+    let runs: HashSet<&[Cow<str>]> = own.words.windows(MIN_RUN).collect();
+    let mut candidates = Vec::new();
+    for reference in REFERENCES.iter().filter(may_fit) {
+        let Prepared { words, terms, .. } = reference.prepared();
+        let shared = words[terms.clone()].windows(MIN_RUN).filter(|run| runs.contains(run)).count();
+        if shared > 2 * MIN_RUN && shared as f64 >= MIN_OVERLAP * terms.len() as f64 {
+            candidates.push((terms.len().cast_signed() - 2 * shared.cast_signed(), reference));
         }
     }
+    candidates.sort_by_key(|(distance, _)| *distance);
+    candidates.into_iter().take(MAX_ALIGNED).filter_map(|(_, reference)| aligned(text, own, reference))
+}
 
-    #[test]
-    fn further_terms_make_a_text_unknown() {
-        for changed in [
-            text("MIT") + "Not for commercial use.",
-            text("MIT") + "禁止商用",
-            text("MIT").replace("is hereby granted", "is not granted"),
-            text("MIT") + &text("BSD-3-Clause"),
-            text("Apache-2.0") + "The Work must not be sold.",
-            text("Apache-2.0") + "You may not use this to build weapons.",
-            text("GPL-3.0") + "Additional terms: you may not offer it as a hosted service.",
-            text("MIT").replace("sell", ""),
-            String::new(),
-        ] {
-            assert_eq!(recognise(&changed), None, "{changed}");
+fn aligned(text: &str, own: &Words, reference: &Reference) -> Option<Found> {
+    let original = reference.prepared();
+    let as_run = |step: DiffOp| {
+        matches!(step, DiffOp::Equal { len: MIN_RUN.., .. }).then(|| (step.old_range(), step.new_range()))
+    };
+    let steps = similar::capture_diff_slices(Algorithm::Myers, &original.words, &own.words);
+    let mut runs = Vec::from_iter(steps.into_iter().filter_map(as_run));
+    extend(&mut runs, &original.words, &own.words);
+    let (first, last) = (runs.first()?, runs.last()?);
+    let mut gaps = vec![(0..first.0.start, 0..0), (last.0.end..original.words.len(), 0..0)];
+    gaps.extend(runs.windows(2).map(|pair| (pair[0].0.end..pair[1].0.start, pair[0].1.end..pair[1].1.start)));
+    for (missing, added) in gaps {
+        let written =
+            if added.is_empty() { "" } else { &text[own.places[added.start].start..own.places[added.end - 1].end] };
+        if !is_harmless(reference, missing.clone(), &own.words[added], written) {
+            tracing::trace!(
+                reference.id,
+                missing = original.words[missing].join(" "),
+                written,
+                "a licence text differs"
+            );
+            return None;
         }
+    }
+    let mut place = own.places[first.1.start].start..own.places[last.1.end - 1].end;
+    // Some licences end with the address of their authors.
+    let rest = &text[place.end..own.places.get(last.1.end).map_or(text.len(), |next| next.start)];
+    let is_own = |address: &str| address.split('/').nth(2).is_some_and(|host| reference.text.contains(host));
+    if addresses(rest).next().is_some() && addresses(rest).all(is_own) {
+        place.end += rest.trim_end().len();
+    }
+    let claim = if reference.id == GNU_NOTICE {
+        of_gnu_notice(&text[place.clone()])
+    } else {
+        Claim::Exact(reference.id.to_owned())
+    };
+    Some(Found { claim, place })
+}
+
+/// The diff may pair the first or last words of a licence with the same words outside of it. This takes them back.
+fn extend(runs: &mut [(Range<usize>, Range<usize>)], original: &[Cow<str>], own: &[Cow<str>]) {
+    let is_equal = |(one, other): &(&Cow<str>, &Cow<str>)| one == other;
+    if let Some((old, new)) = runs.first_mut() {
+        let count = original[..old.start].iter().rev().zip(own[..new.start].iter().rev()).take_while(is_equal).count();
+        old.start -= count;
+        new.start -= count;
+    }
+    if let Some((old, new)) = runs.last_mut() {
+        let count = original[old.end..].iter().zip(&own[new.end..]).take_while(is_equal).count();
+        old.end += count;
+        new.end += count;
+    }
+}
+
+/// Judges one difference: the text has `added`, spelt `written`, in place of the `missing` words of the licence.
+fn is_harmless(reference: &Reference, missing: Range<usize>, added: &[Cow<str>], written: &str) -> bool {
+    let Prepared { words, terms, is_slot } = reference.prepared();
+    let replaced = &words[missing.clone()];
+    // Such as `non-infringement` and `noninfringement`.
+    if replaced.concat() == added.concat() {
+        return true;
+    }
+    let is_minor = |word: &str| Vocabulary::Minor.has(word) || reference.is_notice && Vocabulary::Notice.has(word);
+    let may_lack =
+        |at: usize| !terms.contains(&at) || is_slot[at] || is_minor(&words[at]) || added.contains(&words[at]);
+    if !missing.clone().all(may_lack) {
+        return false;
+    }
+    let around = missing.start.saturating_sub(1)..words.len().min(missing.end + 1);
+    let has_slot = is_slot[around].contains(&true);
+    // The appendix of a GNU licence asks for a line that describes the program.
+    let is_description = missing.start >= terms.end && replaced.iter().any(|word| word == "idea");
+    let is_known = |word: &str| is_minor(word) || replaced.iter().any(|own| own == word);
+    added.iter().all(|word| is_known(word)) || has_slot && is_name(written, is_known, is_description)
+}
+
+/// The first sentence names the licence and its version.
+fn of_gnu_notice(notice: &str) -> Claim {
+    let (families, words) = families_in(notice.split("in the hope").next().unwrap_or_default());
+    let after = words.split_once(" version ").or(words.split_once(" v ")).unwrap_or_default().1;
+    let version = Vec::from_iter(after.split(' ').take_while(|word| word.parse::<u8>().is_ok())).join(".");
+    match Vec::from_iter(&families)[..] {
+        [family] if !version.is_empty() => Claim::of_name(&format!("{family} v{version}")),
+        _ => Claim::Vague(families),
     }
 }

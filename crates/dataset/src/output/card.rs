@@ -4,7 +4,7 @@
 use std::{fmt::Write, path::Path};
 
 use records::{Rejection, Sample};
-use runtime::{manifest::Manifest, output_folder::numbered_files};
+use runtime::{format::ITEM_RULES, manifest::Manifest, output_folder::numbered_files};
 use serde::Serialize;
 
 use super::{
@@ -112,6 +112,13 @@ rejected = load_dataset(\"PATH\", \"rejected\", split=\"train\")
 {trainers}"
     );
     card += &credits.section(run.map(|run| run.counts.samples));
+    // Older runs have a weaker check, and do not count by benchmark.
+    if let Some(run) =
+        run.filter(|run| run.identity.settings().get(ITEM_RULES).is_some_and(|rules| rules.as_u64() > Some(2)))
+    {
+        let removed_by = |name: &str| run.counts.rejected_by_benchmark.get(name).copied().unwrap_or(0);
+        card += &super::benchmarks::section(&run.identity, removed_by);
+    }
     add_columns(&mut card, "samples", TRAINING, &Sample::columns(layout))?;
     add_columns(&mut card, "rejected", REJECTED, &REJECTIONS)?;
     card.push_str(

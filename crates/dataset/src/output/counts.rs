@@ -25,6 +25,8 @@ pub struct RunCounts {
     pub samples: u64,
     pub rejected_by_stage: BTreeMap<StageName, u64>,
     pub rejected_by_reason: BTreeMap<Reason, u64>,
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub rejected_by_benchmark: BTreeMap<String, u64>,
     pub without_model: u64,
     pub prompt_tokens: u64,
     pub completion_tokens: u64,
@@ -48,6 +50,7 @@ impl RunCounts {
         self.completion_tokens += other.completion_tokens;
         add_counts(&mut self.rejected_by_stage, &other.rejected_by_stage);
         add_counts(&mut self.rejected_by_reason, &other.rejected_by_reason);
+        add_counts(&mut self.rejected_by_benchmark, &other.rejected_by_benchmark);
         add_counts(&mut self.executed_by_maker, &other.executed_by_maker);
     }
 

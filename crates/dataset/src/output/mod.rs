@@ -13,6 +13,7 @@
 //! - [`report`]: the page `report.html`
 
 pub mod answers;
+pub mod benchmarks;
 pub mod card;
 pub mod columns;
 pub mod counts;

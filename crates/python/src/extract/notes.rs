@@ -87,11 +87,11 @@ fn setting_statements(outline: &Outline, class: usize, attributes: &[&str]) -> V
 }
 
 /// The literals with which the attributes begin. Empty values say nothing about later ones.
-pub(super) fn usual_values(outline: &Outline, piece: &Piece, parameters: &[String]) -> Call {
+pub(super) fn usual_values(outline: &Outline, piece: &Piece, attributes: &[&str], parameters: &[String]) -> Call {
     let value_of = |(attribute, parameter): (&&str, &String)| {
         let source = Literal::of(outline.declaration(piece.class?, attribute)?.value?)?.source();
         let is_empty = matches!(source.as_str(), "None" | "0" | "0.0" | "''" | "[]" | "{}" | "()");
         (!is_empty && source.len() <= MAX_LINE_BYTES).then(|| (parameter.clone(), source))
     };
-    piece.attributes.iter().zip(parameters).filter_map(value_of).collect()
+    attributes.iter().zip(parameters).filter_map(value_of).collect()
 }

@@ -2,21 +2,24 @@
 
 use std::cell::OnceCell;
 
-use foldhash::HashMap;
+use foldhash::{HashMap, HashSet};
 use records::reason::Reason;
 use ruff_python_ast::{
     Expr, Stmt, StmtClassDef, StmtFunctionDef,
     statement_visitor::{self, StatementVisitor},
 };
-use ruff_text_size::Ranged;
+use ruff_text_size::{Ranged, TextSize};
 
-use super::effects::{changed_values, inner_value};
+use super::{
+    effects::{changed_values, inner_value},
+    independent::{MethodReader, object_of},
+};
 use crate::{
     Module,
     changes::changed_names,
     literals::Literal,
-    methods::object_of,
     presentation::syntax::{Nodes, assignment, last_name, variable},
+    scope::StatementFacts,
     statement::{Statement, contains_statement},
 };
 
@@ -74,7 +77,9 @@ pub(super) struct Declaration<'a> {
     pub annotation: Option<&'a Expr>,
     /// The assigned value. If that is a parameter of `__init__`, it is its default.
     pub value: Option<&'a Expr>,
-    is_parameter: bool,
+    pub is_parameter: bool,
+    /// Whether every new object gets this value: it is set without a condition, and not from a variable of `__init__`.
+    is_fixed: bool,
 }
 
 pub(super) struct Class<'a> {
@@ -93,6 +98,9 @@ pub struct Outline<'m, 'a> {
     by_name: HashMap<&'a str, Option<usize>>,
     /// How many places set or change an attribute of this name, in any object.
     changes: OnceCell<HashMap<&'a str, usize>>,
+    independent: OnceCell<HashSet<TextSize>>,
+    /// Whether attributes must have values that `__init__` can give them. Runs of 0.7.0 take any values.
+    pub follows_constructors: bool,
     visited_class: Option<usize>,
 }
 
@@ -120,8 +128,17 @@ impl<'a> StatementVisitor<'a> for Outline<'_, 'a> {
 impl<'m, 'a> Outline<'m, 'a> {
     /// Lists them. Classes are analysed on demand.
     pub fn of(module: &'m Module<'a>) -> Self {
-        let (functions, classes, by_name, changes) = Default::default();
-        let mut outline = Self { functions, module, classes, by_name, changes, visited_class: None };
+        let (functions, classes, by_name, changes, independent) = Default::default();
+        let mut outline = Self {
+            functions,
+            module,
+            classes,
+            by_name,
+            changes,
+            independent,
+            follows_constructors: true,
+            visited_class: None,
+        };
         module.statements.iter().for_each(|statement| outline.visit_stmt(statement.node));
         outline
     }
@@ -137,6 +154,17 @@ impl<'m, 'a> Outline<'m, 'a> {
     pub fn is_changed(&self, function: &FoundFunction) -> bool {
         let statements = self.module.statements.iter().map(|statement| statement.node);
         !function.is_method() && changed_names(statements).contains(function.name)
+    }
+
+    /// Whether it is a method that uses its object only to call other such methods.
+    pub fn is_independent(&self, function: &FoundFunction) -> bool {
+        function.is_method() && self.has_independent(function.node)
+    }
+
+    pub(super) fn has_independent(&self, method: &Stmt) -> bool {
+        let Module { source, tokens, statements, .. } = self.module;
+        let find = || MethodReader { source, tokens }.independent_methods(statements);
+        self.independent.get_or_init(find).contains(&method.start())
     }
 
     /// The name of a method's class.
@@ -191,10 +219,12 @@ impl<'m, 'a> Outline<'m, 'a> {
 
     /// Where the `__init__` of a class or of an ancestor sets an attribute.
     fn initial(&self, class: usize, name: &str) -> Option<Declaration<'a>> {
-        self.lineage(class).find_map(|class| {
-            let read = || self.constructor(class).map(declarations_in).unwrap_or_default();
-            self.classes[class].initial.get_or_init(read).get(name).copied()
-        })
+        self.lineage(class).find_map(|class| self.own_initial(class, name))
+    }
+
+    fn own_initial(&self, class: usize, name: &str) -> Option<Declaration<'a>> {
+        let read = || self.own_member(class, "__init__").map(declarations_in).unwrap_or_default();
+        self.classes[class].initial.get_or_init(read).get(name).copied()
     }
 
     pub(super) fn declaration(&self, class: usize, name: &str) -> Option<Declaration<'a>> {
@@ -204,6 +234,7 @@ impl<'m, 'a> Outline<'m, 'a> {
             annotation: node.as_ann_assign_stmt().map(|field| &*field.annotation),
             value: assignment(node).map(|(_, value)| value),
             is_parameter: false,
+            is_fixed: false,
         });
         let Some(initial) = self.initial(class, name) else { return field };
         Some(Declaration { annotation: field.and_then(|field| field.annotation).or(initial.annotation), ..initial })
@@ -233,6 +264,11 @@ impl<'m, 'a> Outline<'m, 'a> {
             {
                 Member::Constant(node, value, class)
             }
+            (None, Some(Declaration { node, value: Some(value), is_fixed: true, .. }))
+                if self.follows_constructors && self.stays_constant(class, name, value) =>
+            {
+                Member::Constant(node, value, class)
+            }
             (None, _) | (_, Some(_)) => Member::Attribute,
             (Some((node @ Stmt::FunctionDef(_), home)), _) => Member::Method(node, home),
             (Some((Stmt::Assign(_), home)), _) if self.is_enum(home) => Member::Other,
@@ -242,6 +278,38 @@ impl<'m, 'a> Outline<'m, 'a> {
             },
             _ => Member::Other,
         }
+    }
+
+    /// How many places set or change an attribute, apart from the constructors of other classes.
+    pub(super) fn times_changed_in(&self, class: usize, name: &str) -> usize {
+        let times = self.times_changed(name);
+        if times <= 1 {
+            return times;
+        }
+        let lineage = Vec::from_iter(self.lineage(class));
+        let others = (0..self.classes.len()).filter(|other| !lineage.contains(other));
+        times.saturating_sub(others.filter(|other| self.own_initial(*other, name).is_some()).count())
+    }
+
+    /// Whether the value that `__init__` gives to every object is meant to stay.
+    fn stays_constant(&self, class: usize, name: &str, value: &Expr) -> bool {
+        let is_value = match value {
+            // A class makes an object that waits to be filled.
+            Expr::Call(call) => {
+                let called = last_name(value);
+                !call.arguments.is_empty()
+                    && !called.starts_with(char::is_uppercase)
+                    && !matches!(called, "defaultdict" | "deque")
+            }
+            Expr::Name(_) => true,
+            _ => !is_placeholder(value),
+        };
+        // Unlike a constant of the class, this value does not see the members of the class.
+        let names_member = || {
+            let mut names = Nodes::of_expression(value).expressions.into_iter().filter_map(variable);
+            names.any(|read| self.own_member(class, read).is_some())
+        };
+        is_value && self.times_changed_in(class, name) == 1 && !names_member()
     }
 
     fn is_enum(&self, class: usize) -> bool {
@@ -257,18 +325,24 @@ impl<'m, 'a> Outline<'m, 'a> {
             may_have_fields && last_name(head) != "ClassVar"
         });
         let is_value = match value {
-            // A function would be bound to the object, and the others wait for a subclass or an object to fill them.
-            Expr::Lambda(_) | Expr::Name(_) | Expr::NoneLiteral(_) => false,
-            Expr::List(list) => !list.is_empty(),
-            Expr::Tuple(tuple) => !tuple.is_empty(),
-            Expr::Dict(dict) => !dict.is_empty(),
-            Expr::StringLiteral(text) => !text.value.is_empty(),
             // It may make a descriptor, such as the column of a database.
             Expr::Call(_) => is_capitals || matches!(last_name(value), "compile" | "frozenset" | "split"),
-            _ => true,
+            _ => !is_placeholder(value),
         };
         let is_changed_in_body = || changed_names(self.classes[class].def.body.iter()).contains(name);
         is_value && !is_field && self.times_changed(name) == 0 && !is_changed_in_body()
+    }
+}
+
+/// A function would be bound to the object, and the others wait for a subclass or an object to fill them.
+fn is_placeholder(value: &Expr) -> bool {
+    match value {
+        Expr::Lambda(_) | Expr::Name(_) | Expr::NoneLiteral(_) => true,
+        Expr::List(list) => list.is_empty(),
+        Expr::Tuple(tuple) => tuple.is_empty(),
+        Expr::Dict(dict) => dict.is_empty(),
+        Expr::StringLiteral(text) => text.value.is_empty(),
+        _ => false,
     }
 }
 
@@ -288,14 +362,25 @@ fn is_table(value: &Expr) -> bool {
         Some(Literal::Dict(pairs)) => pairs.into_iter().map(|(_, value)| value).collect(),
         _ => return false,
     };
-    entries.iter().map(Literal::source).collect::<foldhash::HashSet<_>>().len() >= MIN_TABLE_VALUES
+    entries.iter().map(Literal::source).collect::<HashSet<_>>().len() >= MIN_TABLE_VALUES
 }
 
-fn declarations_in(constructor: &StmtFunctionDef) -> HashMap<&str, Declaration<'_>> {
+fn declarations_in(definition: &Stmt) -> HashMap<&str, Declaration<'_>> {
+    let Stmt::FunctionDef(constructor) = definition else { return HashMap::default() };
     let object = object_of(constructor).map(|object| object.name().as_str());
     let nodes = Nodes::of(constructor.body.iter());
     let is_rebound =
         |name: &str| nodes.statements.iter().filter_map(|node| assignment(node)).any(|(bound, _)| bound == name);
+    let variables = StatementFacts::of(definition).local_names;
+    let reads_variable = |node: &Stmt| {
+        let facts = StatementFacts::of(node);
+        let mut read = facts.free_names.keys().chain(&facts.builtins).filter(|name| Some(&***name) != object);
+        let expressions = Nodes::of([node]).expressions.into_iter();
+        let targets =
+            expressions.clone().filter_map(Expr::as_attribute_expr).filter(|target| target.ctx.is_store()).count();
+        let reads_object = expressions.filter(|name| variable(name) == object).count() > targets;
+        reads_object || read.any(|name| variables.contains(name))
+    };
     let mut found = HashMap::default();
     for node in nodes.statements.iter().copied() {
         let (target, value, annotation) = match node {
@@ -318,6 +403,7 @@ fn declarations_in(constructor: &StmtFunctionDef) -> HashMap<&str, Declaration<'
                 annotation: annotation.or(parameter.and_then(|parameter| parameter.annotation())),
                 value: parameter.map_or(value, |parameter| parameter.default()),
                 is_parameter: parameter.is_some(),
+                is_fixed: constructor.body.iter().any(|own| std::ptr::eq(own, node)) && !reads_variable(node),
             });
         }
     }

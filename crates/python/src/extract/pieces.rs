@@ -8,10 +8,10 @@ use ruff_text_size::{Ranged, TextRange};
 
 use super::{
     effects,
+    independent::{NAMES_THAT_NEED_THE_OBJECT, object_of},
     outline::{FoundFunction, Member, Outline, Problem, has_decorator, is_private},
 };
 use crate::{
-    methods::{NAMES_THAT_NEED_THE_OBJECT, object_of},
     presentation::syntax::{Nodes, is_remark, last_name, variable},
     scope::StatementFacts,
 };
@@ -90,7 +90,7 @@ impl<'a> Piece<'a> {
     }
 }
 
-fn needs_self<T>(message: impl Into<String>) -> Result<T, Problem> {
+pub(super) fn needs_self<T>(message: impl Into<String>) -> Result<T, Problem> {
     Err((Reason::NeedsSelf, message.into()))
 }
 

@@ -6,6 +6,8 @@ use ruff_python_ast::{Expr, Stmt, StmtFunctionDef, token::TokenKind};
 use ruff_text_size::{Ranged, TextRange, TextSize};
 
 use super::{
+    computed::Computed,
+    indentation::indentation,
     outline::{Outline, is_private},
     pieces::{Piece, SPECIAL_METHODS, Target},
 };
@@ -28,6 +30,7 @@ type Edit = (TextRange, String);
 pub(super) struct Writer<'w, 'a> {
     outline: &'w Outline<'w, 'a>,
     pieces: &'w [Piece<'a>],
+    computed: &'w [Computed<'a>],
     file: &'w RepositoryFile,
     annotations: Annotations,
     /// The new name of each piece.
@@ -42,11 +45,13 @@ impl<'w, 'a> Writer<'w, 'a> {
     pub fn new(
         outline: &'w Outline<'w, 'a>,
         pieces: &'w [Piece<'a>],
+        computed: &'w [Computed<'a>],
         file: &'w RepositoryFile,
         annotations: Annotations,
     ) -> Self {
         let reads = pieces.iter().flat_map(|piece| &piece.reads).copied().collect();
-        let mut writer = Self { outline, pieces, file, annotations, names: Vec::new(), reads, removed: Vec::new() };
+        let mut writer =
+            Self { outline, pieces, computed, file, annotations, names: Vec::new(), reads, removed: Vec::new() };
         for index in 0..pieces.len() {
             writer.names.push(writer.name_for(index));
         }
@@ -120,11 +125,12 @@ impl<'w, 'a> Writer<'w, 'a> {
         order.into_iter().map(|index| self.piece_source(index)).collect()
     }
 
-    fn piece_source(&mut self, index: usize) -> String {
+    pub fn piece_source(&mut self, index: usize) -> String {
         let piece = &self.pieces[index];
         let module = self.outline.module;
         let (parameters, replaced) = self.parameters_of(piece);
-        let mut edits: Vec<Edit> = replaced.into_iter().map(|statement| (statement, String::new())).collect();
+        let mut edits = Vec::from_iter((index == 0).then(|| self.computing_edit(&parameters)).flatten());
+        edits.extend(replaced.into_iter().map(|statement| (statement, String::new())));
         edits.extend(self.reference_edits(piece, &parameters));
         let name = self.names[index].clone();
         match (piece.node, piece.value) {
@@ -144,9 +150,41 @@ impl<'w, 'a> Writer<'w, 'a> {
                 edits.push((TextRange::new(value.end(), node.end()), close.to_owned()));
             }
         }
-        edits.extend(module.method_reader().indentation(piece.node).into_iter().map(|blanks| (blanks, String::new())));
+        edits.extend(indentation(module, piece.node).into_iter().map(|blanks| (blanks, String::new())));
         let edits = edits.into_iter().map(|(range, text)| (range - piece.node.start(), text));
-        edited(&module.source[piece.node.range()], edits.collect()) + "\n"
+        let rest_of_line = module.source[piece.node.end().to_usize()..].lines().next().unwrap_or_default();
+        let has_comment = rest_of_line.trim_start().starts_with('#') && self.outline.has_independent(piece.node);
+        let comment = if has_comment { rest_of_line.trim_end() } else { "" };
+        edited(&module.source[piece.node.range()], edits.collect()) + comment + "\n"
+    }
+
+    /// Whether the function has a parameter for this attribute.
+    pub fn is_given(&self, attribute: &str) -> bool {
+        self.computed.iter().all(|computed| computed.name != attribute || computed.is_given())
+    }
+
+    /// Puts the computed attributes before the first statement of the function.
+    fn computing_edit(&self, parameters: &[String]) -> Option<Edit> {
+        self.computed.first()?;
+        let source = self.outline.module.source;
+        let own = &self.pieces[0];
+        let is_text = |node: &&Stmt| node.as_expr_stmt().is_some_and(|text| text.value.is_string_literal_expr());
+        let first = own.node.as_function_def_stmt()?.body.iter().find(|node| !is_text(node))?;
+        let before = |node: &Stmt| source[..node.start().to_usize()].rsplit('\n').next().unwrap_or_default();
+        let separator = match before(first).get(before(own.node).len()..) {
+            Some(blanks) if blanks.trim().is_empty() => format!("\n{blanks}"),
+            _ => "; ".to_owned(),
+        };
+        let name_of =
+            |attribute: &str| Some(parameters[own.attributes.iter().position(|own| *own == attribute)?].clone());
+        let mut text = String::new();
+        for Computed { name, value, uses, .. } in self.computed {
+            let edits = uses.iter().filter_map(|(range, used)| Some((range - value.start(), name_of(used)?)));
+            let value = edited(&source[value.range()], edits.collect());
+            let value = if value.contains('\n') { format!("({value})") } else { value };
+            text += &format!("{} = {value}{separator}", name_of(name)?);
+        }
+        Some((TextRange::empty(first.start()), text))
     }
 
     /// Decides whether an annotation is written, and notes that.
@@ -177,8 +215,18 @@ impl<'w, 'a> Writer<'w, 'a> {
         }
         let mut declared = Vec::new();
         for (attribute, parameter) in piece.attributes.iter().zip(parameters) {
-            let annotation =
-                self.outline.declaration(piece.class?, attribute).and_then(|declaration| declaration.annotation);
+            let is_function = std::ptr::eq(piece, &self.pieces[0]);
+            if is_function && !self.is_given(attribute) {
+                continue;
+            }
+            let is_computed = self.computed.iter().any(|computed| computed.name == *attribute);
+            let annotation = match self.outline.declaration(piece.class?, attribute) {
+                Some(declaration) if !(is_function && is_computed) => declaration.annotation,
+                _ if self.computed.is_empty() => None,
+                _ => {
+                    self.outline.constructor(piece.class?).and_then(|def| def.parameters.find(attribute)?.annotation())
+                }
+            };
             let suits_parameter =
                 |annotation: &&Expr| !names_in(annotation).iter().any(|name| matches!(*name, "ClassVar" | "Final"));
             declared.push(match annotation.filter(suits_parameter).filter(|annotation| self.keeps(annotation)) {

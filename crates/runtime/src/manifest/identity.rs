@@ -193,6 +193,12 @@ impl Identity {
         if self.version.as_deref() != Some(VERSION) {
             now.remove("sandbox_image_digest"); // the image contains a part of the program
         }
+        for name in ["decontaminate", "exclude"] {
+            let hash = |settings: &Map<String, Value>| settings.get(name)?.get("hash").cloned();
+            if hash(&now).is_some() && hash(&now) == hash(&self.stored) {
+                now.remove(name); // these files may move too
+            }
+        }
         self.stored_format.align(&mut now, &self.stored);
         ensure_same_identity(&self.settings.clone().into(), &now.into(), location)
     }

@@ -3,11 +3,12 @@
 //! Different corpora may use the same ids, such as `train.jsonl:1`. So the code must agree too.
 
 use std::{
-    collections::HashMap,
+    collections::{HashMap, HashSet},
     path::{Path, PathBuf},
 };
 
 use anyhow::{Context, anyhow, ensure};
+use python::CanonicalFunction;
 use records::Sample;
 use runtime::{
     error::Failure,
@@ -16,22 +17,33 @@ use runtime::{
 };
 use serde_json::Value;
 
-use super::{parsed::Candidate, secrets::MASK, unique_ids::hash};
+use super::{
+    CollectSettings,
+    parsed::{Candidate, short},
+    secrets::MASK,
+    unique_ids::hash,
+};
 
-/// For the hash of each id, the digests of its code. Without any, the id alone decides.
-pub(super) struct ExcludedIds(HashMap<u64, Vec<u64>>);
+#[derive(Default)]
+pub(super) struct Excluded {
+    /// For the hash of each id, the digests of its code. Without any, the id alone decides.
+    ids: HashMap<u64, Vec<u64>>,
+    /// The [`keys_of`] all functions that were collected. Empty in a run of 0.7.0 or older.
+    functions: HashSet<u64>,
+}
 
-impl ExcludedIds {
+impl Excluded {
     /// Reads output folders of earlier runs.
     ///
     /// # Errors
     /// [`Failure::Usage`] if a folder is not an output of case2code.
-    pub fn read(folders: &[PathBuf]) -> Result<Self, Failure> {
-        let mut excluded = Self(HashMap::new());
-        for folder in folders {
-            excluded
-                .add(folder)
-                .map_err(|error| Failure::Usage(format!("--exclude {}: {error:#}", folder.display())))?;
+    pub fn read(settings: &CollectSettings) -> Result<Self, Failure> {
+        let mut excluded = Self::default();
+        for (folder, path) in settings.exclude.iter().zip(settings.excluded_paths()) {
+            excluded.add(path).map_err(|error| Failure::Usage(format!("--exclude {}: {error:#}", folder.display())))?;
+        }
+        if settings.is_older() {
+            excluded.functions.clear();
         }
         Ok(excluded)
     }
@@ -57,12 +69,13 @@ impl ExcludedIds {
             || parts.next(),
             read,
             |keys: anyhow::Result<Vec<_>>| {
-                for (id, digests) in keys? {
+                for (id, digests, keys) in keys? {
+                    self.functions.extend(keys);
                     rows += 1;
                     if id.contains('@') && !digests.is_empty() {
-                        self.0.entry(hash(&base_of(&id))).or_default().extend(&digests);
+                        self.ids.entry(hash(&base_of(&id))).or_default().extend(&digests);
                     }
-                    self.0.entry(hash(&id)).or_default().extend(digests);
+                    self.ids.entry(hash(&id)).or_default().extend(digests);
                 }
                 anyhow::Ok(())
             },
@@ -78,12 +91,12 @@ impl ExcludedIds {
         else {
             return false;
         };
-        self.0.get(&hash(id)).is_some_and(|known| known.contains(&hash(&lineage.family)))
+        self.ids.get(&hash(id)).is_some_and(|known| known.contains(&hash(&lineage.family)))
     }
 
     /// Returns `None` if an earlier run has the candidate. If other code had its id, it gets another one.
     pub fn without_known(&self, mut candidate: Candidate) -> Option<Candidate> {
-        if self.0.is_empty() {
+        if self.ids.is_empty() {
             return Some(candidate);
         }
         let family = candidate.iter().find_map(|it| Some(hash(&it.function.lineage.as_ref()?.family)));
@@ -94,7 +107,10 @@ impl ExcludedIds {
             }
             Err(rejection) => (&mut rejection.id, code_of(&rejection.record), String::new()),
         };
-        let [same_id, same_base] = [id.as_str(), &base_of(id)].map(|id| self.0.get(&hash(id)));
+        if family.is_none() && keys_of(id, &program).iter().any(|key| self.functions.contains(key)) {
+            return None;
+        }
+        let [same_id, same_base] = [id.as_str(), &base_of(id)].map(|id| self.ids.get(&hash(id)));
         if same_id.or(same_base).is_none() {
             return Some(candidate);
         }
@@ -117,25 +133,34 @@ fn base_of(id: &str) -> String {
     [base, line].concat()
 }
 
-/// The id of a row's function, and the digests of its code.
-fn key_of(row: tables::Columns) -> anyhow::Result<(String, Vec<u64>)> {
+/// The id of a row's function, the digests of its code, and its [`keys_of`].
+fn key_of(row: tables::Columns) -> anyhow::Result<(String, Vec<u64>, Vec<u64>)> {
     let row = Value::Object(row);
     let id = Sample::function_id_of(row["id"].as_str().context("no column `id`")?);
     // Parquet has the record of a rejection as text.
     let parsed = row["record"].as_str().and_then(|text| serde_json::from_str::<Value>(text).ok());
     let record = parsed.as_ref().unwrap_or(&row["record"]);
     if let Some(family) = row["family"].as_str().or(record["lineage"]["family"].as_str()).filter(|it| !it.is_empty()) {
-        return Ok((id.to_owned(), vec![hash(family)]));
+        return Ok((id.to_owned(), vec![hash(family)], Vec::new()));
     }
     let joined = || Some([record["context"].as_str()?, "\n", record["code"].as_str()?].concat());
-    let digests = match row["code"].as_str().map(str::to_owned).or_else(joined) {
+    let program = row["code"].as_str().map(str::to_owned).or_else(joined);
+    let keys = keys_of(id, program.as_deref().unwrap_or_default());
+    let digests = match program {
         // By the second digest, a seed is recognised.
         Some(program) => {
             program_digest(&program).into_iter().chain(python::family_of(&program, "").map(|it| hash(&it))).collect()
         }
         None => function_digests(code_of(record)),
     };
-    Ok((id.to_owned(), digests))
+    Ok((id.to_owned(), digests, keys))
+}
+
+/// By these, a function is recognised wherever it is. A sample may have masked its name, so that counts only in other files.
+fn keys_of(id: &str, program: &str) -> Vec<u64> {
+    let Some(function) = CanonicalFunction::of_program(program) else { return Vec::new() };
+    let file = id.split(['#', '@']).next().unwrap_or_default();
+    vec![short(function.duplicate_key()), short(function.with_names(file))]
 }
 
 fn code_of(record: &Value) -> &str {

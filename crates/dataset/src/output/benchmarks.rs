@@ -1,0 +1,26 @@
+//! The section of a dataset card that says what `--decontaminate` has removed.
+
+use std::path::PathBuf;
+
+use runtime::manifest::Identity;
+use serde::Deserialize as _;
+
+const METHOD: &str = "
+A function was removed if it or one of its helpers is a function of the benchmark, apart from layout, comments, docstrings,
+annotations, names and a class around it. It was also removed if it shares 13 consecutive words with a prompt or a solution.
+It counts for one benchmark only.
+
+This check cannot see another solution of the same task, a copy with changed statements, or a benchmark that is not in the table.
+";
+
+/// `removed_by` counts what was removed for the benchmark with a name. Empty without benchmarks.
+pub fn section(identity: &Identity, removed_by: impl Fn(&str) -> u64) -> String {
+    let files = identity.settings().get("decontaminate");
+    let arguments = files.and_then(|files| Vec::<PathBuf>::deserialize(&files["arguments"]).ok()).unwrap_or_default();
+    if arguments.is_empty() {
+        return String::new();
+    }
+    let names = records::benchmark_names(&arguments);
+    let rows: String = names.iter().map(|name| format!("| `{name}` | {} |\n", removed_by(name))).collect();
+    format!("\n## Benchmarks\n\n| benchmark | removed |\n| --- | --- |\n{rows}{METHOD}")
+}

@@ -1,0 +1,58 @@
+//! What the global names of a program mean.
+
+use foldhash::HashMap;
+use ruff_python_ast::{Stmt, StmtClassDef};
+
+use crate::{
+    scope::{defined_names, imported_name},
+    statement::is_import,
+};
+
+#[derive(Default)]
+pub(super) struct Globals<'a> {
+    /// The last statement that defines each name.
+    pub definitions: HashMap<&'a str, &'a Stmt>,
+    /// The full name of each imported one, such as `math.sqrt`.
+    pub imports: HashMap<&'a str, String>,
+    /// The class around the function.
+    pub class: Option<&'a StmtClassDef>,
+}
+
+impl<'a> Globals<'a> {
+    pub fn of(statements: impl Iterator<Item = &'a Stmt>) -> Self {
+        let mut globals = Self::default();
+        for node in statements {
+            if is_import(node) {
+                globals.imports.extend(full_names(node));
+            } else {
+                globals.definitions.extend(defined_names(node).into_iter().map(|name| (name, node)));
+            }
+        }
+        globals
+    }
+
+    /// The method or constant of the class around the function.
+    pub fn member(&self, name: &str) -> Option<&'a Stmt> {
+        self.class?.body.iter().rfind(|member| defined_names(member).contains(&name))
+    }
+}
+
+/// The names that an import binds, each with its full name.
+pub(super) fn full_names(node: &Stmt) -> Vec<(&str, String)> {
+    let (aliases, module) = match node {
+        Stmt::Import(import) => (&import.names[..], None),
+        Stmt::ImportFrom(import) => (&import.names[..], Some(import.module.as_deref().unwrap_or_default())),
+        _ => return Vec::new(),
+    };
+    let mut names = Vec::new();
+    for alias in aliases {
+        let bound = imported_name(alias);
+        let full = match module {
+            Some(module) => format!("{module}.{}", alias.name),
+            None if alias.asname.is_some() => alias.name.to_string(),
+            None => bound.to_owned(),
+        };
+        names.push((bound, full));
+    }
+    names
+}
