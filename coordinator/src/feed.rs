@@ -22,6 +22,8 @@ pub const CHUNK_SIZE: usize = 256;
 
 /// A run that began in an older format has no columns for reviews, so it gets none.
 const FIRST_FORMAT_WITH_REVIEWS: u64 = 4;
+/// An older run has no column that could mark a mended function.
+const FIRST_FORMAT_WITH_MENDING: u64 = 9;
 
 /// Collects items on their own thread, so that parsing does not block other tasks.
 pub fn collect_chunks(mut collector: Items) -> mpsc::Receiver<Result<Vec<Item>, Failure>> {
@@ -76,7 +78,10 @@ pub async fn publish_chunk<Q: Queue>(
                 let seed = Seed { function, imports: identity.imports.clone(), failed: None };
                 (QueueName::Functions, Message::new(address, &seed))
             }
-            Ok(function) => (QueueName::Functions, Message::new(address, &Submitted { function, reviewable })),
+            Ok(mut function) => {
+                function.is_mendable = identity.first_format >= FIRST_FORMAT_WITH_MENDING;
+                (QueueName::Functions, Message::new(address, &Submitted { function, reviewable }))
+            }
             Err(rejection) => (QueueName::Outcomes, Message::new(address, &rejection)),
         }
     });

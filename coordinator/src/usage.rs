@@ -100,6 +100,10 @@ pub struct SolveUsage {
 pub fn describe(total: &Usage, cost: Option<f64>) -> String {
     let Usage { calls, cache_hits, prompt_tokens, completion_tokens, steps, .. } = total;
     let cost = cost.map(|cost| format!(", cost {cost:.4}")).unwrap_or_default();
+    let cached = match total.cached_tokens {
+        0 => String::new(),
+        tokens => format!("; {}% of the prompt tokens were cached", 100 * tokens / tokens.max(*prompt_tokens)),
+    };
     let step = |(name, StepUsage { answers, prompt_tokens, cached_tokens, completion_tokens }): (
         &String,
         &StepUsage,
@@ -120,6 +124,6 @@ pub fn describe(total: &Usage, cost: Option<f64>) -> String {
     );
     format!(
         "{calls} calls, {cache_hits} answers from the cache, {prompt_tokens} prompt and {completion_tokens} completion \
-         tokens{cost}{steps}"
+         tokens{cost}{cached}{steps}"
     )
 }

@@ -87,16 +87,17 @@ impl VaryArgs {
         let (assembler, inputs) = (Assembler::new(&self.assemble, self.seed)?, Inputs::open(&self.inputs)?);
         let (sources, functions) = tokio::task::block_in_place(|| self.sources(&inputs))?;
         let imports = Vec::from_iter(inputs.datasets.iter().flat_map(|it| it.identity.imports.clone()));
-        let layout = Layout::of(&self.assemble);
         // The card says then that a model has written functions.
         let derive = u32::from(inputs.files.is_empty() || !inputs.datasets.is_empty());
         let identity = Identity::new(json!({
             "command": "vary", "functions": functions, "n": self.count, "start": self.start, "rules": self.rules,
-            "seed": self.seed, "derive": derive, "imports": imports, "first_format": layout.first_format,
+            "seed": self.seed, "derive": derive, "imports": imports,
             "size": self.size, "hide_rules": self.hide_rules,
         }))?;
-        let identity = identity.with(identity::of_samples(&self.assemble)?)?;
-        let Some(folder) = OutputFolder::open(&self.out, Command::Vary)?.resume(&identity)? else { return Ok(()) };
+        let folder = OutputFolder::open(&self.out, Command::Vary)?;
+        let identity = identity.with(identity::of_samples(&self.assemble)?)?.continuing(folder.saved_identity())?;
+        let layout = Layout::of(&self.assemble).for_run(&identity);
+        let Some(folder) = folder.resume(&identity)? else { return Ok(()) };
         let runner = ProgramRunner::start_local(&self.exec.clone().with_imports(&imports), &context.telemetry).await?;
         let lab = Lab::default();
         let sequence =
@@ -150,7 +151,9 @@ impl VaryArgs {
         folder.begin(identity)?;
         let show =
             |it: &Sample| print(&format!("The first sample:\n\n{}\n{}\n\n", it.prompt, it.completion.trim_end()));
-        let counts = output::write(sequence, self.start..end, folder, Layout::of(&self.assemble), show).await?;
+        let counts =
+            output::write(sequence, self.start..end, folder, Layout::of(&self.assemble).for_run(identity), show)
+                .await?;
         if counts.samples == 0 {
             return Err(Failure::Usage(counts.to_string()));
         }

@@ -177,6 +177,7 @@ fn write_inputs((program, name): (&str, &str)) -> Option<String> {
         validation: false,
         lineage: None,
         extraction: None,
+        is_mendable: false,
         calls: Vec::new(),
         meta: Default::default(),
     };

@@ -35,6 +35,12 @@ pub fn prompt(
     template.render(&Function { code: lineage.seed, ..Function::default() }, variables)
 }
 
+/// The start of such a question that those about other seeds share.
+pub fn fixed_start<'p>(template: &PromptTemplate, seed: &Function, prompt: &'p str) -> &'p str {
+    let level = seed.lineage.as_ref().map_or(0, |lineage| lineage.level);
+    template.fixed_start(prompt, PromptVariables { level, ..PromptVariables::default() })
+}
+
 /// The model's answer, whatever it is. Only a refused request is a rejection.
 ///
 /// # Errors
@@ -50,7 +56,8 @@ pub async fn derive(
     let prompt = prompt(template, &seed.function, PromptVariables { problem, ..PromptVariables::default() }, run_seed)
         .map_err(|error| StageError::Failed(format!("prompt template {}: {error:#}", template.name)))?;
     let own_seed = request_seed(run_seed, &seed.function.id);
-    let plain = Request { step: Some("derive"), ..client.request(&prompt, own_seed) };
+    let fixed_bytes = Some(fixed_start(template, &seed.function, &prompt).len());
+    let plain = Request { step: Some("derive"), fixed_bytes, ..client.request(&prompt, own_seed) };
     let reply = match model.ask_at_length(&plain, None, LIMIT_FACTOR).await {
         Ok(reply) => reply,
         Err(CallError::Refused(detail)) => {

@@ -8,7 +8,7 @@ use runtime::error::Failure;
 use crate::{
     derive, known_calls,
     model::Prompts,
-    prompt::{PromptVariables, RELEASES},
+    prompt::{PromptTemplate, PromptVariables, RELEASES},
     questions,
     roles::Role,
     settings::{ReviewMode, Structured, WriterKind, WriterSettings},
@@ -37,11 +37,22 @@ const COLLECTED: Experience =
 const DERIVED: Experience = Experience { answer_tokens: [450, 400, 250, 40], shares: [1.0, 0.95, 0.6], accepted: 0.9 };
 const SWITCHED: Experience = Experience { answer_tokens: [900, 50, 350, 100], shares: [1.0, 1.0, 0.3], accepted: 0.95 };
 
+/// Most providers cache no shorter start of a prompt.
+const MIN_CACHED_TOKENS: u64 = 1_024;
+
+/// The likely number of answers for a collected function.
+pub(crate) fn answers_per_function() -> f64 {
+    1.0 + COLLECTED.shares.iter().sum::<f64>()
+}
+
 /// The requests to the model of one role.
 #[derive(Clone, Copy, Debug, Default)]
 struct Requests {
     calls: f64,
     prompt_tokens: f64,
+    /// The parts of them that the provider reads from its cache, and writes to it.
+    cached_tokens: f64,
+    cache_write_tokens: f64,
     completion_tokens: f64,
 }
 
@@ -50,6 +61,13 @@ impl Requests {
         self.calls += calls;
         self.prompt_tokens += calls * prompt_tokens as f64;
         self.completion_tokens += calls * completion_tokens as f64;
+    }
+
+    /// The first of the calls writes their fixed text to the cache, and the others read it.
+    fn add_fixed(&mut self, calls: f64, tokens: u64) {
+        let written = (tokens as f64 - self.cache_write_tokens).clamp(0.0, calls * tokens as f64);
+        self.cache_write_tokens += written;
+        self.cached_tokens += calls * tokens as f64 - written;
     }
 }
 
@@ -99,19 +117,20 @@ impl Estimate {
         };
         let prompt = self.first_prompt(prompts, function)?;
         let [first_answer, review, attempt, look] = experience.answer_tokens;
-        // The role, the number of calls at most, the likely share of them, and the usual tokens of one.
+        // The role, the number of calls at most, the likely share of them, the tokens of a prompt and of its fixed start, and those of an answer.
         let mut steps = Vec::new();
-        if let Some(prompt) = &prompt {
+        if let Some((prompt, fixed)) = &prompt {
             let calls = if is_seed { 1 } else { self.settings.rounds };
-            steps.push((Role::Writer, calls, 1.0, estimated_tokens(prompt), first_answer));
+            steps.push((Role::Writer, calls, 1.0, (estimated_tokens(prompt), *fixed), first_answer));
         }
         if self.settings.review != ReviewMode::Off && (is_seed || !is_hopeless(function)) {
-            let listing = Listing { program: function.program(), calls: Vec::new() };
+            let listing = Listing { program: function.program(), ..Listing::default() };
             let shown = CALL_TOKENS + if self.variants > 0 { SWITCH_TOKENS } else { 0 };
-            let tokens_of = |template| {
+            let tokens_of = |template: &PromptTemplate| {
+                let fixed = |prompt: &str| estimated_tokens(template.fixed_start(prompt, PromptVariables::default()));
                 let prompt = questions::prompt(template, &function.name, &listing, PromptVariables::default());
                 prompt
-                    .map(|prompt| estimated_tokens(&prompt) + shown)
+                    .map(|prompt| (estimated_tokens(&prompt) + shown, fixed(&prompt)))
                     .map_err(|error| Failure::Usage(error.to_string()))
             };
             let (first, second) = match self.variants {
@@ -120,27 +139,34 @@ impl Estimate {
             };
             let [reviewed, attempted, looked_at] = experience.shares;
             steps.push((Role::Reviewer, 1, reviewed, tokens_of(first)?, review));
-            steps.push((Role::Reader, 1, attempted, shown + estimated_tokens(questions::QUESTIONS), attempt));
+            steps.push((Role::Reader, 1, attempted, (shown + estimated_tokens(questions::QUESTIONS), 0), attempt));
             steps.push((Role::Reviewer, 1, looked_at, tokens_of(second)?, look));
         }
-        for (role, calls, share, prompt_tokens, answer_tokens) in steps {
+        for (role, calls, share, (prompt_tokens, fixed), answer_tokens) in steps {
             let llm = self.settings.llm_of(role);
             let (answers, limit) = match role {
                 Role::Writer if !is_seed => (u64::from(llm.n.0), u64::from(llm.max_tokens)),
                 _ => (1, questions::LIMIT_FACTOR * u64::from(llm.max_tokens)),
             };
             self.likely[role as usize].add(f64::from(calls) * share, prompt_tokens, answers * answer_tokens.min(limit));
+            let has_cache = !llm.llm_url.iter().any(|url| url.contains("//api.anthropic.com"));
+            if has_cache && fixed >= MIN_CACHED_TOKENS {
+                self.likely[role as usize].add_fixed(f64::from(calls) * share, fixed);
+            }
             self.at_most[role as usize].add(f64::from(calls), prompt_tokens, answers * limit);
         }
         self.likely_samples += experience.accepted * f64::from(self.variants.max(1));
-        Ok(prompt)
+        Ok(prompt.map(|(prompt, _)| prompt))
     }
 
-    fn first_prompt(&self, prompts: &Prompts, function: &Function) -> Result<Option<String>, Failure> {
+    /// Also returns the tokens of its fixed start.
+    fn first_prompt(&self, prompts: &Prompts, function: &Function) -> Result<Option<(String, u64)>, Failure> {
         if function.lineage.is_some() {
             let template = if self.variants > 0 { &prompts.switches } else { &prompts.derive };
             let prompt = derive::prompt(template, function, PromptVariables::default(), self.seed);
-            return prompt.map(Some).map_err(|error| Failure::Usage(format!("prompt template derive: {error:#}")));
+            let prompt = prompt.map_err(|error| Failure::Usage(format!("prompt template derive: {error:#}")))?;
+            let fixed = estimated_tokens(derive::fixed_start(template, function, &prompt));
+            return Ok(Some((prompt, fixed)));
         }
         // With `--frugal`, only the sandbox can tell which functions need the model, so all are counted.
         if self.settings.rules().go_first(function) && !self.settings.frugal {
@@ -152,11 +178,14 @@ impl Estimate {
             structured,
             release: self.settings.ignores_calls.then_some(RELEASES[0]),
             may_decline: self.settings.review != ReviewMode::Off,
+            may_mend: true,
             ..PromptVariables::default()
         };
-        template.render(function, variables).map(Some).map_err(|error| {
+        let prompt = template.render(function, variables).map_err(|error| {
             Failure::Usage(format!("prompt template {}: {error:#} (function {})", template.name, function.id))
-        })
+        })?;
+        let fixed = estimated_tokens(template.fixed_start(&prompt, variables));
+        Ok(Some((prompt, fixed)))
     }
 
     /// `None` if a model has no price.
@@ -164,7 +193,12 @@ impl Estimate {
         let mut cost = 0.0;
         for (role, requests) in Role::ALL.into_iter().zip(requests) {
             let Some(price) = self.settings.llm_of(role).billed_price()? else { return Ok(None) };
-            cost += price.of(Tokens::new(requests.prompt_tokens as u64, requests.completion_tokens as u64));
+            let mut tokens = Tokens::new(requests.prompt_tokens as u64, requests.completion_tokens as u64);
+            if price.cached < price.prompt {
+                tokens.cached_tokens = requests.cached_tokens as u64;
+                tokens.cache_write_tokens = requests.cache_write_tokens as u64;
+            }
+            cost += price.of(tokens);
         }
         Ok(Some(cost))
     }
@@ -174,6 +208,7 @@ impl Estimate {
         for requests in self.likely.iter_mut().chain(&mut self.at_most) {
             requests.calls *= factor;
             requests.prompt_tokens *= factor;
+            requests.cached_tokens *= factor;
             requests.completion_tokens *= factor;
         }
         self.likely_samples *= factor;
@@ -186,7 +221,7 @@ impl Estimate {
         }
         "`likely` is from runs of a strong model on scripts and small applications. `at most` is reached if every function \
          takes every step, and every answer has the maximum length. Both leave out thinking, retries, repairs and the test \
-         of --review auto, and subtract nothing for caches or earlier work.\n"
+         of --review auto, and subtract nothing for --cache or earlier work. Cached tokens cost the third number of --price.\n"
     }
 
     /// The estimate as a table.
@@ -204,6 +239,7 @@ impl Estimate {
         let mut text = format!("{:<19}{:>12}{:>14}\n", "", "likely", "at most");
         text += &row("calls", |it| it.calls);
         text += &row("prompt tokens", |it| it.prompt_tokens);
+        text += &row("  of them cached", |it| it.cached_tokens);
         text += &row("completion tokens", |it| it.completion_tokens);
         let costs = self.cost_of(&self.likely)?.zip(self.cost_of(&self.at_most)?);
         text.extend(costs.map(|(likely, at_most)| format!("{:<19}{likely:>12.4}{at_most:>14.4}\n", "cost")));

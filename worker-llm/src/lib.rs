@@ -26,6 +26,7 @@
 mod derive;
 pub mod estimate;
 mod fill;
+mod fitness;
 mod known_calls;
 pub mod metrics;
 pub mod model;

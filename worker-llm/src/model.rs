@@ -14,6 +14,7 @@ use tokio::sync::OnceCell;
 
 pub use crate::prompts::Prompts;
 use crate::{
+    fitness::Fitness,
     metrics::Metrics,
     opinion::declined,
     prompt::{PromptTemplate, PromptVariables, RELEASES, easy_function},
@@ -49,6 +50,7 @@ pub struct ModelWriter {
     metrics: Metrics,
     /// Whether the server accepts JSON schemas. Empty until it refuses a question that has one.
     accepts_schemas: OnceCell<bool>,
+    fitness: Fitness,
 }
 
 /// A question about one function, and how to ask it.
@@ -90,7 +92,7 @@ impl ModelWriter {
         let easy_prompt = prompts.python.render(&easy_function(), PromptVariables::default()).unwrap_or_default();
         let client = client.with_rising_limit(&easy_prompt);
         let (settings, metrics) = (settings.clone(), metrics.clone());
-        Ok(Self { settings, client, prompts, metrics, accepts_schemas: OnceCell::new() })
+        Ok(Self { settings, client, prompts, metrics, accepts_schemas: OnceCell::new(), fitness: Fitness::default() })
     }
 
     /// Name of the model.
@@ -133,8 +135,23 @@ impl ModelWriter {
     /// record says why, and has no inputs.
     ///
     /// # Errors
-    /// A server fails. An unusable answer is no error.
+    /// A server fails, or the model gives inputs for no function at all. One unusable answer is no error.
     pub async fn write(
+        &self,
+        function: Function,
+        seed: u64,
+        may_decline: bool,
+    ) -> Result<Verdict<GeneratedInputs>, StageError> {
+        let verdict = self.write_or_reject(function, seed, may_decline).await?;
+        let try_easy = || self.write_or_reject(easy_function(), 1, false);
+        if let Some(cause) = self.fitness.objection(&verdict, try_easy).await? {
+            self.client.budget().halt(&cause);
+            return Err(StageError::Unavailable(cause));
+        }
+        Ok(verdict)
+    }
+
+    async fn write_or_reject(
         &self,
         function: Function,
         seed: u64,
@@ -153,6 +170,7 @@ impl ModelWriter {
                 variables: PromptVariables {
                     so_far: (!so_far.is_empty()).then_some(&*so_far),
                     may_decline,
+                    may_mend: record.function.is_mendable,
                     ..PromptVariables::default()
                 },
                 schema: schema.as_ref(),
@@ -351,6 +369,7 @@ impl ModelWriter {
             let prompt = prompt + if begins_block { BLOCK_START } else { "" };
             let mut request = self.client.request(&prompt, seed & 0x7fff_ffff);
             request.step = Some(if question.variables.problem.is_some() { "repair" } else { "inputs" });
+            request.fixed_bytes = Some(template.fixed_start(&prompt, variables).len());
             request.set_answer_count(answer_count);
             if let Some(schema) = schema {
                 request.set_schema(&schema.to_json());
@@ -380,6 +399,14 @@ impl ModelWriter {
                     }
                 }
                 // A cache may have the answer to the question of an earlier release.
+                let without_mending =
+                    request_of(PromptVariables { may_mend: false, ..question.variables }, seed, missing)?;
+                if without_mending != request
+                    && self.client.is_cached(&without_mending).await
+                    && !self.client.is_cached(&request).await
+                {
+                    request = without_mending;
+                }
                 for release in RELEASES {
                     let variables = PromptVariables { release: Some(release), ..question.variables };
                     let released = request_of(variables, seed, missing)?;

@@ -27,8 +27,12 @@ const BUILTIN_TEMPLATES: [(&str, &str); 12] = [
 /// The releases whose caches have answers to other texts than today's.
 pub const RELEASES: [&str; 2] = ["0.2.0", "0.3.0"];
 
+/// The same for reviews.
+pub const RELEASED_REVIEW: &str = "0.7.0";
+
 /// The release, name and text of those templates.
-const RELEASED_TEMPLATES: [(&str, &str, &str); 5] = [
+const RELEASED_TEMPLATES: [(&str, &str, &str); 6] = [
+    (RELEASED_REVIEW, "review", include_str!("../../prompts/0.7.0/review.jinja")),
     ("0.2.0", "repair", include_str!("../../prompts/0.2.0/repair.jinja")),
     ("0.2.0", "write-inputs", include_str!("../../prompts/0.3.0/write-inputs.jinja")),
     ("0.2.0", "write-inputs-json", include_str!("../../prompts/0.2.0/write-inputs-json.jinja")),
@@ -143,6 +147,7 @@ impl PromptTemplate {
             validation: false,
             lineage: None,
             extraction: None,
+            is_mendable: false,
             calls: Vec::new(),
             meta: serde_json::Map::new(),
         };
@@ -158,6 +163,18 @@ impl PromptTemplate {
             return Err(invalid("it does not show the function; add {{ program }} to it".into()));
         }
         Ok(template)
+    }
+
+    /// The first lines of a prompt from this template, as far as they are the same for all functions.
+    pub fn fixed_start<'p>(&self, prompt: &'p str, variables: PromptVariables) -> &'p str {
+        let PromptVariables { structured, may_decline, release, python, level, may_mend, .. } = variables;
+        let shared =
+            PromptVariables { structured, may_decline, release, python, level, may_mend, ..PromptVariables::default() };
+        let other =
+            Function { name: "\0".into(), code: "\0".into(), parameters: vec!["\0".into()], ..Function::default() };
+        let other = self.render(&other, shared).unwrap_or_default();
+        let lines = prompt.split_inclusive('\n').zip(other.split_inclusive('\n'));
+        &prompt[..lines.take_while(|(own, other)| own == other).map(|(line, _)| line.len()).sum()]
     }
 
     /// Renders the question about `function`.

@@ -137,6 +137,7 @@ fn find_function(
         validation: false,
         lineage: None,
         extraction: None,
+        is_mendable: false,
         calls: Vec::new(),
         meta: Map::new(),
     })

@@ -61,6 +61,10 @@ pub async fn answer(
         .map_err(|error| StageError::Failed(format!("a prompt template for switches: {error:#}")))?;
     let seed = request_seed(run_seed, &format!("{}/{step}", request.function.id));
     let mut conversation = Conversation::new(model, step, seed);
+    let Prompts { switches, review_switches, clarify_switches, .. } = model.prompts();
+    let starts = [switches, review_switches, clarify_switches]
+        .map(|template| derive::fixed_start(template, &request.function, &prompt));
+    conversation.fixed_bytes = starts.map(str::len).into_iter().max().unwrap_or_default();
     let (opinion, answer) = match request.question {
         SwitchQuestion::Review { .. } => {
             // This review has no calls to drop.

@@ -1,11 +1,16 @@
 //! Tries a server with one small function and with the test for reviews, for `case2code doctor`.
 
-use llm::{budget::Usage, settings::LlmSettings};
-use queue::stage::Verdict;
+use llm::{
+    budget::{Budget, Usage},
+    price::{Price, Tokens},
+    settings::LlmSettings,
+};
+use queue::stage::{StageError, Verdict};
 use records::WriteMethod;
 use runtime::error::Failure;
 
 use crate::{
+    estimate::answers_per_function,
     metrics::Metrics,
     model::ModelWriter,
     prompt::easy_function,
@@ -15,6 +20,10 @@ use crate::{
 
 /// How long the trial waits for a server that fails or limits the rate.
 const MAX_WAIT: std::time::Duration = std::time::Duration::from_secs(60);
+
+const MAX_REPEATS: usize = 4;
+/// Fewer tokens than this may be an error of the estimate.
+const MIN_THOUGHTS: u64 = 50;
 
 /// One result of a trial.
 #[derive(Debug)]
@@ -44,7 +53,7 @@ pub async fn try_server(settings: &WriterSettings, llm: &LlmSettings, url: &str)
     settings.check()?;
     let budget = settings.budget(Usage::default())?;
     let writer = ModelWriter::start(&settings, &Metrics::unregistered()?, &budget).await?;
-    let (is_fine, inputs) = match writer.write(easy_function(), 1, false).await {
+    let (is_fine, inputs) = match while_answered(&budget, || writer.write(easy_function(), 1, false)).await {
         Ok(Verdict::Pass(inputs)) => match inputs.generation.method.write {
             WriteMethod::Structured => (true, "written under a JSON schema".to_owned()),
             WriteMethod::Salvaged => (false, "cut short: raise --max-tokens".to_owned()),
@@ -53,15 +62,51 @@ pub async fn try_server(settings: &WriterSettings, llm: &LlmSettings, url: &str)
         Ok(Verdict::Reject(rejection)) => (false, format!("none for a small function: {}", rejection.detail)),
         Err(error) => return Err(Failure::Unavailable(error.to_string())),
     };
-    let grade = exam::take(&writer).await.map_err(|error| Failure::Unavailable(error.to_string()))?;
+    let grade = while_answered(&budget, || exam::take(&writer))
+        .await
+        .map_err(|error| Failure::Unavailable(error.to_string()))?;
     let review = format!("--review auto is {}: {}", if grade.has_passed { "on" } else { "off" }, grade.explanation);
     let (changes, usage) = (writer.adaptations().join(", "), budget.total());
     let finding = |subject, is_fine, explanation| Finding { subject, is_fine, explanation };
-    Ok(vec![
+    let mut findings = vec![
         finding("model", true, writer.model().to_owned()),
         finding("fields", changes.is_empty(), if changes.is_empty() { "all are accepted".into() } else { changes }),
         finding("inputs", is_fine, inputs),
         finding("review", grade.has_passed, review),
         finding("usage", true, format!("this trial took {} requests and {} tokens", usage.calls, usage.tokens())),
-    ])
+    ];
+    let thoughts = writer.client().usual_thoughts();
+    if thoughts >= MIN_THOUGHTS {
+        findings.push(finding("thinking", false, cost_of_thinking(thoughts, llm.billed_price()?)));
+    }
+    Ok(findings)
+}
+
+/// Long thoughts outlast [`MAX_WAIT`]. So this tries again while answers come. None is paid for twice.
+async fn while_answered<T, F>(budget: &Budget, attempt: impl Fn() -> F) -> Result<T, StageError>
+where
+    F: Future<Output = Result<T, StageError>>,
+{
+    let answers = || budget.total().steps.values().map(|step| step.completion_tokens).sum::<u64>();
+    for _ in 0..MAX_REPEATS {
+        let before = answers();
+        match attempt().await {
+            Err(StageError::Unavailable(_)) if answers() > before + MIN_THOUGHTS => {}
+            result => return result,
+        }
+    }
+    attempt().await
+}
+
+fn cost_of_thinking(per_answer: u64, price: Option<Price>) -> String {
+    let tokens = (1_000.0 * answers_per_function()) as u64 * per_answer;
+    let cost = match price {
+        Some(price) => format!(", which cost {:.2}", price.of(Tokens::new(0, tokens))),
+        None => " (--price gives their cost)".to_owned(),
+    };
+    format!(
+        "the model thinks for about {per_answer} tokens before an answer. For 1,000 functions, that adds {:.1} million \
+         tokens to the estimate of --dry-run{cost}. Harder functions take more",
+        tokens as f64 / 1e6
+    )
 }

@@ -106,7 +106,8 @@ pub fn commands(out: &Path, excluded: &[std::path::PathBuf]) -> String {
     let [run, merge] =
         [&words[..], &merge].map(|words| shlex::try_join(words.iter().map(String::as_str)).unwrap_or_default());
     format!(
-        "\nTo pay only for the new functions, and to merge them with the finished ones:\n  case2code {run}\n  case2code {merge}"
+        "\nTo pay only for the new functions, and to merge them with the finished ones:\n  case2code {run}\n  case2code {merge}\n\
+         The finished samples keep the licence that they had. If one has changed, start anew."
     )
 }
 

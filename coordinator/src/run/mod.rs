@@ -216,12 +216,16 @@ impl RunArgs {
         let mut collect = self.collect.clone();
         let (listing, collected) = identity::list_inputs(paths, &mut collect, &self.shared, earlier, stop).await?;
         let collected = job.identity(collected)?;
-        let identity = collected
+        let mut identity = collected
             .with(self.writer.identity())?
             .with(self.exec.identity())?
             .with(json!({ "prompts_dir": self.writer.prompts_dir }))?
             .with(identity::of_samples(&self.assemble)?)?
             .continuing(saved.as_ref())?;
+        if saved.is_none() && collect.is_older() {
+            // The other parts are of 0.6.0 or 0.7.0, and all need the same columns.
+            identity = identity.with(json!({ "first_format": 7 }))?;
+        }
         let comparable =
             tokio::task::block_in_place(|| content_identity::comparable(&identity, saved.as_ref(), paths, &collect))?;
         Ok(Setup { listing, collect, collected, identity, comparable })

@@ -53,8 +53,19 @@ pub fn describe_executed(executed: &ExecutedFunction) -> String {
         text += &format!("\n--- review: {} calls dropped, {} added", review.dropped_calls, review.added_calls);
         text += &format!("; blind attempt: {}\n", serde_json::json!(review.attempt).as_str().unwrap_or_default());
         text.extend(review.refused_rewrite.iter().map(|problem| format!("the rewrite was refused: {problem}\n")));
+        text.extend(
+            review.refused_mending.iter().map(|problem| format!("the mended function was refused: {problem}\n")),
+        );
         text.extend(review.refused_generator.iter().map(|problem| format!("a generator was refused: {problem}\n")));
         text.extend(review.generator.iter().map(|source| format!("\n--- generator\n{source}")));
+    }
+    if let Some(original) = &executed.original {
+        let bug = original.review.iter().flat_map(|review| &review.fault).map(|fault| &*fault.sentence);
+        text += &format!(
+            "\n--- before the review has mended it: {}\n{}",
+            String::from_iter(bug),
+            original.function.program()
+        );
     }
     text + "\n"
 }

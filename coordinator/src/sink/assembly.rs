@@ -5,11 +5,15 @@ use std::{collections::BTreeMap, path::PathBuf};
 use assemble::Assembler;
 use dataset::{
     output::Layout,
-    shard::{ShardSummary, Target, write_screened_parts},
+    shard::{Screened, ShardSummary, Target, write_screened_parts},
 };
 use records::message::ItemKey;
 
-use super::{derived::Derived, journal::Records};
+use super::{
+    derived::Derived,
+    journal::Records,
+    mended::{Kept, Mended},
+};
 use crate::item_keys;
 
 /// A shard that is ready to be written.
@@ -25,6 +29,8 @@ pub struct Assembly {
     pub by_worker: BTreeMap<usize, u64>,
     /// With `--derive`. The number is that of the shard's first item.
     pub derived: Option<(Derived, u64)>,
+    /// Otherwise this checks the functions.
+    pub mended: Mended,
 }
 
 /// A shard whose files are written.
@@ -44,9 +50,12 @@ impl Assembly {
             keys.push(item_keys::of_outcome(&record)?);
             Ok(record)
         });
-        let screen = |at: usize, program, is_accepted| match &self.derived {
-            Some((derived, first)) => derived.objection(first + at as u64, program, is_accepted, &mut kept),
-            None => Ok(None),
+        let mut reviewed = Kept::new();
+        let screen = |function: Screened| match &self.derived {
+            Some((derived, first)) => {
+                derived.objection(first + function.index as u64, function.program, function.is_accepted, &mut kept)
+            }
+            None => self.mended.objection(self.shard, &function, &mut reviewed),
         };
         let summary = ShardSummary {
             shard: self.shard,
@@ -54,6 +63,7 @@ impl Assembly {
             ..write_screened_parts(target, records, &self.assembler, screen)?
         };
         self.derived.map_or(Ok(()), |(derived, _)| derived.save(self.shard, &kept))?;
+        self.mended.save(self.shard, &reviewed)?;
         Ok(Assembled { summary, keys })
     }
 }

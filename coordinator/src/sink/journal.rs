@@ -43,6 +43,8 @@ pub struct ShardJournal {
     lines: BTreeMap<u64, (u64, usize)>,
     /// The number of outcomes for each set of settings.
     pub by_worker: BTreeMap<usize, u64>,
+    /// Whether a model has reviewed one of its functions.
+    pub has_reviews: bool,
 }
 
 impl ShardJournal {
@@ -61,19 +63,21 @@ impl ShardJournal {
     pub fn open(folder: &OutputFolder, shard: u64) -> anyhow::Result<Self> {
         let path = path_of(folder.path(), shard);
         let (mut lines, mut by_worker) = (BTreeMap::new(), BTreeMap::new());
+        let mut has_reviews = false;
         let journal = Journal::open(&path, |line, start| match serde_json::from_slice::<Line<'_>>(line) {
             Ok(Line { schema, index, workers, record })
                 if schema <= FORMAT && ItemOutcome::read(record.get()).is_ok() =>
             {
                 if let Entry::Vacant(entry) = lines.entry(index) {
                     entry.insert((start, line.len()));
+                    has_reviews = has_reviews || is_reviewed(record.get().as_bytes());
                     workers.into_iter().for_each(|worker| *by_worker.entry(worker).or_default() += 1);
                 }
                 true
             }
             _ => false,
         })?;
-        Ok(Self { path, journal, lines, by_worker })
+        Ok(Self { path, journal, lines, by_worker, has_reviews })
     }
 
     /// The numbers of the items with an outcome.
@@ -90,6 +94,7 @@ impl ShardJournal {
                 let start = text.len();
                 write!(text, r#"{{"index":{index},"schema":{FORMAT},"workers":{workers:?},"record":"#)?;
                 counted.extend(workers);
+                self.has_reviews = self.has_reviews || is_reviewed(record);
                 text.extend_from_slice(record);
                 text.extend_from_slice(b"}\n");
                 entry.insert((self.journal.bytes() + start as u64, text.len() - start));
@@ -129,6 +134,11 @@ impl ShardJournal {
     pub fn remove(self) -> io::Result<()> {
         fs::remove_file(&self.path)
     }
+}
+
+/// A quote inside a JSON string is escaped, so no code can look like this field.
+fn is_reviewed(record: &[u8]) -> bool {
+    str::from_utf8(record).is_ok_and(|json| json.contains(r#""review":{"#))
 }
 
 fn path_of(out: &Path, shard: u64) -> PathBuf {

@@ -5,7 +5,7 @@
 //! - [`shards`]: tracks which outcomes each shard has, and writes its samples when it is complete
 //! - [`assembly`]: writes the files of a shard, in the background
 //! - [`state`]: which shards are closed, sealed and written
-//! - [`derived`]: duplicates among derived functions
+//! - [`derived`] and `mended`: duplicates among the functions that a model has written
 //! - [`shard_keys`]: which items the written shards contain
 //! - [`journal`]: saves the outcomes of one shard as they arrive
 //! - [`upgrade`]: converts the files of a run that an older release began
@@ -17,6 +17,7 @@ mod assembly;
 pub mod comparison;
 pub mod derived;
 mod journal;
+mod mended;
 pub mod monitor;
 mod shard_keys;
 pub mod shards;

@@ -26,6 +26,7 @@ use super::{
     assembly::{Assembled, Assembly},
     derived::Derived,
     journal::ShardJournal,
+    mended::Mended,
     shard_keys,
     state::{RunState, StateEvent},
     upgrade::upgrade_files,
@@ -58,6 +59,8 @@ pub struct Shards {
     open: HashMap<u64, ShardJournal>,
     /// Only with `--derive`, once the run is open.
     derived: Option<Derived>,
+    /// Set once the run is known.
+    mended: Option<Mended>,
     duplicates: u64,
     out_of_order: u64,
     highest_index: u64,
@@ -98,6 +101,7 @@ impl Shards {
             state: RunState::default(),
             open: HashMap::new(),
             derived: None,
+            mended: None,
             duplicates: 0,
             out_of_order: 0,
             highest_index: 0,
@@ -117,11 +121,15 @@ impl Shards {
             }
         }
         shards.resumed_outcomes = shards.outcomes();
-        shards.open_derived()?;
+        shards.open_screens()?;
         Ok(shards)
     }
 
-    fn open_derived(&mut self) -> anyhow::Result<()> {
+    fn open_screens(&mut self) -> anyhow::Result<()> {
+        if self.mended.is_none() && self.run().is_some() {
+            let (state, written) = (self.folder.state_file(""), self.state.written.iter().copied());
+            self.mended = Some(Mended::open(&state, state.clone(), self.identity()?, written)?);
+        }
         if self.derived.is_none() && self.run().is_some() && self.identity()?.derive > 0 {
             self.derived =
                 Some(Derived::open(self.folder.state_file(""), &self.identity()?, self.state.written.iter().copied())?);
@@ -175,7 +183,7 @@ impl Shards {
             self.save_event(StateEvent::Open(run.clone()))?;
             self.take_over(None)?;
         }
-        self.open_derived()?;
+        self.open_screens()?;
         if let Some(version) = &Identity::from_json(&run.identity, "the run")?.version {
             self.save_event(StateEvent::Version(version.clone()))?;
         }
@@ -325,7 +333,7 @@ impl Shards {
                 Change::State(event) => {
                     self.save_event(StateEvent::clone(event))?;
                     if matches!(**event, StateEvent::Open(_)) {
-                        self.open_derived()?;
+                        self.open_screens()?;
                     }
                 }
                 Change::Seal(request) => self.seal(request.first_shard)?,
@@ -363,7 +371,8 @@ impl Shards {
             **shard < self.state.first_shard && outcomes > 0 || self.state.closed.get(*shard) == Some(&outcomes)
         };
         let is_next = |shard: &u64| {
-            self.derived.is_none() || *shard <= self.state.first_shard || self.state.written.contains(&(shard - 1))
+            let needs_earlier = self.derived.is_some() || self.open[shard].has_reviews;
+            !needs_earlier || *shard <= self.state.first_shard || self.state.written.contains(&(shard - 1))
         };
         self.open.iter().filter(is_complete).map(|(shard, _)| *shard).filter(is_next)
     }
@@ -371,7 +380,9 @@ impl Shards {
     /// The work of writing the first complete shard. Its result is a [`Change::Assembled`].
     pub fn next_assembly(&self) -> anyhow::Result<Option<Assembly>> {
         let Some((shard, run)) = self.complete().min().zip(self.run()) else { return Ok(None) };
+        let Some(mended) = self.mended.clone() else { return Ok(None) };
         Ok(Some(Assembly {
+            mended,
             out: self.folder.path().to_owned(),
             shard,
             file_number: Part::in_identity(&self.identity()?).shard_in_run(shard),

@@ -21,7 +21,7 @@ use runtime::{
 };
 use tempfile::TempDir;
 
-use super::{assembly::Assembly, derived::Derived, journal::ShardJournal, shards::WORDING_FILE};
+use super::{assembly::Assembly, derived::Derived, journal::ShardJournal, mended::Mended, shards::WORDING_FILE};
 use crate::{
     destination::{
         claim::{Claim, start_of},
@@ -107,8 +107,11 @@ fn assemble_journals(folder: &Path, snapshot: &Path) -> Result<(), Failure> {
     let first_open = journals.keys().next().filter(|_| identity.derive > 0);
     let derived =
         first_open.map(|first| Derived::peek(state_file(folder, ""), &identity, *first, snapshot)).transpose()?;
+    let written = 0..journals.keys().next().copied().unwrap_or_default();
+    let mended = Mended::open(&state_file(folder, ""), snapshot.to_owned(), identity.clone(), written)?;
     for (shard, records) in journals {
         let assembly = Assembly {
+            mended: mended.clone(),
             out: snapshot.to_owned(),
             shard,
             file_number: Part::in_identity(&identity).shard_in_run(shard),

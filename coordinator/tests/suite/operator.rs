@@ -77,7 +77,7 @@ impl Process {
         let log = fs::read_to_string(&self.log.0).expect("a log");
         match code {
             0 | 4 => Ok(code),
-            2 | 3 => Err(log.lines().last().map(str::to_owned)),
+            2 | 3 => Err(log.lines().rfind(|line| line.starts_with("error:")).map(str::to_owned)),
             _ => panic!("exit code {code}: {log}"),
         }
     }

@@ -119,10 +119,22 @@ fn a_corpus_may_move_and_only_its_new_functions_are_paid_for() {
 #[test]
 fn the_card_counts_a_disguised_solution_of_a_benchmark() {
     let copy = "class Solution:\n    def cost(self, km: int):\n        return max((km*3)-4,km+9)\n";
-    let scene = with_inputs(&(fee("fare", 5) + copy));
+    let inner = "def solve(n):\n    def one(k):\n        return max(k * 3 - 4, k + 9)\n    return one(n) + n\n";
+    let scene = with_inputs(&(fee("fare", 5) + copy + inner));
     let task = serde_json::json!({ "task_id": 7, "text": "Find the toll.", "code": fee("toll", 3) });
     fs::write(scene.path().join("tolls.jsonl"), task.to_string()).expect("a file");
     assert_eq!(scene.run("out", "--review off --decontaminate tolls.jsonl").len(), 1);
-    let card = fs::read_to_string(scene.path().join("out/README.md")).expect("a card");
-    assert!(card.contains("| `tolls.jsonl` | 1 |"), "{card}");
+    expect_exit(0, scene.path(), "select out --out selected");
+    for out in ["out", "selected"] {
+        let card = fs::read_to_string(scene.path().join(out).join("README.md")).expect("a card");
+        assert!(card.contains("| `tolls.jsonl` | 2 |"), "{card}");
+    }
+}
+
+#[test]
+fn a_file_whose_licence_has_become_clear_is_not_excluded() {
+    let scene = with_inputs(&fee("toll", 3));
+    assert_eq!(scene.run("out", "--review off --licenses mit"), []);
+    fs::write(scene.path().join("code.py"), format!("# License: MIT\n{}", fee("toll", 3))).expect("a file");
+    assert_eq!(scene.run("next", "--review off --licenses mit --exclude out").len(), 1);
 }

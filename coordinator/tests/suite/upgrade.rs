@@ -79,9 +79,9 @@ fn a_stopped_run_of_a_release_continues_with_the_same_command() {
         );
         let run = run_json(&stopped);
         let (version, answer, later_column) = match release {
-            "9a3d3e8" => ("0.7.0".to_owned(), "clean", "no later column"),
-            "ba0f5f8" => ("0.6.0".to_owned(), "clean", "no later column"),
-            "f286289" => ("0.5.0".to_owned(), "clean", "no later column"),
+            "9a3d3e8" => ("0.7.0".to_owned(), "clean", "original_code"),
+            "ba0f5f8" => ("0.6.0".to_owned(), "clean", "original_code"),
+            "f286289" => ("0.5.0".to_owned(), "clean", "original_code"),
             "878960a" => ("0.4.0".to_owned(), "clean", "switched_code"),
             "ea1dbf7" => ("0.3.0".to_owned(), "clean", "episodes_only"),
             "962db55" => ("0.2.0".to_owned(), "no-comments", "blind_attempt"),

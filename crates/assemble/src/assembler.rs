@@ -74,6 +74,12 @@ impl Assembler {
         self.skipped_rules.contains(&reason)
     }
 
+    /// Whether a mended function may take the place of a collected one.
+    pub fn mends(&self) -> bool {
+        let is_as_written = self.settings.answer_form() == AnswerForm::Source;
+        self.settings.profile == Profile::Strict && !is_as_written && !self.skips(Reason::Buggy)
+    }
+
     /// The same with other tasks.
     pub fn for_tasks(&self, task: Vec<Task>) -> Self {
         Self { settings: AssembleSettings { task, ..self.settings.clone() }, ..self.clone() }

@@ -161,6 +161,8 @@ pub(crate) fn forms(source: &str) -> impl Iterator<Item = &'static str> {
         ("empty element", !is_text && source.len() > 2 && ["''", "[]", "None"].iter().any(|it| source.contains(it))),
         ("negative", source.starts_with('-')),
         ("exponent", kind == "float" && source.contains('e')),
+        ("NaN", source.contains("float('nan')")),
+        ("infinite", source.contains("float('inf')") || source.contains("float('-inf')")),
         ("not ASCII", !source.is_ascii()),
         ("line break", source.contains("\\n")),
         ("other escape", source.replace("\\n", "").contains('\\')),

@@ -165,6 +165,16 @@ impl<'a> ExecutedExample<'a> {
     }
 }
 
+/// Whether a call returns a text or a collection as it got it, or the only item of one. That shows little of a rule.
+pub fn returns_input(arguments: &[(String, String)], output: &str) -> bool {
+    let is_returned = |source: &str| {
+        let items = source.strip_prefix(['[', '(', '{']).and_then(|rest| rest.strip_suffix([']', ')', '}']));
+        let is_only_item = |items: &str| [output, output.trim_end_matches(".0")].contains(&items.trim_end_matches(','));
+        source == output && (items.is_some() || source.ends_with(['\'', '"'])) || items.is_some_and(is_only_item)
+    };
+    arguments.iter().any(|(_, source)| is_returned(source))
+}
+
 /// The arguments, and the output under an empty name.
 pub(crate) fn values<'a>(example: &ExecutedExample<'a>) -> impl Iterator<Item = (&'a str, &'a str)> + use<'a> {
     let arguments = example.arguments.iter().map(|(name, source)| (name.as_str(), source.as_str()));

@@ -5,6 +5,7 @@ use python::{
     RemovedParts, needs_python_2,
     presentation::{
         has_one_result, interpreter_detail, scrambling_module, tidy, triviality, with_imports, without_loose_texts,
+        without_needless_pass,
     },
     with_module,
 };
@@ -14,6 +15,7 @@ use records::{
     review::{Listing, PromptPlan},
 };
 
+pub use super::examples::returns_input;
 use super::{
     assembler::Assembler,
     candidate::Candidate,
@@ -35,6 +37,9 @@ const WANTED_KILLS: usize = 2;
 const MAX_WRITTEN: usize = 40;
 /// Nobody would read a call that is this much longer than `--max-output-chars`.
 const MAX_INPUT_CHARS: usize = 1_000;
+/// Of so many longer calls, a reviewer sees so many characters of the arguments and of the result.
+const MAX_LONG_CALLS: usize = 4;
+const SHORTENED_CHARS: usize = 100;
 
 /// Whether the rules reject a function whatever its inputs are. A model need not write any for it.
 pub fn is_hopeless(function: &Function) -> bool {
@@ -76,7 +81,14 @@ pub fn listing(executed: &ExecutedFunction, wanted: impl Fn(usize) -> bool, asse
     let all = all.filter_map(|(at, execution)| Some((indices[at], execution, ExecutedExample::new((at, execution))?)));
     let max_call_chars = assembler.settings.max_output_chars.saturating_add(MAX_INPUT_CHARS);
     let (mut chosen, mut finds, mut crashes) = (Vec::new(), Vec::new(), Vec::new());
-    for (index, execution, example) in all.filter(|(.., it)| it.size_bytes <= max_call_chars) {
+    let mut long_calls = Vec::new();
+    for (index, execution, example) in all {
+        let has_long_result =
+            example.result.is_ok_and(|repr| repr.chars().count() > assembler.settings.max_output_chars);
+        if has_long_result || example.size_bytes > max_call_chars {
+            long_calls.push(shortened_line(&executed.function.name, &example));
+            continue;
+        }
         let is_useful = useful.iter().any(|it| it.index == example.index);
         let call = (index, execution, line(&executed.function.name, &example));
         match example.origin {
@@ -89,6 +101,7 @@ pub fn listing(executed: &ExecutedFunction, wanted: impl Fn(usize) -> bool, asse
         }
     }
     chosen.truncate(MAX_WRITTEN);
+    long_calls.truncate(MAX_LONG_CALLS);
     for _ in 0..MAX_FINDS.min(finds.len()) {
         let kills = |mutant: &u32| chosen.iter().filter(|(_, it, _)| it.killed.contains(mutant)).count();
         let is_needed = |it: &Execution| it.killed.iter().any(|mutant| kills(mutant) < WANTED_KILLS);
@@ -100,8 +113,9 @@ pub fn listing(executed: &ExecutedFunction, wanted: impl Fn(usize) -> bool, asse
     let (program, removed) =
         (executed.function.program(), RemovedParts { comments: true, docstrings: true, annotations: false });
     let program =
-        with_module(&program, |module| tidy(&without_loose_texts(&module.without(removed)))).unwrap_or_default();
-    Listing { program, calls: chosen.into_iter().map(|(index, _, line)| (index, line)).collect() }
+        with_module(&program, |module| tidy(&without_needless_pass(&without_loose_texts(&module.without(removed)))))
+            .unwrap_or_default();
+    Listing { program, calls: chosen.into_iter().map(|(index, _, line)| (index, line)).collect(), long_calls }
 }
 
 fn line(name: &str, example: &ExecutedExample) -> String {
@@ -111,6 +125,15 @@ fn line(name: &str, example: &ExecutedExample) -> String {
         Err(raised) => format!("crashes with {:.200}", raised.text()),
     };
     format!("{name}({}) {result}", example.keyword_arguments()).replace('\n', " ")
+}
+
+fn shortened_line(name: &str, example: &ExecutedExample) -> String {
+    let shortened = |text: &str| match text.chars().count() {
+        ..=SHORTENED_CHARS => text.to_owned(),
+        count => format!("{text:.SHORTENED_CHARS$}… ({count} characters)"),
+    };
+    let [arguments, result] = [&example.keyword_arguments(), &*example.outcome_key].map(shortened);
+    format!("{name}({arguments}) -> {result}").replace('\n', " ")
 }
 
 /// The function with all its useful calls as tests, and without a prompt. An answer can be compared with it.

@@ -12,10 +12,20 @@ use super::{
 };
 
 /// Makes samples from an executed function, or rejects it. The result depends only on the arguments.
-pub fn assemble(executed: ExecutedFunction, assembler: &Assembler) -> Result<Vec<Sample>, Box<Rejection>> {
+pub fn assemble(mut executed: ExecutedFunction, assembler: &Assembler) -> Result<Vec<Sample>, Box<Rejection>> {
     if executed.variants.is_some() {
         let unknown = || Box::new(Rejection::of(&executed, Reason::BadSwitches, "this command makes no variants"));
         return assembler.of_variants.ok_or_else(unknown)?(&executed, assembler);
+    }
+    if let Some(original) = executed.original.take() {
+        let Some(mut samples) = assembler.mends().then(|| assemble(executed, assembler).ok()).flatten() else {
+            return assemble(*original, assembler);
+        };
+        for sample in &mut samples {
+            sample.traits.mended = true;
+            sample.traits.original_code = Some(original.function.program());
+        }
+        return Ok(samples);
     }
     Ok(assemble_calls(executed.in_use(), assembler)?.into_iter().map(|(sample, _)| sample).collect())
 }
@@ -46,6 +56,7 @@ pub(crate) fn assemble_calls(
         changes_arguments: original.executions.iter().any(|it| !it.effects.changes.is_empty()),
         reviewed: review.is_some(),
         rewritten: rewritten.is_some(),
+        mended: lineage.is_some_and(|it| it.is_mended),
         blind_attempt: review.as_ref().map(|it| it.attempt).unwrap_or_default(),
         generator: review.as_ref().and_then(|it| it.generator.clone()),
         ..Traits::default()

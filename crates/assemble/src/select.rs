@@ -4,7 +4,11 @@ use basics::random::Random;
 use records::{Mark, Origin};
 
 use super::{
-    candidate::Candidate, evidence::Evidence, examples::ExecutedExample, lengths::Lengths, settings::ShownRange,
+    candidate::Candidate,
+    evidence::Evidence,
+    examples::{ExecutedExample, returns_input},
+    lengths::Lengths,
+    settings::ShownRange,
 };
 
 /// So many examples are left for tests, if enough others remain to be shown.
@@ -22,6 +26,9 @@ const MAX_SHOWN_BYTES: usize = 3_000;
 const REPEATS: usize = 2;
 /// The longest inputs are worth more as tests, so showing one counts so many times as much.
 const COST_OF_LONGEST: f64 = 3.0;
+/// After so many examples that return their input, a further one counts so many times as much.
+const ENOUGH_UNCHANGED: usize = 2;
+const COST_OF_UNCHANGED: f64 = 1_000.0;
 /// How many examples a prompt of the reference profile shows.
 const REFERENCE: ShownRange = ShownRange { min: 3, max: 10 };
 
@@ -83,7 +90,8 @@ pub(crate) fn strict(candidate: &Candidate, evidence: &Evidence, range: ShownRan
     let costs: Vec<f64> = examples.iter().map(|it| cost(it) * (1.0 + random.below(30) as f64 / 100.0)).collect();
     let lengths = Lengths::new(examples, evidence);
     let factor = |index| if lengths.is_among_longest(index) { COST_OF_LONGEST } else { 1.0 };
-    let prompt_costs: Vec<f64> = (0..examples.len()).map(|index| costs[index] * factor(index)).collect();
+    let is_input =
+        |index: usize| examples[index].result.is_ok_and(|output| returns_input(examples[index].arguments, output));
     let marked = |mark: Mark| examples.iter().filter(|it| it.mark == Some(mark)).count();
     let max = (range.max + marked(Mark::Needed)).min(ordinary.saturating_sub(MIN_HELD_OUT).max(ordinary.min(3)));
     // Truth values say little, so a prompt needs many of them.
@@ -98,19 +106,22 @@ pub(crate) fn strict(candidate: &Candidate, evidence: &Evidence, range: ShownRan
     others.iter().flat_map(|index| evidence.facts[*index].ones()).for_each(|fact| times_left[fact] += 1);
     while shown.len() < max {
         let bytes: usize = shown.iter().map(|it| examples[*it].size_bytes).sum();
+        let has_enough_unchanged = shown.iter().filter(|index| is_input(**index)).count() >= ENOUGH_UNCHANGED;
         // Whether the example is necessary, and how much it adds.
         let merit = |index: usize| {
             let (example, facts) = (&examples[index], &evidence.facts[index]);
+            let is_surplus = has_enough_unchanged && is_input(index);
+            let cost = costs[index] * factor(index) * if is_surplus { COST_OF_UNCHANGED } else { 1.0 };
             let essential = || facts.intersection(&evidence.essential);
             let (new, kind_left) = (essential().filter(|it| times_shown[*it] == 0).count(), of_kind(&others, index));
             if kind_left == 1 && ordinary > max && !candidate.is_sole_refusal(example) {
                 return None;
             } else if new > 0 {
-                return Some((true, new as f64 / prompt_costs[index]));
+                return Some((true, new as f64 / cost));
             }
             // One example does not show when a rare result occurs.
             if example.returns() && of_kind(&shown, index) < 2 && kind_left > TESTS_PER_KIND {
-                return Some((true, 0.1 / prompt_costs[index]));
+                return Some((true, 0.1 / cost));
             }
             let is_long = bytes + example.size_bytes > MAX_SHOWN_BYTES && shown.len() >= range.min;
             if shown.len() >= count || is_long || kind_left <= TESTS_PER_KIND && shown.len() >= 3 {
@@ -130,7 +141,7 @@ pub(crate) fn strict(candidate: &Candidate, evidence: &Evidence, range: ShownRan
             let new_forms = facts.ones().filter(|it| times_shown[*it] == 0 && times_left[*it] > 1).count() as f64;
             let is_unchanged = example.arguments.iter().any(|(_, source)| *source == example.outcome_key);
             let penalty = (1 + alike * alike + usize::from(is_unchanged) + needed_as_test) as f64;
-            Some((false, (1.0 + confirms + new_forms).sqrt() / penalty / prompt_costs[index]))
+            Some((false, (1.0 + confirms + new_forms).sqrt() / penalty / cost))
         };
         let merits = others.iter().enumerate().filter_map(|(place, index)| Some((merit(*index)?, place)));
         let Some((_, place)) = merits.max_by(|(a, _), (b, _)| a.0.cmp(&b.0).then(a.1.total_cmp(&b.1))) else { break };

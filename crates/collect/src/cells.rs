@@ -36,7 +36,9 @@ impl Notebook {
     /// The cells with text, as comments. They may name a licence.
     pub fn prose(&self) -> String {
         let texts = self.cells.iter().flatten().filter(|cell| cell.cell_type != "code");
-        texts.map(|cell| format!("# {}\npass\n", text_of(&cell.source).replace('\n', "\n# "))).collect()
+        let field = self.metadata["license"].as_str().map(|name| format!("License: {name}"));
+        let texts = texts.map(|cell| text_of(&cell.source)).chain(field);
+        texts.map(|text| format!("# {}\npass\n", text.replace('\n', "\n# "))).collect()
     }
 
     pub fn into_source_with_prose(self) -> String {

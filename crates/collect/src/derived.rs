@@ -1,4 +1,4 @@
-//! Gives derived functions the checks of collected ones.
+//! Gives derived and mended functions the checks of collected ones.
 
 use std::path::PathBuf;
 
@@ -41,6 +41,14 @@ pub fn function_in(program: &str, name: &str, imports: &[String]) -> Result<Func
         }
     }
     Err(problem)
+}
+
+/// Equal for programs that a collector takes for duplicates. `None` if the run keeps those.
+pub fn duplicate_key(program: &str, run: &Identity) -> Option<u64> {
+    let without_screens = Vec::deserialize(run.settings().get("without_screens")?).ok()?;
+    let settings = CollectSettings { without_screens, ..CollectSettings::default() };
+    let function = python::CanonicalFunction::of_program(program).filter(|_| settings.is_enabled(Reason::Duplicate))?;
+    Some(short(function.duplicate_key()))
 }
 
 /// Compares derived functions with the benchmarks, and with those of earlier items.

@@ -40,7 +40,9 @@ impl Excluded {
     pub fn read(settings: &CollectSettings) -> Result<Self, Failure> {
         let mut excluded = Self::default();
         for (folder, path) in settings.exclude.iter().zip(settings.excluded_paths()) {
-            excluded.add(path).map_err(|error| Failure::Usage(format!("--exclude {}: {error:#}", folder.display())))?;
+            excluded
+                .add(path, settings.is_older())
+                .map_err(|error| Failure::Usage(format!("--exclude {}: {error:#}", folder.display())))?;
         }
         if settings.is_older() {
             excluded.functions.clear();
@@ -48,8 +50,9 @@ impl Excluded {
         Ok(excluded)
     }
 
-    fn add(&mut self, folder: &Path) -> anyhow::Result<()> {
-        let (options, mut rows) = (tables::Options::new(&["id", "code", "record", "family"]), 0);
+    fn add(&mut self, folder: &Path, is_older: bool) -> anyhow::Result<()> {
+        let columns = ["id", "code", "original_code", "record", "family", "reason"];
+        let (options, mut rows) = (tables::Options::new(&columns), 0);
         let mut parts = parts_of(folder)?.into_iter();
         if let Some(first) = parts.as_slice().first().filter(|_| !folder.join("data").is_dir()) {
             let row = tables::open_path(first, &tables::Options::new(&["prompt", "reason"]))?.next().transpose()?;
@@ -60,7 +63,8 @@ impl Excluded {
             );
         }
         let read = |part: PathBuf| {
-            let key = |row: std::io::Result<tables::Row>| key_of(row?.columns.map_err(|error| anyhow!("{error}"))?);
+            let key =
+                |row: std::io::Result<tables::Row>| key_of(row?.columns.map_err(|error| anyhow!("{error}"))?, is_older);
             let keys =
                 tables::open_path(&part, &options).map_err(Into::into).and_then(|table| table.map(key).collect());
             keys.with_context(|| format!("reading {}", part.display()))
@@ -134,7 +138,7 @@ fn base_of(id: &str) -> String {
 }
 
 /// The id of a row's function, the digests of its code, and its [`keys_of`].
-fn key_of(row: tables::Columns) -> anyhow::Result<(String, Vec<u64>, Vec<u64>)> {
+fn key_of(row: tables::Columns, is_older: bool) -> anyhow::Result<(String, Vec<u64>, Vec<u64>)> {
     let row = Value::Object(row);
     let id = Sample::function_id_of(row["id"].as_str().context("no column `id`")?);
     // Parquet has the record of a rejection as text.
@@ -145,12 +149,16 @@ fn key_of(row: tables::Columns) -> anyhow::Result<(String, Vec<u64>, Vec<u64>)> 
     }
     let joined = || Some([record["context"].as_str()?, "\n", record["code"].as_str()?].concat());
     let program = row["code"].as_str().map(str::to_owned).or_else(joined);
-    let keys = keys_of(id, program.as_deref().unwrap_or_default());
+    // The corpus has a mended function with its bug.
+    let versions = program.as_deref().into_iter().chain(row["original_code"].as_str());
+    let keys = versions.flat_map(|version| keys_of(id, version)).collect();
     let digests = match program {
         // By the second digest, a seed is recognised.
         Some(program) => {
             program_digest(&program).into_iter().chain(python::family_of(&program, "").map(|it| hash(&it))).collect()
         }
+        // Its functions were never looked at, and the licence may be clear by now.
+        None if row["reason"] == "license" && !is_older => vec![hash(&format!("{record}"))],
         None => function_digests(code_of(record)),
     };
     Ok((id.to_owned(), digests, keys))

@@ -39,12 +39,16 @@ pub(super) fn read(
     if let Some(language) = notebook.other_language() {
         return unreadable(format!("the language of the notebook is {language:.40}"));
     }
-    let prose = if settings.is_older() { String::new() } else { notebook.prose() };
+    let mut prose = if settings.is_older() { String::new() } else { notebook.prose() };
     let cells = notebook.code_cells();
     let bytes = cells.iter().map(|(_, text)| text.len() as u64).sum();
     if bytes > settings.max_line_bytes {
         return Ok(vec![Err(location.reject_too_large(bytes, cells[0].1.as_bytes(), settings))]);
     }
+    // The module will lack broken cells.
+    let first_comments =
+        cells.iter().flat_map(|(_, code)| code.lines().take_while(|line| line.starts_with(['#', '%'])));
+    prose.extend(first_comments.filter(|_| !settings.is_older()).map(|line| format!("{line}\n")));
     let (module, rejections) = joined(cells, "cell", &location.file, location);
     Ok([row::of_module(module, &prose, origin, location, settings)].into_iter().chain(rejections).collect())
 }

@@ -187,7 +187,7 @@ impl CollectSettings {
     }
 
     /// Whether the run began with 0.7.0 or earlier.
-    pub(super) fn is_older(&self) -> bool {
+    pub fn is_older(&self) -> bool {
         self.item_rules < ItemRules::V3
     }
 

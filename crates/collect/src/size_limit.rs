@@ -42,8 +42,19 @@ pub(super) fn depth(value: &Value) -> usize {
 
 /// Approximate size as JSON.
 fn size_bytes(function: &Function) -> usize {
-    let Function { id, name, parameters, code, context, meta, calls, validation: _, lineage: _, extraction: _ } =
-        function;
+    let Function {
+        id,
+        name,
+        parameters,
+        code,
+        context,
+        meta,
+        calls,
+        validation: _,
+        lineage: _,
+        extraction: _,
+        is_mendable: _,
+    } = function;
     let arguments = calls.iter().flat_map(|call| &call.arguments).flat_map(|(name, source)| [name, source]);
     let texts = [id, name, code, context].into_iter().chain(parameters).chain(arguments);
     texts.map(|text| json_size::text_bytes(text)).sum::<usize>() + json_size::of_table(meta)

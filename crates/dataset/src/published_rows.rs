@@ -61,6 +61,7 @@ fn executed(row: PublishedRow, location: &str) -> Result<ExecutedFunction, Strin
         validation: false,
         lineage: None,
         extraction: None,
+        is_mendable: false,
         calls: Vec::new(),
         meta,
     };

@@ -133,16 +133,29 @@ pub fn write_parts(
     records: impl Iterator<Item = anyhow::Result<String>> + Send,
     assembler: &Assembler,
 ) -> anyhow::Result<ShardSummary> {
-    write_screened_parts(target, records, assembler, |_, _, _| Ok(None))
+    write_screened_parts(target, records, assembler, |_| Ok(None))
 }
 
-/// Like [`write_parts`], but `screen` may reject an executed function. It gets them in order, each with its index, its
-/// program, and whether it has become a sample.
+/// An executed function on its way into the files of a shard.
+pub struct Screened {
+    /// Its place in the shard.
+    pub index: usize,
+    /// The function with its context.
+    pub program: String,
+    /// Whether it has become a sample.
+    pub is_accepted: bool,
+    /// Whether a model has reviewed it.
+    pub is_reviewed: bool,
+    /// Whether it stands for a collected function with a bug. An objection then brings that one back.
+    pub is_mended: bool,
+}
+
+/// Like [`write_parts`], but `screen` may reject an executed function. It gets them in order.
 pub fn write_screened_parts(
     target: Target<'_>,
     records: impl Iterator<Item = anyhow::Result<String>> + Send,
     assembler: &Assembler,
-    mut screen: impl FnMut(usize, String, bool) -> anyhow::Result<Option<(Reason, String)>>,
+    mut screen: impl FnMut(Screened) -> anyhow::Result<Option<(Reason, String)>>,
 ) -> anyhow::Result<ShardSummary> {
     let Target { out, shard, layout, keep_stages } = target;
     let mut summary = ShardSummary { shard, ..ShardSummary::default() };
@@ -165,12 +178,17 @@ pub fn write_screened_parts(
             let (index, mut record, function, (mut item, mut result)) = assembled?;
             let is_for_validation = function.as_ref().is_some_and(|it: &Function| it.validation);
             if let Some(function) = function
-                && let Some((reason, detail)) = screen(index, function.program(), result.is_ok())?
+                && let Some((reason, detail)) = screen(Screened {
+                    index,
+                    program: function.program(),
+                    is_accepted: result.is_ok(),
+                    is_reviewed: item.review.reviewed > 0,
+                    is_mended: item.review.mended > 0,
+                })?
                 && let ItemOutcome::Executed(executed) = ItemOutcome::read(&record)?
             {
-                let rejection = Rejection { stage: StageName::Assemble, ..Rejection::of(&*executed, reason, detail) };
-                record = serde_json::to_string(&rejection)?;
-                (item, result) = assemble_item(ItemOutcome::Rejected(Box::new(rejection)), assembler);
+                record = overruled(*executed, reason, detail)?;
+                (item, result) = assemble_item(ItemOutcome::read(&record)?, assembler);
             }
             if let Some(stages) = &mut stages {
                 stages.add(&record).context("writing to stages/")?;
@@ -190,6 +208,14 @@ pub fn write_screened_parts(
     validation.finish()?;
     rejections.finish()?;
     Ok(summary)
+}
+
+/// The record of a function to which a screen objects.
+fn overruled(executed: ExecutedFunction, reason: Reason, detail: String) -> serde_json::Result<String> {
+    if executed.original.is_some() {
+        return serde_json::to_string(&executed.unmended(format!("{reason}: {detail}")));
+    }
+    serde_json::to_string(&Rejection { stage: StageName::Assemble, ..Rejection::of(&executed, reason, detail) })
 }
 
 /// Makes samples from one item. Also returns the summary of this item.
@@ -212,6 +238,7 @@ fn assemble_item(outcome: ItemOutcome, assembler: &Assembler) -> (ShardSummary, 
     match &result {
         Ok(samples) => {
             (summary.accepted, summary.samples) = (1, samples.len() as u64);
+            summary.review.mended = samples.iter().any(|sample| sample.traits.original_code.is_some()).into();
             summary.review.accepted_unreviewed = 1 - summary.review.reviewed;
         }
         Err(rejection) => {

@@ -145,6 +145,7 @@ fn type_of(value: &Literal) -> &'static str {
         Literal::Tuple(_) => "a tuple",
         Literal::Set(_) => "a set",
         Literal::Dict(_) => "a dict",
+        Literal::Code { .. } if value.source().starts_with("float(") => FLOAT,
         Literal::Code { .. } => "an object",
     }
 }
@@ -180,7 +181,7 @@ fn add(types: &mut BTreeSet<Placed>, place: String, value: &Literal) {
 }
 
 fn are_numbers(a: &Literal, b: &Literal) -> bool {
-    [a, b].iter().all(|it| matches!(it, Literal::Int(_) | Literal::Float(_)))
+    [a, b].iter().all(|it| [INT, FLOAT].contains(&type_of(it)))
 }
 
 #[cfg(test)]

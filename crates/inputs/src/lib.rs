@@ -8,6 +8,7 @@
 //! - [`wide`] has the calls that go beyond the examples.
 //! - [`behaviour`] has the fixed inputs on which twins have the same results.
 
+pub mod affordable;
 pub mod behaviour;
 pub mod calls;
 mod domain;

@@ -122,6 +122,7 @@ mod tests {
             validation: false,
             lineage: None,
             extraction: None,
+            is_mendable: false,
             calls: hint.map(call).into_iter().collect(),
             meta: Default::default(),
         };

@@ -110,6 +110,8 @@ pub enum Goal {
     Explore,
     /// Of each group it reports the first input that kills the required mutants.
     Shrink,
+    /// It runs no mutant, and reports each input that ends within its steps.
+    Weigh,
 }
 
 /// The inputs that a sandbox tries together.
@@ -226,6 +228,13 @@ impl<'a> Search<'a> {
             rounds: Vec::new(),
             idle_rounds: 0,
             guesses: 0,
+        }
+    }
+
+    /// Leaves out the written inputs that are not `kept`. A call without arguments holds the place of each.
+    pub fn keep_only(&mut self, kept: &[usize]) {
+        for (_, input) in self.written.iter_mut().enumerate().filter(|(index, _)| !kept.contains(index)) {
+            *input = Some(Input(Vec::new()));
         }
     }
 

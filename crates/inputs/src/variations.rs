@@ -200,6 +200,7 @@ mod tests {
             validation: false,
             lineage: None,
             extraction: None,
+            is_mendable: false,
             calls: Vec::new(),
             meta: Default::default(),
         };

@@ -204,7 +204,7 @@ impl Budget {
     }
 
     /// Stops the run as a limit does, because further requests would be useless.
-    pub(crate) fn halt(&self, reason: &str) {
+    pub fn halt(&self, reason: &str) {
         self.halted.get_or_init(|| reason.to_owned());
         self.exhausted.cancel();
     }

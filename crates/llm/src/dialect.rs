@@ -4,10 +4,10 @@
 
 use std::collections::BTreeSet;
 
-use crate::{protocol::Request, schema};
+use crate::{breakpoints, protocol::Request, schema};
 
 /// Fields that a run can do without. If a server takes only one of two, it gets the earlier one.
-pub(crate) const OPTIONAL_FIELDS: [&str; 5] = ["temperature", "top_p", "seed", "stop", "n"];
+pub(crate) const OPTIONAL_FIELDS: [&str; 6] = ["temperature", "top_p", "seed", "stop", "n", breakpoints::FIELD];
 
 /// How the requests to one server differ from the usual ones.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -25,7 +25,11 @@ impl Dialect {
         {
             body.entry("max_completion_tokens").or_insert(limit);
         }
-        body.retain(|name, value| !value.is_null() && !removed.contains(name) && !self.omitted.contains(name.as_str()));
+        let is_wanted = |name: &str| !removed.iter().any(|field| field == name) && !self.omitted.contains(name);
+        if let Some(style) = breakpoints::Style::of(request).filter(|_| is_wanted(breakpoints::FIELD)) {
+            style.mark(&mut body, request.fixed_bytes.unwrap_or_default());
+        }
+        body.retain(|name, value| !value.is_null() && is_wanted(name));
         if let Some(format) = body.get_mut("response_format").and_then(|format| format.get_mut("json_schema")) {
             format["strict"] = schema::make_portable(&mut format["schema"]).into();
         }
@@ -34,6 +38,7 @@ impl Dialect {
 
     /// Does without a field that the server does not support. Returns false if a run cannot.
     pub fn avoid(&mut self, field: &str) -> bool {
+        let field = if field.contains("prompt_cache") { breakpoints::FIELD } else { field };
         let optional = OPTIONAL_FIELDS.into_iter().find(|name| *name == field);
         self.omitted.extend(optional);
         self.renames_limit |= field == "max_tokens";

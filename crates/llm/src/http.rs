@@ -75,7 +75,7 @@ pub(crate) struct Endpoint {
     /// The environment variable that the key comes from.
     pub key_variable: &'static str,
     http: reqwest::Client,
-    first_byte_timeout: Duration,
+    timeouts: Timeouts,
 }
 
 /// Leaves out the API key.
@@ -133,7 +133,7 @@ impl Endpoint {
             api_key,
             key_variable: KEY_VARIABLE,
             http: http.default_headers(headers).build().map_err(anyhow::Error::from)?,
-            first_byte_timeout: timeouts.first_byte,
+            timeouts,
         })
     }
 
@@ -197,11 +197,19 @@ impl Endpoint {
     }
 
     /// Sends a request once. If the caller drops the future, the connection is closed, and a server such as vLLM stops
-    /// generating. Also returns the time until the first byte of the answer.
-    pub async fn send(&self, request: &Request) -> Result<(Reply, Duration), RequestError> {
+    /// generating. Also returns the time until the first byte of the answer. `stretch` changes the timeouts.
+    pub async fn send(
+        &self,
+        request: &Request,
+        stretch: impl Fn(Duration) -> Duration,
+    ) -> Result<(Reply, Duration), RequestError> {
         let sent = Instant::now();
-        let response = self.request(Method::POST, request.path()).json(&request.body).send();
-        let response = tokio::time::timeout(self.first_byte_timeout, response).await;
+        let response = self
+            .request(Method::POST, request.path())
+            .timeout(stretch(self.timeouts.answer))
+            .json(&request.body)
+            .send();
+        let response = tokio::time::timeout(stretch(self.timeouts.first_byte), response).await;
         let first_byte = sent.elapsed();
         let body = self.read_json(response.map_err(|_| RequestError::new("timed out"))??).await?;
         Ok((Reply::read(&body).ok_or_else(|| self.invalid_answer(&body.to_string()))?, first_byte))

@@ -12,6 +12,7 @@
 mod answer;
 pub mod batch;
 pub mod batch_mode;
+mod breakpoints;
 pub mod budget;
 mod cache;
 mod client;

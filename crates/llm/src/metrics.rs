@@ -58,7 +58,7 @@ impl Metrics {
             cached_tokens: counter(
                 "case2code_llm_cached_tokens_total",
                 "Prompt tokens that LLM servers took from their prefix cache; part of the prompt tokens. If vLLM \
-                 reports hardly any, enable its prefix caching.",
+                 reports none, start it with --enable-prompt-tokens-details.",
                 &per_server,
             )?,
             completion_tokens: counter(

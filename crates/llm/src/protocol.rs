@@ -1,6 +1,6 @@
 //! The parts of the OpenAI API that we use: chat completions and plain completions.
 
-use python::without_reasoning;
+use python::{answer::Parts, without_reasoning};
 use runtime::error::Failure;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};
@@ -22,6 +22,8 @@ pub struct Request {
     pub body: Map<String, Value>,
     /// The name under which its tokens are counted, besides the total.
     pub step: Option<&'static str>,
+    /// The length of the prompt's start that other requests share. With `None`, the provider decides what to cache.
+    pub fixed_bytes: Option<usize>,
 }
 
 impl Request {
@@ -49,7 +51,7 @@ impl Request {
             put("stop", json!(settings.stop));
         }
         body.extend(settings.extra_fields()?);
-        Ok(Self { api: settings.api, body, step: None }.with_prompt("Say yes.", 0))
+        Ok(Self { api: settings.api, body, step: None, fixed_bytes: None }.with_prompt("Say yes.", 0))
     }
 
     /// The path under the server's base URL.
@@ -80,7 +82,7 @@ impl Request {
         }
         let mut body = body.as_object_mut().map(std::mem::take).unwrap_or_default();
         body.shift_remove("n");
-        Self { api: self.api, body, step: None }
+        Self { api: self.api, body, step: None, fixed_bytes: None }
     }
 
     /// Whether it has more than one message.
@@ -275,20 +277,27 @@ impl Reply {
     /// Whether the token limit was reached before the model began any answer.
     pub fn has_only_thoughts(&self) -> bool {
         // Some small models write blanks without end. More tokens would not help them.
-        let has_thought = self.text.is_empty() || self.text.contains("think>") || self.reasoning_tokens > 0;
+        let has_thought = self.text.is_empty()
+            || self.text.contains("think>")
+            || Parts::of(&self.text).is_unfinished
+            || self.reasoning_tokens > 0;
         self.finish_reason == "length"
             && has_thought
             && self.texts().all(|text| without_reasoning(text).trim().is_empty())
     }
 
-    /// Whether the answer is cut short, and thinking took most of the limit.
-    pub(crate) fn is_cut_by_thinking(&self, request: &Request) -> bool {
-        let in_text = estimated_tokens(&self.text) - estimated_tokens(&without_reasoning(&self.text));
+    /// About how many tokens the thoughts before one answer have.
+    pub(crate) fn thinking_tokens(&self) -> u64 {
+        let in_text = estimated_tokens(&self.text).saturating_sub(estimated_tokens(&without_reasoning(&self.text)));
         // Some servers count thoughts without showing or reporting them. A token of the text has at least one byte.
         let hidden = self.completion_tokens.saturating_sub(self.texts().map(|text| text.len() as u64).sum());
-        let thinking = in_text.max(self.reasoning_tokens.max(hidden) / self.texts().count() as u64);
+        in_text.max(self.reasoning_tokens.max(hidden) / self.texts().count() as u64)
+    }
+
+    /// Whether the answer is cut short, and thinking took most of the limit.
+    pub(crate) fn is_cut_by_thinking(&self, request: &Request) -> bool {
         self.has_only_thoughts()
-            || self.finish_reason == "length" && request.limit().is_some_and(|limit| thinking > limit / 2)
+            || self.finish_reason == "length" && request.limit().is_some_and(|limit| self.thinking_tokens() > limit / 2)
     }
 
     /// The texts of all answers.

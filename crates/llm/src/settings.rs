@@ -143,7 +143,8 @@ pub struct LlmSettings {
     /// [default: that of --llm-timeout]
     #[arg(long, value_name = "SECONDS", value_parser = value_parser!(u64).range(1..))]
     pub llm_first_byte_timeout: Option<u64>,
-    /// Timeout for a whole answer, in seconds, at most 540. The connection is then closed and the request is sent again
+    /// Timeout for a whole answer, in seconds, at most 540. The connection is then closed and the request is sent again.
+    /// It grows with the token limit of a model that thinks
     #[arg(long, value_name = "SECONDS", default_value_t = 300)]
     pub llm_timeout: u64,
     /// Folder that keeps every answer, so that the same request is never paid for twice. Several processes can share it

@@ -33,6 +33,9 @@ pub struct ExecutedFunction {
     /// Only for a function with switches. Its variants have the calls, so it has no executions.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub variants: Option<Box<crate::variants::Variants>>,
+    /// Only if a reviewer has mended a collected function: the record with the bug.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub original: Option<Box<Self>>,
 }
 
 impl ExecutedFunction {
@@ -48,7 +51,17 @@ impl ExecutedFunction {
             behaviour: String::new(),
             review: None,
             variants: None,
+            original: None,
         }
+    }
+
+    /// Gives a mended function up for this reason. The original takes its place, with all tokens that were spent.
+    pub fn unmended(mut self, why: String) -> Self {
+        let Some(mut original) = self.original.take() else { return self };
+        original.generation.prompt_tokens = self.generation.prompt_tokens;
+        original.generation.completion_tokens = self.generation.completion_tokens;
+        original.review.get_or_insert_default().refused_mending = Some(why);
+        *original
     }
 
     /// The indices of the executions that are not dropped.

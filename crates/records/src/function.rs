@@ -64,6 +64,9 @@ pub struct Function {
     /// Only if the function was a method, or has lost annotations.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub extraction: Option<Box<Extraction>>,
+    /// Whether a reviewer may mend this collected function. Only messages have it, and no outcome.
+    #[serde(default, skip_serializing_if = "is_false")]
+    pub is_mendable: bool,
 }
 
 /// How a function differs from the code in its file.
@@ -113,6 +116,11 @@ pub enum Origin {
 }
 
 impl Function {
+    /// Whether a reviewer that finds a bug may still mend it.
+    pub fn may_be_mended(&self) -> bool {
+        self.is_mendable || self.lineage.as_ref().is_some_and(|lineage| !lineage.is_mended)
+    }
+
     /// See [`Extraction::attributes`].
     pub fn attributes(&self) -> &[String] {
         self.extraction.as_ref().map_or(&[], |extraction| &extraction.attributes)

@@ -66,8 +66,8 @@ impl Rejection {
 
     /// Rejects the function that `record` is about.
     pub fn of(record: &impl Record, reason: Reason, detail: impl Into<String>) -> Self {
-        let function = record.function();
-        Self::new(&function.id, reason, detail, function)
+        let function = crate::Function { is_mendable: false, ..record.function().clone() };
+        Self::new(&function.id, reason, detail, &function)
     }
 
     /// Rejects any kind of record, under the given id.

@@ -192,6 +192,10 @@ pub struct Traits {
     pub switches: Option<Map<String, Value>>,
     /// For a variant, the number of rules that are on.
     pub rules: Option<u32>,
+    /// Whether a reviewer has mended a bug in the function.
+    pub mended: bool,
+    /// For a collected function that was mended, the program with the bug.
+    pub original_code: Option<String>,
 }
 
 /// One input and its result. Exactly one of `output` and `error` is set.

@@ -5,10 +5,10 @@ use std::{
     ops::Range,
 };
 
-use assemble::review::special_cases;
+use assemble::review::{returns_input, special_cases};
 use inputs::{fresh, generator::Types, wide};
 use python::keyword_arguments;
-use records::{Call, Draws, ExecutedFunction, Execution, MIN_COMPARED, Mark, Origin, Outcome};
+use records::{Call, Draws, ExecutedFunction, Execution, Limit, MIN_COMPARED, Mark, Origin, Outcome};
 
 use crate::table::{self, NewCall, is_intended};
 
@@ -115,6 +115,22 @@ pub fn stretched(source: &str, calls: &[NewCall], program: &str) -> Option<Strin
     (!narrow.is_empty()).then(|| wide::stretched(source, &calls, program, |parameter| narrow.contains_key(parameter)))
 }
 
+/// Further wide calls, for the places at which the generator's own have no longer names than the examples.
+pub fn longer_names(source: &str, calls: &[NewCall], executed: &ExecutedFunction) -> Vec<NewCall> {
+    let arguments = |is_wide| {
+        calls.iter().filter(move |call| (call.mark == Some(Mark::Wide)) == is_wide).map(|call| &call.arguments)
+    };
+    let written = executed.executions.iter().filter(|call| call.is_in_use()).map(|call| &call.arguments);
+    let ordinary = Vec::from_iter(arguments(false).chain(written));
+    let inputs = wide::inputs_sentence(source).unwrap_or_default();
+    let longer =
+        wide::with_longer_names(&ordinary, &Vec::from_iter(arguments(true)), &executed.function.program(), &inputs);
+    longer
+        .into_iter()
+        .map(|arguments| NewCall { arguments, origin: Origin::Generator, mark: Some(Mark::Wide) })
+        .collect()
+}
+
 /// Adds a generator with the results of its calls to the table. The most telling of the first `screened` may become
 /// examples. Of the others, those that go farthest beyond the examples become tests, and the rest are fresh calls.
 pub fn add(executed: &mut ExecutedFunction, source: String, mut results: Vec<Execution>, screened: usize) {
@@ -187,8 +203,14 @@ pub fn avoid_dropped_calls(executed: &mut ExecutedFunction) {
     }
 }
 
-/// Whether the function takes nearly all calls of a generator.
+/// Whether the function takes nearly all calls of a generator. Slow calls only go unused, if enough others are left.
 pub fn check_results(results: &[&Execution]) -> Result<(), String> {
+    let (slow, results): (Vec<&Execution>, Vec<&Execution>) =
+        results.iter().partition(|call| call.outcome == Outcome::Limit(Limit::Time));
+    let ordinary = |calls: &[&Execution]| calls.iter().filter(|call| call.mark != Some(Mark::Wide)).count();
+    if ordinary(&results) < ordinary(&slow).min(MIN_DIFFERENT) {
+        return Err("the function is too slow on most calls of `generate`, so they must be smaller".into());
+    }
     let (crashes, count) = (results.iter().filter(|it| !is_intended(it)), results.len());
     let values =
         results.iter().filter_map(|it| if let Outcome::Return(value) = &it.outcome { Some(value) } else { None });
@@ -241,7 +263,7 @@ impl Shown {
 
 fn returns_argument(call: &Execution) -> bool {
     let Outcome::Return(value) = &call.outcome else { return false };
-    call.arguments.iter().any(|(_, source)| source == value)
+    call.arguments.iter().any(|(_, source)| source == value) || returns_input(&call.arguments, value)
 }
 
 /// Takes the examples out of the candidates: those that kill mutants or take rare ways first, then those with new

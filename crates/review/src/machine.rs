@@ -42,6 +42,13 @@ impl Machine {
 
     /// The step that follows an event.
     pub fn next(&self, record: Record, event: Event) -> Step {
+        match self.take_event(record, event) {
+            Step::Done(ItemOutcome::Executed(executed)) => self.conclude(executed),
+            step => step,
+        }
+    }
+
+    fn take_event(&self, record: Record, event: Event) -> Step {
         let (mut executed, phase, event) = match (record, event) {
             (Record::Derived(derivation), _) => return self.take_derivation(*derivation),
             (Record::Written(inputs), Event::Executed(verdict)) => return self.take_execution(&inputs, verdict),
@@ -85,6 +92,7 @@ impl Machine {
                 rewrite::extend(&mut executed, first, measured(verdict));
                 self.ask_about_evidence(executed, first)
             }
+            (Phase::Mending, Event::Executed(verdict)) => self.take_mended(executed, verdict),
             (_, _) => out_of_order(&executed),
         }
     }
@@ -140,9 +148,7 @@ impl Machine {
             let request = RepairRequest { inputs: *inputs, problem: String::new(), keep: true };
             return Step::Ask(Request::Repair(Box::new(request)));
         }
-        let extent = if mutants_wait(&inputs) { Extent::Calls } else { extent_for(&inputs) };
-        let job = Job::Execute(inputs.clone(), extent);
-        Step::Run(Record::Written(inputs), job)
+        Step::Run(Record::Written(inputs.clone()), first_job(inputs))
     }
 
     /// Asks for a repair if the inputs are no good. Otherwise asks for a review, unless the rules reject the function in
@@ -161,6 +167,11 @@ impl Machine {
         if !inputs.wants_review {
             return done(executed);
         }
+        self.ask_for_review(executed)
+    }
+
+    fn ask_for_review(&self, mut executed: Executed) -> Step {
+        executed.function.is_mendable &= self.assembler.mends();
         if !review::is_worth_reviewing(&executed, &self.assembler) {
             return self.measure(executed, Extent::Fingerprint);
         }
@@ -182,14 +193,14 @@ impl Machine {
         run(executed, Phase::Measuring(batch), job)
     }
 
-    // 2. The review. A derived function with an accident may be mended once, and then starts again.
+    // 2. The review.
 
     fn take_review(&self, mut executed: Executed, opinion: Option<Opinion>) -> Step {
         let Some(opinion) = opinion else { return self.measure(executed, Extent::Survivors) };
-        if let Some(inputs) = mend::inputs_of(&executed, &opinion, self.collect) {
-            return self.execute(inputs);
-        }
         executed.review = Some(Box::new(Review { fault: opinion.fault.clone(), ..Review::default() }));
+        if let Some(step) = self.take_proposal(&mut executed, &opinion) {
+            return step;
+        }
         if opinion.fault.is_some() {
             return self.measure(executed, Extent::Fingerprint);
         }
@@ -244,7 +255,11 @@ impl Machine {
         {
             return self.draw(executed, with_fallback, Some(Generator { source, is_repaired: true, is_last: true }));
         }
-        let batch = Batch { rows: executed.used_indices(), new: [table::added_calls(&additions), drawn].concat() };
+        let mut batch = Batch { rows: executed.used_indices(), new: [table::added_calls(&additions), drawn].concat() };
+        let mut longer = generator::longer_names(&generator.source, &batch.new, &executed);
+        // A constructor that refuses such a name would spoil the last try.
+        longer.retain(|call| !generator.is_repaired || table::has_only_literals(&call.arguments));
+        batch.new.extend(longer);
         fill(executed, Filling { additions, generator: Some(generator), batch, screened })
     }
 
@@ -427,8 +442,8 @@ impl Machine {
     }
 
     fn take_second_review(&self, mut executed: Executed, opinion: Option<Opinion>) -> Step {
-        if let Some(inputs) = opinion.as_ref().and_then(|it| mend::inputs_of(&executed, it, self.collect)) {
-            return self.execute(inputs);
+        if let Some(step) = opinion.as_ref().and_then(|it| self.take_proposal(&mut executed, it)) {
+            return step;
         }
         let fault = opinion.as_ref().and_then(|it| it.fault.clone());
         // A user may keep the function in spite of its fault, and then gets it without these calls.
@@ -460,6 +475,50 @@ impl Machine {
             }
         }
     }
+
+    // 6. A function with an accident may be mended once, and then starts again.
+
+    /// A derived function starts again at once. The record of a collected one is finished first, because it stays.
+    fn take_proposal(&self, executed: &mut Executed, opinion: &Opinion) -> Option<Step> {
+        let proposal = mend::proposal(executed, opinion)?;
+        if executed.function.lineage.is_some() {
+            return Some(self.execute(mend::inputs_of(executed, &proposal, self.collect).ok()?));
+        }
+        executed.review.get_or_insert_default().proposed_mending = Some(proposal);
+        None
+    }
+
+    fn conclude(&self, mut executed: Executed) -> Step {
+        executed.function.is_mendable = false;
+        if executed.original.is_some() {
+            *executed = mend::outcome(*executed, &self.assembler);
+        } else if let Some(proposal) = executed.review.as_mut().and_then(|review| review.proposed_mending.take()) {
+            match mend::inputs_of(&executed, &proposal, self.collect) {
+                Ok(inputs) => return run(executed, Phase::Mending, first_job(inputs)),
+                Err(why) => executed.review.get_or_insert_default().refused_mending = Some(why),
+            }
+        }
+        Step::Done(ItemOutcome::Executed(executed))
+    }
+
+    fn take_mended(&self, mut original: Executed, verdict: Verdict<Executed>) -> Step {
+        match verdict {
+            Verdict::Pass(mut mended) => {
+                mended.original = Some(original);
+                self.ask_for_review(mended)
+            }
+            Verdict::Reject(rejection) => {
+                original.review.get_or_insert_default().refused_mending = Some(rejection.detail);
+                Step::Done(ItemOutcome::Executed(original))
+            }
+        }
+    }
+}
+
+/// Runs written inputs.
+fn first_job(inputs: Box<GeneratedInputs>) -> Job {
+    let extent = if mutants_wait(&inputs) { Extent::Calls } else { extent_for(&inputs) };
+    Job::Execute(inputs, extent)
 }
 
 /// How far the search goes when the written inputs run.

@@ -1,24 +1,53 @@
-//! Takes a derived function in which the reviewer has mended an accident. Nobody needs the original, so it is replaced.
+//! Takes a function in which the reviewer has mended an accident.
+//!
+//! Nobody needs the original of a derived function, so it is replaced. That of a collected one stays in the record, and
+//! returns if the mended function gives no sample.
 
+use assemble::{Assembler, assemble};
 use python::AllowedImports;
 use records::{ExecutedFunction, GeneratedInputs, Origin, reason::Reason, review::Opinion};
 
 use crate::{derive::Collect, rewrite, table::Batch};
 
-/// The mended function with the calls that models have chosen for it. `None` if there is none, if it cannot be used, or if
-/// the function has been mended before.
-pub fn inputs_of(executed: &ExecutedFunction, opinion: &Opinion, collect: Collect) -> Option<Box<GeneratedInputs>> {
-    opinion.fault.as_ref().filter(|fault| fault.reason == Reason::Buggy)?;
-    executed.function.lineage.as_ref().filter(|lineage| !lineage.is_mended)?;
-    let mut function = rewrite::function_of(opinion.rewrite.as_ref()?, executed).ok()?;
+/// The reviewer's mended program, if the function may be mended.
+pub fn proposal(executed: &ExecutedFunction, opinion: &Opinion) -> Option<String> {
+    opinion.fault.as_ref().filter(|fault| fault.reason == Reason::Buggy && executed.function.may_be_mended())?;
+    opinion.rewrite.clone()
+}
+
+/// The mended function with the calls that people and models have chosen for it, or why it cannot be used.
+pub fn inputs_of(
+    executed: &ExecutedFunction,
+    proposal: &str,
+    collect: Collect,
+) -> Result<Box<GeneratedInputs>, String> {
+    let with_helpers = |_| rewrite::function_of(&format!("{}\n{proposal}", executed.function.context), executed);
+    let mut function = rewrite::function_of(proposal, executed).or_else(with_helpers)?;
     let program = function.program();
-    if program == executed.function.program() {
-        return None;
+    let fingerprint =
+        |program: &str| python::CanonicalFunction::of_program(program).map(|function| function.fingerprint());
+    if fingerprint(&program) == fingerprint(&executed.function.program()) {
+        return Err("it is the same function".into());
     }
-    collect(&program, &function.name, &rewrite::modules_of(&program, &AllowedImports::new(&[], true))).ok()?;
-    function.lineage.as_mut()?.is_mended = true;
-    let is_chosen = |row: &usize| executed.executions[*row].origin < Some(Origin::Generator);
-    let rows = executed.used_indices().into_iter().filter(is_chosen).collect();
+    let imports = rewrite::modules_of(&program, &AllowedImports::new(&[], true));
+    collect(&program, &function.name, &imports).map_err(|(reason, problem)| format!("{reason}: {problem}"))?;
+    function.lineage.iter_mut().for_each(|lineage| lineage.is_mended = true);
+    let (mut rows, generated): (Vec<usize>, Vec<usize>) =
+        executed.used_indices().into_iter().partition(|row| executed.executions[*row].origin < Some(Origin::Generator));
+    // Rules may have written all inputs.
+    if rows.is_empty() {
+        rows = generated;
+    }
     let inputs = Batch { rows, new: Vec::new() }.inputs(executed, &function);
-    Some(Box::new(GeneratedInputs { generation: executed.generation.clone(), wants_review: true, ..*inputs }))
+    Ok(Box::new(GeneratedInputs { generation: executed.generation.clone(), wants_review: true, ..*inputs }))
+}
+
+/// The outcome of a mended function: itself if it has passed its review and gives samples, and otherwise its original.
+pub fn outcome(executed: ExecutedFunction, assembler: &Assembler) -> ExecutedFunction {
+    let samples = assemble(ExecutedFunction { original: None, ..executed.clone() }, assembler);
+    match (samples, &executed.review) {
+        (Err(rejection), _) => executed.unmended(format!("{}: {}", rejection.reason, rejection.detail)),
+        (Ok(_), None) => executed.unmended("it has no usable review".into()),
+        (Ok(_), Some(_)) => executed,
+    }
 }

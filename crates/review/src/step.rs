@@ -27,7 +27,7 @@ impl Record {
     /// The name of the step to which its next job belongs.
     pub fn step(&self) -> &'static str {
         match self {
-            Self::Derived(_) | Self::Written(_) => "inputs",
+            Self::Derived(_) | Self::Written(_) | Self::InReview(_, Phase::Mending) => "inputs",
             Self::InReview(_, Phase::Asked(_) | Phase::Measuring(_)) => "review",
             Self::InReview(_, Phase::Drawing(..) | Phase::Filling(_) | Phase::Refreshing(_)) => "table",
             Self::InReview(_, Phase::Comparing(Answer::Attempt { .. })) => "attempt",
@@ -60,6 +60,8 @@ pub enum Phase {
     AddingEvidence(Batch),
     /// The results of the rewrite on those calls. They begin at this index.
     ExtendingRewrite(usize),
+    /// The first results of its mended version.
+    Mending,
 }
 
 /// A generator that has not passed its checks yet.

@@ -390,7 +390,7 @@ fn a_dropped_call_never_comes_back() {
 }
 
 #[test]
-fn only_a_derived_function_is_mended_and_only_once() {
+fn a_derived_function_is_mended_once_and_one_of_an_older_run_never() {
     for (is_derived, expected_steps, code) in
         [(true, "execute REVIEW execute REVIEW execute", REWRITE), (false, "execute REVIEW execute", CODE)]
     {

@@ -18,7 +18,7 @@ use crate::{
     metrics::ExecMetrics,
     pool::{MAX_BATCH_SIZE, Pool},
     report::{Argument, Call},
-    search::{Findings, search},
+    search::{Findings, search, slow_calls},
     session::Session,
     settings::ExecSettings,
 };
@@ -150,27 +150,36 @@ impl Executor {
             return Ok(Rejection::of(input, Reason::DefinitionFailed, detail).into());
         }
         let meter = CpuMeter::default();
-        let job = Job {
+        let mut job = Job {
             meter: Some(&meter),
             run: if self.has_stability_check { Run::First } else { Run::Only },
             ..Job::new(&input.function.name, &program, &input.examples, self.cpu_limit)
         };
         let id = &input.function.id;
+        let mut slow = Vec::new();
+        if let Extent::Table { measured, .. } = extent {
+            slow = slow_calls(&self.pool, id, &job, measured).await?;
+            meter.log(id, "budget");
+        }
+        if !slow.is_empty() {
+            let count = entries(&input.examples).unwrap_or_default().len();
+            job.example_indices = Some((0..count).filter(|index| !slow.contains(index)).collect());
+        }
         let max_mutants = if extent == Extent::Calls { 0 } else { self.max_mutants };
         let mut findings = search(&self.pool, input, &job, max_mutants, extent).await?;
         meter.log(id, "search");
         let by_rules = input.generation.method.write == WriteMethod::Builtin;
         let origin_of = origins(&input.function, &input.examples, if by_rules { Origin::Rules } else { Origin::Model });
         // A guess that has taken too long in the search is not worth the full time limit.
-        let (mut slow, mut example_indices) = (Vec::new(), None);
         if let Some(measured) = findings.written.as_ref().filter(|_| by_rules)
             && let Some(count) = entries(&input.examples).map(|entries| entries.len())
         {
             slow.extend((0..count).filter(|index| !measured.contains_key(index) && origin_of(*index) == Origin::Rules));
-            example_indices = Some((0..count + findings.added.len()).filter(|index| !slow.contains(index)).collect());
+            job.example_indices =
+                Some((0..count + findings.added.len()).filter(|index| !slow.contains(index)).collect());
         }
         let examples = format!("{}\n{}", input.examples, findings.added_examples);
-        let job = Job { examples: &examples, example_indices, ..job };
+        let job = Job { examples: &examples, ..job };
         let first = match findings.calls.take() {
             Some(calls) => Ok(calls),
             None => self.pool.run_function(id, &job).await?,
@@ -268,6 +277,7 @@ impl Executor {
             behaviour: findings.behaviour,
             review: None,
             variants: None,
+            original: None,
         }
     }
 }

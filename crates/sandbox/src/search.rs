@@ -56,19 +56,10 @@ pub async fn search(
     let Some(Mutants { program, changes, has_state }) = mutants.flatten() else { return Ok(Findings::default()) };
     let by_rules = inputs.generation.method.write == WriteMethod::Builtin;
     let mut search = Search::new(function, job.examples, by_rules, changes.len(), extent);
-    let mut rounds = Rounds {
-        pool,
-        id: &function.id,
-        job,
-        plan: MutantJob { program, has_state, ..MutantJob::default() },
-        cpu_limit: TRIAL_LIMIT.min(job.cpu_limit),
-        cpu_time: Duration::ZERO,
-        dialog: None,
-        has_program: false,
-        is_careful: false,
-        has_begun: false,
-        processes_left: MAX_PROCESSES,
-    };
+    if let Some(kept) = &job.example_indices {
+        search.keep_only(kept);
+    }
+    let mut rounds = Rounds::new(pool, &function.id, job, MutantJob { program, has_state, ..MutantJob::default() });
     // Otherwise the search decides which inputs the job gets.
     let calls = if extent < Extent::Survivors && !by_rules { rounds.begin_with_calls().await? } else { None };
     while rounds.processes_left > 0
@@ -114,6 +105,25 @@ pub async fn search(
     })
 }
 
+/// The indices of the job's examples, from `first` on, that exceed the budget of [`inputs::affordable`].
+///
+/// # Errors
+/// The sandboxes failed. This says nothing about the function.
+pub async fn slow_calls(pool: &Pool, id: &str, job: &Job<'_>, first: usize) -> Result<Vec<usize>, StageError> {
+    let round = inputs::affordable::round(job.program, job.examples, first);
+    // Only a program with a mutant counts its steps.
+    let mutants = (!round.candidates.is_empty() && job.program.len() <= MAX_PROGRAM_BYTES)
+        .then(|| mutants_of(job.program, job.function_name, 1, &mut Random::of(id)));
+    let Some(Mutants { program, has_state, .. }) = mutants.flatten() else { return Ok(Vec::new()) };
+    let mut slow = BTreeMap::from_iter(round.candidates.iter().map(|candidate| candidate.group).enumerate());
+    let mut rounds = Rounds::new(pool, id, job, MutantJob { program, has_state, round, ..MutantJob::default() });
+    for observation in rounds.run().await?.0 {
+        slow.remove(&observation.index);
+    }
+    rounds.end_dialog().await;
+    Ok(if rounds.has_begun { slow.into_values().collect() } else { Vec::new() })
+}
+
 /// Runs the rounds of one function.
 struct Rounds<'a> {
     pool: &'a Pool,
@@ -133,7 +143,23 @@ struct Rounds<'a> {
     processes_left: usize,
 }
 
-impl Rounds<'_> {
+impl<'a> Rounds<'a> {
+    fn new(pool: &'a Pool, id: &'a str, job: &'a Job<'a>, plan: MutantJob) -> Self {
+        Self {
+            pool,
+            id,
+            job,
+            plan,
+            cpu_limit: TRIAL_LIMIT.min(job.cpu_limit),
+            cpu_time: Duration::ZERO,
+            dialog: None,
+            has_program: false,
+            is_careful: false,
+            has_begun: false,
+            processes_left: MAX_PROCESSES,
+        }
+    }
+
     async fn end_dialog(&mut self) {
         if let Some(dialog) = self.dialog.take() {
             dialog.end().await;
@@ -209,7 +235,7 @@ impl Rounds<'_> {
                     self.plan.skipped_mutants.push(mutant);
                     self.plan.first_candidate = candidate;
                 }
-                (_, Some(candidate), None) if self.plan.round.goal == Goal::Measure => {
+                (_, Some(candidate), None) if matches!(self.plan.round.goal, Goal::Measure | Goal::Weigh) => {
                     self.plan.first_candidate = candidate + 1
                 }
                 // The function itself misbehaves for a further input. Others like it would follow.

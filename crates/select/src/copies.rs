@@ -6,16 +6,16 @@ use records::Sample;
 
 use crate::{counts::Step, hashes::hash};
 
-/// Further samples under the same id are meant, as from another seed, and stay. So do variants and other kinds of task.
+/// Further samples with the same id and code are meant, as from another seed, and stay. So do variants and other kinds of task.
 #[derive(Default)]
 pub(crate) struct Copies {
-    /// For each function and task, its first input and the hash of its id there.
+    /// For each function and task, its first input and the hash of its id and code there.
     first: HashMap<u64, (usize, u64)>,
     removed: u64,
 }
 
 impl Copies {
-    /// Whether an earlier input has the sample's function under another id. `key` identifies the function.
+    /// Whether an earlier input has the sample's function under another id, or written otherwise. `key` identifies the function.
     pub fn removes(&mut self, key: u64, input: usize, sample: &Sample) -> bool {
         let first = self.first.get(&with_task(key, sample));
         let is_copy = first.is_some_and(|(first_input, id)| *first_input != input && *id != id_of(sample));
@@ -30,7 +30,7 @@ impl Copies {
     }
 
     pub fn step(&self) -> Step {
-        Step { rows: self.removed, ..Step::new("an earlier input has the same function in another place") }
+        Step { rows: self.removed, ..Step::new("an earlier input has a copy of the function") }
     }
 }
 
@@ -39,5 +39,7 @@ fn with_task(key: u64, sample: &Sample) -> u64 {
 }
 
 fn id_of(sample: &Sample) -> u64 {
-    hash(&[sample.function_id().split('@').next().unwrap_or_default()])
+    // One of two samples may have a masked name.
+    let code = sample.code.replace(&format!("{}(", sample.function_name), "(");
+    hash(&[sample.function_id().split('@').next().unwrap_or_default(), &code])
 }

@@ -43,6 +43,8 @@ pub fn select(inputs: &[Dataset], settings: &SelectSettings, out: &Path) -> Resu
     let screens = Screens::new(inputs, settings, layout)?;
     let pass_rates = PassRates::read(&settings.pass_rates)?;
     let folder = OutputFolder::open(out, Command::Select)?;
+    let identity = identity.continuing(folder.saved_identity())?;
+    let layout = layout.for_run(&identity);
     let is_taken = |_| {
         Failure::Usage(format!(
             "--out {}: it holds a selection from other inputs or with other settings; delete it, or choose another folder",
@@ -53,7 +55,7 @@ pub fn select(inputs: &[Dataset], settings: &SelectSettings, out: &Path) -> Resu
     let Some(folder) = folder.resume(&identity)? else { return Ok(None) };
     folder.begin(&identity)?;
     let run = Manifest::new(identity, copy(inputs, (&screens, pass_rates.as_ref()), settings, layout, out)?);
-    folder.finish(&run, &pages::report(&run, out)?, &pages::card(&run, layout, out)?)?;
+    folder.finish(&run, &pages::report(&run, out)?, &pages::card(&run, inputs, layout, out)?)?;
     Ok(Some(run.counts))
 }
 

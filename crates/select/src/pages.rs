@@ -2,8 +2,9 @@
 
 use std::path::Path;
 
-use dataset::output::{Layout, benchmarks, card, pages, recipes::recipe, report::with_samples};
-use runtime::manifest::Manifest;
+use dataset::input::Dataset;
+use dataset::output::{Layout, benchmarks, card, counts::RunCounts, pages, recipes::recipe, report::with_samples};
+use runtime::{manifest::Manifest, output_folder::read_manifest};
 use serde_json::json;
 
 use crate::Counts;
@@ -12,7 +13,7 @@ use crate::Counts;
 ///
 /// # Errors
 /// The folder cannot be read.
-pub fn card(run: &Manifest<Counts>, layout: Layout, out: &Path) -> anyhow::Result<String> {
+pub fn card(run: &Manifest<Counts>, inputs: &[Dataset], layout: Layout, out: &Path) -> anyhow::Result<String> {
     let Counts { samples, reviewed, sft_rows, .. } = run.counts;
     let answers = match sft_rows {
         0 => String::new(),
@@ -31,10 +32,20 @@ pub fn card(run: &Manifest<Counts>, layout: Layout, out: &Path) -> anyhow::Resul
     );
     let removed_by =
         |flag: &str| run.counts.removed.iter().filter(|step| step.condition == flag).map(|step| step.rows).sum();
+    let mut rows = benchmarks::rows(&run.identity, "all inputs", |name| removed_by(&format!("--decontaminate {name}")));
+    // Only runs since 0.8.0 have this check, and its counts.
+    let has_counts = |input: &&Dataset| !input.identity.is_selection() && input.identity.first_format >= 9;
+    for input in inputs.iter().filter(has_counts) {
+        let Ok(own) = read_manifest::<RunCounts>(&input.path) else { continue };
+        let source = format!("`{}`", input.path.file_name().unwrap_or_default().display());
+        rows += &benchmarks::rows(&own.identity, &source, |name| {
+            own.counts.rejected_by_benchmark.get(name).copied().unwrap_or(0)
+        });
+    }
     let text = text.trim_end().to_owned()
         + &card::about_variants(run.counts.functions_with_switches, run.counts.variants)
         + "\n"
-        + &benchmarks::section(&run.identity, |name| removed_by(&format!("--decontaminate {name}")));
+        + &benchmarks::section(&rows);
     card::of_tables(run, layout, out, "Case2Code samples", &text)
 }
 

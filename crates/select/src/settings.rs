@@ -89,7 +89,6 @@ impl SelectSettings {
             "format": layout.format,
             "chat": layout.chat,
             "legacy_columns": layout.legacy_columns,
-            "first_format": layout.first_format,
             "imports": imports,
             "derive": inputs.iter().map(|input| input.identity.derive).max(),
         }))?;

@@ -164,7 +164,7 @@ mod tests {
     use super::*;
 
     fn listing() -> Listing {
-        Listing { program: String::new(), calls: [10, 20, 30, 40].map(|index| (index, String::new())).into() }
+        Listing { calls: [10, 20, 30, 40].map(|index| (index, String::new())).into(), ..Listing::default() }
     }
 
     #[test]

@@ -12,7 +12,7 @@ use serde_json::{Map, Value, json};
 use crate::{
     model::ModelWriter,
     opinion,
-    prompt::{PromptTemplate, PromptVariables},
+    prompt::{PromptTemplate, PromptVariables, RELEASED_REVIEW},
 };
 
 /// An answer holds calls and a whole program, so it may take this multiple of `--max-tokens`.
@@ -28,8 +28,14 @@ pub fn prompt(
     variables: PromptVariables,
 ) -> Result<String, StageError> {
     let function = Function { name: name.to_owned(), code: listing.program.clone(), ..Function::default() };
-    let calls: Vec<String> =
+    let mut calls: Vec<String> =
         listing.calls.iter().zip(1..).map(|((_, call), number)| format!("{number}. {call}")).collect();
+    if !listing.long_calls.is_empty() {
+        calls.push(format!(
+            "\nThese calls are dropped already, because they are too long to show:\n\n{}",
+            listing.long_calls.join("\n")
+        ));
+    }
     let variables = PromptVariables { numbered_calls: &calls.join("\n"), ..variables };
     let rendered = template.render(&function, variables);
     rendered.map_err(|error| StageError::Failed(format!("prompt template {}: {error:#}", template.name)))
@@ -42,6 +48,8 @@ pub struct Conversation<'a> {
     step: &'static str,
     /// The run's seed and the function's id decide the seed of each request.
     seed: u64,
+    /// See [`Request::fixed_bytes`].
+    pub fixed_bytes: usize,
     /// The prompt and completion tokens so far.
     pub tokens: [u64; 2],
     /// Whether the token limit has cut an answer off.
@@ -52,13 +60,46 @@ pub struct Conversation<'a> {
 
 impl<'a> Conversation<'a> {
     pub fn new(model: &'a ModelWriter, step: &'static str, seed: u64) -> Self {
-        Self { model, step, seed, tokens: [0, 0], is_cut_off: false, failure: None }
+        Self { model, step, seed, fixed_bytes: 0, tokens: [0, 0], is_cut_off: false, failure: None }
+    }
+
+    /// The question about a listing. It has the words of an earlier release if the answer to those is paid for.
+    pub async fn question(
+        &mut self,
+        template: &PromptTemplate,
+        name: &str,
+        listing: &Listing,
+        variables: PromptVariables<'_>,
+    ) -> Result<String, StageError> {
+        let current = prompt(template, name, listing, variables)?;
+        let may_mend = variables.may_mend && variables.level > 0;
+        let older = PromptVariables { release: Some(RELEASED_REVIEW), may_mend, ..variables };
+        let released = prompt(template, name, &Listing { long_calls: Vec::new(), ..listing.clone() }, older)?;
+        if released != current && self.is_paid(&released).await && !self.is_paid(&current).await {
+            return Ok(released);
+        }
+        self.fixed_bytes = template.fixed_start(&current, variables).len();
+        Ok(current)
+    }
+
+    async fn is_paid(&self, prompt: &str) -> bool {
+        let client = self.model.client();
+        let mut request = self.request(prompt);
+        request.change_limit(|limit| limit.saturating_mul(LIMIT_FACTOR));
+        client.is_cached(&request).await || client.is_answered_in_batch(&request).await
+    }
+
+    fn request(&self, prompt: &str) -> Request {
+        Request {
+            step: Some(self.step),
+            fixed_bytes: Some(self.fixed_bytes),
+            ..self.model.client().request(prompt, self.seed)
+        }
     }
 
     /// The text of a complete answer. A request that the server refuses or always fails on has none.
     pub async fn ask(&mut self, prompt: &str, schema: Option<&Value>) -> Result<Option<String>, StageError> {
-        let request = Request { step: Some(self.step), ..self.model.client().request(prompt, self.seed) };
-        let reply = self.model.ask_at_length(&request, schema, LIMIT_FACTOR).await;
+        let reply = self.model.ask_at_length(&self.request(prompt), schema, LIMIT_FACTOR).await;
         self.seed = (self.seed + 1) & 0x7fff_ffff;
         let reply: Reply = match reply {
             Ok(reply) => reply,
@@ -98,7 +139,7 @@ impl<'a> Conversation<'a> {
         listing: &Listing,
         variables: PromptVariables<'_>,
     ) -> Result<Option<Opinion>, StageError> {
-        let prompt = prompt(&self.model.prompts().review, name, listing, variables)?;
+        let prompt = self.question(&self.model.prompts().review, name, listing, variables).await?;
         let keys = ["verdict", "reason", "drop", "invalid"];
         let decided = self.decide(&prompt, &keys, |text| opinion::read(text, listing)).await?;
         Ok(decided.map(|(opinion, answer)| opinion::with_code(opinion, &answer, name)))

@@ -74,7 +74,7 @@ impl Case {
     /// What is wrong with the model's review, if anything.
     async fn mistake(&self, model: &ModelWriter) -> Result<Option<String>, StageError> {
         let calls = self.calls.lines().map(|call| call.trim_start_matches('!').to_owned()).enumerate().collect();
-        let (name, listing) = (self.name, Listing { program: self.program.to_owned(), calls });
+        let (name, listing) = (self.name, Listing { long_calls: Vec::new(), program: self.program.to_owned(), calls });
         let mut conversation = Conversation::new(model, llm::batch::TEST_STEP, 1);
         let opinion = conversation.opinion(name, &listing, PromptVariables::default()).await?;
         let is_misjudged = |kept: &[usize]| {

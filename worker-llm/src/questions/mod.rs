@@ -52,7 +52,7 @@ pub async fn answer(
         fault.unwrap_or(usable(opinion.is_some()))
     };
     let (level, intent) = lineage.as_ref().map_or((0, ""), |it| (it.level, &it.intent));
-    let may_mend = lineage.as_ref().is_some_and(|it| !it.is_mended);
+    let may_mend = executed.function.may_be_mended();
     let generator = executed.review.as_ref().and_then(|review| review.generator.as_deref());
     let sentence = generator.and_then(inputs::wide::inputs_sentence);
     let variables =
@@ -64,13 +64,13 @@ pub async fn answer(
         }
         Question::Generator { listing, source, problem } => {
             let variables = PromptVariables { answer: Some(source.trim_end()), problem: Some(problem), ..variables };
-            let text =
-                conversation.ask(&prompt(&model.prompts().repair_generator, name, listing, variables)?, None).await?;
+            let prompt = conversation.question(&model.prompts().repair_generator, name, listing, variables).await?;
+            let text = conversation.ask(&prompt, None).await?;
             let source = text.and_then(|text| generator_in(&text, name));
             (usable(source.is_some()), ReviewAnswer::Generator(source))
         }
         Question::Questions(listing) => {
-            let prompt = prompt(&model.prompts().review_questions, name, listing, variables)?;
+            let prompt = conversation.question(&model.prompts().review_questions, name, listing, variables).await?;
             let keys = ["verdict", "reason", "drop"];
             let decided = conversation.decide(&prompt, &keys, |text| opinion::read(text, listing)).await?;
             let opinion = decided.map(|(opinion, text)| opinion::with_code(opinion, &text, name));
@@ -81,7 +81,7 @@ pub async fn answer(
             (usable(text.is_some()), ReviewAnswer::Attempt(text))
         }
         Question::Calls(listing) => {
-            let prompt = prompt(&model.prompts().review_calls, name, listing, variables)?;
+            let prompt = conversation.question(&model.prompts().review_calls, name, listing, variables).await?;
             let kept = conversation.decide(&prompt, &["drop"], |text| opinion::kept_calls(text, listing)).await?;
             let kept = kept.map(|(kept, _)| kept);
             (usable(kept.is_some()), ReviewAnswer::Calls(kept))

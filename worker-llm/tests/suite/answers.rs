@@ -76,6 +76,7 @@ fn function(source: Option<FunctionSource>) -> Function {
         validation: false,
         lineage: None,
         extraction: None,
+        is_mendable: false,
         calls: Vec::new(),
         meta: Map::new(),
     }

@@ -31,6 +31,7 @@ fn function(id: &str) -> Function {
         validation: false,
         lineage: None,
         extraction: None,
+        is_mendable: false,
         calls: Vec::new(),
         meta: serde_json::Map::new(),
     }

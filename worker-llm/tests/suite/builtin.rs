@@ -40,6 +40,7 @@ fn function(id: &str, code: &str) -> Function {
         validation: false,
         lineage: None,
         extraction: None,
+        is_mendable: false,
         calls: Vec::new(),
         meta,
     }

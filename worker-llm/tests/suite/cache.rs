@@ -41,6 +41,7 @@ async fn write_with(writer: &Arc<Writer>, id: &str) -> GeneratedInputs {
         validation: false,
         lineage: None,
         extraction: None,
+        is_mendable: false,
         calls: Vec::new(),
         meta: serde_json::Map::new(),
     };

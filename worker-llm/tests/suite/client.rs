@@ -34,6 +34,7 @@ pub(crate) fn function(id: &str) -> Function {
         validation: false,
         lineage: None,
         extraction: None,
+        is_mendable: false,
         calls: Vec::new(),
         meta: serde_json::Map::new(),
     }

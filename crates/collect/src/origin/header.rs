@@ -1,6 +1,11 @@
 //! Reads what a source file says about its own licence. A file that was copied into a project keeps its own.
 
-use super::{names::Claim, statement, vocabulary::is_legal};
+use super::{
+    names::{Claim, families_in},
+    statement,
+    vocabulary::{Vocabulary, is_legal},
+    words::written_words,
+};
 
 const SPDX_TAG: &str = "SPDX-License-Identifier:";
 /// Below the top of a file, only a comment or docstring with one of these is read. Others are about the code.
@@ -35,19 +40,33 @@ pub(crate) fn claim_of(source: &str) -> Option<Claim> {
     tags.dedup();
     match tags[..] {
         [] => {}
-        [tag] if let exact @ Claim::Exact(_) = Claim::of_name(tag) => return Some(exact),
+        [tag] if let Claim::Exact(license) = Claim::of_name(tag) => {
+            let is_in_doubt = blocks.iter().any(|block| contradicts(&block.text, &license));
+            return Some(if is_in_doubt { Claim::Unclear } else { Claim::Exact(license) });
+        }
         _ => return Some(Claim::Unclear),
     }
     let claims = Vec::from_iter(blocks.iter().filter_map(|block| statement::of_comment(&block.text)));
     match Claim::agreed(&claims)? {
         // A statement beside one function does not speak for the others, so it can only cast doubt.
         Claim::Exact(license) if !blocks[0].is_at_top => {
-            let (families, _) = super::names::families_in(&license);
+            let (families, _) = families_in(&license);
             Some(if families.is_empty() { Claim::Unclear } else { Claim::Vague(families) })
         }
         Claim::Vague(families) if families.is_empty() => None,
         claim => Some(claim),
     }
+}
+
+/// Beside an SPDX line, an unclear comment counts only if it limits something, or names another licence.
+fn contradicts(comment: &str, license: &str) -> bool {
+    let rest = Vec::from_iter(comment.lines().filter(|line| !line.contains(SPDX_TAG))).join("\n");
+    let claim = is_legal(&rest).then(|| statement::of_comment(&rest)).flatten();
+    if claim != Some(Claim::Unclear) {
+        return claim.is_some_and(|claim| !claim.fits(license));
+    }
+    let limits = written_words(&rest).any(|word| Vocabulary::Limiting.has(&word.to_lowercase()));
+    limits || !families_in(&rest).0.is_subset(&families_in(license).0)
 }
 
 /// Stops at the first function or class, unless the rest of the source `may_matter`.
@@ -72,6 +91,7 @@ fn blocks_of(source: &str, may_matter: impl Fn(&str) -> bool) -> Vec<Block> {
             };
             is_docstring = starts_text(line, ["\"", "'"])
                 || starts_text(code, ["\"\"\"", "'''"])
+                || line.starts_with("LICENSE = ")
                 || line.starts_with("__licen")
                 || line.starts_with("__copyright");
             if is_docstring || is_comment && !follows_comment {

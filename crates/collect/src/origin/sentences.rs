@@ -108,6 +108,7 @@ fn is_copyright(sentence: &str) -> bool {
 
 /// A sentence may name licences and point to a file. Any other word makes it unclear.
 fn of_sentence(sentence: &str) -> Claim {
+    let sentence = sentence.trim_start_matches("If not, see");
     let after_key = sentence
         .split_once([':', '='])
         .filter(|(key, _)| written_words(key).all(|word| Vocabulary::Neutral.has(&word.to_lowercase())));

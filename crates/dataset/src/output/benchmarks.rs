@@ -13,14 +13,18 @@ It counts for one benchmark only.
 This check cannot see another solution of the same task, a copy with changed statements, or a benchmark that is not in the table.
 ";
 
-/// `removed_by` counts what was removed for the benchmark with a name. Empty without benchmarks.
-pub fn section(identity: &Identity, removed_by: impl Fn(&str) -> u64) -> String {
+/// The rows for the benchmarks of one dataset. `removed_by` counts what was removed for the benchmark with a name.
+pub fn rows(identity: &Identity, source: &str, removed_by: impl Fn(&str) -> u64) -> String {
     let files = identity.settings().get("decontaminate");
     let arguments = files.and_then(|files| Vec::<PathBuf>::deserialize(&files["arguments"]).ok()).unwrap_or_default();
-    if arguments.is_empty() {
+    let row = |name: &String| format!("| `{name}` | {} | {source} |\n", removed_by(name));
+    records::benchmark_names(&arguments).iter().map(row).collect()
+}
+
+/// Empty without any [`rows`].
+pub fn section(rows: &str) -> String {
+    if rows.is_empty() {
         return String::new();
     }
-    let names = records::benchmark_names(&arguments);
-    let rows: String = names.iter().map(|name| format!("| `{name}` | {} |\n", removed_by(name))).collect();
-    format!("\n## Benchmarks\n\n| benchmark | removed |\n| --- | --- |\n{rows}{METHOD}")
+    format!("\n## Benchmarks\n\n| benchmark | removed | from |\n| --- | --- | --- |\n{rows}{METHOD}")
 }

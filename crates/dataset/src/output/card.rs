@@ -108,7 +108,8 @@ rejected = load_dataset(\"PATH\", \"rejected\", split=\"train\")
 ```
 
 `PATH` is this folder. You can load it while the run is still writing, because files appear only when they are complete.
-`rejected` can be loaded as soon as an item was rejected.
+`rejected` can be loaded as soon as an item was rejected. It and `stages/` also hold code that was rejected for its
+licence or as part of a benchmark. To publish only the samples, copy them with `case2code select`.
 {trainers}"
     );
     card += &credits.section(run.map(|run| run.counts.samples));
@@ -117,7 +118,7 @@ rejected = load_dataset(\"PATH\", \"rejected\", split=\"train\")
         run.filter(|run| run.identity.settings().get(ITEM_RULES).is_some_and(|rules| rules.as_u64() > Some(2)))
     {
         let removed_by = |name: &str| run.counts.rejected_by_benchmark.get(name).copied().unwrap_or(0);
-        card += &super::benchmarks::section(&run.identity, removed_by);
+        card += &super::benchmarks::section(&super::benchmarks::rows(&run.identity, "the corpus", removed_by));
     }
     add_columns(&mut card, "samples", TRAINING, &Sample::columns(layout))?;
     add_columns(&mut card, "rejected", REJECTED, &REJECTIONS)?;

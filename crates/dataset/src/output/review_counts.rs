@@ -23,6 +23,10 @@ pub struct ReviewCounts {
     pub rewritten: u64,
     /// With a rewrite that was not taken.
     pub refused_rewrites: u64,
+    /// Collected ones that became samples after the model had mended a bug.
+    pub mended: u64,
+    /// Collected ones that it has tried to mend in vain.
+    pub refused_mendings: u64,
     /// With a generator that has passed its checks.
     pub generators: u64,
     /// With a generator that was left out.
@@ -49,6 +53,8 @@ impl From<&Review> for ReviewCounts {
             added_calls: review.added_calls.into(),
             rewritten: review.rewrite.is_some().into(),
             refused_rewrites: review.refused_rewrite.is_some().into(),
+            mended: 0,
+            refused_mendings: review.refused_mending.is_some().into(),
             generators: review.generator.is_some().into(),
             refused_generators: (review.generator.is_none() && review.refused_generator.is_some()).into(),
             questions: review.questions.into(),
@@ -69,6 +75,8 @@ impl AddAssign for ReviewCounts {
         self.added_calls += other.added_calls;
         self.rewritten += other.rewritten;
         self.refused_rewrites += other.refused_rewrites;
+        self.mended += other.mended;
+        self.refused_mendings += other.refused_mendings;
         self.generators += other.generators;
         self.refused_generators += other.refused_generators;
         self.questions += other.questions;
@@ -97,6 +105,9 @@ impl fmt::Display for ReviewCounts {
             f,
             "Prompts in which its blind attempt found a gap: {attempts_differed}. Examples added for its questions: {questions}."
         )?;
+        if let tried @ 1.. = self.mended + self.refused_mendings {
+            write!(f, " Bugs that it has mended: {} of {tried} tried.", self.mended)?;
+        }
         if *accepted_unreviewed > 0 {
             write!(f, " Accepted without a usable review: {accepted_unreviewed}.")?;
         }

@@ -4,6 +4,7 @@
 //! A model writes `generate` for the examples, and `generate_wide` for these calls. [`combined`] makes one generator of
 //! both, so whoever draws fresh inputs gets both kinds. [`marked`] and [`split`] tell them apart again.
 
+mod names;
 mod narrow;
 mod ranges;
 mod stretch;
@@ -18,6 +19,7 @@ use python::{
 use records::Draws;
 
 pub use self::{
+    names::with_longer_names,
     narrow::{FEW_VALUES, narrow_parameters},
     ranges::{lengths_in, most_telling},
     stretch::{is_stretched, stretched},

@@ -152,7 +152,12 @@ impl Batch {
             hasher.update(line.hash.as_bytes());
             let mut written: Value = serde_json::from_slice(&text)?;
             batch.url = serde_json::from_value(written["url"].take())?;
-            let request = Request { api: Api::Chat, body: serde_json::from_value(written["body"].take())?, step: None };
+            let request = Request {
+                api: Api::Chat,
+                body: serde_json::from_value(written["body"].take())?,
+                step: None,
+                fixed_bytes: None,
+            };
             let (sampling, estimated_tokens) = (request.sampling(), request.estimated_tokens());
             let sent = SentRequest { step: line.step.map(str::to_owned), sampling, estimated_tokens };
             batch.requests.insert(line.hash.to_string(), sent);

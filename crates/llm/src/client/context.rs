@@ -2,9 +2,12 @@
 //!
 //! Most servers refuse such a request. Ollama answers it, but the model has then seen only a part of the prompt.
 
-use std::sync::{
-    Mutex, MutexGuard, PoisonError,
-    atomic::{AtomicBool, Ordering},
+use std::{
+    hash::{BuildHasher as _, RandomState},
+    sync::{
+        Mutex, MutexGuard, PoisonError,
+        atomic::{AtomicBool, Ordering},
+    },
 };
 
 use tokio::sync::OnceCell;
@@ -105,7 +108,9 @@ impl Client {
 
     /// Sends the request with further words at its start. A server that counts no further tokens has cut the prompt.
     async fn ignores_start(&self, endpoint: &Endpoint, request: &Request, reply: &Reply) -> bool {
-        let mut longer = request.with_start("Read all of this text.\n\n");
+        // Some servers do not count a start that they have cached, so each test has its own.
+        let number = RandomState::new().hash_one(0) >> 32;
+        let mut longer = request.with_start(&format!("{number}. Read all of this text.\n\n"));
         longer.change_limit(|_| 1);
         let is_cut = self.send(endpoint, &longer).await.is_ok_and(|it| it.prompt_tokens == reply.prompt_tokens);
         self.context.counts().are_low |= !is_cut && 2 * reply.prompt_tokens < request.estimated_tokens();

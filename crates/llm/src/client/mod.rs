@@ -6,6 +6,7 @@ mod health;
 mod loading;
 mod negotiation;
 mod thinking;
+mod untagged;
 
 use std::{
     sync::atomic::{AtomicBool, AtomicU64, Ordering},
@@ -77,6 +78,10 @@ pub struct Client {
     easy_request: Option<Request>,
     /// Whether the model answers that request. Known only after another one got nothing but thoughts.
     answers_easy_request: OnceCell<bool>,
+    /// Whether the chat template opens `<think>`, so that thoughts begin without a tag.
+    opens_thoughts: OnceCell<bool>,
+    /// The number of answers that had room, and the tokens of their thoughts.
+    thoughts: [AtomicU64; 2],
     is_in_fleet: bool,
     context: context::Context,
     /// Whether the provider answers only batches, as Azure's deployments for them do.
@@ -133,7 +138,7 @@ impl Client {
             metrics.cost.with_label_values(&[&model]);
         }
         let canary = Request::canary(settings, &model)?;
-        let mut probe = canary.clone();
+        let mut probe = Request { fixed_bytes: Some("Say".len()), ..canary.clone() };
         // Some servers treat the seed 0 like none.
         probe.body.insert("seed".into(), Value::from(1 << 30));
         probe.set_answer_count(settings.n.0 as usize);
@@ -146,6 +151,8 @@ impl Client {
             limit_factor: AtomicU64::new(0),
             easy_request: None,
             answers_easy_request: OnceCell::new(),
+            opens_thoughts: OnceCell::new(),
+            thoughts: Default::default(),
             is_in_fleet: settings.is_in_fleet,
             context: context::Context::default(),
             takes_only_batches: false.into(),
@@ -266,6 +273,11 @@ impl Client {
         }
     }
 
+    /// The usage so far and its limits.
+    pub fn budget(&self) -> &Budget {
+        &self.budget
+    }
+
     /// The latest answers. Without a cache, only they are not paid for again.
     pub fn recent(&self) -> &RecentReplies {
         &self.recent
@@ -293,7 +305,12 @@ impl Client {
         let hash = request.hash();
         let known = match &self.cache {
             Some(cache) => {
-                let reply = cache.get(request).await.filter(|reply| !self.is_only_thoughts(reply));
+                let mut reply = cache.get(request).await;
+                // Earlier releases took untagged thoughts for an answer, and stored them.
+                if let Some(reply) = reply.as_mut().filter(|_| self.easy_request.is_some()) {
+                    self.tag_thoughts(reply, deadline).await?;
+                }
+                let reply = reply.filter(|reply| !self.is_only_thoughts(reply));
                 self.metrics.cache.with_label_values(&[if reply.is_some() { "hit" } else { "miss" }]).inc();
                 reply
             }
@@ -444,7 +461,7 @@ impl Client {
         endpoint.wait_out_pause().await;
         self.record(endpoint, &Usage { calls: 1, ..Usage::default() });
         let sent = Instant::now();
-        let result = endpoint.send(&adapted).await;
+        let result = endpoint.send(&adapted, |timeout| self.with_time_to_think(request, timeout)).await;
         endpoint.is_out_of_quota.store(result.as_ref().is_err_and(|error| error.is_out_of_quota), Ordering::Relaxed);
         let (mut reply, first_byte) = result?;
         reply.sent = Some(adapted.sampling());

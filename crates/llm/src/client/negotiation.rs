@@ -6,6 +6,7 @@ use backon::Retryable;
 
 use super::{Client, MAX_FAILURES, PAUSES};
 use crate::{
+    breakpoints,
     dialect::{Dialect, OPTIONAL_FIELDS},
     error::RequestError,
     http::Endpoint,
@@ -40,7 +41,9 @@ impl Client {
             return Ok(endpoint.dialect());
         }
         let mut fields = OPTIONAL_FIELDS.to_vec();
-        fields.retain(|name| self.probe.body.contains_key(*name));
+        let usual = Dialect::default().apply(&self.probe, &self.removed_fields);
+        let has_breakpoint = usual.body.get("messages") != self.probe.body.get("messages");
+        fields.retain(|name| self.probe.body.contains_key(*name) || *name == breakpoints::FIELD && has_breakpoint);
         let bare = Dialect { omitted: fields.iter().copied().collect(), renames_limit: false };
         let mut accepted = bare.clone();
         if let Some(refusal) = self.refusal_of(endpoint, &bare).await? {

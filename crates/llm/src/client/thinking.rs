@@ -1,8 +1,11 @@
 //! Raises the token limit for models that use it up for thinking.
 
-use std::{sync::atomic::Ordering, time::Instant};
+use std::{
+    sync::atomic::Ordering,
+    time::{Duration, Instant},
+};
 
-use super::{CallError, Client, Reply, Request, unavailable};
+use super::{CallError, Client, MAX_WAIT, Reply, Request, unavailable};
 
 /// The limit grows by `STEP` at a time, up to `MAX_FACTOR` times `--max-tokens`.
 const STEP: u64 = 4;
@@ -17,6 +20,21 @@ pub(super) fn only_thoughts(limit: &str) -> String {
 }
 
 impl Client {
+    /// The tokens that the model has used for thinking before an answer, on average.
+    pub fn usual_thoughts(&self) -> u64 {
+        let [answers, tokens] = self.thoughts.each_ref().map(|sum| sum.load(Ordering::Relaxed));
+        tokens / answers.max(1)
+    }
+
+    /// A timeout grows with a raised limit, as far as a worker may keep its function.
+    pub(super) fn with_time_to_think(&self, request: &Request, timeout: Duration) -> Duration {
+        let factor = request.limit().zip(self.canary.limit()).map_or(1, |(own, usual)| own / usual.max(1));
+        if factor < STEP {
+            return timeout;
+        }
+        timeout.saturating_mul(factor as u32).min(2 * MAX_WAIT)
+    }
+
     /// Gets an answer with as many tokens as the model needs. If no limit is enough, the reply has only thoughts. If not
     /// even `easy` gets an answer, the model is at fault, and the run stops.
     pub(super) async fn ask_with_room(
@@ -54,9 +72,17 @@ impl Client {
             let known = self.cut_by_thinking.get(&raised.hash());
             match if let Some(reply) = known { Ok(reply) } else { self.ask_servers(&raised, deadline).await } {
                 Ok(mut reply) => {
+                    if let Err(error) = self.tag_thoughts(&mut reply, deadline).await {
+                        self.cut_by_thinking.put(raised.hash(), &reply);
+                        return Err(error);
+                    }
                     let is_cut = reply.is_cut_by_thinking(&raised);
                     if is_cut {
                         self.cut_by_thinking.put(raised.hash(), &reply);
+                    } else {
+                        let [answers, tokens] = &self.thoughts;
+                        answers.fetch_add(1, Ordering::Relaxed);
+                        tokens.fetch_add(reply.thinking_tokens(), Ordering::Relaxed);
                     }
                     reply.prompt_tokens += last.prompt_tokens;
                     reply.completion_tokens += last.completion_tokens;

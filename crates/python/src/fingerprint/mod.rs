@@ -80,21 +80,21 @@ impl Module<'_> {
         CanonicalFunction::of(self.statement(definition.index).node, &globals).expect("a definition is a function")
     }
 
-    /// Each function and method in a function's context, and last the function itself.
+    /// Each function and method in a function's context, those inside them, and last the function itself.
     pub fn canonical_with_helpers(
         &self,
         definition: &Definition,
         dependencies: Option<&Dependencies>,
     ) -> Vec<CanonicalFunction> {
-        self.each_canonical(program_statements(definition, dependencies))
+        self.each_canonical(program_statements(definition, dependencies), true)
     }
 
     /// Each function and method of the module, in order.
     pub fn canonical_functions(&self) -> Vec<CanonicalFunction> {
-        self.each_canonical(0..self.statements.len())
+        self.each_canonical(0..self.statements.len(), false)
     }
 
-    fn each_canonical(&self, indices: impl Iterator<Item = usize>) -> Vec<CanonicalFunction> {
+    fn each_canonical(&self, indices: impl Iterator<Item = usize>, has_inner: bool) -> Vec<CanonicalFunction> {
         let nodes = Vec::from_iter(indices.map(|index| self.statement(index).node));
         let mut globals = Globals::of(nodes.iter().copied());
         let mut found = Vec::new();
@@ -104,7 +104,11 @@ impl Module<'_> {
             // Many unrelated classes have the same `__init__` or `__len__`.
             let is_special = |member: &&Stmt| member.as_function_def_stmt().is_some_and(|def| def.name.ends_with("__"));
             let members = members.iter().filter(|member| globals.class.is_none() || !is_special(member));
-            found.extend(members.filter_map(|member| CanonicalFunction::of(member, &globals)));
+            for member in members {
+                let inner = member.as_function_def_stmt().into_iter().flat_map(|def| &def.body);
+                let functions = inner.filter(|_| has_inner).chain([member]);
+                found.extend(functions.filter_map(|function| CanonicalFunction::of(function, &globals)));
+            }
         }
         found
     }

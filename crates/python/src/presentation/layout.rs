@@ -2,6 +2,8 @@
 
 use ruff_python_ast::Stmt;
 use ruff_python_ast::comparable::ComparableStmt;
+use ruff_python_ast::token::TokenKind;
+use ruff_source_file::LineRanges as _;
 use ruff_text_size::Ranged;
 
 use super::{
@@ -58,6 +60,28 @@ pub fn without_loose_texts(program: &str) -> String {
         let statements = Nodes::of_module(module).statements.into_iter().filter_map(Stmt::as_expr_stmt);
         let texts = statements.filter(|it| it.value.is_string_literal_expr());
         edited(module.source, texts.map(|it| (it.range(), "pass".to_owned())).collect())
+    })
+}
+
+/// The program without each line `pass` whose block has further statements.
+pub fn without_needless_pass(program: &str) -> String {
+    rewritten(program, |module| {
+        let tokens = Vec::from_iter(module.tokens.iter().filter(|token| !token.kind().is_trivia()));
+        let mut edits = Vec::new();
+        let mut is_block_empty = false;
+        for window in tokens.windows(4) {
+            let [before, own, end, after] = [0, 1, 2, 3].map(|at| window[at].kind());
+            let starts_line = matches!(before, TokenKind::Newline | TokenKind::Indent | TokenKind::Dedent);
+            let is_needed = is_block_empty && after == TokenKind::Dedent;
+            match own {
+                TokenKind::Pass if starts_line && end == TokenKind::Newline && !is_needed => {
+                    edits.push((module.source.full_line_range(window[1].start()), String::new()));
+                }
+                TokenKind::Newline => {}
+                _ => is_block_empty = own == TokenKind::Indent,
+            }
+        }
+        edited(module.source, edits)
     })
 }
 

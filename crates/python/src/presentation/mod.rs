@@ -28,7 +28,10 @@ pub use effects::{changing_statements, printing_work};
 pub use environment::{interpreter_detail, scrambling_module};
 pub use given::{Given, given};
 pub use hoist::hoisted;
-pub use layout::{tidy, without_loose_texts, without_redefinitions, without_statements_of, without_unused_imports};
+pub use layout::{
+    tidy, without_loose_texts, without_needless_pass, without_redefinitions, without_statements_of,
+    without_unused_imports,
+};
 pub use names::unshadowed;
 pub use parameters::{Renames, with_masked_parameters};
 pub use readable::{allowed_imports_in, readable_imports, with_imports};

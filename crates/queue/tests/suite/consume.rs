@@ -102,6 +102,7 @@ fn function(index: u64) -> Function {
         validation: false,
         lineage: None,
         extraction: None,
+        is_mendable: false,
         calls: Vec::new(),
         meta: serde_json::Map::new(),
     }

@@ -64,6 +64,7 @@ fn message(index: u64) -> Message {
         validation: false,
         lineage: None,
         extraction: None,
+        is_mendable: false,
         calls: Vec::new(),
         meta: serde_json::Map::new(),
     };

@@ -108,6 +108,9 @@ pub struct Listing {
     pub program: String,
     /// For each call, the index of its execution and a line with its result.
     pub calls: Vec<(usize, String)>,
+    /// The starts of some calls that are too long to be examples.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub long_calls: Vec<String>,
 }
 
 /// An executed function with the model's answer to a [`Question`].

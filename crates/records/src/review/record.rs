@@ -25,6 +25,12 @@ pub struct Review {
     /// The model's rewrite, until it is checked.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub proposed_rewrite: Option<String>,
+    /// The program in which the model has mended the fault, until it is tried.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub proposed_mending: Option<String>,
+    /// Why that program has not become a sample.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub refused_mending: Option<String>,
     /// See [`crate::Traits::generator`]. It has passed all checks.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub generator: Option<String>,

@@ -165,6 +165,7 @@ pub fn record(id: &str, name: &str, code: String, examples: String) -> Generated
         validation: false,
         lineage: None,
         extraction: None,
+        is_mendable: false,
         calls: Vec::new(),
         meta: Map::new(),
     };

@@ -54,6 +54,7 @@ fn rust_and_python_agree() {
         "DRAW": JobKind::Draw { generator: "", seeds: &[] }.number(),
         "MEASURE": Goal::Measure as u8,
         "EXPLORE": Goal::Explore as u8,
+        "WEIGH": Goal::Weigh as u8,
         "SHRINK": Goal::Shrink as u8,
         "TRIAL_RETURNED": Status::Returned as u8,
         "TRIAL_RAISED": Status::Raised as u8,

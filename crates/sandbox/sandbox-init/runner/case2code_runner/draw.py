@@ -41,6 +41,8 @@ def source_of(value: Any, program: dict[str, Any]) -> str:
     if cls is dict:
         pairs = [f"{source_of(key, program)}: {source_of(item, program)}" for key, item in value.items()]
         return "{" + ", ".join(pairs) + "}"
+    if cls is float and repr(value) in ("nan", "inf", "-inf"):
+        return f"float('{value}')"
     if cls is frozenset:
         return f"frozenset({source_of(set(value), program)})"
     if cls is list or cls is tuple or cls is set and value:

@@ -8,7 +8,7 @@ CONTROL_FD = 3
 # The kinds of jobs.
 CALLS, EVALUATION, SCRIPT, SEARCH, DRAW = 0, 1, 2, 3, 4
 # The goal of a round of the search, and how a call in it has ended.
-MEASURE, EXPLORE, SHRINK = 0, 1, 2
+MEASURE, EXPLORE, SHRINK, WEIGH = 0, 1, 2, 3
 TRIAL_RETURNED, TRIAL_RAISED, TRIAL_FAILED = 0, 1, 2
 # The place of a job in a stability check.
 ONLY_RUN, FIRST_RUN, SECOND_RUN = 0, 1, 2

@@ -20,6 +20,7 @@ from .protocol import (
     TRIAL_RAISED,
     TRIAL_RETURNED,
     WAITING,
+    WEIGH,
 )
 
 TYPE_CHECKING = False
@@ -103,7 +104,10 @@ def observe(job: Job, plan: MutantJob, mutants: Mutants) -> Iterator[tuple[int, 
             mutants.announce(CANDIDATE, index)
         build = builder(source) if source else example_builder(job, index)
         trial = Trial(mutants, build, plan.max_steps)
-        if plan.goal == MEASURE:
+        if plan.goal == WEIGH:
+            if trial.result != TOO_SLOW:
+                yield index, trial, None
+        elif plan.goal == MEASURE:
             if trial.result != TOO_SLOW and not trial.is_valid:
                 yield index, trial, None
             elif trial.is_valid:

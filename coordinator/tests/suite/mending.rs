@@ -1,0 +1,83 @@
+//! A reviewer mends a collected function with a small bug.
+
+use std::fs;
+
+use dataset::output::{read_rejections, read_samples};
+use records::reason::Reason;
+
+use crate::{
+    process::{counts, expect_exit},
+    review::{CLEAN, Scene, fenced, review},
+};
+
+const BUG: &str = "numbers[0]";
+
+fn buggy() -> String {
+    CLEAN.replace("min(numbers)", BUG)
+}
+
+/// The reviewer proposes `mended` for each function with the bug, and says `second` about the others.
+fn scene(code: &str, mended: &str, second: &str) -> Scene {
+    let first = format!("verdict: buggy\nreason: It takes the first.\n{}", fenced(mended));
+    let second = second.to_owned();
+    Scene::new(code, move |step, prompt| match step {
+        "review" if prompt.contains(BUG) => first.clone(),
+        "review" => second.clone(),
+        _ => fenced(CLEAN),
+    })
+}
+
+fn assert_first_rejection(scene: &Scene, out: &str) {
+    let [rejection] = &read_rejections(&scene.path().join(out)).expect("rejections")[..] else { panic!("{out}") };
+    assert_eq!((rejection.reason, &*rejection.detail), (Reason::Buggy, "review: It takes the first."));
+    assert_eq!(rejection.record["code"], buggy());
+}
+
+#[test]
+fn a_mended_function_is_reviewed_and_marked_and_its_original_stays() {
+    let scene = scene(&buggy(), CLEAN, &review("none", ""));
+    let [sample] = &scene.run("out", "--review on")[..] else { panic!("no sample") };
+    assert!(sample.traits.mended && sample.traits.reviewed && sample.code == CLEAN, "{sample:?}");
+    assert_eq!(sample.traits.original_code, Some(buggy()));
+    assert!(sample.examples.iter().any(|call| call.input == "numbers=[10, 2]" && call.output.as_deref() == Some("8")));
+    assert_eq!(Vec::from_iter(scene.asked("review").iter().map(|prompt| prompt.contains("mended"))), [true, false]);
+    assert_eq!(counts(&scene.path().join("out"))["review"]["mended"], 1);
+
+    expect_exit(0, scene.path(), "assemble out --out source --answer source");
+    assert_first_rejection(&scene, "source");
+    expect_exit(0, scene.path(), "assemble out --out reference --profile reference");
+    assert!(read_samples(&scene.path().join("reference")).expect("samples")[0].code.contains(BUG));
+
+    scene.run("next", "--review on --exclude out");
+    assert_eq!(scene.asked("inputs").len(), 1);
+    scene.run("as_written", "--review on --answer source");
+    assert_first_rejection(&scene, "as_written");
+    assert!(matches!(&scene.asked("review")[2..], [prompt] if !prompt.contains("mended")));
+}
+
+#[test]
+fn a_failed_attempt_keeps_the_first_rejection() {
+    let keep = review("none", "");
+    let again = format!("verdict: buggy\nreason: Still.\n{}", fenced(&CLEAN.replace(" - ", " + ")));
+    let crashing = CLEAN.replace("min(numbers)", "numbers[99]");
+    for (mended, second) in [(CLEAN, &*again), (CLEAN, "Hm."), (&crashing, &keep), (&buggy(), &keep)] {
+        let scene = scene(&buggy(), mended, second);
+        assert_eq!(scene.run("out", "--review on"), []);
+        assert_first_rejection(&scene, "out");
+        assert_eq!(counts(&scene.path().join("out"))["review"]["refused_mendings"], 1);
+    }
+}
+
+#[test]
+fn a_mended_function_repeats_no_benchmark_and_no_sample() {
+    let keep = review("none", "");
+    for (code, is_mended) in [(buggy() + CLEAN, true), (CLEAN.to_owned() + &buggy(), false)] {
+        let samples = scene(&code, CLEAN, &keep).run("out", "--review on --shard-size 1");
+        assert_eq!(Vec::from_iter(samples.iter().map(|sample| sample.traits.mended)), [is_mended]);
+    }
+    let scene = scene(&buggy(), CLEAN, &keep);
+    let solution = CLEAN.replace("(numbers", "(xs").replace("not numbers", "not xs");
+    fs::write(scene.path().join("test.jsonl"), serde_json::json!({ "code": solution }).to_string()).expect("a file");
+    assert_eq!(scene.run("out", "--review on --decontaminate test.jsonl"), []);
+    assert_first_rejection(&scene, "out");
+}

@@ -1,0 +1,74 @@
+//! Generators take names from short lists, so a prompt often shows the longest. These tests have longer ones.
+
+use std::collections::BTreeSet;
+
+use records::Call;
+
+use super::{
+    narrow::Named,
+    ranges::{Ranges, Values, distinct, largest},
+};
+
+const CALLS_PER_PLACE: usize = 3;
+/// They are too few to get a generator refused, also if the function crashes on all of them.
+const GENERATED_PER_CALL: usize = 15;
+
+/// Copies of some `wide` calls with longer names, wherever none has longer ones than the `ordinary` calls. Words that the
+/// program or the sentence `inputs` names may be codes, and so may texts of one length.
+pub fn with_longer_names(ordinary: &[&Call], wide: &[&Call], program: &str, inputs: &str) -> Vec<Call> {
+    let named = Named::in_program(program);
+    let listed = BTreeSet::from_iter(inputs.split(|letter: char| !letter.is_alphabetic()));
+    let mut wide_places = Ranges::of(wide.iter().copied()).0;
+    let mut calls = Vec::new();
+    for (place, usual) in Ranges::of(ordinary.iter().copied()).0 {
+        let Some(Values { words, lengths, .. }) = wide_places.remove(&place) else { continue };
+        let are_names =
+            named.has_free_words(&usual) && !usual.words.iter().any(|word| is_name(word) && listed.contains(&**word));
+        let longest = largest(&usual.lengths).unwrap_or_default();
+        if !are_names || distinct(&usual.lengths) < 2 || largest(&lengths) > Some(longest) {
+            continue;
+        }
+        let changed = |call: &&Call| Some(lengthened(call, &words, longest as usize)).filter(|longer| longer != *call);
+        calls.extend(wide.iter().filter_map(changed).take(CALLS_PER_PLACE));
+    }
+    calls.truncate((ordinary.len() + wide.len()) / GENERATED_PER_CALL);
+    calls.sort();
+    calls.dedup();
+    calls
+}
+
+fn is_name(word: &str) -> bool {
+    word.len() > 2 && word.chars().skip(1).all(char::is_lowercase) && !["nan", "inf"].contains(&word)
+}
+
+/// Repeats the letters of each text that is one of the words. It changes in all arguments, so that a key still finds its entry.
+fn lengthened(call: &Call, words: &BTreeSet<String>, beyond: usize) -> Call {
+    let mut call = call.clone();
+    for word in words.iter().filter(|word| is_name(word)) {
+        let end = word.to_lowercase().repeat(beyond / word.chars().count());
+        for (_, source) in &mut call {
+            *source = source.replace(&format!("'{word}'"), &format!("'{word}{end}'"));
+        }
+    }
+    call
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn longer(wide_name: &str, program: &str, inputs: &str) -> Vec<String> {
+        let call = |name: &str| vec![("ages".into(), format!("{{'{name}': 7}}")), ("who".into(), format!("'{name}'"))];
+        let ordinary = Vec::from_iter(["Ann", "Carla"].repeat(20).into_iter().map(call));
+        let calls = with_longer_names(&Vec::from_iter(&ordinary), &[&call(wide_name)], program, inputs);
+        calls.iter().map(|call| python::keyword_arguments(call)).collect()
+    }
+
+    #[test]
+    fn only_free_names_grow_and_only_if_need_be() {
+        assert_eq!(longer("Bob", "", ""), ["ages={'Bobbob': 7}, who='Bobbob'"]);
+        assert_eq!(longer("Roberta", "", ""), [""; 0]);
+        assert_eq!(longer("Bob", "OWNER = 'Ann'", ""), [""; 0]);
+        assert_eq!(longer("Bob", "", "`who` is Ann, Bob or Carla."), [""; 0]);
+    }
+}
