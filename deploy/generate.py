@@ -30,7 +30,8 @@ CONTAINER_FIELDS = ("name", "ports", "startupProbe", "livenessProbe", "readiness
 
 
 def chart_files() -> Iterator[tuple[str, str]]:
-    for source, target in (("prometheus/alerts.yml", "alerts.yml"), ("rabbitmq/rabbitmq.conf", "rabbitmq/rabbitmq.conf")):
+    copies = {"prometheus/alerts.yml": "alerts.yml", "rabbitmq/rabbitmq.conf": "rabbitmq/rabbitmq.conf"}
+    for source, target in copies.items():
         yield target, HEAD.format(source) + (DEPLOY / source).read_text()
     yield "rabbitmq/enabled_plugins", (DEPLOY / "rabbitmq/enabled_plugins").read_text()
     yield "rabbitmq/definitions.json", json.dumps(broker_users(), indent=2) + "\n"
@@ -116,7 +117,8 @@ def overlay_files() -> Iterator[tuple[str, list[Manifest]]]:
     yield "kubernetes/base/network.yaml", render("network")
     yield "kubernetes/rabbitmq-plain/rabbitmq.yaml", broker()
     yield "prometheus/monitors.yaml", render("monitoring", "monitors.alerts=false")
-    yield "prometheus/rule.yaml", [document for document in render("monitoring") if document["kind"] == "PrometheusRule"]
+    rules = [document for document in render("monitoring") if document["kind"] == "PrometheusRule"]
+    yield "prometheus/rule.yaml", rules
 
 
 def write(name: str, text: str) -> None:

@@ -126,7 +126,8 @@ class Values(unittest.TestCase):
         self.assertCountEqual(run["spec"]["containers"][0]["args"], [*flags.split(), "--price=0.15,0.6"])
 
     def test_a_job_is_replaced_only_if_it_changes(self):
-        variants = run_with("max-cost: 1"), run_with("max-cost: 1") + "workerExec: {replicas: 9}", run_with("max-cost: 2")
+        usual = run_with("max-cost: 1")
+        variants = usual, usual + "workerExec: {replicas: 9}", run_with("max-cost: 2")
         first, scaled, raised = (of_kind(render(values), "Job")[0]["metadata"]["name"] for values in variants)
         self.assertTrue(first == scaled != raised)
 

@@ -45,7 +45,7 @@ impl Fitness {
             };
             Ok(Some(format!(
                 "the model gives no usable inputs, not even for a very simple function: {}. {advice}",
-                rejection.detail
+                rejection.detail.trim_end_matches('.')
             )))
         };
         self.objection.get_or_try_init(find_out).await.cloned()

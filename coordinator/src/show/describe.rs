@@ -91,6 +91,7 @@ pub fn describe_sample(sample: &Sample) -> String {
         let on = switches.iter().filter(|(_, is_on)| **is_on == true).map(|(name, _)| name.as_str());
         lineage += &format!(", the variant with {}", on.collect::<Vec<_>>().join(", "));
     }
+    lineage += if sample.traits.mended { ", mended by its review" } else { "" };
     lineage += if *episodes_only { ", fit only for episodes" } else { "" };
     format!(
         "{id}{counts}{lineage}{rate}\n\n{origins}--- prompt\n{}\n--- completion\n{}\n",

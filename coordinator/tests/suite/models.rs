@@ -60,6 +60,15 @@ fn thoughts_that_the_template_opens_get_room_and_their_drafts_do_not_count() {
 }
 
 #[test]
+fn endless_thoughts_without_a_tag_stop_the_run() {
+    let scene = scene_behind(1, |request, _| {
+        let limit = request["max_tokens"].as_u64().expect("a limit") as usize;
+        said(&format!("Perhaps:\n{}\n{}", fenced("examples = [dict(numbers=[7])]\n"), "Hm. ".repeat(limit)), "length")
+    });
+    assert!(expect_exit(3, scene.path(), &scene.line("out", "--review off")).contains("tokens for thinking"));
+}
+
+#[test]
 fn a_model_that_gives_nothing_usable_stops_the_run() {
     let requests = Arc::new(Mutex::new(0));
     let counted = Arc::clone(&requests);

@@ -268,7 +268,6 @@ fn a_run_that_an_older_release_began_gets_no_reviews() {
         events
             .replace(r#""review":"off","#, "")
             .replace(r#""first_format":9,"#, "")
-            .replace(r#""item_rules":3,"#, "")
             .replace(r#""schema":9"#, r#""schema":3"#),
     )
     .expect("a file");

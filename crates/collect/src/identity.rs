@@ -145,7 +145,7 @@ impl CollectSettings {
                 table.insert(ITEM_RULES.into(), json!(self.item_rules as u8));
             }
             if !self.decontaminate.is_empty() {
-                table.insert("decontaminate".into(), json!(self.benchmark_identity()?));
+                table.insert("decontaminate".into(), json!(self.benchmark_identity(true)?));
             }
             if !self.exclude.is_empty() {
                 table.insert("exclude".into(), json!(self.excluded_identity()?));
@@ -154,11 +154,11 @@ impl CollectSettings {
         Ok(identity)
     }
 
-    fn benchmark_identity(&self) -> Result<InputIdentity, Failure> {
+    fn benchmark_identity(&self, has_subfolders: bool) -> Result<InputIdentity, Failure> {
         if self.is_older() {
-            return InputIdentity::of_benchmarks(&self.decontaminate, &self.commits);
+            return InputIdentity::of_tables(&self.decontaminate, &self.commits, has_subfolders);
         }
-        let tables = tables_of(&self.decontaminate, &self.commits, true)?;
+        let tables = tables_of(&self.decontaminate, &self.commits, has_subfolders)?;
         Ok(InputIdentity::of_digests(&self.decontaminate, &digests_of(&tables, self.threads())?))
     }
 
@@ -186,7 +186,7 @@ impl CollectSettings {
         let mut identity = self.identity()?;
         if let Some(saved) = saved.and_then(|saved| saved.settings().get("decontaminate"))
             && *saved != identity["decontaminate"]
-            && InputIdentity::of_tables(&self.decontaminate, &self.commits, false).is_ok_and(|it| json!(it) == *saved)
+            && self.benchmark_identity(false).is_ok_and(|it| json!(it) == *saved)
         {
             tracing::warn!(
                 "--decontaminate now also matches folders; finished functions were not checked against their tables"

@@ -145,6 +145,8 @@ fn the_nearest_clear_statement_gives_the_licence() {
         ("copied", &bsd_comment, vec![], "BSD-3-Clause"),
         ("named", "'''Fees.\n\nThis script is licensed under GPLv2.\n'''", vec![], "GPL-2.0"),
         ("with_credits", "# License: GNU GPL version 3, see AUTHORS.", vec![], "GPL-3.0"),
+        ("misnamed", "# Released under the GNU Public License, version 3.", vec![], "GPL-3.0"),
+        ("plain_words", "# Licensed under the Open Software License.", vec![], "unknown"),
         ("vague", "# License: BSD", vec![], "unknown"),
         ("research", "# For non-commercial research use only.", vec![], "unknown"),
         ("community", "# Use it according to the terms of the Lynx 2 Community License Agreement.", vec![], "unknown"),

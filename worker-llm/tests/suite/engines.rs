@@ -77,11 +77,14 @@ async fn a_limit_beyond_the_context_stops_the_run() {
 async fn a_prompt_that_is_too_long_costs_one_call() {
     let (url, calls) = serve(json!({ "data": [{ "id": "m", "max_model_len": 1000 }] }), vllm).await;
     let writer = start_writer(&url, &["--max-tokens", "950"]).await.expect("it starts");
-    for id in ["x", "y", "z"] {
+    for id in ["x", "y"] {
         assert!(refusal_of(writer.process(task(id), 7).await).contains("maximum context length"));
     }
-    assert_eq!(calls.load(Ordering::SeqCst), 3 + 2, "two requests test the server");
+    assert_eq!(calls.load(Ordering::SeqCst), 2 + 2, "two requests test the server");
     assert!(writer.budget().failure().is_none());
+
+    assert!(writer.process(task("z"), 7).await.is_err(), "not even the prompt for an easy function fits");
+    assert!(writer.budget().failure().expect("the run stops").to_string().contains("maximum context length"));
 }
 
 #[tokio::test]

@@ -17,6 +17,8 @@ const VERSION_WORDS: [&str; 7] = ["v", "version", "later", "newer", "clause", "c
 /// The number of clauses in each kind of BSD licence.
 const BSD_KINDS: [(&str, &str); 6] =
     [("new", "3"), ("modified", "3"), ("revised", "3"), ("three", "3"), ("simplified", "2"), ("two", "2")];
+/// These are neutral beside the name of a known licence. Without one, they name another.
+const NAME_WORDS: [&str; 5] = [" gnu ", " public licen", " open software ", " php licen", " dual "];
 const MAX_TITLE_WORDS: usize = 6;
 
 /// Where the sentences stand.
@@ -44,7 +46,7 @@ pub(super) fn claims_in(text: &str, place: Place) -> Vec<Claim> {
                 written_words(&sentence).all(|word| !word.starts_with(char::is_lowercase) || is_neutral(word));
             let may_be_name = is_credit
                 || follows_copyright && is_capitalised
-                || place == Place::Title && is_short && !sentence.ends_with('.');
+                || place == Place::Title && is_short && !sentence.ends_with('.') && !is_qualifier(&sentence);
             let is_legal = is_legal(&sentence);
             follows_copyright |= is_credit;
             let claim = if !is_legal && may_be_name && is_name(&sentence, is_neutral, false) {
@@ -99,6 +101,11 @@ fn paragraphs(text: &str) -> Vec<Vec<String>> {
     paragraphs
 }
 
+/// Before the name of a licence, such a word is not the name of a project.
+fn is_qualifier(title: &str) -> bool {
+    written_words(&title.to_lowercase()).any(|word| ["modified", "amended", "extended", "custom"].contains(&word))
+}
+
 fn is_copyright(sentence: &str) -> bool {
     let lower = sentence.to_lowercase();
     let has_mark = lower.contains("(c)") || lower.contains('©');
@@ -119,7 +126,7 @@ fn of_sentence(sentence: &str) -> Claim {
         Vec::from_iter(written_words(without_subject(sentence))).join(" ").replace("Apache Software Foundation", "");
     let text =
         if text.contains("Unlicense") { text.replace("Public Domain", "") } else { text.replace("ASL ", "Apache ") };
-    let (mut families, rest) = families_in(&text);
+    let (mut families, rest) = families_in(&text.replace("GNU Public", "GPL"));
     let mut version = Vec::new();
     for word in rest.split_whitespace() {
         let clauses = BSD_KINDS.iter().find(|(kind, _)| *kind == word && families.contains("BSD"));
@@ -131,7 +138,9 @@ fn of_sentence(sentence: &str) -> Claim {
             _ => return Claim::Unclear,
         }
     }
-    if families.contains("CC") {
+    let has_own_name =
+        NAME_WORDS.iter().any(|words| rest.contains(words)) || rest.contains(" licen") && !version.is_empty();
+    if families.contains("CC") || families.is_empty() && has_own_name {
         return Claim::Unclear;
     }
     if let [family] = Vec::from_iter(families.iter().copied())[..]

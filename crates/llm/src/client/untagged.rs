@@ -12,7 +12,9 @@ use crate::settings::Api;
 
 const OPENING: &str = "<think>";
 /// Some models think for long even about the canary. It gets these multiples of the token limit.
-const CANARY_FACTORS: [u64; 3] = [1, 4, 16];
+const CANARY_FACTORS: [u64; 5] = [1, 2, 4, 8, 16];
+/// A reply to the canary that has not ended after so many bytes counts as thoughts.
+const ENDLESS_BYTES: usize = 6_000;
 
 impl Client {
     /// Puts the opening tag before each text of a reply that was cut off within such thoughts.
@@ -45,6 +47,9 @@ impl Client {
             };
             if reply.finish_reason != "length" || !may_be_thoughts(&reply.text) {
                 return Ok(has_only_closing_tag(&reply.text));
+            }
+            if reply.text.len() > ENDLESS_BYTES {
+                return Ok(true);
             }
         }
         Ok(false)

@@ -4,7 +4,8 @@ use foldhash::HashMap;
 use ruff_python_ast::{Stmt, StmtClassDef};
 
 use crate::{
-    scope::{defined_names, imported_name},
+    presentation::syntax::variable,
+    scope::{self, imported_name},
     statement::is_import,
 };
 
@@ -35,6 +36,17 @@ impl<'a> Globals<'a> {
     pub fn member(&self, name: &str) -> Option<&'a Stmt> {
         self.class?.body.iter().rfind(|member| defined_names(member).contains(&name))
     }
+}
+
+/// The names that a statement defines, also as in `A = B = 0` and `A, B = 0, 9`.
+pub(super) fn defined_names(node: &Stmt) -> Vec<&str> {
+    let Stmt::Assign(assignment) = node else { return scope::defined_names(node) };
+    let mut names = Vec::new();
+    for target in &assignment.targets {
+        let parts = target.as_tuple_expr().map_or(std::slice::from_ref(target), |tuple| &tuple.elts);
+        names.extend(parts.iter().filter_map(variable));
+    }
+    names
 }
 
 /// The names that an import binds, each with its full name.

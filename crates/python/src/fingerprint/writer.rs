@@ -8,12 +8,12 @@ use ruff_python_ast::{
 use ruff_text_size::{Ranged, TextSize};
 
 use super::{
-    globals::{Globals, full_names},
+    globals::{Globals, defined_names, full_names},
     length::own_tokens,
 };
 use crate::{
     presentation::syntax::{Nodes, last_name, variable},
-    scope::{StatementFacts, defined_names},
+    scope::StatementFacts,
     statement::is_import,
     unnamed_code::{TOKEN_END, fields_in},
 };
