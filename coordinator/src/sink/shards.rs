@@ -414,7 +414,7 @@ impl Shards {
     fn finish_shard(&mut self, Assembled { summary, keys }: &Assembled) -> anyhow::Result<()> {
         let shard = summary.shard;
         shard_keys::save(&self.folder, shard, keys)?;
-        self.save_event(StateEvent::Done(summary.clone()))?;
+        self.save_event(StateEvent::Done(Box::new(summary.clone())))?;
         failpoint::pass("shard.done");
         self.open.remove(&shard).map_or(Ok(()), ShardJournal::remove)?;
         Ok(())

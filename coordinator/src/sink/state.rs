@@ -26,7 +26,7 @@ pub enum StateEvent {
         first_shard: u64,
     },
     /// The samples of a shard are written.
-    Done(ShardSummary),
+    Done(Box<ShardSummary>),
 }
 
 #[derive(Default)]
