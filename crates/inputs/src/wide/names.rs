@@ -10,7 +10,7 @@ use super::{
 };
 
 const CALLS_PER_PLACE: usize = 3;
-/// They are too few to get a generator refused, also if the function crashes on all of them.
+/// At most one call is added for so many generated ones. So crashes on added calls alone cannot get a generator refused.
 const GENERATED_PER_CALL: usize = 15;
 
 /// Copies of some `wide` calls with longer names, wherever none has longer ones than the `ordinary` calls. Words that the

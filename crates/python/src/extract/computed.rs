@@ -101,7 +101,7 @@ fn is_part_of_another(outline: &Outline, class: usize, setters: &[Setter], name:
     setters.iter().any(|setter| setter.sources(name).len() == 1 && has_holder(setter))
 }
 
-/// Whether another of the attributes is made from the same values. A plain copy of one is only a value to begin with.
+/// Whether another of the attributes is made from the same values. `self.left = self.size` only sets a start value, and does not count.
 fn shares_source(outline: &Outline, class: usize, name: &str, attributes: &[&str]) -> bool {
     let sources_of = |name: &str| {
         let mut sources = BTreeSet::from([format!(".{name}")]);
