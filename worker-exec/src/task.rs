@@ -3,7 +3,9 @@
 
 use std::sync::Arc;
 
-use evaluate::{DEFAULT_TOLERANCE, comparison::Referee, oracle::fresh_calls, reward::Task, runner::ProgramRunner};
+use evaluate::{
+    DEFAULT_TOLERANCE, comparison::Referee, oracle::fresh_calls_within, reward::Task, runner::ProgramRunner,
+};
 use queue::stage::{Input, Output, Stage, StageError, Verdict};
 use records::{
     Comparison, EvaluationAnswer, EvaluationRequest, ExecutedFunction, Function, GeneratedInputs, ItemOutcome,
@@ -94,8 +96,8 @@ impl ExecWorker {
             }
             (record, event) = match step {
                 Step::Run(record, job) => {
-                    // `bench/runs/reviewed` adds up the CPU time by these names.
-                    let span = tracing::debug_span!(target: "cpu", "job", step = record.step());
+                    // `bench/runs/reviewed` and `slowest` add up the CPU time by these names.
+                    let span = tracing::debug_span!(target: "cpu", "job", step = record.step(), id = record.id());
                     (record, self.run(job).instrument(span).await?)
                 }
                 Step::Ask(request) => return Ok(Verdict::Pass(ExecResult::Ask(request))),
@@ -138,7 +140,10 @@ impl ExecWorker {
             Job::Draw { code, generator, seeds } => {
                 Event::Drawn(known(self.runner.draw(&code, &generator, seeds, true).await)?)
             }
-            Job::Fresh(sample) => Event::Fresh(known(fresh_calls(&self.runner, &sample, 0).await)?.calls),
+            Job::Fresh(sample) => {
+                let fresh = fresh_calls_within(&self.runner, &sample, 0, Some(&self.executor)).await;
+                Event::Fresh(known(fresh)?.calls)
+            }
             Job::Compare { sample, answer, fresh } => {
                 let task = Task::of(&sample, &answer);
                 if task.check().is_err() {

@@ -30,6 +30,15 @@ def generate_wide(rng):
 }
 
 #[test]
+fn a_slow_written_call_never_runs_to_its_end() {
+    let code = "def ways(n, base):\n    return base if n < 2 else ways(n - 1, base) + 2 * ways(n - 2, base)\n";
+    let generator = "def generate(rng):\n    return dict(n=rng.randint(0, 12), base=rng.randint(1, 90))\n";
+    let examples = "[dict(n=0, base=2), dict(n=2, base=3), dict(n=3, base=4), dict(n=9, base=1), dict(n=22, base=1)]";
+    let request = reviewed(code, examples, generator).0.asked("test").remove(0);
+    assert!(request.contains("341") && !request.contains("2796203"), "{request}");
+}
+
+#[test]
 fn a_prompt_shows_few_calls_that_return_their_only_item() {
     let code =
         "def blend(xs):\n    total = xs[0]\n    for x in xs[1:]:\n        total = 2 * total + x\n    return total\n";

@@ -10,7 +10,8 @@ use inputs::{
 };
 use python::{answer::Arguments, dict_of, examples_code, keyword_arguments, marshalled_examples, with_module};
 use records::{Call, Example, Function, MIN_COMPARED, Origin, Sample};
-use runtime::error::Failure;
+use runtime::{attempt::StageError, error::Failure};
+use sandbox::Executor;
 
 use crate::runner::ProgramRunner;
 
@@ -39,6 +40,19 @@ pub struct FreshCalls {
 /// # Errors
 /// Fails if no sandbox or worker can run the code.
 pub async fn fresh_calls(runner: &ProgramRunner, sample: &Sample, seed: u32) -> Result<Option<FreshCalls>, Failure> {
+    fresh_calls_within(runner, sample, seed, None).await
+}
+
+/// The same. The executor `budget` first drops the calls that take too many steps.
+///
+/// # Errors
+/// The same as for [`fresh_calls`].
+pub async fn fresh_calls_within(
+    runner: &ProgramRunner,
+    sample: &Sample,
+    seed: u32,
+    budget: Option<&Executor>,
+) -> Result<Option<FreshCalls>, Failure> {
     let (mut known, mut fresh) = (KnownCalls::of(sample), FreshCalls::default());
     if let Some(generator) = &sample.traits.generator {
         // The review has taken its calls from the seeds below these.
@@ -53,12 +67,12 @@ pub async fn fresh_calls(runner: &ProgramRunner, sample: &Sample, seed: u32) -> 
         let mut calls: Vec<Call> = draws.into_iter().flatten().collect();
         calls.retain(|call| known.types.mismatch(call).is_none() && known.is_new(call));
         calls.sort_by_cached_key(|call| (keyword_arguments(call).len(), call.clone()));
-        let Some(generated) = results(runner, sample, &calls, Origin::Generator).await? else { return Ok(None) };
+        let Some(generated) = results(runner, sample, calls, Origin::Generator, budget).await? else { return Ok(None) };
         fresh.calls = generated;
     }
     if fresh.calls.len() < MIN_COMPARED {
         let copies = known.changed_copies(sample, seed);
-        let Some(changed) = results(runner, sample, &copies, Origin::Search).await? else { return Ok(None) };
+        let Some(changed) = results(runner, sample, copies, Origin::Search, budget).await? else { return Ok(None) };
         fresh.calls.extend(changed);
     }
     Ok(Some(fresh))
@@ -104,10 +118,18 @@ impl KnownCalls {
 async fn results(
     runner: &ProgramRunner,
     sample: &Sample,
-    mut calls: &[Call],
+    mut calls: Vec<Call>,
     origin: Origin,
+    budget: Option<&Executor>,
 ) -> Result<Option<Vec<Example>>, Failure> {
-    let mut examples = Vec::new();
+    if let Some(executor) = budget {
+        calls = match executor.affordable(sample, &calls).await {
+            Ok(affordable) => affordable,
+            Err(StageError::Failed(_)) => return Ok(None),
+            Err(outage) => return Err(Failure::Unavailable(outage.to_string())),
+        };
+    }
+    let (mut calls, mut examples) = (&calls[..], Vec::new());
     // A call that hits a limit ends its process.
     for _ in 0..MAX_PROCESSES {
         if calls.is_empty() {

@@ -1,4 +1,4 @@
-//! The budget of work for the generated calls of a function. They are plentiful, so slow ones are dropped.
+//! The budget of work for the calls in a review. Mutants do not run on a slow call, so it could be no example, and is dropped.
 //!
 //! Work is counted in steps, so the result does not depend on the load.
 

@@ -75,8 +75,10 @@ pub const VARIETY: [(&str, i64); 4] = [
 /// How much is done for a function. Each extent includes those before it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Extent {
-    /// Only calls the function. It makes no mutants.
+    /// Only calls the function, on the [`crate::affordable`] inputs if there are any. It measures no mutants.
     Calls,
+    /// Finds all mutants that each of those inputs kills.
+    Affordable,
     /// Finds all mutants that each written input kills.
     Measure,
     /// Also takes the fingerprint of the function's [`crate::behaviour`].

@@ -402,7 +402,7 @@ impl Machine {
     }
 
     fn run_evidence(&self, executed: Executed, batch: Batch) -> Step {
-        let job = Job::Execute(batch.inputs(&executed, &executed.function), Extent::Measure);
+        let job = Job::Execute(batch.inputs(&executed, &executed.function), Extent::Affordable);
         run(executed, Phase::AddingEvidence(batch), job)
     }
 

@@ -24,6 +24,15 @@ pub enum Record {
 }
 
 impl Record {
+    /// The id of its function, or of the parent from which one is being derived.
+    pub fn id(&self) -> &str {
+        match self {
+            Self::Derived(derivation) => &derivation.seed.function.id,
+            Self::Written(inputs) => &inputs.function.id,
+            Self::InReview(executed, _) => &executed.function.id,
+        }
+    }
+
     /// The name of the step to which its next job belongs.
     pub fn step(&self) -> &'static str {
         match self {

@@ -3,10 +3,10 @@
 use std::time::Duration;
 
 use inputs::search::{Extent, origins};
-use python::entries;
+use python::{dict_of, entries, examples_code};
 use records::{
-    ExecutedFunction, Execution, Function, GeneratedInputs, Limit, Origin, Outcome, Rejection, SandboxInfo, Verdict,
-    WriteMethod, json_size, reason::Reason,
+    ExecutedFunction, Execution, Function, GeneratedInputs, Limit, Origin, Outcome, Rejection, Sample, SandboxInfo,
+    Verdict, WriteMethod, json_size, reason::Reason,
 };
 use runtime::{attempt::StageError, error::Failure};
 
@@ -156,11 +156,8 @@ impl Executor {
             ..Job::new(&input.function.name, &program, &input.examples, self.cpu_limit)
         };
         let id = &input.function.id;
-        let mut slow = Vec::new();
-        if let Extent::Table { measured, .. } = extent {
-            slow = slow_calls(&self.pool, id, &job, measured).await?;
-            meter.log(id, "budget");
-        }
+        let mut slow = self.over_budget(id, &job, extent).await?;
+        meter.log(id, "budget");
         if !slow.is_empty() {
             let count = entries(&input.examples).unwrap_or_default().len();
             job.example_indices = Some((0..count).filter(|index| !slow.contains(index)).collect());
@@ -209,6 +206,33 @@ impl Executor {
                 Verdict::Pass(executed)
             }
         })
+    }
+
+    /// The indices of the job's examples that a search of this extent does not call.
+    async fn over_budget(&self, id: &str, job: &Job<'_>, extent: Extent) -> Result<Vec<usize>, StageError> {
+        match extent {
+            Extent::Table { measured, .. } => slow_calls(&self.pool, id, job, measured).await,
+            Extent::Calls | Extent::Affordable if self.max_mutants > 0 => {
+                let slow = slow_calls(&self.pool, id, job, 0).await?;
+                // Then the function itself is slow, and asking for other inputs would not help.
+                let are_all_slow = !slow.is_empty() && entries(job.examples).is_some_and(|all| all.len() == slow.len());
+                Ok(if are_all_slow && extent == Extent::Calls { Vec::new() } else { slow })
+            }
+            _ => Ok(Vec::new()),
+        }
+    }
+
+    /// Those of the calls that are within the budget of [`inputs::affordable`].
+    ///
+    /// # Errors
+    /// The sandboxes failed. This says nothing about the function.
+    pub async fn affordable(&self, sample: &Sample, calls: &[records::Call]) -> Result<Vec<records::Call>, StageError> {
+        let (meter, examples) = (CpuMeter::default(), examples_code(calls.iter().map(|call| dict_of(call))));
+        let job =
+            Job { meter: Some(&meter), ..Job::new(&sample.function_name, &sample.code, &examples, self.cpu_limit) };
+        let slow = slow_calls(&self.pool, &sample.id, &job, 0).await?;
+        meter.log(&sample.id, "budget");
+        Ok((0..calls.len()).filter(|index| !slow.contains(index)).map(|index| calls[index].clone()).collect())
     }
 
     fn executed_function(
