@@ -1,4 +1,4 @@
-"""Trains a small model and a control, to measure what samples teach.
+"""Trains a model and a control, to measure what samples teach.
 
     python -m case2code.recipe --data OUT --out TRIAL
 
@@ -8,9 +8,11 @@ samples with the outputs shuffled among their calls. So it can learn names, type
     python -m case2code.recipe --out TRIAL
 
 Without --data, the model is fine-tuned on small built-in tasks, and then trained with GRPO on tasks whose difficulty
-follows it. The control gets the same answers, but each with the examples of another variant.
+follows it.
 
-The same command goes on after a stop. It needs the packages trl and matplotlib.
+Before any training, it says whether the model uses the outputs in a prompt, and how long the trial will take.
+A model with more than 400 million parameters is trained with LoRA. The same command goes on after a stop.
+It needs the packages trl and matplotlib, and peft for LoRA.
 """
 
 from __future__ import annotations
@@ -18,24 +20,29 @@ from __future__ import annotations
 import argparse
 import json
 import os
+import statistics
 import subprocess
 import sys
+import tempfile
+from functools import partial
 from importlib.util import find_spec
 from pathlib import Path
-from typing import Any
 
 from . import load, program, vary
-from ._experiment.samples import fingerprint
 from ._program import environment
-from ._recipe.data import Row, read_test_set
-from ._recipe.scorer import Failure
-from ._recipe.stored import save
+from ._recipe import control, exams, forecast, on_data, on_variants, report, workers
+from ._recipe.builtin_tasks import Reserved
+from ._recipe.published import read_test_set
+from ._recipe.samples import fingerprint
+from ._recipe.scorer import Failure, evaluate
+from ._recipe.stored import Row, save
+from ._recipe.trial import Trial
 
-# Format 1 has only the stages' scores, on functions of normal size.
-FORMAT = 2
+# Format 1 has only the stages' scores, on functions of normal size. Format 2 has no adapters and no forecast.
+FORMAT = 3
 MODEL = "HuggingFaceTB/SmolLM2-135M-Instruct"
-# The defaults of the flags that only one of the two trainings has.
-WITH_DATA = {"tokens": 200_000, "rate": None, "seeds": 1, "max_prompt": 256}
+# The defaults of the flags that only one of the two kinds of trial has.
+WITH_DATA = {"tokens": 200_000, "rate": None, "seeds": 1, "max_prompt": 256, "wording": None}
 WITHOUT_DATA = {"sft_steps": 450, "grpo_steps": 16}
 
 
@@ -53,12 +60,14 @@ def parse_options() -> argparse.Namespace:
     add("--max-tokens", type=int, default=96, help="longest answer (%(default)s)")
     add("--tasks", type=int, default=132, help="most tasks to score on, in each set but the test set (%(default)s)")
     add("--test-set", type=Path, metavar="FILE", help="also score this test set (JSON Lines), before and after")
+    add("--dry-run", action="store_true", help="stop after the forecast; the trial will reuse its work")
     add = parser.add_argument_group("with a dataset").add_argument
     add("--data", type=Path, nargs="+", metavar="OUT", help="samples to train on; further ones replace the control")
     add("--tokens", type=int, help=f"tokens of prompts and answers that each model learns ({WITH_DATA['tokens']})")
     add("--rate", type=float, help="learning rate, such as 1e-4 (by default it suits the model, and is printed)")
     add("--seeds", type=int, help=f"train each model so many times ({WITH_DATA['seeds']})")
     add("--max-prompt", type=int, help=f"longest prompt to train and score on, in tokens ({WITH_DATA['max_prompt']})")
+    add("--wording", type=Path, metavar="FILE", help="the file that `case2code run --wording` has got, if any")
     add = parser.add_argument_group("without a dataset").add_argument
     add("--sft-steps", type=int, help=f"0 leaves out fine-tuning and the control ({WITHOUT_DATA['sft_steps']})")
     add("--grpo-steps", type=int, help=f"0 leaves out GRPO ({WITHOUT_DATA['grpo_steps']})")
@@ -70,7 +79,7 @@ def parse_options() -> argparse.Namespace:
     for name, default in (WITH_DATA if options.data else WITHOUT_DATA).items():
         if values[name] is None:
             values[name] = default
-    for name in ("tasks", "max_tokens", *WITH_DATA):
+    for name in ("tasks", "max_tokens", "tokens", "rate", "seeds", "max_prompt"):
         if values.get(name) is not None and not values[name] > 0:
             parser.error(f"{_flag(name)} must be above 0")
     if any(values.get(name, 0) < 0 for name in WITHOUT_DATA):
@@ -79,23 +88,30 @@ def parse_options() -> argparse.Namespace:
         parser.error("--out must be another folder than --data")
     if options.test_set and not options.test_set.exists():
         parser.error(f"--test-set: {options.test_set} does not exist")
+    if values.get("wording") and not options.wording.is_file():
+        parser.error(f"--wording: {options.wording} is no file")
     if missing := [name for name in ("trl", "matplotlib") if not find_spec(name)]:
         parser.error(f"it needs further packages: pip install {' '.join(missing)}")
     return options
 
 
-def _check_folder(file: Path, settings: dict[str, Any]) -> None:
-    """Ends the program unless the folder is new, or has this trial."""
+def _header(file: Path, options: argparse.Namespace) -> Row:
+    """The format and settings of the folder. Ends the program if it has another trial, or a finished older one."""
+    settings = _settings(options)
     saved: Row = json.loads(file.read_text()) if file.exists() else {"format": FORMAT, "settings": settings}
     if "format" not in saved:
-        for stage, it in saved["scores"].items():
-            print(f"{stage}: {it['solved']} of {it['tasks']} held-out tasks solved, loss {it['loss']:.3f}")
+        print(report.of_older_release(saved))
         print(f"Release 0.5.0 has trained {file.parent} on other tasks. To train again, choose another folder.")
         sys.exit(0)
     other = [name for name, value in settings.items() if saved["settings"].get(name) != value]
-    if saved["format"] != FORMAT or other:
+    if saved["format"] > FORMAT or other:
         flags = ", ".join(map(_flag, other)) or "version"
         sys.exit(f"{file.parent} was begun with another {flags} (see {file}); choose another folder")
+    if saved.get("scores") and "sets" not in saved and not options.test_set:
+        print(report.of_older_release(saved))
+        print(f"An older release has finished this trial. All its figures are in {file}.")
+        sys.exit(0)
+    return {"format": saved["format"], "settings": settings}
 
 
 def _check_inputs(options: argparse.Namespace) -> None:
@@ -114,60 +130,62 @@ def _check_inputs(options: argparse.Namespace) -> None:
 def _settings(options: argparse.Namespace) -> Row:
     """What cannot change within a folder. A test set may be added later, and with --data also other trainings."""
     if not options.data:
-        return {name: value for name, value in vars(options).items() if name not in ("out", "test_set")}
+        return {name: value for name, value in vars(options).items() if name not in ("out", "test_set", "dry_run")}
     fixed = {name: getattr(options, name) for name in ("model", "tasks", "max_tokens", "max_prompt")}
-    return {"data": fingerprint(options.data[0]), **fixed}
+    return {"data": fingerprint(options.data[0]), **fixed, "wording": options.wording and fingerprint(options.wording)}
+
+
+def _trial(options: argparse.Namespace, may_use_lora: bool) -> Trial:
+    # These take seconds to import, so `--help` does not wait for them.
+    from ._recipe import network
+    from ._recipe.learner import Learner
+
+    try:
+        lora = may_use_lora and network.is_large(options.model)
+    except (OSError, ValueError) as error:
+        raise Failure(str(error).partition("\n")[0]) from error
+    if lora and not find_spec("peft"):
+        raise Failure("a model of this size is trained with LoRA: pip install peft")
+    if options.data:
+        learner = Learner(options.model, lora, options.batch or on_data.BATCH, options.max_tokens, options.rate)
+        return on_data.DataTrial(options, learner)
+    learner = Learner(options.model, lora, options.batch or on_variants.SFT_BATCH, options.max_tokens)
+    return on_variants.VariantTrial(options, learner)
 
 
 def main() -> None:
     options = parse_options()
-    settings = _settings(options)
-    file, header = options.out / "scores.json", {"format": FORMAT, "settings": settings}
-    _check_folder(file, settings)
+    file = options.out / "scores.json"
+    header = _header(file, options)
     for name in ("HF_HUB_DISABLE_PROGRESS_BARS", "HF_DATASETS_DISABLE_PROGRESS_BARS"):
         os.environ.setdefault(name, "1")
     os.environ.setdefault("TRANSFORMERS_VERBOSITY", "error")
     os.environ.setdefault("CASE2CODE_LOG", "error")
     _check_inputs(options)
-    if options.data:
-        _train_on_data(options, file, header)
-    else:
-        _train_on_variants(options, file, header)
+    from ._recipe import network, plots
 
-
-def _train_on_data(options: argparse.Namespace, file: Path, header: Row) -> None:
-    from ._experiment import learner, report, steps
-    from ._recipe import training, workers
-
-    experiment = steps.Experiment(options, learner.NetworkLearner(options))
-    experiment.prepare()
+    is_current = header["format"] == FORMAT
+    trial = _trial(options, may_use_lora=is_current)
+    trial.prepare()
     # Until here, the user may still be told to change a setting.
     if not file.exists():
-        save(file, header)
-    workers.run(experiment.jobs(), training.HAS_GPU)
-    results = experiment.results()
+        save(file, header if options.data else {**header, "scores": {}})
+    machine = (network.HAS_GPU, trial.learner.lora)
+    if is_current or options.dry_run:
+        # Only a worker loads the model. It stores what it has measured.
+        workers.run([partial(forecast.measure, trial)], *machine)
+        header["forecast"] = forecast.measure(trial, workers.count(*machine))
+        further = "" if options.data else " GRPO and the learning curve come on top."
+        print(f"\n{forecast.text(header['forecast'])}{further}\n", flush=True)
+    if options.dry_run:
+        return
+    workers.run(trial.jobs(), *machine)
+    results = trial.results()
     save(file, {**header, **results})
-    report.plot(results, options.out / "scores.png")
-    print(f"\n{report.table(results)}\nThe plot is {options.out / 'scores.png'}, and the figures are in {file}.")
-
-
-def _train_on_variants(options: argparse.Namespace, file: Path, header: Row) -> None:
-    # These take seconds to import, so `--help` does not wait for them.
-    from ._recipe import report, training, workers
-    from ._recipe.stages import Stages
-
-    options.out.mkdir(parents=True, exist_ok=True)
-    if not file.exists():
-        save(file, {**header, "scores": {}})
-    stages = Stages(options)
-    print("making the tasks", flush=True)
-    stages.lessons()
-    for jobs in stages.rounds():
-        workers.run(jobs, training.HAS_GPU)
-    results = stages.results()
-    save(file, {**header, **results})
-    report.plot(results, options.out / "curve.png")
-    print(f"\n{report.table(results)}\nThe plot is {options.out / 'curve.png'}, and the model is in {stages.final}.")
+    plots.draw_scores(results, options.out / "scores.png")
+    if not options.data:
+        plots.draw_curves(results, options.out / "curve.png")
+    print(f"\n{report.table(results)}\nThe figures are in {file}. The plots and the models are beside it.")
 
 
 # These functions train and score on tasks of normal size. The command does not use them, but other programs may.
@@ -185,30 +203,31 @@ def benchmark_tasks(out: Path, count: int) -> list[Row]:
 
 def score(name: str, tasks: list[Row], max_tokens: int) -> Row:
     """The number of tasks that a model solves, and its loss on the true answers."""
-    from ._recipe import scoring, training
+    from ._recipe import attempts, network
 
-    examiner = scoring.Examiner(*training.load(name), max_tokens)
-    return {**examiner.score(tasks), "loss": examiner.loss(tasks)}
+    examiner = attempts.CodeExaminer(*network.load(name), max_tokens)
+    attempted = examiner.attempts(exams.of_samples(control.added_to(tasks))["tasks"])
+    answers = [it["answer"] for it in attempted]
+    with tempfile.TemporaryDirectory() as folder:
+        solved = evaluate(tasks, answers, Path(folder, "scores"))
+    return {**solved, "answers": answers, "loss": statistics.mean(it["loss"] for it in attempted)}
 
 
 def fine_tune(model: str, folder: Path, options: argparse.Namespace) -> None:
-    from ._recipe import stages, training
+    from ._recipe.learner import Learner
 
-    batch = options.batch or stages.SFT_BATCH
-    samples = load(vary(n=options.sft_steps * batch, chat=True, out=options.out / "samples"))
-    rows = samples.select_columns(["prompt", "completion"]).to_list()
-    training.train(training.fine_tuner(*training.load(model), rows, folder, batch), folder, lambda *_: None)
+    learner = Learner(model, lora=False, batch=options.batch or on_variants.SFT_BATCH, max_tokens=0)
+    samples = load(vary(n=options.sft_steps * learner.batch, chat=True, out=options.out / "samples"))
+    lessons = [(row["prompt"][-1]["content"], row["completion"][0]["content"]) for row in samples]
+    learner.train(lessons, on_variants.SEED, folder)
 
 
 def reinforce(model: str, folder: Path, options: argparse.Namespace) -> None:
-    from ._recipe import data, stages, training
+    from ._recipe.learner import Learner
 
-    network, tokenizer = training.load(model)
-    nothing = data.Reserved({"seen": [], "unseen": []})
-    tasks = data.UnreservedTasks(str(options.out / "curriculum.json"), nothing, tokenizer)
-    batch = options.batch or stages.GRPO_BATCH
-    trainer = training.reinforcer(network, tasks, folder, options.grpo_steps, batch, options.max_tokens)
-    training.train(trainer, folder, lambda *_: None)
+    learner = Learner(model, lora=False, batch=options.batch or on_variants.GRPO_BATCH, max_tokens=options.max_tokens)
+    nothing = Reserved({"seen": [], "unseen": []})
+    learner.reinforce(model, nothing, options.out / "curriculum.json", folder, options.grpo_steps, learner.batch)
 
 
 if __name__ == "__main__":

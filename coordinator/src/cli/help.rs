@@ -10,13 +10,13 @@ type Entry = (&'static str, &'static str, &'static str);
 /// The commands under their headings, in the order of the help.
 #[rustfmt::skip]
 const COMMANDS: [(&str, &[Entry]); 5] = [
-    ("Making tasks", &[
-        ("vary", "--n 1000 --out OUT", "size hide-rules rules distractors seed chat format sandbox"),
+    ("Making samples", &[
         ("run", "corpus/ --llm-url http://localhost:8000/v1 --out OUT",
             "dry-run max-functions derive variants imports validation chat format llm-url model reviewer batch cache price max-cost fleet parts part sandbox"),
         ("view", "OUT", "where port"),
         ("select", "OUT1 OUT2 --where 'lines>4' --out TRAIN", "where exclude max-per-behaviour chat format"),
         ("doctor", "--llm-url http://localhost:8000/v1", "llm-url model python amqp-url"),
+        ("vary", "--n 1000 --out OUT", "size hide-rules rules distractors seed chat format sandbox"),
     ]),
     ("Training and scoring", &[
         ("serve", "--address 127.0.0.1:8080", "address token curriculum episode-log imports sandbox slots run"),
@@ -152,7 +152,7 @@ mod tests {
     fn each_command_has_a_valid_example_and_its_common_options() {
         let mut program = arrange(Cli::command());
         let entries = Vec::from_iter(COMMANDS.iter().flat_map(|(_, entries)| *entries));
-        assert_eq!(entries.len(), program.get_subcommands().count());
+        assert_eq!(entries.len(), program.get_subcommands().filter(|it| !it.is_hide_set()).count());
         program.build();
         for (name, example, common) in entries {
             let line = format!("case2code {name} {}", example.split(" > ").next().unwrap_or_default());

@@ -1,6 +1,7 @@
 //! The command line. Each command has a struct with its flags and a method `run`.
 
 mod benchmark;
+mod controls;
 mod datasets;
 mod episodes;
 mod evaluation;
@@ -24,7 +25,7 @@ use runtime::{error::Failure, settings, telemetry::Telemetry};
 
 use crate::{command::Context, doctor, fleet_sink, run, show, status, submit, vary};
 
-/// Makes tasks in which a model sees what a Python function returns, and writes the function.
+/// Turns raw Python code into samples that show what a function returns, and ask for the function.
 #[derive(Debug, Parser)]
 #[command(name = "case2code", version, propagate_version = true, max_term_width = 100)]
 struct Cli {
@@ -88,6 +89,9 @@ enum Command {
     Show(show::ShowArgs),
     /// Check the sandboxes of this machine, an LLM server and the broker
     Doctor(doctor::DoctorArgs),
+    /// Shuffle the outputs of prompts, for the recipe
+    #[command(hide = true)]
+    Controls(controls::ControlsArgs),
 }
 
 /// Parses the command line and runs the command.
@@ -141,6 +145,7 @@ pub fn main() -> Result<(), Failure> {
             Command::MakeEpisodes(args) => args.run(&context).await,
             Command::Export(args) => args.run(&context).await,
             Command::Report(args) => args.run(),
+            Command::Controls(args) => args.run(),
             Command::Show(args) => args.run(&context).await,
             Command::Doctor(args) => args.run().await,
         }

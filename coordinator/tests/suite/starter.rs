@@ -147,7 +147,7 @@ fn the_small_benchmark_has_its_own_tasks() {
     expect_exit(0, folder.path(), "benchmark --size small --rules 1 --out out");
     let summary = fs::read(folder.path().join("out/summary.json")).expect("a file");
     let summary: Value = serde_json::from_slice(&summary).expect("JSON");
-    // Other tasks make all published scores incomparable. If that is meant, name the new version in docs/upgrading.md.
+    // Other tasks make all published scores incomparable. If that is meant, say so in CHANGELOG.md and docs/upgrading.md.
     assert_eq!(summary["title"], "The small benchmark 19e1bb26, prompts");
     for baseline in summary["players"].as_array().expect("a list") {
         let all = &baseline["all"];

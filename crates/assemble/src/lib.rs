@@ -12,10 +12,12 @@
 //!
 //! [`with_counterexample`] improves a finished sample by the same rules. [`review`] prepares a function for a model.
 //! [`episode`] makes a task in which the model may call the function. [`chosen`] words examples that are chosen already.
+//! [`control`] shuffles the outputs of a prompt.
 
 mod assembler;
 mod candidate;
 pub mod chosen;
+pub mod control;
 mod counterexample;
 mod coverage;
 mod draft;

@@ -19,7 +19,7 @@ pub(crate) const MASKED_NAMES: [&str; 4] = ["func", "target", "mystery", "unname
 /// Only this many statements of a program are searched for definitions.
 const MAX_STATEMENTS: usize = 10_000;
 
-#[derive(Clone)]
+#[derive(Clone, Default)]
 pub(crate) struct Program {
     /// The program as the answer shows it, for example without comments.
     pub answer: String,

@@ -124,17 +124,43 @@ pub(crate) fn with_last_example(
     shown: &[&ExecutedExample],
     wording: &Wording,
 ) -> Option<String> {
-    let signature = &program.signature;
-    let writer =
-        |positional| ExampleWriter { function_name: &program.function_name, positional, quoting: wording.quoting };
-    let ways = wording.formats.iter().flat_map(|format| [(format, false), (format, true)]);
-    let texts = ways.map(|(format, positional)| {
-        (writer(positional).examples(&shown[..shown.len() - 1], format), format, positional)
-    });
-    let (old, format, positional) =
-        texts.filter(|(text, ..)| prompt.contains(text)).min_by_key(|(text, ..)| std::cmp::Reverse(text.len()))?;
-    (suits(format, shown) && (!positional || allows_positional(function, signature, shown, format)))
-        .then(|| prompt.replacen(&old, &writer(positional).examples(shown, format), 1))
+    let earlier = &shown[..shown.len() - 1];
+    let (notation, old) = Notation::find(prompt, &program.function_name, earlier, std::slice::from_ref(wording))?;
+    let Notation { writer, format } = &notation;
+    (suits(format, shown) && (!writer.positional || allows_positional(function, &program.signature, shown, format)))
+        .then(|| prompt.replacen(&old, &notation.write(shown), 1))
+}
+
+/// How a prompt writes its examples.
+pub(crate) struct Notation<'a> {
+    writer: ExampleWriter<'a>,
+    format: &'a ExampleFormat,
+}
+
+impl<'a> Notation<'a> {
+    /// Writes the examples in every notation. Returns the one with the longest text that the prompt contains, and that text.
+    pub fn find(
+        prompt: &str,
+        function_name: &'a str,
+        shown: &[&ExecutedExample],
+        wordings: &'a [Wording],
+    ) -> Option<(Self, String)> {
+        let mut found = Vec::new();
+        for Wording { formats, quoting, .. } in wordings {
+            for (format, positional) in formats.iter().flat_map(|format| [(format, false), (format, true)]) {
+                let notation = Self { writer: ExampleWriter { function_name, positional, quoting: *quoting }, format };
+                let text = notation.write(shown);
+                if prompt.contains(&text) {
+                    found.push((notation, text));
+                }
+            }
+        }
+        found.into_iter().min_by_key(|(_, text)| std::cmp::Reverse(text.len()))
+    }
+
+    pub fn write(&self, shown: &[&ExecutedExample]) -> String {
+        self.writer.examples(shown, self.format)
+    }
 }
 
 /// Shows the program and asks about one call: for its output, or for an input.

@@ -1,52 +1,72 @@
-"""Prints the figures of ``scores.json``, and draws its curves."""
+"""Prints the results of a trial."""
 
 from __future__ import annotations
 
-from pathlib import Path
+from .measures import MIN_FUNCTIONS
+from .stored import Row
 
-from matplotlib.figure import Figure
+LEGEND = """In brackets are 95% intervals. Bits are per byte of the true function, so fewer are better.
+"Saved by outputs" is how many more it takes after shuffled outputs. It is 0 for a model that ignores the rule.
+A difference may be chance if its interval contains 0, or if p is above 0.05.
+An "unfinished" answer has not closed its block of code, usually for lack of tokens. It is scored as far as it goes."""
+TOO_FEW = f"With fewer than {MIN_FUNCTIONS} functions, bits have no intervals. Draw no conclusion from them."
 
-from .data import SETS, Row
 
-LINES = {"sft": ("model", "tab:blue"), "control": ("control", "tab:gray")}
+def number(value: float, form: str) -> str:
+    """A value that is rounded to 0 has no sign."""
+    zero = format(0, form)
+    if format(abs(value), form) == zero:
+        return zero.removeprefix("+")
+    return format(value, form)
 
 
-def with_interval(share: float, low: float, high: float) -> str:
-    return f"{share:.0%} ({low:.0%} to {high:.0%})"
+def cell(estimate: Row, form: str) -> str:
+    if estimate["mean"] is None:
+        return "unknown"
+    if estimate["low"] is None:
+        return number(estimate["mean"], form)
+    mean, low, high = (number(estimate[name], form) for name in ("mean", "low", "high"))
+    return f"{mean} ({low} to {high})"
+
+
+def share(score: Row) -> Row:
+    return {**score, "mean": score["share"]}
+
+
+def aligned(rows: list[list[str]]) -> str:
+    widths = [max(map(len, column)) for column in zip(*rows)]
+    return "\n".join("   ".join(map(str.ljust, row, widths)).rstrip() for row in rows)
+
+
+def has_too_few(own: Row) -> bool:
+    return any(it["bits_per_byte"]["true"]["functions"] < MIN_FUNCTIONS for it in own["scores"].values())
 
 
 def table(results: Row) -> str:
-    lines = [f"{'solved':10}" + "".join(f"{name:>22}" for name in SETS)]
-    for stage, scores in results["scores"].items():
-        cells = [with_interval(it["share"], it["low"], it["high"]) for it in map(scores["sets"].get, SETS)]
-        lines.append(f"{stage:10}" + "".join(f"{cell:>22}" for cell in cells))
-    lines.append("")
-    for name, it in results["groups"].items():
-        lines.append(f"groups with mixed rewards, {name}: {it['mixed']:.0%} of {it['groups']}")
-    for when, it in results["test_set"].items():
-        share = with_interval(it["share"], it["low"], it["high"])
-        lines.append(f"test set {when} training: {it['solved']} of {it['tasks']}, {share}")
+    parts = []
+    for name, own in results["sets"].items():
+        rows = [[name, "solved", "", "bits", "saved by outputs", "unfinished"]]
+        for label, it in own["scores"].items():
+            solved, bits = [cell(share(it), ".1%"), f"{it['solved']} of {it['tasks']}"], it["bits_per_byte"]
+            rows.append([label, *solved, cell(bits["true"], ".3f"), cell(bits["saved"], ".4f"), str(it["unfinished"])])
+        for it in own["differences"]:
+            label = f"{it['of']} minus {it['minus'].partition(', seed')[0]}"
+            solved, bits = [cell(it["solved"], "+.1%"), f"p = {it['solved']['p']:.2g}"], it["bits_per_byte"]
+            rows.append([label, *solved, cell(bits["true"], "+.4f"), cell(bits["saved"], "+.4f"), ""])
+        parts.append(aligned(rows))
+        if has_too_few(own):
+            parts.append(TOO_FEW)
+    for name, it in results.get("groups", {}).items():
+        parts.append(f"groups with mixed rewards, {name}: {it['mixed']:.0%} of {it['groups']}")
+    return "\n\n".join([*parts, LEGEND])
+
+
+def of_older_release(saved: Row) -> str:
+    """The figures of a trial on built-in tasks, as formats 1 and 2 have them."""
+    lines = []
+    for stage, it in saved["scores"].items():
+        lines.append(f"{stage}: {it['solved']} of {it['tasks']} held-out tasks solved, loss {it['loss']:.3f}")
+        lines += [f"  {name}: {cell(share(own), '.0%')}" for name, own in it.get("sets", {}).items()]
+    for when, it in saved.get("test_set", {}).items():
+        lines.append(f"test set {when} training: {it['solved']} of {it['tasks']}")
     return "\n".join(lines)
-
-
-def plot(results: Row, file: Path) -> None:
-    scores, end = results["scores"], results["samples"]
-    figure = Figure(figsize=(11, 3.6), layout="constrained")
-    panels = figure.subplots(1, len(SETS), sharey=True)
-    for panel, (name, title) in zip(panels, SETS.items()):
-        for stage, inner in results["curves"].items():
-            points = [{"samples": 0, **scores["before"]}, *inner, {"samples": end, **scores[stage]}]
-            places, (label, colour) = [it["samples"] for it in points], LINES[stage]
-            share, low, high = ([100 * it["sets"][name][key] for it in points] for key in ("share", "low", "high"))
-            panel.plot(places, share, marker="o", color=colour, label=label)
-            panel.fill_between(places, low, high, color=colour, alpha=0.15, linewidth=0)
-        if "grpo" in scores:
-            share, low, high = (100 * scores["grpo"]["sets"][name][key] for key in ("share", "low", "high"))
-            errors = [[max(0, share - low)], [max(0, high - share)]]
-            panel.errorbar(1.08 * end, share, errors, fmt="D", color="tab:orange", label="model after GRPO")
-        panel.set(title=title, xlabel="samples of fine-tuning", ylim=(0, 100))
-        panel.spines[["top", "right"]].set_visible(False)
-    panels[0].set_ylabel("tasks solved, % (95% interval)")
-    if results["curves"] or "grpo" in scores:
-        panels[1].legend(loc="upper left", frameon=False)
-    figure.savefig(file, dpi=110)

@@ -7,16 +7,17 @@ import subprocess
 from pathlib import Path
 
 from .._program import environment, program
-from .data import Row
+from .stored import Row
 
 
 class Failure(RuntimeError):
     """An error whose message says all that the user needs."""
 
 
-def call(command: str, *flags: str) -> str:
+def call(command: str, *flags: str, stdin: str = "") -> str:
     """Returns what the command prints."""
-    done = subprocess.run([program(), command, *flags], env=environment(), check=False, capture_output=True, text=True)
+    arguments = [program(), command, *flags]
+    done = subprocess.run(arguments, input=stdin, env=environment(), check=False, capture_output=True, encoding="utf-8")
     if done.returncode:
         raise Failure(f"`case2code {command}` has failed; the same command tries again\n{done.stderr}")
     return done.stdout
@@ -27,8 +28,10 @@ def write_rows(file: Path, rows: list[Row]) -> Path:
     return file
 
 
-def evaluate(data: Path, tasks: list[Row], answers: list[str], folder: Path) -> Row:
-    """Lets ``case2code eval`` score one answer to each task of a file. It writes its report to the folder."""
+def evaluate(tasks: list[Row], answers: list[str], folder: Path) -> Row:
+    """Lets ``case2code eval`` score one answer to each task. It writes its report to the folder."""
+    folder.parent.mkdir(exist_ok=True)
+    data = write_rows(folder.with_suffix(".tasks.jsonl"), tasks)
     rows = [{"id": task["id"], "completions": [text]} for task, text in zip(tasks, answers)]
     flags = [f"--data={data}", f"--completions={write_rows(folder.with_suffix('.jsonl'), rows)}", f"--out={folder}"]
     call("eval", *flags)

@@ -9,6 +9,8 @@ from collections.abc import Callable
 from pathlib import Path
 from typing import Any
 
+Row = dict[str, Any]
+
 
 def save(file: Path, value: object) -> None:
     unfinished = file.with_suffix(".unfinished")

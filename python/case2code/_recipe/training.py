@@ -8,45 +8,43 @@ from typing import Any
 
 import torch
 from datasets import Dataset
-from transformers import AutoModelForCausalLM, AutoTokenizer, PrinterCallback, TrainerCallback
+from transformers import PrinterCallback, TrainerCallback
 from trl import GRPOConfig, GRPOTrainer, SFTConfig, SFTTrainer
 
-from .data import Row, UnreservedTasks
+from .builtin_tasks import GROUP, UnreservedTasks
+from .network import HAS_GPU, has_bf16
+from .network import load as load
+from .stored import Row
 
-HAS_GPU = torch.cuda.is_available()
 # A learning rate is this factor times the standard deviation of the weights, which differs between models.
 SFT_RATE, GRPO_RATE = 7e-4, 1e-4
-# The answers to one task in GRPO.
-GROUP = 4
+# An adapter begins at 0 and has a low rank, so it needs larger steps.
+LORA_FACTOR = 10
+# The steps of fine-tuning between two checkpoints.
+SAVE_STEPS = 20
 # transformers 5.23 has renamed this setting.
 CHECKPOINTING = next(it for it in ("activation_checkpointing", "gradient_checkpointing") if hasattr(SFTConfig, it))
-COMMON = {
-    "use_cpu": not HAS_GPU,
-    "bf16": HAS_GPU and torch.cuda.is_bf16_supported(),
-    CHECKPOINTING: HAS_GPU,
-    "optim": "adamw_torch_fused",
-    "adam_beta2": 0.98,
-    "save_total_limit": 1,
-    "logging_steps": 1,
-    "report_to": "none",
-    "disable_tqdm": True,
-}
 
 
-def load(name: str) -> tuple[Any, Any]:
-    """A model and its tokenizer. Its lower half stays as it is, which saves a third of the time."""
-    model = AutoModelForCausalLM.from_pretrained(name, dtype=torch.float32)
-    layers = getattr(model.get_decoder(), "layers", [])
-    for part in [model.get_input_embeddings(), *layers[: len(layers) // 2]]:
-        part.requires_grad_(False)
-    tokenizer = AutoTokenizer.from_pretrained(name)
-    tokenizer.pad_token = tokenizer.pad_token or tokenizer.eos_token
-    return model.to("cuda" if HAS_GPU else "cpu"), tokenizer
+def common_settings(model: Any) -> Row:
+    return {
+        "use_cpu": not HAS_GPU,
+        "bf16": has_bf16() if HAS_GPU else model.dtype == torch.bfloat16,
+        CHECKPOINTING: HAS_GPU,
+        "optim": "adamw_torch_fused",
+        "adam_beta2": 0.98,
+        "save_total_limit": 1,
+        "logging_steps": 1,
+        "report_to": "none",
+        "disable_tqdm": True,
+    }
 
 
-def typical_weight(model: Any) -> float:
-    spreads = [it.detach().std() for it in model.parameters() if it.requires_grad and it.dim() == 2]
-    return float(torch.stack(spreads).median())
+def rate_for(model: Any, factor: float) -> float:
+    adapted = [it for name, it in model.named_parameters() if name.endswith("base_layer.weight")]
+    weights = adapted or [it for it in model.parameters() if it.requires_grad and it.dim() == 2]
+    spread = float(torch.stack([it.detach().float().std() for it in weights]).median())
+    return factor * spread * (LORA_FACTOR if adapted else 1)
 
 
 class AfterStep(TrainerCallback):  # type: ignore[misc]
@@ -70,23 +68,24 @@ def train(trainer: Any, folder: Path, after_step: Callable[[int, Row], None]) ->
     return [it for it in trainer.state.log_history if "loss" in it]
 
 
-def schedule(model: Any, rows: int, batch: int, rate: float | None = None) -> Row:
-    """The settings of a fine-tuning on so many rows."""
-    steps = rows // batch
-    return {
-        "num_train_epochs": 1,
-        "per_device_train_batch_size": batch,
-        "learning_rate": rate or SFT_RATE * typical_weight(model),
-        "warmup_steps": min(10, steps // 2),
-        "lr_scheduler_type": "warmup_stable_decay",
-        "lr_scheduler_kwargs": {"num_decay_steps": steps // 2, "decay_type": "linear"},
-        "save_steps": 50,
-        **COMMON,
-    }
-
-
-def fine_tuner(model: Any, tokenizer: Any, rows: list[Row], folder: Path, batch: int) -> Any:
-    settings = SFTConfig(str(folder), max_length=None, padding_free=not HAS_GPU, **schedule(model, len(rows), batch))
+def fine_tuner(
+    model: Any, tokenizer: Any, rows: list[Row], folder: Path, batch: int, rate: float | None = None, seed: int = 0
+) -> Any:
+    steps = len(rows) // batch
+    settings = SFTConfig(
+        str(folder),
+        seed=seed,
+        num_train_epochs=1,
+        per_device_train_batch_size=batch,
+        max_length=None,
+        padding_free=not HAS_GPU,
+        learning_rate=rate or rate_for(model, SFT_RATE),
+        warmup_steps=min(10, steps // 2),
+        lr_scheduler_type="warmup_stable_decay",
+        lr_scheduler_kwargs={"num_decay_steps": steps // 2, "decay_type": "linear"},
+        save_steps=SAVE_STEPS,
+        **common_settings(model),
+    )
     return SFTTrainer(model, settings, train_dataset=Dataset.from_list(rows), processing_class=tokenizer)
 
 
@@ -99,9 +98,10 @@ def reinforcer(model: Any, tasks: UnreservedTasks, folder: Path, steps: int, bat
         per_device_train_batch_size=group,
         gradient_accumulation_steps=batch // group,
         max_completion_length=max_tokens,
-        learning_rate=GRPO_RATE * typical_weight(model),
+        learning_rate=rate_for(model, GRPO_RATE),
+        chat_template_kwargs={"enable_thinking": False},
         warmup_steps=min(2, steps // 2),
         save_steps=5,
-        **COMMON,
+        **common_settings(model),
     )
     return GRPOTrainer(model, tasks.reward, settings, train_dataset=tasks.dataset, processing_class=tasks.tokenizer)

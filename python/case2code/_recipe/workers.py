@@ -8,6 +8,9 @@ import signal
 import threading
 from collections.abc import Callable, Sequence
 from concurrent.futures import ProcessPoolExecutor, as_completed
+from concurrent.futures.process import BrokenProcessPool
+
+from .scorer import Failure
 
 
 def end_with_parent() -> None:
@@ -20,10 +23,14 @@ def end_with_parent() -> None:
     threading.Thread(target=watch, daemon=True).start()
 
 
-def run(jobs: Sequence[Callable[[], object]], has_gpu: bool) -> None:
-    """On a CPU, two jobs run side by side. That is a quarter quicker than giving all cores to one."""
+def count(has_gpu: bool, is_large: bool) -> int:
+    """On a CPU, two small models run side by side. That is a quarter quicker than giving all cores to one."""
+    return 1 if has_gpu or is_large else min(2, len(os.sched_getaffinity(0)))
+
+
+def run(jobs: Sequence[Callable[[], object]], has_gpu: bool, is_large: bool = False) -> None:
     cores = len(os.sched_getaffinity(0))
-    workers = 1 if has_gpu else min(2, cores)
+    workers = count(has_gpu, is_large)
     if has_gpu:
         # TRL refuses a single process that sees several GPUs.
         os.environ["CUDA_VISIBLE_DEVICES"] = os.environ.get("CUDA_VISIBLE_DEVICES", "0").split(",")[0]
@@ -34,6 +41,8 @@ def run(jobs: Sequence[Callable[[], object]], has_gpu: bool) -> None:
         try:
             for future in as_completed([pool.submit(job) for job in jobs]):
                 future.result()
+        except BrokenProcessPool:
+            raise Failure("a process was killed, probably for lack of memory; the same command goes on") from None
         except BaseException:
             for worker in multiprocessing.active_children():
                 worker.terminate()

@@ -10,7 +10,7 @@ use crate::{Module, literals::Literal, with_module};
 const MAX_DEFAULT_BYTES: usize = 100;
 
 /// The header of a function.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Signature {
     /// `def name(a, b=1) -> int:`, as one line without comments. Defaults that are constants of the module are values.
     pub text: String,

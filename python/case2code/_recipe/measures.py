@@ -7,8 +7,8 @@ import math
 import statistics
 from pathlib import Path
 
-from .._recipe.data import Row
-from .._recipe.scorer import call
+from .scorer import call
+from .stored import Row
 
 # With fewer functions, the normal approximation gives too narrow an interval.
 MIN_FUNCTIONS = 30
@@ -28,6 +28,12 @@ def estimate(values: list[tuple[str, float]]) -> Row:
         mean, margin = result["mean"], NORMAL.inv_cdf(0.975) * error
         result.update(low=mean - margin, high=mean + margin, p=2 * NORMAL.cdf(-abs(mean) / error))
     return result
+
+
+def with_bits(tasks: list[Row], attempts: list[Row]) -> list[Row]:
+    """The attempts at tasks that have code and a control, each with its ``function``."""
+    pairs = zip(tasks, attempts)
+    return [{**it, "function": task["function"]} for task, it in pairs if task["code"] and task["control_prompt"]]
 
 
 def bits(tasks: list[Row]) -> Row:

@@ -1,18 +1,17 @@
-"""Chooses the tasks to train on, and those to score on."""
+"""Chooses the built-in tasks to train on, and those to score on."""
 
 from __future__ import annotations
 
-import json
 import random
 from collections.abc import Iterator
 from itertools import count, islice
-from pathlib import Path
 from typing import Any
 
 from .._tasks import tasks
 from ..adaptive import LENGTH, AdaptiveTasks
+from .chat import conversation
+from .stored import Row
 
-Row = dict[str, Any]
 # The sets that a model is scored on. Their prompts list no rules.
 SETS = {
     "seen": "One rule: seen variants, new calls",
@@ -27,8 +26,10 @@ MIXTURE: list[tuple[float, Row]] = [
     (0.04, {"rules": 1}),
     (0.04, {"rules": 2}),
 ]
-# These seeds differ from those of the scored tasks (0) and of fine-tuning (below 5,000), so they give other calls.
-SPARE_SEED, UNIFORM_SEED = 9_000, 10_000
+# This seed differs from those of the scored tasks (0) and of fine-tuning (below 5,000), so it gives other calls.
+UNIFORM_SEED = 10_000
+# The answers to one task in GRPO.
+GROUP = 4
 
 
 def scored_sets(size: int) -> dict[str, list[Row]]:
@@ -64,25 +65,14 @@ def endless(options: Row, first_seed: int) -> Iterator[Row]:
 
 
 def lessons(size: int, reserved: Reserved) -> list[Row]:
-    """Prompts with their answers. ``control_prompt`` has the examples of another variant of the function."""
+    """So many samples for fine-tuning."""
     rng = random.Random(0)
     kinds = rng.choices(range(len(MIXTURE)), [share for share, _ in MIXTURE], k=size)
     rows: list[Row] = []
     for kind, (_, options) in enumerate(MIXTURE):
         allowed = (row for row in endless(options, 1 + 1000 * kind) if row not in reserved)
         rows += islice(allowed, kinds.count(kind))
-    by_function: dict[str, list[Row]] = {}
-    # With few lessons, a function may lack a second variant.
-    spare = [task.row for task in tasks(size="small", rules=1, hide_rules=True, seed=SPARE_SEED)]
-    for row in rows + spare:
-        by_function.setdefault(row["family"], []).append(row)
-    result = []
-    for row in rows:
-        other = rng.choice([it for it in by_function[row["family"]] if it["id"] != row["id"]])
-        # The examples are the last paragraph of a prompt.
-        control = row["prompt"].rpartition("\n\n")[0] + "\n\n" + other["prompt"].rpartition("\n\n")[2]
-        result.append({"prompt": row["prompt"], "control_prompt": control, "completion": row["completion"]})
-    return result
+    return rows
 
 
 def uniform_tasks(size: int) -> list[Row]:
@@ -90,30 +80,6 @@ def uniform_tasks(size: int) -> list[Row]:
     kinds = [{"rules": rules, "hide_rules": hidden} for rules in (1, 2, 3) for hidden in (False, True)]
     streams = [endless(options, UNIFORM_SEED + at) for at, options in enumerate(kinds)]
     return [next(streams[at % len(streams)]) for at in range(size)]
-
-
-def read_test_set(file: Path) -> list[Row]:
-    """Raises ``OSError``, or ``ValueError`` if the file is no test set."""
-    columns = ("id", "prompt", "example_outputs")
-    try:
-        rows = [json.loads(line) for line in file.read_text(encoding="utf-8-sig").splitlines() if line.strip()]
-    except ValueError:
-        rows = []
-    if not rows or not all(isinstance(row, dict) and row.keys() >= set(columns) for row in rows):
-        form = f"JSON Lines with the columns {', '.join(columns)} and others, as `case2code make-test` writes them"
-        raise ValueError(f"{file} is no test set. That is {form}")
-    return rows
-
-
-def conversation(prompt: str, tokenizer: Any) -> list[Row]:
-    """Some chat templates add a system prompt, unless there is one. It would be a fifth of a task's tokens."""
-    question = [{"role": "user", "content": prompt.rstrip()}]
-    with_system = [{"role": "system", "content": ""}, *question]
-    try:
-        usual, other = (tokenizer.apply_chat_template(it, tokenize=False) for it in (question, with_system))
-    except Exception:  # some templates refuse a system prompt, each with its own error
-        return question
-    return with_system if len(other) < len(usual) else question
 
 
 class UnreservedTasks(AdaptiveTasks):

@@ -11,17 +11,22 @@ from collections import Counter
 from collections.abc import Callable, Iterable, Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass
-from itertools import cycle, zip_longest
+from itertools import cycle, islice, zip_longest
 from pathlib import Path
 
-from .._recipe.data import Row
-from .._recipe.scorer import Failure, call
-from . import control, notation
+from . import control
+from .scorer import Failure, call, write_rows
+from .stored import Row
 
 # The shares of the samples that are held out, if the sizes of the repositories allow it.
 MIN_HELD_OUT, MAX_HELD_OUT = 0.1, 0.35
 # The most samples of a dataset that are kept in memory.
 MAX_POOL = 500_000
+CONTROLS_AT_ONCE = 10_000
+# What twins are recognised by.
+TWIN_COLUMNS = ("function_name", "code", "behaviour", "family")
+# These plain names say nothing: a missing one, and those of `--names mask`.
+MASKED_NAMES = {"", "func", "target", "mystery", "unnamedfunction"}
 CODE_BLOCK = re.compile(r"^(`{3,})python\n(.*)\n\1$", re.MULTILINE | re.DOTALL)
 
 
@@ -55,10 +60,6 @@ class Selection:
             with file.open(encoding="utf-8") as lines:
                 yield from map(json.loads, lines)
 
-    def excluded(self) -> int:
-        counts = json.loads((self.folder / "run.json").read_text())["counts"]
-        return int(counts["items"] - counts["samples"])
-
 
 @contextmanager
 def opened(data: Path, work: Path, *flags: str) -> Iterator[Selection]:
@@ -89,15 +90,7 @@ def group(row: Row, unit: str) -> str:
 
 
 def plain_name(row: Row) -> str:
-    return str(row["function_name"]).lower().replace("_", "")
-
-
-def shown_examples(row: Row) -> list[Row]:
-    """The columns of ``--format reference`` do not say which they are, but its prompts do."""
-    try:
-        return [row["examples"][at] for at in row["shown"]] or notation.shown_examples(row)
-    except ValueError:
-        return []
+    return str(row.get("function_name") or "").lower().replace("_", "")
 
 
 def code_of(completion: str) -> str:
@@ -107,11 +100,12 @@ def code_of(completion: str) -> str:
 
 @dataclass
 class Limits:
-    """The longest prompt and the longest answer, in tokens."""
+    """The longest prompt and the longest answer, in tokens. ``wording`` is the file of ``--wording``."""
 
     count: Callable[[str], int]
     prompt: int
     answer: int
+    wording: Path | None = None
 
     def short(self, rows: Iterable[Row], left_out: Counter[str]) -> Iterator[Row]:
         """The samples within the limits, with their ``tokens``. The others are counted by their reason."""
@@ -128,11 +122,15 @@ class Limits:
 
     def usable(self, rows: Iterable[Row], left_out: Counter[str]) -> Iterator[Row]:
         """The same, with a ``control_prompt``."""
-        for row in self.short(rows, left_out):
-            if shuffled := control.shuffled(row["prompt"], shown_examples(row)):
-                yield {**row, "control_prompt": shuffled}
-            else:
-                left_out["outputs not found in the prompt"] += 1
+        short = self.short(rows, left_out)
+        while block := list(islice(short, CONTROLS_AT_ONCE)):
+            for row, pair in zip(block, control.pairs(block, self.wording)):
+                if pair is None:
+                    left_out["examples that cannot be read"] += 1
+                elif pair["prompt"] == row["prompt"]:
+                    yield {**row, **pair}
+                else:
+                    yield from self.short([{**row, **pair, "is_reworded": True}], left_out)
 
 
 def reasons(left_out: dict[str, int]) -> str:
@@ -173,21 +171,19 @@ def hold_out(dataset: Selection, limits: Limits, tasks: int) -> Row:
 
 def pool(rows: Selection, held_out: Row, limits: Limits) -> Row:
     """The samples that may be trained on, and the counts of the others."""
-    left_out = Counter({"scored functions and their twins": rows.excluded()})
+    left_out: Counter[str] = Counter()
     groups = set(held_out["groups"])
-    # Many repositories solve the same exercise, in other words but under the same name.
-    names = {plain_name(row) for row in held_out["rows"]}
+    # A further dataset may not say where its functions come from.
+    scored = {row["id"] for row in held_out["rows"]}
 
     def allowed() -> Iterator[Row]:
         for row in rows:
-            if group(row, held_out["unit"]) in groups:
+            if group(row, held_out["unit"]) in groups or (not meta(row) and row["id"] in scored):
                 left_out["held out"] += 1
-            elif plain_name(row) in names:
-                left_out["named like a scored function"] += 1
             else:
                 yield row
 
-    columns = ("id", "family", "prompt", "control_prompt", "completion", "tokens")
+    columns = ("id", "prompt", "control_prompt", "completion", "tokens", "is_reworded", *TWIN_COLUMNS)
     slim = ({name: row.get(name) for name in columns} for row in limits.usable(allowed(), left_out))
     kept = heapq.nsmallest(MAX_POOL, slim, key=lambda it: digest(it["id"]))
     if not kept:
@@ -204,3 +200,13 @@ def lessons(rows: list[Row], tokens: int, seed: int) -> list[Row]:
         chosen.append(row)
         tokens -= row["tokens"]
     return chosen
+
+
+def without_twin(scored: list[Row], learnt: list[Row], work: Path) -> set[str]:
+    """The ids of the scored samples that share neither code, behaviour nor name with a learnt one."""
+    # Many repositories solve the same exercise, in other words but under the same name.
+    names = {plain_name(row) for row in learnt} - MASKED_NAMES
+    with tempfile.TemporaryDirectory(dir=work) as folder:
+        excluded = write_rows(Path(folder, "learnt.jsonl"), learnt)
+        with opened(write_rows(Path(folder, "scored.jsonl"), scored), work, f"--exclude={excluded}") as rest:
+            return {row["id"] for row in rest if plain_name(row) not in names}

@@ -9,11 +9,12 @@ from pathlib import Path
 
 import case2code
 import tomllib
-from case2code._experiment import control, exams, measures, notation, samples
-from case2code._experiment.steps import Experiment
+from case2code._recipe import control, exams, forecast, measures, report, samples
+from case2code._recipe.on_data import DataTrial
 from case2code._recipe.scorer import Failure
 
 PROMPTS = Path(__file__).parents[2] / "prompts"
+TERSE = PROMPTS / "samples-terse.toml"
 FAST = {"writer": "builtin", "mutants": 0, "format": "jsonl"}
 RESULTS = [
     "n * 3 + 1", "n % 7", "n * n - n", "[n, -n]", "str(n)[::-1]", "n // 3 - 2",
@@ -36,32 +37,49 @@ class Control(unittest.TestCase):
         for n, (argument, outcome) in enumerate(zip(self.ARGUMENTS, outcomes), 1):
             template, given = form["raises" if "Error" in outcome else "returns"], keyword + argument
             lines.append(template.format(n=n, call=f"f({given})", input=given, output=outcome, error=outcome))
-        return "LIMIT = 1 + 1\n\n" + form.get("between", "\n").join(lines) + "\n\nWrite `f`.\n"
+        text = form.get("between", "\n").join(lines)
+        if form.get("fenced"):
+            text = f"```python\n{text}\n```"
+        return f"LIMIT = 1 + 1\n\n{form.get('note', '')}\n{text}\n\nWrite `f`.\n"
+
+    def pair(self, prompt, examples, wording=None):
+        row = {"prompt": prompt, "function_name": "f", "code": "def f(n): ...", "examples": examples}
+        return control.pairs([{**row, "shown": range(len(examples))}], wording)[0]
 
     def test_a_control_is_the_same_format_with_the_outcomes_in_another_order(self):
         examples = list(map(example, self.ARGUMENTS, self.OUTCOMES))
         _, *other_orders = permutations(self.OUTCOMES)
         for form in tomllib.loads((PROMPTS / "samples.toml").read_text())["formats"]:
             for keyword in ("", "n="):
-                shuffled = control.shuffled(self.prompt(form, self.OUTCOMES, keyword), examples)
+                shuffled = self.pair(self.prompt(form, self.OUTCOMES, keyword), examples)["control_prompt"]
                 self.assertIn(shuffled, {self.prompt(form, order, keyword) for order in other_orders}, form)
 
     def test_outputs_are_found_as_a_prompt_writes_them(self):
         lines, outputs = "f(1) -> {}\nf(2) -> {}", ["{'a', 'b'}", "[float('inf')]"]
-        examples = [example(1, "{'b', 'a'}"), example(2, "[inf]")]
-        self.assertEqual(control.shuffled(lines.format(*outputs), examples), lines.format(*outputs[::-1]))
-        self.assertEqual(control.shuffled(lines.format(5, 5), [example(1, "5"), example(2, "5")]), lines.format(5, 5))
+        pair = self.pair(lines.format(*outputs), [example(1, "{'b', 'a'}"), example(2, "[inf]")])
+        self.assertEqual(pair["control_prompt"], lines.format(*outputs[::-1]))
+        constant = self.pair(lines.format(5, 5), [example(1, "5"), example(2, "5")])
+        self.assertEqual(constant["control_prompt"], lines.format(5, 5))
 
-    def test_outputs_before_their_calls_give_no_control(self):
-        self.assertIsNone(control.shuffled("5 <- f(1)\n6 <- f(2)", [example(1, "5"), example(2, "6")]))
+    def test_an_own_notation_needs_its_file_or_is_worded_anew(self):
+        prompt, examples = "5 <- f(1)\n6 <- f(2)", [example(1, "5"), example(2, "6")]
+        with tempfile.TemporaryDirectory() as folder:
+            file = Path(folder, "own.toml")
+            file.write_text('formats = [{ name = "back", returns = "{output} <- {call}", raises = "{error}" }]')
+            self.assertEqual(self.pair(prompt, examples, file)["control_prompt"], "6 <- f(1)\n5 <- f(2)")
+        terse = "f(1) == {}\nf(2) == {}\ndef f(n):\nWrite it.\n"
+        expected = {"prompt": terse.format(5, 6), "control_prompt": terse.format(6, 5)}
+        self.assertEqual(self.pair(prompt, examples, TERSE), expected)
+        self.assertIsNone(self.pair(prompt, [example("<object>", "5")]))
 
     def test_a_published_item_is_shuffled_and_written_in_our_notation(self):
         lines = 'Input: dict(s="\\ud83d\\ude00"), Output: {}\nInput: dict(s=""), Output: {}\n'
         outputs = ["\"'True'\"", "\"<class 'IndexError'>: empty\""]
-        item = {"prompt": lines.format(*outputs), "func_name": "f", "code": "def f(s, n=1): ..."}
-        self.assertEqual(control.shuffled(item["prompt"], notation.shown_examples(item)), lines.format(*outputs[::-1]))
-        ours = "`def f(s, n=1):`\n\n```python\nf(s='😀')  # 'True'\nf(s='')  # raises IndexError: empty\n```"
-        self.assertIn(ours, notation.in_our_notation(item)[0])
+        item = {"id": "a", "prompt": lines.format(*outputs), "func_name": "f", "code": "def f(s, n=1): ..."}
+        own, ours = exams.of_test_set([item], samples.Limits(len, 999, 999, TERSE)).values()
+        self.assertEqual(own["tasks"][0]["control_prompt"], lines.format(*outputs[::-1]))
+        expected = "f('😀') == 'True'\nf('')  # raises IndexError: empty\ndef f(s, n=1):"
+        self.assertIn(expected, ours["tasks"][0]["prompt"])
 
     def test_a_docstring_costs_no_bits_and_makes_no_item_too_long(self):
         item = {"id": "a", "prompt": 'Input: dict(n=1), Output: "1"', "func_name": "f"}
@@ -79,6 +97,15 @@ class Measures(unittest.TestCase):
         many = measures.estimate([(str(at), at % 2 - 0.4) for at in range(100)])
         self.assertAlmostEqual(many["low"], 0.0015, places=4)
         self.assertAlmostEqual(many["p"], 0.0466, places=4)
+
+    def test_a_model_uses_outputs_only_if_the_interval_is_above_zero(self):
+        for functions, mean, words in [(100, 0.2, "model uses"), (100, 0.05, "not shown"), (10, 9, "unknown")]:
+            saved = measures.estimate([(str(at), at % 2 - 0.5 + mean) for at in range(functions)])
+            self.assertIn(words, forecast.verdict(saved))
+
+    def test_a_difference_that_is_rounded_to_zero_has_no_sign(self):
+        printed = [report.number(value, "+.3f") for value in (-0.002, -0.0002, 0.0002, 0.002)]
+        self.assertEqual(printed, ["-0.002", "0.000", "0.000", "+0.002"])
 
 
 class Stopped(Exception):
@@ -106,6 +133,9 @@ class TableLearner:
         self.lessons[folder.name.partition("-")[0]] = lessons
         return [1.0]
 
+    def seconds_per_lesson(self, lessons, work):
+        return 3600
+
     def attempts(self, model, tasks):
         if self.work("attempts", model):
             return [{"answer": self.truth[task["prompt"]], "true": 0.25, "shuffled": 1.0} for task in tasks]
@@ -127,18 +157,38 @@ class Steps(unittest.TestCase):
         with samples.opened(cls.data, cls.folder) as dataset:
             cls.rows = list(dataset)
 
-    def results(self, out, learner, **changes):
+    def trial(self, out, learner, **changes):
         options = {"model": "base", "tasks": 3, "max_prompt": 500, "max_tokens": 96, "test_set": None}
         options |= {"tokens": 2000, "rate": None, "batch": None, "seeds": 1, "data": [self.data], **changes}
-        return Experiment(Namespace(out=self.folder / out, **options), learner).results()
+        return DataTrial(Namespace(out=self.folder / out, wording=None, **options), learner)
+
+    def results(self, out, learner, **changes):
+        return self.trial(out, learner, **changes).results()
+
+    def test_the_forecast_trains_nothing_and_its_attempts_are_reused(self):
+        learner = TableLearner(self.rows)
+        trial = self.trial("forecast", learner)
+        hours = forecast.measure(trial, workers=2)["hours"]
+        self.assertEqual(learner.done, [("attempts", "base")])
+        trial.results()
+        self.assertEqual(learner.done.count(("attempts", "base")), 1)
+        self.assertEqual(hours["training"], len(learner.lessons["trained"]))
+
+    def test_masked_functions_are_twins_by_their_behaviour_alone(self):
+        first, second, third = ({**row, "function_name": "func", "behaviour": row["id"]} for row in self.rows[:3])
+        twin = {**third, "behaviour": first["behaviour"]}
+        self.assertEqual(samples.without_twin([first, second], [twin], self.folder), {second["id"]})
+        self.assertEqual(samples.without_twin([first], [twin], self.folder), set())
 
     def test_nothing_of_a_held_out_repository_is_trained_on(self):
         learner = TableLearner(self.rows)
         results = self.results("whole", learner)
         (held_out,) = results["held_out"]["groups"]
         others = [row for row in self.rows if row["meta"]["repo_name"] != held_out]
-        allowed = {(row["prompt"], row["completion"]) for row in others if row["function_name"] != "exercise"}
-        self.assertEqual(len(allowed), 6)
+        allowed = {(row["prompt"], row["completion"]) for row in others}
+        self.assertEqual(len(allowed), 9)
+        tasks = {name: own["scores"]["untrained"]["tasks"] for name, own in results["sets"].items()}
+        self.assertEqual(tasks, {"held-out": 3, "held-out-with-twin": 1, "held-out-without-twin": 2})
         self.assertEqual(set(learner.lessons["trained"]), allowed)
         for (prompt, answer), (shuffled, same) in zip(learner.lessons["trained"], learner.lessons["control"]):
             self.assertNotEqual(prompt, shuffled)

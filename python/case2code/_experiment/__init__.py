@@ -1,1 +1,0 @@
-"""What ``python -m case2code.recipe --data`` does: it measures what a dataset teaches."""
