@@ -33,7 +33,7 @@ from ._program import environment
 from ._recipe import control, exams, forecast, on_data, on_variants, report, workers
 from ._recipe.builtin_tasks import Reserved
 from ._recipe.published import read_test_set
-from ._recipe.samples import fingerprint
+from ._recipe.samples import fingerprint, wording_of
 from ._recipe.scorer import Failure, evaluate
 from ._recipe.stored import Row, save
 from ._recipe.trial import Trial
@@ -57,7 +57,7 @@ def parse_options() -> argparse.Namespace:
     add("--model", default=MODEL, help="a model with a chat template: a name on the Hub or a folder (%(default)s)")
     add("--out", required=True, type=Path, help="folder for the models, scores.json and the plot")
     add("--batch", type=int, choices=[2, 4, 8, 16, 32, 64], help="answers in a step (4; 8 with --data, 16 in GRPO)")
-    add("--max-tokens", type=int, default=96, help="longest answer (%(default)s)")
+    add("--max-tokens", type=int, default=96, help="longest answer; --data leaves out longer ones (%(default)s)")
     add("--tasks", type=int, default=132, help="most tasks to score on, in each set but the test set (%(default)s)")
     add("--test-set", type=Path, metavar="FILE", help="also score this test set (JSON Lines), before and after")
     add("--dry-run", action="store_true", help="stop after the forecast; the trial will reuse its work")
@@ -67,7 +67,7 @@ def parse_options() -> argparse.Namespace:
     add("--rate", type=float, help="learning rate, such as 1e-4 (by default it suits the model, and is printed)")
     add("--seeds", type=int, help=f"train each model so many times ({WITH_DATA['seeds']})")
     add("--max-prompt", type=int, help=f"longest prompt to train and score on, in tokens ({WITH_DATA['max_prompt']})")
-    add("--wording", type=Path, metavar="FILE", help="the file that `case2code run --wording` has got, if any")
+    add("--wording", type=Path, metavar="FILE", help="the samples' wording file (by default that of their run.json)")
     add = parser.add_argument_group("without a dataset").add_argument
     add("--sft-steps", type=int, help=f"0 leaves out fine-tuning and the control ({WITHOUT_DATA['sft_steps']})")
     add("--grpo-steps", type=int, help=f"0 leaves out GRPO ({WITHOUT_DATA['grpo_steps']})")
@@ -97,8 +97,11 @@ def parse_options() -> argparse.Namespace:
 
 def _header(file: Path, options: argparse.Namespace) -> Row:
     """The format and settings of the folder. Ends the program if it has another trial, or a finished older one."""
+    saved: Row = json.loads(file.read_text()) if file.exists() else {}
+    if options.data and (not saved or saved.get("settings", {}).get("wording")):
+        options.wording = options.wording or wording_of(options.data[0])
     settings = _settings(options)
-    saved: Row = json.loads(file.read_text()) if file.exists() else {"format": FORMAT, "settings": settings}
+    saved = saved or {"format": FORMAT, "settings": settings}
     if "format" not in saved:
         print(report.of_older_release(saved))
         print(f"Release 0.5.0 has trained {file.parent} on other tasks. To train again, choose another folder.")
@@ -116,6 +119,8 @@ def _header(file: Path, options: argparse.Namespace) -> Row:
 
 def _check_inputs(options: argparse.Namespace) -> None:
     """Finds at once what would end the trial much later."""
+    if options.data:
+        control.pairs([], options.wording)
     try:
         if options.test_set:
             read_test_set(options.test_set)
@@ -175,6 +180,7 @@ def main() -> None:
         # Only a worker loads the model. It stores what it has measured.
         workers.run([partial(forecast.measure, trial)], *machine)
         header["forecast"] = forecast.measure(trial, workers.count(*machine))
+        save(file, {**json.loads(file.read_text()), **header})
         further = "" if options.data else " GRPO and the learning curve come on top."
         print(f"\n{forecast.text(header['forecast'])}{further}\n", flush=True)
     if options.dry_run:
@@ -185,7 +191,7 @@ def main() -> None:
     plots.draw_scores(results, options.out / "scores.png")
     if not options.data:
         plots.draw_curves(results, options.out / "curve.png")
-    print(f"\n{report.table(results)}\nThe figures are in {file}. The plots and the models are beside it.")
+    print(f"\n{report.table(results)}\nThe figures are in {file}. scores.png and the models are beside it.")
 
 
 # These functions train and score on tasks of normal size. The command does not use them, but other programs may.

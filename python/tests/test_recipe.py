@@ -80,6 +80,7 @@ class Control(unittest.TestCase):
         self.assertEqual(own["tasks"][0]["control_prompt"], lines.format(*outputs[::-1]))
         expected = "f('😀') == 'True'\nf('')  # raises IndexError: empty\ndef f(s, n=1):"
         self.assertIn(expected, ours["tasks"][0]["prompt"])
+        self.assertIn(expected, ours["rows"][0]["prompt"])
 
     def test_a_docstring_costs_no_bits_and_makes_no_item_too_long(self):
         item = {"id": "a", "prompt": 'Input: dict(n=1), Output: "1"', "func_name": "f"}
@@ -208,6 +209,10 @@ class Steps(unittest.TestCase):
         self.assertEqual(results["sets"]["held-out"]["differences"][1]["minus"], f"trained on {self.data}, seed 0")
         pools = [json.loads(file.read_text()) for file in (self.folder / "compared").glob("results/pool-*.json")]
         self.assertEqual({len(it["rows"]) + sum(it["left_out"].values()) for it in pools}, {12, 2})
+
+    def test_a_run_names_its_wording(self):
+        terse = case2code.run(self.folder / "corpus.jsonl", out=self.folder / "terse", wording=TERSE, **FAST)
+        self.assertEqual([samples.wording_of(it) for it in (terse, self.data, TERSE)], [TERSE, None, None])
 
     def test_a_mistyped_path_is_not_called_an_empty_dataset(self):
         with self.assertRaisesRegex(Failure, "mistyped does not exist"):

@@ -69,7 +69,7 @@ def of_test_set(items: list[Row], limits: samples.Limits) -> dict[str, Row]:
     ours: Row = {"rows": [], "tasks": [], "left_out": left_out.copy()}
     for row, task, pair in zip(rows, tasks, control.pairs([as_sample(row) for row in rows], limits.wording)):
         if pair:
-            ours["rows"].append(row)
+            ours["rows"].append({**row, "prompt": pair["prompt"]})
             ours["tasks"].append({**task, **pair})
         else:
             ours["left_out"]["not in the published form"] += 1

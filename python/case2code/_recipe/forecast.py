@@ -33,7 +33,7 @@ def measure(trial: Trial, workers: int = 1) -> Row:
 
 def verdict(saved: Row) -> str:
     if saved["functions"] < measures.MIN_FUNCTIONS:
-        return f"It is unknown whether this model uses the outputs: that takes {measures.MIN_FUNCTIONS} functions."
+        return f"Its use of outputs is unknown. That needs --tasks from {measures.MIN_FUNCTIONS} functions."
     if saved["low"] is not None and saved["low"] > 0:
         return "This model uses the outputs, so a trial can show whether samples improve that."
     return "This model is not shown to use the outputs, so a short trial may show nothing. Try a larger --model."
@@ -48,8 +48,9 @@ def text(forecast: Row) -> str:
     gains = f"{forecast['tasks_with_gain']} of {forecast['tasks']} tasks gain"
     parts = f"{duration(hours['training'])} of fine-tuning, and {duration(hours['scoring'])} of scoring"
     lines = [
-        f"Compared with shuffled outputs, true ones save the untrained model {cell(saved, '.4f')} bits per byte.",
+        f"The untrained model's gain from true outputs over shuffled ones, in bits per byte: {cell(saved, '+.4f')}",
         f"{gains}. {verdict(saved)}",
         f"The whole trial takes about {duration(sum(hours.values()))}: {parts}.",
+        "That includes what is done already, but not the minutes for starting up and for running the answers.",
     ]
     return "\n".join(lines)

@@ -85,7 +85,8 @@ class DataTrial(Trial):
         size = f"{len(pool['rows']):,} samples with {tokens:,} tokens"
         print(f"{data}: {size} can be trained on. Left out: {samples.reasons(pool['left_out'])}")
         if reworded := sum(bool(row.get("is_reworded")) for row in pool["rows"]):
-            print(f"{data}: {reworded:,} prompts have an unknown notation, and are worded anew. --wording keeps them")
+            print(f"{data}: {reworded:,} prompts have an unknown notation, and are worded anew.")
+            print("To keep them as they are, give their --wording and another --out.")
         if tokens < self.options.tokens:
             print(f"{data}: each sample is used {self.options.tokens / tokens:.1f} times to reach --tokens")
 

@@ -6,7 +6,7 @@ from .measures import MIN_FUNCTIONS
 from .stored import Row
 
 LEGEND = """In brackets are 95% intervals. Bits are per byte of the true function, so fewer are better.
-"Saved by outputs" is how many more it takes after shuffled outputs. It is 0 for a model that ignores the rule.
+"Saved by outputs" is how many more it takes after shuffled outputs. It is near 0 for a model that ignores the rule.
 A difference may be chance if its interval contains 0, or if p is above 0.05.
 An "unfinished" answer has not closed its block of code, usually for lack of tokens. It is scored as far as it goes."""
 TOO_FEW = f"With fewer than {MIN_FUNCTIONS} functions, bits have no intervals. Draw no conclusion from them."
@@ -45,7 +45,7 @@ def has_too_few(own: Row) -> bool:
 def table(results: Row) -> str:
     parts = []
     for name, own in results["sets"].items():
-        rows = [[name, "solved", "", "bits", "saved by outputs", "unfinished"]]
+        rows = [[name, "solved", "count or p", "bits", "saved by outputs", "unfinished"]]
         for label, it in own["scores"].items():
             solved, bits = [cell(share(it), ".1%"), f"{it['solved']} of {it['tasks']}"], it["bits_per_byte"]
             rows.append([label, *solved, cell(bits["true"], ".3f"), cell(bits["saved"], ".4f"), str(it["unfinished"])])

@@ -49,6 +49,15 @@ def fingerprint(data: Path) -> str:
     return hashed.hexdigest()[:8]
 
 
+def wording_of(data: Path) -> Path | None:
+    """The file of ``--wording`` that a run has recorded, if it is still there."""
+    try:
+        file = Path(json.loads((data / "run.json").read_text())["identity"]["wording_file"])
+    except (OSError, ValueError, KeyError, TypeError):
+        return None
+    return file if file.is_file() else None
+
+
 @dataclass
 class Selection:
     """An output folder of ``case2code select``. Its training samples can be read several times."""
@@ -134,7 +143,7 @@ class Limits:
 
 
 def reasons(left_out: dict[str, int]) -> str:
-    return ", ".join(f"{count:,} {reason}" for reason, count in left_out.items() if count) or "none"
+    return ", ".join(f"{count:,} ({reason})" for reason, count in left_out.items() if count) or "none"
 
 
 def choose_groups(sizes: Counter[str], tasks: int) -> list[str]:

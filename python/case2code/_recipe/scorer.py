@@ -9,6 +9,8 @@ from pathlib import Path
 from .._program import environment, program
 from .stored import Row
 
+USAGE_ERROR = 2
+
 
 class Failure(RuntimeError):
     """An error whose message says all that the user needs."""
@@ -18,6 +20,8 @@ def call(command: str, *flags: str, stdin: str = "") -> str:
     """Returns what the command prints."""
     arguments = [program(), command, *flags]
     done = subprocess.run(arguments, input=stdin, env=environment(), check=False, capture_output=True, encoding="utf-8")
+    if done.returncode == USAGE_ERROR:
+        raise Failure(done.stderr.strip().removeprefix("error: "))
     if done.returncode:
         raise Failure(f"`case2code {command}` has failed; the same command tries again\n{done.stderr}")
     return done.stdout
