@@ -110,7 +110,9 @@ def _header(file: Path, options: argparse.Namespace) -> Row:
     if saved["format"] > FORMAT or other:
         flags = ", ".join(map(_flag, other)) or "version"
         sys.exit(f"{file.parent} was begun with another {flags} (see {file}); choose another folder")
-    if saved.get("scores") and "sets" not in saved and not options.test_set:
+    test_set = options.test_set and file.parent / "results" / f"test-set-{fingerprint(options.test_set)}-after.json"
+    has_new_test_set = test_set and not test_set.exists()
+    if saved.get("scores") and "sets" not in saved and not has_new_test_set:
         print(report.of_older_release(saved))
         print(f"An older release has finished this trial. All its figures are in {file}.")
         sys.exit(0)
