@@ -10,7 +10,7 @@ import warnings
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from pathlib import Path
-from typing import TYPE_CHECKING, Any, cast, overload
+from typing import TYPE_CHECKING, Any, SupportsIndex, cast, overload
 
 from ._answers import sendable_answer
 from ._server import Refused, post
@@ -54,7 +54,7 @@ def tasks(
     options: dict[str, Any] = {"split": split, "seed": seed, "distractors": distractors}
     options.update(size=size, hide_rules=hide_rules)
     if rules is not None:
-        bounds = (rules, rules) if isinstance(rules, int) else rules
+        bounds = (rules, rules) if isinstance(rules, SupportsIndex) else rules
         if not isinstance(bounds, (tuple, list)) or len(bounds) != 2:
             raise ValueError(f"rules must be a number or a pair such as (2, 4), not {rules!r}")
         options["rules"] = bounds
@@ -192,8 +192,10 @@ class _Source:
 
     def ask(self, indices: list[int]) -> Any:
         functions = {"name": self.name} if self.name else {"files": self.files}
+        # The options may be integers of numpy.
+        request = json.dumps({**self.options, **functions, "indices": indices}, default=operator.index)
         try:
-            response = post("/sequence", json.dumps({**self.options, **functions, "indices": indices}).encode())
+            response = post("/sequence", request.encode())
         except Refused as refusal:
             raise ValueError(refusal.reason) from None
         self.name = response.get("name")

@@ -23,6 +23,18 @@ assert len(tasks) > 50_000 and list(tasks[15:20:2])[1] == task and tasks[-1] == 
 assert pickle.loads(pickle.dumps(task)) == task and pickle.loads(pickle.dumps(tasks[17:]))[0] == task
 assert case2code.tasks(rules=(1, 3), seed=1)[17] != task
 
+
+class One:
+    """Like an integer of numpy, it is no `int`."""
+
+    def __index__(self):
+        return 1
+
+
+plain, foreign = (case2code.tasks(rules=one, seed=one, distractors=one)[0] for one in (1, One()))
+assert foreign == plain
+assert case2code.tasks(rules=(One(), 3))[17] == task
+
 small, bare = (case2code.tasks(size="small", hide_rules=it)[3] for it in (False, True))
 assert "\n- " in small.prompt and "\n- " not in bare.prompt and bare.score(small.answer) == 1
 check.assertRaisesRegex(ValueError, "hide_rules", case2code.tasks, hide_rules=True)
