@@ -122,6 +122,7 @@ def _header(file: Path, options: argparse.Namespace) -> Row:
 def _check_inputs(options: argparse.Namespace) -> None:
     """Finds at once what would end the trial much later."""
     if options.data:
+        # This fails if the wording file is invalid.
         control.pairs([], options.wording)
     try:
         if options.test_set:

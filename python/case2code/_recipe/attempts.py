@@ -53,7 +53,7 @@ class CodeExaminer:
 
     def answers(self, prompts: list[str], is_sampled: bool = False) -> list[str]:
         """The likeliest answers, or random ones as GRPO draws them."""
-        # With the penalty that some models bring along, an answer would not be the likeliest one.
+        # Some models set a repetition penalty by default, which would change the greedy answer.
         settings: Row = {"do_sample": is_sampled, "repetition_penalty": 1.0, "use_cache": True}
         settings.update(max_new_tokens=self.max_tokens, stop_strings=CLOSING, tokenizer=self.tokenizer)
         if is_sampled:

@@ -23,7 +23,8 @@ def conversation(prompt: str, tokenizer: Any) -> list[Row]:
 def around_answer(prompt: str, tokenizer: Any) -> tuple[str, str]:
     """The text before an answer, and after it.
 
-    The template's generation prompt would not do: it may open thoughts, or lack the empty ones of a finished turn.
+    It renders a finished turn. A generation prompt may differ from that: it may open ``<think>``, or lack the empty
+    ``<think></think>`` that the template puts before an answer.
     """
     messages = [*conversation(prompt, tokenizer), {"role": "assistant", "content": PLACEHOLDER}]
     before, _, after = tokenizer.apply_chat_template(messages, tokenize=False).rpartition(PLACEHOLDER)
