@@ -8,6 +8,7 @@ ln -s ../deploy deploy
 cp -r "$corpus" corpus
 upgrade() { helm upgrade fleet deploy/helm -n $namespace --reset-then-reuse-values "$@" >/dev/null; }
 in_files() { k exec fleet-files-0 -- "$@"; }
+in_model() { kubectl -n llm exec vllm -- "$@"; }
 ends_as() { # CONDITION RUN
   k wait job -l "run=$2" --for 'jsonpath={.status.conditions[0].type}' --timeout 20m
   k wait job -l "run=$2" --for "condition=$1" --timeout 2m
@@ -29,11 +30,18 @@ spec:
   containers:
     - name: vllm
       image: debian:trixie-slim
-      command: [/llm, --listen, "0.0.0.0:8000"]
+      command: [/llm, --listen, "0.0.0.0:8000", --first, "20", --rest, /tmp/answer-all]
+      readinessProbe: {tcpSocket: {port: 8000}, periodSeconds: 1}
       volumeMounts: [{name: program, mountPath: /llm}]
   volumes: [{name: program, hostPath: {path: /usr/local/bin/builtin-llm}}]
 END
 kubectl -n llm expose pod vllm --port 8000
+kubectl -n llm wait pod/vllm --for condition=Ready --timeout 5m
+in_model touch /tmp/answer-all
+# Without that file, the model answers only for the first 20 functions that it has seen. Show it those of the first shards.
+model_address=$(kubectl -n llm get pod vllm -o 'jsonpath={.status.podIP}')
+../dist/case2code collect corpus --max-functions 20 >early.jsonl
+on-node ../dist/case2code write-inputs early.jsonl --llm-url "http://$model_address:8000/v1" >/dev/null
 
 step "the commands of the manual"
 documented "From a folder" 1 | sed 's/^images:.*/images: {tag: test}/' >values.yaml
@@ -75,6 +83,8 @@ python3 "$volume/relay.py" host "$volume" $ports &
 k create secret generic keys --from-literal={AWS_ACCESS_KEY_ID=dummy,AWS_SECRET_ACCESS_KEY=dummy,HF_TOKEN=hf_secret}
 reviewed='corpus: "hf://datasets/gated/code", volume: false, settings: {review: on, max-functions: 60, shard-size: 10}'
 upgrade -f - <<END
+# In the next step, the requests that the model holds back must leave room for the others.
+workerLlm: {settings: {concurrency: 512}}
 jobs:
   secrets: [keys]
   env: {AWS_ENDPOINT_URL: "$AWS_ENDPOINT_URL", HF_ENDPOINT: "$hub"}
@@ -98,15 +108,15 @@ download calm
 test "$(ls calm/data | wc -l)" -gt 2
 
 step "two runs at once"
+# Each part can write its first shard, but no run can end before its pods are deleted.
+in_model rm /tmp/answer-all
 upgrade -f - <<END
 runs:
-  second: {corpus: /data/corpus, out: /data/second}
+  # The model would hold back the test of --review auto, which it has failed in the first run.
+  second: {corpus: /data/corpus, out: /data/second, settings: {review: off}}
   third: {out: "s3://bucket/third", parts: 2, $reviewed}
 END
-# Without answers of the model, neither run can end before its pods are deleted.
-model=$(docker exec "$CLUSTER" pidof llm)
 soon keys_below third%2Fstages%2Foutcomes
-docker exec "$CLUSTER" kill -STOP "$model"
 
 step "metrics tell the runs apart, and KEDA's query finds their work"
 cat >prometheus.yml <<END
@@ -128,7 +138,7 @@ work_of_llm=$(helm template fleet deploy/helm -n $namespace --set keda.enabled=t
   sed -n '/name: fleet-worker-llm/,$p' | sed '1,/query:/d')
 soon holds "($work_of_llm) > 0"
 for run in second third; do soon holds "count(case2code_stage_received_total{run='$run'} > 0) == 2"; done
-holds 'case2code_llm_step_tokens_total{run="third", step="review"} unless on () case2code_llm_step_tokens_total{run="second", step="review"}'
+soon holds 'case2code_llm_step_tokens_total{run="third", step="review"} unless on () case2code_llm_step_tokens_total{run="second", step="review"}'
 kill $prometheus
 
 step "deleted pods of each kind, and more workers"
@@ -142,7 +152,7 @@ k delete pods -l run=second --wait=false
 k delete pods -l 'app in (worker-llm, worker-exec, files)' --grace-period 1 --wait=false
 k delete pod fleet-rabbitmq-0 --grace-period 1
 k delete pods -l run=third --grace-period 0 --force
-docker exec "$CLUSTER" kill -CONT "$model"
+in_model touch /tmp/answer-all
 upgrade --set workerExec.replicas=2,workerLlm.replicas=2 --wait --timeout 10m
 test "$(k get deployments -o 'jsonpath={.items[*].spec.replicas}')" = "2 2"
 ends_as Complete second
