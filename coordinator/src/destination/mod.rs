@@ -202,7 +202,7 @@ impl Destination {
         Ok(())
     }
 
-    /// Writes the report, the dataset card and `run.json` of the whole run.
+    /// Writes the report, the dataset card and `run.json` of the whole run. Parts that end together all do this.
     async fn publish(&self, remote: &Remote, run: &RunManifest, stored: Sizes) -> anyhow::Result<()> {
         let mut names: Vec<String> = stored.into_keys().collect();
         names.sort_by_key(|name| shard_of(name));
@@ -225,9 +225,9 @@ impl Destination {
         let folders: Vec<&str> = Sample::FOLDERS.iter().copied().filter(|it| !in_folders(&[it]).is_empty()).collect();
         for (name, text) in [("report.html", report), ("README.md", card::render(Some(run), &folders, &credits)?)] {
             saved_state::replace(&self.folder.join(name), text.as_bytes())?;
-            remote.put(name, text).await?;
+            remote.put_shared(name, text).await?;
         }
-        remote.put("run.json", run.to_text()).await
+        remote.put_shared("run.json", run.to_text()).await
     }
 
     async fn move_files(&self, remote: &Remote, is_wanted: impl Fn(&str) -> bool) -> Result<(), Failure> {
@@ -264,9 +264,11 @@ fn ensure_complete(run: &RunManifest, uploaded: &Sizes, stored: &Sizes) -> anyho
 }
 
 /// A file is copied into a folder as `NAME#1` or `NAME#2`, and then renamed. A killed process leaves that copy, and the
-/// store does not list it. Programs that read all of `data/` would take it for a shard.
+/// store does not list it. Programs that read all of `data/` would take it for a shard. Only copies of this part's
+/// shards are removed, because another part may be writing any other file right now.
 fn remove_unfinished_copies(folder: &Path, uploaded: &Sizes) -> anyhow::Result<()> {
-    let is_copy = |name: &&String| name.rsplit_once('#').is_some_and(|(name, _)| uploaded.contains_key(name));
+    let is_own_shard = |name: &str| shard_of(name).is_some() && uploaded.contains_key(name);
+    let is_copy = |name: &&String| name.rsplit_once('#').is_some_and(|(name, _)| is_own_shard(name));
     let names = if uploaded.is_empty() { Vec::new() } else { files(folder, "")? };
     for name in names.iter().filter(is_copy) {
         match fs::remove_file(folder.join(name)) {

@@ -91,6 +91,13 @@ impl Remote {
         Ok(())
     }
 
+    /// Like [`Self::put`], for a file that another part may replace at any time.
+    pub async fn put_shared(&self, name: &str, text: String) -> anyhow::Result<()> {
+        self.url.store.put(&self.key(name)?, text.into()).await?;
+        ensure!(self.read(name).await?.is_some(), "{name} was uploaded, but is gone; run the same command again");
+        Ok(())
+    }
+
     /// Writes a small file unless it exists. Of several processes, only one does, if the store has conditional writes.
     pub async fn put_if_absent(&self, name: &str, text: String) -> anyhow::Result<()> {
         if self.read(name).await?.is_some() {
@@ -99,7 +106,7 @@ impl Remote {
         let created = self.url.store.put_opts(&self.key(name)?, text.clone().into(), PutMode::Create.into()).await;
         match created {
             Ok(_) | Err(object_store::Error::AlreadyExists { .. }) => Ok(()),
-            Err(_) => self.put(name, text).await,
+            Err(_) => self.put_shared(name, text).await,
         }
     }
 

@@ -5,6 +5,8 @@ use std::{collections::BTreeMap, fs, path::Path};
 use anyhow::ensure;
 use runtime::saved_state::{self, Journal};
 
+use super::names::shard_of;
+
 /// The file in the work folder. Each line has the name and the size of a file.
 const FILE: &str = ".uploads.jsonl";
 /// An error names this many files.
@@ -51,7 +53,11 @@ impl<'a> Uploads<'a> {
 
 /// Fails if one of the `uploaded` files is not among the `stored` ones, or has another size.
 pub fn ensure_stored(uploaded: &Sizes, stored: &Sizes) -> anyhow::Result<()> {
-    let lost = uploaded.iter().filter(|(name, bytes)| stored.get(*name) != Some(bytes));
+    let lost = uploaded.iter().filter(|(name, bytes)| match shard_of(name) {
+        Some(_) => stored.get(*name) != Some(bytes),
+        // All parts write `stages/format.json`, and a part of another release may write another text.
+        None => !stored.contains_key(*name),
+    });
     let lost: Vec<&str> = lost.map(|(name, _)| name.as_str()).collect();
     let named = lost[..lost.len().min(NAMED_FILES)].join(", ");
     ensure!(lost.is_empty(), "{} uploaded files are gone or have another size ({named})", lost.len());

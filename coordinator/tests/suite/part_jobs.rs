@@ -81,6 +81,27 @@ fn parts_collect_first_and_then_wait_for_nobody() {
 }
 
 #[test]
+fn a_part_leaves_the_uploads_of_other_parts_alone() {
+    let temporary = tempfile::tempdir().expect("a folder");
+    let folder = temporary.path();
+    corpus(folder, 2);
+    let part = |number: u32| {
+        format!("run corpus.jsonl --shard-size 1 --writer builtin --mutants 0 --out out --parts 2 --part {number}")
+    };
+    let under_way =
+        ["out/stages/format.json#1", "out/stages/outcomes/part-00001.jsonl.zst#1"].map(|name| folder.join(name));
+    fs::create_dir_all(folder.join("out/stages/outcomes")).expect("a folder");
+    under_way.iter().for_each(|file| fs::write(file, "half").expect("a file"));
+    expect_exit(0, folder, &part(0));
+    assert!(under_way.iter().all(|file| file.exists()));
+
+    // A part of another release writes another text.
+    fs::write(folder.join("out/stages/format.json"), r#"{"schema":8}"#).expect("a file");
+    assert_eq!(status(folder)["missing"], json!([1]));
+    expect_exit(0, folder, &part(1));
+}
+
+#[test]
 fn the_usage_of_all_parts_is_added_up() {
     let scene = scene();
     let flags = "--review on --shard-size 1 --price 0,1000";
