@@ -15,12 +15,8 @@ pub fn of_item(item: &Item) -> ItemKey {
 
 /// The key of the item that has this outcome, which is JSON.
 pub fn of_outcome(record: &str) -> anyhow::Result<ItemKey> {
-    #[derive(Deserialize)]
-    struct Executed {
-        function: Function,
-    }
-    Ok(match serde_json::from_str(record) {
-        Ok(Executed { function }) => of_function(&function),
+    Ok(match Function::collected_in(record.as_bytes()) {
+        Ok(function) => of_function(&function),
         Err(_) => of_rejection(&serde_json::from_str(record)?),
     })
 }

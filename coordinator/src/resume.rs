@@ -157,20 +157,23 @@ impl Corpus {
     fn remaining_with_same_numbers(&self, shards: &Shards) -> Result<Option<Remaining>, Failure> {
         let (state, end) = (shards.state(), shards.end_index());
         let (start, mut items) = match state.first_shard {
-            0 => {
-                let written = (0..).take_while(|shard| state.written.contains(shard)).count() as u64;
-                self.items_near(end.min(written.saturating_mul(state.shard_size())))?
-            }
+            0 => self.items_near(end.min(state.first_unwritten.saturating_mul(state.shard_size())))?,
             _ => (state.first_index(), self.items(&shards.inventory(0, usize::MAX)?.items, state.first_index())?),
         };
+        // That release has stored the mended code of a function as its key, so only the id can be compared.
+        let was_run_by_0_8 = state.versions.iter().any(|version| version == "0.8.0");
         // These were in flight, so they are few.
         let mut unfinished = Vec::new();
         for shard in start / state.shard_size()..end.div_ceil(state.shard_size()) {
             let (finished, first) = (shards.keys(shard)?, shard * state.shard_size());
+            let has_mended_keys = state.written.contains(&shard) && was_run_by_0_8;
             for index in first.max(start)..end.min(first.saturating_add(state.shard_size())) {
                 let Some(item) = items.next().transpose()? else { return Ok(None) };
+                let collected = item_keys::of_item(&item);
                 match finished.get(&index) {
-                    Some(key) if *key == item_keys::of_item(&item) => {}
+                    Some(key) if *key == collected => {}
+                    Some(key)
+                        if has_mended_keys && key.is_function && collected.is_function && key.id == collected.id => {}
                     None if !state.written.contains(&shard) => unfinished.push(Ok(item)),
                     _ => return Ok(None),
                 }

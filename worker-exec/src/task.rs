@@ -89,6 +89,9 @@ impl ExecWorker {
         };
         let machine = self.machines.get(is_reviewed, seed).await.map_err(stage_error)?;
         loop {
+            if let Record::InReview(_, phase) = &record {
+                tracing::debug!(target: "review", id = record.id(), phase = phase.name(), "a phase has ended");
+            }
             let is_derivation = matches!(record, Record::Derived(_));
             let step = machine.next(record, event);
             if is_derivation {
@@ -173,7 +176,7 @@ impl Input for ExecTask {
             Self::Execute(inputs) => &inputs.function,
             Self::Derived(derivation) => &derivation.seed.function,
             Self::Switches(reply) => &reply.request.function,
-            Self::Check(reply) => &reply.executed.function,
+            Self::Check(reply) => reply.executed.collected(),
             Self::Evaluate(request) => &request.function,
         }
     }

@@ -236,7 +236,7 @@ impl Input for LlmTask {
             Self::Switches(request) => &request.function,
             Self::Derive(seed) => &seed.function,
             Self::Write(task, _) => task.function(),
-            Self::Review(request) => &request.executed.function,
+            Self::Review(request) => request.executed.collected(),
         }
     }
 }

@@ -364,7 +364,8 @@ impl Shards {
         Ok(())
     }
 
-    /// The shards that have all their outcomes, but are not written. With `--derive`, a shard waits for the one before it.
+    /// The shards that have all their outcomes, but are not written. A shard with derived or reviewed functions
+    /// waits for all earlier ones, because it may repeat a function that a model has written there.
     pub fn complete(&self) -> impl Iterator<Item = u64> {
         let is_complete = |(shard, journal): &(&u64, &ShardJournal)| {
             let outcomes = journal.items().len() as u64;
@@ -372,7 +373,7 @@ impl Shards {
         };
         let is_next = |shard: &u64| {
             let needs_earlier = self.derived.is_some() || self.open[shard].has_reviews;
-            !needs_earlier || *shard <= self.state.first_shard || self.state.written.contains(&(shard - 1))
+            !needs_earlier || *shard <= self.state.first_unwritten
         };
         self.open.iter().filter(is_complete).map(|(shard, _)| *shard).filter(is_next)
     }

@@ -44,6 +44,8 @@ pub struct RunState {
     run_closed: Option<RunClosed>,
     /// The shards whose samples are written.
     pub written: BTreeSet<u64>,
+    /// The first shard that is neither sealed nor written.
+    pub first_unwritten: u64,
     /// The counts of the written shards.
     pub total: ShardSummary,
     sealed_shards: u64,
@@ -88,6 +90,10 @@ impl RunState {
                     self.sealed_items += summary.items;
                 }
             }
+        }
+        self.first_unwritten = self.first_unwritten.max(self.first_shard);
+        while self.written.contains(&self.first_unwritten) {
+            self.first_unwritten += 1;
         }
     }
 

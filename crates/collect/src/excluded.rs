@@ -151,11 +151,12 @@ fn key_of(row: tables::Columns, is_older: bool) -> anyhow::Result<(String, Vec<u
     let program = row["code"].as_str().map(str::to_owned).or_else(joined);
     // The corpus has a mended function with its bug.
     let versions = program.as_deref().into_iter().chain(row["original_code"].as_str());
-    let keys = versions.flat_map(|version| keys_of(id, version)).collect();
-    let digests = match program {
-        // By the second digest, a seed is recognised.
-        Some(program) => {
-            program_digest(&program).into_iter().chain(python::family_of(&program, "").map(|it| hash(&it))).collect()
+    let keys = versions.clone().flat_map(|version| keys_of(id, version)).collect();
+    let digests = match &program {
+        Some(_) => {
+            // A parent of `--derive` is recognised by its family.
+            let families = versions.clone().filter_map(|version| python::family_of(version, ""));
+            versions.filter_map(program_digest).chain(families.map(|family| hash(&family))).collect()
         }
         // Its functions were never looked at, and the licence may be clear by now.
         None if row["reason"] == "license" && !is_older => vec![hash(&format!("{record}"))],

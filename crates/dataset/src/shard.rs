@@ -260,7 +260,7 @@ pub(crate) fn assemble_or_reject(
     executed: ExecutedFunction,
     assembler: &Assembler,
 ) -> Result<Vec<Sample>, Box<Rejection>> {
-    let function = executed.function.clone();
+    let function = executed.collected().clone();
     let assembled = catch_unwind(AssertUnwindSafe(|| {
         failpoint::panic_at(&function.id);
         assemble(executed, assembler)

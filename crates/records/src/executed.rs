@@ -55,6 +55,11 @@ impl ExecutedFunction {
         }
     }
 
+    /// The function that the run has numbered. For a mended function, that is its original.
+    pub fn collected(&self) -> &Function {
+        self.original.as_ref().map_or(&self.function, |original| &original.function)
+    }
+
     /// Gives a mended function up for this reason. The original takes its place, with all tokens that were spent.
     pub fn unmended(mut self, why: String) -> Self {
         let Some(mut original) = self.original.take() else { return self };

@@ -116,6 +116,17 @@ pub enum Origin {
 }
 
 impl Function {
+    /// Reads the function from the JSON of any record that contains one. For a mended function, it reads the original.
+    pub fn collected_in(record: &[u8]) -> serde_json::Result<Self> {
+        #[derive(Deserialize)]
+        struct AnyRecord {
+            function: Function,
+            original: Option<Box<AnyRecord>>,
+        }
+        let AnyRecord { function, original } = serde_json::from_slice(record)?;
+        Ok(original.map_or(function, |original| original.function))
+    }
+
     /// Whether a reviewer that finds a bug may still mend it.
     pub fn may_be_mended(&self) -> bool {
         self.is_mendable || self.lineage.as_ref().is_some_and(|lineage| !lineage.is_mended)

@@ -98,12 +98,8 @@ impl Message {
     /// Reads the function that the record is about, whatever its type. This is for rejecting a record that no
     /// stage could process.
     pub fn function(&self) -> Option<Function> {
-        #[derive(Deserialize)]
-        struct AnyRecord {
-            function: Function,
-        }
-        let any_record = || serde_json::from_slice(&self.body).map(|record: AnyRecord| record.function);
-        self.decode().or_else(|_| any_record()).ok()
+        let function = self.decode().or_else(|_| Function::collected_in(&self.body)).ok()?;
+        Some(Function { is_mendable: false, ..function })
     }
 }
 

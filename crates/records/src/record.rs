@@ -35,7 +35,7 @@ impl<T: MessageBody> MessageBody for Box<T> {
 
 /// A record about one function.
 pub trait Record: MessageBody + Clone + Send + Sync + 'static {
-    /// The function that the record is about.
+    /// The function that a rejection of the record shows.
     fn function(&self) -> &Function;
 }
 
@@ -126,7 +126,7 @@ impl Record for GeneratedInputs {
 
 impl Record for ExecutedFunction {
     fn function(&self) -> &Function {
-        &self.function
+        self.collected()
     }
 }
 

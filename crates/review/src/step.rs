@@ -9,6 +9,7 @@ use records::{
     derive::{Derivation, Seed},
     review::{Additions, Asked, PromptPlan, ReviewAnswer, ReviewRequest},
 };
+use strum::{AsRefStr, VariantNames};
 
 use crate::table::{Batch, NewCall};
 
@@ -49,7 +50,7 @@ impl Record {
 }
 
 /// What a function waits for, and what is needed to go on. Only [`Phase::Asked`] outlasts a worker's task.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, AsRefStr, VariantNames)]
 pub enum Phase {
     /// The model's answer. `None` in a message of 0.4.0 or older.
     Asked(Option<Asked>),
@@ -71,6 +72,31 @@ pub enum Phase {
     ExtendingRewrite(usize),
     /// The first results of its mended version.
     Mending,
+}
+
+impl Phase {
+    /// Its name in the log, such as `Drawing` or `Asked/Review`.
+    pub fn name(&self) -> String {
+        let detail = match self {
+            Self::Asked(Some(asked)) => asked.as_ref(),
+            Self::Refreshing(answer) | Self::Comparing(answer) => answer.as_ref(),
+            _ => return self.as_ref().to_owned(),
+        };
+        format!("{}/{detail}", self.as_ref())
+    }
+
+    /// The names of all phases. A test checks that the scripted model reaches each one.
+    pub fn all_names() -> Vec<String> {
+        let names_of = |phase: &&str| {
+            let details = match *phase {
+                "Asked" => Asked::VARIANTS,
+                "Refreshing" | "Comparing" => Answer::VARIANTS,
+                _ => return vec![(*phase).to_owned()],
+            };
+            details.iter().map(|detail| format!("{phase}/{detail}")).collect()
+        };
+        Self::VARIANTS.iter().flat_map(names_of).collect()
+    }
 }
 
 /// A generator that has not passed its checks yet.
@@ -96,7 +122,7 @@ pub struct Filling {
 }
 
 /// A model's program that is compared with the function.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, AsRefStr, VariantNames)]
 pub enum Answer {
     /// The reviewer's clean version.
     Rewrite(Box<Function>),

@@ -15,10 +15,15 @@ pub(crate) fn function_of(sample: &Sample) -> u64 {
     hash(&[sample.traits.switched_code.as_ref().unwrap_or(&sample.code)])
 }
 
-/// Like [`function_of`], but also the same for duplicates of the function.
-pub(crate) fn duplicate_key(sample: &Sample) -> u64 {
-    let function = sample.traits.switched_code.is_none().then(|| CanonicalFunction::of_program(&sample.code)).flatten();
-    function.map_or_else(|| function_of(sample), |function| short(function.duplicate_key()))
+/// Like [`function_of`], but also the same for duplicates of the function. A mended function has a second key, which is
+/// that of its original.
+pub(crate) fn duplicate_keys(sample: &Sample) -> Vec<u64> {
+    let key_of = |program: &str| Some(short(CanonicalFunction::of_program(program)?.duplicate_key()));
+    let own = sample.traits.switched_code.is_none().then(|| key_of(&sample.code)).flatten();
+    let mut keys = vec![own.unwrap_or_else(|| function_of(sample))];
+    keys.extend(sample.traits.original_code.as_deref().and_then(key_of));
+    keys.dedup();
+    keys
 }
 
 pub(crate) fn short(fingerprint: Fingerprint) -> u64 {

@@ -82,30 +82,35 @@ fn copy(
         let screen = |sample: Result<_, Failure>| {
             let (mut sample, is_for_validation) = sample?;
             pass_rates.inspect(|rates| rates.apply(&mut sample));
-            let key = (inputs.len() > 1 || settings.max_per_function.is_some()).then(|| hashes::duplicate_key(&sample));
-            Ok((screens.objection(&sample, is_for_validation, position)?, key, sample, is_for_validation))
+            let needs_keys = inputs.len() > 1 || settings.max_per_function.is_some();
+            let keys = if needs_keys { hashes::duplicate_keys(&sample) } else { Vec::new() };
+            Ok((screens.objection(&sample, is_for_validation, position)?, keys, sample, is_for_validation))
         };
         output.begin_input(input);
         parallel::for_each_in_order(
             || samples.next(),
             screen,
             |screened: Result<_, Failure>| {
-                let (objection, key, sample, is_for_validation) = screened?;
+                let (objection, keys, sample, is_for_validation) = screened?;
                 counts.items += 1;
                 if counts.items.is_multiple_of(256) {
                     progress.update(counts.items, None, format!("{} kept", counts.samples));
                 }
                 if let Some(objection) = objection {
                     counts.removed[objection.step].add(objection.is_for_empty_value);
-                } else if key.is_some_and(|key| copies.removes(key, position, &sample)) {
+                } else if keys.iter().any(|key| copies.removes(*key, position, &sample)) {
                     return Ok(());
                 } else if let Some(id) = ids.free_id(&sample) {
-                    let function = key.zip(settings.max_per_function.map(|cap| cap.get()));
-                    if function.is_some_and(|(key, cap)| per_function.get(&key) >= Some(&cap)) {
+                    let cap = settings.max_per_function.map(|cap| cap.get());
+                    if cap.is_some_and(|cap| keys.iter().any(|key| per_function.get(key) >= Some(&cap))) {
                         capped.add(false);
                     } else if limit.admits(&sample) {
-                        function.inspect(|(key, _)| *per_function.entry(*key).or_default() += 1);
-                        key.inspect(|key| copies.keep(*key, position, &sample));
+                        for key in keys {
+                            if cap.is_some() {
+                                *per_function.entry(key).or_default() += 1;
+                            }
+                            copies.keep(key, position, &sample);
+                        }
                         ids.take(&id, &sample);
                         counts.add(&sample, &id, is_for_validation);
                         output.add(sample, id, is_for_validation)?;

@@ -124,10 +124,12 @@ fn invalid(condition: &str, problem: &str) -> Failure {
     Failure::Usage(format!("--where '{condition}': {problem}"))
 }
 
-/// The position of a benchmark that has the function. Looks at the original program, and at the answer, which may be a rewrite of it.
+/// The position of a benchmark that has the function. Looks at the program, at its original if it was mended, and at the
+/// answer, which may be a rewrite.
 fn benchmark_with(sample: &Sample, benchmarks: &Benchmarks) -> Result<Option<usize>, Failure> {
     let mut programs = python::closed_python_blocks(&sample.completion);
     programs.extend([&sample.code, &sample.completion].map(String::clone));
+    programs.extend(sample.traits.original_code.clone());
     let overlaps = |module: &python::Module<'_>| {
         let functions = module.canonical_functions();
         functions.first()?;

@@ -26,12 +26,14 @@ pub(crate) struct Keys {
     is_derived: bool,
     /// The fingerprint of each function of the program. The last one is that of the sample, and the others are its helpers.
     functions: Vec<u64>,
+    /// For a mended function, the keys of the collected one. Another dataset may have that, or another fix of it.
+    original: Option<Box<Self>>,
 }
 
-const COLUMNS: [&str; 4] = ["code", "prompt", "behaviour", "family"];
+const COLUMNS: [&str; 5] = ["code", "prompt", "behaviour", "family", "original_code"];
 
 impl Keys {
-    fn new([code, prompt, behaviour, family]: [&str; 4]) -> Self {
+    fn new([code, prompt, behaviour, family, original_code]: [&str; 5]) -> Self {
         let functions = python::with_module(code, |module| module.canonical_functions()).unwrap_or_default();
         let functions = Vec::from_iter(functions.iter().map(|function| short(function.fingerprint())));
         let key = |kind, text: &str| (!text.is_empty()).then(|| hash(&[kind, text]));
@@ -42,12 +44,14 @@ impl Keys {
             family: key("family", family).or_else(|| key("family", &python::family_of(code, "")?)),
             functions,
             is_derived: !family.is_empty(),
+            original: (!original_code.is_empty()).then(|| Box::new(Self::new([original_code, "", "", "", ""]))),
         }
     }
 
     pub fn of(sample: &Sample) -> Self {
-        let Traits { behaviour, family, .. } = &sample.traits;
-        Self::new([&sample.code, &sample.prompt, behaviour, family.as_deref().unwrap_or_default()])
+        let Traits { behaviour, family, original_code, .. } = &sample.traits;
+        let [family, original_code] = [family, original_code].map(|text| text.as_deref().unwrap_or_default());
+        Self::new([&sample.code, &sample.prompt, behaviour, family, original_code])
     }
 
     /// A missing column counts as empty, because a test set may have fewer columns than a sample.
@@ -73,7 +77,7 @@ impl SampleSet {
             for row in input::rows_of(file, Some(&COLUMNS)) {
                 let (number, row) = row?;
                 let keys @ Keys { code, prompt, behaviour, .. } = Keys::of_row(&row);
-                set.add_family(&keys);
+                set.add_relatives(&keys);
                 if code.or(prompt).is_none() {
                     let place = file.path.display();
                     return Err(Failure::Usage(format!("{place}:{number}: the row has no `code` and no `prompt`")));
@@ -91,18 +95,23 @@ impl SampleSet {
             let keys = Keys::of_row(&row?.1);
             if self.has(&keys) {
                 self.keys.extend(keys.behaviour);
-                self.add_family(&keys);
+                self.add_relatives(&keys);
             }
         }
         Ok(())
     }
 
-    fn add_family(&mut self, keys: &Keys) {
+    fn add_relatives(&mut self, keys: &Keys) {
         keys.family.into_iter().for_each(|family| *self.families.entry(family).or_default() |= keys.is_derived);
+        if let Some(original) = &keys.original {
+            self.keys.extend(original.code);
+            self.add_relatives(original);
+        }
     }
 
     pub fn has(&self, keys: &Keys) -> bool {
         [keys.code, keys.prompt].iter().flatten().any(|key| self.keys.contains(key))
+            || keys.original.as_ref().is_some_and(|original| self.has(original))
     }
 
     /// A member of the same family counts too, unless both are collected functions. So does a function that has one of
@@ -112,6 +121,7 @@ impl SampleSet {
         let helpers = keys.functions.iter().rev().skip(1);
         keys.behaviour.iter().chain(helpers).any(|key| self.keys.contains(key))
             || family.is_some_and(|it| *it || keys.is_derived)
+            || keys.original.as_ref().is_some_and(|original| self.has_twin(original))
     }
 }
 

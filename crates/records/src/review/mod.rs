@@ -36,7 +36,7 @@ pub struct ReviewRequest {
 }
 
 /// The phase of a review that waits for the model, with what is needed to go on.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, strum::AsRefStr, strum::VariantNames)]
 #[serde(rename_all = "snake_case")]
 pub enum Asked {
     /// For the review itself.
