@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 
 use queue::standing::unique_id;
-use runtime::{output_folder::state_file, saved_state};
+use runtime::{failpoint, output_folder::state_file, saved_state};
 use serde::{Deserialize, Serialize};
 
 use super::planning::RunPlan;
@@ -45,6 +45,7 @@ impl Cursor {
             _ => Self { plan_id: format!("{basis}-{}", unique_id()), name: name.into(), basis, next: 0, file },
         };
         cursor.save()?;
+        failpoint::pass("cursor.opened");
         Ok(cursor)
     }
 
@@ -55,8 +56,10 @@ impl Cursor {
     pub fn advance(&mut self, next: u64) {
         if next > self.next {
             self.next = next;
+            failpoint::pass("cursor.before_write");
             // The sink reports a full disk. Without this write, a restart only publishes some functions twice.
             let _ = self.save();
+            failpoint::pass("cursor.written");
         }
     }
 }

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use llm::budget::Usage;
 use queue::standing::unique_id;
 use records::fleet::Report;
-use runtime::error::Failure;
+use runtime::{error::Failure, failpoint};
 use serde::{Deserialize, Serialize};
 use worker_llm::plan::WorkerUsage;
 
@@ -33,6 +33,7 @@ impl Ledger {
         }
         let ledger = Self { account: unique_id(), before: usage::saved(&destination.folder)?, ..Self::default() };
         ledger.save(destination).await?;
+        failpoint::pass("usage.opened");
         Ok(ledger)
     }
 

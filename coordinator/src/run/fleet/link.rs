@@ -22,7 +22,7 @@ use records::{
     fleet::{Announcement, Plan, Report},
     message::RunId,
 };
-use runtime::{error::Failure, log_throttle::LogThrottle};
+use runtime::{error::Failure, failpoint, log_throttle::LogThrottle};
 use tokio::{
     sync::watch,
     time::{sleep, timeout},
@@ -238,7 +238,9 @@ impl<'a> Link<'a> {
         let count = self.receipts.borrow().len();
         if count > 0 {
             let ledger = self.ledger.borrow().clone();
+            failpoint::pass("usage.before_write");
             ledger.save(self.destination).await?;
+            failpoint::pass("usage.written");
             let saved: Vec<_> = self.receipts.borrow_mut().drain(..count).collect();
             join_all(saved.into_iter().map(Receipt::ack)).await;
         }
@@ -254,7 +256,9 @@ impl<'a> Link<'a> {
             saved?;
             if !keeps_queues {
                 self.wait_until_unused().await;
+                failpoint::pass("queues.before_delete");
                 self.queue.delete().await?;
+                failpoint::pass("queues.deleted");
             }
             // An outcome or a report that comes again changes nothing.
             let _ = tokio::join!(self.queue.try_close(), self.stream.close());

@@ -24,7 +24,8 @@ use std::{
 use queue::rabbitmq::BrokerSettings;
 use records::message::RunOpen;
 use runtime::{
-    error::Failure, format::VERSION, manifest::Identity, print_note, shutdown::unless_stopped, telemetry::register,
+    error::Failure, failpoint, format::VERSION, manifest::Identity, print_note, shutdown::unless_stopped,
+    telemetry::register,
 };
 use serde_json::json;
 use worker_exec::plan::ExecutionPlan;
@@ -157,6 +158,7 @@ impl Coordinator<'_> {
         let result = self.process(link, &plan, &run, shards, monitor).await;
         stop.run_until_cancelled(link.catch_up()).await;
         let shards = result?;
+        failpoint::pass("shards.all_written");
         let mut adaptations = link.adaptations();
         adaptations.extend(plan.writing.grade.as_ref().and_then(Grade::failure));
         let model = identity.model.clone().unwrap_or_default();

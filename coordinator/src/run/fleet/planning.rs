@@ -5,7 +5,7 @@ use std::time::{Duration, Instant};
 
 use queue::standing::REPORT_INTERVAL;
 use records::fleet::{Plan, WorkerState};
-use runtime::{error::Failure, manifest::Identity, output_folder::state_file, saved_state};
+use runtime::{error::Failure, failpoint, manifest::Identity, output_folder::state_file, saved_state};
 use serde_json::json;
 use tokio::time::sleep;
 use worker_exec::plan::ExecutionPlan;
@@ -54,7 +54,9 @@ pub async fn fix(
     if derives && let Some(objection) = plan.writing.grade.as_ref().and_then(Grade::objection_to_deriving) {
         return Err(Failure::Usage(objection));
     }
+    failpoint::pass("plan.before_write");
     let first = destination.first_note(FILE, plan.clone()).await?;
+    failpoint::pass("plan.written");
     adopt(&mut draft, &first);
     adopt(&mut draft, &plan);
     let differences = saved_state::differences("", &json!(first), &json!(draft));

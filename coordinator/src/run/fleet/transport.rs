@@ -78,6 +78,7 @@ impl Transport {
     pub async fn keep_replacing_lost(&self, link: &Link<'_>) -> Infallible {
         let mut max_idle_time = MIN_IDLE_TIME;
         let mut last_activity = Instant::now();
+        let mut last_intact = Instant::now();
         let mut tokens = 0;
         loop {
             tokio::time::sleep(REPORT_INTERVAL / 2).await;
@@ -89,6 +90,12 @@ impl Transport {
             }
             if finished > 0 {
                 max_idle_time = MIN_IDLE_TIME;
+                last_intact = Instant::now();
+            }
+            // Standing workers declare nothing, so they would wait for ever for a queue or a binding that was deleted.
+            if last_intact.elapsed() >= MIN_IDLE_TIME {
+                let _ = self.broker.declare().await; // the consumers log an outage
+                last_intact = Instant::now();
             }
             if last_activity.elapsed() >= max_idle_time {
                 let lost: Vec<Message> = self.copies().values().cloned().collect();

@@ -146,6 +146,12 @@ impl RabbitQueue {
         }
     }
 
+    /// Declares the run's exchanges, queues and bindings again. Those that exist stay as they are.
+    pub async fn declare(&self) -> Result<(), QueueError> {
+        let connection = self.inner.consume.get().await?;
+        with_timeout(self.topology().declare(&connection)).await
+    }
+
     /// Deletes the run's exchanges and queues with all messages.
     pub async fn delete(&self) -> Result<(), QueueError> {
         let channel = self.open_channel().await?;
