@@ -1,22 +1,19 @@
 //! What every case needs: its settings, a fleet to disturb, and checks at the end.
 
-use std::{
-    path::{Path, PathBuf},
-    time::Duration,
-};
+use std::{fs, path::Path, time::Duration};
 
 use super::{
     amqp_frames::BrokerEvent,
-    fleet::{Fleet, FleetPlan, ROLES, writer_flags},
-    llm::Llm,
-    oracle::{self, ExpectedOutput},
+    fleet::{Fleet, FleetPlan, WORKERS},
+    oracle::expected_output,
     proxy::Proxy,
     test_broker::{BrokerVersion, TestBroker},
+    work::Work,
 };
-use crate::process::{corpus, program, wait_until};
+use crate::process::{command, wait_until};
 
 /// A case that waits longer than this for anything has failed.
-pub const DEADLINE: Duration = Duration::from_secs(900);
+pub const DEADLINE: Duration = Duration::from_secs(240);
 
 #[derive(Clone, Copy)]
 pub struct Case {
@@ -45,8 +42,6 @@ pub struct CaseContext<'a> {
     pub proxy: Proxy,
     pub folder: &'a Path,
     pub seed: u64,
-    /// See [`FleetPlan::is_standing`].
-    pub is_standing: bool,
 }
 
 /// The results of a case: a row of the printed table.
@@ -58,8 +53,8 @@ pub struct CaseReport {
     /// Number of duplicate outcomes that the last sink dropped.
     pub duplicates: u64,
     pub items: u64,
-    /// Number of requests that the LLM got more than once, if the case counts them.
-    pub repeated_requests: Option<usize>,
+    /// Number of requests that the LLM got more than once.
+    pub repeated_requests: usize,
 }
 
 /// A trace that the fault must leave. Without it the case would prove nothing.
@@ -71,115 +66,71 @@ pub enum Evidence {
     LogContains(&'static str, &'static str),
 }
 
-/// What a fleet works on, and with what.
-pub struct Work {
-    pub input: PathBuf,
-    /// The server of the LLM workers. Without one they use the builtin writer.
-    pub llm: Option<Llm>,
-    pub sandbox: Vec<String>,
-}
-
-impl Work {
-    /// The usual functions and an LLM. It takes about `FUNCTION_COUNT / 16 * latency_s` seconds.
-    pub fn with_llm(latency_s: f64) -> Self {
-        Self { input: functions(), llm: Some(Llm::start(latency_s, 0.9, None)), sandbox: any_sandbox() }
-    }
-
-    /// Like [`Self::with_llm`], but the LLM soon pauses. Neither submit nor the run can end before
-    /// [`Self::resume_llm`].
-    pub fn with_paused_llm(latency_s: f64) -> Self {
-        Self { llm: Some(Llm::start(latency_s, 0.9, Some(ANSWERS_BEFORE_PAUSE))), ..Self::with_llm(latency_s) }
-    }
-
-    pub fn resume_llm(&self) {
-        self.llm.iter().for_each(Llm::resume);
-    }
-
-    pub fn with_builtin_writer(input: PathBuf) -> Self {
-        Self { input, llm: None, sandbox: any_sandbox() }
-    }
-}
-
-const FUNCTION_COUNT: usize = 300;
-
-/// Answers before the LLM pauses. The other functions then fill the queues, so that submit must wait.
-const ANSWERS_BEFORE_PAUSE: usize = 60;
-
-/// The usual input. All cases share it, and so its expected output.
-pub fn functions() -> PathBuf {
-    testing::shared_folder("functions", |folder| _ = corpus(folder, FUNCTION_COUNT)).join("corpus.jsonl")
-}
-
-fn any_sandbox() -> Vec<String> {
-    ["--sandbox", testing::sandbox(), "--slots", "1"].map(str::to_owned).into()
-}
-
 impl CaseContext<'_> {
-    /// Starts a fleet. `environment` gives the additional environment variables of each role.
-    pub fn start_fleet(&self, work: &Work, environment: impl Fn(&str) -> Vec<(String, String)>) -> Fleet {
-        let plan = FleetPlan {
-            run: self.name.to_owned(),
-            input: work.input.clone(),
-            amqp_url: self.proxy.url(),
-            writer: writer_flags(work.llm.as_ref()),
-            sandbox: work.sandbox.clone(),
-            folder: self.folder.to_owned(),
-            is_standing: self.is_standing,
-        };
-        Fleet::start(plan, environment)
+    /// Starts all processes but those of the `held` roles.
+    pub fn start_fleet(&self, work: &Work, held: &[&str]) -> Fleet {
+        Fleet::start(FleetPlan::new(work, self.name, &self.proxy.url(), self.folder), held)
     }
 
-    pub fn expected_output(&self, work: &Work) -> ExpectedOutput {
-        oracle::expected_output(&work.input, work.llm.as_ref().map(|llm| llm.reviews), &work.sandbox)
-    }
-
-    /// Runs a fleet on the usual functions, causes a fault while it is working, and compares the output.
+    /// Runs a fleet on the usual work, causes a fault while it is working, and compares the output.
     pub fn run_with_fault(
         &mut self,
-        latency_s: f64,
         description: &str,
         evidence: &[Evidence],
         cause_fault: impl FnOnce(&mut Self, &Fleet, &mut Work),
     ) -> Result<CaseReport, String> {
-        let mut work = Work::with_paused_llm(latency_s);
-        let expected = self.expected_output(&work);
-        let mut fleet = self.start_fleet(&work, |_| Vec::new());
-        wait_until_working(&fleet, OUTCOMES_WHEN_WORKING);
-        cause_fault(self, &fleet, &mut work);
-        work.resume_llm();
-        let report = self.finish(&mut fleet, &expected, description, evidence)?;
-        Ok(CaseReport { repeated_requests: work.llm.as_ref().map(Llm::repeated_requests), ..report })
+        self.disturb(Work::usual(), description, evidence, cause_fault)
     }
 
-    /// Waits until the run is finished, then checks the evidence and compares the output.
+    /// The same with other work.
+    pub fn disturb(
+        &mut self,
+        mut work: Work,
+        description: &str,
+        evidence: &[Evidence],
+        cause_fault: impl FnOnce(&mut Self, &Fleet, &mut Work),
+    ) -> Result<CaseReport, String> {
+        let mut fleet = self.start_fleet(&work, &[]);
+        wait_until_working(&fleet);
+        cause_fault(self, &fleet, &mut work);
+        self.finish(&mut fleet, &work, description, evidence)
+    }
+
+    /// Lets the runs finish, then checks the evidence and compares the output.
     pub fn finish(
         &self,
         fleet: &mut Fleet,
-        expected: &ExpectedOutput,
+        work: &Work,
         description: &str,
         evidence: &[Evidence],
     ) -> Result<CaseReport, String> {
-        let report = self.finish_without_comparison(fleet, description, evidence)?;
-        expected.compare(&fleet.out())?;
-        if self.is_standing {
-            expected.compare(&self.folder.join("second"))?;
-        }
+        let report = self.finish_without_comparison(fleet, work, description, evidence)?;
+        expected_output(work, &work.job).compare(&fleet.out())?;
         Ok(report)
     }
 
+    /// The same, but only the neighbour's output is compared.
     pub fn finish_without_comparison(
         &self,
         fleet: &mut Fleet,
+        work: &Work,
         description: &str,
         evidence: &[Evidence],
     ) -> Result<CaseReport, String> {
+        work.llm.release();
         let exit_codes = fleet.finish(DEADLINE);
         let unexpected = fleet.unexpected_exit_codes();
+        if let Some((role, _)) = unexpected.first() {
+            return Err(format!("unexpected exit codes {unexpected:?}: {}", tail(&fleet.log(role))));
+        }
         if let Some((role, code)) = exit_codes.into_iter().find(|(_, code)| *code != Some(0)) {
             return Err(format!("{role} ended with {code:?} on SIGTERM: {}", tail(&fleet.log(role))));
         }
-        if let Some((role, _)) = unexpected.first() {
-            return Err(format!("unexpected exit codes {unexpected:?}: {}", tail(&fleet.log(role))));
+        if let Some(neighbour) = &work.neighbour {
+            expected_output(work, neighbour).compare(&self.folder.join("neighbour"))?;
+            if self.case2code("status").status.success() && !fleet.log("run").contains("may be left") {
+                return Err("the finished run has left its queues without saying so".into());
+            }
         }
         for evidence in evidence {
             let is_found = match evidence {
@@ -192,7 +143,7 @@ impl CaseContext<'_> {
                 return Err(format!("the fault left no trace: {evidence:?}"));
             }
         }
-        let run = std::fs::read(fleet.out().join("run.json")).map_err(|error| error.to_string())?;
+        let run = fs::read(fleet.out().join("run.json")).map_err(|error| error.to_string())?;
         let run: serde_json::Value = serde_json::from_slice(&run).map_err(|error| error.to_string())?;
         Ok(CaseReport {
             faults: description.to_owned(),
@@ -201,56 +152,63 @@ impl CaseContext<'_> {
             redelivered: self.proxy.broker_events().count(BrokerEvent::Redelivered),
             duplicates: run["last_process"]["duplicates_dropped"].as_u64().unwrap_or(0),
             items: run["counts"]["items"].as_u64().unwrap_or(0),
-            repeated_requests: None,
+            repeated_requests: work.llm.repeated_requests(),
         })
     }
 
     /// The ends of all logs and the status of the run.
     pub fn diagnostics(&self) -> String {
         let log_tail = |role: &&str| {
-            let log = std::fs::read_to_string(self.folder.join(format!("{role}.log"))).unwrap_or_default();
-            format!("--- {role}\n{}\n", tail(&log))
+            let log = fs::read_to_string(self.folder.join(format!("{role}.log")));
+            log.map(|log| format!("--- {role}\n{}\n", tail(&log))).unwrap_or_default()
         };
-        let status = self.case2code(&["status", "--json", "--startup-wait", "2"]);
+        let status = self.case2code("status --json --startup-wait 2");
         let status = [status.stdout, status.stderr].concat();
-        ROLES.iter().map(log_tail).collect::<String>() + "--- status\n" + &String::from_utf8_lossy(&status)
+        let roles = [["run", "neighbour", "submit", "sink"], WORKERS].concat();
+        roles.iter().map(log_tail).collect::<String>() + "--- status\n" + &String::from_utf8_lossy(&status)
     }
 
     /// A number from the status of a queue: `ready` messages, or `consumers`.
     pub fn queue_status(&self, queue: &str, field: &str) -> Option<u64> {
-        let status = self.case2code(&["status", "--json"]);
+        let status = self.case2code("status --json");
         let status: serde_json::Value = serde_json::from_slice(&status.stdout).ok()?;
         let queues = status["queues"].as_array()?;
         queues.iter().find(|known| known["queue"] == queue)?[field].as_u64()
     }
 
-    pub fn case2code(&self, arguments: &[&str]) -> std::process::Output {
-        let mut command = program("case2code");
-        command.args(arguments).args(["--run", self.name, "--amqp-url", &self.proxy.url()]);
-        command.output().expect("case2code starts")
+    /// Runs a command about the case's run, in the case's folder.
+    pub fn case2code(&self, line: &str) -> std::process::Output {
+        let line = format!("{line} --run {} --amqp-url {}", self.name, self.proxy.url());
+        command(self.folder, &line).output().expect("case2code starts")
+    }
+
+    /// The same for a command that must be refused. Returns its message.
+    pub fn refusal_of(&self, line: &str) -> String {
+        let refused = self.case2code(line);
+        let message = String::from_utf8_lossy(&refused.stderr).into_owned();
+        assert_eq!(refused.status.code(), Some(2), "{line}: {message}");
+        message
     }
 }
 
-/// Outcomes on disk in the middle of the work. At least 17 of them come from workers, as `collect` rejects only 73
-/// items.
-pub const OUTCOMES_WHEN_WORKING: usize = 90;
-
-/// Waits until every worker is working and this many outcomes are on disk.
-pub fn wait_until_working(fleet: &Fleet, outcomes: usize) {
-    wait_for_workers(fleet, 1);
-    wait_until("enough outcomes are on disk", DEADLINE, || outcomes_on_disk(&fleet.out()) >= outcomes);
+/// Waits until every worker is working, and the outcome of an executed function is on disk.
+pub fn wait_until_working(fleet: &Fleet) {
+    wait_until("all workers are working", DEADLINE, || WORKERS.iter().all(|role| assignments(fleet, role) > 0));
+    wait_for_outcome(fleet);
 }
 
-/// Waits until each worker has logged the start of its work `times` times. A restarted worker adds to its old log.
-pub fn wait_for_workers(fleet: &Fleet, times: usize) {
-    let is_working = |role: &&str| fleet.log(role).matches(r#""message":"working""#).count() >= times;
-    wait_until("all workers are working", DEADLINE, || ["llm-0", "llm-1", "exec-0", "exec-1"].iter().all(is_working));
+/// How often a worker has begun to work for a run. A restarted worker adds to its old log.
+pub fn assignments(fleet: &Fleet, role: &str) -> usize {
+    fleet.log(role).matches(r#""message":"working""#).count()
 }
 
-/// Counts the outcomes in journals and in written shards.
-pub fn outcomes_on_disk(out: &Path) -> usize {
-    let events = std::fs::read_to_string(out.join(".state/run.jsonl")).unwrap_or_default();
-    crate::process::journaled_outcomes(out) + 25 * events.matches("{\"done\"").count()
+/// Waits until a journal or a written shard has an executed function.
+pub fn wait_for_outcome(fleet: &Fleet) {
+    wait_until("an outcome is on disk", DEADLINE, || {
+        let files = fs::read_dir(fleet.out().join(".state")).into_iter().flatten().flatten();
+        let mut texts = files.flat_map(|file| fs::read_to_string(file.path()));
+        texts.any(|text| text.contains(r#""executions""#) || text.contains(r#""made_by":{""#))
+    });
 }
 
 pub fn sleep_s(seconds: u64) {

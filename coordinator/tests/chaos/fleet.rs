@@ -3,6 +3,7 @@
 use std::{
     collections::BTreeMap,
     fs::{File, OpenOptions},
+    os::unix::process::ExitStatusExt as _,
     path::{Path, PathBuf},
     process::{Child, ExitStatus, Stdio},
     sync::{
@@ -14,31 +15,43 @@ use std::{
 };
 
 use crate::{
-    llm::Llm,
+    context::DEADLINE,
     process::{handles_sigterm, program, wait_until},
+    work::{Job, Work},
 };
 
-/// The roles in a fleet. Each has one process.
-pub const ROLES: [&str; 6] = ["submit", "llm-0", "llm-1", "exec-0", "exec-1", "sink"];
+/// Each role has one process. The roles `run` and `neighbour` are the coordinators, or else `submit` and `sink` are.
+pub const WORKERS: [&str; 4] = ["llm-0", "llm-1", "exec-0", "exec-1"];
 
+/// How the processes are started.
 #[derive(Clone)]
 pub struct FleetPlan {
-    pub run: String,
-    pub input: PathBuf,
-    pub amqp_url: String,
-    /// The flags of the LLM workers.
-    pub writer: Vec<String>,
-    pub sandbox: Vec<String>,
-    pub folder: PathBuf,
-    /// With standing workers, the roles `sink` and `submit` are the coordinators of two runs at once.
-    pub is_standing: bool,
+    /// The program and the arguments of each role.
+    commands: BTreeMap<&'static str, (&'static str, String)>,
+    folder: PathBuf,
 }
 
-/// Flags for collecting functions, both in a fleet and in one process. They let functions of 3 MB pass.
-pub const COLLECT_FLAGS: [&str; 4] = ["--shard-size", "25", "--max-code-chars", "8388608"];
-
-/// The usual `--in-flight` of submit. It is small, so that submit has to wait for the workers.
-const IN_FLIGHT: (&str, &str) = ("CASE2CODE_IN_FLIGHT", "40");
+impl FleetPlan {
+    pub fn new(work: &Work, name: &str, amqp_url: &str, folder: &Path) -> Self {
+        let mut commands = BTreeMap::new();
+        let mut common = format!(" --amqp-url {amqp_url} --startup-wait 600");
+        if let Some(neighbour) = &work.neighbour {
+            let run = |job: &Job, places: &str| ("case2code", format!("run {} --fleet {places}", job.arguments()));
+            commands.insert("run", run(&work.job, &format!("--out out --run {name}")));
+            // This one has a work folder, and the default name.
+            commands.insert("neighbour", run(neighbour, &format!("--out file://{}/neighbour", folder.display())));
+        } else {
+            common += &format!(" --run {name}");
+            let submit = format!("submit {} --state state --in-flight 10", work.job.arguments());
+            commands.insert("submit", ("case2code", submit));
+            commands.insert("sink", ("case2code", "sink --out out".into()));
+        }
+        commands.extend(["llm-0", "llm-1"].map(|role| (role, ("worker-llm", work.llm.flags()))));
+        commands.extend(["exec-0", "exec-1"].map(|role| (role, ("worker-exec", work.sandbox_flags()))));
+        commands.values_mut().for_each(|(_, arguments)| *arguments += &common);
+        Self { commands, folder: folder.to_owned() }
+    }
+}
 
 /// A running fleet. It is killed when dropped.
 pub struct Fleet {
@@ -63,19 +76,22 @@ struct Process {
     starts: u32,
     /// Exit codes other than 0. Deaths by a signal have none.
     unexpected_exit_codes: Vec<i32>,
-    environment: Vec<(String, String)>,
+    failpoint: &'static str,
 }
 
 impl Fleet {
-    /// Starts all processes. `environment` gives the additional environment variables of each role.
-    pub fn start(plan: FleetPlan, environment: impl Fn(&str) -> Vec<(String, String)>) -> Self {
+    /// Starts all processes. Those of the `held` roles end before they do anything, and wait for [`Self::start_again`].
+    pub fn start(plan: FleetPlan, held: &[&str]) -> Self {
         let start = |role: &'static str| {
-            let environment = environment(role);
-            let child = spawn(&plan, role, &environment);
-            let unexpected_exit_codes = Vec::new();
-            (role, Process { child, is_done: false, is_held: false, starts: 1, unexpected_exit_codes, environment })
+            let is_held = held.contains(&role);
+            let mut child = spawn(&plan, role, "");
+            if is_held {
+                child.kill().and_then(|()| child.wait()).expect("a child of ours");
+            }
+            let starts = u32::from(!is_held);
+            (role, Process { child, is_done: false, is_held, starts, unexpected_exit_codes: Vec::new(), failpoint: "" })
         };
-        let processes = Mutex::new(ROLES.into_iter().map(start).collect());
+        let processes = Mutex::new(plan.commands.keys().copied().map(start).collect());
         let shared =
             Arc::new(Shared { processes, is_ended: AtomicBool::default(), allowed_exit_code: AtomicI32::default() });
         let (supervised, supervisor_plan) = (Arc::clone(&shared), plan.clone());
@@ -86,6 +102,10 @@ impl Fleet {
             }
         });
         Self { plan, shared, supervisor: Some(supervisor) }
+    }
+
+    pub fn roles(&self) -> impl Iterator<Item = &'static str> + Clone {
+        self.plan.commands.keys().copied()
     }
 
     pub fn out(&self) -> PathBuf {
@@ -99,6 +119,13 @@ impl Fleet {
         if !process.is_done {
             let _ = process.child.kill();
         }
+    }
+
+    /// Kills a process, and waits until the supervisor has restarted it.
+    pub fn kill_and_wait(&self, role: &str) {
+        let starts = self.starts(role);
+        self.kill(role);
+        wait_until("the process is started again", DEADLINE, || self.starts(role) > starts);
     }
 
     /// Kills a process, and keeps it from being restarted until [`Self::start_again`].
@@ -115,15 +142,32 @@ impl Fleet {
         self.shared.processes().get_mut(role).expect("a role").is_held = true;
     }
 
-    /// Starts a held process again, with other environment variables.
-    pub fn start_again(&self, role: &'static str, environment: &[(String, String)]) {
+    /// Starts a held process again.
+    pub fn start_again(&self, role: &str) {
+        self.start_with_failpoint(role, "");
+    }
+
+    /// The same with a failpoint, which also holds for each restart.
+    pub fn start_with_failpoint(&self, role: &str, failpoint: &'static str) {
         let mut processes = self.shared.processes();
         let process = processes.get_mut(role).expect("a role");
-        process.environment = environment.to_vec();
+        process.failpoint = failpoint;
         process.is_done = false;
         process.is_held = false;
         process.starts += 1;
-        process.child = spawn(&self.plan, role, environment);
+        process.child = spawn(&self.plan, role, failpoint);
+    }
+
+    /// Starts a held process once for each failpoint, and waits until it has aborted there. `name=3` means the third time
+    /// that it gets to a point.
+    pub fn crash_at(&self, role: &str, failpoints: &[&str]) {
+        for failpoint in failpoints {
+            if let Some(process) = self.shared.processes().get_mut(role) {
+                process.starts += 1;
+                process.child = spawn(&self.plan, role, failpoint);
+            }
+            assert_eq!(self.wait_for_exit(role, DEADLINE).signal(), Some(libc::SIGABRT), "{role} at {failpoint}");
+        }
     }
 
     pub fn signal(&self, role: &str, signal: i32) {
@@ -146,7 +190,7 @@ impl Fleet {
 
     /// How often processes were started again, over all roles.
     pub fn restarts(&self) -> u32 {
-        self.shared.processes().values().map(|process| process.starts - 1).sum()
+        self.shared.processes().values().map(|process| process.starts.saturating_sub(1)).sum()
     }
 
     pub fn starts(&self, role: &str) -> u32 {
@@ -167,17 +211,17 @@ impl Fleet {
     }
 
     pub fn reconnects(&self) -> usize {
-        ROLES.iter().map(|role| self.log(role).matches("connected to the broker again").count()).sum()
+        self.roles().map(|role| self.log(role).matches("connected to the broker again").count()).sum()
     }
 
     pub fn log(&self, role: &str) -> String {
         std::fs::read_to_string(log_path(&self.plan.folder, role)).unwrap_or_default()
     }
 
-    /// Waits until the sink is done, then ends all other processes with SIGTERM. Returns their exit codes.
+    /// Waits until all runs are done, then ends the workers with SIGTERM. Returns their exit codes.
     pub fn finish(&mut self, deadline: Duration) -> BTreeMap<&'static str, Option<i32>> {
-        wait_until("the sink is done", deadline, || self.is_done("sink"));
-        wait_until("the second run is done", deadline, || !self.plan.is_standing || self.is_done("submit"));
+        let are_runs_done = || self.roles().all(|role| WORKERS.contains(&role) || self.is_done(role));
+        wait_until("all runs are done", deadline, || are_runs_done() || !self.unexpected_exit_codes().is_empty());
         self.shared.is_ended.store(true, Ordering::SeqCst);
         if let Some(supervisor) = self.supervisor.take() {
             supervisor.join().expect("the supervisor does not panic");
@@ -228,7 +272,7 @@ impl Shared {
             let allowed = self.allowed_exit_code.load(Ordering::SeqCst);
             process.unexpected_exit_codes.extend(status.code().filter(|code| *code != allowed));
             process.starts += 1;
-            process.child = spawn(plan, role, &process.environment);
+            process.child = spawn(plan, role, process.failpoint);
         }
     }
 }
@@ -237,50 +281,12 @@ fn log_path(folder: &Path, role: &str) -> PathBuf {
     folder.join(format!("{role}.log"))
 }
 
-fn spawn(plan: &FleetPlan, role: &str, environment: &[(String, String)]) -> Child {
-    let (name, arguments) = command(plan, role);
+fn spawn(plan: &FleetPlan, role: &str, failpoint: &str) -> Child {
+    let (name, arguments) = &plan.commands[role];
     let path = log_path(&plan.folder, role);
     let log: File = OpenOptions::new().create(true).append(true).open(path).expect("a log");
     let stderr = log.try_clone().expect("a log");
     let mut command = program(name);
-    command.args(arguments).args(["--amqp-url", &plan.amqp_url, "--startup-wait", "600"]);
-    if !plan.is_standing || role == "sink" {
-        command.args(["--run", &plan.run]);
-    }
-    command
-        .env(IN_FLIGHT.0, IN_FLIGHT.1)
-        .envs(environment.iter().cloned())
-        .stdout(Stdio::from(log))
-        .stderr(Stdio::from(stderr));
-    command.spawn().expect("it starts")
-}
-
-/// The program of a role and its flags, without those that all roles have.
-fn command(plan: &FleetPlan, role: &str) -> (&'static str, Vec<String>) {
-    let text = |path: PathBuf| path.display().to_string();
-    match role {
-        "submit" | "sink" if plan.is_standing => {
-            let out = text(plan.folder.join(if role == "sink" { "out" } else { "second" }));
-            let arguments = ["run", &text(plan.input.clone()), "--fleet", "--out", &out].map(str::to_owned);
-            ("case2code", [&arguments[..], &COLLECT_FLAGS.map(str::to_owned), &plan.writer].concat())
-        }
-        "submit" => {
-            let (input, state) = (text(plan.input.clone()), text(plan.folder.join("state")));
-            let arguments = ["submit", &input, "--state", &state].map(str::to_owned);
-            ("case2code", [&arguments[..], &COLLECT_FLAGS.map(str::to_owned)].concat())
-        }
-        "sink" => ("case2code", vec!["sink".into(), "--out".into(), text(plan.folder.join("out"))]),
-        "llm-0" | "llm-1" => ("worker-llm", plan.writer.clone()),
-        _ => ("worker-exec", plan.sandbox.clone()),
-    }
-}
-
-pub fn writer_flags(llm: Option<&Llm>) -> Vec<String> {
-    match llm.map(|llm| (llm.url(), if llm.reviews { "on" } else { "off" })) {
-        // Every function needs the model, so a fault of the LLM concerns all workers.
-        Some((url, review)) => ["--writer", "openai", "--llm-url", &url, "--concurrency", "8", "--review", review]
-            .map(str::to_owned)
-            .into(),
-        None => ["--writer", "builtin"].map(str::to_owned).into(),
-    }
+    command.args(arguments.split_whitespace()).current_dir(&plan.folder).env("CASE2CODE_FAILPOINT", failpoint);
+    command.stdout(Stdio::from(log)).stderr(Stdio::from(stderr)).spawn().expect("it starts")
 }

@@ -1,89 +1,97 @@
-//! The LLM server of a case: the example `builtin-llm` of worker-llm, as a process that can be killed and restarted.
+//! The LLM server of a case. It has the scripted model, and can be killed and restarted.
 
 use std::{
     collections::HashSet,
-    io::{BufRead, BufReader},
-    process::{Child, Stdio},
+    sync::{Arc, Mutex, MutexGuard},
+    time::Duration,
 };
 
-use tempfile::TempDir;
+use axum::{Router, extract::State, routing::post};
+use serde_json::{Value, json};
+use testing::script::{self, Course, Subject};
+use tokio::runtime::{Builder, Runtime};
 
-use crate::{broker::free_port, process::program};
+use crate::broker::free_port;
 
-/// A running server. It is killed when dropped.
+/// A server. It is killed when dropped.
 pub struct Llm {
-    server: Child,
+    /// `None` while it is down.
+    server: Option<Runtime>,
     port: u16,
-    flags: Vec<String>,
-    /// The server watches for a file in this folder, which ends a pause.
-    folder: TempDir,
-    /// Whether the workers ask it for reviews.
-    pub reviews: bool,
+    behaviour: Arc<Mutex<Behaviour>>,
+}
+
+#[derive(Default)]
+struct Behaviour {
+    /// The mean time until an answer about a function.
+    latency: Duration,
+    is_holding: bool,
+    /// The body of each request about a function.
+    requests: Vec<String>,
 }
 
 impl Llm {
-    /// Starts a server that answers within `latency_s`, give or take the share `jitter`. After `pause_after` answers it
-    /// pauses until [`Self::resume`].
-    pub fn start(latency_s: f64, jitter: f64, pause_after: Option<usize>) -> Self {
-        let (port, folder) = (free_port(), tempfile::tempdir().expect("a folder"));
-        let mut flags = vec!["--latency".to_owned(), latency_s.to_string(), "--jitter".to_owned(), jitter.to_string()];
-        if let Some(answers) = pause_after {
-            let resume_file = folder.path().join("rest").display().to_string();
-            flags.extend(["--first".to_owned(), answers.to_string(), "--rest".to_owned(), resume_file]);
-        }
-        flags.extend(["--log".to_owned(), folder.path().join("log").display().to_string()]);
-        Self { server: spawn(port, &flags), port, flags, folder, reviews: false }
+    pub fn start(latency: Duration) -> Self {
+        let behaviour = Arc::new(Mutex::new(Behaviour { latency, ..Behaviour::default() }));
+        let mut llm = Self { server: None, port: free_port(), behaviour };
+        llm.restart();
+        llm
+    }
+
+    fn behaviour(&self) -> MutexGuard<'_, Behaviour> {
+        self.behaviour.lock().expect("no panic")
+    }
+
+    /// Holds back the review of the last function in each scripted corpus, so that no run can end before [`Self::release`].
+    pub fn hold(&self) {
+        self.behaviour().is_holding = true;
+    }
+
+    pub fn release(&self) {
+        self.behaviour().is_holding = false;
     }
 
     /// Number of requests that the server had got before.
     pub fn repeated_requests(&self) -> usize {
-        let log = std::fs::read_to_string(self.folder.path().join("log")).unwrap_or_default();
-        log.lines().count() - log.lines().collect::<HashSet<_>>().len()
+        let requests = &self.behaviour().requests;
+        requests.len() - requests.iter().collect::<HashSet<_>>().len()
     }
 
-    /// Ends the pause.
-    pub fn resume(&self) {
-        std::fs::write(self.folder.path().join("rest"), "").expect("a file");
+    /// The flags that make a program use this server.
+    pub fn flags(&self) -> String {
+        format!("--llm-url http://127.0.0.1:{}/v1 --model scripted --concurrency 6", self.port)
     }
 
-    pub fn with_reviews(mut self, reviews: bool) -> Self {
-        self.reviews = reviews;
-        self
-    }
-
-    pub fn url(&self) -> String {
-        format!("http://127.0.0.1:{}/v1", self.port)
-    }
-
+    /// Closes the port and all connections.
     pub fn kill(&mut self) {
-        self.server.kill().expect("it runs");
-        self.server.wait().expect("it ends");
+        self.server = None;
     }
 
     /// Starts the server again on the same port.
     pub fn restart(&mut self) {
-        self.server = spawn(self.port, &self.flags);
+        let runtime = Builder::new_multi_thread().worker_threads(1).enable_all().build().expect("a runtime");
+        let listener = runtime.block_on(tokio::net::TcpListener::bind(("127.0.0.1", self.port))).expect("our port");
+        let app = Router::new().route("/v1/chat/completions", post(answer)).with_state(Arc::clone(&self.behaviour));
+        runtime.spawn(axum::serve(listener, app).into_future());
+        self.server = Some(runtime);
     }
 }
 
-impl Drop for Llm {
-    fn drop(&mut self) {
-        let _ = self.server.kill();
-        let _ = self.server.wait();
+async fn answer(State(behaviour): State<Arc<Mutex<Behaviour>>>, body: String) -> String {
+    let behaviour = || behaviour.lock().expect("no panic");
+    let request: Value = serde_json::from_str(&body).expect("JSON");
+    let prompt = request["messages"][0]["content"].as_str().expect("a prompt");
+    if let Some(subject) = Subject::named_in(prompt) {
+        // Answers overtake each other.
+        let latency = behaviour().latency * u32::from(blake3::hash(body.as_bytes()).as_bytes()[0]) / 128;
+        behaviour().requests.push(body);
+        tokio::time::sleep(latency).await;
+        let may_be_held = subject.course == Course::Questioned && script::step_of(prompt) != "inputs";
+        while may_be_held && behaviour().is_holding {
+            tokio::time::sleep(Duration::from_millis(20)).await;
+        }
     }
-}
-
-fn spawn(port: u16, flags: &[String]) -> Child {
-    let mut server = program("examples/builtin-llm")
-        .args(["--listen", &format!("127.0.0.1:{port}")])
-        .args(flags)
-        .stdout(Stdio::piped())
-        .stderr(Stdio::null())
-        .spawn()
-        .expect("builtin-llm starts");
-    let mut line = String::new();
-    let stdout = server.stdout.take().expect("piped");
-    BufReader::new(stdout).read_line(&mut line).expect("a line of builtin-llm");
-    assert!(line.starts_with("ready"), "builtin-llm did not start: {line}");
-    server
+    let text = script::answer(prompt);
+    let usage = json!({ "prompt_tokens": prompt.len() / 4, "completion_tokens": text.len() / 4 });
+    json!({ "choices": [{ "message": { "content": text }, "finish_reason": "stop" }], "usage": usage }).to_string()
 }

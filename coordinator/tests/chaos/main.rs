@@ -1,6 +1,8 @@
 //! Chaos tests. Each case runs a whole fleet of real processes with a real broker and causes a fault. The output must
 //! have the same bytes as an undisturbed run in one process. A case also fails if its fault left no trace.
 //!
+//! The fleet serves two runs of `run --fleet` with the scripted model. Only the cases in `cases/legacy/` use `submit` and `sink`.
+//!
 //! `cargo test --workspace --test chaos` runs a quick selection, and with `-- --include-ignored` all cases. `-- --help`
 //! shows all flags.
 
@@ -16,6 +18,7 @@ mod oracle;
 mod process;
 mod proxy;
 mod test_broker;
+mod work;
 
 use std::{
     collections::VecDeque,
@@ -129,7 +132,7 @@ fn run_cases(cli: &Cli, waiting: &Mutex<VecDeque<Case>>, failed: &Mutex<Vec<&str
         match result {
             Ok(report) => println!("{}", table_row(case.name, &report, seconds)),
             Err(reason) => {
-                println!("{:<22}FAILED after {seconds:.0} s: {reason}", case.name);
+                println!("{:<26}FAILED after {seconds:.0} s: {reason}", case.name);
                 failed.lock().unwrap_or_else(PoisonError::into_inner).push(case.name);
             }
         }
@@ -140,8 +143,7 @@ fn run_case(cli: &Cli, case: &Case, broker: &mut TestBroker) -> Result<CaseRepor
     let folder = tempfile::tempdir().expect("a folder");
     let proxy = Proxy::start(broker.addresses());
     let (name, seed) = (case.name, cli.seed);
-    let mut context =
-        CaseContext { name, broker, version: cli.broker, proxy, folder: folder.path(), seed, is_standing: false };
+    let mut context = CaseContext { name, broker, version: cli.broker, proxy, folder: folder.path(), seed };
     let result = catch_unwind(AssertUnwindSafe(|| (case.run)(&mut context)));
     if !matches!(result, Ok(Ok(_))) {
         // The diagnostics need a working connection to the broker.
@@ -156,7 +158,7 @@ fn run_case(cli: &Cli, case: &Case, broker: &mut TestBroker) -> Result<CaseRepor
 
 fn table_head() -> String {
     format!(
-        "{:<22}{:<36}{:>9}{:>12}{:>13}{:>12}{:>13}{:>7}{:>6}{:>9}",
+        "{:<26}{:<36}{:>9}{:>12}{:>13}{:>12}{:>13}{:>7}{:>6}{:>9}",
         "case",
         "faults",
         "restarts",
@@ -172,11 +174,10 @@ fn table_head() -> String {
 
 fn table_row(name: &str, report: &CaseReport, seconds: f64) -> String {
     let CaseReport { faults, restarts, reconnects, redelivered, duplicates, items, repeated_requests } = report;
-    let asked_again = repeated_requests.map_or_else(|| "-".to_owned(), |count| count.to_string());
     let lost = 0; // otherwise the case would have failed
     format!(
-        "{name:<22}{faults:<36}{restarts:>9}{reconnects:>12}{redelivered:>13}{duplicates:>12}\
-         {asked_again:>13}{items:>7}{lost:>6}\
+        "{name:<26}{faults:<36}{restarts:>9}{reconnects:>12}{redelivered:>13}{duplicates:>12}\
+         {repeated_requests:>13}{items:>7}{lost:>6}\
          {seconds:>9.0}"
     )
 }

@@ -3,15 +3,16 @@
 use std::{
     collections::{BTreeMap, BTreeSet},
     path::Path,
+    time::Duration,
 };
 
 use records::{Rejection, Sample};
 
-use super::{
-    fleet::{COLLECT_FLAGS, writer_flags},
+use crate::{
     llm::Llm,
+    process::{counts, expect_exit, parts},
+    work::{Job, Work},
 };
-use crate::process::{counts, parts, succeed};
 
 #[derive(Clone)]
 pub struct ExpectedOutput {
@@ -22,19 +23,15 @@ pub struct ExpectedOutput {
     pub items: u64,
 }
 
-/// The expected output for an input. Each is computed only once. `reviews` is `None` without an LLM.
-pub fn expected_output(input: &Path, reviews: Option<bool>, sandbox: &[String]) -> ExpectedOutput {
-    let key = blake3::hash(format!("{input:?} {reviews:?} {sandbox:?}").as_bytes());
-    let out = testing::shared_folder(&key.to_hex(), |out| compute(input, reviews, sandbox, out));
+/// The expected output of one of the jobs of `work`. Each is computed only once.
+pub fn expected_output(work: &Work, job: &Job) -> ExpectedOutput {
+    let line = format!("run {} {} --out out", job.arguments(), work.sandbox_flags());
+    let folder = testing::shared_folder(&blake3::hash(line.as_bytes()).to_hex(), |folder| {
+        let llm = Llm::start(Duration::ZERO);
+        expect_exit(0, folder, &format!("{line} {}", llm.flags()));
+    });
+    let out = folder.join("out");
     ExpectedOutput { parts: parts(&out), rows: rows(&out), items: counts(&out)["items"].as_u64().expect("a count") }
-}
-
-fn compute(input: &Path, reviews: Option<bool>, sandbox: &[String], out: &Path) {
-    let llm = reviews.map(|reviews| Llm::start(0.0, 0.0, None).with_reviews(reviews));
-    let (input, out_text) = (input.display().to_string(), out.display().to_string());
-    let writer = writer_flags(llm.as_ref());
-    let head = ["run", &input, "--out", &out_text].map(str::to_owned);
-    succeed(&[&head[..], &COLLECT_FLAGS.map(str::to_owned), &writer, sandbox].concat());
 }
 
 impl ExpectedOutput {

@@ -93,7 +93,8 @@ pub fn wait_until(what: &str, deadline: Duration, mut condition: impl FnMut() ->
     let begun = Instant::now();
     while !condition() {
         assert!(begun.elapsed() < deadline, "not within {deadline:?}: {what}");
-        std::thread::sleep(Duration::from_millis(5));
+        // Some conditions start a process, so a long wait checks them less often.
+        std::thread::sleep((begun.elapsed() / 50).clamp(Duration::from_millis(5), Duration::from_millis(500)));
     }
 }
 

@@ -23,11 +23,11 @@ const TWICE: &str = "def twice(numbers):
     return [2 * number for number in sorted(numbers) if number > 2]
 ";
 
-/// Two functions that take all steps of a review.
+/// Two functions that are reviewed. The model fails the review test.
 pub fn scene() -> Scene {
     Scene::new(&format!("{CLEAN}\n\n{TWICE}"), |step, prompt| match step {
-        "review" => review("1, 11-99", CLEAN),
-        "test" => review("11-99", TWICE),
+        "review" if prompt.contains("`spread`") => review("1, 11-99", CLEAN),
+        "review" | "test" => review("11-99", TWICE),
         _ if prompt.contains("twice") => fenced(TWICE),
         _ => fenced(CLEAN),
     })

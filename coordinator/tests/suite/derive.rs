@@ -81,7 +81,7 @@ fn a_method_is_a_seed_and_a_dataset_gives_the_next_level() {
     run_on(&scene, "rows.jsonl", "one", "--derive --review on --validation 1");
     assert_eq!(reasons(&scene, "one"), [Reason::Boilerplate]);
     assert!(scene.asked("derive").iter().all(|prompt| !prompt.contains("poem")));
-    assert!(scene.asked("test")[0].contains("Its author says: It spends."));
+    assert!(scene.asked("review")[0].contains("Its author says: It spends."));
     run_on(&scene, "one", "two", "--derive --review off");
 
     let [one, two] = ["one", "two"].map(|out| read_samples(&scene.path().join(out)).expect("samples").remove(0));

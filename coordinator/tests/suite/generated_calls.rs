@@ -7,7 +7,7 @@ use crate::review::{Scene, fenced};
 fn reviewed(code: &str, examples: &'static str, generators: &'static str) -> (Scene, Sample) {
     let scene = Scene::new(code, move |step, _| match step {
         "inputs" => fenced(&format!("examples = {examples}\n")),
-        "test" => format!("verdict: keep\ndrop: none\n{}", fenced(generators)),
+        "review" => format!("verdict: keep\ndrop: none\n{}", fenced(generators)),
         _ => "verdict: keep\ndrop: none".into(),
     });
     let sample = scene.run("out", "--review on --writer openai").remove(0);
@@ -34,7 +34,7 @@ fn a_slow_written_call_never_runs_to_its_end() {
     let code = "def ways(n, base):\n    return base if n < 2 else ways(n - 1, base) + 2 * ways(n - 2, base)\n";
     let generator = "def generate(rng):\n    return dict(n=rng.randint(0, 12), base=rng.randint(1, 90))\n";
     let examples = "[dict(n=0, base=2), dict(n=2, base=3), dict(n=3, base=4), dict(n=9, base=1), dict(n=22, base=1)]";
-    let request = reviewed(code, examples, generator).0.asked("test").remove(0);
+    let request = reviewed(code, examples, generator).0.asked("review").remove(0);
     assert!(request.contains("341") && !request.contains("2796203"), "{request}");
 }
 
@@ -62,6 +62,6 @@ fn a_generator_may_draw_nan_and_the_reviewer_hears_of_long_calls() {
 ";
     let (scene, sample) = reviewed(code, "[dict(xs=[1.5] * n) for n in (1, 2, 3, 4, 300)]", generator);
     assert!(sample.prompt.contains("float('nan')"), "{}", sample.prompt);
-    let request = scene.asked("test").remove(0);
+    let request = scene.asked("review").remove(0);
     assert!(request.contains("… (1500 characters)") && !request.contains("    pass"), "{request}");
 }

@@ -148,7 +148,7 @@ fn records_and_dates_work_in_inputs_generators_and_rewrites() {
              examples = [dict(parcel=Parcel(9, 2), day=date(2024, 5, 3)), dict(parcel=Parcel(7, 1), day=date(2024, 5, 4)), \
              dict(parcel=Parcel(12, 3), day=date(2024, 5, 6))]\n",
         ),
-        "review" | "test" => format!("{}\n{}", review_with(generator), fenced(rewrite)),
+        "review" => format!("{}\n{}", review_with(generator), fenced(rewrite)),
         _ => fenced(rewrite),
     });
     let samples = scene.run("out", "--review on");

@@ -16,18 +16,26 @@ use std::{
 };
 
 use basics::random::Random;
+use testing::script::{
+    self,
+    Course::{self, BadlyMended, Declined, Kept, Mended, MendedLate, Questioned, Repaired, Rewritten, Unusable},
+};
 
 use crate::{
     operator::{Kind, Operator, Place},
-    process::parts,
+    process::{counts, parts},
     review::Scene,
 };
 
 const SETTINGS: [&str; 3] =
     ["--shard-size 2 --max-functions 99", "--shard-size 2 --max-functions 2", "--shard-size 3 --max-functions 99"];
 /// The function in each file. Each corpus has a duplicate, at another place.
-const CORPORA: [[u32; 6]; 2] = [[1, 2, 3, 1, 4, 5], [1, 2, 30, 6, 4, 2]];
-const STOPS: [&str; 6] = ["", "shard.done=1", "journal.synced=3", "upload.done=2", "upload.done=4", "round=1"];
+const CORPORA: [[(Course, u32); 6]; 2] = [
+    [(Mended, 1), (Repaired, 2), (Declined, 3), (Mended, 1), (Questioned, 4), (Unusable, 5)],
+    [(Mended, 1), (Repaired, 2), (MendedLate, 30), (BadlyMended, 6), (Rewritten, 4), (Repaired, 2)],
+];
+const STOPS: [&str; 7] =
+    ["", "shard.done=1", "journal.synced=3", "journal.synced=9", "upload.done=2", "upload.done=4", "round=1"];
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Step {
@@ -101,7 +109,7 @@ impl History {
             operator.names[Place::Work as usize] = "work".into();
         }
         let (mut corpus, mut settings) = (0, 0);
-        write_corpus(&scene.path().join("corpus"), &CORPORA[corpus]);
+        write_courses(&scene, corpus);
         write_corpus(&scene.path().join("second"), &[7, 8, 9, 7]);
         for (number, step) in self.steps.iter().enumerate() {
             let out = operator.path(Place::Output);
@@ -119,7 +127,7 @@ impl History {
                 Step::DeleteSamples => _ = fs::remove_dir_all(out.join("data")),
                 Step::ChangeCorpus => {
                     corpus = 1 - corpus;
-                    write_corpus(&scene.path().join("corpus"), &CORPORA[corpus]);
+                    write_courses(&scene, corpus);
                 }
                 Step::ChangeSetting => {
                     settings = (settings + 1) % SETTINGS.len();
@@ -149,22 +157,24 @@ impl CleanRuns {
         let kind = if kind == Kind::SharedIndex { kind } else { Kind::Whole };
         self.0.entry((kind, corpus, settings)).or_insert_with(|| {
             let (scene, _) = scene();
-            write_corpus(&scene.path().join("corpus"), &CORPORA[corpus]);
+            write_courses(&scene, corpus);
             let mut operator = Operator::new(&scene, kind, false, SETTINGS[settings]);
             assert_eq!(operator.complete(), [""; 0]);
             let files = parts(&operator.path(Place::Output));
-            assert!(files.contains_key("data/part-00000.jsonl"));
+            assert!(counts(&operator.path(Place::Output))["review"]["mended"].as_u64() > Some(0));
             files
         })
     }
 }
 
-pub fn write_corpus(folder: &Path, functions: &[u32]) {
-    fs::create_dir_all(folder).expect("a folder");
-    for (file, k) in functions.iter().enumerate() {
-        let code = format!("def step_{k}(x):\n    if x > 9:\n        return x - 9\n    return x * 3 + {k}\n");
-        fs::write(folder.join(format!("{file}.py")), code).expect("a file");
-    }
+fn write_courses(scene: &Scene, corpus: usize) {
+    let sources = CORPORA[corpus].map(|(course, number)| course.numbered(number).source());
+    script::write_files(&scene.path().join("corpus"), sources);
+}
+
+/// Writes functions that all become samples. Equal numbers give duplicates.
+pub fn write_corpus(folder: &Path, numbers: &[u32]) {
+    script::write_files(folder, numbers.iter().map(|number| Kept.numbered(*number).source()));
 }
 
 pub fn delete_visible(folder: &Path) {
@@ -175,15 +185,14 @@ pub fn delete_visible(folder: &Path) {
     }
 }
 
-/// A model that marks each answer, and counts those whose mark is in its folder already.
+/// The scripted model. It marks each answer, and counts those whose mark is in its folder already.
 pub fn scene() -> (Scene, Arc<AtomicUsize>) {
     let (folder, paid_twice) = (Arc::<OnceLock<PathBuf>>::default(), Arc::<AtomicUsize>::default());
     let (searched, count) = (Arc::clone(&folder), Arc::clone(&paid_twice));
     let scene = Scene::new("", move |_, prompt| {
         let mark = format!("answer-{}", blake3::hash(prompt.as_bytes()));
         count.fetch_add(has_text(searched.wait(), &mark).into(), Ordering::Relaxed);
-        let calls = [-7, 0, 1, 2, 3, 5, 9, 10, 11, 40].map(|x| format!("dict(x={x})")).join(", ");
-        format!("{mark}\n```python\nexamples = [{calls}]\n```")
+        format!("{mark}\n{}", script::answer(prompt))
     });
     folder.get_or_init(|| scene.path().into());
     (scene, paid_twice)

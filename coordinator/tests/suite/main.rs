@@ -63,6 +63,7 @@ mod upgrade;
 mod uploads;
 mod variants;
 mod view;
+mod ways;
 mod wide;
 
 use testing::broker;

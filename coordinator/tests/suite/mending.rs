@@ -6,7 +6,7 @@ use dataset::output::{read_rejections, read_samples};
 use records::reason::Reason;
 
 use crate::{
-    process::{counts, expect_exit},
+    process::{command, counts, expect_exit},
     review::{CLEAN, Scene, fenced, review},
 };
 
@@ -80,4 +80,32 @@ fn a_mended_function_repeats_no_benchmark_and_no_sample() {
     fs::write(scene.path().join("test.jsonl"), serde_json::json!({ "code": solution }).to_string()).expect("a file");
     assert_eq!(scene.run("out", "--review on --decontaminate test.jsonl"), []);
     assert_first_rejection(&scene, "out");
+}
+
+#[test]
+fn select_knows_a_mended_function_by_its_original_too() {
+    let scene = scene(&buggy(), CLEAN, &review("none", ""));
+    scene.run("fixed", "--review on");
+    expect_exit(0, scene.path(), "assemble fixed --out buggy --profile reference");
+    fs::write(scene.path().join("test.jsonl"), serde_json::json!({ "code": buggy() }).to_string()).expect("a file");
+    let selections = [
+        ("buggy", 1),
+        ("fixed --exclude buggy", 0),
+        ("buggy --exclude fixed", 0),
+        ("fixed --decontaminate test.jsonl", 0),
+        ("fixed buggy", 1),
+    ];
+    for (number, (arguments, samples)) in selections.into_iter().enumerate() {
+        expect_exit(0, scene.path(), &format!("select {arguments} --out {number}"));
+        assert_eq!(counts(&scene.path().join(number.to_string()))["samples"], samples, "{arguments}");
+    }
+}
+
+#[test]
+fn a_mended_function_that_fails_in_the_sink_is_rejected_as_it_was_collected() {
+    let scene = scene(&buggy(), CLEAN, &review("none", ""));
+    let mut run = command(scene.path(), &scene.line("out", "--review on"));
+    assert!(run.env("CASE2CODE_FAILPOINT", "panic:code.py:1=1").status().expect("it starts").success());
+    let rejection = read_rejections(&scene.path().join("out")).expect("rejections").remove(0);
+    assert_eq!((rejection.reason, rejection.source()), (Reason::Poison, buggy()));
 }

@@ -16,6 +16,7 @@ use crate::{
 };
 
 const SANDBOX: &str = "--slots 1 --mutants 0 --stability false";
+const MAX_ROUNDS: usize = 15;
 const DEADLINE: Duration = Duration::from_secs(120);
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
@@ -122,7 +123,7 @@ impl<'a> Operator<'a> {
             true => format!("--batch-dir {batches} --no-wait"),
             false => format!("--llm-url {}", self.scene.url),
         };
-        format!("--writer openai --model any --review off --repair 0 {source}")
+        format!("--model any {source}")
     }
 
     fn line(&self, part: usize) -> String {
@@ -163,7 +164,7 @@ impl<'a> Operator<'a> {
         {
             self.spawn("case2code", &format!("{} --collect-only", self.line(other)), "").finish()?;
         }
-        for _ in 0..5 {
+        for _ in 0..MAX_ROUNDS {
             if self.spawn("case2code", &self.line(part), failpoint).finish()? == 0 {
                 return Ok(());
             }

@@ -71,7 +71,7 @@ fn the_own_completion_wins_and_a_table_of_the_examples_loses() {
     let scene = Scene::new(&corpus, move |step, prompt| {
         match (step, (0..count).find(|number| prompt.contains(&format!("case_{number}(")))) {
             ("inputs", _) => inputs(),
-            ("test" | "generator", Some(number)) => case(number).1,
+            ("review" | "generator", Some(number)) => case(number).1,
             _ => "verdict: keep\ndrop: none".into(),
         }
     });

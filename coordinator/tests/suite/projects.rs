@@ -38,7 +38,7 @@ def generate_wide(rng):
 fn a_method_becomes_a_sample_with_its_credits_and_longer_tests() {
     let scene = Scene::new(SOURCE, |step, _| match step {
         "inputs" => fenced("examples = [dict(limit=n, prices=[3, n + 4, 20]) for n in range(1, 7)]\n"),
-        "test" => format!("verdict: keep\ndrop: none\n{}", fenced(&GENERATORS.replace("500", "most"))),
+        "review" => format!("verdict: keep\ndrop: none\n{}", fenced(&GENERATORS.replace("500", "most"))),
         "generator" => fenced(GENERATORS),
         "attempt" => {
             fenced(ANSWER) + "\n" + &fenced("questions = [(dict(limit=5, prices=[]), dict(limit=6, prices=[]))]\n")
@@ -70,7 +70,7 @@ fn records_survive_a_rewrite_that_repeats_their_class() {
         "inputs" => fenced(&format!(
             "{record}examples = [dict(box=Box(2, 1), margin=1), dict(box=Box(4, 5), margin=0), dict(box=Box(1, 3), margin=7)]\n"
         )),
-        "test" => {
+        "review" => {
             let rewrite = record.replace("@dataclass", "@dataclass(frozen=True)") + function;
             format!("verdict: keep\ndrop: none\n{}\n{}", fenced(generator), fenced(&rewrite))
         }

@@ -10,6 +10,7 @@ use std::{
 use dataset::output::{read_rejections, read_samples};
 use records::{Origin, Sample, reason::Reason, review::Attempt};
 use serde_json::{Value, json};
+use testing::script::{self, step_of};
 
 use crate::{
     chat,
@@ -41,24 +42,6 @@ fn examples(lists: &str) -> String {
 
 pub fn review(drop: &str, rewrite: &str) -> String {
     format!("verdict: keep\nreason: Fine.\ndrop: {drop}\ninvalid: none\n{}\n```python\n{rewrite}```", examples(ADDED))
-}
-
-/// The step that a prompt belongs to.
-fn step_of(prompt: &str) -> &'static str {
-    match prompt {
-        "Say yes." => "check",
-        _ if prompt.starts_with("You write test inputs") || prompt.starts_with("Inputs were") => "inputs",
-        _ if prompt.starts_with("You review") && prompt.contains("`spread`") => "review",
-        _ if prompt.starts_with("You review") => "test",
-        _ if prompt.starts_with("You write a Python function") => "derive",
-        _ if prompt.starts_with("You write a family") => "switches",
-        _ if prompt.starts_with("You check a Python function with switches") => "sentences",
-        _ if prompt.starts_with("A learner has tried") => "clarify",
-        _ if prompt.starts_with("Calls of a Python") => "calls",
-        _ if prompt.starts_with("A generator of inputs") => "generator",
-        _ if prompt.starts_with("A Python function is in") => "questions",
-        _ => "attempt",
-    }
 }
 
 /// A folder with a corpus, and a model.
@@ -94,6 +77,13 @@ impl Scene {
         let own = complete.clone();
         let url = chat::serve(move |body: String| std::future::ready(own(body)));
         Self { folder, url, complete: Arc::new(complete), prompts }
+    }
+
+    /// The scripted model, and these sources in the folder `corpus`.
+    pub fn scripted(sources: Vec<String>) -> Self {
+        let scene = Self::new("", |_, prompt| script::answer(prompt));
+        script::write_files(&scene.path().join("corpus"), sources);
+        scene
     }
 
     pub fn path(&self) -> &Path {

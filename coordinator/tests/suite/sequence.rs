@@ -4,13 +4,12 @@ use std::{collections::HashSet, fs, path::Path, process::Command};
 
 use dataset::output::read_samples;
 use serde_json::{Value, json};
+use testing::script::SWITCHED;
 
 use crate::{
     process::{command, counts, expect_exit, parts, repository},
     serve::Server,
 };
-
-const SWITCHED: &str = include_str!("../review/switched.py");
 
 fn folder_with(name: &str, text: &str) -> tempfile::TempDir {
     let folder = tempfile::tempdir().expect("a folder");

@@ -121,8 +121,11 @@ fn a_run_names_the_workers_that_it_lacks() {
 
 #[test]
 fn one_budget_and_one_review_test_hold_over_workers_parts_and_lost_folders() {
-    let fleet = Fleet::with_functions(24);
+    let fails_test =
+        |step: &str, prompt: &str| if step == "test" { "?".into() } else { testing::script::answer(prompt) };
+    let fleet = Fleet::new(Scene::new("", fails_test));
     let folder = fleet.scene.path();
+    histories::write_corpus(&folder.join("corpus"), &Vec::from_iter(1..=24));
     let _exec = fleet.worker("worker-exec", "");
     let line = |part| {
         format!(
@@ -160,7 +163,7 @@ fn a_killed_coordinator_pays_for_nothing_twice() {
     let may_answer = Arc::new(OnceLock::new());
     let (gate, complete) = (Arc::clone(&may_answer), Arc::clone(&fleet.scene.complete));
     let url = chat::serve(async move |body: String| {
-        while body.contains("step_") && gate.get().is_none() {
+        while body.contains("kept_") && gate.get().is_none() {
             tokio::time::sleep(Duration::from_millis(50)).await;
         }
         complete(body)
@@ -188,7 +191,7 @@ fn workers_without_a_healthy_server_give_their_work_back() {
     let urls = [true, false].map(|hangs| {
         let has_failed = Arc::new(OnceLock::new());
         chat::serve(async move |body: String| {
-            if !body.contains("step_") && has_failed.get().is_none() {
+            if !body.contains("kept_") && has_failed.get().is_none() {
                 return Ok(chat::reply("yes"));
             }
             has_failed.get_or_init(|| ());
@@ -214,7 +217,7 @@ fn a_long_thought_is_paid_once_if_its_server_answers_a_short_request() {
     let short_requests = tokio::sync::watch::Sender::new(());
     let url = chat::serve(async move |body: String| {
         let reply = complete(body.clone());
-        if body.contains("step_") {
+        if body.contains("kept_") {
             let _ = short_requests.subscribe().changed().await;
             tokio::time::sleep(Duration::from_secs(3)).await; // the client has the short answer first
         }

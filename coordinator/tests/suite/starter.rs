@@ -82,7 +82,7 @@ fn a_curriculum_of_format_1_keeps_its_levels_and_sinks_to_the_small_functions() 
 
 #[test]
 fn each_line_of_a_text_file_is_a_subject() {
-    let scene = Scene::new("", |_, _| fenced(include_str!("../review/switched.py")));
+    let scene = Scene::new("", |_, _| fenced(testing::script::SWITCHED));
     let lines = b"\xef\xbb\xbf# trades\r\nA ferry, with \"lanes\"\r\n\r\na FERRY,  with \"lanes\"\r\ncaf\xe9\r\n";
     fs::write(scene.path().join("subjects.txt"), lines).expect("a file");
     let line = scene.line("out", "--derive --variants 1 --review off").replace("code.py", "subjects.txt");

@@ -13,7 +13,8 @@ use crate::{
 };
 
 const DEADLINE: Duration = Duration::from_secs(900);
-const RELEASES: [&str; 8] = ["a76d395", "8f9fe95", "962db55", "ea1dbf7", "878960a", "f286289", "ba0f5f8", "9a3d3e8"];
+const RELEASES: [&str; 9] =
+    ["a76d395", "8f9fe95", "962db55", "ea1dbf7", "878960a", "f286289", "ba0f5f8", "9a3d3e8", "7c84cf7"];
 /// The command of `releases/record`.
 const RUN: &str = "run corpus --writer builtin --shard-size 4";
 
@@ -21,7 +22,7 @@ fn unpack(release: &str) -> TempDir {
     let folder = tempfile::tempdir().expect("a folder");
     let archive = repository().join(format!("coordinator/tests/releases/{release}.tar.gz"));
     assert!(Command::new("tar").arg("-xf").arg(archive).current_dir(&folder).status().expect("tar").success());
-    for out in ["stopped", "stopped-without-stages"] {
+    for out in ["stopped", "stopped-without-stages", "mended-once", "mended-twice"] {
         let state = folder.path().join(out).join(".state/run.jsonl");
         if state.exists() {
             edit(&state, |event| fit_to_machine(&mut event["open"]));
@@ -79,6 +80,7 @@ fn a_stopped_run_of_a_release_continues_with_the_same_command() {
         );
         let run = run_json(&stopped);
         let (version, answer, later_column) = match release {
+            "7c84cf7" => ("0.8.0".to_owned(), "clean", "no later column"),
             "9a3d3e8" => ("0.7.0".to_owned(), "clean", "original_code"),
             "ba0f5f8" => ("0.6.0".to_owned(), "clean", "original_code"),
             "f286289" => ("0.5.0".to_owned(), "clean", "original_code"),
@@ -100,6 +102,21 @@ fn a_stopped_run_of_a_release_continues_with_the_same_command() {
         let schemas: Vec<_> = data.map(|(_, bytes)| schema(bytes)).collect::<BTreeSet<_>>().into_iter().collect();
         assert!(matches!(&schemas[..], [only] if !only.contains(later_column)), "{release}");
         assert!(expect_exit(0, folder.path(), &format!("{RUN} --out {out}")).contains("complete already"));
+    }
+}
+
+/// 0.8.0 has stored wrong keys for mended functions. So at its second start, it has sealed the shards.
+#[test]
+fn a_run_in_which_a_release_has_mended_functions_goes_on_without_sealing() {
+    let folder = unpack("7c84cf7");
+    let url = crate::chat::saying(testing::script::answer);
+    for (out, seals) in [("mended-once", 0), ("mended-twice", 1)] {
+        let events = fs::read_to_string(folder.path().join(out).join(".state/run.jsonl")).expect("a state");
+        assert_eq!(events.matches(r#"{"sealed""#).count(), seals);
+        let said = expect_exit(0, folder.path(), &format!("run buggy.py --out {out} --llm-url {url}"));
+        assert!(!said.contains("other items"), "{said}");
+        let out = folder.path().join(out);
+        assert_eq!(json!([ids(&out).len(), counts(&out)["review"]["mended"]]), json!([3, 3]));
     }
 }
 

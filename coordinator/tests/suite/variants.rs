@@ -5,6 +5,7 @@ use std::{collections::HashSet, fs};
 use dataset::output::{read_rejections, read_samples};
 use records::{Sample, reason::Reason, review::Attempt};
 use serde_json::{Value, json};
+use testing::script::SWITCHED;
 
 use crate::{
     generators::episode_reward,
@@ -20,7 +21,6 @@ const SEED: &str = "def gap(numbers):
         largest = max(largest, b - a)
     return largest
 ";
-const SWITCHED: &str = include_str!("../review/switched.py");
 const SWITCHES: [&str; 6] = ["PARTIAL", "ONCE", "MERGE", "RESTOCK", "FROM_END", "KEEP_ONE"];
 
 pub fn scene() -> Scene {

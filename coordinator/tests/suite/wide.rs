@@ -57,7 +57,7 @@ fn collected(first: String, repaired: String) -> Scene {
             "examples = [dict(names=['al', 'al'], limit=2), dict(names=['al', 'bo', 'bo'], limit=2), \
              dict(names=['bo', 'al'], limit=3), dict(names=['bo', 'bo', 'al', 'bo'], limit=3)]\n",
         ),
-        "test" => format!("verdict: keep\ndrop: none\n{}", fenced(&first)),
+        "review" => format!("verdict: keep\ndrop: none\n{}", fenced(&first)),
         "generator" => fenced(&repaired),
         "attempt" => fenced(COLLECTED),
         _ => "verdict: keep\ndrop: none".into(),

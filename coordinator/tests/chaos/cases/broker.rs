@@ -2,13 +2,9 @@
 
 use crate::{
     amqp_frames::BrokerEvent,
-    context::{
-        BrokerNeeds, Case, CaseContext, CaseReport, DEADLINE, Evidence, OUTCOMES_WHEN_WORKING, Work, functions,
-        outcomes_on_disk, sleep_s, wait_until_working,
-    },
-    fleet::{COLLECT_FLAGS, ROLES},
-    llm::Llm,
+    context::{BrokerNeeds, Case, CaseContext, CaseReport, DEADLINE, Evidence, sleep_s, wait_for_outcome},
     process::wait_until,
+    work::Work,
 };
 
 pub const CASES: &[Case] = &[
@@ -28,13 +24,15 @@ pub const CASES: &[Case] = &[
     Case { name: "bindings-removed", is_quick: false, broker: BrokerNeeds::Any, run: bindings_removed },
     Case { name: "queue-deleted", is_quick: false, broker: BrokerNeeds::Any, run: empty_queue_deleted },
     Case { name: "queue-deleted-full", is_quick: false, broker: BrokerNeeds::Any, run: full_queue_deleted },
+    Case { name: "broker-reset", is_quick: false, broker: BrokerNeeds::Configured(""), run: reset },
+    Case { name: "broker-and-llm-killed", is_quick: false, broker: BrokerNeeds::Any, run: killed_with_workers },
 ];
 
 /// An outage may take long on a slow machine, and is logged every 30 seconds.
 const MAX_WARNINGS: usize = 15;
 
 fn restarted(context: &mut CaseContext) -> Result<CaseReport, String> {
-    context.run_with_fault(0.8, "SIGTERM, restart", &[Evidence::Reconnects(6)], |context, _, _| {
+    context.run_with_fault("SIGTERM, restart", &[Evidence::Reconnects(6)], |context, _, _| {
         context.broker.stop();
         context.broker.restart();
     })
@@ -43,42 +41,39 @@ fn restarted(context: &mut CaseContext) -> Result<CaseReport, String> {
 /// A worker keeps the LLM's answers until the broker is back and has confirmed them. Nothing is asked twice, and the
 /// outage fills no log.
 fn restarted_while_answers_arrive(context: &mut CaseContext) -> Result<CaseReport, String> {
-    let work = Work::with_paused_llm(0.8);
-    let expected = context.expected_output(&work);
-    let mut fleet = context.start_fleet(&work, |_| Vec::new());
+    let work = Work::usual();
     // The broker could deliver a function to the second worker while the first one has its answer.
-    fleet.kill_and_hold("llm-1");
-    wait_until("the run is half done", DEADLINE, || outcomes_on_disk(&fleet.out()) >= OUTCOMES_WHEN_WORKING);
+    let mut fleet = context.start_fleet(&work, &["llm-1"]);
+    wait_for_outcome(&fleet);
     context.broker.stop();
-    work.resume_llm();
+    work.llm.release();
     wait_until("an answer cannot be published", DEADLINE, || fleet.log("llm-0").contains("trying again"));
     sleep_s(3);
     context.broker.restart();
-    wait_until("the sink is done", DEADLINE, || fleet.is_done("sink"));
-    fleet.start_again("llm-1", &[]);
-    let report = context.finish(&mut fleet, &expected, "restart, one worker-llm", &[Evidence::Reconnects(5)])?;
-    let repeated_requests = work.llm.as_ref().map(Llm::repeated_requests);
-    if repeated_requests != Some(0) {
-        return Err(format!("{repeated_requests:?} requests were sent to the LLM again"));
+    wait_until("the runs are done", DEADLINE, || fleet.is_done("run") && fleet.is_done("neighbour"));
+    fleet.start_again("llm-1");
+    let report = context.finish(&mut fleet, &work, "restart, one worker-llm", &[Evidence::Reconnects(5)])?;
+    if report.repeated_requests > 0 {
+        return Err(format!("{} requests were sent to the LLM again", report.repeated_requests));
     }
-    for role in ROLES {
+    for role in fleet.roles() {
         let warnings = fleet.log(role).matches(r#""level":"WARN""#).count();
         if warnings > MAX_WARNINGS {
             return Err(format!("{role} logged {warnings} warnings"));
         }
     }
-    Ok(CaseReport { repeated_requests, ..report })
+    Ok(report)
 }
 
 fn killed(context: &mut CaseContext) -> Result<CaseReport, String> {
-    context.run_with_fault(0.8, "kill -9, restart", &[Evidence::Reconnects(6)], |context, _, _| {
+    context.run_with_fault("kill -9, restart", &[Evidence::Reconnects(6)], |context, _, _| {
         context.broker.kill();
         context.broker.restart();
     })
 }
 
 fn frozen(context: &mut CaseContext) -> Result<CaseReport, String> {
-    context.run_with_fault(0.8, "SIGSTOP for 40 s", &[Evidence::Reconnects(1)], |context, _, _| {
+    context.run_with_fault("SIGSTOP for 40 s", &[Evidence::Reconnects(1)], |context, _, _| {
         context.broker.freeze();
         sleep_s(40);
         context.broker.thaw();
@@ -87,7 +82,7 @@ fn frozen(context: &mut CaseContext) -> Result<CaseReport, String> {
 
 fn memory_alarm(context: &mut CaseContext) -> Result<CaseReport, String> {
     let evidence = [Evidence::BrokerSent(BrokerEvent::ConnectionBlocked)];
-    context.run_with_fault(0.8, "memory alarm, 20 s", &evidence, |context, _, _| {
+    context.run_with_fault("memory alarm, 20 s", &evidence, |context, _, _| {
         context.broker.control(&["set_vm_memory_high_watermark", "0.00001"]);
         sleep_s(20);
         context.broker.control(&["set_vm_memory_high_watermark", "0.6"]);
@@ -96,45 +91,40 @@ fn memory_alarm(context: &mut CaseContext) -> Result<CaseReport, String> {
 
 fn disk_alarm(context: &mut CaseContext) -> Result<CaseReport, String> {
     let evidence = [Evidence::BrokerSent(BrokerEvent::ConnectionBlocked)];
-    context.run_with_fault(0.8, "disk alarm, 40 s", &evidence, |context, _, _| {
+    context.run_with_fault("disk alarm, 40 s", &evidence, |context, _, _| {
         context.broker.control(&["set_disk_free_limit", "100000GB"]);
         sleep_s(40);
         context.broker.control(&["set_disk_free_limit", "50MB"]);
     })
 }
 
-/// A policy limits the queues to 20 messages each, so that the broker refuses further ones.
+/// A policy limits the queues to 3 messages each, so that the broker refuses further ones.
 fn queues_capped(context: &mut CaseContext) -> Result<CaseReport, String> {
-    let work = Work::with_llm(0.3);
-    let expected = context.expected_output(&work);
+    let work = Work::usual();
     let pattern = format!("^{}\\.(functions|inputs|outcomes)$", context.name);
-    context.broker.control(&["set_policy", "cap", &pattern, r#"{"max-length":20}"#, "--apply-to", "queues"]);
-    // With this setting submit does not wait for room, so it publishes to full queues.
-    let mut fleet = context.start_fleet(&work, |_| vec![("CASE2CODE_IN_FLIGHT".to_owned(), "1000".to_owned())]);
+    context.broker.control(&["set_policy", "cap", &pattern, r#"{"max-length":3}"#, "--apply-to", "queues"]);
+    let mut fleet = context.start_fleet(&work, &[]);
     let evidence = [Evidence::BrokerSent(BrokerEvent::Nacked)];
-    let result = context.finish(&mut fleet, &expected, "queues of 20 messages", &evidence);
+    let result = context.finish(&mut fleet, &work, "queues of 3 messages", &evidence);
     context.broker.control(&["clear_policy", "cap"]);
     result
 }
 
-/// The LLM takes 90 s for an answer, but the broker closes the channel of a consumer after 60 s without an
-/// acknowledgement.
+/// The LLM holds an answer back, until the broker closes the channel of its consumer after 60 s without an acknowledgement.
 fn consumer_timeout(context: &mut CaseContext) -> Result<CaseReport, String> {
-    let text = std::fs::read_to_string(functions()).expect("the functions");
-    let input = context.folder.join("six.jsonl");
-    std::fs::write(&input, text.lines().take(6).map(|line| format!("{line}\n")).collect::<String>()).expect("a file");
-    let work = Work { llm: Some(Llm::start(90.0, 0.0, None)), ..Work::with_builtin_writer(input) };
-    let expected = context.expected_output(&work);
-    // By default the broker checks for this only once a minute, which may be too late for this case.
+    // By default the broker checks for this only once a minute.
     context.broker.control(&["eval", "application:set_env(rabbit, channel_tick_interval, 2000)."]);
-    let mut fleet = context.start_fleet(&work, |_| Vec::new());
-    let evidence = [Evidence::BrokerSent(BrokerEvent::ChannelClosed)];
-    context.finish(&mut fleet, &expected, "60 s for a job of 90", &evidence)
+    let evidence = [Evidence::BrokerSent(BrokerEvent::Redelivered)];
+    context.run_with_fault("an answer takes over 60 s", &evidence, |context, _, _| {
+        let closed = || context.proxy.broker_events().count(BrokerEvent::ChannelClosed);
+        let before = closed();
+        wait_until("the broker closes a channel", DEADLINE, || closed() > before);
+    })
 }
 
 fn bindings_removed(context: &mut CaseContext) -> Result<CaseReport, String> {
     let evidence = [Evidence::BrokerSent(BrokerEvent::Returned)];
-    context.run_with_fault(0.8, "3 bindings removed", &evidence, |context, _, _| {
+    context.run_with_fault("3 bindings removed", &evidence, |context, _, _| {
         for queue in ["functions", "inputs", "outcomes"] {
             remove_binding(context, queue);
         }
@@ -156,34 +146,44 @@ fn empty_queue_deleted(context: &mut CaseContext) -> Result<CaseReport, String> 
         Evidence::BrokerSent(BrokerEvent::ConsumerCancelled),
         Evidence::LogContains("exec-0", "the broker ended the consumer"),
     ];
-    context.run_with_fault(0.8, ".inputs deleted", &evidence, |context, fleet, _| {
+    context.run_with_fault(".inputs deleted", &evidence, |context, fleet, _| {
         let writers = ["llm-0", "llm-1"];
         writers.iter().for_each(|role| fleet.kill_and_hold(role));
         wait_until(".inputs is empty", DEADLINE, || context.queue_status("inputs", "ready") == Some(0));
         context.broker.control(&["delete_queue", &format!("{}.inputs", context.name)]);
-        writers.iter().for_each(|role| fleet.start_again(role, &[]));
+        writers.iter().for_each(|role| fleet.start_again(role));
     })
 }
 
-/// Deletes a queue with messages in it. They are lost until `submit --again` publishes them once more.
+const LOST: Evidence = Evidence::LogContains("run", "the broker has lost functions");
+
+/// Deletes a queue with messages in it. The coordinator publishes their functions again.
 fn full_queue_deleted(context: &mut CaseContext) -> Result<CaseReport, String> {
-    let work = Work::with_paused_llm(0.8);
-    let expected = context.expected_output(&work);
-    let mut fleet = context.start_fleet(&work, |_| Vec::new());
-    wait_until_working(&fleet, OUTCOMES_WHEN_WORKING);
-    let status = |field| context.queue_status("functions", field).unwrap_or(0);
-    wait_until(".functions has a consumer", DEADLINE, || status("consumers") > 0);
-    wait_until(".functions has messages", DEADLINE, || status("ready") > 20);
-    context.broker.control(&["delete_queue", &format!("{}.functions", context.name)]);
-    work.resume_llm();
-    wait_until("submit is done", DEADLINE, || fleet.is_done("submit"));
-    let state = context.folder.join("state").display().to_string();
-    let input = work.input.display().to_string();
-    let again = ["submit", &input, "--state", &state, "--again"];
-    let again = context.case2code(&[&again[..], &COLLECT_FLAGS].concat());
-    if !again.status.success() {
-        return Err(format!("submit --again: {}", String::from_utf8_lossy(&again.stderr)));
-    }
-    let evidence = [Evidence::BrokerSent(BrokerEvent::ConsumerCancelled)];
-    context.finish(&mut fleet, &expected, ".functions deleted, submit --again", &evidence)
+    context.run_with_fault(".inputs deleted with messages", &[LOST], |context, fleet, work| {
+        let executors = ["exec-0", "exec-1"];
+        executors.iter().for_each(|role| fleet.kill_and_hold(role));
+        work.llm.release();
+        wait_until(".inputs has messages", DEADLINE, || context.queue_status("inputs", "ready") > Some(0));
+        context.broker.control(&["delete_queue", &format!("{}.inputs", context.name)]);
+        executors.iter().for_each(|role| fleet.start_again(role));
+    })
+}
+
+/// The broker loses all queues, and with them the plans. New workers must learn them all the same.
+fn reset(context: &mut CaseContext) -> Result<CaseReport, String> {
+    context.run_with_fault("the broker is reset", &[LOST], |context, fleet, _| {
+        for step in ["stop_app", "reset", "start_app"] {
+            context.broker.control(&[step]);
+        }
+        ["llm-0", "llm-1", "exec-0"].iter().for_each(|role| fleet.kill_and_wait(role));
+    })
+}
+
+fn killed_with_workers(context: &mut CaseContext) -> Result<CaseReport, String> {
+    context.run_with_fault("the broker and both LLM workers die", &[Evidence::Reconnects(4)], |context, fleet, _| {
+        context.broker.kill();
+        fleet.kill("llm-0");
+        fleet.kill("llm-1");
+        context.broker.restart();
+    })
 }

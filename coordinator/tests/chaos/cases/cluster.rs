@@ -1,7 +1,7 @@
 //! Faults in one node of a cluster of three.
 
 use crate::{
-    context::{BrokerNeeds, Case, CaseContext, CaseReport, DEADLINE, Evidence, outcomes_on_disk, sleep_s},
+    context::{BrokerNeeds, Case, CaseContext, CaseReport, DEADLINE, Evidence, sleep_s},
     process::wait_until,
     proxy::Proxy,
 };
@@ -16,20 +16,17 @@ pub const CASES: &[Case] = &[
 const RECONNECT: Evidence = Evidence::Reconnects(1);
 
 fn leader_killed(context: &mut CaseContext) -> Result<CaseReport, String> {
-    context.run_with_fault(1.5, "leader killed, back later", &[RECONNECT], |context, fleet, work| {
+    context.run_with_fault("leader killed, back later", &[RECONNECT], |context, fleet, work| {
         context.broker.kill();
         // The other two nodes are a majority, so the work must go on without the leader.
-        work.resume_llm();
-        let before = outcomes_on_disk(&fleet.out());
-        wait_until("outcomes arrive without the node", DEADLINE, || {
-            outcomes_on_disk(&fleet.out()) >= before + 75 || fleet.is_done("sink")
-        });
+        work.llm.release();
+        wait_until("the run ends without the node", DEADLINE, || fleet.is_done("run"));
         context.broker.restart();
     })
 }
 
 fn node_cut_off(context: &mut CaseContext) -> Result<CaseReport, String> {
-    context.run_with_fault(1.5, "leader cut off for 60 s", &[RECONNECT], |context, _, _| {
+    context.run_with_fault("leader cut off for 60 s", &[RECONNECT], |context, _, _| {
         context.broker.freeze();
         sleep_s(60);
         context.broker.thaw();

@@ -2,15 +2,14 @@
 
 mod broker;
 mod cluster;
+mod derived;
 mod disk;
-mod ends;
+mod legacy;
 mod network;
 mod pauses;
 mod processes;
 mod records;
-mod reviews;
 mod services;
-mod standing;
 
 use super::context::Case;
 
@@ -19,10 +18,10 @@ pub fn all() -> Vec<Case> {
     [
         broker::CASES, // the longest quick case is first
         processes::CASES,
-        standing::CASES,
-        reviews::CASES,
+        derived::CASES,
         pauses::CASES,
-        ends::CASES,
+        legacy::crashes::CASES,
+        legacy::operations::CASES,
         network::CASES,
         cluster::CASES,
         records::CASES,

@@ -30,7 +30,7 @@ pub const CASES: &[Case] = &[
 ];
 
 fn cut(context: &mut CaseContext) -> Result<CaseReport, String> {
-    context.run_with_fault(0.8, "3 cuts in mid-frame", &[Evidence::Reconnects(6)], |context, fleet, _| {
+    context.run_with_fault("3 cuts in mid-frame", &[Evidence::Reconnects(6)], |context, fleet, _| {
         for _ in 0..3 {
             let before = fleet.reconnects();
             context.proxy.cause(ConnectionFault::Cut);
@@ -40,7 +40,7 @@ fn cut(context: &mut CaseContext) -> Result<CaseReport, String> {
 }
 
 fn black_hole(context: &mut CaseContext) -> Result<CaseReport, String> {
-    context.run_with_fault(0.8, "black hole, 35 s", &[Evidence::Reconnects(1)], |context, _, _| {
+    context.run_with_fault("black hole, 35 s", &[Evidence::Reconnects(1)], |context, _, _| {
         context.proxy.set_condition(NetworkCondition::BlackHole);
         sleep_s(35);
         context.proxy.set_condition(NetworkCondition::Normal);
@@ -48,11 +48,11 @@ fn black_hole(context: &mut CaseContext) -> Result<CaseReport, String> {
 }
 
 fn half_open(context: &mut CaseContext, fault: ConnectionFault) -> Result<CaseReport, String> {
-    context.run_with_fault(0.8, "half-open", &[Evidence::Reconnects(4)], |context, _, _| context.proxy.cause(fault))
+    context.run_with_fault("half-open", &[Evidence::Reconnects(4)], |context, _, _| context.proxy.cause(fault))
 }
 
 fn latency(context: &mut CaseContext) -> Result<CaseReport, String> {
-    context.run_with_fault(0.8, "200 ms, and a cut", &[Evidence::Reconnects(4)], |context, _, _| {
+    context.run_with_fault("200 ms, and a cut", &[Evidence::Reconnects(4)], |context, _, _| {
         context.proxy.set_condition(NetworkCondition::Delayed(Duration::from_millis(200)));
         context.proxy.cause(ConnectionFault::Cut);
         sleep_s(5);
@@ -60,7 +60,7 @@ fn latency(context: &mut CaseContext) -> Result<CaseReport, String> {
 }
 
 fn narrow(context: &mut CaseContext) -> Result<CaseReport, String> {
-    context.run_with_fault(0.8, "64 KB/s, and a cut", &[Evidence::Reconnects(4)], |context, _, _| {
+    context.run_with_fault("64 KB/s, and a cut", &[Evidence::Reconnects(4)], |context, _, _| {
         context.proxy.set_condition(NetworkCondition::Throttled(64 << 10));
         context.proxy.cause(ConnectionFault::Cut);
         sleep_s(5);
@@ -71,7 +71,7 @@ fn narrow(context: &mut CaseContext) -> Result<CaseReport, String> {
 /// therefore be replaced, so that the broker delivers the messages again.
 fn deliveries_dropped(context: &mut CaseContext) -> Result<CaseReport, String> {
     let evidence = [Evidence::BrokerSent(BrokerEvent::DeliveryDropped), Evidence::BrokerSent(BrokerEvent::Redelivered)];
-    context.run_with_fault(0.8, "5 deliveries vanish", &evidence, |context, _, _| {
+    context.run_with_fault("5 deliveries vanish", &evidence, |context, _, _| {
         context.proxy.broker_events().deliveries_to_drop.store(5, Ordering::SeqCst);
     })
 }

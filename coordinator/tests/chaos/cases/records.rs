@@ -1,20 +1,21 @@
 //! Unusual records and messages must not disturb the fleet.
 
-use std::{fs::File, io::Write};
+use std::{fs, io::Write};
 
+use dataset::output::read_rejections;
 use lapin::{
     BasicProperties, Connection, ConnectionProperties,
     options::BasicPublishOptions,
     types::{AMQPValue, FieldTable},
 };
 use serde_json::{Value, json};
+use testing::script::Course;
 
 use crate::{
-    context::{
-        BrokerNeeds, Case, CaseContext, CaseReport, DEADLINE, Evidence, OUTCOMES_WHEN_WORKING, Work, functions,
-        wait_until_working,
-    },
-    process::{corpus, wait_until},
+    context::{BrokerNeeds, Case, CaseContext, CaseReport, DEADLINE, Evidence},
+    oracle::expected_output,
+    process::wait_until,
+    work::{Job, Work},
 };
 
 pub const CASES: &[Case] = &[
@@ -34,59 +35,49 @@ pub const CASES: &[Case] = &[
     Case { name: "huge-records", is_quick: false, broker: BrokerNeeds::Any, run: huge_records },
 ];
 
-/// A worker with a failpoint for this name aborts when it receives a record that contains it.
-const CRASH_MARK: &str = "crash_the_worker";
-
-/// A record crashes every worker that receives it. It must be rejected as poison, and all others must be processed.
+/// A mended function crashes every worker that receives it. It must be rejected as poison with the code that was
+/// collected, and all others must be processed.
 fn crashing_record(context: &mut CaseContext, workers: [&str; 2]) -> Result<CaseReport, String> {
-    let input = corpus(context.folder, 120);
-    let text = std::fs::read_to_string(&input).expect("a corpus");
-    let row = json!({"id": "crasher", "content": format!("def {CRASH_MARK}(n):\n    return n + 1\n")});
-    let mut lines: Vec<String> = text.lines().map(str::to_owned).collect();
-    lines.insert(40, row.to_string());
-    std::fs::write(&input, lines.join("\n") + "\n").expect("a corpus");
-    let work = Work::with_builtin_writer(input);
-    let expected = context.expected_output(&work);
-    let failpoint = || ("CASE2CODE_FAILPOINT".to_owned(), format!("deliver:{CRASH_MARK}=1"));
-    let environment = |role: &str| if workers.contains(&role) { vec![failpoint()] } else { Vec::new() };
-    let mut fleet = context.start_fleet(&work, environment);
+    let crasher = Course::Mended.numbered(99);
+    let others = [Course::Kept, Course::Rewritten, Course::Questioned].map(|course| course.numbered(10).source());
+    let work = Work { job: Job::of([&[crasher.source()][..], &others].concat()), ..Work::usual() };
+    let mut fleet = context.start_fleet(&work, &workers);
+    workers.iter().for_each(|role| {
+        fleet.start_with_failpoint(role, r#"deliver:"original":{"function":{"id":"000.py:1","name":"mended_99"=1"#)
+    });
     let evidence = [Evidence::Restarts(3)];
-    let report = context.finish_without_comparison(&mut fleet, "a record that crashes its worker", &evidence)?;
-    expected.compare_except_poisoned(&fleet.out(), "crasher")?;
+    let report = context.finish_without_comparison(&mut fleet, &work, "a record that crashes its worker", &evidence)?;
+    expected_output(&work, &work.job).compare_except_poisoned(&fleet.out(), "000.py:1")?;
+    assert_eq!(read_rejections(&fleet.out()).expect("rejections")[0].source(), crasher.source());
     Ok(report)
 }
 
-/// Messages that no process of the run has sent must end as dead letters.
+/// Messages that no process of the run has sent must end as dead letters. The two of another plan are dropped.
 fn foreign_messages(context: &mut CaseContext) -> Result<CaseReport, String> {
-    let work = Work::with_paused_llm(0.8);
-    let expected = context.expected_output(&work);
-    let mut fleet = context.start_fleet(&work, |_| Vec::new());
-    wait_until_working(&fleet, OUTCOMES_WHEN_WORKING);
-    let events = std::fs::read_to_string(fleet.out().join(".state/run.jsonl")).map_err(|error| error.to_string())?;
-    let run_id = events.split("\"run_id\":\"").nth(1).and_then(|rest| rest.split('"').next());
-    let sent = send_foreign_messages(context, run_id.ok_or("the sink does not know its run")?);
-    let read_dead_letters = || -> Vec<Value> {
-        let letters = context.case2code(&["dead"]).stdout;
-        String::from_utf8_lossy(&letters).lines().filter_map(|letter| serde_json::from_str(letter).ok()).collect()
-    };
-    // Four messages wait behind the functions of the paused LLM.
-    wait_until("the dead letters are there", DEADLINE, || read_dead_letters().len() >= sent - 4);
-    work.resume_llm();
-    let report = context.finish(&mut fleet, &expected, "foreign messages", &[])?;
-    let letters = read_dead_letters();
-    let reasons: Vec<String> = letters.iter().map(|letter| letter["reason"].to_string()).collect();
-    let expected_reasons = ["schema 3", "belongs to run another", "unknown record type", "no header"];
-    // One foreign function is valid, so a worker processes it. Its outcome may arrive after the sink has ended.
-    let waiting = context.queue_status("outcomes", "ready").ok_or("the broker has no queue for outcomes")?;
-    let missing = expected_reasons.iter().find(|text| !reasons.iter().any(|reason| reason.contains(**text)));
-    match missing {
-        None if letters.len() as u64 + waiting == sent as u64 && waiting <= 1 => Ok(report),
-        _ => Err(format!("{sent} sent, {waiting} waiting, dead letters: {reasons:?}; missing: {missing:?}")),
-    }
+    context.run_with_fault("foreign messages", &[], |context, fleet, _| {
+        let cursor = fs::read(fleet.out().join(".state/published.json")).expect("a cursor");
+        let cursor: Value = serde_json::from_slice(&cursor).expect("JSON");
+        let sent = send_foreign_messages(context, cursor["plan_id"].as_str().expect("an id"));
+        wait_for_dead_letters(context, sent - 2);
+    })
+}
+
+/// Waits until `dead` lists so many foreign messages, and returns its output.
+pub fn wait_for_dead_letters(context: &CaseContext, count: usize) -> String {
+    let mut letters = String::new();
+    wait_until("the dead letters are there", DEADLINE, || {
+        letters = String::from_utf8_lossy(&context.case2code("dead").stdout).into_owned();
+        letters.lines().count() == count
+    });
+    assert!(
+        ["schema 3", "unknown record type", "no header"].iter().all(|reason| letters.contains(reason)),
+        "{letters}"
+    );
+    letters
 }
 
 /// Sends invalid messages, and valid ones of another run. Returns how many.
-fn send_foreign_messages(context: &CaseContext, run_id: &str) -> usize {
+pub fn send_foreign_messages(context: &CaseContext, run_id: &str) -> usize {
     let function = json!({"id": "f", "name": "f", "parameters": ["a"], "code": "def f(a):\n    return a\n",
                           "context": "", "meta": {}});
     let headers = |schema: i64, run: &str| {
@@ -135,18 +126,17 @@ fn send_foreign_messages(context: &CaseContext, run_id: &str) -> usize {
 /// Rows of 20 and 6 MB must be rejected as too large. One of 3 MB must pass through all stages.
 fn huge_records(context: &mut CaseContext) -> Result<CaseReport, String> {
     let input = context.folder.join("huge.jsonl");
-    std::fs::copy(functions(), &input).expect("the functions");
-    let mut file: File = std::fs::OpenOptions::new().append(true).open(&input).expect("our own file");
+    let mut file = fs::File::create(&input).expect("our own file");
     for (id, megabytes) in [("line", 20), ("function", 6), ("works", 3)] {
         let text = "x".repeat(megabytes << 20);
         let content = format!("def {id}(n):\n    if n < 0:\n        return '{text}'\n    return n\n");
         writeln!(file, "{}", json!({"id": id, "content": content})).expect("a row");
     }
-    let work = Work::with_builtin_writer(input);
-    let expected = context.expected_output(&work);
-    let mut fleet = context.start_fleet(&work, |_| Vec::new());
-    let report = context.finish(&mut fleet, &expected, "records of 20, 6 and 3 MB", &[])?;
-    match expected.count_rejected("too_large") {
+    let job = Job { input, shard_size: 2, flags: "--writer builtin --max-code-chars 8388608" };
+    let work = Work { job, ..Work::usual() };
+    let mut fleet = context.start_fleet(&work, &[]);
+    let report = context.finish(&mut fleet, &work, "records of 20, 6 and 3 MB", &[])?;
+    match expected_output(&work, &work.job).count_rejected("too_large") {
         2 => Ok(report),
         other => Err(format!("{other} records were rejected as too large, not 2")),
     }

@@ -3,12 +3,10 @@
 use std::process::{Command, Stdio};
 
 use crate::{
-    context::{
-        BrokerNeeds, Case, CaseContext, CaseReport, DEADLINE, Evidence, OUTCOMES_WHEN_WORKING, Work, sleep_s,
-        wait_until_working,
-    },
+    context::{BrokerNeeds, Case, CaseContext, CaseReport, DEADLINE, Evidence, sleep_s, wait_until_working},
     process::wait_until,
     test_broker::BrokerVersion,
+    work::Work,
 };
 
 pub const CASES: &[Case] = &[
@@ -17,12 +15,12 @@ pub const CASES: &[Case] = &[
 ];
 
 fn llm_down(context: &mut CaseContext) -> Result<CaseReport, String> {
-    context.run_with_fault(0.8, "the LLM is killed and restarted", &[], |context, fleet, work| {
-        let llm = work.llm.as_mut().expect("the case has one");
+    context.run_with_fault("the LLM is killed and restarted", &[], |context, fleet, work| {
+        let llm = &mut work.llm;
         llm.kill();
-        wait_until("the workers notice", DEADLINE, || fleet.log("llm-0").contains("it rests"));
+        wait_until("the workers notice", DEADLINE, || (fleet.log("llm-0") + &fleet.log("llm-1")).contains("it rests"));
         wait_until("the status says so", DEADLINE, || {
-            let status = context.case2code(&["status"]).stdout;
+            let status = context.case2code("status").stdout;
             String::from_utf8_lossy(&status).contains("worker-llm cannot work: no LLM server works")
         });
         llm.restart();
@@ -34,11 +32,9 @@ fn engine_restarted(context: &mut CaseContext) -> Result<CaseReport, String> {
     if context.version == BrokerVersion::Container {
         return Err("the broker would go down with the engine: run it with --broker 3.10".into());
     }
-    let docker = ["--sandbox", "docker", "--slots", "1"].map(str::to_owned).into();
-    let work = Work { sandbox: docker, ..Work::with_paused_llm(0.8) };
-    let expected = context.expected_output(&work);
-    let mut fleet = context.start_fleet(&work, |_| Vec::new());
-    wait_until_working(&fleet, OUTCOMES_WHEN_WORKING);
+    let work = Work { sandbox: "docker", ..Work::usual() };
+    let mut fleet = context.start_fleet(&work, &[]);
+    wait_until_working(&fleet);
     // `service docker stop` would do nothing if the engine was started in another way.
     let stopped = Command::new("pkill").args(["-TERM", "-x", "dockerd"]).status();
     if !stopped.is_ok_and(|status| status.success()) {
@@ -52,9 +48,8 @@ fn engine_restarted(context: &mut CaseContext) -> Result<CaseReport, String> {
     // The engine must outlive this test, so nothing waits for it.
     drop(engine.spawn().expect("setsid is there"));
     wait_until("the engine is back", DEADLINE, is_engine_ready);
-    work.resume_llm();
     let evidence = [Evidence::LogContains("exec-0", "sandbox")];
-    context.finish(&mut fleet, &expected, "engine stopped and started", &evidence)
+    context.finish(&mut fleet, &work, "engine stopped and started", &evidence)
 }
 
 fn is_running(program: &str) -> bool {
