@@ -11,6 +11,7 @@ import sys
 from pathlib import Path
 
 import cycles
+import legacy
 
 SANDBOX_INIT = Path("crates/sandbox/sandbox-init")
 # These programs are input for the product. Many are wrong on purpose.
@@ -69,7 +70,7 @@ def clippy(files: list[Path]) -> bool:
 
 
 def imports(_: list[Path]) -> bool:
-    return cycles.report()
+    return all([cycles.report(), legacy.report()])
 
 
 def main() -> None:

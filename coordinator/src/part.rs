@@ -1,7 +1,6 @@
 //! The parts of a run take its shards in turn. Each numbers its own shards and items from 0, as if it were a whole run.
 
-use queue::rabbitmq::BrokerSettings;
-use runtime::{error::Failure, manifest::Identity};
+use runtime::manifest::Identity;
 use serde_json::json;
 
 /// One of the parts of a run.
@@ -14,16 +13,6 @@ pub struct Part {
 
 impl Part {
     pub const WHOLE: Self = Self { number: 0, count: 1 };
-
-    /// The part of a `submit` or a sink.
-    pub fn of(broker: &BrokerSettings) -> Result<Self, Failure> {
-        broker.part_name()?;
-        match (broker.part, broker.parts) {
-            (None, 1) => Ok(Self::WHOLE),
-            (None, parts) => Err(Failure::Usage(format!("--parts {parts} needs --part K, from 0 to {}", parts - 1))),
-            (Some(number), count) => Ok(Self { number: number.into(), count: count.into() }),
-        }
-    }
 
     pub fn in_identity(identity: &Identity) -> Self {
         Self { number: identity.part, count: identity.parts.max(1) }

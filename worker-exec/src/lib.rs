@@ -4,10 +4,11 @@
 //! - [`plan`]: its part of a run's plan, and how a standing worker follows that
 //! - [`samples`]: the settings of the samples that reviews are about
 //! - [`metrics`]: what the checks of reviews have found
-//! - [`process`]: the program `worker-exec`
+//! - [`process`]: the program `worker-exec`. With `--run`, it is part of the `legacy` fleet
 //! - [`stage`]: the filter `execute`
 
 mod failures;
+mod legacy;
 pub mod metrics;
 pub mod plan;
 pub mod process;

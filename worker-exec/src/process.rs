@@ -4,15 +4,14 @@
 use std::{path::Path, process::ExitCode, sync::Arc};
 
 use clap::{Args, Command};
-use queue::{consume::Route, worker_process::WorkerProcess};
+use queue::worker_process::WorkerProcess;
 use runtime::{error::Failure, profile::ProfileArg};
 use sandbox::{
     Executor, backends,
     settings::{CheckArgs, ExecSettings, ImportsArg},
 };
-use serde_json::json;
 
-use crate::{metrics::CheckMetrics, plan::Sandboxes, samples::SampleSettings, task::ExecWorker};
+use crate::{legacy, plan::Sandboxes};
 
 /// Runs the program.
 #[tokio::main]
@@ -33,19 +32,13 @@ async fn work(worker: WorkerProcess) -> Result<(), Failure> {
     let settings = worker.settings::<ExecSettings>()?.with_checks(worker.settings()?);
     let settings = settings.under(worker.settings::<ProfileArg>()?.profile);
     let settings = settings.with_imports(&worker.settings::<ImportsArg>()?.imports);
+    if worker.own_run().is_some() {
+        return legacy::serve(&worker, settings).await;
+    }
     let executor = Arc::new(worker.start(|| Executor::start(&settings)).await?);
     worker.register(executor.metrics().collectors())?;
-    let worked = if worker.own_run().is_some() {
-        let metrics = CheckMetrics::unregistered()?;
-        worker.register(metrics.collectors())?;
-        let stage = Arc::new(ExecWorker::new(&executor, SampleSettings::OfSink(worker.sink_settings.clone()), metrics));
-        let identity =
-            vec![settings.identity(), json!({ "imports": settings.imports, "python": executor.info().python })];
-        worker.consume((stage, identity), Route::EXECUTE, executor.concurrency(), worker.stop.clone(), || None).await
-    } else {
-        let sandboxes = Sandboxes { executor: Arc::clone(&executor), settings };
-        worker.stand(sandboxes, &["mutants", "stability"]).await
-    };
+    let sandboxes = Sandboxes { executor: Arc::clone(&executor), settings };
+    let worked = worker.stand(sandboxes, &["mutants", "stability"]).await;
     executor.shutdown().await;
     worked
 }

@@ -19,7 +19,7 @@
 //! - [`estimate`]: estimates calls, tokens and cost without sending a request
 //! - [`metrics`]: Prometheus metrics of the writer and its client
 //! - [`plan`]: its part of a run's plan, which `standing` follows
-//! - [`process`]: the program `worker-llm`
+//! - [`process`]: the program `worker-llm`. With `--run`, it is part of the `legacy` fleet
 //! - [`published`]: reads rows of published data sets that already contain a model's answers
 //! - [`trial`]: tries a server with one small function
 
@@ -28,6 +28,7 @@ pub mod estimate;
 mod fill;
 mod fitness;
 mod known_calls;
+mod legacy;
 pub mod metrics;
 pub mod model;
 mod opinion;

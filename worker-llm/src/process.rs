@@ -1,20 +1,17 @@
 //! The program `worker-llm`. It takes functions from a run's queue, lets a model write example inputs for them, and publishes these.
 
-use std::{process::ExitCode, sync::Arc};
+use std::process::ExitCode;
 
 use clap::{Args, Command};
-use llm::budget::Usage;
-use queue::{consume::Route, rabbitmq::once::OncePerRun, worker_process::WorkerProcess};
+use queue::worker_process::WorkerProcess;
 use runtime::{error::Failure, profile::ProfileArg};
-use serde_json::json;
 
 use crate::{
-    Writer,
+    legacy,
     metrics::Metrics,
     roles::{Role, RoleArgs},
     settings::WriterSettings,
     standing::{PLANNED_FLAGS, Servers},
-    task::LlmWorker,
 };
 
 /// The settings of the writer that `-h` shows. `--help` shows all.
@@ -50,21 +47,8 @@ async fn work(worker: WorkerProcess) -> Result<(), Failure> {
     // They show from the start whether the servers work.
     let metrics = Metrics::unregistered()?;
     worker.register(metrics.collectors())?;
-    let Some(run) = worker.own_run() else {
-        return worker.stand(Servers::new(settings, metrics.client)?, &PLANNED_FLAGS).await;
-    };
-    let budget = settings.budget(Usage::default())?;
-    let writer = worker.start(|| Writer::start_with_metrics(&settings, budget.clone(), metrics.clone())).await?;
-    let mut identity = vec![settings.identity(), writer.identity()];
-    identity.extend(settings.only_role.map(|role| json!({ "role": role.name() })));
-    let stop = budget.stops(&worker.stop);
-    worker
-        .consume(
-            (Arc::new(LlmWorker::sharing(writer, OncePerRun::new(run)?)), identity),
-            settings.only_role.map_or(Route::WRITE_INPUTS, Role::route),
-            settings.concurrency(),
-            stop,
-            || budget.why(),
-        )
-        .await
+    match worker.own_run() {
+        None => worker.stand(Servers::new(settings, metrics.client)?, &PLANNED_FLAGS).await,
+        Some(run) => legacy::serve(&worker, run, settings, metrics).await,
+    }
 }

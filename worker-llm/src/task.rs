@@ -7,8 +7,7 @@ use std::{
 
 use llm::Client;
 use queue::{
-    QueueName,
-    rabbitmq::once::OncePerRun,
+    BoxFuture, QueueName,
     stage::{Input, Output, Stage, StageError, Verdict},
 };
 use records::{
@@ -20,6 +19,7 @@ use records::{
     variants::{SwitchQuestion, SwitchReply, SwitchRequest},
 };
 use runtime::{error::Failure, saved_state};
+use serde_json::Value;
 use tokio::sync::OnceCell;
 
 use crate::{
@@ -66,11 +66,15 @@ pub enum LlmResult {
     Reply(Box<ReviewReply>),
 }
 
+type ReviewTest<'a> = BoxFuture<'a, Result<Grade, StageError>>;
+
+/// Takes the review test, unless another worker has a result for the same reviewer.
+pub(crate) type SharedTest = Box<dyn Fn(Value, ReviewTest<'_>) -> ReviewTest<'_> + Send + Sync>;
+
 /// The pipeline stage that does all these tasks.
 pub struct LlmWorker {
     pub(crate) writer: Arc<Writer>,
-    /// Where workers with the same `--run` share the result of their test.
-    shared_test: Option<OncePerRun>,
+    shared_test: Option<SharedTest>,
     /// The folder of the run's state. Workers of a fleet have none.
     state: Option<PathBuf>,
     /// Known once the first function has come.
@@ -85,8 +89,8 @@ impl LlmWorker {
         Self { writer, state: None, shared_test: None, grade: OnceCell::new_with(grade), refusal: OnceLock::new() }
     }
 
-    /// A worker with `--run`.
-    pub(crate) fn sharing(writer: Arc<Writer>, test: OncePerRun) -> Self {
+    /// A worker that shares its review test with others.
+    pub(crate) fn sharing(writer: Arc<Writer>, test: SharedTest) -> Self {
         Self { shared_test: Some(test), ..Self::planned(writer, None) }
     }
 
@@ -186,7 +190,7 @@ impl LlmWorker {
 
     async fn test(&self, model: &ModelWriter) -> Result<Grade, StageError> {
         let grade = match self.shared_test.as_ref().zip(self.writer.test_identity()) {
-            Some((shared, key)) => shared.get_or_compute(&key, exam::take(model)).await?,
+            Some((shared, key)) => shared(key, Box::pin(exam::take(model))).await?,
             None => exam::take(model).await?,
         };
         if let Some(state) = &self.state {

@@ -32,8 +32,8 @@ use variants::{
     starter::{self, Split},
 };
 
-use super::scoring;
-use crate::{command::Context, vary::rule_range};
+use super::{scoring, vary::rule_range};
+use crate::command::Context;
 
 #[derive(Debug, Args)]
 #[command(after_help = "Without --llm-url, only the baselines are scored.")]

@@ -26,10 +26,8 @@ use sandbox::{
 use worker_exec::stage::Execute;
 use worker_llm::{WriteTask, Writer, settings::WriterSettings};
 
-use crate::{
-    command::{Context, InputArgs, run_blocking},
-    reassemble,
-};
+use super::reassemble;
+use crate::command::{Context, InputArgs, run_blocking};
 
 /// The seed, for commands that need no other shared setting.
 #[derive(Debug, Args, serde::Serialize, serde::Deserialize)]

@@ -29,14 +29,10 @@ const COMMANDS: [(&str, &[Entry]); 5] = [
         ("solve", "OUT --llm-url http://localhost:8000/v1 --out SOLVED",
             "out llm-url model attempts pass-rate completions requests dry-run price max-cost"),
     ]),
-    ("Looking at a run", &[
+    ("Looking after a run", &[
         ("show", "OUT my_function", ""),
         ("report", "OUT", "json"),
         ("status", "--run demo", "run parts watch json amqp-url"),
-    ]),
-    ("A fleet", &[
-        ("submit", "corpus/ --run demo", "run amqp-url parts part derive imports max-functions validation"),
-        ("sink", "--run demo --out OUT", "run amqp-url parts part chat format"),
         ("dead", "--run demo", "run amqp-url limit json"),
         ("purge", "--run demo --yes", "run amqp-url parts part yes force"),
     ]),
@@ -45,6 +41,10 @@ const COMMANDS: [(&str, &[Entry]); 5] = [
         ("write-inputs", "functions.jsonl --llm-url http://localhost:8000/v1 > inputs.jsonl", "rejected llm-url model writer cache"),
         ("execute", "inputs.jsonl > executed.jsonl", "rejected imports sandbox timeout"),
         ("assemble", "OUT --chat --out CHAT", "out rejected chat format task"),
+    ]),
+    ("The old fleet (new runs use `run --fleet`)", &[
+        ("submit", "corpus/ --run demo", "run amqp-url parts part derive imports max-functions validation"),
+        ("sink", "--run demo --out OUT", "run amqp-url parts part chat format"),
     ]),
 ];
 

@@ -3,6 +3,7 @@
 mod benchmark;
 mod controls;
 mod datasets;
+mod doctor;
 mod episodes;
 mod evaluation;
 mod export;
@@ -11,19 +12,21 @@ mod help;
 mod idle;
 mod ignored;
 mod make_test;
+mod reassemble;
 #[cfg(test)]
 mod reference;
 mod saved_settings;
 mod scoring;
 mod serve;
 mod solve;
+mod vary;
 
 use std::{io::ErrorKind, path::PathBuf};
 
 use clap::{CommandFactory, FromArgMatches, Parser, Subcommand};
 use runtime::{error::Failure, settings, telemetry::Telemetry};
 
-use crate::{command::Context, doctor, fleet_sink, run, show, status, submit, vary};
+use crate::{command::Context, legacy, run, show, status};
 
 /// Turns raw Python code into samples that show what a function returns, and ask for the function.
 #[derive(Debug, Parser)]
@@ -60,15 +63,15 @@ enum Command {
     /// Make samples from executed functions (JSON Lines)
     Assemble(filters::AssembleArgs),
     /// Extract functions and send them to the workers
-    Submit(submit::SubmitArgs),
+    Submit(legacy::submit::SubmitArgs),
     /// Receive the results of the workers and write samples
-    Sink(fleet_sink::SinkArgs),
+    Sink(legacy::sink::SinkArgs),
     /// Show the progress of the runs on a fleet, or of a run in parts
     Status(status::StatusArgs),
     /// List messages that belong to no item of a run, with the reason
-    Dead(status::DeadArgs),
+    Dead(status::queues::DeadArgs),
     /// Delete the queues of a run and all messages in them
-    Purge(status::PurgeArgs),
+    Purge(status::queues::PurgeArgs),
     /// Score a model on the held-out functions of the starter set
     Benchmark(Box<benchmark::BenchmarkArgs>),
     /// Score a model on a test set, on samples or on episodes

@@ -15,10 +15,13 @@ use serde_json::{Map, Value};
 
 use crate::{
     destination::local_folder,
+    legacy::{
+        self,
+        submit::{CURSOR_FILE, state_folder},
+    },
     part::Part,
     restart,
     run::part_job::{PartArgs, work_name},
-    submit::{CURSOR_FILE, state_folder},
 };
 
 /// The settings of the run that `command` continues, by the names of their flags. Empty for a new run.
@@ -78,7 +81,7 @@ pub fn part_of(command: &str, given: &ArgMatches) -> Option<(String, Part)> {
         return Some((work_name(part), part));
     }
     let broker = matches!(command, "submit" | "sink").then(|| BrokerSettings::from_arg_matches(given).ok())??;
-    Some((broker.part_name().ok()?, Part::of(&broker).ok()?))
+    Some((broker.part_name().ok()?, legacy::part_of(&broker).ok()?))
 }
 
 /// The range of the run if the user gave only its maximum, as in `--shown 6`. The default minimum may have changed.

@@ -42,7 +42,7 @@ use super::{
 };
 use crate::{
     command::{Context, download, print},
-    usage::{self, SolveUsage},
+    progress::usage::{self, SolveUsage},
 };
 
 /// Number of samples that are worked on at once, unless the model needs more.

@@ -26,7 +26,7 @@ use super::{
 };
 use crate::{
     part::Part,
-    run_status::{RunStatus, UsageStatus, unix_time},
+    progress::run_status::{RunStatus, UsageStatus, unix_time},
 };
 
 const TELL_INTERVAL: Duration = Duration::from_secs(15);

@@ -13,7 +13,7 @@ use runtime::{
 use serde::{Deserialize, Serialize};
 
 use super::{names::claim_name, remote::Remote};
-use crate::{identity::derive_run_id, part::Part, run_status::unix_time};
+use crate::{identity::derive_run_id, part::Part, progress::run_status::unix_time};
 
 /// The output's side. It is a visible file, so it goes when the output is deleted.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]

@@ -5,7 +5,7 @@ use dataset::output::counts::RunManifest;
 use serde::Deserialize as _;
 use serde_json::json;
 
-use crate::usage::RunUsage;
+use crate::progress::usage::RunUsage;
 
 /// Adds another part to `run`. Fails if it has other input or settings, because shards would be missing or overlap.
 pub fn add(run: &mut RunManifest, other: RunManifest) -> anyhow::Result<()> {
@@ -14,7 +14,7 @@ pub fn add(run: &mut RunManifest, other: RunManifest) -> anyhow::Result<()> {
     ensure!(
         differences.is_empty(),
         "the parts have different inputs or settings; from part 0 to part {}: {differences}; make the wrong part again, as \
-         docs/fleet.md says",
+         docs/legacy.md says",
         other.identity.part
     );
     run.counts.add(&other.counts);

@@ -171,24 +171,6 @@ pub fn for_share(owner: Option<&str>, run: &str, has_begun: bool) -> ShareDecisi
     }
 }
 
-/// What `submit` does with its `--state`.
-#[derive(Debug, PartialEq, Eq)]
-pub enum SubmitDecision {
-    Continue,
-    /// The run is still on the broker, so its items are published again under its id.
-    PublishAgain,
-    StartAnew,
-}
-
-/// `is_output_lost` says that a sink waits whose output has nothing of the run, although an earlier sink had it.
-pub fn for_submission(is_output_lost: bool, is_on_broker: bool) -> SubmitDecision {
-    match (is_output_lost, is_on_broker) {
-        (false, _) => SubmitDecision::Continue,
-        (true, true) => SubmitDecision::PublishAgain,
-        (true, false) => SubmitDecision::StartAnew,
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use runtime::manifest::Identity;

@@ -13,12 +13,10 @@
 //! - [`changed_input`]: explains a refusal for other input files
 //! - `found`: reads what the decision needs
 //! - `work_folder`: carries it out
-//! - [`submission`]: the same for `--state`
 
 pub mod changed_input;
 pub mod decision;
 mod found;
-pub mod submission;
 mod work_folder;
 
 use std::{

@@ -27,11 +27,11 @@ use crate::{
         uploads::Uploads,
     },
     part::Part,
+    progress::usage,
     sink::{
         shards::{Change, Shards},
         state::StateEvent,
     },
-    usage,
 };
 
 /// Deletes a folder so that a crash leaves no half of it under its name.

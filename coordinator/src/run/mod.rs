@@ -3,7 +3,7 @@
 mod admission;
 mod dry_run;
 mod fleet;
-mod items;
+mod flow;
 mod models;
 pub mod part_job;
 mod pipeline;
@@ -42,17 +42,17 @@ use self::{
 use crate::{
     command::{Context, InputArgs, StayArgs, print},
     destination::local_folder,
-    finish::FinishedRun,
     identity::{self, SharedSettings},
+    items::resume::Corpus,
     part::Part,
+    progress::usage::{self, RunUsage},
     restart::{self, Places, changed_input},
-    resume::Corpus,
     sink::{
+        finish::FinishedRun,
         monitor::RunMonitor,
         shards::{Shards, StageSettings},
         snapshot,
     },
-    usage::{self, RunUsage},
 };
 
 #[derive(Debug, Args)]

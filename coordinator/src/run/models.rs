@@ -21,8 +21,8 @@ use super::rounds::Rounds;
 use crate::{
     destination::Destination,
     identity::derive_run_id,
+    progress::usage::{self, RunUsage},
     sink::shards::Shards,
-    usage::{self, RunUsage},
 };
 
 pub struct Models {

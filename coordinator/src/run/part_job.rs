@@ -25,13 +25,15 @@ use crate::{
         Destination,
         board::{self, Board, Stage},
     },
-    division::{self, Waiting},
-    finish, identity,
+    identity,
+    items::{
+        division::{self, Waiting},
+        resume::Corpus,
+    },
     part::Part,
+    progress::run_status::RunStatus,
     restart::{Places, job_folder},
-    resume::Corpus,
-    run_status::RunStatus,
-    sink::shards::Shards,
+    sink::{finish, shards::Shards},
 };
 
 // The ids differ from those of a fleet's flags, so that `run` can go on sharing a fleet's settings file and variables.

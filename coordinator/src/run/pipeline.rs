@@ -17,17 +17,15 @@ use worker_exec::{metrics::CheckMetrics, samples::SampleSettings, task::ExecWork
 
 use super::{
     admission::Admission,
-    items::{self, ItemFlow},
+    flow::{self, ItemFlow},
     models::Models,
 };
 use crate::{
     command::Context,
     destination::Destination,
-    feed,
-    resume::Corpus,
-    run_status::RunStatus,
+    items::{feed, resume::Corpus},
+    progress::{run_status::RunStatus, usage},
     sink::{BATCH_SIZE, monitor::RunMonitor, shards::Shards},
-    usage,
 };
 
 pub struct Pipeline<'a> {
@@ -87,7 +85,7 @@ impl<'a> Pipeline<'a> {
         let admission = &Arc::new(Admission::new(models.admitted.clone(), 0));
         let flow = ItemFlow { queue: &queue, run, admission, monitor, on_published: &drop, stop: &stop_or_limit };
         let work = async {
-            let (remaining, shards) = items::remaining(corpus, shards, &stop_or_limit).await?;
+            let (remaining, shards) = flow::remaining(corpus, shards, &stop_or_limit).await?;
             flow.process(remaining, shards, rounds.play(&queue, run)).await
         };
         let result = tokio::select! {

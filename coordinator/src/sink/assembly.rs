@@ -14,7 +14,7 @@ use super::{
     journal::Records,
     mended::{Kept, Mended},
 };
-use crate::item_keys;
+use crate::items::item_keys;
 
 /// A shard that is ready to be written.
 pub struct Assembly {

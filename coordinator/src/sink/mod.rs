@@ -11,11 +11,11 @@
 //! - [`upgrade`]: converts the files of a run that an older release began
 //! - [`snapshot`]: reads the finished functions of an unfinished run
 //! - [`monitor`]: shows how far the run is
-//! - [`comparison`]: compares the settings of a sink with those of other processes
+//! - [`finish`]: the files and messages at the end of a run
 
 mod assembly;
-pub mod comparison;
 pub mod derived;
+pub mod finish;
 mod journal;
 mod mended;
 pub mod monitor;

@@ -13,7 +13,7 @@ use runtime::{
 use tokio::sync::watch;
 
 use super::shards::Shards;
-use crate::{
+use crate::progress::{
     metrics::CoordinatorMetrics,
     run_status::{RunStatus, UsageStatus},
     usage,

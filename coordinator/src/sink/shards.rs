@@ -32,9 +32,9 @@ use super::{
     upgrade::upgrade_files,
 };
 use crate::{
-    item_keys,
+    items::item_keys,
     part::Part,
-    run_status::{RunStatus, unix_time},
+    progress::run_status::{RunStatus, unix_time},
 };
 
 /// A copy of `--wording` in the state, for commands that read the unfinished run.

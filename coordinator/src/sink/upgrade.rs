@@ -9,7 +9,7 @@ use records::{Rejection, Sample, message::ItemKey};
 use runtime::output_folder::OutputFolder;
 
 use super::{shard_keys, state::RunState};
-use crate::item_keys;
+use crate::items::item_keys;
 
 /// Gives the written shards today's columns, and lists their items before an upload deletes their files. It is safe to
 /// repeat this after a crash.

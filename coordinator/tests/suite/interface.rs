@@ -13,7 +13,7 @@ fn collectors() -> prometheus::Result<Collectors> {
         vec![
             Box::new(runtime::telemetry::process_info()?),
             Box::new(runtime::telemetry::process_problems()?),
-            Box::new(queue::rabbitmq::settings_watch::settings_metric()?),
+            Box::new(queue::legacy::settings_watch::settings_metric()?),
         ],
         queue::consume::StageMetrics::unregistered()?.collectors(),
         queue::rabbitmq::metrics::BrokerMetrics::unregistered()?.collectors(),

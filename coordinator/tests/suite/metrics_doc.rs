@@ -3,15 +3,12 @@
 
 use std::fmt::Write;
 
-use ::serve::ServeMetrics;
 use coordinator::metrics::CoordinatorMetrics;
 use prometheus::process_collector::ProcessCollector;
-use queue::{
-    consume::StageMetrics,
-    rabbitmq::{metrics::BrokerMetrics, settings_watch::settings_metric},
-};
+use queue::{consume::StageMetrics, legacy::settings_watch::settings_metric, rabbitmq::metrics::BrokerMetrics};
 use runtime::telemetry::{Collectors, process_info, process_problems};
 use sandbox::metrics::ExecMetrics;
+use serve::ServeMetrics;
 use worker_exec::metrics::CheckMetrics;
 use worker_llm::metrics::Metrics;
 

@@ -6,16 +6,15 @@
 //! - [`consume`], [`filter`]: run a stage on the messages of a queue or on the lines of a file
 //! - [`standing`]: workers that serve every run, and what they and the coordinators tell each other
 //! - [`worker_process`]: what the worker programs of a fleet have in common
+//! - [`legacy`]: what only `submit`, `sink` and workers with `--run` need
 
 pub mod consume;
 pub mod filter;
+pub mod legacy;
 pub mod memory;
 pub mod rabbitmq;
-pub mod sink_settings;
 pub mod stage;
-mod stamped;
 pub mod standing;
-pub mod statement;
 pub mod worker_process;
 
 use std::{

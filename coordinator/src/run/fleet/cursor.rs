@@ -7,7 +7,7 @@ use runtime::{failpoint, output_folder::state_file, saved_state};
 use serde::{Deserialize, Serialize};
 
 use super::planning::RunPlan;
-use crate::{identity::derive_run_id, resume::collector_id, sink::shards::Shards};
+use crate::{identity::derive_run_id, items::resume::collector_id, sink::shards::Shards};
 
 const FILE: &str = "published.json";
 

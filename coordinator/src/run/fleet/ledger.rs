@@ -9,7 +9,7 @@ use runtime::{error::Failure, failpoint};
 use serde::{Deserialize, Serialize};
 use worker_llm::plan::WorkerUsage;
 
-use crate::{destination::Destination, usage};
+use crate::{destination::Destination, progress::usage};
 
 #[derive(Clone, Default, PartialEq, Serialize, Deserialize)]
 pub struct Ledger {

@@ -10,10 +10,10 @@ use futures_util::future::join_all;
 use llm::budget::Budget;
 use queue::{
     Consumer as _, Delivery, Queue as _, QueueName, Receipt,
+    legacy::claim,
     rabbitmq::{
         BrokerSettings, RabbitQueue, Role,
         announcements::{self, Announcements},
-        claim,
     },
     standing::{REPORT_INTERVAL, unique_id},
 };

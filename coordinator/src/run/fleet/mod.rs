@@ -35,16 +35,16 @@ pub use self::planning::RunPlan;
 use self::{cursor::Cursor, ledger::Ledger, link::Link, transport::Transport};
 use super::{
     admission::Admission,
-    items::{self, ItemFlow},
+    flow::{self, ItemFlow},
     part_job::PartJob,
     setup::Setup,
 };
 use crate::{
     command::Context,
-    restart::{Places, submission},
-    resume::Corpus,
+    items::resume::Corpus,
+    progress::{run_status::last_status, usage::RunUsage},
+    restart::Places,
     sink::{monitor::RunMonitor, shards::Shards},
-    usage::RunUsage,
 };
 
 /// The functions under way are at most this multiple of what the workers can use at once, or else [`MIN_WINDOW`].
@@ -83,7 +83,7 @@ impl Coordinator<'_> {
         let link = unless_stopped(stop, Link::connect(self.broker, run_id, ledger, &budget, destination)).await?;
         let name = self.broker.run_name()?;
         let output = args::name_of(self.out)?;
-        let last_output = submission::last_status(&link.queue).await.and_then(|status| status.output);
+        let last_output = last_status(&link.queue).await.and_then(|status| status.output);
         let has_used_name = Cursor::saved_name(&destination.folder).as_deref() == Some(name);
         if !has_used_name && last_output.is_some_and(|last| last != output) {
             return Err(Failure::Usage(format!(
@@ -175,7 +175,7 @@ impl Coordinator<'_> {
         monitor: &RunMonitor,
     ) -> Result<Shards, Failure> {
         let stop = &self.context.stop.child_token();
-        let (remaining, shards) = items::remaining(self.corpus, shards, stop).await?;
+        let (remaining, shards) = flow::remaining(self.corpus, shards, stop).await?;
         let cursor = Cursor::open(&shards, plan, self.broker.run_name()?)?;
         self.has_queued.set(true);
         planning::announce(link, plan, Some(cursor.plan_id.clone()), None);

@@ -18,11 +18,11 @@ use runtime::{error::Failure, log_throttle::LogThrottle};
 use tokio::{sync::watch, time::timeout};
 
 use super::{
-    RabbitQueue, claim,
+    RabbitQueue,
     connection::{BrokerConnection, with_timeout},
     publisher::Publisher,
 };
-use crate::{QueueError, RETRY_PAUSE};
+use crate::{QueueError, RETRY_PAUSE, legacy::claim};
 
 /// No run's name begins with `_`. The broker's user for worker-exec may read names that end in `.settings`, and cannot
 /// write to them.

@@ -98,11 +98,11 @@ impl RabbitQueue {
         Ok(self.read(QueueName::Dead, limit).await?.into_iter().map(to_dead_letter).collect())
     }
 
-    pub(super) async fn read(&self, name: QueueName, limit: usize) -> Result<Vec<Delivery>, QueueError> {
+    pub(crate) async fn read(&self, name: QueueName, limit: usize) -> Result<Vec<Delivery>, QueueError> {
         Ok(self.read_queue(self.topology().queue(name), limit).await?.into_iter().map(|it| it.delivery).collect())
     }
 
-    pub(super) async fn read_queue(&self, name: ShortString, limit: usize) -> Result<Vec<BasicGetMessage>, QueueError> {
+    pub(crate) async fn read_queue(&self, name: ShortString, limit: usize) -> Result<Vec<BasicGetMessage>, QueueError> {
         read_and_close(self.open_channel().await?, name, limit).await
     }
 
@@ -159,7 +159,7 @@ impl RabbitQueue {
     }
 }
 
-pub(super) async fn read_and_close(
+pub(crate) async fn read_and_close(
     channel: Channel,
     name: ShortString,
     limit: usize,

@@ -8,30 +8,24 @@
 //! - `messaging`: implements the `Queue` trait with these two
 //! - [`wire`]: converts messages to AMQP properties and back
 //! - [`announcements`]: the stream from which standing workers learn of runs
-//! - [`once`]: lets one of the workers of a run take the review test for all
-//! - [`claim`]: remembers which run a name belongs to
 //! - [`caller`]: sends requests to workers and receives the replies
 //! - [`inspect`]: functions for commands that inspect a run
 //! - [`processes`]: what each process says about itself
-//! - [`settings_watch`]: compares the settings of a process with those of its run
 //! - [`metrics`]: metrics of publishing and consuming
 //!
 //! lapin's own recovery of connections is off, because it can make a publish hang forever.
 
 pub mod announcements;
 pub mod caller;
-pub mod claim;
 pub mod connection;
 pub mod consumer;
 mod error;
 pub mod inspect;
 mod messaging;
 pub mod metrics;
-pub mod once;
 pub mod processes;
-mod publisher;
+pub(crate) mod publisher;
 mod settings;
-pub mod settings_watch;
 pub mod topology;
 pub mod wire;
 
@@ -227,11 +221,20 @@ impl RabbitQueue {
     }
 
     /// Opens a channel for calls that do not publish.
-    async fn open_channel(&self) -> Result<Channel, QueueError> {
+    pub(crate) async fn open_channel(&self) -> Result<Channel, QueueError> {
         with_timeout(self.inner.consume.get().await?.create_channel()).await
     }
 
-    async fn publish_bytes(&self, to: QueueName, body: &[u8], properties: BasicProperties) -> Result<(), QueueError> {
+    pub(crate) fn publisher(&self) -> &Publisher {
+        &self.inner.publisher
+    }
+
+    pub(crate) async fn publish_bytes(
+        &self,
+        to: QueueName,
+        body: &[u8],
+        properties: BasicProperties,
+    ) -> Result<(), QueueError> {
         let publish = self.inner.publisher.publish(self.topology().queue(to), true, body, properties);
         self.inner.metrics.observe(to, publish).await
     }

@@ -12,10 +12,10 @@ use super::RabbitQueue;
 use crate::{QueueError, QueueName};
 
 /// How often a process publishes its status. The broker keeps it for three times as long.
-pub(super) const INTERVAL: Duration = Duration::from_secs(5);
+pub(crate) const INTERVAL: Duration = Duration::from_secs(5);
 
 /// Maximum number of messages that are read. There are up to three from each process.
-pub(super) const MAX_MESSAGES: usize = 3_000;
+pub(crate) const MAX_MESSAGES: usize = 3_000;
 
 /// What a process says about itself.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]

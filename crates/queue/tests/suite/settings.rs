@@ -4,8 +4,11 @@ use std::time::Duration;
 
 use lapin::{Connection, ConnectionProperties, options::BasicConsumeOptions, types::FieldTable};
 use queue::{
-    rabbitmq::{BrokerSettings, settings_watch::SettingsWatch},
-    statement::{Statement, WorkerSettings},
+    legacy::{
+        settings_watch::SettingsWatch,
+        statement::{Statement, WorkerSettings},
+    },
+    rabbitmq::BrokerSettings,
 };
 use runtime::telemetry::Telemetry;
 use serde_json::json;

@@ -7,7 +7,7 @@ use records::message::{ItemKey, RunId};
 use runtime::{error::Failure, manifest::Identity, saved_state};
 use serde::{Deserialize, Serialize};
 
-use crate::{
+use crate::items::{
     feed::CHUNK_SIZE,
     item_keys::extend_digest,
     resume::{Corpus, Items, collector_id},

@@ -12,11 +12,8 @@ use records::{Rejection, SkippedRows, message::ItemKey, reason::Reason};
 use runtime::{error::Failure, format::VERSION, manifest::Identity};
 use serde_json::json;
 
-use crate::{
-    item_keys::{self, Progress},
-    part::Part,
-    sink::shards::Shards,
-};
+use super::item_keys::{self, Progress};
+use crate::{part::Part, sink::shards::Shards};
 
 const ESTIMATE_INTERVAL: Duration = Duration::from_millis(500);
 

@@ -5,8 +5,10 @@
 use lapin::{BasicProperties, options::QueuePurgeOptions};
 use records::message::{RunId, RunOpen};
 
-use super::{RabbitQueue, connection::with_timeout, wire};
-use crate::{QueueError, QueueName};
+use crate::{
+    QueueError, QueueName,
+    rabbitmq::{RabbitQueue, connection::with_timeout, wire},
+};
 
 /// Claims the name for a run. Returns false if it belongs to another run. The caller must hold the lock of `submit`.
 pub async fn claim(queue: &RabbitQueue, run: &RunOpen) -> Result<bool, QueueError> {

@@ -2,6 +2,9 @@
 //!
 //! The [`Statement`]s are in the queue `{run}.settings`, which all parts share, and expire soon. A worker speaks only while
 //! it differs or while others depend on it, so that the queue stays short however large the fleet is.
+//!
+//! While one process reads the queue, the broker withholds those messages from all others. So a process that must see
+//! all statements repeats its read until no other overlaps it, for about 8 seconds at most.
 
 use std::{
     collections::BTreeMap,
@@ -15,11 +18,14 @@ use prometheus::{IntGaugeVec, Opts};
 use runtime::{error::Failure, format::VERSION, log_throttle::LogThrottle, telemetry::Telemetry};
 use tokio::sync::watch;
 
-use super::{
-    BrokerSettings, RabbitQueue,
-    processes::{INTERVAL, MAX_MESSAGES, host},
+use super::statement::{Settings, Statement};
+use crate::{
+    QueueError,
+    rabbitmq::{
+        BrokerSettings, RabbitQueue,
+        processes::{INTERVAL, MAX_MESSAGES, host},
+    },
 };
-use crate::{QueueError, sink_settings::SinkSettings, statement::Statement};
 
 /// After this time, a worker that agrees with its run reads only in every third turn.
 const START: Duration = Duration::from_secs(60);
@@ -29,6 +35,9 @@ const MAX_MISSES: u32 = 2;
 const PAUSES_MS: [u64; 12] = [40, 80, 160, 320, 500, 500, 1000, 1000, 1000, 1000, 1000, 1000];
 /// It starts after this many of them, if no other process has disturbed its last two reads.
 const MIN_PAUSES: usize = 4;
+
+/// What the sink has stated last. `None` while no unfinished sink was heard. Clones share it.
+pub type SinkSettings = watch::Sender<Option<Settings>>;
 
 /// Creates the metric of the differences.
 pub fn settings_metric() -> prometheus::Result<IntGaugeVec> {
@@ -61,30 +70,28 @@ struct Heard {
     has_failed: bool,
 }
 
-impl RabbitQueue {
-    /// The latest statement of each process that has made one in the last seconds.
-    pub async fn statements(&self) -> Result<Vec<Statement>, QueueError> {
-        Ok(self.read_statements().await?.0)
-    }
+/// The latest statement of each process that has made one in the last seconds.
+pub async fn statements(queue: &RabbitQueue) -> Result<Vec<Statement>, QueueError> {
+    Ok(read_statements(queue).await?.0)
+}
 
-    /// Also returns whether another process has taken a statement in the middle of the reading.
-    async fn read_statements(&self) -> Result<(Vec<Statement>, bool), QueueError> {
-        let messages = self.read_queue(self.topology().settings_queue(), MAX_MESSAGES).await?;
-        // Each message says how many are left.
-        let left = || messages.iter().map(|message| message.message_count);
-        let has_gaps = left().zip(left().skip(1).map(|it| it + 1).chain([0])).any(|(before, after)| after < before);
-        let mut latest = BTreeMap::new();
-        for message in &messages {
-            let Ok(statement) = serde_json::from_slice::<Statement>(&message.data) else { continue };
-            // Code that breaks out of a sandbox must not speak for a sink.
-            let is_own_matter =
-                statement.program == "worker-exec" && statement.run.is_none() && statement.workers.is_empty();
-            if is_own_matter || !message.exchange.as_str().ends_with(".worker-exec") {
-                latest.insert((statement.program.clone(), statement.host.clone(), statement.pid), statement);
-            }
+/// Also returns whether another process has taken a statement in the middle of the reading.
+async fn read_statements(queue: &RabbitQueue) -> Result<(Vec<Statement>, bool), QueueError> {
+    let messages = queue.read_queue(queue.topology().settings_queue(), MAX_MESSAGES).await?;
+    // Each message says how many are left.
+    let left = || messages.iter().map(|message| message.message_count);
+    let has_gaps = left().zip(left().skip(1).map(|it| it + 1).chain([0])).any(|(before, after)| after < before);
+    let mut latest = BTreeMap::new();
+    for message in &messages {
+        let Ok(statement) = serde_json::from_slice::<Statement>(&message.data) else { continue };
+        // Code that breaks out of a sandbox must not speak for a sink.
+        let is_own_matter =
+            statement.program == "worker-exec" && statement.run.is_none() && statement.workers.is_empty();
+        if is_own_matter || !message.exchange.as_str().ends_with(".worker-exec") {
+            latest.insert((statement.program.clone(), statement.host.clone(), statement.pid), statement);
         }
-        Ok((latest.into_values().collect(), has_gaps))
     }
+    Ok((latest.into_values().collect(), has_gaps))
 }
 
 impl SettingsWatch {
@@ -147,7 +154,7 @@ impl SettingsWatch {
         own.refuses &= !own.differences.is_empty();
         // Plain data with string keys, so writing it as JSON cannot fail.
         let (body, to) = (serde_json::to_vec(&own).unwrap_or_default(), self.queue.topology().settings_queue());
-        if let Err(error) = self.queue.inner.publisher.publish(to, false, &body, BasicProperties::default()).await {
+        if let Err(error) = self.queue.publisher().publish(to, false, &body, BasicProperties::default()).await {
             tracing::debug!(%error, "could not publish the settings of this process");
         }
     }
@@ -230,7 +237,7 @@ impl SettingsWatch {
     /// Returns false if another reader seems to have hidden statements. At the start, the own one must be among them.
     async fn compare(&self) -> bool {
         let before = self.own.borrow().clone();
-        let (statements, has_gaps) = match self.queue.read_statements().await {
+        let (statements, has_gaps) = match read_statements(&self.queue).await {
             Ok(read) => read,
             Err(reason) => {
                 if self.queue.is_connected() && !std::mem::replace(&mut self.heard().has_failed, true) {
@@ -292,7 +299,7 @@ impl Heard {
 #[cfg(test)]
 mod tests {
     use super::{Heard, Statement};
-    use crate::statement::WorkerSettings;
+    use crate::legacy::statement::WorkerSettings;
 
     #[test]
     fn an_older_statement_of_a_sink_does_not_replace_a_later_one() {

@@ -24,8 +24,10 @@ use serde_json::Value;
 
 use crate::{
     command::shell_word,
-    run_status::RunStatus,
-    usage::{self, RunUsage},
+    progress::{
+        run_status::RunStatus,
+        usage::{self, RunUsage},
+    },
 };
 
 /// Begins to write to a folder, with a dataset card that says that the run is not finished yet.

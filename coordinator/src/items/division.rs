@@ -9,12 +9,8 @@ use collect::Division;
 use remote::SharedFolder;
 use runtime::{error::Failure, log_throttle::LogThrottle, manifest::Identity, shutdown::CancellationToken};
 
-use crate::{
-    identity::derive_run_id,
-    part::Part,
-    restart,
-    resume::{Corpus, collector_id},
-};
+use super::resume::{Corpus, collector_id};
+use crate::{identity::derive_run_id, part::Part, restart};
 
 /// The folder in a part's state that has its items.
 pub const OWN_FOLDER: &str = "share";

@@ -12,8 +12,8 @@ use clap::Args;
 use collect::{CollectSettings, Listing, content_identity};
 use queue::{
     QueueError, QueueName,
-    rabbitmq::{BrokerSettings, RabbitQueue, Role, claim, settings_watch::SettingsWatch},
-    statement::Statement,
+    legacy::{claim, settings_watch::SettingsWatch, statement::Statement},
+    rabbitmq::{BrokerSettings, RabbitQueue, Role},
 };
 use records::message::{RunId, RunOpen};
 use runtime::{
@@ -36,14 +36,16 @@ use self::{
 };
 use crate::{
     command::{Context, InputArgs, StayArgs},
-    division::{self, Waiting},
-    feed,
     identity::{self, SharedSettings},
-    metrics::CoordinatorMetrics,
+    items::{
+        division::{self, Waiting},
+        feed,
+        resume::{Corpus, collector_id},
+    },
+    legacy::submission::{self, SubmitDecision},
     part::Part,
-    restart::{changed_input, decision::SubmitDecision, submission},
-    resume::{Corpus, collector_id},
-    run_status::unix_time,
+    progress::{metrics::CoordinatorMetrics, run_status::unix_time},
+    restart::changed_input,
 };
 
 #[derive(Debug, Args)]
@@ -97,7 +99,7 @@ impl SubmitArgs {
     async fn submit(self, context: &Context) -> Result<(), Failure> {
         let Self { broker, shared, submit: mut settings, .. } = self;
         let mut collect = shared.for_collecting(self.collect);
-        let (name, part, stop) = (&broker.part_name()?, Part::of(&broker)?, &context.stop);
+        let (name, part, stop) = (&broker.part_name()?, super::part_of(&broker)?, &context.stop);
         let state = state_folder(settings.state.as_deref(), name);
         let _snapshots = crate::sink::snapshot::of_excluded(&mut collect)?;
         let (listing, identity) = identity::list_inputs(

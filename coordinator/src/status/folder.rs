@@ -10,7 +10,7 @@ use serde::Serialize;
 
 use crate::{
     destination::board::{self, PartStatus, Stage},
-    run_status::UsageStatus,
+    progress::run_status::UsageStatus,
 };
 
 /// What `status --json` prints for a folder.

@@ -9,14 +9,16 @@ use runtime::{attempt::StageError, error::Failure};
 use serde::{Serialize, de::DeserializeOwned};
 use serde_json::{Value, json};
 
-use super::{
-    BrokerSettings, RabbitQueue,
-    connection::{BrokerConnection, with_timeout},
-    inspect::read_and_close,
-    publisher::Publisher,
-    wire,
+use crate::{
+    QueueError, RETRY_PAUSE,
+    rabbitmq::{
+        BrokerSettings, RabbitQueue,
+        connection::{BrokerConnection, with_timeout},
+        inspect::read_and_close,
+        publisher::Publisher,
+        wire,
+    },
 };
-use crate::{QueueError, RETRY_PAUSE};
 
 /// A run has one result for each reviewer that it has tried.
 const MAX_RESULTS: usize = 1_000;
@@ -83,11 +85,9 @@ impl OncePerRun {
     }
 }
 
-impl RabbitQueue {
-    /// Deletes the results of the run with this name, for all its parts.
-    pub async fn forget_review_test(&self, run: &str) -> Result<(), QueueError> {
-        let channel = self.open_channel().await?;
-        with_timeout(channel.queue_delete(queue_name(run).into(), QueueDeleteOptions::default())).await?;
-        with_timeout(channel.close(200, "done".into())).await
-    }
+/// Deletes the results of the run with this name, for all its parts.
+pub async fn forget_review_test(queue: &RabbitQueue, run: &str) -> Result<(), QueueError> {
+    let channel = queue.open_channel().await?;
+    with_timeout(channel.queue_delete(queue_name(run).into(), QueueDeleteOptions::default())).await?;
+    with_timeout(channel.close(200, "done".into())).await
 }

@@ -15,7 +15,7 @@ use records::{
 use runtime::{error::Failure, manifest::Identity, shutdown::CancellationToken};
 use tokio::sync::mpsc;
 
-use crate::resume::Items;
+use super::resume::Items;
 
 /// Number of items that are collected and published together.
 pub const CHUNK_SIZE: usize = 256;

@@ -18,9 +18,9 @@ use runtime::{
 use serde_json::json;
 
 use crate::{
-    finish::{self, FinishedRun},
     identity,
-    run_status::{RunStatus, unix_time},
+    progress::run_status::{RunStatus, unix_time},
+    sink::finish::{self, FinishedRun},
 };
 
 /// Makes samples from the run in `from` and writes them to `out`. The default `seed` is that of the run.

@@ -1,4 +1,6 @@
 //! The queues of a worker with `--run`. Its results name its settings, because no plan does.
+//!
+//! The sink stores these settings, so the run remembers them over restarts.
 
 use std::{borrow::Cow, sync::Arc};
 

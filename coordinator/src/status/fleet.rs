@@ -7,11 +7,12 @@ use std::{
 
 use queue::{
     QueueError, QueueName,
-    rabbitmq::{Depth, RabbitQueue, claim, processes::ProcessStatus},
+    legacy::claim,
+    rabbitmq::{Depth, RabbitQueue, processes::ProcessStatus},
 };
 use serde::Serialize;
 
-use crate::run_status::RunStatus;
+use crate::progress::run_status::RunStatus;
 
 /// `status` reads at most this many dead letters.
 const MAX_DEAD_LETTERS: usize = 1000;

@@ -8,8 +8,8 @@ use assemble::{AssembleSettings, Assembler};
 use clap::Args;
 use queue::{
     Consumer, Delivery, Queue, QueueError, QueueName,
-    rabbitmq::{BrokerSettings, RabbitQueue, Role, claim, settings_watch::SettingsWatch},
-    statement::Statement,
+    legacy::{claim, once::forget_review_test, settings_watch::SettingsWatch, statement::Statement},
+    rabbitmq::{BrokerSettings, RabbitQueue, Role},
 };
 use records::message::RunOpen;
 use runtime::{
@@ -20,16 +20,16 @@ use runtime::{
 };
 use serde_json::Value;
 
+use super::{comparison, submission};
 use crate::{
     command::{Context, StayArgs},
     destination::local_folder,
-    finish::{self, FinishedRun},
     identity,
-    part::Part,
-    restart::{Places, submission},
-    run_status::RunStatus,
+    progress::run_status::RunStatus,
+    restart::Places,
     sink::{
-        BATCH_SIZE, comparison, drain,
+        BATCH_SIZE, drain,
+        finish::{self, FinishedRun},
         monitor::RunMonitor,
         shards::{Shards, StageSettings},
     },
@@ -55,7 +55,7 @@ pub(crate) struct SinkArgs {
 
 impl SinkArgs {
     pub(crate) async fn run(self, context: &Context) -> Result<(), Failure> {
-        let (name, part) = (self.broker.part_name()?, Part::of(&self.broker)?);
+        let (name, part) = (self.broker.part_name()?, super::part_of(&self.broker)?);
         let folder = local_folder(&self.out, self.work_dir.as_deref(), &name, part);
         let places = Places::open(&self.out, folder.clone(), part, Command::Sink).await?;
         places.destination.finish_after(self.receive(&places, context).await).await?;
@@ -149,7 +149,7 @@ impl SinkArgs {
             tracing::warn!(%error, "could not release the name of the run; it stays in use on the broker");
         }
         if broker.parts == 1
-            && let Err(error) = queue.forget_review_test(broker.run_name()?).await
+            && let Err(error) = forget_review_test(&queue, broker.run_name()?).await
         {
             tracing::warn!(%error, "the result of the review test stays for the next run of this name");
         }

@@ -3,19 +3,31 @@
 use std::{fs, os::unix::process::CommandExt as _, path::Path, process::Command};
 
 use queue::{
-    QueueName,
-    rabbitmq::{BrokerSettings, RabbitQueue, claim},
+    legacy::claim,
+    rabbitmq::{BrokerSettings, RabbitQueue},
 };
 use records::message::RunId;
 use runtime::{error::Failure, print_note};
 use tokio::sync::watch;
 
-use super::decision::{SubmitDecision, for_submission};
-use crate::run_status::RunStatus;
+use crate::progress::run_status::{RunStatus, last_status};
 
-/// What a sink under this name has published last.
-pub async fn last_status(queue: &RabbitQueue) -> Option<RunStatus> {
-    serde_json::from_slice(&queue.peek(QueueName::Progress).await.ok()??).ok()
+/// What `submit` does with its `--state`.
+#[derive(Debug, PartialEq, Eq)]
+pub enum SubmitDecision {
+    Continue,
+    /// The run is still on the broker, so its items are published again under its id.
+    PublishAgain,
+    StartAnew,
+}
+
+/// `is_output_lost` says that a sink waits whose output has nothing of the run, although an earlier sink had it.
+fn for_submission(is_output_lost: bool, is_on_broker: bool) -> SubmitDecision {
+    match (is_output_lost, is_on_broker) {
+        (false, _) => SubmitDecision::Continue,
+        (true, true) => SubmitDecision::PublishAgain,
+        (true, false) => SubmitDecision::StartAnew,
+    }
 }
 
 /// A sink does this before it takes its first message. So the next one knows the run, however soon this one is killed.

@@ -2,11 +2,12 @@
 
 use std::{fmt, time::SystemTime};
 
+use queue::{QueueName, rabbitmq::RabbitQueue};
 use records::message::RunId;
 use runtime::manifest::LastProcess;
 use serde::{Deserialize, Serialize};
 
-use crate::usage::RunUsage;
+use super::usage::RunUsage;
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct RunStatus {
@@ -133,6 +134,11 @@ impl RunStatus {
             left => (rate_per_s > 0.0).then(|| left as f64 / rate_per_s),
         }
     }
+}
+
+/// What a coordinator or sink under this name has published last.
+pub async fn last_status(queue: &RabbitQueue) -> Option<RunStatus> {
+    serde_json::from_slice(&queue.peek(QueueName::Progress).await.ok()??).ok()
 }
 
 /// Seconds since 1970.

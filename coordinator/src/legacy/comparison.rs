@@ -3,8 +3,12 @@
 use std::{convert::Infallible, path::Path, time::Duration};
 
 use queue::{
-    rabbitmq::{BrokerSettings, RabbitQueue, claim, settings_watch::SettingsWatch},
-    statement::{self, Statement, WorkerSettings},
+    legacy::{
+        claim,
+        settings_watch::SettingsWatch,
+        statement::{self, Statement, WorkerSettings},
+    },
+    rabbitmq::{BrokerSettings, RabbitQueue},
 };
 use records::message::{RunId, RunOpen};
 use runtime::{
@@ -15,8 +19,7 @@ use runtime::{
 };
 use serde_json::json;
 
-use super::monitor::RunMonitor;
-use crate::part::Part;
+use crate::{part::Part, sink::monitor::RunMonitor};
 
 const CHECK_INTERVAL: Duration = Duration::from_secs(5);
 

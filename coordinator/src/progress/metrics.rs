@@ -8,7 +8,7 @@ use prometheus::{Gauge, GaugeVec, IntCounter, IntCounterVec, IntGauge, Opts};
 use records::reason::Reason;
 use runtime::telemetry::Collectors;
 
-use crate::run_status::{RunStatus, UsageStatus, unix_time};
+use super::run_status::{RunStatus, UsageStatus, unix_time};
 
 /// The metrics of one process. All clones share their values.
 #[derive(Clone, Debug)]

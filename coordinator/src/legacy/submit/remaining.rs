@@ -11,7 +11,7 @@ use runtime::{error::Failure, log_throttle::LogThrottle};
 use serde::Deserialize;
 
 use super::cursor::Cursor;
-use crate::resume::{Corpus, Items};
+use crate::items::resume::{Corpus, Items};
 
 /// How often `submit` checks the sink's status and the length of the queues.
 pub const CHECK_INTERVAL: Duration = Duration::from_millis(500);

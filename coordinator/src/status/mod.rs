@@ -1,26 +1,28 @@
-//! Commands that look after a fleet's run: `status`, `dead` and `purge`.
+//! `case2code status`. It reads a run from the broker (`fleet`), or a run in parts from its output (`folder`).
+
+mod fleet;
+mod folder;
+pub mod queues;
 
 use std::{io::IsTerminal, path::PathBuf, time::Duration};
 
 use clap::Args;
 use futures_util::future::try_join_all;
 use queue::{
-    QueueName,
+    legacy::{settings_watch::statements, statement::Statement},
     rabbitmq::{
         self, BrokerSettings, RabbitQueue,
         announcements::{Announcements, LiveRuns},
     },
-    statement::Statement,
 };
 use runtime::error::Failure;
 use serde_json::{Value, json};
 use tokio::sync::watch;
 
+use self::{fleet::FleetStatus, folder::FolderStatus};
 use crate::{
     command::{Context, print},
-    fleet_status::FleetStatus,
-    folder_status::FolderStatus,
-    run_status::{RunStatus, UsageStatus},
+    progress::run_status::{RunStatus, UsageStatus},
 };
 
 const WATCH_INTERVAL: Duration = Duration::from_secs(2);
@@ -144,7 +146,7 @@ fn total_usage(parts: &[FleetStatus]) -> Option<String> {
 /// The processes that differ from their run, and this one if it has another `--parts`.
 async fn wrong_settings(queue: &RabbitQueue, broker: &BrokerSettings) -> Vec<String> {
     // A run of an older release has no statements.
-    let statements = queue.statements().await.unwrap_or_default();
+    let statements = statements(queue).await.unwrap_or_default();
     let own = Statement { program: "status".into(), parts: broker.parts, ..Statement::default() };
     let own = Statement { differences: own.compare(&statements, &[]), ..own };
     statements.iter().chain([&own]).filter_map(Statement::problem).collect()
@@ -153,85 +155,4 @@ async fn wrong_settings(queue: &RabbitQueue, broker: &BrokerSettings) -> Vec<Str
 /// The queues of each part of the run.
 async fn connect(broker: &BrokerSettings, role: &str) -> Result<Vec<RabbitQueue>, Failure> {
     try_join_all(broker.each_part().iter().map(|part| RabbitQueue::connect_to_existing(part, role))).await
-}
-
-#[derive(Debug, Args)]
-pub(crate) struct DeadArgs {
-    /// Print one JSON array instead of JSON Lines
-    #[arg(long)]
-    json: bool,
-    /// Maximum number of messages to show, oldest first
-    #[arg(long, value_name = "N", default_value_t = 100)]
-    limit: usize,
-    #[command(flatten)]
-    broker: BrokerSettings,
-}
-
-impl DeadArgs {
-    /// Prints the dead letters of a run as JSON Lines. They stay in the queue.
-    pub(crate) async fn run(self) -> Result<(), Failure> {
-        let mut letters = Vec::new();
-        for queue in connect(&self.broker, "dead").await? {
-            letters.extend(queue.dead(self.limit - letters.len()).await.map_err(anyhow::Error::from)?);
-        }
-        if self.json {
-            let is_control_code = |c: char| c.is_control() && c != '\n';
-            return print(&format!("{:#}\n", json!(letters)).replace(is_control_code, "\u{fffd}"));
-        }
-        if letters.is_empty() {
-            runtime::print_note!("there are no dead letters");
-        }
-        for letter in letters {
-            // These texts may come from anybody, so control codes must not reach the terminal.
-            print(&(json!(letter).to_string().replace(char::is_control, "\u{fffd}") + "\n"))?;
-        }
-        Ok(())
-    }
-}
-
-#[derive(Debug, Args)]
-pub(crate) struct PurgeArgs {
-    /// Confirm that the messages in the queues may be lost
-    #[arg(long)]
-    yes: bool,
-    /// Delete the run even if processes still work on it
-    #[arg(long)]
-    force: bool,
-    #[command(flatten)]
-    broker: BrokerSettings,
-}
-
-impl PurgeArgs {
-    /// Deletes the queues of a run and all messages in them.
-    pub(crate) async fn run(self) -> Result<(), Failure> {
-        let broker = self.broker;
-        let queues = connect(&broker, "purge").await?;
-        let run = if broker.part.is_some() { broker.part_name()? } else { broker.run_name()?.to_owned() };
-        let (mut messages, mut users) = (0, 0);
-        for queue in &queues {
-            for name in QueueName::ALL {
-                let depth = queue.depth(name).await.map_err(anyhow::Error::from)?;
-                if name.holds_work() {
-                    messages += depth.ready;
-                }
-                users += depth.consumers;
-            }
-            for role in ["submit", "sink"] {
-                users += u32::from(queue.is_locked(role).await.map_err(anyhow::Error::from)?);
-            }
-        }
-        if users > 0 && !self.force {
-            let message = format!("processes still work on run {run}; stop them first, or use --force");
-            return Err(Failure::Usage(message));
-        }
-        if !self.yes {
-            let message = format!("run {run} has {messages} messages in its queues; use --yes to delete them");
-            return Err(Failure::Usage(message));
-        }
-        if broker.part.is_none() {
-            queues[0].forget_review_test(&run).await?;
-        }
-        try_join_all(queues.iter().map(RabbitQueue::delete)).await.map_err(anyhow::Error::from)?;
-        print(&format!("deleted run {run} with {messages} messages\n"))
-    }
 }

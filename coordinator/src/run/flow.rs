@@ -12,8 +12,10 @@ use runtime::{
 
 use super::admission::Admission;
 use crate::{
-    feed,
-    resume::{Corpus, Remaining},
+    items::{
+        feed,
+        resume::{Corpus, Remaining},
+    },
     sink::{BATCH_SIZE, drain, monitor::RunMonitor, shards::Shards},
 };
 

@@ -125,7 +125,7 @@ impl Statement {
         let differences: Vec<String> = self.differences.iter().map(ToString::to_string).collect();
         let consequence = if self.refuses { ", so it does no work" } else { "" };
         let advice =
-            if self.refuses { ". If the run is wrong, see \"Mistakes in the settings\" in docs/fleet.md" } else { "" };
+            if self.refuses { ". If the run is wrong, see \"Mistakes in the settings\" in docs/legacy.md" } else { "" };
         (!differences.is_empty()).then(|| {
             format!("{} has other settings than the run{consequence}: {}{advice}", self.name(), differences.join("; "))
         })

@@ -1,0 +1,6 @@
+//! The items of a run, from the collector to the queues.
+
+pub mod division;
+pub mod feed;
+pub mod item_keys;
+pub mod resume;

@@ -1,0 +1,5 @@
+//! How far a run is and what it has cost, for the terminal, for `status` and for Prometheus.
+
+pub mod metrics;
+pub mod run_status;
+pub mod usage;
