@@ -54,11 +54,11 @@ test-all: cargo ## also the long tests, the Python package, a browser, S3, Ollam
 	./deploy/tests/services
 	cargo test --locked --workspace --no-fail-fast -- --include-ignored
 	./deploy/tests/files
-	./deploy/tests/python
-	./deploy/tests/viewer
-	./deploy/tests/hub
-	./deploy/tests/s3
-	./deploy/tests/ollama
+	./tests/package/python
+	./tests/browser/viewer
+	./tests/services/hub
+	./tests/services/s3
+	./tests/services/ollama
 	./deploy/tests/slurm
 	./deploy/tests/gvisor
 	./deploy/tests/fleet

@@ -28,7 +28,7 @@ jobs:
           before-script-linux: dnf install -y --enablerepo=powertools glibc-static # sandbox-init is linked statically
           args: --release --locked --out dist
       - name: Install the wheel in a clean environment, and use it
-        run: deploy/tests/wheel dist/*.whl "${GITHUB_REF_NAME#v}"
+        run: tests/package/wheel dist/*.whl "${GITHUB_REF_NAME#v}"
       - uses: actions/upload-artifact@v4
         with:
           name: wheel-${{ matrix.target }}

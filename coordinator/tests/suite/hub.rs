@@ -1,4 +1,4 @@
-//! `hf://` and `--blobs`, against `bench/common/mock_hub.py`. `deploy/tests/hub` shows that the Hub's own client reads
+//! `hf://` and `--blobs`, against `bench/common/mock_hub.py`. `tests/services/hub` shows that the Hub's own client reads
 //! that mock too.
 
 use std::{

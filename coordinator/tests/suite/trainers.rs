@@ -1,4 +1,4 @@
-//! What trainers send to `serve`, and the files of `export`. `deploy/tests/python` runs verl itself.
+//! What trainers send to `serve`, and the files of `export`. `tests/package/python` runs verl itself.
 
 use std::fs;
 

@@ -1,4 +1,4 @@
-//! Tests the first steps of a new user. Steps that need a trainer or a model are tested by `deploy/tests/python`.
+//! Tests the first steps of a new user. Steps that need a trainer or a model are tested by `tests/package/python`.
 
 use std::{fs, path::Path, process::Command};
 

@@ -1,4 +1,4 @@
-//! `--out URL`. `deploy/tests/s3` does the same with a real S3 server.
+//! `--out URL`. `tests/services/s3` does the same with a real S3 server.
 
 use std::fs;
 

@@ -1,4 +1,4 @@
-//! `case2code view`, over HTTP. `deploy/tests/viewer` uses it in a browser.
+//! `case2code view`, over HTTP. `tests/browser/viewer` uses it in a browser.
 
 use std::{
     io::{BufRead, BufReader, Read, Write},

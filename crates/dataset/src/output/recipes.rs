@@ -1,4 +1,4 @@
-//! The snippets for trainers in dataset cards. They stand in `docs/training.md`, where `deploy/tests/python` runs them.
+//! The snippets for trainers in dataset cards. They stand in `docs/training.md`, where `tests/package/python` runs them.
 
 const MANUAL: &str = include_str!("../../../../docs/training.md");
 
