@@ -24,7 +24,7 @@ pub async fn serve(process: &WorkerProcess, settings: ExecSettings) -> Result<()
     let samples = SampleSettings::Elsewhere(Box::new(move || Box::pin(stated_by(sink.clone()))));
     let stage = Arc::new(ExecWorker::new(&executor, samples, CheckMetrics::unregistered()?));
     process.register(stage.collectors())?;
-    let identity = vec![settings.identity(), json!({ "imports": settings.imports, "python": executor.info().python })];
+    let identity = vec![json!(settings.output), json!({ "python": executor.info().python })];
     let worked =
         worker.consume((stage, identity), Route::EXECUTE, executor.concurrency(), process.stop.clone(), || None).await;
     executor.shutdown().await;

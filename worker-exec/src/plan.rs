@@ -10,7 +10,7 @@ use queue::{
 };
 use records::{RecordType, fleet::Plan};
 use runtime::error::Failure;
-use sandbox::{ExecSettings, Executor};
+use sandbox::{ExecSettings, Executor, settings::ExecOutput};
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 
@@ -21,11 +21,8 @@ use crate::{metrics::CheckMetrics, samples::SampleSettings, task::ExecWorker};
 pub struct ExecutionPlan {
     /// The version of Python. `None` until a worker has offered one.
     pub python: Option<String>,
-    timeout_s: f64,
-    memory_limit_mib: u64,
-    stability: bool,
-    mutants: usize,
-    imports: Vec<String>,
+    #[serde(flatten)]
+    output: ExecOutput,
     samples: AssembleSettings,
 }
 
@@ -36,32 +33,24 @@ impl ExecutionPlan {
     /// [`Failure::Usage`] for a wrong setting.
     pub fn draft(exec: &ExecSettings, samples: &AssembleSettings) -> Result<Self, Failure> {
         exec.check()?;
-        Ok(Self {
-            python: None,
-            timeout_s: exec.timeout,
-            memory_limit_mib: exec.memory_limit,
-            stability: exec.stability,
-            mutants: exec.mutants,
-            imports: exec.imports.clone(),
-            samples: samples.portable()?,
-        })
+        Ok(Self { python: None, output: exec.output.clone(), samples: samples.portable()? })
     }
 
     /// Why a worker with these settings and this Python cannot follow the plan.
-    fn objection(&self, own: &ExecSettings, python: &str) -> Option<String> {
+    fn objection(&self, own: &ExecOutput, python: &str) -> Option<String> {
         if let Some(wanted) = self.python.as_ref().filter(|wanted| *wanted != python) {
             return Some(format!("it has Python {python}, but the run needs {wanted}"));
         }
-        if self.timeout_s > own.timeout {
-            return Some(format!("it allows --timeout {}, but the run needs {}", own.timeout, self.timeout_s));
+        if self.output.timeout > own.timeout {
+            return Some(format!("it allows --timeout {}, but the run needs {}", own.timeout, self.output.timeout));
         }
-        if self.memory_limit_mib > own.memory_limit {
+        if self.output.memory_limit > own.memory_limit {
             return Some(format!(
                 "it allows --memory-limit {}, but the run needs {}",
-                own.memory_limit, self.memory_limit_mib
+                own.memory_limit, self.output.memory_limit
             ));
         }
-        let missing = self.imports.iter().find(|module| !own.imports.contains(module))?;
+        let missing = self.output.imports.iter().find(|module| !own.imports.contains(module))?;
         Some(format!("its --imports lack {missing}, which the run needs"))
     }
 }
@@ -96,16 +85,10 @@ impl Resources for Sandboxes {
             None => ExecutionPlan::draft(&self.settings, &AssembleSettings::default())?,
         };
         let python = self.executor.info().python;
-        if let Some(objection) = plan.objection(&self.settings, &python) {
+        if let Some(objection) = plan.objection(&self.settings.output, &python) {
             return Err(Failure::Usage(objection));
         }
-        let settings = ExecSettings {
-            timeout: plan.timeout_s,
-            memory_limit: plan.memory_limit_mib,
-            stability: plan.stability,
-            mutants: plan.mutants,
-            ..self.settings.clone()
-        };
+        let settings = ExecSettings { output: plan.output, ..self.settings.clone() };
         settings.check()?;
         let executor = Arc::new(self.executor.narrowed(&settings));
         // A plan must not name a file of this machine.

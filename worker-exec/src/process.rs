@@ -5,7 +5,7 @@ use std::{path::Path, process::ExitCode, sync::Arc};
 
 use clap::{Args, Command};
 use queue::worker_process::WorkerProcess;
-use runtime::{error::Failure, profile::ProfileArg};
+use runtime::{error::Failure, profile::ProfileArg, settings::flags_of};
 use sandbox::{
     Executor, backends,
     settings::{CheckArgs, ExecSettings, ImportsArg},
@@ -38,7 +38,7 @@ async fn work(worker: WorkerProcess) -> Result<(), Failure> {
     let executor = Arc::new(worker.start(|| Executor::start(&settings)).await?);
     worker.register(executor.metrics().collectors())?;
     let sandboxes = Sandboxes { executor: Arc::clone(&executor), settings };
-    let worked = worker.stand(sandboxes, &["mutants", "stability"]).await;
+    let worked = worker.stand(sandboxes, flags_of::<CheckArgs>()).await;
     executor.shutdown().await;
     worked
 }

@@ -93,7 +93,7 @@ impl Estimate {
     /// # Errors
     /// [`Failure::Usage`] for a wrong template.
     pub fn new(settings: &WriterSettings, seed: u64, variants: u32) -> Result<Self, Failure> {
-        let prompts = (settings.writer != WriterKind::Builtin).then(|| Prompts::load(settings)).transpose()?;
+        let prompts = (settings.output.writer != WriterKind::Builtin).then(|| Prompts::load(settings)).transpose()?;
         let (likely, at_most) = Default::default();
         Ok(Self { prompts, settings: settings.clone(), variants, seed, likely, at_most, likely_samples: 0.0 })
     }
@@ -106,7 +106,7 @@ impl Estimate {
         let Some(prompts) = &self.prompts else { return Ok(None) };
         let is_seed = function.lineage.is_some();
         let function = &mut function.clone();
-        known_calls::prepare(function, self.settings.ignores_calls);
+        known_calls::prepare(function, self.settings.output.ignores_calls);
         if !is_seed && self.settings.rules().spare_model(function) {
             return Ok(None);
         }
@@ -120,10 +120,10 @@ impl Estimate {
         // The role, the number of calls at most, the likely share of them, the tokens of a prompt and of its fixed start, and those of an answer.
         let mut steps = Vec::new();
         if let Some((prompt, fixed)) = &prompt {
-            let calls = if is_seed { 1 } else { self.settings.rounds };
+            let calls = if is_seed { 1 } else { self.settings.output.rounds };
             steps.push((Role::Writer, calls, 1.0, (estimated_tokens(prompt), *fixed), first_answer));
         }
-        if self.settings.review != ReviewMode::Off && (is_seed || !is_hopeless(function)) {
+        if self.settings.output.review != ReviewMode::Off && (is_seed || !is_hopeless(function)) {
             let listing = Listing { program: function.program(), ..Listing::default() };
             let shown = CALL_TOKENS + if self.variants > 0 { SWITCH_TOKENS } else { 0 };
             let tokens_of = |template: &PromptTemplate| {
@@ -145,11 +145,11 @@ impl Estimate {
         for (role, calls, share, (prompt_tokens, fixed), answer_tokens) in steps {
             let llm = self.settings.llm_of(role);
             let (answers, limit) = match role {
-                Role::Writer if !is_seed => (u64::from(llm.n.0), u64::from(llm.max_tokens)),
-                _ => (1, questions::LIMIT_FACTOR * u64::from(llm.max_tokens)),
+                Role::Writer if !is_seed => (u64::from(llm.n.0), u64::from(llm.sampling.max_tokens)),
+                _ => (1, questions::LIMIT_FACTOR * u64::from(llm.sampling.max_tokens)),
             };
             self.likely[role as usize].add(f64::from(calls) * share, prompt_tokens, answers * answer_tokens.min(limit));
-            let has_cache = !llm.llm_url.iter().any(|url| url.contains("//api.anthropic.com"));
+            let has_cache = !llm.servers.llm_url.iter().any(|url| url.contains("//api.anthropic.com"));
             if has_cache && fixed >= MIN_CACHED_TOKENS {
                 self.likely[role as usize].add_fixed(f64::from(calls) * share, fixed);
             }
@@ -169,15 +169,16 @@ impl Estimate {
             return Ok(Some((prompt, fixed)));
         }
         // With `--frugal`, only the sandbox can tell which functions need the model, so all are counted.
-        if self.settings.rules().go_first(function) && !self.settings.frugal {
+        if self.settings.rules().go_first(function) && !self.settings.output.frugal {
             return Ok(None);
         }
-        let structured = self.settings.structured == Structured::Json && InputsSchema::of_function(function).is_some();
+        let structured =
+            self.settings.output.structured == Structured::Json && InputsSchema::of_function(function).is_some();
         let template = if structured { &prompts.json } else { &prompts.python };
         let variables = PromptVariables {
             structured,
-            release: self.settings.ignores_calls.then_some(RELEASES[0]),
-            may_decline: self.settings.review != ReviewMode::Off,
+            release: self.settings.output.ignores_calls.then_some(RELEASES[0]),
+            may_decline: self.settings.output.review != ReviewMode::Off,
             may_mend: true,
             ..PromptVariables::default()
         };

@@ -157,11 +157,12 @@ impl ModelWriter {
         seed: u64,
         may_decline: bool,
     ) -> Result<Verdict<GeneratedInputs>, StageError> {
-        let schema = (self.settings.structured == Structured::Json).then(|| self.schema_for(&function)).flatten();
+        let schema =
+            (self.settings.output.structured == Structured::Json).then(|| self.schema_for(&function)).flatten();
         let deadline = self.client.deadline();
         let mut record = self.empty_record(function, seed);
         let mut first_failure = None;
-        for round in 0..self.settings.rounds {
+        for round in 0..self.settings.output.rounds {
             let so_far = record.examples.clone();
             let question = Question {
                 function: &record.function,
@@ -198,7 +199,7 @@ impl ModelWriter {
                 Err(CallError::Service(error)) => return Err(error),
             }
         }
-        record.repairs_left = self.settings.repair;
+        record.repairs_left = self.settings.output.repair;
         while let (true, Some((reason, reply))) = (record.examples.is_empty(), &first_failure) {
             let problem = match reply.finish_reason.as_str() {
                 "" | "stop" => reason.describe().to_owned(),
@@ -256,8 +257,8 @@ impl ModelWriter {
         let is_json =
             |source: &String| Literal::parse(source).is_some_and(|it| it.to_json().is_some() && !has_tuple(&it));
         let mut arguments = entries(failed).into_iter().flatten().flatten().flatten();
-        let suits_json =
-            self.settings.structured == Structured::Json || !record.wants_review && arguments.all(|it| is_json(&it.1));
+        let suits_json = self.settings.output.structured == Structured::Json
+            || !record.wants_review && arguments.all(|it| is_json(&it.1));
         let schema = self.schema_for(&record.function).filter(|_| suits_json);
         let question = Question {
             function: &record.function,
@@ -286,7 +287,7 @@ impl ModelWriter {
 
     /// `None` if JSON is switched off or cannot express the function's parameters.
     fn schema_for(&self, function: &Function) -> Option<InputsSchema> {
-        if self.settings.structured == Structured::Off { None } else { InputsSchema::of_function(function) }
+        if self.settings.output.structured == Structured::Off { None } else { InputsSchema::of_function(function) }
     }
 
     /// Asks for JSON if the question has a schema and the server accepts schemas, otherwise for Python code.
@@ -326,7 +327,8 @@ impl ModelWriter {
         schema: Option<&Value>,
         deadline: Instant,
     ) -> Result<Reply, CallError> {
-        let is_allowed = self.settings.structured != Structured::Off && self.accepts_schemas.get() != Some(&false);
+        let is_allowed =
+            self.settings.output.structured != Structured::Off && self.accepts_schemas.get() != Some(&false);
         if let Some(schema) = schema.filter(|_| is_allowed) {
             let mut request = request.clone();
             request.set_schema(schema);
@@ -360,7 +362,7 @@ impl ModelWriter {
         schema: Option<&InputsSchema>,
     ) -> Result<Vec<Answer<'t>>, CallError> {
         let template = if schema.is_some() { question.json_template } else { question.python_template };
-        let begins_block = self.settings.llm.api == Api::Completion && schema.is_none();
+        let begins_block = self.settings.llm.sampling.api == Api::Completion && schema.is_none();
         let request_of = |variables: PromptVariables, seed: u64, answer_count: usize| {
             let variables = PromptVariables { structured: schema.is_some(), ..variables };
             let prompt = template.render(question.function, variables).map_err(|error| {
@@ -392,7 +394,7 @@ impl ModelWriter {
                 let seed = question.seed + attempt + SEEDS_PER_ANSWER * answers.len() as u64;
                 let mut request = request_of(question.variables, seed, missing)?;
                 // It may have been asked in the batch with the test for reviews, which the model has then failed.
-                if self.settings.review == ReviewMode::Auto && !question.variables.may_decline {
+                if self.settings.output.review == ReviewMode::Auto && !question.variables.may_decline {
                     let ahead = request_of(PromptVariables { may_decline: true, ..question.variables }, seed, missing)?;
                     if self.client.is_answered_in_batch(&ahead).await {
                         request = ahead;
@@ -410,7 +412,7 @@ impl ModelWriter {
                 for release in RELEASES {
                     let variables = PromptVariables { release: Some(release), ..question.variables };
                     let released = request_of(variables, seed, missing)?;
-                    if self.settings.ignores_calls || self.client.is_cached(&released).await {
+                    if self.settings.output.ignores_calls || self.client.is_cached(&released).await {
                         request = released;
                         break;
                     }
@@ -449,7 +451,7 @@ impl ModelWriter {
 
     /// The value of `--repair`.
     pub(crate) fn repairs(&self) -> u32 {
-        self.settings.repair
+        self.settings.output.repair
     }
 
     pub(crate) fn empty_generation(&self, seed: u64) -> Generation {
@@ -457,8 +459,8 @@ impl ModelWriter {
             model: self.client.model.clone(),
             prompt: String::new(),
             prompt_sha256: String::new(),
-            temperature: self.settings.llm.temperature,
-            top_p: self.settings.llm.top_p,
+            temperature: self.settings.llm.sampling.temperature,
+            top_p: self.settings.llm.sampling.top_p,
             seed: Some(seed),
             prompt_tokens: 0,
             completion_tokens: 0,

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use llm::{
     budget::Usage,
-    settings::{AnswersPerRequest, Api, LlmSettings, RoleOfModel},
+    settings::{AnswersPerRequest, LlmSettings, RoleOfModel, Sampling},
 };
 use runtime::error::Failure;
 use serde::{Deserialize, Serialize};
@@ -14,24 +14,14 @@ use crate::{
     prompts::Prompts,
     questions::exam::Grade,
     role::Role,
-    settings::{ReviewMode, Structured, WriterKind, WriterSettings},
+    settings::{ReviewMode, WriterKind, WriterOutput, WriterSettings},
 };
 
-/// All that changes the results of worker-llm. The fields are those of [`WriterSettings`].
+/// All that changes the results of worker-llm.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct WritingPlan {
-    writer: WriterKind,
-    frugal: bool,
-    review: ReviewMode,
-    ignores_calls: bool,
-    prompt: String,
-    structured_prompt: String,
-    repair_prompt: String,
-    templates: BTreeMap<String, String>,
-    structured: Structured,
-    rounds: u32,
-    repair: u32,
-    inputs: u32,
+    #[serde(flatten)]
+    output: WriterOutput,
     /// The writer's model, and those of the roles that have their own. Empty for the builtin writer.
     models: BTreeMap<Role, ModelPlan>,
     /// The result of the test of `--review auto`.
@@ -43,13 +33,9 @@ pub struct WritingPlan {
 struct ModelPlan {
     /// `None` until a worker has offered a model.
     name: Option<String>,
-    temperature: f64,
-    top_p: f64,
-    max_tokens: u32,
     answers: u32,
-    api: Api,
-    stop: Vec<String>,
-    extra_body: Option<String>,
+    #[serde(flatten)]
+    sampling: Sampling,
 }
 
 /// What a worker-llm offers for a plan.
@@ -72,17 +58,15 @@ pub struct WorkerUsage {
 
 impl ModelPlan {
     fn of(settings: &LlmSettings) -> Self {
-        let LlmSettings { model: name, temperature, top_p, max_tokens, n, api, stop, extra_body, .. } =
-            settings.clone();
-        Self { name, temperature, top_p, max_tokens, answers: n.0, api, stop, extra_body }
+        Self { name: settings.model.clone(), answers: settings.n.0, sampling: settings.sampling.clone() }
     }
 
     /// The settings with which a worker asks its `own` servers for this model.
     fn on(&self, own: &LlmSettings) -> LlmSettings {
-        let Self { name, temperature, top_p, max_tokens, answers, api, stop, extra_body } = self.clone();
+        let Self { name, answers, sampling } = self.clone();
         let model = own.model.clone().or(name);
         let n = AnswersPerRequest(answers);
-        LlmSettings { model, temperature, top_p, max_tokens, n, api, stop, extra_body, ..own.clone() }
+        LlmSettings { model, n, sampling, ..own.clone() }
     }
 }
 
@@ -94,28 +78,13 @@ impl WritingPlan {
     pub fn draft(settings: &WriterSettings) -> Result<Self, Failure> {
         settings.check()?;
         let mut models = BTreeMap::new();
-        let mut templates = BTreeMap::new();
-        if settings.writer != WriterKind::Builtin {
+        let mut output = WriterOutput { prompts_dir: None, ..settings.output.clone() };
+        if settings.output.writer != WriterKind::Builtin {
             models.insert(Role::Writer, ModelPlan::of(&settings.llm));
             models.extend(settings.own_models.iter().map(|(role, llm)| (*role, ModelPlan::of(llm))));
-            templates = Prompts::load(settings)?.own_texts;
+            output.templates = Prompts::load(settings)?.own_texts;
         }
-        Ok(Self {
-            writer: settings.writer,
-            frugal: settings.frugal,
-            review: settings.review,
-            ignores_calls: settings.ignores_calls,
-            prompt: settings.prompt.clone(),
-            structured_prompt: settings.structured_prompt.clone(),
-            repair_prompt: settings.repair_prompt.clone(),
-            templates,
-            structured: settings.structured,
-            rounds: settings.rounds,
-            repair: settings.repair,
-            inputs: settings.inputs,
-            models,
-            grade: None,
-        })
+        Ok(Self { output, models, grade: None })
     }
 
     /// The name of a role's model, once it is known.
@@ -137,13 +106,13 @@ impl WritingPlan {
 
     /// Whether the review test has yet to be taken.
     pub fn needs_test(&self) -> bool {
-        !self.models.is_empty() && self.review == ReviewMode::Auto && self.grade.is_none()
+        !self.models.is_empty() && self.output.review == ReviewMode::Auto && self.grade.is_none()
     }
 
     /// The roles that some worker must serve.
     pub fn roles(&self) -> &'static [Role] {
         let has_failed = self.grade.as_ref().is_some_and(|grade| !grade.has_passed);
-        if self.models.is_empty() || self.review == ReviewMode::Off || has_failed {
+        if self.models.is_empty() || self.output.review == ReviewMode::Off || has_failed {
             &[Role::Writer]
         } else {
             &Role::ALL
@@ -174,23 +143,6 @@ impl WritingPlan {
                 own_models.push((*role, LlmSettings { role: Some(account), ..model.on(servers) }));
             }
         }
-        WriterSettings {
-            writer: self.writer,
-            frugal: self.frugal,
-            review: self.review,
-            ignores_calls: self.ignores_calls,
-            llm,
-            own_models,
-            only_role: own.only_role,
-            prompt: self.prompt.clone(),
-            structured_prompt: self.structured_prompt.clone(),
-            repair_prompt: self.repair_prompt.clone(),
-            prompts_dir: None,
-            templates: self.templates.clone(),
-            structured: self.structured,
-            rounds: self.rounds,
-            repair: self.repair,
-            inputs: self.inputs,
-        }
+        WriterSettings { output: self.output.clone(), llm, own_models, only_role: own.only_role }
     }
 }

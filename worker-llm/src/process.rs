@@ -11,7 +11,7 @@ use crate::{
     metrics::Metrics,
     roles::{Role, RoleArgs},
     settings::WriterSettings,
-    standing::{PLANNED_FLAGS, Servers},
+    standing::{Servers, planned_flags},
 };
 
 /// The settings of the writer that `-h` shows. `--help` shows all.
@@ -48,7 +48,7 @@ async fn work(worker: WorkerProcess) -> Result<(), Failure> {
     let metrics = Metrics::unregistered()?;
     worker.register(metrics.collectors())?;
     match worker.own_run() {
-        None => worker.stand(Servers::new(settings, metrics.client)?, &PLANNED_FLAGS).await,
+        None => worker.stand(Servers::new(settings, metrics.client)?, planned_flags()).await,
         Some(run) => legacy::serve(&worker, run, settings, metrics).await,
     }
 }

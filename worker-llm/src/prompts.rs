@@ -44,17 +44,17 @@ impl Prompts {
     pub fn load(settings: &WriterSettings) -> Result<Self, Failure> {
         let mut own_texts = BTreeMap::new();
         let mut load = |name: &str| {
-            let template = match settings.templates.get(name) {
+            let template = match settings.output.templates.get(name) {
                 Some(text) => PromptTemplate::new(name, Some(text.clone()))?,
-                None => PromptTemplate::load(name, settings.prompts_dir.as_deref())?,
+                None => PromptTemplate::load(name, settings.output.prompts_dir.as_deref())?,
             };
             own_texts.extend(template.own_text.clone().map(|text| (name.to_owned(), text)));
             Ok::<_, Failure>(template)
         };
         Ok(Self {
-            python: load(&settings.prompt)?,
-            json: load(&settings.structured_prompt)?,
-            repair: load(&settings.repair_prompt)?,
+            python: load(&settings.output.prompt)?,
+            json: load(&settings.output.structured_prompt)?,
+            repair: load(&settings.output.repair_prompt)?,
             review: load("review")?,
             review_calls: load("review-calls")?,
             review_questions: load("review-questions")?,

@@ -57,11 +57,11 @@ impl WriterSettings {
     pub fn with_roles(self, roles: &RoleArgs) -> Result<Self, Failure> {
         let own_models = roles.models(&self.llm)?;
         match own_models.first() {
-            Some((role, _)) if self.writer == WriterKind::Builtin => Err(Failure::Usage(format!(
+            Some((role, _)) if self.output.writer == WriterKind::Builtin => Err(Failure::Usage(format!(
                 "--{}: --writer builtin has no reviews; with --frugal, rules write most inputs",
                 role.name()
             ))),
-            _ if self.review == ReviewMode::Off => Ok(self),
+            _ if self.output.review == ReviewMode::Off => Ok(self),
             _ => Ok(Self { own_models, ..self }),
         }
     }
@@ -124,24 +124,25 @@ fn settings_of(role: Role, text: &str, main: &LlmSettings) -> Result<LlmSettings
         for (name, value) in json!(own).as_object().into_iter().flatten().filter(|(name, _)| is_given(name)) {
             merged[name] = value.clone();
         }
-        let merged: LlmSettings = serde_json::from_value(merged).map_err(|error| error.to_string())?;
+        let mut merged: LlmSettings = serde_json::from_value(merged).map_err(|error| error.to_string())?;
+        merged.servers.llm_header =
+            if is_given("llm_header") { own.servers.llm_header } else { main.servers.llm_header.clone() };
         own = LlmSettings {
             // Another model has another price.
             price: if merged.model == main.model { merged.price.clone() } else { own.price },
-            llm_header: if is_given("llm_header") { own.llm_header } else { main.llm_header.clone() },
             batch: own.batch.or_else(|| main.batch.clone()),
             ..merged
         };
     }
     let is_main_server =
-        |url: &String| main.llm_url.iter().any(|it| it.trim_end_matches('/') == url.trim_end_matches('/'));
+        |url: &String| main.servers.llm_url.iter().any(|it| it.trim_end_matches('/') == url.trim_end_matches('/'));
     let has_key = std::env::var(role.key_variable()).is_ok_and(|key| !key.trim().is_empty());
-    let shares_key = !has_key && own.llm_url.iter().all(is_main_server);
+    let shares_key = !has_key && own.servers.llm_url.iter().all(is_main_server);
     own.role = Some(RoleOfModel {
         name: role.name(),
         key_variable: if shares_key { KEY_VARIABLE } else { role.key_variable() },
     });
-    (own.cache, own.is_in_fleet, own.max_wait) = (main.cache.clone(), main.is_in_fleet, main.max_wait);
+    (own.servers.cache, own.is_in_fleet, own.max_wait) = (main.servers.cache.clone(), main.is_in_fleet, main.max_wait);
     own.check().and(own.price()).map_err(|failure| failure.to_string())?;
     Ok(own)
 }
@@ -159,11 +160,14 @@ mod tests {
     #[test]
     fn a_role_inherits_only_on_the_same_server() -> Result<(), String> {
         let same = reviewer("--model large")?;
-        assert_eq!((same.max_tokens, same.llm_header.len(), same.key_variable()), (77, 1, KEY_VARIABLE));
+        assert_eq!(
+            (same.sampling.max_tokens, same.servers.llm_header.len(), same.key_variable()),
+            (77, 1, KEY_VARIABLE)
+        );
         assert_eq!((same.price, reviewer("--temperature 1")?.price.as_deref()), (None, Some("1,2")));
         let other = reviewer("--llm-url http://other/v1")?;
-        assert_eq!((other.max_tokens, other.llm_header.len(), &other.model), (1024, 0, &None));
-        assert_eq!((other.key_variable(), other.cache.is_some()), ("CASE2CODE_REVIEWER_API_KEY", true));
+        assert_eq!((other.sampling.max_tokens, other.servers.llm_header.len(), &other.model), (1024, 0, &None));
+        assert_eq!((other.key_variable(), other.servers.cache.is_some()), ("CASE2CODE_REVIEWER_API_KEY", true));
         Ok(())
     }
 

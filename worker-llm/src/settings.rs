@@ -12,7 +12,7 @@ use llm::{
     settings::{LlmSettings, check_range},
 };
 use review::writing::Rules;
-use runtime::{error::Failure, profile::Profile};
+use runtime::{error::Failure, profile::Profile, settings::defaults};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
@@ -58,16 +58,33 @@ pub enum Structured {
 }
 
 /// Settings of the writer.
-#[derive(Clone, Debug, Serialize, Deserialize, Args)]
+#[derive(Clone, Debug, Args)]
 #[command(next_help_heading = "Writing inputs")]
 pub struct WriterSettings {
+    /// What changes the results, besides the models.
+    #[command(flatten)]
+    pub output: WriterOutput,
+    /// The model, and how it is asked.
+    #[command(flatten)]
+    pub llm: LlmSettings,
+    /// The roles that have their own model. See [`Self::with_roles`].
+    #[arg(skip)]
+    pub own_models: Vec<(Role, LlmSettings)>,
+    /// Set in a worker that serves only one role.
+    #[arg(skip)]
+    pub only_role: Option<Role>,
+}
+
+/// The settings that change the results. Each field is part of a run's identity and of its plan.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Args)]
+#[serde(default = "defaults")]
+pub struct WriterOutput {
     /// Who writes example inputs: builtin rules, a model behind an OpenAI-compatible server, or (`auto`) rules where
     /// the domain is evident and the model elsewhere. In `write-inputs`, `auto` always asks the model
     #[arg(long, value_enum, default_value_t = WriterKind::Auto)]
     pub writer: WriterKind,
     /// With `--writer auto`, try rules first for every function. This needs fewer tokens, but inputs are less natural
     #[arg(long)]
-    #[serde(default)]
     pub frugal: bool,
     /// Let the model review each function and its calls, clean up the answer, and attempt the finished prompt. This
     /// works in `run` and in a fleet. The reference profile sets it to `off`
@@ -76,20 +93,7 @@ pub struct WriterSettings {
     /// Whether prompts are as published: without the calls that people wrote, and without the allowed modules. Only the
     /// reference profile sets it.
     #[arg(skip)]
-    #[serde(skip)]
     pub ignores_calls: bool,
-    /// The model, and how it is asked.
-    #[command(flatten)]
-    #[serde(flatten)]
-    pub llm: LlmSettings,
-    /// The roles that have their own model. See [`Self::with_roles`].
-    #[arg(skip)]
-    #[serde(skip)]
-    pub own_models: Vec<(Role, LlmSettings)>,
-    /// Set in a worker that serves only one role.
-    #[arg(skip)]
-    #[serde(skip)]
-    pub only_role: Option<Role>,
     /// Name of the prompt template
     #[arg(long, value_name = "NAME", default_value = "write-inputs")]
     pub prompt: String,
@@ -101,10 +105,10 @@ pub struct WriterSettings {
     pub repair_prompt: String,
     /// Folder with your own templates (NAME.jinja). They replace built-in templates of the same name
     #[arg(long, value_name = "DIR")]
+    #[serde(skip)]
     pub prompts_dir: Option<PathBuf>,
     /// The same templates from a run's plan, by name.
     #[arg(skip)]
-    #[serde(skip)]
     pub templates: BTreeMap<String, String>,
     /// When the model has to answer in JSON, under a schema of the function's parameters. If the server refuses
     /// schemas, the model is asked for Python code
@@ -131,9 +135,9 @@ impl WriterSettings {
     /// [`Failure::Usage`] with the name of the wrong flag.
     pub fn check(&self) -> Result<(), Failure> {
         self.llm.check()?;
-        check_range("rounds", self.rounds, 1..=64)?;
-        check_range("repair", self.repair, 0..=16)?;
-        check_range("inputs", self.inputs, 0..=1_000)
+        check_range("rounds", self.output.rounds, 1..=64)?;
+        check_range("repair", self.output.repair, 0..=16)?;
+        check_range("inputs", self.output.inputs, 0..=1_000)
     }
 
     /// Lets all models remember their batches in this folder. `waits` says whether the process waits for their results.
@@ -145,14 +149,14 @@ impl WriterSettings {
             settings.state = Some(folder.to_owned());
             settings.leaves_batches = !waits;
             if keeps_answers && settings.batch.is_none() {
-                settings.cache.get_or_insert_with(|| answers.clone());
+                settings.servers.cache.get_or_insert_with(|| answers.clone());
             }
         }
     }
 
     /// How many functions to process at once, so that no server is idle.
     pub fn concurrency(&self) -> usize {
-        match self.writer {
+        match self.output.writer {
             WriterKind::Builtin => BUILTIN_CONCURRENCY,
             _ => self.models().into_iter().map(LlmSettings::max_in_flight).sum(),
         }
@@ -169,30 +173,31 @@ impl WriterSettings {
             prices.of_roles.extend(model.role_name().zip(Some(model.price()?)));
         }
         let budget = self.llm.budget_at(prices.clone(), before.clone())?;
-        Ok(if self.writer == WriterKind::Builtin { Budget::new(prices, None, None, before) } else { budget })
+        Ok(if self.output.writer == WriterKind::Builtin { Budget::new(prices, None, None, before) } else { budget })
     }
 
     /// Adapts the settings to a profile. The published data was made without repairs and added inputs, so the reference
     /// profile has none.
     pub fn under(self, profile: Profile) -> Self {
-        match profile {
-            Profile::Strict => self,
-            Profile::Reference => {
-                Self { repair: 0, inputs: 0, ignores_calls: true, review: ReviewMode::Off, ..self.without_auto() }
-            }
+        if profile == Profile::Strict {
+            return self;
         }
+        let output = WriterOutput { repair: 0, inputs: 0, ignores_calls: true, review: ReviewMode::Off, ..self.output };
+        Self { output, ..self }.without_auto()
     }
 
     /// Asks the model for every function instead of [`WriterKind::Auto`], which needs a sandbox to decide.
-    pub fn without_auto(self) -> Self {
-        let writer = if self.writer == WriterKind::Auto { WriterKind::Openai } else { self.writer };
-        Self { writer, ..self }
+    pub fn without_auto(mut self) -> Self {
+        if self.output.writer == WriterKind::Auto {
+            self.output.writer = WriterKind::Openai;
+        }
+        self
     }
 
     pub(crate) fn rules(&self) -> Rules {
-        match self.writer {
+        match self.output.writer {
             WriterKind::Builtin => Rules::Always,
-            WriterKind::Auto if self.frugal => Rules::First,
+            WriterKind::Auto if self.output.frugal => Rules::First,
             WriterKind::Auto => Rules::IfEvident,
             WriterKind::Openai => Rules::Never,
         }
@@ -200,23 +205,18 @@ impl WriterSettings {
 
     /// The settings that determine which inputs are written, as a JSON object.
     pub fn identity(&self) -> Value {
-        match self.writer {
-            WriterKind::Builtin => json!({ "writer": self.writer, "added_inputs": self.inputs }),
-            WriterKind::Openai | WriterKind::Auto => self.llm.with_sampling(json!({
-                "writer": self.writer,
-                "frugal": self.frugal,
-                "review": self.review,
-                "prompt": self.prompt,
-                "structured_prompt": self.structured_prompt,
-                "repair_prompt": self.repair_prompt,
-                "structured": self.structured,
-                "answers": self.llm.n,
-                "rounds": self.rounds,
-                "repair": self.repair,
-                "added_inputs": self.inputs,
-                "reviewer": self.identity_of(Role::Reviewer),
-                "reader": self.identity_of(Role::Reader),
-            })),
+        if self.output.writer == WriterKind::Builtin {
+            return json!({ "writer": self.output.writer, "added_inputs": self.output.inputs });
         }
+        let mut identity = json!(self.output);
+        if let Some(fields) = identity.as_object_mut() {
+            // In an identity, `inputs` names the input files. The profile and the templates' hashes stand for the other two.
+            fields.retain(|name, _| !["inputs", "ignores_calls", "templates"].contains(&name.as_str()));
+        }
+        identity["added_inputs"] = json!(self.output.inputs);
+        identity["answers"] = json!(self.llm.n);
+        identity["reviewer"] = self.identity_of(Role::Reviewer);
+        identity["reader"] = self.identity_of(Role::Reader);
+        self.llm.with_sampling(identity)
     }
 }

@@ -2,7 +2,10 @@
 
 use std::sync::Arc;
 
-use llm::budget::Usage;
+use llm::{
+    budget::Usage,
+    settings::{AnswersPerRequest, Sampling, SpendingLimits},
+};
 use prometheus::Registry;
 use queue::{
     consume::Route,
@@ -12,7 +15,7 @@ use records::{
     RecordType,
     fleet::{Plan, Report, WorkerState},
 };
-use runtime::error::Failure;
+use runtime::{error::Failure, settings::flags_of};
 use serde::Deserialize as _;
 use serde_json::json;
 
@@ -21,34 +24,16 @@ use crate::{
     model::ModelWriter,
     plan::{Offer, WorkerUsage, WritingPlan},
     role::Role,
-    settings::WriterSettings,
+    settings::{WriterOutput, WriterSettings},
     task::LlmWorker,
     writer::Writer,
 };
 
 /// The flags that a run decides.
-pub(crate) const PLANNED_FLAGS: [&str; 20] = [
-    "api",
-    "extra-body",
-    "frugal",
-    "inputs",
-    "max-cost",
-    "max-tokens",
-    "max-tokens-total",
-    "n",
-    "prompt",
-    "prompts-dir",
-    "repair",
-    "repair-prompt",
-    "review",
-    "rounds",
-    "stop",
-    "structured",
-    "structured-prompt",
-    "temperature",
-    "top-p",
-    "writer",
-];
+pub(crate) fn planned_flags() -> Vec<String> {
+    [flags_of::<WriterOutput>(), flags_of::<Sampling>(), flags_of::<AnswersPerRequest>(), flags_of::<SpendingLimits>()]
+        .concat()
+}
 
 /// The resources of a standing worker-llm.
 pub(crate) struct Servers {
@@ -64,8 +49,7 @@ impl Servers {
         for (group, llm) in models.enumerate() {
             llm.price()?;
             llm.server_group = Some(group);
-            llm.max_cost = None;
-            llm.max_tokens_total = None;
+            llm.limits = SpendingLimits::default();
         }
         Ok(Self { settings, metrics })
     }

@@ -136,7 +136,7 @@ impl LlmWorker {
     /// The model that has this role, or why no functions may be derived.
     fn deriver(&self, role: Role) -> Result<&ModelWriter, String> {
         let model = self.writer.model(role).ok_or(NEEDS_MODEL)?;
-        let grade = self.grade.get().filter(|_| self.writer.settings.review == ReviewMode::Auto);
+        let grade = self.grade.get().filter(|_| self.writer.settings.output.review == ReviewMode::Auto);
         grade.and_then(Grade::objection_to_deriving).map_or(Ok(model), Err)
     }
 
@@ -178,9 +178,9 @@ impl LlmWorker {
     /// Whether functions are reviewed. A worker without the reviewer leaves the test to the one that has it.
     async fn reviews(&self) -> Result<bool, StageError> {
         let Some(model) = self.writer.model(Role::Reviewer) else {
-            return Ok(!self.writer.models.is_empty() && self.writer.settings.review != ReviewMode::Off);
+            return Ok(!self.writer.models.is_empty() && self.writer.settings.output.review != ReviewMode::Off);
         };
-        let reviews = match self.writer.settings.review {
+        let reviews = match self.writer.settings.output.review {
             ReviewMode::Auto => self.grade.get_or_try_init(|| self.test(model)).await?.has_passed,
             mode => mode == ReviewMode::On,
         };

@@ -3,7 +3,7 @@
 use llm::{
     budget::{Budget, Usage},
     price::{Price, Tokens},
-    settings::LlmSettings,
+    settings::{LlmSettings, ServerSettings},
 };
 use queue::stage::{StageError, Verdict};
 use records::WriteMethod;
@@ -15,7 +15,7 @@ use crate::{
     model::ModelWriter,
     prompt::easy_function,
     questions::exam,
-    settings::{Structured, WriterKind, WriterSettings},
+    settings::{Structured, WriterKind, WriterOutput, WriterSettings},
 };
 
 /// How long the trial waits for a server that fails or limits the rate.
@@ -41,13 +41,17 @@ pub struct Finding {
 /// # Errors
 /// A run with this server would fail or wait.
 pub async fn try_server(settings: &WriterSettings, llm: &LlmSettings, url: &str) -> Result<Vec<Finding>, Failure> {
+    let servers = ServerSettings { llm_url: vec![url.to_owned()], cache: None, ..llm.servers.clone() };
     let settings = WriterSettings {
-        writer: WriterKind::Openai,
-        llm: LlmSettings { llm_url: vec![url.to_owned()], cache: None, max_wait: Some(MAX_WAIT), ..llm.clone() },
+        llm: LlmSettings { servers, max_wait: Some(MAX_WAIT), ..llm.clone() },
         own_models: Vec::new(),
-        structured: Structured::Json,
-        rounds: 1,
-        repair: 0,
+        output: WriterOutput {
+            writer: WriterKind::Openai,
+            structured: Structured::Json,
+            rounds: 1,
+            repair: 0,
+            ..settings.output.clone()
+        },
         ..settings.clone()
     };
     settings.check()?;

@@ -78,12 +78,18 @@ impl Writer {
     ) -> Result<Arc<Self>, Failure> {
         settings.check()?;
         let mut models = Vec::new();
-        for llm in settings.models().into_iter().filter(|_| settings.writer != WriterKind::Builtin) {
+        for llm in settings.models().into_iter().filter(|_| settings.output.writer != WriterKind::Builtin) {
             let own = WriterSettings { llm: llm.clone(), ..settings.clone() };
             let model = ModelWriter::start(&own, &metrics, &budget).await;
             models.push(model.map_err(|failure| of_role(llm.role_name(), failure))?);
         }
-        Ok(Arc::new(Self { models, settings: settings.clone(), min_inputs: settings.inputs as usize, metrics, budget }))
+        Ok(Arc::new(Self {
+            models,
+            settings: settings.clone(),
+            min_inputs: settings.output.inputs as usize,
+            metrics,
+            budget,
+        }))
     }
 
     /// The model that has a role. `None` for the builtin writer, and if this process does not serve the role.
@@ -99,7 +105,7 @@ impl Writer {
 
     /// All that the result of the review test depends on. `None` if this process takes no such test.
     pub fn test_identity(&self) -> Option<Value> {
-        let reviewer = self.model(Role::Reviewer).filter(|_| self.settings.review == ReviewMode::Auto)?;
+        let reviewer = self.model(Role::Reviewer).filter(|_| self.settings.output.review == ReviewMode::Auto)?;
         let identity = json!({ "model": reviewer.model(), "prompt": reviewer.prompts().review.sha256 });
         Some(self.settings.llm_of(Role::Reviewer).with_sampling(identity))
     }
@@ -156,7 +162,7 @@ impl Writer {
             WriteTask::Write(function) => function,
             WriteTask::Repair(request) => &mut request.inputs.function,
         };
-        known_calls::prepare(function, self.settings.ignores_calls);
+        known_calls::prepare(function, self.settings.output.ignores_calls);
         let step = match task {
             WriteTask::Write(function) => writing::begin(function, self.settings.rules(), seed),
             WriteTask::Repair(request) => writing::repair(request, self.settings.rules()),
@@ -176,7 +182,7 @@ impl Writer {
             Verdict::Pass(written) if written.declined.is_none() => written,
             other => return Ok(other),
         };
-        if !self.settings.ignores_calls
+        if !self.settings.output.ignores_calls
             && let Some((records, rest)) =
                 split_records(&written.examples, &written.examples, &written.function.program())
         {

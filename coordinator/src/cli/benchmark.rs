@@ -82,7 +82,7 @@ impl BenchmarkArgs {
             return Err(Failure::Usage(format!("--rules: the tasks have 1 to {most_rules} rules")));
         }
         let folder = OutputFolder::open(&self.out, Command::Eval)?;
-        let model = if self.llm.llm_url.is_empty() {
+        let model = if self.llm.servers.llm_url.is_empty() {
             None
         } else {
             let (template, budget) = (QuestionTemplate::load("plain", None)?, self.llm.budget(Usage::default())?);

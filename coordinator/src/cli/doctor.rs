@@ -55,7 +55,7 @@ impl DoctorArgs {
             }
         }
         let mut llm_result = Ok(());
-        let servers = writer.models().into_iter().flat_map(|llm| llm.llm_url.iter().map(move |url| (llm, url)));
+        let servers = writer.models().into_iter().flat_map(|llm| llm.servers.llm_url.iter().map(move |url| (llm, url)));
         for (llm, url) in servers {
             let role = llm.role_name().unwrap_or("llm");
             match try_server(&writer, llm, url).await {

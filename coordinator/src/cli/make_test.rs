@@ -19,6 +19,8 @@ use crate::command::{Context, download, print, shell_word};
 
 #[derive(Debug, Args)]
 #[command(after_help = "With any option for running programs, only samples that reproduce their outputs are chosen.")]
+// `exec` is set if a flag of its group is given. clap leaves that group empty, because the struct contains another one.
+#[command(mut_group("ExecSettings", |group| group.args(sandbox_options())))]
 pub(crate) struct MakeTestArgs {
     /// File to write (JSON Lines, in the published form)
     #[arg(id = "test", value_name = "OUT")]
@@ -39,6 +41,11 @@ pub(crate) struct MakeTestArgs {
     exec: Option<ExecSettings>,
     #[command(flatten)]
     imports: ImportsArg,
+}
+
+fn sandbox_options() -> Vec<clap::Id> {
+    let command = ExecSettings::augment_args(clap::Command::new("group"));
+    command.get_arguments().map(|option| option.get_id().clone()).collect()
 }
 
 impl MakeTestArgs {

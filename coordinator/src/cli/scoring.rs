@@ -39,7 +39,7 @@ pub(super) async fn connect(
     budget: Budget,
     context: &Context,
 ) -> Result<Model, Failure> {
-    if settings.llm_url.is_empty() {
+    if settings.servers.llm_url.is_empty() {
         let message =
             "there are no answers to score: give --completions FILE, or the server of a model with --llm-url URL";
         return Err(Failure::Usage(message.into()));

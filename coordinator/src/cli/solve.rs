@@ -128,7 +128,9 @@ impl SolveArgs {
             _ if run.has_episodes() && (self.revise > 0 || self.requests.is_some()) => {
                 "an episode has turns of its own, so it takes neither --revise nor --requests"
             }
-            None if run.has_episodes() && self.model.llm.api != Api::Chat => "an episode needs --api chat, with tools",
+            None if run.has_episodes() && self.model.llm.sampling.api != Api::Chat => {
+                "an episode needs --api chat, with tools"
+            }
             Some(_) if self.revise > 0 => "--revise needs a model, not --completions",
             Some(_) if self.requests.is_some() => "give --requests first, and --completions in a second command",
             None if self.requests.is_some() && self.revise > 0 => "--revise needs a server, not --requests",
@@ -151,7 +153,7 @@ impl SolveArgs {
                 runtime::print_note!("{written}");
                 return Ok(());
             }
-            None if self.model.llm.llm_url.is_empty() => {
+            None if self.model.llm.servers.llm_url.is_empty() => {
                 "give the server of a model with --llm-url URL, or --completions FILE"
             }
             Some(file) if self.dry_run => {

@@ -30,8 +30,8 @@ pub fn copy(from: &Path, to: &Path) -> anyhow::Result<()> {
 /// A command without a limit lifts that of its run. This warns of it, because it may be a slip.
 pub fn note_limits(out: &Path, llm: &LlmSettings) -> anyhow::Result<()> {
     let file = state_file(out, LIMIT_FILE);
-    let of_tokens = llm.max_tokens_total.map(|tokens| format!("--max-tokens-total {tokens}"));
-    if let Some(limit) = llm.max_cost.map(|cost| format!("--max-cost {cost}")).or(of_tokens) {
+    let of_tokens = llm.limits.max_tokens_total.map(|tokens| format!("--max-tokens-total {tokens}"));
+    if let Some(limit) = llm.limits.max_cost.map(|cost| format!("--max-cost {cost}")).or(of_tokens) {
         return saved_state::replace(&file, &serde_json::to_vec(&limit)?);
     }
     if let Some(limit) = saved_state::read_json::<String>(&file)? {

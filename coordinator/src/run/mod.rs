@@ -2,7 +2,7 @@
 
 mod admission;
 mod dry_run;
-mod fleet;
+pub mod fleet;
 mod flow;
 mod models;
 pub mod part_job;
@@ -120,7 +120,7 @@ impl RunArgs {
         self.writer.llm.batch = self.batch.mode();
         self.writer = self.writer.under(self.assemble.profile).with_roles(&self.roles)?;
         self.exec = self.exec.with_checks(self.checks).under(self.assemble.profile).with_imports(&self.collect.imports);
-        if self.shared.derive > 0 && self.writer.writer == WriterKind::Builtin {
+        if self.shared.derive > 0 && self.writer.output.writer == WriterKind::Builtin {
             return Err(Failure::Usage(NEEDS_MODEL.into()));
         }
         self.shared.check()?;
@@ -218,8 +218,8 @@ impl RunArgs {
         let collected = job.identity(collected)?;
         let mut identity = collected
             .with(self.writer.identity())?
-            .with(self.exec.identity())?
-            .with(json!({ "prompts_dir": self.writer.prompts_dir }))?
+            .with(&self.exec.output)?
+            .with(json!({ "prompts_dir": self.writer.output.prompts_dir }))?
             .with(identity::of_samples(&self.assemble)?)?
             .continuing(saved.as_ref())?;
         if saved.is_none() && collect.is_older() {

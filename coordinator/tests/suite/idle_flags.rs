@@ -5,7 +5,7 @@
 
 use std::{collections::BTreeMap, fs, path::Path, sync::Arc};
 
-use clap::{Args, Command};
+use runtime::settings::flags_of;
 use serde_json::json;
 
 use crate::{
@@ -70,11 +70,6 @@ const PROBES: [(&str, &[&str]); 5] = [
     ("eval --data test.jsonl --out OUT MODEL", &["--prompt plain", "--prompts-dir prompts"]),
     ("solve samples --attempts 1 --dry-run --out OUT", &["--prompt code-block", "--prompts-dir prompts"]),
 ];
-
-fn flags_of<T: Args>() -> Vec<String> {
-    let group = T::augment_args(Command::new("group"));
-    group.get_arguments().filter_map(|flag| flag.get_long().map(str::to_owned)).collect()
-}
 
 /// The names that a help text lists after this indentation.
 fn listed(line: &str, start: &str) -> Vec<String> {

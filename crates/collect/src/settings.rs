@@ -1,6 +1,5 @@
 use std::path::PathBuf;
 
-use clap::{Args as _, FromArgMatches as _};
 use python::AllowedImports;
 use records::reason::Reason;
 use remote::hub::Commits;
@@ -227,7 +226,6 @@ impl CollectSettings {
 impl Default for CollectSettings {
     /// The defaults of the flags.
     fn default() -> Self {
-        let command = Self::augment_args(clap::Command::new("collect"));
-        Self::from_arg_matches(&command.get_matches_from(["collect"])).expect("no flag is required")
+        runtime::settings::defaults()
     }
 }

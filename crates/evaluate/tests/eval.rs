@@ -19,7 +19,7 @@ use runtime::{
     shutdown::CancellationToken,
     telemetry::Telemetry,
 };
-use sandbox::settings::ExecSettings;
+use sandbox::settings::{CheckArgs, ExecOutput, ExecSettings};
 use serde_json::Value;
 
 type Result<T = ()> = std::result::Result<T, Box<dyn std::error::Error>>;
@@ -32,11 +32,12 @@ fn exec(slots: usize) -> ExecSettings {
         sandbox_image: String::new(),
         runtime: None,
         slots: Some(slots),
-        timeout: 0.5,
-        memory_limit: 256, // larger limits cost CPU time on a machine that has just started
-        stability: true,
-        mutants: 0,
-        imports: Vec::new(),
+        output: ExecOutput {
+            timeout: 0.5,
+            memory_limit: 256, // larger limits cost CPU time on a machine that has just started
+            checks: CheckArgs { mutants: 0, ..CheckArgs::default() },
+            imports: Vec::new(),
+        },
     }
 }
 

@@ -44,14 +44,14 @@ impl Request {
         let mut body = Map::new();
         let mut put = |key: &str, value: Value| _ = body.insert(key.to_owned(), value);
         put("model", json!(model));
-        put("temperature", json!(settings.temperature));
-        put("top_p", json!(settings.top_p));
-        put("max_tokens", json!(settings.max_tokens));
-        if !settings.stop.is_empty() {
-            put("stop", json!(settings.stop));
+        put("temperature", json!(settings.sampling.temperature));
+        put("top_p", json!(settings.sampling.top_p));
+        put("max_tokens", json!(settings.sampling.max_tokens));
+        if !settings.sampling.stop.is_empty() {
+            put("stop", json!(settings.sampling.stop));
         }
         body.extend(settings.extra_fields()?);
-        Ok(Self { api: settings.api, body, step: None, fixed_bytes: None }.with_prompt("Say yes.", 0))
+        Ok(Self { api: settings.sampling.api, body, step: None, fixed_bytes: None }.with_prompt("Say yes.", 0))
     }
 
     /// The path under the server's base URL.

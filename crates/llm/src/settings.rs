@@ -4,7 +4,10 @@ use std::{fmt::Display, ops::RangeInclusive, path::PathBuf, time::Duration};
 
 use clap::{Arg, ArgMatches, Args, Command, FromArgMatches, ValueEnum, value_parser};
 use reqwest::header::{HeaderMap, HeaderName, HeaderValue};
-use runtime::{error::Failure, settings::finite};
+use runtime::{
+    error::Failure,
+    settings::{defaults, finite},
+};
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};
 
@@ -90,15 +93,10 @@ impl std::fmt::Debug for Header {
 #[derive(Clone, Debug, Serialize, Deserialize, Args)]
 #[command(next_help_heading = "Writing inputs")]
 pub struct LlmSettings {
-    /// Base URL of an OpenAI-compatible server, e.g. http://127.0.0.1:8000/v1. For several servers, repeat the flag or
-    /// separate the URLs with commas
-    #[arg(long, value_name = "URL", value_delimiter = ',', env = "OPENAI_BASE_URL", hide_env_values = true)]
-    pub llm_url: Vec<String>,
-    /// Additional header for each request, as 'NAME: VALUE'. Can be repeated. Values are never logged or stored. The
-    /// variable CASE2CODE_LLM_HEADER keeps them out of the process list too
-    #[arg(long, value_name = "HEADER")]
-    #[serde(skip)]
-    pub llm_header: Vec<Header>,
+    /// Where requests go.
+    #[command(flatten)]
+    #[serde(flatten)]
+    pub servers: ServerSettings,
     /// Whether this is a worker of a fleet. It waits out a used-up quota, and leaves its work to others during an outage.
     #[arg(skip)]
     #[serde(skip)]
@@ -110,58 +108,21 @@ pub struct LlmSettings {
     /// Name of the model [default: the server's model, if it has only one]
     #[arg(long, value_name = "NAME")]
     pub model: Option<String>,
-    /// Sampling temperature
-    #[arg(long, value_name = "T", default_value_t = 0.2, value_parser = finite, allow_negative_numbers = true)]
-    pub temperature: f64,
-    /// Nucleus sampling: share of the probability mass to sample from
-    #[arg(long, value_name = "P", default_value_t = 0.95, value_parser = finite)]
-    pub top_p: f64,
-    /// Maximum number of tokens in one answer. If thinking uses them up while inputs are written, the limit rises to
-    /// at most 16 times this
-    #[arg(long, value_name = "N", default_value_t = 1024)]
-    pub max_tokens: u32,
-    /// Maximum number of concurrent requests to each server. With `auto`, the limit adapts to what each server can
-    /// handle
-    #[arg(long, value_name = "N", default_value = "auto", allow_negative_numbers = true)]
-    pub concurrency: String,
+    /// How the model answers.
+    #[command(flatten)]
+    #[serde(flatten)]
+    pub sampling: Sampling,
     /// Number of answers to ask for in one request.
     #[command(flatten)]
     pub n: AnswersPerRequest,
-    /// API of the server: chat completions, or plain completions for models without a chat template
-    #[arg(long, value_enum, default_value_t = Api::Chat)]
-    pub api: Api,
-    /// Text at which the model stops its answer. Can be repeated
-    #[arg(long, value_name = "TEXT")]
-    pub stop: Vec<String>,
-    /// Additional fields for the body of each request, as a JSON object, e.g. '{"top_k": 20}'. `null` removes a field
-    #[arg(long, value_name = "JSON")]
-    pub extra_body: Option<String>,
-    /// Timeout for connecting to a server, in seconds
-    #[arg(long, value_name = "SECONDS", default_value_t = 5, value_parser = value_parser!(u64).range(1..))]
-    pub llm_connect_timeout: u64,
-    /// Timeout for the first byte of an answer, in seconds. Most servers send it only when the answer is complete
-    /// [default: that of --llm-timeout]
-    #[arg(long, value_name = "SECONDS", value_parser = value_parser!(u64).range(1..))]
-    pub llm_first_byte_timeout: Option<u64>,
-    /// Timeout for a whole answer, in seconds, at most 540. The connection is then closed and the request is sent again.
-    /// It grows with the token limit of a model that thinks
-    #[arg(long, value_name = "SECONDS", default_value_t = 300)]
-    pub llm_timeout: u64,
-    /// Folder that keeps every answer, so that the same request is never paid for twice. Several processes can share it
-    #[arg(long, value_name = "DIR")]
-    pub cache: Option<PathBuf>,
     /// Price of a million prompt tokens and of a million completion tokens, e.g. 0.15,0.6. Two more prices may follow:
     /// for cached prompt tokens [default: IN], and for those that are written to the cache [default: 1.25 times IN]
     #[arg(long, value_name = "IN,OUT", allow_hyphen_values = true)]
     pub price: Option<String>,
-    /// Stop after this number of prompt and completion tokens. Answers to requests that are already sent are still
-    /// used. `run` begins no function near the limit, and finishes the begun ones. It also counts the tokens of earlier
-    /// processes with the same --out, and with --fleet those of all workers and parts
-    #[arg(long, value_name = "N")]
-    pub max_tokens_total: Option<u64>,
-    /// Stop at this cost, which is computed with --price. Works like --max-tokens-total
-    #[arg(long, value_name = "COST", value_parser = finite, allow_negative_numbers = true)]
-    pub max_cost: Option<f64>,
+    /// When the work stops.
+    #[command(flatten)]
+    #[serde(flatten)]
+    pub limits: SpendingLimits,
     /// How long requests for one function may wait for a server that works. Only tests set it.
     #[arg(skip)]
     #[serde(skip)]
@@ -182,6 +143,76 @@ pub struct LlmSettings {
     #[arg(skip)]
     #[serde(skip)]
     pub state: Option<PathBuf>,
+}
+
+/// The servers of a model. A standing worker has its own.
+#[derive(Clone, Debug, Serialize, Deserialize, Args)]
+pub struct ServerSettings {
+    /// Base URL of an OpenAI-compatible server, e.g. http://127.0.0.1:8000/v1. For several servers, repeat the flag or
+    /// separate the URLs with commas
+    #[arg(long, value_name = "URL", value_delimiter = ',', env = "OPENAI_BASE_URL", hide_env_values = true)]
+    pub llm_url: Vec<String>,
+    /// Additional header for each request, as 'NAME: VALUE'. Can be repeated. Values are never logged or stored. The
+    /// variable CASE2CODE_LLM_HEADER keeps them out of the process list too
+    #[arg(long, value_name = "HEADER")]
+    #[serde(skip)]
+    pub llm_header: Vec<Header>,
+    /// Maximum number of concurrent requests to each server. With `auto`, the limit adapts to what each server can
+    /// handle
+    #[arg(long, value_name = "N", default_value = "auto", allow_negative_numbers = true)]
+    pub concurrency: String,
+    /// Timeout for connecting to a server, in seconds
+    #[arg(long, value_name = "SECONDS", default_value_t = 5, value_parser = value_parser!(u64).range(1..))]
+    pub llm_connect_timeout: u64,
+    /// Timeout for the first byte of an answer, in seconds. Most servers send it only when the answer is complete
+    /// [default: that of --llm-timeout]
+    #[arg(long, value_name = "SECONDS", value_parser = value_parser!(u64).range(1..))]
+    pub llm_first_byte_timeout: Option<u64>,
+    /// Timeout for a whole answer, in seconds, at most 540. The connection is then closed and the request is sent again.
+    /// It grows with the token limit of a model that thinks
+    #[arg(long, value_name = "SECONDS", default_value_t = 300)]
+    pub llm_timeout: u64,
+    /// Folder that keeps every answer, so that the same request is never paid for twice. Several processes can share it
+    #[arg(long, value_name = "DIR")]
+    pub cache: Option<PathBuf>,
+}
+
+/// The settings that change a model's answers. Each field is part of a run's identity and of its plan.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Args)]
+#[serde(default = "defaults")]
+pub struct Sampling {
+    /// Sampling temperature
+    #[arg(long, value_name = "T", default_value_t = 0.2, value_parser = finite, allow_negative_numbers = true)]
+    pub temperature: f64,
+    /// Nucleus sampling: share of the probability mass to sample from
+    #[arg(long, value_name = "P", default_value_t = 0.95, value_parser = finite)]
+    pub top_p: f64,
+    /// Maximum number of tokens in one answer. If thinking uses them up while inputs are written, the limit rises to
+    /// at most 16 times this
+    #[arg(long, value_name = "N", default_value_t = 1024)]
+    pub max_tokens: u32,
+    /// API of the server: chat completions, or plain completions for models without a chat template
+    #[arg(long, value_enum, default_value_t = Api::Chat)]
+    pub api: Api,
+    /// Text at which the model stops its answer. Can be repeated
+    #[arg(long, value_name = "TEXT")]
+    pub stop: Vec<String>,
+    /// Additional fields for the body of each request, as a JSON object, e.g. '{"top_k": 20}'. `null` removes a field
+    #[arg(long, value_name = "JSON")]
+    pub extra_body: Option<String>,
+}
+
+/// The budget. On a fleet, only the coordinator has one.
+#[derive(Clone, Debug, Default, Serialize, Deserialize, Args)]
+pub struct SpendingLimits {
+    /// Stop after this number of prompt and completion tokens. Answers to requests that are already sent are still
+    /// used. `run` begins no function near the limit, and finishes the begun ones. It also counts the tokens of earlier
+    /// processes with the same --out, and with --fleet those of all workers and parts
+    #[arg(long, value_name = "N")]
+    pub max_tokens_total: Option<u64>,
+    /// Stop at this cost, which is computed with --price. Works like --max-tokens-total
+    #[arg(long, value_name = "COST", value_parser = finite, allow_negative_numbers = true)]
+    pub max_cost: Option<f64>,
 }
 
 /// What a model does that is not the main one.
@@ -205,14 +236,14 @@ impl LlmSettings {
         self.fixed_concurrency()?;
         self.extra_fields()?;
         self.headers()?;
-        check_range("temperature", self.temperature, 0.0..=100.0)?;
-        check_range("top-p", self.top_p, 0.0..=1.0)?;
-        check_range("max-tokens", self.max_tokens, 1..=u32::MAX)?;
+        check_range("temperature", self.sampling.temperature, 0.0..=100.0)?;
+        check_range("top-p", self.sampling.top_p, 0.0..=1.0)?;
+        check_range("max-tokens", self.sampling.max_tokens, 1..=u32::MAX)?;
         check_range("n", self.n.0, 1..=64)?;
-        if self.llm_timeout == 0 {
+        if self.servers.llm_timeout == 0 {
             return Err(Failure::Usage("--llm-timeout 0: must be at least 1".into()));
         }
-        if self.stop.iter().any(String::is_empty) {
+        if self.sampling.stop.iter().any(String::is_empty) {
             return Err(Failure::Usage("--stop: an empty text would end every answer at once".into()));
         }
         Ok(())
@@ -220,7 +251,7 @@ impl LlmSettings {
 
     /// Refuses `--batch` for a provider whose batch API is not that of OpenAI.
     pub(crate) fn check_batch_provider(&self) -> Result<(), Failure> {
-        let urls = self.llm_url.iter().filter_map(|url| reqwest::Url::parse(url).ok());
+        let urls = self.servers.llm_url.iter().filter_map(|url| reqwest::Url::parse(url).ok());
         for url in urls.filter(|_| self.batch == Some(BatchMode::Api)) {
             if let Some((_, name)) = OTHER_BATCH_APIS.iter().find(|(host, _)| url.host_str() == Some(host)) {
                 return Err(Failure::Usage(format!(
@@ -243,18 +274,15 @@ impl LlmSettings {
 
     /// Adds the settings that change a model's answers to an identity, which is a JSON object.
     pub fn with_sampling(&self, mut identity: Value) -> Value {
-        identity["temperature"] = json!(self.temperature);
-        identity["top_p"] = json!(self.top_p);
-        identity["max_tokens"] = json!(self.max_tokens);
-        identity["api"] = json!(self.api);
-        identity["stop"] = json!(self.stop);
-        identity["extra_body"] = json!(self.extra_body);
+        if let (Some(identity), Value::Object(sampling)) = (identity.as_object_mut(), json!(self.sampling)) {
+            identity.extend(sampling);
+        }
         identity
     }
 
     /// The number given with `--concurrency`, or `None` for `auto`.
     pub(crate) fn fixed_concurrency(&self) -> Result<Option<usize>, Failure> {
-        match (self.concurrency.as_str(), self.concurrency.parse::<usize>()) {
+        match (self.servers.concurrency.as_str(), self.servers.concurrency.parse::<usize>()) {
             ("auto", _) => Ok(None),
             (_, Ok(number)) if number > 0 => Ok(Some(number)),
             (wrong, _) => Err(Failure::Usage(format!("--concurrency {wrong}: must be a number above 0, or `auto`"))),
@@ -264,7 +292,7 @@ impl LlmSettings {
     /// The highest number of requests that all servers together may get at once.
     pub fn max_in_flight(&self) -> usize {
         let per_server = self.fixed_concurrency().ok().flatten().unwrap_or(MAX_CONCURRENCY);
-        per_server.saturating_mul(self.llm_url.len().max(1)).min(usize::from(u16::MAX))
+        per_server.saturating_mul(self.servers.llm_url.len().max(1)).min(usize::from(u16::MAX))
     }
 
     /// The budget with these limits. `before` is the usage of earlier processes.
@@ -280,19 +308,21 @@ impl LlmSettings {
     /// # Errors
     /// See there.
     pub fn budget_at(&self, prices: Prices, before: Usage) -> Result<Budget, Failure> {
-        if let (Some(_), Some((role, _))) = (self.max_cost, prices.of_roles.iter().find(|(_, price)| price.is_none())) {
+        if let (Some(_), Some((role, _))) =
+            (self.limits.max_cost, prices.of_roles.iter().find(|(_, price)| price.is_none()))
+        {
             return Err(Failure::Usage(format!(
                 "--max-cost needs a price for each model: add --price IN,OUT to --{role}"
             )));
         }
-        match self.max_cost {
+        match self.limits.max_cost {
             Some(limit) if !(limit.is_finite() && limit > 0.0) => {
                 Err(Failure::Usage(format!("--max-cost {limit}: must be a number above 0")))
             }
             Some(_) if prices.main.is_none() => {
                 Err(Failure::Usage("--max-cost needs --price IN,OUT, the price of a million tokens".into()))
             }
-            _ => Ok(Budget::new(prices, self.max_tokens_total, self.max_cost, before)),
+            _ => Ok(Budget::new(prices, self.limits.max_tokens_total, self.limits.max_cost, before)),
         }
     }
 
@@ -320,7 +350,7 @@ impl LlmSettings {
             value.set_sensitive(true);
             Some((name.trim().parse::<HeaderName>().ok()?, value))
         };
-        let headers: Option<HeaderMap> = self.llm_header.iter().map(parse).collect();
+        let headers: Option<HeaderMap> = self.servers.llm_header.iter().map(parse).collect();
         headers.ok_or_else(|| Failure::Usage("--llm-header: must be 'NAME: VALUE', in ASCII and on one line".into()))
     }
 
@@ -329,7 +359,7 @@ impl LlmSettings {
     /// # Errors
     /// [`Failure::Usage`] if the value is no JSON object, or has a field that the program sets itself.
     pub fn extra_fields(&self) -> Result<Map<String, Value>, Failure> {
-        let Some(text) = &self.extra_body else { return Ok(Map::new()) };
+        let Some(text) = &self.sampling.extra_body else { return Ok(Map::new()) };
         let fields: Map<String, Value> = serde_json::from_str(text)
             .map_err(|error| Failure::Usage(format!("--extra-body: not a JSON object: {error}")))?;
         let reserved = ["model", "messages", "prompt", "n", "seed", "stream", "response_format"];
@@ -363,7 +393,8 @@ mod tests {
         let matches = LlmSettings::augment_args(Command::new("run")).try_get_matches_from(["run"])?;
         let settings = LlmSettings::from_arg_matches(&matches)?;
         let check = |url: &str, batch| {
-            LlmSettings { llm_url: vec![url.to_owned()], batch, ..settings.clone() }.check_batch_provider()
+            let servers = ServerSettings { llm_url: vec![url.to_owned()], ..settings.servers.clone() };
+            LlmSettings { servers, batch, ..settings.clone() }.check_batch_provider()
         };
         let refusal = check("https://api.together.xyz/v1", Some(BatchMode::Api));
         assert!(refusal.is_err_and(|failure| failure.to_string().contains("batch API of Together")));

@@ -83,8 +83,8 @@ impl WorkerProcess {
     }
 
     /// Serves every run on the broker until the process is stopped. `planned` are the flags that a run decides.
-    pub async fn stand(&self, resources: impl Resources, planned: &[&str]) -> Result<(), Failure> {
-        let unread = planned.iter().chain(&["profile", "parts", "part"]);
+    pub async fn stand(&self, resources: impl Resources, planned: Vec<String>) -> Result<(), Failure> {
+        let unread = planned.iter().map(String::as_str).chain(["profile", "parts", "part"]);
         settings::warn_of(unread, "without --run; give it to `case2code run --fleet`");
         settings::warn_of(["same-settings"], "without --run, because the worker follows each run's plan");
         standing::serve(resources, &self.args.broker, &self.telemetry, &self.stop).await

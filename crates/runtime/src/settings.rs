@@ -12,7 +12,7 @@ use std::{
 };
 
 use clap::{
-    Arg, ArgAction, ArgMatches, Command,
+    Arg, ArgAction, ArgMatches, Args, Command,
     builder::Resettable,
     error::{ContextKind, ContextValue},
     parser::ValueSource,
@@ -150,6 +150,18 @@ fn texts(value: &Value) -> Vec<String> {
         Value::Array(values) => values.iter().flat_map(texts).collect(),
         other => vec![other.to_string()],
     }
+}
+
+/// The long names of the flags that a struct declares.
+pub fn flags_of<T: Args>() -> Vec<String> {
+    let command = T::augment_args(Command::new("group"));
+    command.get_arguments().filter_map(Arg::get_long).map(str::to_owned).collect()
+}
+
+/// The defaults of the flags that a struct declares. None of them may be required.
+pub fn defaults<T: Args>() -> T {
+    let matches = T::augment_args(Command::new("group")).get_matches_from(["group"]);
+    T::from_arg_matches(&matches).expect("no flag is required")
 }
 
 /// Warns of those flags that are on the command line. A settings file and the environment may serve other commands too.

@@ -20,7 +20,7 @@ use crate::{
     report::{Argument, Call},
     search::{Findings, search, slow_calls},
     session::Session,
-    settings::ExecSettings,
+    settings::{CheckArgs, ExecSettings},
 };
 
 /// Largest total size of context, function and examples. Functions from the earlier stages are far smaller.
@@ -36,8 +36,7 @@ pub struct Executor {
     has_landlock: bool,
     pub(crate) cpu_limit: Duration,
     pub(crate) memory_limit_mib: u64,
-    has_stability_check: bool,
-    max_mutants: usize,
+    checks: CheckArgs,
 }
 
 impl Executor {
@@ -57,7 +56,7 @@ impl Executor {
         let timer = metrics.open_seconds.start_timer();
         let open = async {
             let mut first = Session::open(backend.as_ref(), &sandbox_settings).await?;
-            first.check_imports(&settings.imports).await?;
+            first.check_imports(&settings.output.imports).await?;
             anyhow::Ok(first)
         };
         let first = match open.await {
@@ -75,23 +74,21 @@ impl Executor {
             info: SandboxInfo { backend: name.to_owned(), python, image_digest: backend.image_digest() },
             has_landlock,
             pool: Pool::new(backend, first, sandbox_settings, settings.slots(), metrics),
-            cpu_limit: Duration::from_secs_f64(settings.timeout),
-            memory_limit_mib: settings.memory_limit,
-            has_stability_check: settings.stability,
-            max_mutants: settings.mutants,
+            cpu_limit: Duration::from_secs_f64(settings.output.timeout),
+            memory_limit_mib: settings.output.memory_limit,
+            checks: settings.output.checks,
         })
     }
 
     /// An executor in the same sandboxes, with the limits and checks of `settings`. No limit can rise.
     pub fn narrowed(&self, settings: &ExecSettings) -> Self {
         Self {
-            pool: self.pool.with_memory(settings.memory_limit << 20),
+            pool: self.pool.with_memory(settings.output.memory_limit << 20),
             info: self.info(),
             has_landlock: self.has_landlock,
-            cpu_limit: Duration::from_secs_f64(settings.timeout).min(self.cpu_limit),
-            memory_limit_mib: settings.memory_limit.min(self.memory_limit_mib),
-            has_stability_check: settings.stability,
-            max_mutants: settings.mutants,
+            cpu_limit: Duration::from_secs_f64(settings.output.timeout).min(self.cpu_limit),
+            memory_limit_mib: settings.output.memory_limit.min(self.memory_limit_mib),
+            checks: settings.output.checks,
         }
     }
 
@@ -152,7 +149,7 @@ impl Executor {
         let meter = CpuMeter::default();
         let mut job = Job {
             meter: Some(&meter),
-            run: if self.has_stability_check { Run::First } else { Run::Only },
+            run: if self.checks.stability { Run::First } else { Run::Only },
             ..Job::new(&input.function.name, &program, &input.examples, self.cpu_limit)
         };
         let id = &input.function.id;
@@ -162,7 +159,7 @@ impl Executor {
             let count = entries(&input.examples).unwrap_or_default().len();
             job.example_indices = Some((0..count).filter(|index| !slow.contains(index)).collect());
         }
-        let max_mutants = if extent == Extent::Calls { 0 } else { self.max_mutants };
+        let max_mutants = if extent == Extent::Calls { 0 } else { self.checks.mutants };
         let mut findings = search(&self.pool, input, &job, max_mutants, extent).await?;
         meter.log(id, "search");
         let by_rules = input.generation.method.write == WriteMethod::Builtin;
@@ -195,7 +192,7 @@ impl Executor {
             Ok(mut first) => {
                 first.extend(slow.into_iter().map(|index| Call::unfinished(index, Outcome::Limit(Limit::Time))));
                 first.sort_by_key(|call| call.index);
-                let second = match self.has_stability_check {
+                let second = match self.checks.stability {
                     true => Some(self.pool.run_function(id, &second_job(&job, &first)).await?),
                     false => None,
                 };
@@ -212,7 +209,7 @@ impl Executor {
     async fn over_budget(&self, id: &str, job: &Job<'_>, extent: Extent) -> Result<Vec<usize>, StageError> {
         match extent {
             Extent::Table { measured, .. } => slow_calls(&self.pool, id, job, measured).await,
-            Extent::Calls | Extent::Affordable if self.max_mutants > 0 => {
+            Extent::Calls | Extent::Affordable if self.checks.mutants > 0 => {
                 let slow = slow_calls(&self.pool, id, job, 0).await?;
                 // Then the function itself is slow, and asking for other inputs would not help.
                 let are_all_slow = !slow.is_empty() && entries(job.examples).is_some_and(|all| all.len() == slow.len());

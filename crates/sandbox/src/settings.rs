@@ -3,10 +3,14 @@
 use std::{num::NonZeroUsize, path::PathBuf, str::FromStr};
 
 use clap::Args;
-use runtime::{error::Failure, profile::Profile, settings::finite};
+use runtime::{
+    error::Failure,
+    profile::Profile,
+    settings::{defaults, finite},
+};
+use serde::{Deserialize, Serialize};
 
 const MAX_SLOTS: usize = 1024;
-const DEFAULT_MUTANTS: usize = 100;
 
 /// How programs are isolated.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -54,7 +58,7 @@ pub struct SandboxSettings {
     pub imports: Vec<String>,
 }
 
-/// Settings of the execution stage.
+/// The sandboxes of the execution stage. A standing worker has its own, and takes only `output` from a run.
 #[derive(Clone, Debug, Args)]
 #[command(next_help_heading = "Running programs")]
 pub struct ExecSettings {
@@ -77,34 +81,49 @@ pub struct ExecSettings {
     /// Replace a sandbox after this many programs, in case one of them has changed it unnoticed; 0 never does
     #[arg(long, value_name = "N", default_value_t = 20_000)]
     pub sandbox_programs: usize,
+    /// What changes the results.
+    #[command(flatten)]
+    pub output: ExecOutput,
+}
+
+/// The settings that change the results. Each field is part of a run's identity and of its plan.
+#[derive(Clone, Debug, PartialEq, Args, Serialize, Deserialize)]
+pub struct ExecOutput {
     /// CPU seconds allowed for one call; the sandbox allows twice as many, because a busy machine needs more
     #[arg(long, value_name = "SECONDS", default_value_t = 3.0, value_parser = finite)]
+    #[serde(rename = "timeout_s")]
     pub timeout: f64,
     /// Memory limit of a program (its address space), in MiB
     #[arg(long, value_name = "MIB", default_value_t = 512)]
+    #[serde(rename = "memory_limit_mib")]
     pub memory_limit: u64,
-    /// Whether each function runs twice. From [`CheckArgs`].
-    #[arg(skip = true)]
-    pub stability: bool,
-    /// The most mutants of a function. From [`CheckArgs`].
-    #[arg(skip = DEFAULT_MUTANTS)]
-    pub mutants: usize,
+    /// Only the commands that run collected functions have these flags. See [`ExecSettings::with_checks`].
+    #[arg(skip)]
+    #[serde(flatten)]
+    pub checks: CheckArgs,
     /// Modules to load before programs start. They must be installed. From [`ImportsArg`], or the flag of `run`.
     #[arg(skip)]
     pub imports: Vec<String>,
 }
 
 /// The flags of the commands that run collected functions.
-#[derive(Clone, Copy, Debug, Args)]
+#[derive(Clone, Copy, Debug, PartialEq, Args, Serialize, Deserialize)]
 #[command(next_help_heading = "Running programs")]
+#[serde(default)]
 pub struct CheckArgs {
     /// Run each function twice, under different conditions, and record whether the outcomes are the same
     #[arg(long, value_name = "BOOL", default_value_t = true, action = clap::ArgAction::Set)]
     pub stability: bool,
     /// Make up to N mutants of each function, which are copies with one small change, and add inputs that tell them apart;
     /// 0 makes none
-    #[arg(long, value_name = "N", default_value_t = DEFAULT_MUTANTS)]
+    #[arg(long, value_name = "N", default_value_t = 100)]
     pub mutants: usize,
+}
+
+impl Default for CheckArgs {
+    fn default() -> Self {
+        defaults()
+    }
 }
 
 /// The flag `--imports`, for stages that need no other setting of `collect`.
@@ -121,11 +140,14 @@ impl ExecSettings {
     /// # Errors
     /// [`Failure::Usage`] with the name of the flag that is out of range.
     pub fn check(&self) -> Result<(), Failure> {
-        if !(0.01..=60.0).contains(&self.timeout) {
-            return Err(Failure::Usage(format!("--timeout {}: must be from 0.01 to 60 seconds", self.timeout)));
+        if !(0.01..=60.0).contains(&self.output.timeout) {
+            return Err(Failure::Usage(format!("--timeout {}: must be from 0.01 to 60 seconds", self.output.timeout)));
         }
-        if !(128..=65_536).contains(&self.memory_limit) {
-            return Err(Failure::Usage(format!("--memory-limit {}: must be from 128 to 65536 MiB", self.memory_limit)));
+        if !(128..=65_536).contains(&self.output.memory_limit) {
+            return Err(Failure::Usage(format!(
+                "--memory-limit {}: must be from 128 to 65536 MiB",
+                self.output.memory_limit
+            )));
         }
         if let Some(slots) = self.slots.filter(|slots| !(1..=MAX_SLOTS).contains(slots)) {
             return Err(Failure::Usage(format!("--slots {slots}: must be from 1 to {MAX_SLOTS}")));
@@ -133,41 +155,32 @@ impl ExecSettings {
         Ok(())
     }
 
-    /// The settings that influence recorded outcomes, as a JSON object. Backend, Python version and image are missing,
-    /// because they are known only after a sandbox has opened.
-    pub fn identity(&self) -> serde_json::Value {
-        serde_json::json!({
-            "timeout_s": self.timeout,
-            "memory_limit_mib": self.memory_limit,
-            "stability": self.stability,
-            "mutants": self.mutants,
-        })
-    }
-
     /// Checks functions so.
-    pub fn with_checks(self, CheckArgs { stability, mutants }: CheckArgs) -> Self {
-        Self { stability, mutants, ..self }
+    pub fn with_checks(mut self, checks: CheckArgs) -> Self {
+        self.output.checks = checks;
+        self
     }
 
     /// Also loads these modules.
-    pub fn with_imports(self, imports: &[String]) -> Self {
-        Self { imports: imports.to_vec(), ..self }
+    pub fn with_imports(mut self, imports: &[String]) -> Self {
+        self.output.imports = imports.to_vec();
+        self
     }
 
     /// Adapts the settings to a profile. The published data was made without mutants.
-    pub fn under(self, profile: Profile) -> Self {
-        match profile {
-            Profile::Strict => self,
-            Profile::Reference => Self { mutants: 0, ..self },
+    pub fn under(mut self, profile: Profile) -> Self {
+        if profile == Profile::Reference {
+            self.output.checks.mutants = 0;
         }
+        self
     }
 
     /// What the programs in a sandbox get.
     pub(crate) fn sandbox_settings(&self) -> SandboxSettings {
         SandboxSettings {
-            memory_bytes: self.memory_limit << 20,
+            memory_bytes: self.output.memory_limit << 20,
             max_programs: NonZeroUsize::new(self.sandbox_programs),
-            imports: self.imports.clone(),
+            imports: self.output.imports.clone(),
         }
     }
 

@@ -30,7 +30,7 @@ pub fn describe(
         answer_tokens += u64::from(attempts) * estimated_tokens(&sample.completion);
     }
     let calls = samples * u64::from(attempts);
-    let max_tokens = (calls * u64::from(settings.max_tokens)).max(answer_tokens);
+    let max_tokens = (calls * u64::from(settings.sampling.max_tokens)).max(answer_tokens);
     text += &format!("{samples} samples, {calls} calls, about {prompt_tokens} prompt tokens\n");
     text += &format!("completion tokens: {answer_tokens} without any reasoning, {max_tokens} at most\n");
     if let Some(price) = settings.price()? {

@@ -50,7 +50,7 @@ async fn sign_of_loading(endpoint: &Endpoint, settings: &LlmSettings) -> Option<
     if !error.is_port_closed || settings.is_in_fleet {
         return None;
     }
-    let short_wait = MAX_STARTING_TIME.min(Duration::from_secs(settings.llm_timeout));
+    let short_wait = MAX_STARTING_TIME.min(Duration::from_secs(settings.servers.llm_timeout));
     let max_wait = if is_free_local_port(&endpoint.url) { short_wait } else { MAX_LOADING_TIME };
     Some((max_wait, format!("the LLM server at {} refuses connections", endpoint.url)))
 }

@@ -112,19 +112,19 @@ impl Client {
         let key = std::env::var(key_variable).ok().map(|key| key.trim().to_owned()).filter(|key| !key.is_empty());
         let timeout = |seconds| Duration::from_secs(seconds).min(MAX_WAIT);
         let timeouts = Timeouts {
-            connect: timeout(settings.llm_connect_timeout),
-            first_byte: timeout(settings.llm_first_byte_timeout.unwrap_or(settings.llm_timeout)),
-            answer: timeout(settings.llm_timeout),
+            connect: timeout(settings.servers.llm_connect_timeout),
+            first_byte: timeout(settings.servers.llm_first_byte_timeout.unwrap_or(settings.servers.llm_timeout)),
+            answer: timeout(settings.servers.llm_timeout),
         };
         let headers = settings.headers()?;
         let endpoint = |url: &String| Endpoint::new(url, key.clone(), headers.clone(), timeouts);
         let has_server = !matches!(settings.batch, Some(BatchMode::Files(_)));
-        let urls = settings.llm_url.iter().filter(|_| has_server);
+        let urls = settings.servers.llm_url.iter().filter(|_| has_server);
         let mut endpoints = urls.map(endpoint).collect::<Result<Vec<_>, _>>()?;
         endpoints.iter_mut().for_each(|endpoint| endpoint.key_variable = key_variable);
         // Until the first of them answers, none works as far as we know.
         endpoints.iter().for_each(|endpoint| metrics.resting.with_label_values(&[&endpoint.url]).set(1));
-        let cache = settings.cache.as_deref().map(Cache::open).transpose()?;
+        let cache = settings.servers.cache.as_deref().map(Cache::open).transpose()?;
         loading::wait_while_loading(&endpoints, settings).await;
         let (model, other_models) = match settings.model.clone() {
             wanted if has_server => choose_model(&endpoints, wanted, Request::canary(settings, "")?.limit()).await?,

@@ -90,8 +90,8 @@ impl Docker {
         let filters = HashMap::from([("label", vec![OWNER_LABEL]), ("until", vec!["1h"])]);
         let leftovers = PruneContainersOptionsBuilder::default().filters(&filters).build();
         let _ = engine.prune_containers(Some(leftovers)).await;
-        let (runtime, memory_bytes) = (settings.runtime.clone(), settings.memory_limit << 20);
-        let overhead_bytes = OVERHEAD_MEMORY_BYTES + settings.imports.len() as u64 * IMPORT_MEMORY_BYTES;
+        let (runtime, memory_bytes) = (settings.runtime.clone(), settings.output.memory_limit << 20);
+        let overhead_bytes = OVERHEAD_MEMORY_BYTES + settings.output.imports.len() as u64 * IMPORT_MEMORY_BYTES;
         Ok(Self {
             engine,
             base_image: base.clone(),

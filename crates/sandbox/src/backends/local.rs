@@ -52,8 +52,8 @@ impl Local {
     /// # Errors
     /// [`Failure::Unavailable`] if there is no usable Python interpreter.
     pub async fn new(settings: &ExecSettings, isolation: Isolation) -> Result<Self, Failure> {
-        let interpreter = Interpreter::find(settings.python.as_deref(), &settings.imports).await?;
-        if !settings.imports.is_empty() {
+        let interpreter = Interpreter::find(settings.python.as_deref(), &settings.output.imports).await?;
+        if !settings.output.imports.is_empty() {
             let folders = &interpreter.module_folders;
             if isolation == Isolation::Namespaces && folders.iter().any(|folder| folder.starts_with("/tmp")) {
                 return Err(Failure::Usage(

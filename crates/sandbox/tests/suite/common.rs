@@ -7,7 +7,10 @@ use std::{
 
 use queue::stage::Verdict;
 use records::{Function, GeneratedInputs, Generation, WriteMethod};
-use sandbox::{ExecSettings, Executor, settings::SandboxChoice};
+use sandbox::{
+    ExecSettings, Executor,
+    settings::{CheckArgs, ExecOutput, SandboxChoice},
+};
 use serde::Deserialize;
 use serde_json::{Map, Value, json};
 use testing::{Need, need};
@@ -138,12 +141,27 @@ pub fn settings(sandbox: SandboxChoice) -> ExecSettings {
         sandbox_image: IMAGE.into(),
         runtime,
         slots: Some(1),
-        timeout: 0.5,
-        memory_limit: 256,
-        stability: true,
-        mutants: 0,
-        imports: Vec::new(),
+        output: ExecOutput {
+            timeout: 0.5,
+            memory_limit: 256,
+            checks: CheckArgs { mutants: 0, ..CheckArgs::default() },
+            imports: Vec::new(),
+        },
     }
+}
+
+/// Like [`settings`], with up to so many mutants.
+pub fn with_mutants(sandbox: SandboxChoice, mutants: usize) -> ExecSettings {
+    let mut settings = settings(sandbox);
+    settings.output.checks.mutants = mutants;
+    settings
+}
+
+/// Like [`settings`], but each function runs only once.
+pub fn without_stability(sandbox: SandboxChoice) -> ExecSettings {
+    let mut settings = settings(sandbox);
+    settings.output.checks.stability = false;
+    settings
 }
 
 /// Starts an executor. Fails the test if this machine does not support the sandbox.

@@ -38,7 +38,8 @@ def reach(folder, port):
 fn check_on(host: &str, sandbox: SandboxChoice) {
     let Ok(folder) = std::env::var("TEST_HOST") else { return start_again_on(host) };
     let settings = ExecSettings { python: Some(Path::new(&folder).join("python3")), ..settings(sandbox) };
-    let with_package = ExecSettings { imports: vec!["rates".into()], timeout: 10.0, ..settings.clone() };
+    let mut with_package = settings.clone().with_imports(&["rates".into()]);
+    with_package.output.timeout = 10.0;
     tokio::runtime::Runtime::new().expect("a runtime").block_on(check_program(&with_package, &folder));
     let words = ["network", "socket", "everywhere", "library", "mount", "links", "of_others", "environment", "shared"];
     run_cases_with(settings, |case: &Case| !hangs(case) && words.iter().any(|word| case.name.contains(word)));

@@ -12,8 +12,8 @@ pub fn settings_with_module(folder: &Path, imports: &[&str]) -> ExecSettings {
     let packages = fs::read_dir(folder.join("lib")).expect("lib").flatten().next().expect("a Python version");
     let module = "def greet(name):\n    return 'Hello ' + name\n";
     fs::write(packages.path().join("site-packages/greetings.py"), module).expect("the module");
-    let imports = imports.iter().map(|module| (*module).to_owned()).collect();
-    ExecSettings { python: Some(folder.join("bin/python3")), imports, ..settings(SandboxChoice::Process) }
+    let imports: Vec<String> = imports.iter().map(|module| (*module).to_owned()).collect();
+    ExecSettings { python: Some(folder.join("bin/python3")), ..settings(SandboxChoice::Process).with_imports(&imports) }
 }
 
 #[tokio::test]

@@ -53,7 +53,7 @@ fn run_pairs(sandbox: SandboxChoice, count: usize) {
     let runtime = tokio::runtime::Runtime::new().expect("a runtime");
     runtime.block_on(async {
         let mut settings = settings(sandbox.clone());
-        (settings.slots, settings.stability, settings.timeout) = (Some(2), false, 3.0);
+        (settings.slots, settings.output.checks.stability, settings.output.timeout) = (Some(2), false, 3.0);
         let executor = start(&settings).await;
         let record = run_record(&executor, benign(0)).await;
         let untouched = returned(&record).and_then(|result| state(result, 0)).expect("a benign program alone");

@@ -1,8 +1,9 @@
 //! Tests the work with mutants in real sandboxes.
 
-use crate::common::{any_sandbox, record, run_record, settings, start};
 use records::{ExecutedFunction, Execution, Outcome, WriteMethod};
-use sandbox::{ExecSettings, Extent};
+use sandbox::Extent;
+
+use crate::common::{any_sandbox, record, run_record, start, with_mutants};
 
 /// Runs the function `f` on these values of its parameter `x`, with and without mutants.
 fn run(code: &str, values: &[&str]) -> [ExecutedFunction; 2] {
@@ -17,7 +18,7 @@ fn run_written_by(method: WriteMethod, code: &str, values: &[&str]) -> [Executed
         record.generation.method = method.into();
         record.function.parameters = vec!["x".into()];
         let executed = runtime.block_on(async {
-            let executor = start(&ExecSettings { mutants, ..settings(any_sandbox()) }).await;
+            let executor = start(&with_mutants(any_sandbox(), mutants)).await;
             let executed = run_record(&executor, record).await;
             executor.shutdown().await;
             executed
@@ -53,7 +54,7 @@ fn inputs_are_added_until_they_determine_the_function() {
 /// Runs the function `f` on these values of `x`, without a search for further ones.
 async fn measure(code: &str, values: std::ops::Range<u32>, extent: Extent) -> ExecutedFunction {
     let examples = python::examples_code(values.map(|value| format!("{{'x': {value}}}")));
-    let executor = start(&ExecSettings { mutants: 40, ..settings(any_sandbox()) }).await;
+    let executor = start(&with_mutants(any_sandbox(), 40)).await;
     let verdict = executor.execute(&record("test", "f", code.into(), examples), extent).await;
     executor.shutdown().await;
     verdict.expect("a sandbox").into_result().expect("the function runs")
@@ -86,7 +87,7 @@ async fn a_smaller_extent_adds_only_inputs_for_survivors_or_none() {
     let mut record =
         record("test", "f", code.into(), "examples = [dict(x=95), dict(x=103), dict(x=10), dict(x=12)]".into());
     record.function.parameters = vec!["x".into()];
-    let executor = start(&ExecSettings { mutants: 40, ..settings(any_sandbox()) }).await;
+    let executor = start(&with_mutants(any_sandbox(), 40)).await;
     let execute = async |extent| {
         executor.execute(&record, extent).await.expect("a sandbox").into_result().expect("the function runs")
     };
@@ -215,7 +216,7 @@ fn a_program_that_forges_reports_about_mutants_harms_only_itself() {
         let code = format!("{frame}{forgery}def f(x):\n    return x + 1\n");
         let record = record("test", "f", code, "examples = [dict(x=1), dict(x=2)]".into());
         runtime.block_on(async {
-            let executor = start(&ExecSettings { mutants: 40, ..settings(any_sandbox()) }).await;
+            let executor = start(&with_mutants(any_sandbox(), 40)).await;
             let result = run_record(&executor, record).await;
             executor.shutdown().await;
             result

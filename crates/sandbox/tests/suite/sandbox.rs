@@ -12,15 +12,21 @@ use std::{
     time::{Duration, Instant},
 };
 
-use crate::common::{Case, any_sandbox, attacks, behaviours, record, run_record, settings, start};
 use futures_util::future::join_all;
 use nix::{
     sys::signal::{Signal, kill},
     unistd::Pid,
 };
 use records::{EvaluationRequest, GeneratedInputs, RunResult, Work};
-use sandbox::{ExecSettings, settings::SandboxChoice};
+use sandbox::{
+    ExecSettings,
+    settings::{ExecOutput, SandboxChoice},
+};
 use serde_json::{Value, json};
+
+use crate::common::{
+    Case, any_sandbox, attacks, behaviours, record, run_record, settings, start, with_mutants, without_stability,
+};
 
 /// The uid of an account without rights, which every Linux system has.
 const NOBODY: u32 = 65534;
@@ -82,7 +88,7 @@ pub fn hangs(case: &Case) -> bool {
 fn run_cases(sandbox: SandboxChoice, is_included: impl Fn(&Case) -> bool) {
     // The mutants of an attack run in the same process in every kind of sandbox, so one kind is enough.
     let mutants = if sandbox == SandboxChoice::Namespace { 40 } else { 0 };
-    run_cases_with(ExecSettings { mutants, ..settings(sandbox) }, is_included);
+    run_cases_with(with_mutants(sandbox, mutants), is_included);
 }
 
 pub fn run_cases_with(settings: ExecSettings, is_included: impl Fn(&Case) -> bool) {
@@ -96,7 +102,8 @@ pub fn run_cases_with(settings: ExecSettings, is_included: impl Fn(&Case) -> boo
     }
     let runtime = tokio::runtime::Runtime::new().expect("a runtime");
     // A slow machine needs time to reach the other limits, and gVisor even more.
-    let patient = ExecSettings { timeout: if settings.runtime.is_some() { 5.0 } else { 2.0 }, ..settings.clone() };
+    let mut patient = settings.clone();
+    patient.output.timeout = if settings.runtime.is_some() { 5.0 } else { 2.0 };
     let groups = groups.into_iter().zip([&settings, &settings, &patient]).filter(|(cases, _)| !cases.is_empty());
     let reports = join_all(groups.map(|(cases, settings)| run_in_one_sandbox(settings, cases)));
     let report = runtime.block_on(reports).concat();
@@ -111,7 +118,7 @@ async fn run_in_one_sandbox(settings: &ExecSettings, cases: Vec<Case>) -> String
         let opened = executor.opened();
         let examples = case.examples.unwrap_or_else(|| "examples = [dict()]".into());
         // Only programs that import a package run in the runner that has loaded it.
-        let imports: String = settings.imports.iter().map(|module| format!("\nimport {module}")).collect();
+        let imports: String = settings.output.imports.iter().map(|module| format!("\nimport {module}")).collect();
         let examples = examples + &imports;
         let actual = run_record(&executor, record(&case.name, "attack", case.program, examples)).await;
         let id = case.name;
@@ -187,7 +194,8 @@ fn settings_with_numpy_and_pandas(name: &str) -> ExecSettings {
     let (python, imports) = (Some(format!("{folder}/bin/python3").into()), vec!["numpy".into(), "pandas".into()]);
     let usual = settings(SandboxChoice::Namespace);
     // The loaded packages count towards the limit. The attacks need about as much free memory as without them.
-    ExecSettings { python, imports, memory_limit: usual.memory_limit + 128, ..usual }
+    let output = ExecOutput { imports, memory_limit: usual.output.memory_limit + 128, ..usual.output };
+    ExecSettings { python, output, ..usual }
 }
 
 #[test]
@@ -409,7 +417,8 @@ def where():
 #[tokio::test(flavor = "multi_thread")]
 async fn more_programs_than_cores_change_no_outcome() {
     let slots = 12 * std::thread::available_parallelism().map_or(2, usize::from);
-    let limits = ExecSettings { timeout: 0.2, slots: Some(slots), stability: false, ..settings(any_sandbox()) };
+    let mut limits = ExecSettings { slots: Some(slots), ..without_stability(any_sandbox()) };
+    limits.output.timeout = 0.2;
     let executor = start(&limits).await;
     let code = "
 import time
@@ -434,7 +443,8 @@ def busy(x):
 async fn a_program_that_the_machine_killed_runs_again() {
     // No other test uses this limit, not even in another checkout, so it identifies the programs of this test.
     let memory_limit = 1_000 + u64::from(std::process::id() % 10_000);
-    let limits = ExecSettings { memory_limit, stability: false, ..settings(any_sandbox()) };
+    let mut limits = without_stability(any_sandbox());
+    limits.output.memory_limit = memory_limit;
     let executor = start(&limits).await;
     // The first call ends its process. So the second one runs in a new process with the full time limit.
     let code = "

@@ -3,7 +3,7 @@
 use records::{EvaluationRequest, RunResult, ScriptRun, Work};
 use sandbox::{ExecSettings, Executor, settings::SandboxChoice};
 
-use crate::common::{any_sandbox, record, run_record, settings, start};
+use crate::common::{any_sandbox, record, run_record, settings, start, without_stability};
 
 /// Looks for what a script has left, and for its rights.
 const NEXT_FUNCTION: &str = "
@@ -29,7 +29,7 @@ pub async fn run_script(executor: &Executor, code: &str, limit_ms: u64) -> Scrip
 
 /// The heading of each attack ends with a part of the expected `ScriptRun`.
 async fn run_attacks(sandbox: SandboxChoice) {
-    let executor = start(&ExecSettings { stability: false, ..settings(sandbox) }).await;
+    let executor = start(&without_stability(sandbox)).await;
     let mut problems = Vec::new();
     for attack in include_str!("../script-attacks.txt").split("### ").skip(1) {
         let (heading, code) = attack.split_once('\n').expect("a heading");
