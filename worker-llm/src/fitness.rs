@@ -2,14 +2,22 @@
 
 use std::sync::atomic::{AtomicU32, Ordering};
 
-use queue::stage::{StageError, Verdict};
-use records::GeneratedInputs;
+use queue::stage::StageError;
+use records::{GeneratedInputs, Rejection};
 use tokio::sync::OnceCell;
 
 /// If so many functions get no inputs before any gets some, the model is asked about an easy one.
 const MAX_FAILURES: u32 = 3;
 
-type Written = Verdict<GeneratedInputs>;
+/// What a model has written for a function.
+pub(crate) type Written = Result<GeneratedInputs, NoInputs>;
+
+/// A function for which a model has written no inputs.
+pub(crate) struct NoInputs {
+    pub rejection: Rejection,
+    /// Whether its answer has reached the limit of tokens.
+    pub is_cut_off: bool,
+}
 
 #[derive(Debug, Default)]
 pub(crate) struct Fitness {
@@ -28,7 +36,7 @@ impl Fitness {
     where
         F: Future<Output = Result<Written, StageError>>,
     {
-        if let Verdict::Pass(_) = written {
+        if written.is_ok() {
             let _ = self.objection.set(None); // it may be known already
             return Ok(None);
         }
@@ -36,8 +44,8 @@ impl Fitness {
             return Ok(None);
         }
         let find_out = || async {
-            let Verdict::Reject(rejection) = try_easy().await? else { return Ok(None) };
-            let advice = match rejection.detail.contains("finish reason length") {
+            let Err(NoInputs { rejection, is_cut_off }) = try_easy().await? else { return Ok(None) };
+            let advice = match is_cut_off {
                 true => {
                     "It may be thinking: start a new run with a higher --max-tokens, or with less thinking (--extra-body)"
                 }

@@ -14,7 +14,7 @@ use tokio::sync::OnceCell;
 
 pub use crate::prompts::Prompts;
 use crate::{
-    fitness::Fitness,
+    fitness::{Fitness, NoInputs, Written},
     metrics::Metrics,
     opinion::declined,
     prompt::{PromptTemplate, PromptVariables, RELEASES, easy_function},
@@ -142,21 +142,16 @@ impl ModelWriter {
         seed: u64,
         may_decline: bool,
     ) -> Result<Verdict<GeneratedInputs>, StageError> {
-        let verdict = self.write_or_reject(function, seed, may_decline).await?;
+        let written = self.write_or_reject(function, seed, may_decline).await?;
         let try_easy = || self.write_or_reject(easy_function(), 1, false);
-        if let Some(cause) = self.fitness.objection(&verdict, try_easy).await? {
+        if let Some(cause) = self.fitness.objection(&written, try_easy).await? {
             self.client.budget().halt(&cause);
             return Err(StageError::Unavailable(cause));
         }
-        Ok(verdict)
+        Ok(written.map_or_else(|it| it.rejection.into(), Verdict::Pass))
     }
 
-    async fn write_or_reject(
-        &self,
-        function: Function,
-        seed: u64,
-        may_decline: bool,
-    ) -> Result<Verdict<GeneratedInputs>, StageError> {
+    async fn write_or_reject(&self, function: Function, seed: u64, may_decline: bool) -> Result<Written, StageError> {
         let schema =
             (self.settings.output.structured == Structured::Json).then(|| self.schema_for(&function)).flatten();
         let deadline = self.client.deadline();
@@ -188,13 +183,14 @@ impl ModelWriter {
                     let closest = failures.reduce(|closest, next| if closest.0 < next.0 { next } else { closest });
                     first_failure = first_failure.or(closest);
                     if declined.is_some() && record.examples.is_empty() {
-                        return Ok(Verdict::Pass(GeneratedInputs { declined, ..record }));
+                        return Ok(Ok(GeneratedInputs { declined, ..record }));
                     }
                 }
                 // The inputs of the earlier rounds are enough.
                 Err(CallError::Refused(_)) if !record.examples.is_empty() => break,
                 Err(CallError::Refused(detail)) => {
-                    return Ok(Rejection::of(&record.function, Reason::RequestRefused, detail).into());
+                    let rejection = Rejection::of(&record.function, Reason::RequestRefused, detail);
+                    return Ok(Err(NoInputs { rejection, is_cut_off: false }));
                 }
                 Err(CallError::Service(error)) => return Err(error),
             }
@@ -206,14 +202,15 @@ impl ModelWriter {
                 finish_reason => format!("{} (finish reason {finish_reason})", reason.describe()),
             };
             if record.repairs_left == 0 {
-                return Ok(Rejection::of(&record.function, *reason, problem).into());
+                let rejection = Rejection::of(&record.function, *reason, problem);
+                return Ok(Err(NoInputs { rejection, is_cut_off: reply.finish_reason == "length" }));
             }
             let seed = seed + SEEDS_PER_PHASE + u64::from(record.repairs_left);
             let failed = without_reasoning(&reply.text);
             self.ask_for_repair(&mut record, "answer", (&failed, &problem), seed, deadline).await?;
             record.repairs_left -= 1;
         }
-        Ok(Verdict::Pass(record))
+        Ok(Ok(record))
     }
 
     /// Replaces inputs that all failed when they were executed, or adds to inputs that show too little of the function.

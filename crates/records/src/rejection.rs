@@ -57,11 +57,15 @@ impl Rejection {
         record["name"].as_str().or(record["function_name"].as_str()).or_else(in_detail)
     }
 
+    /// The code in the record.
+    pub(crate) fn code(&self) -> Option<&str> {
+        [&self.record["code"], &self.record["content"], &self.record].into_iter().find_map(Value::as_str)
+    }
+
     /// The code of the item, or its whole record if that contains no code.
     pub fn source(&self) -> String {
         let record = &self.record;
-        let source = [&record["code"], &record["content"], record].into_iter().find_map(Value::as_str);
-        source.map_or_else(|| if record.is_null() { String::new() } else { record.to_string() }, str::to_owned)
+        self.code().map_or_else(|| if record.is_null() { String::new() } else { record.to_string() }, str::to_owned)
     }
 
     /// Rejects the function that `record` is about.

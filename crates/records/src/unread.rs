@@ -14,8 +14,12 @@ impl UnreadFiles {
 
     /// Notes the file of a rejection, if it was unreadable or too large.
     pub fn add(&mut self, rejection: &Rejection) {
-        let is_unread = rejection.reason == Reason::Unreadable
-            || rejection.reason == Reason::TooLarge && !rejection.detail.contains('`');
+        let is_unread = match rejection.reason {
+            Reason::Unreadable => true,
+            // A function that is too long was read, so its rejection has the code.
+            Reason::TooLarge => rejection.code().is_none_or(str::is_empty),
+            _ => false,
+        };
         if let Some((location, _)) = rejection.detail.split_once(": ").filter(|_| is_unread) {
             let file = location.rsplit_once(':').filter(|(_, row)| row.parse::<f64>().is_ok());
             self.note(file.map_or(location, |(file, _)| file), 1, &rejection.detail);
@@ -47,5 +51,30 @@ impl UnreadFiles {
         };
         let more = (self.0.len() == Self::MAX_FILES).then(|| "the rejections name any further files".to_owned());
         self.0.values().map(line).chain(more)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn a_file_is_unread_whatever_its_name() {
+        let mut unread = UnreadFiles::default();
+        unread.add(&Rejection::new(
+            "a.py:1",
+            Reason::TooLarge,
+            "a.py:1: too long",
+            &json!({"content": "def f(): ..."}),
+        ));
+        unread.add(&Rejection::new(
+            "`b`.py:1",
+            Reason::TooLarge,
+            "`b`.py: 99 bytes",
+            &json!({"bytes": 99, "start": "d"}),
+        ));
+        assert_eq!(Vec::from_iter(unread.lines()), ["not read: `b`.py: 99 bytes"]);
     }
 }

@@ -13,9 +13,6 @@ use crate::{model::ModelWriter, prompt::PromptVariables};
 /// A model may overlook so many faults. It must keep every good function.
 const MAX_MISSES: usize = 1;
 
-const CUT_OFF: &str = "was cut off at the token limit";
-const REFUSED: &str = "is missing";
-
 struct Case {
     name: &'static str,
     program: &'static str,
@@ -72,7 +69,7 @@ const CASES: [Case; 6] = [
 
 impl Case {
     /// What is wrong with the model's review, if anything.
-    async fn mistake(&self, model: &ModelWriter) -> Result<Option<String>, StageError> {
+    async fn mistake(&self, model: &ModelWriter) -> Result<Option<Mistake>, StageError> {
         let calls = self.calls.lines().map(|call| call.trim_start_matches('!').to_owned()).enumerate().collect();
         let (name, listing) = (self.name, Listing { long_calls: Vec::new(), program: self.program.to_owned(), calls });
         let mut conversation = Conversation::new(model, llm::batch::TEST_STEP, 1);
@@ -81,19 +78,41 @@ impl Case {
             let wrong = self.calls.lines().enumerate().filter(|(at, call)| kept.contains(at) == call.starts_with('!'));
             wrong.count() > MAX_MISSES
         };
-        Ok(match opinion {
-            None if conversation.is_cut_off => Some(format!("its review of `{name}` {CUT_OFF}")),
+        let (cause, phrase) = match opinion {
+            None if conversation.is_cut_off => {
+                (Cause::CutOff, format!("its review of `{name}` was cut off at the token limit"))
+            }
             None if let Some(CallError::Refused(why)) = conversation.failure => {
-                Some(format!("its review of `{name}` {REFUSED}, because {why}"))
+                (Cause::Refused, format!("its review of `{name}` is missing, because {why}"))
             }
-            None => Some(format!("its review of `{name}` is unusable")),
-            Some(Opinion { fault: Some(_), .. }) => {
-                self.is_good.then(|| format!("it rejects the good function `{name}`"))
+            None => (Cause::Judgement, format!("its review of `{name}` is unusable")),
+            Some(Opinion { fault: Some(_), .. }) if self.is_good => {
+                (Cause::Judgement, format!("it rejects the good function `{name}`"))
             }
-            Some(_) if !self.is_good => Some(format!("it keeps the bad function `{name}`")),
-            Some(Opinion { kept, .. }) => is_misjudged(&kept).then(|| format!("it drops the wrong calls of `{name}`")),
-        })
+            Some(Opinion { fault: None, .. }) if !self.is_good => {
+                (Cause::Judgement, format!("it keeps the bad function `{name}`"))
+            }
+            Some(Opinion { fault: None, kept, .. }) if is_misjudged(&kept) => {
+                (Cause::Judgement, format!("it drops the wrong calls of `{name}`"))
+            }
+            Some(_) => return Ok(None),
+        };
+        Ok(Some(Mistake { cause, phrase }))
     }
+}
+
+struct Mistake {
+    cause: Cause,
+    phrase: String,
+}
+
+/// Why a review is wrong. The later a cause stands here, the easier it is to mend.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+enum Cause {
+    Judgement,
+    Refused,
+    CutOff,
 }
 
 /// How a model has done.
@@ -103,6 +122,9 @@ pub struct Grade {
     pub has_passed: bool,
     /// What it did, as a phrase.
     pub explanation: String,
+    /// What to mend first. Releases before 0.9.0 have not stored it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    cause: Option<Cause>,
 }
 
 impl Grade {
@@ -139,12 +161,10 @@ impl Grade {
 
     /// What the user can do about a failed test.
     pub fn advice(&self) -> &'static str {
-        if self.explanation.contains(CUT_OFF) {
-            "Start a new run with a higher --max-tokens"
-        } else if self.explanation.contains(REFUSED) {
-            "Mend that, and start a new run"
-        } else {
-            "Take a stronger model, or insist with --review on"
+        match self.cause {
+            Some(Cause::CutOff) => "Start a new run with a higher --max-tokens",
+            Some(Cause::Judgement) => "Take a stronger model, or insist with --review on",
+            Some(Cause::Refused) | None => "Mend that, and start a new run",
         }
     }
 }
@@ -157,15 +177,16 @@ pub async fn take(model: &ModelWriter) -> Result<Grade, StageError> {
         // The other functions go into the same batch, which saves a round.
         join_all(others.iter().map(|case| case.mistake(model))).await;
     }
-    if let Some(explanation) = mistake? {
-        return Ok(Grade { has_passed: false, explanation });
+    if let Some(Mistake { cause, phrase }) = mistake? {
+        return Ok(Grade { has_passed: false, explanation: phrase, cause: Some(cause) });
     }
     let found = join_all(others.iter().map(|case| case.mistake(model))).await;
     let found = found.into_iter().collect::<Result<Vec<_>, _>>()?;
     let harms_good = others.iter().zip(&found).any(|(case, mistake)| case.is_good && mistake.is_some());
-    let mistakes: Vec<String> = found.into_iter().flatten().collect();
+    let cause = found.iter().flatten().map(|mistake| mistake.cause).max();
+    let mistakes: Vec<String> = found.into_iter().flatten().map(|mistake| mistake.phrase).collect();
     let right =
         format!("it judges {} of {} functions with known faults rightly", CASES.len() - mistakes.len(), CASES.len());
     let has_passed = !harms_good && mistakes.len() <= MAX_MISSES;
-    Ok(Grade { has_passed, explanation: [vec![right], mistakes].concat().join("; ") })
+    Ok(Grade { has_passed, explanation: [vec![right], mistakes].concat().join("; "), cause })
 }
