@@ -1,4 +1,7 @@
 //! The settings of a role that has its own model.
+//!
+//! Each task has a role. In a fleet, all tasks reach the writers' queues. A worker that does not serve a task's role
+//! passes it on to `.reviews` or `.attempts`.
 
 use clap::{ArgMatches, Args, Command, FromArgMatches, parser::ValueSource};
 use llm::{

@@ -3,6 +3,9 @@
 //! Numbers hold only while the collector finds the same items, so a resumed run checks that first. If it finds others,
 //! the sink *seals* its shards: it writes them with the outcomes that they have. The remaining items then get new
 //! numbers, from a shard that has never been used.
+//!
+//! The check collects again: from a checkpoint if the same program made it, and otherwise from the start. It compares
+//! the id and the collected source of each item with what is stored under its number.
 
 use std::{convert::Infallible, path::Path, time::Duration};
 

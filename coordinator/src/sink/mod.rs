@@ -12,6 +12,10 @@
 //! - [`snapshot`]: reads the finished functions of an unfinished run
 //! - [`monitor`]: shows how far the run is
 //! - [`finish`]: the files and messages at the end of a run
+//!
+//! A shard is complete when its journal has as many outcomes as were announced. The sink takes further outcomes while
+//! it writes the shard, and then deletes the journal. Only the sink sees all derived and mended functions, so it finds
+//! their duplicates. For that, it writes shards with reviews in order.
 
 mod assembly;
 pub mod derived;

@@ -13,6 +13,9 @@
 //! [`with_counterexample`] improves a finished sample by the same rules. [`review`] prepares a function for a model.
 //! [`episode`] makes a task in which the model may call the function. [`chosen`] words examples that are chosen already.
 //! [`control`] shuffles the outputs of a prompt.
+//!
+//! Rules read the syntax tree and the kinds of mutants, never the layout or the names of locals. All random choices
+//! come from the run's seed and the sample's id.
 
 mod assembler;
 mod candidate;

@@ -1,3 +1,8 @@
+//! Numbers the parsed items in the order of the input.
+//!
+//! Only the checks that depend on earlier functions happen here, so the number of threads changes nothing. Parts take
+//! items by their numbers, so a run keeps the rules with which it began (`item_rules` in its identity).
+
 use std::{ops::Range, path::PathBuf};
 
 use records::{Function, Rejection, SkippedRows, reason::Reason};

@@ -1,4 +1,6 @@
 //! Gives derived and mended functions the checks of collected ones.
+//!
+//! worker-exec hands this check to the review's machine, so the crate `review` does not depend on this one.
 
 use std::path::PathBuf;
 

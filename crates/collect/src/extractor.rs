@@ -1,4 +1,6 @@
 //! Checks the functions of which a plain copy cannot run. They leave their class, and lose what they do not need.
+//!
+//! The result is a program of its own, and passes the same checks as a plain copy.
 
 use std::{cell::OnceCell, collections::BTreeSet, sync::Arc};
 

@@ -16,6 +16,10 @@
 //! - `older`: in which phase a message of an older release is
 //!
 //! A function with switches takes other steps, which the crate `variants` has.
+//!
+//! The review is about the samples that the run makes, so the machine needs their settings. Its result is the marks of
+//! the calls and the field `review`. A comparison that rests on fewer than 10 inputs is unknown, and an answer that
+//! hangs is different.
 
 mod attempt;
 pub mod builtin;

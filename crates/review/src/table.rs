@@ -1,5 +1,9 @@
 //! The table of a function's calls. `executions` has the rows that may become examples, and `review.fresh` those that only
 //! test answers. Rows are marked, never deleted, so an index keeps its meaning and a dropped call is known.
+//!
+//! After the review, the written, added and generated calls run together: in one process with the mutants, and in one
+//! for stability. Rewrites, blind attempts and tests all read this table. On a generator's calls, a mutant stops after
+//! six kills, so `killed` may lack mutants that are easy to kill.
 
 use std::collections::{BTreeMap, BTreeSet};
 

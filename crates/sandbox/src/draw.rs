@@ -1,4 +1,5 @@
 //! Draws calls from a generator. It runs in a process of its own, so a model's code cannot change a true result.
+//! It returns the arguments as source, and they run like any other call.
 
 use std::{ops::Range, time::Duration};
 

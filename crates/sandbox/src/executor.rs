@@ -1,4 +1,16 @@
 //! Runs a function on its example inputs and records the outcomes.
+//!
+//! Each function first gets a quick run with a short limit, in a batch with others. If its process does not run to its
+//! end, the function runs again on its own. When a call ends the process, a new one goes on with the next input. Calls
+//! that need more time get the full limit at the end, until one of them reaches it.
+//!
+//! The result of a call must depend on the program alone:
+//!
+//! - Address randomisation is off, except in a fleet's sandboxes. The stack always has 8 MiB.
+//! - A second execution changes the hash seed, the random seed, the clock and the order of the inputs. If results
+//!   differ, the function is `unstable`.
+//! - `--timeout` counts CPU time. A program that only waits is ended after 10 seconds at most.
+//! - If the kernel kills a program, it runs again while nothing else runs.
 
 use std::time::Duration;
 

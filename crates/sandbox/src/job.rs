@@ -1,4 +1,7 @@
 //! The message that tells `sandbox-init` to run one program.
+//!
+//! Plain literals travel as `marshal` data, because compiling them would take longer than the calls. The runner has a
+//! counterpart of this module, and a contract test fails if they differ.
 
 use std::time::Duration;
 

@@ -1,4 +1,10 @@
 //! Runs the rounds of the search for inputs ([`inputs::search`]) in sandboxes.
+//!
+//! One process compiles a program that contains all mutants, and gets one round after another in a *dialog*. If it ends
+//! early, each further round gets a process of its own, with the same results.
+//!
+//! The search comes before the calls. If it only measures a model's inputs, it follows the calls in their process.
+//! Calls never follow it there, because a mutant may change the modules.
 
 use std::{collections::BTreeMap, time::Duration};
 

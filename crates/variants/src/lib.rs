@@ -10,6 +10,10 @@
 //! - [`review`] has the steps in which a model writes a function with switches.
 //!
 //! Whatever parses or runs a user's code is in the Python package `variants_lab`, which [`Lab`] runs in a sandbox.
+//!
+//! No task depends on an earlier one, so any server makes the same task from a function, a rung and a seed. A rule of
+//! cleaning need not be sound, because a variant whose results have changed is made again without cleaning. With
+//! `--variants`, a parent is still one item, and its one outcome holds all its variants.
 
 pub mod baselines;
 pub mod catalog;

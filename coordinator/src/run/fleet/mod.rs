@@ -4,6 +4,10 @@
 //! - `link`: announces the run and reads the reports. `roster` has the workers, and [`ledger`] their usage
 //! - `planning`: fixes the plan
 //! - `transport`: carries functions and outcomes. `cursor` remembers which are published
+//!
+//! The output holds the plan and the usage, so the broker may lose both. A report has all that its worker has used for
+//! the run so far, so a lost or repeated one changes no total. The coordinator keeps each begun function until its
+//! outcome is on disk. If no queue and no worker has any of them, it publishes them again.
 
 pub mod args;
 mod cursor;

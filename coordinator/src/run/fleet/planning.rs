@@ -1,5 +1,8 @@
 //! Fixes the plan of a run. The flags give a draft. The workers add what only they know: the names of the models, the
 //! version of Python, and the result of the review test.
+//!
+//! The first part that stores a complete plan fixes it for all. Messages carry the plan's id, so no result of another
+//! plan counts.
 
 use std::time::{Duration, Instant};
 

@@ -8,6 +8,9 @@
 //!
 //! Keys and verdicts go through the `mail`, so all parts must finish a step before the next one begins. A verdict only
 //! rejects or renames an item. It never depends on another verdict, so two rounds of mail are enough.
+//!
+//! The jobs of `run --parts` may never run together. So any of them compares the keys for a part that has not done so,
+//! and collects for one that has stopped.
 
 mod comparison;
 mod keys;

@@ -3,6 +3,8 @@
 //!
 //! A model writes `generate` for the examples, and `generate_wide` for these calls. [`combined`] makes one generator of
 //! both, so whoever draws fresh inputs gets both kinds. [`marked`] and [`split`] tell them apart again.
+//!
+//! No prompt shows a wide call. They need no mutants, because they are fair if they run only shown code.
 
 mod names;
 mod narrow;

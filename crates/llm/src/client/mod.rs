@@ -1,4 +1,9 @@
 //! Sends requests to the servers, with a concurrency limit and retries.
+//!
+//! After each failed request, except a rate limit, the client asks the same server a harmless question. If the server
+//! answers that one, the request is to blame, and is given up after several such failures. Otherwise it waits. A pause
+//! that a server asks for holds for all requests to it. A prompt that does not fit into the model's `context` is
+//! refused at once, also if the server cuts it silently.
 
 mod batched;
 mod context;

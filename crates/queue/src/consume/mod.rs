@@ -5,6 +5,14 @@
 //! - `share`: divides a worker among its runs
 //! - `worker`: processes one message
 //! - `metrics`: counts and times
+//!
+//! If a worker dies, the broker delivers all its messages again. After three deliveries, a record may be what kills the
+//! workers. So it moves to an `.isolated` queue, whose records are processed alone. If it crashes three workers there,
+//! it is rejected as `poison`.
+//!
+//! During an outage, a worker keeps its results. When their messages come again, it only acknowledges them; another
+//! worker processes them a second time. worker-llm takes about one and a half times as many functions as its servers
+//! work on, so that the others are left for other workers.
 
 mod metrics;
 mod route;

@@ -14,6 +14,9 @@
 //! - [`metrics`]: metrics of publishing and consuming
 //!
 //! lapin's own recovery of connections is off, because it can make a publish hang forever.
+//!
+//! A message is requeued by publishing it again, because some versions count a negative acknowledgement as a delivery.
+//! A lock belongs to the connection that its holder works with, so lock and work end together.
 
 pub mod announcements;
 pub mod caller;

@@ -1,4 +1,10 @@
 //! The exchanges and the queues of a run. Every process declares them when it connects, always with the same arguments.
+//!
+//! `.dead` holds the messages that no process can use: unreadable ones, those of another version or run, and those that
+//! the broker has delivered 1,000 times.
+//!
+//! worker-exec runs code from the internet, so it has a user and an exchange of its own. It can read only inputs and
+//! settings, and cannot publish functions or control messages. Like every reader, it can purge its queues.
 
 use lapin::{
     Channel, Connection, ExchangeKind,

@@ -1,4 +1,6 @@
 //! Converts messages to AMQP properties and back. The property `type` names the record, headers contain the rest.
+//!
+//! A record of 2 KiB or more is compressed with zstd. Requests of evaluations stay plain.
 
 use std::{
     borrow::Cow,

@@ -3,6 +3,9 @@
 //! - `assignment`: the work for one announcement
 //! - `run_queue`: its messages and its reports
 //! - `run_metrics`: its metrics
+//!
+//! Every 3 seconds, a coordinator writes its plan to the stream `_plans.settings`, which worker-exec can only read. A
+//! worker follows each plan of the last 30 seconds, and answers in the run's queue `.reports`.
 
 mod assignment;
 mod run_metrics;

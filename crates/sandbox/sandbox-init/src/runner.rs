@@ -1,5 +1,8 @@
 //! Starts a Python runner and asks it to fork processes. The runner is an interpreter that has already started, so a fork
 //! of it can run a program at once.
+//!
+//! The interpreter runs the package `runner/case2code_runner`, which the build bundles into this program. Its modules
+//! leave `sys.modules` before the first program runs, and their globals are repaired after each call.
 
 use std::{
     fs::File,
