@@ -93,6 +93,9 @@ impl std::fmt::Debug for Header {
 #[derive(Clone, Debug, Serialize, Deserialize, Args)]
 #[command(next_help_heading = "Writing inputs")]
 pub struct LlmSettings {
+    /// Name of the model [default: the server's model, if it has only one]
+    #[arg(long, value_name = "NAME")]
+    pub model: Option<String>,
     /// Where requests go.
     #[command(flatten)]
     #[serde(flatten)]
@@ -105,9 +108,6 @@ pub struct LlmSettings {
     #[arg(skip)]
     #[serde(skip)]
     pub server_group: Option<usize>,
-    /// Name of the model [default: the server's model, if it has only one]
-    #[arg(long, value_name = "NAME")]
-    pub model: Option<String>,
     /// How the model answers.
     #[command(flatten)]
     #[serde(flatten)]

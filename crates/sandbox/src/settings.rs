@@ -88,6 +88,7 @@ pub struct ExecSettings {
 
 /// The settings that change the results. Each field is part of a run's identity and of its plan.
 #[derive(Clone, Debug, PartialEq, Args, Serialize, Deserialize)]
+#[serde(default = "defaults")]
 pub struct ExecOutput {
     /// CPU seconds allowed for one call; the sandbox allows twice as many, because a busy machine needs more
     #[arg(long, value_name = "SECONDS", default_value_t = 3.0, value_parser = finite)]

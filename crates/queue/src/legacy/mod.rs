@@ -3,9 +3,8 @@
 //! Its processes follow no plan. Each has its own settings, makes a [`statement`] about them, and compares it with those of
 //! the others in a [`settings_watch`].
 //!
-//! Each result carries the settings of its workers, and the sink stores them, so the run remembers them over restarts.
-//! While one process reads the queue `.settings`, the broker withholds those messages from all others. So a process
-//! that must see them all reads until no other overlaps it, for about 8 seconds at most.
+//! The statement of a `submit` counts only once it has claimed the run's name. Nothing notices lost messages: the run
+//! waits until `submit --again` publishes them.
 
 pub mod claim;
 pub mod once;
