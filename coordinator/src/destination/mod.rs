@@ -223,11 +223,14 @@ impl Destination {
         let credits = Credits::read(&copies)?;
         fs::remove_dir_all(&copies)?;
         let folders: Vec<&str> = Sample::FOLDERS.iter().copied().filter(|it| !in_folders(&[it]).is_empty()).collect();
+        let put = |name: &'static str, text: String| async move {
+            if self.part == Part::WHOLE { remote.put(name, text).await } else { remote.put_shared(name, text).await }
+        };
         for (name, text) in [("report.html", report), ("README.md", card::render(Some(run), &folders, &credits)?)] {
             saved_state::replace(&self.folder.join(name), text.as_bytes())?;
-            remote.put_shared(name, text).await?;
+            put(name, text).await?;
         }
-        remote.put_shared("run.json", run.to_text()).await
+        put("run.json", run.to_text()).await
     }
 
     async fn move_files(&self, remote: &Remote, is_wanted: impl Fn(&str) -> bool) -> Result<(), Failure> {

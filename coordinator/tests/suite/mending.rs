@@ -4,11 +4,9 @@ use std::fs;
 
 use dataset::output::{read_rejections, read_samples};
 use records::reason::Reason;
+use testing::script::{self, Course};
 
-use crate::{
-    process::{command, counts, expect_exit},
-    review::{CLEAN, Scene, fenced, review},
-};
+use crate::{process::{command, counts, expect_exit}, review::{CLEAN, Scene, fenced, review}};
 
 const BUG: &str = "numbers[0]";
 
@@ -88,17 +86,33 @@ fn select_knows_a_mended_function_by_its_original_too() {
     scene.run("fixed", "--review on");
     expect_exit(0, scene.path(), "assemble fixed --out buggy --profile reference");
     fs::write(scene.path().join("test.jsonl"), serde_json::json!({ "code": buggy() }).to_string()).expect("a file");
+    expect_exit(0, scene.path(), "make-test fixed.jsonl --from fixed --n 1");
     let selections = [
         ("buggy", 1),
         ("fixed --exclude buggy", 0),
         ("buggy --exclude fixed", 0),
         ("fixed --decontaminate test.jsonl", 0),
+        ("buggy --exclude fixed.jsonl", 0),
+        ("buggy --decontaminate fixed.jsonl", 0),
         ("fixed buggy", 1),
     ];
     for (number, (arguments, samples)) in selections.into_iter().enumerate() {
         expect_exit(0, scene.path(), &format!("select {arguments} --out {number}"));
         assert_eq!(counts(&scene.path().join(number.to_string()))["samples"], samples, "{arguments}");
     }
+}
+
+#[test]
+fn a_mended_parent_has_the_family_of_its_original() {
+    let scene = Scene::new(&Course::Mended.numbered(10).source(), |_, prompt| script::answer(prompt));
+    scene.run("fixed", "--review on");
+    let family = |input: &str| {
+        let line = format!("run {input} --out of-{input} --derive 1 --review on --model any --llm-url {}", scene.url);
+        expect_exit(0, scene.path(), &line);
+        let mut samples = read_samples(&scene.path().join(format!("of-{input}"))).expect("samples");
+        samples.remove(0).traits.family.expect("a family")
+    };
+    assert_eq!(family("fixed"), family("code.py"));
 }
 
 #[test]

@@ -113,7 +113,7 @@ fn a_run_in_which_a_release_has_mended_functions_goes_on_without_sealing() {
     for (out, seals) in [("mended-once", 0), ("mended-twice", 1)] {
         let events = fs::read_to_string(folder.path().join(out).join(".state/run.jsonl")).expect("a state");
         assert_eq!(events.matches(r#"{"sealed""#).count(), seals);
-        let said = expect_exit(0, folder.path(), &format!("run buggy.py --out {out} --llm-url {url}"));
+        let said = expect_exit(0, folder.path(), &format!("run buggy.py --out {out} --model builtin --llm-url {url}"));
         assert!(!said.contains("other items"), "{said}");
         let out = folder.path().join(out);
         assert_eq!(json!([ids(&out).len(), counts(&out)["review"]["mended"]]), json!([3, 3]));

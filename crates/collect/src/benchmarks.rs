@@ -45,7 +45,8 @@ impl Benchmarks {
             let name = file.display_path();
             let unavailable = |error: std::io::Error| Failure::Unavailable(format!("--decontaminate {name}: {error}"));
             let usage = |message: String| Failure::Usage(format!("--decontaminate {name}: {message}"));
-            let options = tables::Options::new(&["prompt", "canonical_solution", "code", "text", "task_id"]);
+            let options =
+                tables::Options::new(&["prompt", "canonical_solution", "code", "original_code", "text", "task_id"]);
             let mut is_empty = true;
             let table = file
                 .object
@@ -81,6 +82,9 @@ impl Benchmarks {
         }
         let Some(code) = column("code") else { return false };
         self.add_code(code);
+        if let Some(original) = column("original_code") {
+            self.add_code(original);
+        }
         if row.get("task_id").is_some() {
             for text in [column("text"), column("prompt")].into_iter().flatten() {
                 self.add_words(&word_hashes(text));

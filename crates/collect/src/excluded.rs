@@ -21,6 +21,7 @@ use super::{
     CollectSettings,
     parsed::{Candidate, short},
     secrets::MASK,
+    settings::ItemRules,
     unique_ids::hash,
 };
 
@@ -41,7 +42,7 @@ impl Excluded {
         let mut excluded = Self::default();
         for (folder, path) in settings.exclude.iter().zip(settings.excluded_paths()) {
             excluded
-                .add(path, settings.is_older())
+                .add(path, settings.item_rules)
                 .map_err(|error| Failure::Usage(format!("--exclude {}: {error:#}", folder.display())))?;
         }
         if settings.is_older() {
@@ -50,7 +51,7 @@ impl Excluded {
         Ok(excluded)
     }
 
-    fn add(&mut self, folder: &Path, is_older: bool) -> anyhow::Result<()> {
+    fn add(&mut self, folder: &Path, rules: ItemRules) -> anyhow::Result<()> {
         let columns = ["id", "code", "original_code", "record", "family", "reason"];
         let (options, mut rows) = (tables::Options::new(&columns), 0);
         let mut parts = parts_of(folder)?.into_iter();
@@ -64,7 +65,7 @@ impl Excluded {
         }
         let read = |part: PathBuf| {
             let key =
-                |row: std::io::Result<tables::Row>| key_of(row?.columns.map_err(|error| anyhow!("{error}"))?, is_older);
+                |row: std::io::Result<tables::Row>| key_of(row?.columns.map_err(|error| anyhow!("{error}"))?, rules);
             let keys =
                 tables::open_path(&part, &options).map_err(Into::into).and_then(|table| table.map(key).collect());
             keys.with_context(|| format!("reading {}", part.display()))
@@ -138,7 +139,7 @@ fn base_of(id: &str) -> String {
 }
 
 /// The id of a row's function, the digests of its code, and its [`keys_of`].
-fn key_of(row: tables::Columns, is_older: bool) -> anyhow::Result<(String, Vec<u64>, Vec<u64>)> {
+fn key_of(row: tables::Columns, rules: ItemRules) -> anyhow::Result<(String, Vec<u64>, Vec<u64>)> {
     let row = Value::Object(row);
     let id = Sample::function_id_of(row["id"].as_str().context("no column `id`")?);
     // Parquet has the record of a rejection as text.
@@ -154,12 +155,13 @@ fn key_of(row: tables::Columns, is_older: bool) -> anyhow::Result<(String, Vec<u
     let keys = versions.clone().flat_map(|version| keys_of(id, version)).collect();
     let digests = match &program {
         Some(_) => {
+            let versions = versions.take(if rules > ItemRules::V3 { 2 } else { 1 });
             // A parent of `--derive` is recognised by its family.
             let families = versions.clone().filter_map(|version| python::family_of(version, ""));
             versions.filter_map(program_digest).chain(families.map(|family| hash(&family))).collect()
         }
         // Its functions were never looked at, and the licence may be clear by now.
-        None if row["reason"] == "license" && !is_older => vec![hash(&format!("{record}"))],
+        None if row["reason"] == "license" && rules > ItemRules::V2 => vec![hash(&format!("{record}"))],
         None => function_digests(code_of(record)),
     };
     Ok((id.to_owned(), digests, keys))

@@ -155,7 +155,7 @@ fn raw_code(columns: &Columns, location: &SourceLocation, settings: &CollectSett
     {
         meta.entry("license").or_insert_with(|| license.clone());
     }
-    let ancestor = if settings.derive > 0 { ancestor_in(columns, location) } else { None };
+    let ancestor = if settings.derive > 0 { ancestor_in(columns, location, settings.item_rules) } else { None };
     if ancestor.is_some()
         && let Some(own) = columns.get("meta")
         && let Value::Object(own) = own.as_str().and_then(tables::nested_value).unwrap_or_else(|| own.clone())

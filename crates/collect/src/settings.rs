@@ -158,9 +158,11 @@ pub enum ItemRules {
     V1 = 1,
     /// 0.7.0: copies are found by their tokens, and files are identified by their times.
     V2,
+    /// 0.8.0: as a parent, a mended sample is not known by its original.
+    V3,
     /// The current ones.
     #[default]
-    V3,
+    V4,
 }
 
 fn module_name(text: &str) -> Result<String, &'static str> {
@@ -178,7 +180,8 @@ impl CollectSettings {
         let item_rules = match saved.map(|identity| identity.settings().get(ITEM_RULES)) {
             Some(None) => ItemRules::V1,
             Some(Some(number)) if number == 2 => ItemRules::V2,
-            _ => ItemRules::V3,
+            Some(Some(number)) if number == 3 => ItemRules::V3,
+            _ => ItemRules::V4,
         };
         let saved = saved.and_then(|identity| Commits::deserialize(identity.settings().get("commits")?).ok());
         let arguments = inputs.iter().chain(&self.decontaminate).filter_map(|argument| argument.to_str());

@@ -192,6 +192,9 @@ fn published_row(sample: &Sample) -> Value {
     if let Some(family) = &sample.traits.family {
         row["family"] = json!(family);
     }
+    if let Some(original) = &sample.traits.original_code {
+        row["original_code"] = json!(original);
+    }
     row
 }
 

@@ -170,6 +170,6 @@ async fn process_with_retries<S: Stage>(
             }
         }
     }
-    let function = record.function();
-    Ok(poison(S::NAME, &function.id, function).into())
+    let function = records::Function { is_mendable: false, ..record.function().clone() };
+    Ok(poison(S::NAME, &function.id, &function).into())
 }

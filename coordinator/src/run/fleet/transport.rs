@@ -23,6 +23,8 @@ use crate::{run::admission::Admission, sink::BATCH_SIZE};
 
 /// Functions are lost if no queue and no worker has had any for so long.
 const MIN_IDLE_TIME: Duration = REPORT_INTERVAL.saturating_mul(3);
+/// A run in which nothing finishes declares its queues again at least this often.
+const MAX_DECLARE_INTERVAL: Duration = Duration::from_secs(120);
 
 #[derive(Clone)]
 pub struct Transport {
@@ -79,6 +81,7 @@ impl Transport {
         let mut max_idle_time = MIN_IDLE_TIME;
         let mut last_activity = Instant::now();
         let mut last_intact = Instant::now();
+        let mut declare_after = MIN_IDLE_TIME;
         let mut tokens = 0;
         loop {
             tokio::time::sleep(REPORT_INTERVAL / 2).await;
@@ -90,11 +93,13 @@ impl Transport {
             }
             if finished > 0 {
                 max_idle_time = MIN_IDLE_TIME;
+                declare_after = MIN_IDLE_TIME;
                 last_intact = Instant::now();
             }
             // Standing workers declare nothing, so they would wait for ever for a queue or a binding that was deleted.
-            if last_intact.elapsed() >= MIN_IDLE_TIME {
+            if last_intact.elapsed() >= declare_after {
                 let _ = self.broker.declare().await; // the consumers log an outage
+                declare_after = MAX_DECLARE_INTERVAL.min(2 * declare_after);
                 last_intact = Instant::now();
             }
             if last_activity.elapsed() >= max_idle_time {

@@ -1,11 +1,8 @@
 //! Faults in the broker: it ends, refuses messages, or loses queues.
 
-use crate::{
-    amqp_frames::BrokerEvent,
-    context::{BrokerNeeds, Case, CaseContext, CaseReport, DEADLINE, Evidence, sleep_s, wait_for_outcome},
-    process::wait_until,
-    work::Work,
-};
+use std::time::Instant;
+
+use crate::{amqp_frames::BrokerEvent, context::{BrokerNeeds, Case, CaseContext, CaseReport, DEADLINE, Evidence, sleep_s, wait_for_outcome}, process::wait_until, work::Work};
 
 pub const CASES: &[Case] = &[
     Case { name: "broker-restarted", is_quick: false, broker: BrokerNeeds::Any, run: restarted },
@@ -28,9 +25,6 @@ pub const CASES: &[Case] = &[
     Case { name: "broker-and-llm-killed", is_quick: false, broker: BrokerNeeds::Any, run: killed_with_workers },
 ];
 
-/// An outage may take long on a slow machine, and is logged every 30 seconds.
-const MAX_WARNINGS: usize = 15;
-
 fn restarted(context: &mut CaseContext) -> Result<CaseReport, String> {
     context.run_with_fault("SIGTERM, restart", &[Evidence::Reconnects(6)], |context, _, _| {
         context.broker.stop();
@@ -45,11 +39,14 @@ fn restarted_while_answers_arrive(context: &mut CaseContext) -> Result<CaseRepor
     // The broker could deliver a function to the second worker while the first one has its answer.
     let mut fleet = context.start_fleet(&work, &["llm-1"]);
     wait_for_outcome(&fleet);
+    let outage = Instant::now();
     context.broker.stop();
     work.llm.release();
     wait_until("an answer cannot be published", DEADLINE, || fleet.log("llm-0").contains("trying again"));
     sleep_s(3);
     context.broker.restart();
+    // Each run and the reader of plans log the outage every 30 seconds.
+    let max_warnings = 15 + 3 * outage.elapsed().as_secs() as usize / 30;
     wait_until("the runs are done", DEADLINE, || fleet.is_done("run") && fleet.is_done("neighbour"));
     fleet.start_again("llm-1");
     let report = context.finish(&mut fleet, &work, "restart, one worker-llm", &[Evidence::Reconnects(5)])?;
@@ -58,7 +55,7 @@ fn restarted_while_answers_arrive(context: &mut CaseContext) -> Result<CaseRepor
     }
     for role in fleet.roles() {
         let warnings = fleet.log(role).matches(r#""level":"WARN""#).count();
-        if warnings > MAX_WARNINGS {
+        if warnings > max_warnings {
             return Err(format!("{role} logged {warnings} warnings"));
         }
     }
@@ -104,8 +101,13 @@ fn queues_capped(context: &mut CaseContext) -> Result<CaseReport, String> {
     let pattern = format!("^{}\\.(functions|inputs|outcomes)$", context.name);
     context.broker.control(&["set_policy", "cap", &pattern, r#"{"max-length":3}"#, "--apply-to", "queues"]);
     let mut fleet = context.start_fleet(&work, &[]);
-    let evidence = [Evidence::BrokerSent(BrokerEvent::Nacked)];
-    let result = context.finish(&mut fleet, &work, "queues of 3 messages", &evidence);
+    wait_until("functions are published", DEADLINE, || fleet.out().join(".state/published.json").exists());
+    let executors = ["exec-0", "exec-1"];
+    executors.iter().for_each(|role| fleet.kill_and_hold(role));
+    work.llm.release();
+    wait_until("a message is refused", DEADLINE, || context.proxy.broker_events().count(BrokerEvent::Nacked) > 0);
+    executors.iter().for_each(|role| fleet.start_again(role));
+    let result = context.finish(&mut fleet, &work, "queues of 3 messages", &[]);
     context.broker.control(&["clear_policy", "cap"]);
     result
 }

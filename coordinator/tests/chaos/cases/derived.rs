@@ -1,10 +1,13 @@
 //! Processes are killed while the model writes functions of its own.
 
+use std::fs;
+
 use testing::script::Course;
 
 use crate::{
-    context::{BrokerNeeds, Case, CaseContext, CaseReport, Evidence},
+    context::{BrokerNeeds, Case, CaseContext, CaseReport, DEADLINE, Evidence},
     oracle::expected_output,
+    process::wait_until,
     work::{Job, Work},
 };
 
@@ -37,7 +40,11 @@ fn kill_in_variants(context: &mut CaseContext) -> Result<CaseReport, String> {
 }
 
 fn kill_each(context: &mut CaseContext, work: Work) -> Result<CaseReport, String> {
-    context.disturb(work, "6 x kill -9", &[Evidence::Restarts(6)], |_, fleet, _| {
+    context.disturb(work, "7 x kill -9", &[Evidence::Restarts(7)], |_, fleet, _| {
         fleet.roles().for_each(|role| fleet.kill_and_wait(role));
+        wait_until("a shard is written", DEADLINE, || {
+            fs::read_to_string(fleet.out().join(".state/run.jsonl")).is_ok_and(|events| events.contains(r#"{"done""#))
+        });
+        fleet.kill_and_wait("run");
     })
 }

@@ -9,7 +9,7 @@ use std::{
 
 use crate::{
     context::{BrokerNeeds, Case, CaseContext, CaseReport, DEADLINE, Evidence},
-    process::wait_until,
+    process::{expect_exit, wait_until},
     work::Work,
 };
 
@@ -96,8 +96,8 @@ fn torn_journal(context: &mut CaseContext) -> Result<CaseReport, String> {
 /// A second coordinator must be refused if it has the same name, and if it has the same output.
 fn second_coordinator(context: &mut CaseContext) -> Result<CaseReport, String> {
     context.run_with_fault("a second coordinator: refused", &[], |context, _, work| {
-        for out in ["other", "out"] {
-            context.refusal_of(&format!("run {} --fleet --out {out} --startup-wait 1", work.job.arguments()));
-        }
+        let line = format!("run {} --fleet --startup-wait 1", work.job.arguments());
+        context.refusal_of(&format!("{line} --out other"));
+        expect_exit(2, context.folder, &format!("{line} --out out --run other --amqp-url {}", context.proxy.url()));
     })
 }

@@ -2,15 +2,19 @@
 
 use std::{sync::atomic::Ordering, time::Duration};
 
+use testing::script::{self, Course};
+
 use crate::{
     amqp_frames::BrokerEvent,
     context::{BrokerNeeds, Case, CaseContext, CaseReport, DEADLINE, Evidence, sleep_s},
     process::wait_until,
     proxy::{ConnectionFault, NetworkCondition},
+    work::{Job, Work},
 };
 
 pub const CASES: &[Case] = &[
     Case { name: "cut", is_quick: true, broker: BrokerNeeds::Any, run: cut },
+    Case { name: "cut-with-full-window", is_quick: false, broker: BrokerNeeds::Any, run: cut_with_full_window },
     Case { name: "black-hole", is_quick: false, broker: BrokerNeeds::Any, run: black_hole },
     Case {
         name: "broker-half-open",
@@ -37,6 +41,19 @@ fn cut(context: &mut CaseContext) -> Result<CaseReport, String> {
             wait_until("the processes have connected again", DEADLINE, || fleet.reconnects() >= before + 4);
         }
     })
+}
+
+/// A coordinator has 1,000 functions under way, so this one still has some to publish.
+fn cut_with_full_window(context: &mut CaseContext) -> Result<CaseReport, String> {
+    let declined = (1_000..2_400).map(|number| Course::Declined.numbered(number).source());
+    let job = Job { shard_size: 200, ..Job::of(declined.chain(script::corpus(0)).collect()) };
+    let work = Work { job, ..Work::usual() };
+    let mut fleet = context.start_fleet(&work, &[]);
+    wait_until("the window is full", DEADLINE, || context.queue_status("functions", "ready") > Some(800));
+    context.proxy.cause(ConnectionFault::Cut);
+    wait_until("the coordinator has connected again", DEADLINE, || fleet.log("run").contains("broker again"));
+    fleet.kill_and_wait("run");
+    context.finish(&mut fleet, &work, "a cut and a kill while publishing", &[])
 }
 
 fn black_hole(context: &mut CaseContext) -> Result<CaseReport, String> {

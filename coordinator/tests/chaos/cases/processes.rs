@@ -33,11 +33,12 @@ const KILLS: u32 = 12;
 /// The failpoints of a coordinator until it has published its functions.
 const STARTING_POINTS: &[&str] = &[
     "usage.opened=1",
-    "publish.before=1",
-    "publish.sent=2",
     "plan.before_write=1",
     "plan.written=1",
     "cursor.opened=1",
+    "publish.before=5",
+    "publish.sent=5",
+    "publish.confirmed=5",
     "cursor.before_write=1",
     "cursor.written=1",
 ];
@@ -58,7 +59,7 @@ pub const SINK_POINTS: &[&str] = &[
 const USAGE_POINTS: &[&str] = &["usage.before_write=1", "usage.written=1"];
 const ENDING_POINTS: &[&str] = &["shards.all_written=1", "queues.before_delete=1", "queues.deleted=1"];
 
-/// These come late enough to meet messages of every step. Reports to the coordinators count as well.
+/// These come late enough to meet messages of every step.
 const WORKER_POINTS: &[&str] =
     &["ack.before=8", "ack.after=8", "publish.before=16", "publish.sent=16", "publish.confirmed=16"];
 

@@ -23,28 +23,40 @@ pub const CASES: &[Case] = &[
         name: "crashes-its-worker",
         is_quick: true,
         broker: BrokerNeeds::Any,
-        run: |context| crashing_record(context, ["exec-0", "exec-1"]),
+        run: |context| crashing_record(context, ["exec-0", "exec-1"], ONCE_MENDED),
     },
     Case {
         name: "crashes-its-writer",
         is_quick: false,
         broker: BrokerNeeds::Any,
-        run: |context| crashing_record(context, ["llm-0", "llm-1"]),
+        run: |context| crashing_record(context, ["llm-0", "llm-1"], AS_COLLECTED),
+    },
+    Case {
+        name: "crashes-its-reviewer",
+        is_quick: false,
+        broker: BrokerNeeds::Any,
+        run: |context| crashing_record(context, ["llm-0", "llm-1"], ONCE_MENDED),
     },
     Case { name: "foreign-messages", is_quick: false, broker: BrokerNeeds::Any, run: foreign_messages },
     Case { name: "huge-records", is_quick: false, broker: BrokerNeeds::Any, run: huge_records },
 ];
 
-/// A mended function crashes every worker that receives it. It must be rejected as poison with the code that was
+const AS_COLLECTED: &str = r#"deliver:"name":"mended_99"=1"#;
+const ONCE_MENDED: &str = r#"deliver:"original":{"function":{"id":"000.py:1","name":"mended_99"=1"#;
+
+/// A function crashes every worker that receives it. It must be rejected as poison with the code that was
 /// collected, and all others must be processed.
-fn crashing_record(context: &mut CaseContext, workers: [&str; 2]) -> Result<CaseReport, String> {
+fn crashing_record(
+    context: &mut CaseContext,
+    workers: [&str; 2],
+    failpoint: &'static str,
+) -> Result<CaseReport, String> {
     let crasher = Course::Mended.numbered(99);
-    let others = [Course::Kept, Course::Rewritten, Course::Questioned].map(|course| course.numbered(10).source());
-    let work = Work { job: Job::of([&[crasher.source()][..], &others].concat()), ..Work::usual() };
+    let subjects =
+        [crasher, Course::Kept.numbered(10), Course::Rewritten.numbered(11), Course::Questioned.numbered(12)];
+    let work = Work { job: Job::of(subjects.map(|subject| subject.source()).into()), ..Work::usual() };
     let mut fleet = context.start_fleet(&work, &workers);
-    workers.iter().for_each(|role| {
-        fleet.start_with_failpoint(role, r#"deliver:"original":{"function":{"id":"000.py:1","name":"mended_99"=1"#)
-    });
+    workers.iter().for_each(|role| fleet.start_with_failpoint(role, failpoint));
     let evidence = [Evidence::Restarts(3)];
     let report = context.finish_without_comparison(&mut fleet, &work, "a record that crashes its worker", &evidence)?;
     expected_output(&work, &work.job).compare_except_poisoned(&fleet.out(), "000.py:1")?;
