@@ -101,7 +101,7 @@ async fn headers_and_the_query_are_sent_but_not_shown() {
     let failure = start_writer(&format!("{url}/?key=sesame-2"), &flags).await.expect_err("it is refused");
     assert!(failure.to_string().contains(r#"["/v1/chat/completions?key=***","***"]"#), "{failure}");
     let wrong = start_writer(&url, &["--llm-header", "sesame"]).await.expect_err("it has no name");
-    assert!(!format!("{wrong} {:?} {}", settings(&flags), json!(settings(&flags))).contains("sesame"));
+    assert!(!format!("{wrong} {:?} {}", settings(&flags), settings(&flags).identity()).contains("sesame"));
 }
 
 #[tokio::test]
