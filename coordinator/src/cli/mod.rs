@@ -62,9 +62,9 @@ enum Command {
     Execute(filters::ExecuteArgs),
     /// Make samples from executed functions (JSON Lines)
     Assemble(filters::AssembleArgs),
-    /// Extract functions and send them to the workers
+    /// Extract functions and send them to the workers of the old fleet (docs/legacy.md)
     Submit(legacy::submit::SubmitArgs),
-    /// Receive the results of the workers and write samples
+    /// Receive the results of the old fleet and write samples (docs/legacy.md)
     Sink(legacy::sink::SinkArgs),
     /// Show the progress of the runs on a fleet, or of a run in parts
     Status(status::StatusArgs),

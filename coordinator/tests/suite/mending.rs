@@ -6,7 +6,10 @@ use dataset::output::{read_rejections, read_samples};
 use records::reason::Reason;
 use testing::script::{self, Course};
 
-use crate::{process::{command, counts, expect_exit}, review::{CLEAN, Scene, fenced, review}};
+use crate::{
+    process::{command, counts, expect_exit},
+    review::{CLEAN, Scene, fenced, review},
+};
 
 const BUG: &str = "numbers[0]";
 

@@ -2,7 +2,12 @@
 
 use std::time::Instant;
 
-use crate::{amqp_frames::BrokerEvent, context::{BrokerNeeds, Case, CaseContext, CaseReport, DEADLINE, Evidence, sleep_s, wait_for_outcome}, process::wait_until, work::Work};
+use crate::{
+    amqp_frames::BrokerEvent,
+    context::{BrokerNeeds, Case, CaseContext, CaseReport, DEADLINE, Evidence, sleep_s, wait_for_outcome},
+    process::wait_until,
+    work::Work,
+};
 
 pub const CASES: &[Case] = &[
     Case { name: "broker-restarted", is_quick: false, broker: BrokerNeeds::Any, run: restarted },

@@ -241,7 +241,7 @@ impl SettingsWatch {
             Ok(read) => read,
             Err(reason) => {
                 if self.queue.is_connected() && !std::mem::replace(&mut self.heard().has_failed, true) {
-                    tracing::warn!(%reason, "cannot compare the settings with those of the run; docs/upgrading.md has the permission for it");
+                    tracing::warn!(%reason, "cannot compare the settings with those of the run; docs/legacy.md has the permission for it");
                 }
                 return true;
             }

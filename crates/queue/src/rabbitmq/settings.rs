@@ -14,7 +14,7 @@ pub struct BrokerSettings {
     /// Name of the run. Its queues are called {run}.functions, {run}.inputs, … A worker without it serves every `run --fleet`
     #[arg(long, value_name = "NAME")]
     pub run: Option<String>,
-    /// Number of parts of the run. Each has its own submit, queues and sink, and together they write one dataset
+    /// Number of parts of the run. Each has its own coordinator and queues, and together they write one dataset
     #[arg(long, value_name = "N", default_value_t = 1, value_parser = clap::value_parser!(u32).range(1..=256))]
     pub parts: u32,
     /// The part that this process works on, from 0. With --parts, submit and sink need it [default: all]
