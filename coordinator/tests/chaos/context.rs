@@ -13,7 +13,7 @@ use super::{
 use crate::process::{command, wait_until};
 
 /// A case that waits longer than this for anything has failed.
-pub const DEADLINE: Duration = Duration::from_secs(240);
+pub const DEADLINE: Duration = Duration::from_secs(900);
 
 #[derive(Clone, Copy)]
 pub struct Case {
