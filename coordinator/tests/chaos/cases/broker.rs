@@ -106,7 +106,7 @@ fn queues_capped(context: &mut CaseContext) -> Result<CaseReport, String> {
     let pattern = format!("^{}\\.(functions|inputs|outcomes)$", context.name);
     context.broker.control(&["set_policy", "cap", &pattern, r#"{"max-length":3}"#, "--apply-to", "queues"]);
     let mut fleet = context.start_fleet(&work, &[]);
-    wait_until("functions are published", DEADLINE, || fleet.out().join(".state/published.json").exists());
+    wait_for_outcome(&fleet);
     let executors = ["exec-0", "exec-1"];
     executors.iter().for_each(|role| fleet.kill_and_hold(role));
     work.llm.release();
