@@ -84,10 +84,10 @@ fn narrow(context: &mut CaseContext) -> Result<CaseReport, String> {
     })
 }
 
-/// The broker believes that a consumer holds these messages, but the consumer never got them. Idle consumers must
-/// therefore be replaced, so that the broker delivers the messages again.
+/// The broker believes that a consumer holds these messages, but the consumer never got them. The coordinator publishes
+/// their functions again.
 fn deliveries_dropped(context: &mut CaseContext) -> Result<CaseReport, String> {
-    let evidence = [Evidence::BrokerSent(BrokerEvent::DeliveryDropped), Evidence::BrokerSent(BrokerEvent::Redelivered)];
+    let evidence = [Evidence::BrokerSent(BrokerEvent::DeliveryDropped)];
     context.run_with_fault("5 deliveries vanish", &evidence, |context, _, _| {
         context.proxy.broker_events().deliveries_to_drop.store(5, Ordering::SeqCst);
     })

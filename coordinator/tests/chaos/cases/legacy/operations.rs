@@ -1,7 +1,10 @@
 //! The old fleet is paused, stopped or started wrongly, or its queues are disturbed.
 
+use std::sync::atomic::Ordering;
+
 use super::with_waiting_submit;
 use crate::{
+    amqp_frames::BrokerEvent,
     cases::{
         disk::refuses_changed_input,
         pauses::freeze,
@@ -18,6 +21,7 @@ pub const CASES: &[Case] = &[
     Case { name: "legacy-second-sink", is_quick: false, broker: BrokerNeeds::Any, run: second_sink },
     Case { name: "legacy-queue-deleted", is_quick: false, broker: BrokerNeeds::Any, run: queue_deleted },
     Case { name: "legacy-foreign-messages", is_quick: false, broker: BrokerNeeds::Any, run: foreign_messages },
+    Case { name: "legacy-swallowed", is_quick: false, broker: BrokerNeeds::Any, run: deliveries_dropped },
 ];
 
 fn frozen(context: &mut CaseContext) -> Result<CaseReport, String> {
@@ -72,5 +76,13 @@ fn foreign_messages(context: &mut CaseContext) -> Result<CaseReport, String> {
         let run_id = events.split("\"run_id\":\"").nth(1).and_then(|rest| rest.split('"').next());
         let sent = send_foreign_messages(context, run_id.expect("the sink knows its run"));
         assert!(wait_for_dead_letters(context, sent).contains("belongs to run another"));
+    })
+}
+
+/// Nobody publishes these functions again. So idle consumers must be replaced, and the broker then repeats its deliveries.
+fn deliveries_dropped(context: &mut CaseContext) -> Result<CaseReport, String> {
+    let evidence = [Evidence::BrokerSent(BrokerEvent::DeliveryDropped), Evidence::BrokerSent(BrokerEvent::Redelivered)];
+    context.disturb(Work::legacy(), "5 deliveries vanish", &evidence, |context, _, _| {
+        context.proxy.broker_events().deliveries_to_drop.store(5, Ordering::SeqCst);
     })
 }
