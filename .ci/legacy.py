@@ -14,8 +14,8 @@ ALLOWED = (
     # `status`, `dead` and `purge`.
     "coordinator/src/status/",
     # The checks whether `submit` has taken a run's name.
-    "coordinator/src/run/fleet/link.rs",
-    "crates/queue/src/rabbitmq/announcements.rs",
+    "coordinator/src/run/fleet/owner.rs",
+    "crates/queue/src/rabbitmq/guest.rs",
 )
 
 

@@ -6,10 +6,10 @@ use assemble::AssembleSettings;
 use prometheus::Registry;
 use queue::{
     consume::Route,
-    standing::{Follower, Resources},
+    standing::{Follower, Job, Resources},
 };
-use records::{RecordType, fleet::Plan};
-use runtime::error::Failure;
+use records::RecordType;
+use runtime::{error::Failure, manifest::minor_version};
 use sandbox::{ExecSettings, Executor, settings::ExecOutput};
 use serde::{Deserialize, Serialize};
 use serde_json::json;
@@ -19,8 +19,11 @@ use crate::{metrics::CheckMetrics, samples::SampleSettings, task::ExecWorker};
 /// All that changes the results of worker-exec. It cannot name a sandbox, an image or an interpreter.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct ExecutionPlan {
-    /// The version of Python. `None` until a worker has offered one.
-    pub python: Option<String>,
+    /// The minor version of Python, such as `3.11`. `None` until a worker has offered one. 0.8.0 has stored the exact one.
+    python: Option<String>,
+    /// The exact version with which the run began. Each sample names its own.
+    #[serde(default)]
+    first_python: Option<String>,
     #[serde(flatten)]
     output: ExecOutput,
     samples: AssembleSettings,
@@ -33,12 +36,23 @@ impl ExecutionPlan {
     /// [`Failure::Usage`] for a wrong setting.
     pub fn draft(exec: &ExecSettings, samples: &AssembleSettings) -> Result<Self, Failure> {
         exec.check()?;
-        Ok(Self { python: None, output: exec.output.clone(), samples: samples.portable()? })
+        Ok(Self { python: None, first_python: None, output: exec.output.clone(), samples: samples.portable()? })
+    }
+
+    /// The exact version of Python with which the run began, once it is known.
+    pub fn python(&self) -> Option<&str> {
+        self.first_python.as_deref().or(self.python.as_deref())
+    }
+
+    /// Takes this exact version, unless the plan has one.
+    pub fn adopt_python(&mut self, version: Option<&str>) {
+        self.first_python = self.python().or(version).map(str::to_owned);
+        self.python = self.first_python.as_deref().map(|version| minor_version(version).to_owned());
     }
 
     /// Why a worker with these settings and this Python cannot follow the plan.
     fn objection(&self, own: &ExecOutput, python: &str) -> Option<String> {
-        if let Some(wanted) = self.python.as_ref().filter(|wanted| *wanted != python) {
+        if let Some(wanted) = self.python().map(minor_version).filter(|wanted| *wanted != minor_version(python)) {
             return Some(format!("it has Python {python}, but the run needs {wanted}"));
         }
         if self.output.timeout > own.timeout {
@@ -74,13 +88,8 @@ impl Resources for Sandboxes {
         Ok(metrics)
     }
 
-    async fn follow(
-        &self,
-        plan: Option<&Plan>,
-        _is_examiner: bool,
-        metrics: &CheckMetrics,
-    ) -> Result<Follower<ExecWorker>, Failure> {
-        let plan = match plan {
+    async fn follow(&self, job: &Job<'_>, metrics: &CheckMetrics) -> Result<Follower<ExecWorker>, Failure> {
+        let plan = match &job.run.plan {
             Some(plan) => ExecutionPlan::deserialize(&plan.execution)?,
             None => ExecutionPlan::draft(&self.settings, &AssembleSettings::default())?,
         };

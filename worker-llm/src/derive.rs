@@ -11,7 +11,7 @@ use records::{
 use crate::{
     model::ModelWriter,
     prompt::{PromptTemplate, PromptVariables},
-    questions::LIMIT_FACTOR,
+    questions::{LIMIT_FACTOR, has_code},
 };
 
 /// Kinds of computations, one in each line. Without one, a model writes the same few kinds again and again.
@@ -58,7 +58,7 @@ pub async fn derive(
     let own_seed = request_seed(run_seed, &seed.function.id);
     let fixed_bytes = Some(fixed_start(template, &seed.function, &prompt).len());
     let plain = Request { step: Some("derive"), fixed_bytes, ..client.request(&prompt, own_seed) };
-    let reply = match model.ask_at_length(&plain, None, LIMIT_FACTOR).await {
+    let reply = match model.ask_at_length(&plain, None, LIMIT_FACTOR, &has_code).await {
         Ok(reply) => reply,
         Err(CallError::Refused(detail)) => {
             return Ok(Rejection::of(&seed.function, Reason::RequestRefused, detail).into());

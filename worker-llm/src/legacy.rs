@@ -15,6 +15,7 @@ use serde_json::json;
 use crate::{
     metrics::Metrics,
     role::Role,
+    servers::SharedServers,
     settings::WriterSettings,
     task::{LlmWorker, SharedTest},
     writer::Writer,
@@ -23,12 +24,13 @@ use crate::{
 pub async fn serve(
     process: &WorkerProcess,
     run: &BrokerSettings,
-    settings: WriterSettings,
+    mut settings: WriterSettings,
     metrics: Metrics,
 ) -> Result<(), Failure> {
     let worker = SingleRunWorker::new(process);
     let budget = settings.budget(Usage::default())?;
-    let writer = worker.start(|| Writer::start_with_metrics(&settings, budget.clone(), metrics.clone())).await?;
+    let servers = SharedServers::start(&mut settings, &metrics.client)?;
+    let writer = worker.start(|| Writer::start_in_fleet(&settings, &servers, budget.clone(), metrics.clone())).await?;
     let mut identity = vec![settings.identity(), writer.identity()];
     identity.extend(settings.only_role.map(|role| json!({ "role": role.name() })));
     let results = Arc::new(OncePerRun::new(run)?);

@@ -16,6 +16,7 @@
 //!
 //! Beside that path:
 //!
+//! - `easy_task`: the function that tests a server. `servers` keeps the servers of a fleet's worker
 //! - [`estimate`]: estimates calls, tokens and cost without sending a request
 //! - [`metrics`]: Prometheus metrics of the writer and its client
 //! - [`plan`]: its part of a run's plan, which `standing` follows
@@ -24,6 +25,7 @@
 //! - [`trial`]: tries a server with one small function
 
 mod derive;
+mod easy_task;
 pub mod estimate;
 mod fill;
 mod fitness;
@@ -40,6 +42,7 @@ pub mod published;
 mod questions;
 mod role;
 pub mod roles;
+mod servers;
 pub mod settings;
 mod standing;
 pub mod structured;

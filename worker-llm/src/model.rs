@@ -2,7 +2,7 @@
 
 use std::time::Instant;
 
-use llm::{CallError, Client, Reply, Request, budget::Budget, settings::Api};
+use llm::{CallError, Check, Client, Reply, Request, budget::Budget, settings::Api};
 use python::{entries, follow_up_examples_block, literals::Literal, merged, without_reasoning};
 use queue::stage::{StageError, Verdict};
 use records::{
@@ -14,10 +14,12 @@ use tokio::sync::OnceCell;
 
 pub use crate::prompts::Prompts;
 use crate::{
+    easy_task::EASY_TASK,
     fitness::{Fitness, NoInputs, Written},
     metrics::Metrics,
     opinion::declined,
     prompt::{PromptTemplate, PromptVariables, RELEASES, easy_function},
+    servers::SharedServers,
     settings::{ReviewMode, Structured, WriterSettings},
     structured::{ExtractedInputs, InputsSchema},
 };
@@ -86,11 +88,16 @@ impl ModelWriter {
     ///
     /// # Errors
     /// [`Failure::Unavailable`] if no server can be used, [`Failure::Usage`] for a wrong setting.
-    pub async fn start(settings: &WriterSettings, metrics: &Metrics, budget: &Budget) -> Result<Self, Failure> {
+    pub(crate) async fn start(
+        settings: &WriterSettings,
+        servers: &SharedServers,
+        metrics: &Metrics,
+        budget: &Budget,
+    ) -> Result<Self, Failure> {
         let prompts = Prompts::load(settings)?;
-        let client = Client::connect(&settings.llm, &metrics.client, budget).await?;
+        let client = servers.connect(&settings.llm, &metrics.client, budget).await?;
         let easy_prompt = prompts.python.render(&easy_function(), PromptVariables::default()).unwrap_or_default();
-        let client = client.with_rising_limit(&easy_prompt);
+        let client = client.with_rising_limit(&easy_prompt).with_easy_task(EASY_TASK);
         let (settings, metrics) = (settings.clone(), metrics.clone());
         Ok(Self { settings, client, prompts, metrics, accepts_schemas: OnceCell::new(), fitness: Fitness::default() })
     }
@@ -307,12 +314,14 @@ impl ModelWriter {
         plain: &Request,
         schema: Option<&Value>,
         factor: u64,
+        is_usable: &(dyn Fn(&str) -> bool + Sync),
     ) -> Result<Reply, CallError> {
+        let check = |reply: &Reply| is_usable(&without_reasoning(&reply.text));
         let (mut request, deadline) = (plain.clone(), self.client.deadline());
         request.change_limit(|limit| limit.saturating_mul(factor));
-        match self.ask_under_schema(&request, schema, deadline).await {
+        match self.ask_under_schema(&request, schema, Some(&check), deadline).await {
             // The higher limit may be more than the model's context holds.
-            Err(CallError::Refused(_)) => self.client.reply_to(plain, deadline).await,
+            Err(CallError::Refused(_)) => self.client.reply_to(plain, Some(&check), deadline).await,
             reply => reply,
         }
     }
@@ -322,6 +331,7 @@ impl ModelWriter {
         &self,
         request: &Request,
         schema: Option<&Value>,
+        check: Check<'_>,
         deadline: Instant,
     ) -> Result<Reply, CallError> {
         let is_allowed =
@@ -329,14 +339,14 @@ impl ModelWriter {
         if let Some(schema) = schema.filter(|_| is_allowed) {
             let mut request = request.clone();
             request.set_schema(schema);
-            match self.client.reply_to(&request, deadline).await {
+            match self.client.reply_to(&request, check, deadline).await {
                 Err(CallError::Refused(reason) | CallError::Service(StageError::Failed(reason))) => {
                     self.find_out_about_schemas(&reason, deadline).await.map_err(CallError::Service)?;
                 }
                 reply => return reply,
             }
         }
-        self.client.reply_to(request, deadline).await
+        self.client.reply_to(request, check, deadline).await
     }
 
     /// After a question with a schema was refused: finds out once whether the server accepts any.
@@ -382,6 +392,10 @@ impl ModelWriter {
         let quality = |answers: &[Answer]| {
             answers.iter().map(|answer| (answer.inputs.is_ok(), answer.inputs.as_ref().err().copied())).max()
         };
+        let answer_of = |reply| Answer { inputs: extract_inputs(&reply, schema, begins_block), reply, template };
+        let is_usable = |reply: &Reply| {
+            reply.clone().split().map(answer_of).any(|answer| answer.inputs.is_ok() || answer.declined().is_some())
+        };
         let mut best = Vec::new();
         for attempt in 0..question.max_attempts {
             let mut answers = Vec::new();
@@ -414,9 +428,8 @@ impl ModelWriter {
                         break;
                     }
                 }
-                for reply in self.client.ask(&request, question.deadline).await?.split().take(missing) {
-                    answers.push(Answer { inputs: extract_inputs(&reply, schema, begins_block), reply, template });
-                }
+                let reply = self.client.ask(&request, Some(&is_usable), question.deadline).await?;
+                answers.extend(reply.split().take(missing).map(answer_of));
             }
             let has_declined = question.variables.may_decline && answers.iter().any(|it| it.declined().is_some());
             if has_declined || answers.iter().flat_map(|it| &it.inputs).any(|it| it.method != WriteMethod::Salvaged) {

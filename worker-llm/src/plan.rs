@@ -1,6 +1,6 @@
 //! The part of a run's plan for worker-llm.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use llm::{
     budget::Usage,
@@ -26,6 +26,9 @@ pub struct WritingPlan {
     models: BTreeMap<Role, ModelPlan>,
     /// The result of the test of `--review auto`.
     pub grade: Option<Grade>,
+    /// The models that have solved the easy task on some server. Another server of theirs is broken if it does not.
+    #[serde(default)]
+    pub proven_models: BTreeSet<String>,
 }
 
 /// All that changes a model's answers.
@@ -45,6 +48,9 @@ pub struct Offer {
     pub models: BTreeMap<Role, String>,
     /// The result of the review test, if it was asked to take that.
     pub grade: Option<Grade>,
+    /// Those of its models that have solved the easy task.
+    #[serde(default)]
+    pub proven_models: BTreeSet<String>,
 }
 
 /// The field `usage` in the report of a worker-llm.
@@ -84,7 +90,7 @@ impl WritingPlan {
             models.extend(settings.own_models.iter().map(|(role, llm)| (*role, ModelPlan::of(llm))));
             output.templates = Prompts::load(settings)?.own_texts;
         }
-        Ok(Self { output, models, grade: None })
+        Ok(Self { output, models, grade: None, proven_models: BTreeSet::new() })
     }
 
     /// The name of a role's model, once it is known.
@@ -102,6 +108,11 @@ impl WritingPlan {
     /// Whether all models have their names.
     pub fn has_models(&self) -> bool {
         self.models.values().all(|model| model.name.is_some())
+    }
+
+    /// Whether all models are known to solve the easy task.
+    pub fn has_proven_models(&self) -> bool {
+        self.models.values().all(|model| model.name.as_ref().is_some_and(|name| self.proven_models.contains(name)))
     }
 
     /// Whether the review test has yet to be taken.

@@ -9,11 +9,11 @@ use llm::{
 use prometheus::Registry;
 use queue::{
     consume::Route,
-    standing::{Follower, Resources},
+    standing::{Follower, Job, Resources},
 };
 use records::{
     RecordType,
-    fleet::{Plan, Report, WorkerState},
+    fleet::{Report, WorkerState},
 };
 use runtime::{error::Failure, settings::flags_of};
 use serde::Deserialize as _;
@@ -24,6 +24,7 @@ use crate::{
     model::ModelWriter,
     plan::{Offer, WorkerUsage, WritingPlan},
     role::Role,
+    servers::SharedServers,
     settings::{WriterOutput, WriterSettings},
     task::LlmWorker,
     writer::Writer,
@@ -38,6 +39,7 @@ pub(crate) fn planned_flags() -> Vec<String> {
 /// The resources of a standing worker-llm.
 pub(crate) struct Servers {
     settings: WriterSettings,
+    servers: SharedServers,
     /// Only its metrics of the servers are used.
     metrics: llm::Metrics,
 }
@@ -45,13 +47,12 @@ pub(crate) struct Servers {
 impl Servers {
     pub fn new(mut settings: WriterSettings, metrics: llm::Metrics) -> Result<Self, Failure> {
         settings.check()?;
-        let models = settings.own_models.iter_mut().map(|(_, llm)| llm).chain([&mut settings.llm]);
-        for (group, llm) in models.enumerate() {
+        for llm in settings.own_models.iter_mut().map(|(_, llm)| llm).chain([&mut settings.llm]) {
             llm.price()?;
-            llm.server_group = Some(group);
             llm.limits = SpendingLimits::default();
         }
-        Ok(Self { settings, metrics })
+        let servers = SharedServers::start(&mut settings, &metrics)?;
+        Ok(Self { settings, servers, metrics })
     }
 
     fn roles(&self) -> impl Iterator<Item = Role> {
@@ -77,13 +78,12 @@ impl Resources for Servers {
         Ok(metrics)
     }
 
-    async fn follow(
-        &self,
-        plan: Option<&Plan>,
-        is_examiner: bool,
-        metrics: &Metrics,
-    ) -> Result<Follower<LlmWorker>, Failure> {
-        let plan = plan.ok_or_else(|| Failure::Usage("the run has no plan".into()))?;
+    fn is_ready(&self) -> bool {
+        !self.servers.are_down()
+    }
+
+    async fn follow(&self, job: &Job<'_>, metrics: &Metrics) -> Result<Follower<LlmWorker>, Failure> {
+        let plan = job.run.plan.as_ref().ok_or_else(|| Failure::Usage("the run has no plan".into()))?;
         let plan = WritingPlan::deserialize(&plan.writing)?;
         let settings = plan.on(&self.settings);
         for role in self.roles() {
@@ -93,8 +93,9 @@ impl Resources for Servers {
                 return Err(other_model(own, wanted, role));
             }
         }
-        let budget = settings.budget(Usage::default())?;
-        let writer = Writer::start_with_metrics(&settings, budget, metrics.clone()).await?;
+        let budget = settings.budget(Usage::default())?.with_permit(job.permit.clone());
+        let servers = self.servers.for_run(&job.run.account);
+        let writer = Writer::start_in_fleet(&settings, &servers, budget, metrics.clone()).await?;
         let mut offer = Offer::default();
         for role in self.roles() {
             let name = writer.model(role).map_or("builtin", ModelWriter::model);
@@ -107,7 +108,14 @@ impl Resources for Servers {
             }
             offer.models.insert(role, name.to_owned());
         }
-        if is_examiner {
+        for client in writer.clients() {
+            if plan.proven_models.contains(&client.model) {
+                client.trust_model();
+            } else if !job.run.is_fixed && client.solves_easy_task().await {
+                offer.proven_models.insert(client.model.clone());
+            }
+        }
+        if job.is_examiner {
             match writer.take_test().await {
                 Ok(grade) => offer.grade = Some(grade),
                 Err(_) if writer.budget().why().is_some() => {} // the report halts the run

@@ -14,7 +14,7 @@ use crate::{
     model::{ModelWriter, Prompts},
     opinion,
     prompt::PromptVariables,
-    questions::Conversation,
+    questions::{Conversation, has_code},
 };
 
 /// Follows the prompt of a blind attempt.
@@ -71,7 +71,7 @@ pub async fn answer(
             let read = |text: &str| opinion::read(&format!("{text}\n\ndrop: none"), &Listing::default());
             conversation.decide(&prompt, &["verdict", "reason"], read).await?.unzip()
         }
-        _ => (None, conversation.ask(&prompt, None).await?),
+        _ => (None, conversation.ask(&prompt, None, &has_code).await?),
     };
     let Generation { prompt_tokens, completion_tokens, .. } = request.generation;
     if matches!(request.question, SwitchQuestion::Write | SwitchQuestion::Repair { .. }) {

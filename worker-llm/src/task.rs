@@ -292,12 +292,6 @@ impl Stage for LlmWorker {
         self.writer.clients().any(Client::is_down)
     }
 
-    async fn wait_until_up(&self) {
-        for model in &self.writer.models {
-            model.client().wait_until_up().await;
-        }
-    }
-
     fn outage(&self) -> Option<String> {
         self.writer.outage().or_else(|| self.refusal.get().cloned())
     }

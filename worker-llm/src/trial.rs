@@ -15,6 +15,7 @@ use crate::{
     model::ModelWriter,
     prompt::easy_function,
     questions::exam,
+    servers::SharedServers,
     settings::{Structured, WriterKind, WriterOutput, WriterSettings},
 };
 
@@ -56,7 +57,7 @@ pub async fn try_server(settings: &WriterSettings, llm: &LlmSettings, url: &str)
     };
     settings.check()?;
     let budget = settings.budget(Usage::default())?;
-    let writer = ModelWriter::start(&settings, &Metrics::unregistered()?, &budget).await?;
+    let writer = ModelWriter::start(&settings, &SharedServers::default(), &Metrics::unregistered()?, &budget).await?;
     let (is_fine, inputs) = match while_answered(&budget, || writer.write(easy_function(), 1, false)).await {
         Ok(Verdict::Pass(inputs)) => match inputs.generation.method.write {
             WriteMethod::Structured => (true, "written under a JSON schema".to_owned()),

@@ -17,6 +17,7 @@ use crate::{
     model::ModelWriter,
     questions::exam::{self, Grade},
     roles::Role,
+    servers::SharedServers,
     settings::{ReviewMode, WriterKind, WriterSettings},
 };
 
@@ -64,15 +65,13 @@ impl Writer {
     /// # Errors
     /// [`Failure::Unavailable`] if no server can be used, [`Failure::Usage`] for a wrong setting.
     pub async fn start(settings: &WriterSettings, budget: Budget) -> Result<Arc<Self>, Failure> {
-        Self::start_with_metrics(settings, budget, Metrics::unregistered()?).await
+        Self::start_in_fleet(settings, &SharedServers::default(), budget, Metrics::unregistered()?).await
     }
 
-    /// Like [`Self::start`], with metrics that the caller has registered already.
-    ///
-    /// # Errors
-    /// See [`Self::start`].
-    pub async fn start_with_metrics(
+    /// Like [`Self::start`], with servers and metrics that outlive the writer.
+    pub(crate) async fn start_in_fleet(
         settings: &WriterSettings,
+        servers: &SharedServers,
         budget: Budget,
         metrics: Metrics,
     ) -> Result<Arc<Self>, Failure> {
@@ -80,7 +79,7 @@ impl Writer {
         let mut models = Vec::new();
         for llm in settings.models().into_iter().filter(|_| settings.output.writer != WriterKind::Builtin) {
             let own = WriterSettings { llm: llm.clone(), ..settings.clone() };
-            let model = ModelWriter::start(&own, &metrics, &budget).await;
+            let model = ModelWriter::start(&own, servers, &metrics, &budget).await;
             models.push(model.map_err(|failure| of_role(llm.role_name(), failure))?);
         }
         Ok(Arc::new(Self {

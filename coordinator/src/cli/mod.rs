@@ -113,7 +113,7 @@ pub fn main() -> Result<(), Failure> {
     }
     // The name of the run or its part is a label of all metrics in a fleet.
     let part = match &cli.command {
-        Command::Run(args) => args.broker()?.map(|broker| broker.part_name()).transpose()?,
+        Command::Run(args) => args.chosen_part_name()?,
         _ => saved_settings::part_of(name, matches).map(|(name, _)| name),
     };
     let run = part.as_ref().or(matches.try_get_one::<String>("run").ok().flatten());

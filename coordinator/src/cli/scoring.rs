@@ -56,7 +56,7 @@ pub(super) async fn start_runner(
     context: &Context,
 ) -> Result<ProgramRunner, Failure> {
     match &broker.run {
-        Some(_) => unless_stopped(&context.stop, ProgramRunner::connect(broker, &context.telemetry)).await,
+        Some(_) => ProgramRunner::connect(broker, &context.telemetry, &context.stop).await,
         None => ProgramRunner::start_local(exec, &context.telemetry).await,
     }
 }

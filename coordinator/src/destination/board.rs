@@ -59,6 +59,9 @@ pub struct PartStatus {
     pub usage: Option<UsageStatus>,
     /// Why it has stopped.
     pub problem: Option<String>,
+    /// Says why if `--review auto` has switched reviews off.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub reviews_off: Option<String>,
     told_unix_s: f64,
     /// The URL of `--shared-index`, until the part is finished.
     shared_index: Option<String>,
@@ -144,6 +147,7 @@ impl Writer {
             let progress = progress.borrow();
             (status.outcomes, status.items) = (progress.outcomes, progress.items);
             status.usage = progress.usage.or(status.usage);
+            status.reviews_off.clone_from(&progress.reviews_off);
         }
         status.told_unix_s = unix_time().round();
         let (name, text) = (status_name(self.part.number), serde_json::json!(status).to_string());
@@ -180,9 +184,18 @@ impl Board {
         let own = all.remove(&self.writer.part.number);
         let (outcomes, items) = own.as_ref().map_or((0, None), |own| (own.outcomes, own.items));
         let (identity, shared_index) = (identity.clone(), self.shared_index.clone());
-        let usage = own.and_then(|own| own.usage);
-        let status =
-            PartStatus { stage, outcomes, items, usage, problem: None, told_unix_s: 0.0, shared_index, identity };
+        let (usage, reviews_off) = own.map_or((None, None), |own| (own.usage, own.reviews_off));
+        let status = PartStatus {
+            stage,
+            outcomes,
+            items,
+            usage,
+            problem: None,
+            reviews_off,
+            told_unix_s: 0.0,
+            shared_index,
+            identity,
+        };
         all.values().try_for_each(|other| self.ensure_agrees(other, &status))?;
         let first = self.first_to_join(&status, all.is_empty()).await;
         self.ensure_agrees(&first.map_err(|error| unavailable(&self.writer.remote, error))?, &status)?;
@@ -239,8 +252,17 @@ impl Board {
     pub async fn tell_finished(&self, RunManifest { identity, counts, usage, .. }: RunManifest) {
         let (stage, outcomes, items) = (Stage::Finished, counts.items, Some(counts.items));
         let usage = UsageStatus::of_finished(&usage);
-        let status =
-            PartStatus { stage, outcomes, items, usage, problem: None, told_unix_s: 0.0, shared_index: None, identity };
+        let status = PartStatus {
+            stage,
+            outcomes,
+            items,
+            usage,
+            problem: None,
+            reviews_off: None,
+            told_unix_s: 0.0,
+            shared_index: None,
+            identity,
+        };
         *self.writer.status.lock().await = Some(status);
         self.tell(stage).await;
     }

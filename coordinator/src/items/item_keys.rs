@@ -43,8 +43,12 @@ pub fn key(id: &str, code: &str, is_function: bool) -> ItemKey {
 
 /// The digest of a sequence of items after one more item. The empty sequence has the digest 0.
 pub fn extend_digest(digest: u64, item: &Item) -> u64 {
-    let ItemKey { id, code, is_function } = of_item(item);
-    hash([digest, id, code, is_function.into()].map(u64::to_le_bytes).as_flattened())
+    hash_with(digest, of_item(item))
+}
+
+/// A hash of a number and a key.
+pub fn hash_with(number: u64, ItemKey { id, code, is_function }: ItemKey) -> u64 {
+    hash([number, id, code, is_function.into()].map(u64::to_le_bytes).as_flattened())
 }
 
 fn hash(bytes: &[u8]) -> u64 {

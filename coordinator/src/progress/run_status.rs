@@ -44,9 +44,52 @@ pub struct RunStatus {
     /// Only `run` knows it. A sink does not.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub usage: Option<UsageStatus>,
-    /// Identifies the `--out` of a `run --fleet`.
+    /// Identifies the path of the `--out` of a `run --fleet`. 0.8.0 knows a run by that.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub output: Option<String>,
+    /// Only `run --fleet` has it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub fleet: Option<FleetRun>,
+    /// Says why if `--review auto` has switched reviews off.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub reviews_off: Option<String>,
+}
+
+/// What the owner of a `run --fleet` says about it. That stays on the broker as long as the queues do.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct FleetRun {
+    pub id: String,
+    /// Identifies its `--out` and the machine.
+    pub place: String,
+    /// Identifies the process.
+    pub owner: String,
+    pub state: RunPhase,
+    pub host: String,
+    /// The command that continues it, without secrets.
+    pub command: String,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum RunPhase {
+    Running,
+    Stopped,
+    OutOfBudget,
+    Finished,
+    /// Its coordinator has gone without a word. Only a reader can say this.
+    Silent,
+}
+
+impl fmt::Display for RunPhase {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(match self {
+            Self::Running => "running",
+            Self::Stopped => "stopped",
+            Self::OutOfBudget => "out of budget",
+            Self::Finished => "finished",
+            Self::Silent => "silent: its coordinator was killed, or cannot reach the broker",
+        })
+    }
 }
 
 /// What a run or its part has used, with all its workers and earlier processes.
@@ -94,7 +137,8 @@ impl RunStatus {
     pub fn after(self, previous: &Self) -> Self {
         let submitted_at = self.items.map(|_| previous.submitted_at.unwrap_or((unix_time(), self.outcomes)));
         let lost_run = previous.lost_run.clone().filter(|_| self.run_id.is_none());
-        Self { submitted_at, lost_run, usage: previous.usage, output: previous.output.clone(), ..self }
+        let Self { usage, output, fleet, reviews_off, .. } = previous.clone();
+        Self { submitted_at, lost_run, usage, output, fleet, reviews_off, ..self }
     }
 
     /// Whether all samples are written.

@@ -3,7 +3,7 @@
 use std::{
     collections::{BTreeMap, BTreeSet},
     sync::{Mutex, MutexGuard, PoisonError},
-    time::Duration,
+    time::{Duration, Instant},
 };
 
 use collect::Item;
@@ -16,9 +16,21 @@ const ASSUMED_PROMPT_TOKENS: u64 = 8_500;
 const ASSUMED_COMPLETION_TOKENS: u64 = 1_500;
 /// The estimate is multiplied by `1 + DOUBT / (4 + finished functions)`, because the first ones may be cheap by chance.
 const DOUBT: f64 = 24.0;
-/// At this share of the limit, the estimate was wrong, and the run stops without finishing its functions.
+/// At this share of the limit, the estimate was wrong, and no further request begins.
 const MAX_SHARE: f64 = 1.1;
+/// The run then stops once nothing has happened for so long. Functions that need no further request finish meanwhile.
+const SETTLING_TIME: Duration = Duration::from_secs(5);
 const CHECK_INTERVAL: Duration = Duration::from_millis(50);
+
+/// How many further tokens may be used before no request begins any more. `None` without a limit.
+pub fn headroom(budget: &Budget, total: &Usage) -> Option<u64> {
+    let used = budget.share_of(total)?;
+    // The next tokens may be of the dearest kind.
+    let answers = Usage { completion_tokens: ASSUMED_COMPLETION_TOKENS, ..Usage::default() };
+    let share_of_answer_token = budget.share_of(&answers)? / ASSUMED_COMPLETION_TOKENS as f64;
+    let share_of_token = share_of_answer_token.max(used / total.tokens().max(1) as f64);
+    Some(((MAX_SHARE - used) / share_of_token).ceil() as u64)
+}
 
 pub struct Admission {
     budget: Budget,
@@ -68,6 +80,12 @@ impl Admission {
 
     pub fn is_under_way(&self, item: u64) -> bool {
         self.state().under_way.contains_key(&item)
+    }
+
+    /// The number of the first item that may still lack its outcome.
+    pub fn first_unfinished(&self) -> u64 {
+        let state = self.state();
+        state.under_way.keys().next().copied().unwrap_or(state.next)
     }
 
     pub fn is_idle(&self) -> bool {
@@ -150,12 +168,20 @@ impl Admission {
         }
     }
 
-    /// Waits until the functions under way have gone far beyond the limit. A last single one is always finished.
+    /// Waits until the functions under way have gone so far beyond the limit that they cannot be finished.
     pub async fn overrun(&self) -> Failure {
+        let mut last_progress = (0, 0);
+        let mut changed_at = Instant::now();
         loop {
             tokio::time::sleep(CHECK_INTERVAL).await;
-            if self.budget.share_of(&self.budget.total()) >= Some(MAX_SHARE)
-                && self.state().under_way.len() > 1
+            let total = self.budget.total();
+            let progress = (total.tokens(), self.state().under_way.len());
+            if std::mem::replace(&mut last_progress, progress) != progress {
+                changed_at = Instant::now();
+            }
+            if headroom(&self.budget, &total) == Some(0)
+                && changed_at.elapsed() >= SETTLING_TIME
+                && !self.is_idle()
                 && let Some(failure) = self.budget.failure()
             {
                 return failure;

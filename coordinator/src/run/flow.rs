@@ -4,7 +4,7 @@
 use std::sync::Arc;
 
 use queue::{Consumer as _, Queue, QueueName};
-use records::message::RunOpen;
+use records::message::{ItemKey, RunOpen};
 use runtime::{
     error::Failure,
     shutdown::{CancellationToken, unless_stopped},
@@ -13,7 +13,7 @@ use runtime::{
 use super::admission::Admission;
 use crate::{
     items::{
-        feed,
+        feed, item_keys,
         resume::{Corpus, Remaining},
     },
     sink::{BATCH_SIZE, drain, monitor::RunMonitor, shards::Shards},
@@ -30,13 +30,15 @@ pub async fn remaining(
     unless_stopped(stop, async { resumed.await? }).await
 }
 
+pub type OnPublished<'a> = &'a dyn Fn(&[(u64, ItemKey)]);
+
 pub struct ItemFlow<'a, Q> {
     pub queue: &'a Q,
     pub run: &'a RunOpen,
     pub admission: &'a Arc<Admission>,
     pub monitor: &'a RunMonitor,
-    /// Gets the number after the last published item.
-    pub on_published: &'a dyn Fn(u64),
+    /// Gets the numbers and keys of the items that were just published.
+    pub on_published: Option<OnPublished<'a>>,
     /// Ends the queue of outcomes. It is cancelled when the flow ends.
     pub stop: &'a CancellationToken,
 }
@@ -94,8 +96,10 @@ impl<Q: Queue> ItemFlow<'_, Q> {
                 let count = self.admission.admit(&waiting).await?;
                 let next = waiting[count - 1].index + 1;
                 self.monitor.metrics.count_submitted(&waiting[..count]);
+                let keyed = waiting[..count].iter().filter(|_| self.on_published.is_some());
+                let keys: Vec<_> = keyed.map(|item| (item.index, item_keys::of_item(item))).collect();
                 feed::publish_chunk(queue, run, waiting.drain(..count).collect(), stop).await?;
-                (self.on_published)(next);
+                self.on_published.iter().for_each(|on_published| on_published(&keys));
                 feed::close_shards(queue, run, end..next, stop).await?;
                 end = end.max(next);
             }

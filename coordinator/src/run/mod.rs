@@ -16,7 +16,6 @@ use assemble::{AssembleSettings, Assembler};
 use clap::Args;
 use collect::{CollectSettings, content_identity};
 use llm::batch_mode::BatchArgs;
-use queue::rabbitmq::BrokerSettings;
 use runtime::{
     error::Failure,
     manifest::Identity,
@@ -33,7 +32,7 @@ use worker_llm::{
 };
 
 use self::{
-    fleet::{Coordinator, args::FleetArgs, ledger::Ledger},
+    fleet::{Coordinator, args::FleetArgs, ledger::Ledger, name::RunName},
     models::Models,
     part_job::{PartArgs, PartJob, work_name},
     pipeline::Pipeline,
@@ -99,10 +98,9 @@ pub(crate) struct RunArgs {
 }
 
 impl RunArgs {
-    /// The broker and the names of the queues. `None` without `--fleet`.
-    pub(crate) fn broker(&self) -> Result<Option<BrokerSettings>, Failure> {
-        let part = self.parts.part()?;
-        self.fleet.broker(&self.out, &self.folder(part), part)
+    /// The name of the run or its part on a fleet, if `--run` gives it.
+    pub(crate) fn chosen_part_name(&self) -> Result<Option<String>, Failure> {
+        self.fleet.chosen_part_name(self.parts.part()?)
     }
 
     /// The folder with the state of the run.
@@ -136,8 +134,8 @@ impl RunArgs {
             return print(&text);
         }
         let folder = self.folder(part);
-        if let Some(broker) = self.broker()? {
-            let waiting = restart::wait_until_free(&folder, broker.startup_wait);
+        if self.fleet.fleet {
+            let waiting = restart::wait_until_free(&folder, self.fleet.startup_wait);
             context.stop.run_until_cancelled(waiting).await.ok_or(Failure::Interrupted)?;
         }
         let job = PartJob::begin(&self.parts, &self.out, &folder).await?;
@@ -145,7 +143,7 @@ impl RunArgs {
         let result = self.run_all(&places, &job, context).await;
         job.end(result, &places.destination).await?;
         drop((job, places));
-        if self.broker()?.is_some() {
+        if self.fleet.fleet {
             self.stay.wait(context).await;
         }
         Ok(())
@@ -158,6 +156,10 @@ impl RunArgs {
         let resumed = places.resume(Command::Run, &setup.comparable);
         let Some(folder) = resumed.map_err(|refusal| self.with_changed_files(refusal, &setup, places))? else {
             let metrics = RunMonitor::new(&context.telemetry, Vec::new())?.metrics;
+            if self.fleet.fleet {
+                let name = RunName::of_finished(&self.out, &places.destination).await?;
+                context.telemetry.name_run(&self.fleet.broker(&name, places.destination.part).part_name()?);
+            }
             metrics.show_finished(read_manifest(&places.destination.folder)?);
             return Ok(());
         };
@@ -165,12 +167,13 @@ impl RunArgs {
         let mut shards = Shards::open(folder, self.assemble.clone(), self.stages)?;
         changed_input::remember(&places.destination.folder, &setup.listing)?;
         usage::note_limits(&places.destination.folder, &self.writer.llm)?;
-        if let Some(broker) = &self.broker()? {
+        if self.fleet.fleet {
             let writer = &self.writer;
             let draft = fleet::draft(writer, ExecutionPlan::draft(&self.exec, &self.assemble)?)?;
+            let name = RunName::open(self.fleet.name.as_deref(), &self.out, &places.destination).await?;
             let coordinator = Coordinator {
-                broker,
-                out: &self.out,
+                broker: &self.fleet.broker(&name.name, places.destination.part),
+                name: &name,
                 writer,
                 setup: &setup,
                 places,

@@ -1,22 +1,23 @@
 //! Connects the stages of a run with queues in memory, and passes its items through them.
 
-use std::sync::Arc;
+use std::{convert::Infallible, sync::Arc, time::Duration};
 
 use assemble::AssembleSettings;
+use llm::budget::Budget;
 use queue::{
     QueueName,
-    consume::{Route, StageMetrics, consume},
+    consume::{Ending, Route, Shares, StageMetrics, consume, consume_share},
     memory::MemoryQueue,
 };
 use records::message::RunOpen;
-use runtime::{error::Failure, manifest::Identity, shutdown::CancellationToken};
+use runtime::{error::Failure, manifest::Identity, permit::Grant, shutdown::CancellationToken};
 use sandbox::{Executor, settings::ExecSettings};
 use serde_json::json;
 use tokio::sync::watch;
 use worker_exec::{metrics::CheckMetrics, samples::SampleSettings, task::ExecWorker};
 
 use super::{
-    admission::Admission,
+    admission::{self, Admission},
     flow::{self, ItemFlow},
     models::Models,
 };
@@ -27,6 +28,8 @@ use crate::{
     progress::{run_status::RunStatus, usage},
     sink::{BATCH_SIZE, monitor::RunMonitor, shards::Shards},
 };
+
+const PERMIT_INTERVAL: Duration = Duration::from_millis(50);
 
 pub struct Pipeline<'a> {
     models: &'a Models,
@@ -62,6 +65,7 @@ impl<'a> Pipeline<'a> {
 
     /// How far the run is, now and later.
     pub fn progress(&self, shards: &Shards) -> watch::Receiver<RunStatus> {
+        self.monitor.status.send_modify(|status| status.reviews_off = self.models.worker.failed_test());
         self.monitor.update(shards);
         self.monitor.status.subscribe()
     }
@@ -83,12 +87,14 @@ impl<'a> Pipeline<'a> {
         let rounds = models.rounds();
         let out = &destination.folder;
         let admission = &Arc::new(Admission::new(models.admitted.clone(), 0));
-        let flow = ItemFlow { queue: &queue, run, admission, monitor, on_published: &drop, stop: &stop_or_limit };
+        let flow = ItemFlow { queue: &queue, run, admission, monitor, on_published: None, stop: &stop_or_limit };
         let work = async {
             let (remaining, shards) = flow::remaining(corpus, shards, &stop_or_limit).await?;
             flow.process(remaining, shards, rounds.play(&queue, run)).await
         };
         let result = tokio::select! {
+            biased;
+            never = keep_permitting(&models.admitted, &stop_or_limit) => match never {},
             result = work => result,
             Err(error) = rounds.keep_deferred(&queue) => Err(error.context("saving a record for the next batch").into()),
             failure = destination.keep_uploading() => Err(failure),
@@ -102,6 +108,8 @@ impl<'a> Pipeline<'a> {
             Err(Failure::Interrupted) if *has_budget && !context.stop.is_cancelled() => {
                 Err(budget.failure().unwrap_or(Failure::Interrupted))
             }
+            // The requests that were under way have cost something too.
+            Err(Failure::Limit(reason)) => Err(budget.failure().unwrap_or(Failure::Limit(reason))),
             result => result,
         }
     }
@@ -118,7 +126,9 @@ impl<'a> Pipeline<'a> {
             _ => (4 * writing).max(feed::CHUNK_SIZE),
         });
         // Only the first stage is stopped by `stop`. The others first empty their queues, so that no answer is lost.
-        let writer = consume(writer, queue.clone(), Route::WRITE_INPUTS, writing, metrics.clone(), stop.clone());
+        let ending = Ending { finish: stop.clone(), hurry: self.context.stop.clone() };
+        let share = Shares::default().add("");
+        let writer = consume_share(writer, queue.clone(), Route::WRITE_INPUTS, writing, metrics.clone(), share, ending);
         let executor =
             consume(exec_worker, queue.clone(), Route::EXECUTE, executing, metrics, CancellationToken::new());
         let (writer, executor) = (tokio::spawn(writer), tokio::spawn(executor));
@@ -132,4 +142,16 @@ impl<'a> Pipeline<'a> {
         });
         queue
     }
+}
+
+/// Lets no request begin after a stop, or far beyond the limit.
+async fn keep_permitting(budget: &Budget, stop: &CancellationToken) -> Infallible {
+    while !stop.is_cancelled() {
+        let total = budget.total();
+        let max_tokens = admission::headroom(budget, &total).map(|headroom| total.tokens().saturating_add(headroom));
+        budget.permit().renew(Grant { until: None, max_tokens });
+        stop.run_until_cancelled(tokio::time::sleep(PERMIT_INTERVAL)).await;
+    }
+    budget.permit().revoke();
+    std::future::pending().await
 }

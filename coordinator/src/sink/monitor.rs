@@ -19,7 +19,7 @@ use crate::progress::{
     usage,
 };
 
-const PUBLISH_INTERVAL: Duration = Duration::from_secs(2);
+pub const PUBLISH_INTERVAL: Duration = Duration::from_secs(2);
 const REDRAW_INTERVAL: Duration = Duration::from_secs(1);
 
 /// The current status and the metrics of a run. The sink updates them. All clones share their values.

@@ -8,11 +8,11 @@ use std::{
 use queue::{
     QueueError, QueueName,
     legacy::claim,
-    rabbitmq::{Depth, RabbitQueue, processes::ProcessStatus},
+    rabbitmq::{Depth, RabbitQueue, guest, processes::ProcessStatus},
 };
 use serde::Serialize;
 
-use crate::progress::run_status::RunStatus;
+use crate::progress::run_status::{RunPhase, RunStatus};
 
 /// `status` reads at most this many dead letters.
 const MAX_DEAD_LETTERS: usize = 1000;
@@ -20,6 +20,9 @@ const MAX_DEAD_LETTERS: usize = 1000;
 /// The status of a whole fleet.
 #[derive(Debug, Serialize)]
 pub struct FleetStatus {
+    state: RunPhase,
+    /// The command that deletes the queues.
+    purge_command: String,
     queues: Vec<QueueStatus>,
     /// What the sink has published last, if anything.
     pub sink: Option<RunStatus>,
@@ -61,9 +64,23 @@ impl FleetStatus {
             let of_run = letters.filter(|letter| letter.run_id.as_ref() == Some(&run_id.0));
             shards_waiting_on_dead.extend(of_run.filter_map(|letter| letter.shard));
         }
-        let (has_submit, has_sink) = (queue.is_locked("submit").await?, queue.is_locked("sink").await?);
-        let mut status = Self { queues, sink, told_unix_s, shards_waiting_on_dead, processes, problems: Vec::new() };
-        status.problems = status.find_problems(has_submit, has_sink);
+        let has_submit = queue.is_locked("submit").await?;
+        let has_sink = queue.has_owner().await? || queue.is_locked("sink").await?;
+        let has_guest = processes.iter().any(|process| process.program == guest::PROGRAM);
+        let state = match sink.as_ref().map(|sink| (sink.is_finished(), sink.fleet.as_ref().map(|run| run.state))) {
+            _ if has_sink || has_submit || has_guest && sink.is_none() => RunPhase::Running,
+            Some((_, Some(RunPhase::Running))) => RunPhase::Silent,
+            Some((_, Some(state))) => state,
+            Some((true, None)) => RunPhase::Finished,
+            _ => RunPhase::Stopped,
+        };
+        let purge_command = queue.listed().purge_command();
+        let problems = Vec::new();
+        let mut status =
+            Self { state, purge_command, queues, sink, told_unix_s, shards_waiting_on_dead, processes, problems };
+        // `eval`, `solve` and `serve` need no `submit` and no sink.
+        let is_of_guest = has_guest && status.sink.is_none();
+        status.problems = status.find_problems(has_submit || is_of_guest, has_sink || is_of_guest);
         if earlier_run.is_some() && !has_sink {
             let problem =
                 "the last sink has finished an earlier run of this name; the new one needs a sink with another --out";
@@ -105,8 +122,7 @@ impl FleetStatus {
         // Only `run --fleet` knows the usage. It names missing workers itself.
         if self.sink.as_ref().is_some_and(|sink| sink.usage.is_some()) {
             if !has_sink {
-                problems
-                    .push("the run is stopped: repeat its command, or delete its queues with `case2code purge`".into());
+                problems.push("the run is stopped: continue it, or remove its queues".into());
             }
             return problems;
         }
@@ -140,6 +156,51 @@ impl FleetStatus {
     }
 }
 
+impl FleetStatus {
+    /// The text for a list of all runs. One that is not running needs no table.
+    pub fn in_list(&self) -> String {
+        if self.state == RunPhase::Running {
+            return self.to_string();
+        }
+        let waiting: u32 = self.queues.iter().map(|queue| queue.depth.ready).sum();
+        let mut text = line("messages", waiting);
+        if let Some(sink) = &self.sink {
+            text += &line(
+                "outcomes",
+                sink.items.map_or(sink.outcomes.to_string(), |all| format!("{} of {all}", sink.outcomes)),
+            );
+        }
+        text + &self.summary()
+    }
+
+    /// The usage, the state, and the commands for a run that is not running.
+    fn summary(&self) -> String {
+        let mut text = String::new();
+        if let Some(sink) = &self.sink {
+            text.extend(sink.usage.map(|usage| line("usage", usage)));
+            text.extend(sink.reviews_off.as_ref().map(|reason| line("reviews", reason)));
+        }
+        text += &line("state", self.state);
+        if self.state == RunPhase::Running {
+            return text;
+        }
+        match self.sink.as_ref().and_then(|sink| sink.fleet.as_ref()) {
+            _ if self.state == RunPhase::Finished => {}
+            Some(run) => {
+                let limit = if self.state == RunPhase::OutOfBudget { ", with a higher limit" } else { "" };
+                text += &line("to continue", format_args!("on {}{limit}: {}", run.host, run.command));
+            }
+            None => text += &line("to continue", "repeat the commands that have begun it"),
+        }
+        text + &line("to remove", &self.purge_command)
+    }
+}
+
+/// Anybody on the broker may have written a part of the value, and control codes must not reach the terminal.
+fn line(label: &str, value: impl Display) -> String {
+    format!("{label:<18}{}\n", value.to_string().replace(char::is_control, " "))
+}
+
 impl Display for FleetStatus {
     fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
         writeln!(f, "{:<18}{:>10}{:>16}{:>12}", "queue", "ready", "unacknowledged", "consumers")?;
@@ -150,9 +211,7 @@ impl Display for FleetStatus {
             Some(sink) => f.write_str(&describe(sink, self.problems.is_empty()))?,
             None => f.write_str("\nthe sink has not published a status yet\n")?,
         }
-        if let Some(usage) = self.sink.as_ref().and_then(|sink| sink.usage) {
-            writeln!(f, "{:<18}{usage}", "usage")?;
-        }
+        f.write_str(&self.summary())?;
         for problem in &self.problems {
             // An LLM server may have written a part of it, and control codes must not reach the terminal.
             write!(f, "\nPROBLEM: {}\n", problem.replace(char::is_control, " "))?;

@@ -23,6 +23,8 @@ pub struct FolderStatus {
     missing: Vec<u64>,
     /// The sum of the usage that the parts have reported.
     usage: Option<UsageStatus>,
+    /// Says why if `--review auto` has switched reviews off.
+    reviews_off: Option<String>,
 }
 
 #[derive(Serialize)]
@@ -45,6 +47,7 @@ impl FolderStatus {
             return Err(Failure::Unavailable(format!("{}: {problem}", out.display())));
         }
         let usage = UsageStatus::sum(begun.values().filter_map(|status| status.usage));
+        let reviews_off = begun.values().find_map(|status| status.reviews_off.clone());
         let line = |part| match begun.remove(&part) {
             Some(PartStatus { stage, outcomes, items, problem, .. }) if !complete => {
                 PartLine { part, stage: Some(stage), outcomes, items, problem }
@@ -57,7 +60,7 @@ impl FolderStatus {
         let parts: Vec<PartLine> = (0..count).map(line).collect();
         let is_missing = |line: &&PartLine| matches!(line.stage, None | Some(Stage::Collected | Stage::Stopped));
         let missing = parts.iter().filter(is_missing).map(|line| line.part).collect();
-        Ok(Self { complete, parts, missing, usage })
+        Ok(Self { complete, parts, missing, usage, reviews_off })
     }
 }
 
@@ -76,6 +79,9 @@ impl fmt::Display for FolderStatus {
         }
         if let Some(usage) = self.usage.filter(|usage| usage.tokens > 0) {
             writeln!(f, "usage: {usage}")?;
+        }
+        if let Some(reason) = &self.reviews_off {
+            writeln!(f, "{}", reason.replace(char::is_control, " "))?;
         }
         let missing: Vec<String> = self.missing.iter().map(u64::to_string).collect();
         if self.complete {

@@ -1,7 +1,8 @@
-//! `case2code status`. It reads a run from the broker (`fleet`), or a run in parts from its output (`folder`).
+//! `case2code status`. It reads a run from the broker (`fleet`), all its runs (`list`), or a run in parts from its output (`folder`).
 
 mod fleet;
 mod folder;
+mod list;
 pub mod queues;
 
 use std::{io::IsTerminal, path::PathBuf, time::Duration};
@@ -10,16 +11,12 @@ use clap::Args;
 use futures_util::future::try_join_all;
 use queue::{
     legacy::{settings_watch::statements, statement::Statement},
-    rabbitmq::{
-        self, BrokerSettings, RabbitQueue,
-        announcements::{Announcements, LiveRuns},
-    },
+    rabbitmq::{BrokerSettings, RabbitQueue, alarm::AlarmWatch},
 };
 use runtime::error::Failure;
 use serde_json::{Value, json};
-use tokio::sync::watch;
 
-use self::{fleet::FleetStatus, folder::FolderStatus};
+use self::{fleet::FleetStatus, folder::FolderStatus, list::FoundRun};
 use crate::{
     command::{Context, print},
     progress::run_status::{RunStatus, UsageStatus},
@@ -27,9 +24,12 @@ use crate::{
 
 const WATCH_INTERVAL: Duration = Duration::from_secs(2);
 
+const BLOCKED: &str =
+    "the broker blocks all publishers, because it lacks memory or disk space; no run goes on until it has more";
+
 #[derive(Debug, Args)]
 pub(crate) struct StatusArgs {
-    /// The --out of `run --parts`. Without it, the broker is asked about --run, or about each live `run --fleet`
+    /// The --out of `run --parts`. Without it, the broker is asked about --run, or about every run that has queues
     #[arg(id = "folder", value_name = "OUT")]
     out: Option<PathBuf>,
     /// Print JSON
@@ -48,16 +48,25 @@ impl StatusArgs {
         let stop = &context.stop;
         let is_of_one_run = self.out.is_none() && self.broker.run.is_some();
         let queues = if is_of_one_run { connect(&self.broker, "status").await? } else { Vec::new() };
+        let alarm = AlarmWatch::new(&self.broker.amqp_url);
+        let is_blocked = async || match &alarm {
+            Ok(alarm) => alarm.is_blocked().await,
+            Err(_) => false, // reading the runs names the wrong URL
+        };
         let read = async || {
             if let Some(out) = &self.out {
                 let status = FolderStatus::read(out).await?;
                 return Ok(if self.json { self.json_text(&json!(status)) } else { status.to_string() });
             }
             if !is_of_one_run {
-                return self.of_live_runs().await;
+                let runs = list::all_runs(&self.broker).await?;
+                return Ok(self.list_text(runs, is_blocked().await));
             }
             let mut parts = try_join_all(queues.iter().map(FleetStatus::read)).await.map_err(anyhow::Error::from)?;
             parts[0].problems.splice(0..0, wrong_settings(&queues[0], &self.broker).await);
+            if is_blocked().await {
+                parts[0].problems.insert(0, BLOCKED.into());
+            }
             Ok::<_, Failure>(self.text(&parts))
         };
         if !self.watch {
@@ -74,38 +83,26 @@ impl StatusArgs {
         Ok(())
     }
 
-    async fn of_live_runs(&self) -> Result<String, Failure> {
-        rabbitmq::reach(&self.broker).await?;
-        let live = watch::Sender::new(LiveRuns::new());
-        let stream = Announcements::new(&self.broker.amqp_url, "status")?;
-        let _ = tokio::time::timeout(WATCH_INTERVAL, stream.keep_reading(&live)).await;
-        stream.close().await;
-        let planned: Vec<_> = live.borrow().values().filter(|run| run.plan.is_some()).cloned().collect();
-        let mut text = String::new();
-        let mut list = Vec::new();
-        for run in planned.chunk_by(|one, other| one.run == other.run) {
-            let mut parts = Vec::new();
-            for part in run {
-                let settings = BrokerSettings::new(self.broker.amqp_url.clone(), &part.name, 0);
-                // It may just have finished.
-                let Ok(queue) = RabbitQueue::connect_to_existing(&settings, "status").await else { continue };
-                let status = FleetStatus::read(&queue).await?;
-                queue.close().await;
-                text += &format!("RUN {}\n{status}\n", part.name);
-                let mut json = self.json_of(&status);
-                json["run"] = json!(part.name);
-                list.push(json);
-                parts.push(status);
+    fn list_text(&self, mut runs: Vec<FoundRun>, is_blocked: bool) -> String {
+        if self.json {
+            if is_blocked {
+                tracing::warn!("{BLOCKED}");
+                runs.iter_mut().for_each(|run| run.status.problems.insert(0, BLOCKED.into()));
             }
-            text.extend(total_usage(&parts));
+            let json_of = |run: &FoundRun| {
+                let mut json = self.json_of(&run.status);
+                json["run"] = json!(run.name);
+                json
+            };
+            return self.json_text(&runs.iter().map(json_of).collect());
         }
-        Ok(match self.json {
-            true => self.json_text(&json!(list)),
-            false if text.is_empty() => {
-                "no `run --fleet` is live on this broker; for another run, give --run NAME\n".into()
-            }
-            false => text,
-        })
+        let mut text = if runs.is_empty() { "no run has queues on this broker\n".into() } else { String::new() };
+        for parts in runs.chunk_by(|one, other| one.run == other.run) {
+            text.extend(parts.iter().map(|part| format!("RUN {}\n{}\n", part.name, part.status.in_list())));
+            text.extend(total_usage(parts.iter().map(|part| &part.status)));
+        }
+        text.extend(is_blocked.then(|| format!("PROBLEM: {BLOCKED}\n")));
+        text
     }
 
     fn text(&self, parts: &[FleetStatus]) -> String {
@@ -113,7 +110,7 @@ impl StatusArgs {
             ([only], false) => return only.to_string(),
             (_, false) => {
                 let texts = parts.iter().enumerate().map(|(number, part)| format!("PART {number}\n{part}\n"));
-                return texts.chain(total_usage(parts)).collect();
+                return texts.chain(total_usage(parts.iter())).collect();
             }
             ([only], true) => self.json_of(only),
             (_, true) => parts.iter().map(|part| self.json_of(part)).collect(),
@@ -138,9 +135,10 @@ impl StatusArgs {
 }
 
 /// A line with the usage of several parts together.
-fn total_usage(parts: &[FleetStatus]) -> Option<String> {
-    let total = UsageStatus::sum(parts.iter().filter_map(|part| part.sink.as_ref()?.usage))?;
-    (parts.len() > 1).then(|| format!("these {} parts have used {total}\n", parts.len()))
+fn total_usage<'a>(parts: impl ExactSizeIterator<Item = &'a FleetStatus>) -> Option<String> {
+    let count = parts.len();
+    let total = UsageStatus::sum(parts.filter_map(|part| part.sink.as_ref()?.usage))?;
+    (count > 1).then(|| format!("these {count} parts have used {total}\n"))
 }
 
 /// The processes that differ from their run, and this one if it has another `--parts`.

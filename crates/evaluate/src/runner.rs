@@ -1,7 +1,6 @@
 //! Runs the programs of an evaluation, either in sandboxes of this process or on the workers of a fleet.
 
 use std::{
-    convert::Infallible,
     fmt,
     ops::Range,
     sync::Arc,
@@ -10,7 +9,7 @@ use std::{
 
 use queue::{
     QueueName,
-    rabbitmq::{BrokerSettings, RabbitQueue, announcements::Announcements, caller::Caller},
+    rabbitmq::{BrokerSettings, caller::Caller, guest::Guest},
 };
 use records::{
     CallStyle, Calls, Draws, EvaluationAnswer, EvaluationRequest, ExecutedFunction, ExecutionEnvironment, Function,
@@ -19,10 +18,11 @@ use records::{
 use runtime::{
     attempt::{MAX_ATTEMPTS, StageError},
     error::Failure,
+    shutdown::{CancellationToken, unless_stopped},
     telemetry::{Telemetry, register},
 };
 use sandbox::{ExecSettings, Executor};
-use tokio::{sync::Semaphore, task::JoinSet};
+use tokio::sync::Semaphore;
 
 use super::{completion::with_given, item::Item};
 
@@ -73,9 +73,8 @@ enum Place {
     Local(Arc<Executor>),
     /// The workers of a fleet. They may also work for other evaluations, or for a run that makes samples.
     Fleet {
-        queue: RabbitQueue,
+        guest: Guest,
         caller: Caller,
-        _invitation: JoinSet<Infallible>,
     },
 }
 
@@ -103,22 +102,26 @@ impl ProgramRunner {
     }
 
     /// Connects to the broker of a fleet and waits until a worker replies.
-    pub async fn connect(broker: &BrokerSettings, telemetry: &Telemetry) -> Result<Self, Failure> {
-        let queue = RabbitQueue::connect(broker, "eval").await?;
-        register(&telemetry.registry, queue.metrics().collectors()).map_err(anyhow::Error::from)?;
-        let mut invitation = JoinSet::new();
-        invitation.spawn(Announcements::new(&broker.amqp_url, "eval")?.keep_inviting(queue.clone()));
-        let caller = Caller::new(queue.clone(), QueueName::Inputs);
-        let calls = Calls { examples: "examples = [{'n': 1}]\n".into(), ..Calls::default() };
-        let test = request("test", "test", "def test(n):\n    return n\n", Work::Once(calls));
-        let Some(answer) = call(&caller, &test).await? else {
-            let message = "the workers of this run cannot run even a simple program; their logs say why";
-            return Err(Failure::Unavailable(message.into()));
+    pub async fn connect(
+        broker: &BrokerSettings,
+        telemetry: &Telemetry,
+        stop: &CancellationToken,
+    ) -> Result<Self, Failure> {
+        let guest = unless_stopped(stop, Guest::connect(broker)).await?;
+        register(&telemetry.registry, guest.queue.metrics().collectors()).map_err(anyhow::Error::from)?;
+        let caller = Caller::new(guest.queue.clone(), QueueName::Inputs);
+        let environment = match unless_stopped(stop, environment_of_workers(&caller)).await {
+            Ok(environment) => environment,
+            Err(failure) => {
+                drop(caller);
+                guest.leave().await;
+                return Err(failure);
+            }
         };
-        tracing::info!(python = answer.place.sandbox.python, "connected to the workers");
-        let watched = queue.clone();
+        tracing::info!(python = environment.sandbox.python, "connected to the workers");
+        let watched = guest.queue.clone();
         telemetry.ready_while(move || watched.is_connected());
-        Ok(Self::new(answer.place, Place::Fleet { queue, caller, _invitation: invitation }))
+        Ok(Self::new(environment, Place::Fleet { guest, caller }))
     }
 
     /// The sandbox and limits that programs run with.
@@ -238,11 +241,14 @@ impl ProgramRunner {
         }
     }
 
-    /// Closes the sandboxes or the connections to the fleet.
+    /// Closes the sandboxes, or leaves the fleet.
     pub async fn shutdown(&self) {
         match &self.place {
             Place::Local(executor) => executor.shutdown().await,
-            Place::Fleet { queue, .. } => queue.close().await,
+            Place::Fleet { guest, caller } => {
+                caller.stop();
+                guest.leave().await;
+            }
         }
     }
 
@@ -294,6 +300,13 @@ fn size_of_texts(request: &EvaluationRequest) -> usize {
 fn wrong_reply() -> Failure {
     let message = "a worker replied to another kind of request; is it of the same version as this program?";
     Failure::Other(anyhow::anyhow!(message))
+}
+
+async fn environment_of_workers(caller: &Caller) -> Result<ExecutionEnvironment, Failure> {
+    let calls = Calls { examples: "examples = [{'n': 1}]\n".into(), ..Calls::default() };
+    let test = request("test", "test", "def test(n):\n    return n\n", Work::Once(calls));
+    let message = "the workers of this run cannot run even a simple program; their logs say why";
+    Ok(call(caller, &test).await?.ok_or_else(|| Failure::Unavailable(message.into()))?.place)
 }
 
 /// Sends a request to the workers and waits for the reply. Returns `None` if every attempt failed.

@@ -6,7 +6,7 @@ use std::{
     time::Duration,
 };
 
-use runtime::{error::Failure, shutdown::CancellationToken};
+use runtime::{error::Failure, permit::Permit, shutdown::CancellationToken};
 use serde::{Deserialize, Serialize};
 
 use crate::price::{Price, Prices, Tokens};
@@ -158,13 +158,15 @@ pub struct Budget {
     usage: Arc<Mutex<Usage>>,
     exhausted: CancellationToken,
     halted: Arc<OnceLock<String>>,
+    permit: Permit,
 }
 
 impl Budget {
     /// A budget that starts with the usage of earlier processes. `max_cost` has an effect only with a price.
     pub fn new(prices: Prices, max_tokens_total: Option<u64>, max_cost: Option<f64>, before: Usage) -> Self {
         let (usage, exhausted) = (Arc::default(), CancellationToken::new());
-        let budget = Self { prices, max_tokens_total, max_cost, usage, exhausted, halted: Arc::default() };
+        let (halted, permit) = Default::default();
+        let budget = Self { prices, max_tokens_total, max_cost, usage, exhausted, halted, permit };
         budget.spend(&before);
         if budget.why().is_some() {
             budget.exhausted.cancel(); // a limit of 0 is reached without any usage
@@ -188,6 +190,21 @@ impl Budget {
     /// A budget with the same count, which no limit stops.
     pub fn without_limits(&self) -> Self {
         Self { max_tokens_total: None, max_cost: None, ..self.clone() }
+    }
+
+    /// The same budget, whose requests need this permit.
+    pub fn with_permit(self, permit: Permit) -> Self {
+        Self { permit, ..self }
+    }
+
+    /// The permit that its requests need. It allows all until it is renewed or revoked.
+    pub fn permit(&self) -> &Permit {
+        &self.permit
+    }
+
+    /// Whether the permit allows a request now.
+    pub(crate) fn is_permitted(&self) -> bool {
+        self.permit.allows(self.usage.lock().unwrap_or_else(PoisonError::into_inner).tokens())
     }
 
     /// The budget of one of `parts` equal parts.

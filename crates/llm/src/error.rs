@@ -2,7 +2,10 @@
 
 use std::{io::ErrorKind, time::Duration};
 
-use runtime::attempt::StageError;
+use runtime::{
+    attempt::StageError,
+    tls::{CERTIFICATE_ADVICE, is_about_certificate},
+};
 use serde_json::Value;
 
 use crate::settings::KEY_VARIABLE;
@@ -68,6 +71,10 @@ pub(crate) struct RequestError {
     pub key_variable: Option<&'static str>,
     /// Whether the request was sent without a key.
     pub lacks_key: bool,
+    /// Whether the server's certificate is not trusted.
+    pub is_untrusted: bool,
+    /// The address of the proxy that the request has passed.
+    pub proxy: Option<String>,
 }
 
 impl RequestError {
@@ -120,6 +127,16 @@ impl RequestError {
         matches!(self.status, 400 | 422) && !self.is_out_of_quota
     }
 
+    /// Whether the server refuses the key, or the quota is used up.
+    pub fn is_about_account(&self) -> bool {
+        matches!(self.status, 401 | 403) || self.is_out_of_quota
+    }
+
+    /// Whether a proxy may have caused it. An LLM server sends its own errors as JSON.
+    fn may_be_from_proxy(&self) -> bool {
+        matches!(self.status, 0 | 407 | 502..=504) || !self.server_message.starts_with(['{', '['])
+    }
+
     pub fn may_be_about_model(&self) -> bool {
         self.is_about_body() || self.status == 404
     }
@@ -156,8 +173,13 @@ impl std::fmt::Display for RequestError {
         if !self.server_message.is_empty() {
             write!(f, " ({})", self.server_message)?;
         }
+        if let Some(proxy) = self.proxy.as_ref().filter(|_| self.may_be_from_proxy()) {
+            write!(f, ", through the proxy {proxy} (to go around it, add the host to no_proxy)")?;
+        }
         let key = self.key_variable.unwrap_or(KEY_VARIABLE);
         match self.status {
+            _ if self.is_untrusted => write!(f, ": {CERTIFICATE_ADVICE}"),
+            407 => write!(f, ": put the proxy's user and password into http_proxy or https_proxy"),
             _ if self.is_out_of_quota => write!(f, ": add credit or change {key}, then run the same command again"),
             _ if self.is_too_long => Ok(()),
             401..=403 if self.lacks_key => write!(f, ": check {key}, which is not set"),
@@ -179,11 +201,20 @@ impl From<reqwest::Error> for RequestError {
             _ if error.is_connect() => "connection failed",
             _ => "connection broken off",
         };
+        let error = error.without_url();
         let causes = std::iter::successors(Some(&error as &dyn std::error::Error), |cause| cause.source());
-        let mut kinds = causes.filter_map(|cause| cause.downcast_ref::<std::io::Error>()).map(std::io::Error::kind);
+        let mut kinds = causes.clone().filter_map(|cause| Some(cause.downcast_ref::<std::io::Error>()?.kind()));
         let is_port_closed =
             kinds.any(|kind| matches!(kind, ErrorKind::ConnectionRefused | ErrorKind::ConnectionReset));
-        Self { is_unreachable: error.is_connect(), is_port_closed, ..Self::new(description) }
+        // The first two causes only say that a request has failed.
+        let server_message = Vec::from_iter(causes.skip(2).map(ToString::to_string)).join(": ");
+        Self {
+            server_message,
+            is_unreachable: error.is_connect(),
+            is_port_closed,
+            is_untrusted: is_about_certificate(&error),
+            ..Self::new(description)
+        }
     }
 }
 

@@ -8,17 +8,19 @@ use std::{
 use base64::{Engine as _, prelude::BASE64_STANDARD};
 use percent_encoding::percent_decode_str;
 use reqwest::{
-    Method, RequestBuilder, Response,
+    Certificate, Method, RequestBuilder, Response,
     header::{AUTHORIZATION, HeaderMap},
 };
 use runtime::error::Failure;
 use serde_json::Value;
 
 use crate::{
+    batch_mode::BatchMode,
     dialect::Dialect,
     error::{MAX_RETRY_AFTER, RequestError},
     protocol::{Reply, Request},
-    settings::KEY_VARIABLE,
+    proxy,
+    settings::{KEY_VARIABLE, LlmSettings, MAX_WAIT},
 };
 
 /// Timeout for the list of models and for the server's metrics.
@@ -39,10 +41,10 @@ const TOKEN_METRICS: [&str; 3] =
 
 /// How long a request may take, from its start.
 #[derive(Clone, Copy)]
-pub(crate) struct Timeouts {
-    pub connect: Duration,
-    pub first_byte: Duration,
-    pub answer: Duration,
+struct Timeouts {
+    connect: Duration,
+    first_byte: Duration,
+    answer: Duration,
 }
 
 /// An entry in a server's list of models.
@@ -73,7 +75,9 @@ pub(crate) struct Endpoint {
     pub has_limited_rate: AtomicBool,
     api_key: Option<String>,
     /// The environment variable that the key comes from.
-    pub key_variable: &'static str,
+    key_variable: &'static str,
+    /// The address of the proxy that its requests pass.
+    proxy: Option<String>,
     http: reqwest::Client,
     timeouts: Timeouts,
 }
@@ -86,8 +90,44 @@ impl std::fmt::Debug for Endpoint {
 }
 
 impl Endpoint {
+    /// The servers of these settings. There are none if batches go to a folder.
+    pub fn all_of(settings: &LlmSettings) -> Result<Vec<Self>, Failure> {
+        let key_variable = settings.key_variable();
+        let key = std::env::var(key_variable).ok().map(|key| key.trim().to_owned()).filter(|key| !key.is_empty());
+        let timeout = |seconds| Duration::from_secs(seconds).min(MAX_WAIT);
+        let timeouts = Timeouts {
+            connect: timeout(settings.servers.llm_connect_timeout),
+            first_byte: timeout(settings.servers.llm_first_byte_timeout.unwrap_or(settings.servers.llm_timeout)),
+            answer: timeout(settings.servers.llm_timeout),
+        };
+        let headers = settings.headers()?;
+        let has_server = !matches!(settings.batch, Some(BatchMode::Files(_)));
+        let urls = settings.servers.llm_url.iter().filter(|_| has_server);
+        urls.map(|url| Ok(Self { key_variable, ..Self::new(url, key.clone(), headers.clone(), timeouts)? })).collect()
+    }
+
+    /// The same server and connections, without what one client has learnt about it.
+    pub fn for_another_client(&self) -> Self {
+        Self {
+            url: self.url.clone(),
+            url_with_login: self.url_with_login.clone(),
+            paused_until: Instant::now().into(),
+            query: self.query.clone(),
+            secrets: self.secrets.clone(),
+            dialect: Mutex::default(),
+            is_dialect_known: false.into(),
+            is_out_of_quota: false.into(),
+            has_limited_rate: false.into(),
+            api_key: self.api_key.clone(),
+            key_variable: self.key_variable,
+            proxy: self.proxy.clone(),
+            http: self.http.clone(),
+            timeouts: self.timeouts,
+        }
+    }
+
     /// An endpoint with this base URL.
-    pub fn new(url: &str, api_key: Option<String>, headers: HeaderMap, timeouts: Timeouts) -> Result<Self, Failure> {
+    fn new(url: &str, api_key: Option<String>, headers: HeaderMap, timeouts: Timeouts) -> Result<Self, Failure> {
         let (url, query) = url.split_at(url.find('?').unwrap_or(url.len()));
         // Azure's portal shows the whole URL of a request.
         let url = url.trim_end_matches('/').trim_end_matches("/chat/completions");
@@ -101,15 +141,16 @@ impl Endpoint {
             let hint = "percent-encode the characters / ? # , @ in a password";
             return Err(Failure::Usage(format!("--llm-url: not a URL like http://127.0.0.1:8000/v1; {hint}")));
         };
-        let host = parsed.host_str().unwrap_or_default();
         runtime::tls::use_ring();
+        let authorities = runtime::tls::further_authorities().iter().flat_map(|der| Certificate::from_der(der));
         let mut http = reqwest::Client::builder()
+            .tls_certs_merge(authorities)
             .http1_only()
             .tcp_nodelay(true)
             .connect_timeout(timeouts.connect)
             .timeout(timeouts.answer);
         // A proxy from the environment cannot reach servers on this machine.
-        if ["localhost", "127.0.0.1", "[::1]"].contains(&host) {
+        if proxy::is_local(&parsed) {
             http = http.no_proxy();
         }
         // A redirect would take the headers to another host.
@@ -132,6 +173,7 @@ impl Endpoint {
             has_limited_rate: false.into(),
             api_key,
             key_variable: KEY_VARIABLE,
+            proxy: proxy::address_for(&parsed),
             http: http.default_headers(headers).build().map_err(anyhow::Error::from)?,
             timeouts,
         })
@@ -165,7 +207,8 @@ impl Endpoint {
 
     /// The server's models, or `None` if it has no list of them.
     pub async fn models(&self) -> Result<Option<Vec<ListedModel>>, RequestError> {
-        let response = self.request(Method::GET, "/models").timeout(INFO_TIMEOUT).send().await?;
+        let response = self.request(Method::GET, "/models").timeout(INFO_TIMEOUT).send().await;
+        let response = response.map_err(|error| self.explained(error.into()))?;
         let models = match self.read_json(response).await {
             Err(error) if matches!(error.status, 404 | 405) => return Ok(None),
             models => models?,
@@ -211,7 +254,8 @@ impl Endpoint {
             .send();
         let response = tokio::time::timeout(stretch(self.timeouts.first_byte), response).await;
         let first_byte = sent.elapsed();
-        let body = self.read_json(response.map_err(|_| RequestError::new("timed out"))??).await?;
+        let response = response.map_err(|_| self.explained(RequestError::new("timed out")))?;
+        let body = self.read_json(response.map_err(|error| self.explained(error.into()))?).await?;
         Ok((Reply::read(&body).ok_or_else(|| self.invalid_answer(&body.to_string()))?, first_byte))
     }
 
@@ -276,15 +320,23 @@ impl Endpoint {
         if let Some(pause) = retry_after.filter(|_| !error.is_out_of_quota) {
             self.pause(pause);
         }
-        let (key_variable, lacks_key) = (Some(self.key_variable), self.api_key.is_none());
-        RequestError { server_message: self.printable(&body), key_variable, lacks_key, ..error }
+        self.explained(RequestError { server_message: body, ..error })
+    }
+
+    /// Adds what the user must know about this server to an error, and takes the secrets out of it.
+    fn explained(&self, error: RequestError) -> RequestError {
+        RequestError {
+            server_message: self.printable(&error.server_message),
+            key_variable: Some(self.key_variable),
+            lacks_key: self.api_key.is_none(),
+            proxy: self.proxy.clone(),
+            ..error
+        }
     }
 
     fn invalid_answer(&self, body: &str) -> RequestError {
-        RequestError {
-            server_message: self.printable(body),
-            ..RequestError::new("the LLM server sent no valid answer")
-        }
+        let error = RequestError::new("the LLM server sent no valid answer");
+        self.explained(RequestError { server_message: body.to_owned(), ..error })
     }
 
     /// The start of a server's message, on one line and without secrets, which some servers repeat.

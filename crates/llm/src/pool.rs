@@ -1,369 +1,268 @@
-//! Chooses the server for each request: the least loaded one that works.
+//! Chooses the server for each request of one client: the least loaded one that works for it.
+//!
+//! A server whose circuit is open gets no request. If a server works, but not with this client's settings, only this
+//! client is *set back*: it pauses, and then tries one request.
 
 use std::{
-    collections::BTreeMap,
-    sync::{Arc, Mutex, PoisonError},
+    sync::{Arc, Mutex, atomic::Ordering},
     time::{Duration, Instant},
 };
 
-use prometheus::IntGauge;
-use tokio::{sync::Notify, task::JoinSet};
+use crate::{
+    health::{Breaker, Circuit, Model},
+    http::Endpoint,
+    servers::{ADJUST_INTERVAL, Claim, Server, Servers, Waiting, lock},
+};
 
-use crate::{concurrency::ConcurrencyLimit, http::Endpoint, metrics::Metrics};
+/// The pause of a client that is set back doubles from the first to the last.
+const FIRST_PAUSE: Duration = Duration::from_secs(1);
+const MAX_PAUSE: Duration = Duration::from_secs(15);
 
-/// How long a server that failed gets no requests. Then a single request tests it.
-const REST: Duration = Duration::from_secs(2);
+/// Settings that a working server refuses so many times in a row are wrong.
+const MAX_REFUSALS: u32 = 3;
 
-pub(crate) const HANGS: &str = "it hangs, and does not answer even a short request";
-
-const ADJUST_INTERVAL: Duration = Duration::from_millis(500);
-
-/// How often a server that has never reported its queue is asked for it.
-const ASK_AGAIN: Duration = Duration::from_secs(60);
-
-/// A server that has given no answer for so long gets a short request, unless its answers are known to take longer.
-const MIN_SILENCE: Duration = Duration::from_secs(30);
+const RATE_LIMITED: &str = "it limits the rate of requests";
 
 /// All servers that have the model, as one client sees them.
 #[derive(Debug)]
 pub(crate) struct Pool {
-    /// Each client has its own, because their dialects depend on its requests.
-    endpoints: Vec<Arc<Endpoint>>,
-    shared: Arc<Servers>,
+    pub servers: Arc<Servers>,
+    peers: Vec<Peer>,
+    waiting: Arc<Waiting>,
 }
 
-/// The clients of one group share the limits and the health of their servers.
-static GROUPS: Mutex<BTreeMap<usize, Arc<Servers>>> = Mutex::new(BTreeMap::new());
-
+/// One server, as one client sees it.
 #[derive(Debug)]
-struct Servers {
-    all: Vec<Arc<Server>>,
-    /// Wakes a waiting request when another one has ended.
-    slot_freed: Notify,
-    /// Adapts the limits until the pool is dropped. Empty if the user set the limit.
-    _adjust_tasks: JoinSet<()>,
+pub(crate) struct Peer {
+    /// Each client has its own, because the dialect depends on its requests.
+    pub endpoint: Endpoint,
+    pub circuit: Arc<Circuit>,
+    server: Arc<Server>,
+    claim: Arc<Claim>,
+    state: Mutex<PeerState>,
 }
 
-#[derive(Debug)]
-struct Server {
-    endpoint: Arc<Endpoint>,
-    /// Locked while a short request tests whether the server hangs.
-    probing: tokio::sync::Mutex<()>,
-    state: Mutex<State>,
-    /// Requests in flight, their limit, and whether the server rests.
-    gauges: [IntGauge; 3],
-}
-
-#[derive(Debug)]
-struct State {
-    limit: ConcurrencyLimit,
-    in_flight: usize,
+#[derive(Debug, Default)]
+struct PeerState {
     /// When the last request was sent that the server has answered.
     answered: Option<Instant>,
-    /// Set after a failure or when the server asks for a pause, until it gives an answer.
-    rests_until: Option<Instant>,
-    /// Why it rests.
+    /// Whether the server has answered since it last limited the rate.
+    is_served: bool,
+    setback: Option<Setback>,
+}
+
+#[derive(Debug)]
+struct Setback {
     problem: String,
-    /// Since when it fails. A rate limit is no failure.
-    down_since: Option<Instant>,
-    /// When it last showed that it works.
-    alive_at: Instant,
-    /// When it was last found to hang.
-    hung_at: Option<Instant>,
-    /// How long it may be silent before it is tested.
-    max_silence: Duration,
+    since: Instant,
+    until: Instant,
+    failures: u32,
+    /// How many of the last failures were refusals by a server that answered a ping.
+    refusals: u32,
 }
 
-impl State {
+impl Peer {
+    /// How long the server has been of no use to this client, and why.
+    fn failure(&self) -> Option<(Duration, String)> {
+        let of_server = self.circuit.with(|breaker| breaker.ejection().map(|it| (it.since, it.problem.clone())));
+        let of_client = || lock(&self.state).setback.as_ref().map(|it| (it.since, it.problem.clone()));
+        let (since, problem) = of_server.or_else(of_client)?;
+        Some((since.elapsed(), format!("{}: {problem}", self.endpoint.url)))
+    }
+
+    fn is_paused(&self) -> bool {
+        !self.endpoint.pause_left().is_zero() || self.server.with_slots(|slots| Instant::now() < slots.paused_until)
+    }
+
+    /// Whether the server gets no request of this client now, because it has failed.
+    pub fn is_resting(&self) -> bool {
+        self.circuit.is_open() || lock(&self.state).setback.as_ref().is_some_and(|it| Instant::now() < it.until)
+    }
+
+    fn own_requests(&self) -> usize {
+        self.claim.in_flight.load(Ordering::SeqCst)
+    }
+
     /// The share of the limit that is in use, or `None` if the server can take no request now.
-    fn load(&self, endpoint: &Endpoint) -> Option<f64> {
-        let limit = match self.rests_until {
-            _ if !endpoint.pause_left().is_zero() => return None,
-            Some(until) if Instant::now() < until => return None,
-            Some(_) => 1,
-            None => self.limit.current,
-        };
-        (self.in_flight < limit).then(|| self.in_flight as f64 / limit as f64)
-    }
-}
-
-impl Server {
-    /// Reads or changes the state, and shows it in the metrics.
-    fn with_state<T>(&self, change: impl FnOnce(&mut State) -> T) -> T {
-        // A panic cannot leave the state half changed, so a poisoned lock is still usable.
-        let mut state = self.state.lock().unwrap_or_else(PoisonError::into_inner);
-        let result = change(&mut state);
-        let [in_flight, limit, resting] = &self.gauges;
-        in_flight.set(state.in_flight as i64);
-        limit.set(state.limit.current as i64);
-        resting.set(state.rests_until.is_some().into());
-        result
+    fn load(&self) -> Option<f64> {
+        let is_trying = self.own_requests() > 0 && lock(&self.state).setback.is_some();
+        let may_send = !self.is_resting() && !self.is_paused() && !is_trying;
+        self.claim.may_send.store(may_send, Ordering::SeqCst);
+        let (in_flight, limit) = self.server.with_slots(|slots| (slots.in_flight, slots.limit.current));
+        (may_send && in_flight < limit).then(|| in_flight as f64 / limit as f64)
     }
 
-    async fn keep_adjusting(self: Arc<Self>) {
-        let (mut has_reported, mut next_question) = (false, Instant::now());
-        loop {
+    /// Another request may have taken the last slot since the load was read.
+    fn try_lease(&self) -> Option<Lease<'_>> {
+        self.server.take_slot(&self.claim).then(|| {
+            self.circuit.with(|breaker| breaker.begin_request(Instant::now()));
+            Lease(self)
+        })
+    }
+
+    /// Records an answer to a request that was sent at `sent`. It shows that the server works for this client.
+    pub fn record_answer(&self, sent: Instant) {
+        self.server.with_slots(|slots| slots.limit.record_answer(sent.elapsed()));
+        self.circuit.with(|breaker| breaker.record_answer(Instant::now(), sent.elapsed()));
+        let mut state = lock(&self.state);
+        state.answered = state.answered.max(Some(sent));
+        state.is_served = true;
+        if state.setback.take().is_some() {
+            self.claim.may_send.store(true, Ordering::SeqCst);
+        }
+    }
+
+    /// Waits until the server has answered a request of this client that was sent after `time`.
+    pub async fn wait_for_answer_to_request_after(&self, time: Instant) {
+        while lock(&self.state).answered <= Some(time) {
             tokio::time::sleep(ADJUST_INTERVAL).await;
-            let mut queue_length = None;
-            if has_reported || Instant::now() >= next_question {
-                queue_length = self.endpoint.queue_length().await.ok().flatten();
-                has_reported |= queue_length.is_some();
-                next_question = Instant::now() + ASK_AGAIN;
-            }
-            // A server that has reported its queue before may be busy or restarting.
-            if queue_length.is_some() || !has_reported {
-                self.with_state(|state| state.limit.adjust(state.in_flight, queue_length));
-            }
         }
     }
-}
 
-impl Servers {
-    fn new(endpoints: &[Arc<Endpoint>], fixed_limit: Option<usize>, metrics: &Metrics) -> Self {
-        let server = |endpoint: Arc<Endpoint>| {
-            let state = State {
-                limit: ConcurrencyLimit::new(fixed_limit),
-                in_flight: 0,
-                answered: None,
-                rests_until: None,
-                problem: String::new(),
-                down_since: None,
-                alive_at: Instant::now(),
-                hung_at: None,
-                max_silence: MIN_SILENCE,
-            };
-            let gauges = [&metrics.in_flight, &metrics.limit, &metrics.resting];
-            let gauges = gauges.map(|gauge| gauge.with_label_values(&[&endpoint.url]));
-            Arc::new(Server { endpoint, probing: Default::default(), state: Mutex::new(state), gauges })
-        };
-        let servers: Vec<Arc<Server>> = endpoints.iter().cloned().map(server).collect();
-        let mut adjust_tasks = JoinSet::new();
-        if fixed_limit.is_none() {
-            servers.iter().for_each(|server| _ = adjust_tasks.spawn(Arc::clone(server).keep_adjusting()));
+    /// Records that the server gets too many requests. All clients then send fewer, and keep its pause. But a client that
+    /// gets nothing but rate limits may ask for too much itself, and must not slow the others down.
+    pub fn record_rate_limit(&self) {
+        let was_served = std::mem::take(&mut lock(&self.state).is_served);
+        self.server.with_slots(|slots| {
+            if was_served || slots.in_flight == self.own_requests() {
+                slots.limit.is_too_high = true;
+                slots.paused_until = slots.paused_until.max(Instant::now() + self.endpoint.pause_left());
+            }
+        });
+    }
+
+    /// Records that the server has failed. Perhaps it got too many requests.
+    pub fn record_outage(&self) {
+        self.server.with_slots(|slots| slots.limit.is_too_high = true);
+    }
+
+    /// Lets this client pause, because the server fails on its settings. `is_refusal` says that the server means it.
+    pub fn set_back(&self, problem: String, is_refusal: bool) {
+        let now = Instant::now();
+        let mut state = lock(&self.state);
+        let setback = state.setback.get_or_insert_with(|| {
+            let (endpoint, error) = (&self.endpoint.url, &problem);
+            tracing::warn!(endpoint, error, "an LLM server fails on the requests of a run; that run waits");
+            Setback { problem: String::new(), since: now, until: now, failures: 0, refusals: 0 }
+        });
+        // Requests that fail together count once.
+        if now >= setback.until {
+            setback.until = now + FIRST_PAUSE.saturating_mul(2_u32.saturating_pow(setback.failures)).min(MAX_PAUSE);
+            setback.failures += 1;
+            setback.refusals = if is_refusal { setback.refusals + 1 } else { 0 };
         }
-        Self { all: servers, slot_freed: Notify::new(), _adjust_tasks: adjust_tasks }
+        setback.problem = problem;
+    }
+
+    /// Whether the server will not work for this client until a person mends something.
+    fn is_lost(&self) -> bool {
+        self.circuit.with(|breaker| breaker.ejection().is_some_and(|ejection| ejection.needs_new_account()))
+            || lock(&self.state).setback.as_ref().is_some_and(|setback| setback.refusals >= MAX_REFUSALS)
     }
 }
 
 impl Pool {
-    /// A pool with the same fixed limit for each server, or with limits that adapt.
-    pub fn new(endpoints: Vec<Endpoint>, fixed_limit: Option<usize>, metrics: &Metrics, group: Option<usize>) -> Self {
-        let endpoints: Vec<_> = endpoints.into_iter().map(Arc::new).collect();
-        let new = || Arc::new(Servers::new(&endpoints, fixed_limit, metrics));
-        let mut groups = GROUPS.lock().unwrap_or_else(PoisonError::into_inner);
-        let shared = match group {
-            Some(group) => Arc::clone(groups.entry(group).or_insert_with(new)),
-            None => new(),
-        };
-        for server in &shared.all {
-            server.with_state(|_| ()); // shows the state in the metrics before the first request
+    /// `endpoints` are those of `servers`, in the same order.
+    pub fn new(servers: Arc<Servers>, endpoints: Vec<Endpoint>, circuits: Vec<Arc<Circuit>>) -> Self {
+        let waiting = Arc::new(Waiting::default());
+        let mut peers = Vec::new();
+        for ((server, endpoint), circuit) in servers.all.iter().zip(endpoints).zip(circuits) {
+            circuit.with(|breaker| breaker.hurry(Instant::now()));
+            let claim = server.add_client(&waiting);
+            peers.push(Peer { endpoint, circuit, server: Arc::clone(server), claim, state: Mutex::default() });
         }
-        Self { endpoints, shared }
+        Self { servers, peers, waiting }
+    }
+
+    pub fn peers(&self) -> impl Iterator<Item = &Peer> {
+        self.peers.iter()
+    }
+
+    /// All servers, including those that fail.
+    pub fn endpoints(&self) -> impl Iterator<Item = &Endpoint> {
+        self.peers().map(|peer| &peer.endpoint)
+    }
+
+    /// `None` without a server.
+    pub fn model(&self) -> Option<&Model> {
+        Some(&self.peers.first()?.circuit.model)
     }
 
     /// The servers that fail, each with the reason.
     pub fn failing(&self) -> Vec<String> {
-        let problem = |server: &Arc<Server>| {
-            server.with_state(|state| state.down_since.map(|_| format!("{}: {}", server.endpoint.url, state.problem)))
-        };
-        self.shared.all.iter().filter_map(problem).collect()
+        self.peers().filter_map(Peer::failure).map(|(_, problem)| problem).collect()
     }
 
-    /// How long all servers have been failing. `None` if one of them works.
+    /// How long all servers have been failing. `None` if one of them works, or may be tried again.
     pub fn downtime(&self) -> Option<Duration> {
-        let downtime = |server: &Arc<Server>| server.with_state(|state| state.down_since).map(|since| since.elapsed());
-        self.shared.all.iter().map(downtime).min()?
+        let downtime = |peer: &Peer| peer.failure().filter(|_| peer.is_resting()).map(|(time, _)| time);
+        self.peers().map(downtime).min()?
     }
 
-    /// All servers, including those that rest.
-    pub fn endpoints(&self) -> impl Iterator<Item = &Endpoint> {
-        self.endpoints.iter().map(Arc::as_ref)
+    /// Says why if no server takes requests.
+    pub fn outage(&self) -> Option<String> {
+        let problem = |peer: &Peer| match peer.failure() {
+            Some((_, problem)) => Some(problem),
+            None => peer.is_paused().then(|| format!("{}: {RATE_LIMITED}", peer.endpoint.url)),
+        };
+        let problems: Vec<String> = self.peers().map(problem).collect::<Option<_>>()?;
+        Some(format!("no LLM server works ({})", problems.join("; ")))
+    }
+
+    /// Says why if waiting for the servers is useless.
+    pub fn lasting_outage(&self) -> Option<String> {
+        self.peers().all(Peer::is_lost).then(|| self.outage()).flatten()
     }
 
     /// How many requests all servers together can take at once.
     pub fn limit(&self) -> usize {
-        self.shared
-            .all
-            .iter()
-            .map(|server| server.with_state(|state| if state.down_since.is_some() { 1 } else { state.limit.current }))
-            .sum()
-    }
-
-    /// Says why if all servers rest.
-    pub fn outage(&self) -> Option<String> {
-        let problem = |server: &Arc<Server>| {
-            server.with_state(|state| {
-                state.rests_until?;
-                Some(format!("{}: {}", server.endpoint.url, state.problem))
-            })
+        let limit = |peer: &Peer| match peer.failure() {
+            Some(_) => 1,
+            None => peer.server.with_slots(|slots| slots.limit.current),
         };
-        let problems: Vec<String> = self.shared.all.iter().map(problem).collect::<Option<_>>()?;
-        Some(format!("no LLM server works ({})", problems.join("; ")))
+        self.peers().map(limit).sum()
     }
 
     /// Waits until a server can take a request, and returns the least loaded one.
     pub async fn lease(&self) -> Lease<'_> {
-        let mut notified = std::pin::pin!(self.shared.slot_freed.notified());
+        let _waiter = Waiter::new(&self.waiting);
+        let mut notified = std::pin::pin!(self.waiting.slot_freed.notified());
         loop {
-            let servers = self.shared.all.iter().zip(&self.endpoints);
-            let loads = servers
-                .filter_map(|pair @ (server, endpoint)| Some((pair, server.with_state(|state| state.load(endpoint))?)));
-            if let Some(((server, endpoint), _)) = loads.min_by(|(_, a), (_, b)| a.total_cmp(b)) {
-                // Another request may have taken the last slot since the load was read.
-                let is_free = server.with_state(|state| {
-                    let is_free = state.load(endpoint).is_some();
-                    state.in_flight += usize::from(is_free);
-                    is_free
-                });
-                if is_free {
-                    return Lease { server, endpoint, slot_freed: &self.shared.slot_freed };
-                }
+            let loads = self.peers().filter_map(|peer| Some((peer, peer.load()?)));
+            if let Some(lease) = loads.min_by(|(_, a), (_, b)| a.total_cmp(b)).and_then(|(peer, _)| peer.try_lease()) {
+                return lease;
             }
             // Nobody is notified when a limit rises or a rest ends, so look again after a while. `notified` keeps its
             // place in the queue meanwhile, so that no request waits much longer than the others.
             if tokio::time::timeout(ADJUST_INTERVAL, notified.as_mut()).await.is_ok() {
-                notified.set(self.shared.slot_freed.notified());
+                notified.set(self.waiting.slot_freed.notified());
             }
         }
+    }
+}
+
+/// Counts a request as waiting until it is dropped.
+struct Waiter<'a>(&'a Waiting);
+
+impl<'a> Waiter<'a> {
+    fn new(waiting: &'a Waiting) -> Self {
+        waiting.count.fetch_add(1, Ordering::SeqCst);
+        Self(waiting)
+    }
+}
+
+impl Drop for Waiter<'_> {
+    fn drop(&mut self) {
+        self.0.count.fetch_sub(1, Ordering::SeqCst);
     }
 }
 
 /// The right to send one request to a server. The holder reports how the request went.
-pub(crate) struct Lease<'a> {
-    server: &'a Server,
-    endpoint: &'a Endpoint,
-    slot_freed: &'a Notify,
-}
-
-impl Lease<'_> {
-    pub fn endpoint(&self) -> &Endpoint {
-        self.endpoint
-    }
-
-    /// Records an answer to a request that was sent at `sent`. It shows that the server works.
-    pub fn record_answer(&self, sent: Instant) {
-        let has_rested = self.server.with_state(|state| {
-            state.limit.record_answer(sent.elapsed());
-            state.answered = state.answered.max(Some(sent));
-            state.alive_at = Instant::now();
-            state.down_since = None;
-            state.max_silence = state.max_silence.max(2 * sent.elapsed());
-            // An answer that was on its way does not end a pause.
-            state.rests_until.take_if(|_| self.endpoint().pause_left().is_zero()).is_some()
-        });
-        if has_rested {
-            tracing::info!(endpoint = self.endpoint().url, "an LLM server works again");
-        }
-    }
-
-    /// Waits until the server has answered a request that was sent after `time`.
-    pub async fn wait_for_answer_to_request_after(&self, time: Instant) {
-        while self.server.with_state(|state| state.answered <= Some(time)) {
-            tokio::time::sleep(ADJUST_INTERVAL).await;
-        }
-    }
-
-    /// Records that the server refused a request because it gets too many. If it has asked for a pause, it rests.
-    pub fn record_rate_limit(&self) {
-        let pause = Some(self.endpoint().pause_left()).filter(|pause| !pause.is_zero());
-        self.server.with_state(|state| {
-            state.limit.is_too_high = true;
-            state.rests_until = state.rests_until.max(pause.map(|pause| Instant::now() + pause));
-            "it limits the rate of requests".clone_into(&mut state.problem);
-        });
-    }
-
-    /// Whether the server failed on another request a moment ago.
-    pub fn is_resting(&self) -> bool {
-        self.server.with_state(|state| state.rests_until.is_some_and(|until| Instant::now() < until))
-    }
-
-    /// Whether the server was found to hang, and has not answered since.
-    pub fn hangs(&self) -> bool {
-        self.server.with_state(|state| state.hung_at > Some(state.alive_at))
-    }
-
-    /// Records a sign of life that is no answer, and ends the server's rest.
-    pub fn record_life(&self) {
-        self.server.with_state(|state| {
-            state.alive_at = Instant::now();
-            if state.down_since.take().is_some() {
-                state.rests_until = None;
-            }
-        });
-    }
-
-    /// Returns once the server has been silent for too long, and `is_alive` has then failed. The requests in flight share
-    /// one such test.
-    pub async fn wait_until_hung<F: Future<Output = bool>>(&self, is_alive: impl Fn() -> F) {
-        let sent = Instant::now();
-        loop {
-            tokio::time::sleep(REST).await;
-            let _probing = self.server.probing.lock().await;
-            let (alive_at, hung_at, max_silence) =
-                self.server.with_state(|state| (state.alive_at, state.hung_at, state.max_silence));
-            if hung_at > Some(sent) {
-                return;
-            }
-            if alive_at.max(sent).elapsed() < max_silence {
-                continue;
-            }
-            if is_alive().await || self.server.with_state(|state| state.alive_at > alive_at) {
-                self.server.with_state(|state| state.alive_at = Instant::now());
-                continue;
-            }
-            self.server.with_state(|state| {
-                state.hung_at = Some(Instant::now());
-                // A slow server whose slots are all taken looks the same. It must get the time to answer in the end.
-                state.max_silence = state.max_silence.saturating_mul(4);
-            });
-            return self.rest(&HANGS);
-        }
-    }
-
-    /// Lets the server rest, because it does not work. Perhaps it got too many requests.
-    pub fn rest(&self, error: &dyn std::fmt::Display) {
-        let rested_before = self.server.with_state(|state| {
-            state.limit.is_too_high = true;
-            state.problem = error.to_string();
-            state.down_since.get_or_insert_with(Instant::now);
-            state.rests_until.replace(Instant::now() + REST)
-        });
-        if rested_before.is_none() {
-            tracing::warn!(endpoint = self.endpoint().url, %error, "an LLM server fails; it rests for some seconds");
-        }
-    }
-}
+pub(crate) struct Lease<'a>(pub &'a Peer);
 
 impl Drop for Lease<'_> {
     fn drop(&mut self) {
-        self.server.with_state(|state| state.in_flight -= 1);
-        self.slot_freed.notify_one();
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[tokio::test]
-    async fn a_server_rests_for_as_long_as_it_asks() {
-        let timeout = Duration::from_secs(1);
-        let timeouts = crate::http::Timeouts { connect: timeout, first_byte: timeout, answer: timeout };
-        let endpoint =
-            Endpoint::new("http://127.0.0.1:1/v1", None, reqwest::header::HeaderMap::new(), timeouts).expect("a URL");
-        let pool = Pool::new(vec![endpoint], Some(8), &Metrics::unregistered().expect("valid names"), None);
-        let lease = pool.lease().await;
-        lease.record_rate_limit();
-        assert!(!lease.is_resting());
-        for seconds in [3600, 0] {
-            lease.endpoint().pause(Duration::from_secs(seconds));
-            lease.record_rate_limit();
-        }
-        lease.record_answer(Instant::now());
-        assert!(lease.is_resting());
-        lease.rest(&"another request has failed");
-        lease.server.with_state(|state| state.rests_until = None);
-        assert_eq!(lease.server.with_state(|state| state.load(lease.endpoint())), None);
+        self.0.circuit.with(Breaker::end_request);
+        self.0.server.free_slot(&self.0.claim);
     }
 }

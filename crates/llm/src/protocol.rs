@@ -54,6 +54,14 @@ impl Request {
         Ok(Self { api: settings.sampling.api, body, step: None, fixed_bytes: None }.with_prompt("Say yes.", 0))
     }
 
+    /// A request with nothing but a model, a prompt and a token limit.
+    pub(crate) fn plain(api: Api, model: &str, prompt: &str, limit: u64) -> Self {
+        let body = Map::from_iter([("model".into(), json!(model)), ("max_tokens".into(), json!(limit))]);
+        let mut request = Self { api, body, step: None, fixed_bytes: None }.with_prompt(prompt, 0);
+        request.body.shift_remove("seed");
+        request
+    }
+
     /// The path under the server's base URL.
     pub fn path(&self) -> &'static str {
         match self.api {

@@ -5,6 +5,7 @@ use std::{fmt::Display, ops::RangeInclusive, path::PathBuf, time::Duration};
 use clap::{Arg, ArgMatches, Args, Command, FromArgMatches, ValueEnum, value_parser};
 use reqwest::header::{HeaderMap, HeaderName, HeaderValue};
 use runtime::{
+    attempt::ATTEMPT_DEADLINE,
     error::Failure,
     settings::{defaults, finite},
 };
@@ -19,6 +20,10 @@ use crate::{
 
 /// The highest number of concurrent requests to a server, unless the user sets another.
 pub const MAX_CONCURRENCY: usize = 512;
+
+/// How long requests for one function may wait for a server that works, and maximum time for an answer. Both together
+/// end before the worker's own deadline, which would count as a failure of the function.
+pub const MAX_WAIT: Duration = Duration::from_secs(ATTEMPT_DEADLINE.as_secs() / 2 - 60);
 
 /// The hosts and names of providers that answer single requests as OpenAI does, but not batches.
 const OTHER_BATCH_APIS: [(&str, &str); 6] = [
@@ -104,7 +109,7 @@ pub struct LlmSettings {
     #[arg(skip)]
     #[serde(skip)]
     pub is_in_fleet: bool,
-    /// Set in a standing worker, whose runs share its servers. Clients with the same number must have the same servers.
+    /// Set in a worker of a fleet, whose runs share its servers. Settings with the same number have the same servers.
     #[arg(skip)]
     #[serde(skip)]
     pub server_group: Option<usize>,

@@ -118,7 +118,7 @@ impl Model {
     async fn ask_servers(&self, request: &Request) -> Result<Option<Answer>, Failure> {
         let mut attempt = 1;
         let reply = loop {
-            match self.client.ask(request, self.client.deadline()).await {
+            match self.client.ask(request, None, self.client.deadline()).await {
                 Ok(reply) => break reply,
                 // Once the budget is spent, the client only says that the service is unavailable.
                 Err(CallError::Service(StageError::Unavailable(reason))) => {

@@ -19,6 +19,7 @@ pub mod worker_process;
 
 use std::{
     fmt,
+    hash::{BuildHasher as _, RandomState},
     pin::Pin,
     time::{Duration, SystemTime},
 };
@@ -47,9 +48,9 @@ pub enum QueueName {
     FunctionsRetry,
     /// Example inputs that wait for another attempt.
     InputsRetry,
-    /// Functions that may crash workers. Each is processed alone.
+    /// Functions that may crash workers. They are processed one at a time.
     FunctionsIsolated,
-    /// Example inputs that may crash workers. Each is processed alone.
+    /// Example inputs that may crash workers. They are processed one at a time.
     InputsIsolated,
     /// Dead letters: messages that belong to no item, and messages that the broker gave up on.
     Dead,
@@ -61,11 +62,13 @@ pub enum QueueName {
     Processes,
     /// What standing workers tell the coordinator.
     Reports,
+    /// The pings that show which coordinator owns the run.
+    Owner,
 }
 
 impl QueueName {
     /// All queues of a fleet.
-    pub const ALL: [Self; 15] = [
+    pub const ALL: [Self; 16] = [
         Self::Functions,
         Self::Inputs,
         Self::Outcomes,
@@ -81,6 +84,7 @@ impl QueueName {
         Self::Progress,
         Self::Processes,
         Self::Reports,
+        Self::Owner,
     ];
 
     /// The name without the prefix of the run.
@@ -103,6 +107,7 @@ impl QueueName {
             Self::Progress => "progress",
             Self::Processes => "processes",
             Self::Reports => "reports",
+            Self::Owner => "owner",
         }
     }
 
@@ -113,12 +118,12 @@ impl QueueName {
 
     /// Whether the runs of some older release lack it.
     pub fn may_be_missing(self) -> bool {
-        self.is_of_role() || self == Self::Reports
+        self.is_of_role() || matches!(self, Self::Reports | Self::Owner)
     }
 
     /// Whether the queue contains records. The others only say something about the run.
     pub fn holds_work(self) -> bool {
-        !matches!(self, Self::Run | Self::Progress | Self::Processes | Self::Reports)
+        !matches!(self, Self::Run | Self::Progress | Self::Processes | Self::Reports | Self::Owner)
     }
 }
 
@@ -143,6 +148,11 @@ pub enum QueueError {
     /// The run does not exist.
     #[error("{0}")]
     Unknown(String),
+}
+
+/// A text that no other call in any process returns.
+pub fn unique_id() -> String {
+    format!("{:016x}", RandomState::new().hash_one(0))
 }
 
 /// Pause before something that failed is tried again.

@@ -93,13 +93,8 @@ pub trait Stage: Send + Sync + 'static {
         Vec::new()
     }
 
-    /// Whether the worker should leave all records to others, until [`Self::wait_until_up`] returns.
+    /// Whether the worker should leave all records to others for now. The stage must find out by itself when that ends.
     fn is_down(&self) -> bool {
         false
-    }
-
-    /// Tests the failed services until they work again.
-    fn wait_until_up(&self) -> impl Future<Output = ()> + Send {
-        async {}
     }
 }

@@ -1,5 +1,7 @@
 //! What coordinators and standing workers tell each other.
 
+use std::collections::BTreeMap;
+
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
@@ -19,7 +21,7 @@ pub struct Plan<Writing = Value, Execution = Value> {
     pub execution: Execution,
 }
 
-/// What a coordinator says again and again while it runs.
+/// What a coordinator says again and again while it runs. It is also the permission to spend.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Announcement {
@@ -31,7 +33,7 @@ pub struct Announcement {
     pub account: String,
     /// `None` for `serve`, `eval` and `solve`, whose programs run with the workers' own limits.
     pub plan: Option<Plan>,
-    /// A hash of the plan and of the start of the work. Each message has it in place of the run's id.
+    /// Tells this plan and its numbering of the items from earlier ones. Each message has it in place of the run's id.
     pub plan_id: String,
     /// Whether the plan is fixed, and its work may begin. Until then, workers only make offers.
     pub is_fixed: bool,
@@ -39,6 +41,17 @@ pub struct Announcement {
     pub examiner: Option<String>,
     /// Whether the coordinator has stopped.
     pub has_ended: bool,
+    /// If the run has a limit: the tokens that each assignment may have used when it begins a request. Others must wait.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub allowances: Option<BTreeMap<String, u64>>,
+}
+
+impl Announcement {
+    /// Whether both ask for the same work.
+    pub fn is_same_job(&self, other: &Self) -> bool {
+        let job = |run: &Self| Self { allowances: None, ..run.clone() };
+        job(self) == job(other)
+    }
 }
 
 /// Whether a worker can follow a plan.
@@ -76,6 +89,8 @@ pub struct Report {
     pub capacity: usize,
     /// Whether it has unacknowledged messages of the run.
     pub is_busy: bool,
+    /// The LLM servers that fail, each with the reason.
+    pub failing_servers: Vec<String>,
     /// All that the assignment has used so far. Null without a model.
     pub usage: Value,
 }

@@ -98,7 +98,8 @@ pub(crate) fn describe(error: reqwest::Error) -> String {
     let host = error.url().and_then(Url::host_str).map(|host| format!("{host}: ")).unwrap_or_default();
     let error = error.without_url();
     let causes = std::iter::successors(Some(&error as &dyn Error), |error| (*error).source());
-    host + &causes.map(ToString::to_string).collect::<Vec<_>>().join(": ")
+    let advice = runtime::tls::is_about_certificate(&error).then(|| runtime::tls::CERTIFICATE_ADVICE.to_owned());
+    host + &causes.map(ToString::to_string).chain(advice).collect::<Vec<_>>().join(": ")
 }
 
 /// Returns the first response that is no redirect, no rate limit and no failure of the server.
@@ -128,7 +129,13 @@ pub(crate) async fn get(
 async fn follow(mut url: Url, range: Option<Wanted<'_>>, login: Login<'_>) -> Outcome<reqwest::Result<Response>> {
     static CLIENT: LazyLock<Outcome<Client>> = LazyLock::new(|| {
         runtime::tls::use_ring();
-        let builder = Client::builder().redirect(Policy::none()).connect_timeout(STALL).read_timeout(STALL);
+        let authorities =
+            runtime::tls::further_authorities().iter().flat_map(|der| reqwest::Certificate::from_der(der));
+        let builder = Client::builder()
+            .tls_certs_merge(authorities)
+            .redirect(Policy::none())
+            .connect_timeout(STALL)
+            .read_timeout(STALL);
         builder.user_agent(concat!("case2code/", env!("CARGO_PKG_VERSION"))).build().map_err(describe)
     });
     for _ in 0..MAX_REDIRECTS {

@@ -5,7 +5,8 @@ use std::{ops::Range, path::Path, sync::Arc, time::Duration};
 use bytes::Bytes;
 use futures_util::StreamExt as _;
 use object_store::{
-    BackoffConfig, GetOptions, GetRange, ObjectMeta, ObjectStore, RetryConfig,
+    BackoffConfig, Certificate, ClientConfigKey, ClientOptions, GetOptions, GetRange, ObjectMeta, ObjectStore,
+    RetryConfig,
     aws::{AmazonS3, AmazonS3Builder, AmazonS3ConfigKey},
     client::HttpError,
     gcp::{GoogleCloudStorage, GoogleCloudStorageBuilder, GoogleConfigKey},
@@ -121,8 +122,16 @@ pub async fn again_if_cut<T, F: Future<Output = object_store::Result<T>>>(
 }
 
 fn s3(bucket: &str) -> Outcome<AmazonS3> {
+    let options = client_options("AWS_", |name| match name.parse() {
+        Ok(AmazonS3ConfigKey::Client(key)) => Some(key),
+        _ => None,
+    });
     // An endpoint without TLS is the user's own choice.
-    let builder = AmazonS3Builder::from_env().with_bucket_name(bucket).with_retry(retry_config()).with_allow_http(true);
+    let builder = AmazonS3Builder::from_env()
+        .with_client_options(options)
+        .with_bucket_name(bucket)
+        .with_retry(retry_config())
+        .with_allow_http(true);
     // Without credentials, the client would ask the machine's metadata server for some.
     let is_anonymous =
         bucket == SOFTWARE_HERITAGE && builder.get_config_value(&AmazonS3ConfigKey::AccessKeyId).is_none();
@@ -135,9 +144,30 @@ fn s3(bucket: &str) -> Outcome<AmazonS3> {
 }
 
 fn google(bucket: &str) -> Outcome<GoogleCloudStorage> {
-    let builder = GoogleCloudStorageBuilder::from_env().with_bucket_name(bucket).with_retry(retry_config());
+    let options = client_options("GOOGLE_", |name| match name.parse() {
+        Ok(GoogleConfigKey::Client(key)) => Some(key),
+        _ => None,
+    });
+    let builder = GoogleCloudStorageBuilder::from_env()
+        .with_client_options(options)
+        .with_bucket_name(bucket)
+        .with_retry(retry_config());
     check_endpoint("GOOGLE_BASE_URL", builder.get_config_value(&GoogleConfigKey::BaseUrl))?;
     builder.build().map_err(|error| message_of(&error))
+}
+
+/// The options in the variables that begin with `prefix`, and the user's own authorities. A builder takes authorities only
+/// together with all other options.
+fn client_options(prefix: &str, key_of: impl Fn(&str) -> Option<ClientConfigKey>) -> ClientOptions {
+    let mut options = ClientOptions::new().with_allow_http(true);
+    for (name, value) in std::env::vars_os() {
+        let name = name.to_str().filter(|name| name.starts_with(prefix));
+        if let Some((key, value)) = name.and_then(|name| key_of(&name.to_ascii_lowercase())).zip(value.to_str()) {
+            options = options.with_config(key, value);
+        }
+    }
+    let authorities = runtime::tls::further_authorities().iter().flat_map(|der| Certificate::from_der(der));
+    authorities.fold(options, ClientOptions::with_root_certificate)
 }
 
 /// Checks an endpoint from an environment variable, because the client panics if it is not a URL.
@@ -159,6 +189,9 @@ pub(crate) fn message_of(error: &object_store::Error) -> String {
     match error {
         _ if matches!(error, Error::NotFound { .. }) || is_missing() => {
             "no such object or bucket (a prefix ends in /)".into()
+        }
+        _ if runtime::tls::is_about_certificate(error) => {
+            format!("the server's certificate is not trusted: {} ({original})", runtime::tls::CERTIFICATE_ADVICE)
         }
         Error::Precondition { .. } | Error::NotModified { .. } => "it changed while it was read".into(),
         _ if METADATA_SERVERS.iter().any(|address| original.contains(address)) => format!(

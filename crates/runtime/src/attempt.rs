@@ -5,7 +5,7 @@ use std::time::Duration;
 /// A record is rejected as `poison` after this many failed attempts.
 ///
 /// It is also the number of times that a message may be delivered without being acknowledged. After that, its record may
-/// be what crashes workers, and it is processed alone. If it then is delivered as many times again, it is rejected.
+/// be what crashes workers, and it is isolated. If it then is delivered as many times again, it is rejected.
 pub const MAX_ATTEMPTS: u32 = 3;
 
 /// How long one attempt may take. RabbitMQ delivers a message again after 30 minutes without an acknowledgement. A

@@ -4,6 +4,7 @@
 //! - [`error`]: failures that end a process, and their exit codes
 //! - [`attempt`]: failures that concern one record
 //! - [`shutdown`]: stopping by signal
+//! - [`permit`]: the permission to begin paid requests
 //! - [`telemetry`]: logs, metrics and health endpoints
 //! - [`log_throttle`]: logs a repeated warning at most every 30 seconds
 //! - [`repeated_errors`]: notices the errors that are logged again and again
@@ -26,6 +27,7 @@ pub mod lock_file;
 pub mod log_throttle;
 pub mod manifest;
 pub mod output_folder;
+pub mod permit;
 pub mod progress;
 pub mod repeated_errors;
 pub mod saved_state;

@@ -5,14 +5,16 @@ use std::{
     io::{IsTerminal, Read, Write},
     net::{SocketAddr, TcpListener, TcpStream},
     process::ExitCode,
-    sync::{Arc, Mutex, PoisonError, Weak},
+    sync::{Arc, Mutex, OnceLock, PoisonError, Weak},
     time::{Duration, Instant},
 };
 
 use axum::{Router, http::StatusCode, routing::get};
 use prometheus::{
-    IntGauge, IntGaugeVec, Opts, Registry, TextEncoder, core::Collector, process_collector::ProcessCollector,
-    proto::MetricFamily,
+    IntGauge, IntGaugeVec, Opts, Registry, TextEncoder,
+    core::Collector,
+    process_collector::ProcessCollector,
+    proto::{LabelPair, Metric, MetricFamily},
 };
 
 use tokio::sync::watch;
@@ -91,6 +93,8 @@ pub struct Telemetry {
     pub registry: Registry,
     /// The metrics of the runs that a standing worker serves.
     runs: Arc<Mutex<Vec<Weak<Registry>>>>,
+    /// The label `run` of a process that learns the name of its run only after its start.
+    late_run: Arc<OnceLock<String>>,
     is_ready: Arc<Mutex<Condition>>,
     problems: IntGauge,
     /// When the metrics were fetched the last time, and the time before.
@@ -131,6 +135,7 @@ impl Telemetry {
         Ok(Self {
             registry,
             runs: Arc::default(),
+            late_run: Arc::default(),
             is_ready: Arc::new(Mutex::new(Box::new(|| false))),
             problems,
             scrapes: watch::Sender::default(),
@@ -146,13 +151,31 @@ impl Telemetry {
         Ok(registry)
     }
 
+    /// From now on, all metrics have the label `run`. Those that have it already keep their value.
+    pub fn name_run(&self, run: &str) {
+        self.late_run.get_or_init(|| run.to_owned());
+    }
+
+    fn add_late_label(&self, series: &mut Metric) {
+        if let Some(run) = self.late_run.get().filter(|_| series.get_label().iter().all(|label| label.name() != "run"))
+        {
+            let mut label = LabelPair::default();
+            label.set_name("run".into());
+            label.set_value(run.clone());
+            let mut labels = series.take_label();
+            labels.push(label);
+            series.set_label(labels);
+        }
+    }
+
     /// The text format needs all series of a metric in one place.
     fn gather(&self) -> Vec<MetricFamily> {
         let runs = self.runs.lock().unwrap_or_else(PoisonError::into_inner);
         let of_runs = runs.iter().filter_map(Weak::upgrade).flat_map(|registry| registry.gather());
         let mut families = BTreeMap::<String, MetricFamily>::new();
         for mut family in self.registry.gather().into_iter().chain(of_runs) {
-            let series = family.take_metric();
+            let mut series = family.take_metric();
+            series.iter_mut().for_each(|series| self.add_late_label(series));
             families.entry(family.name().to_owned()).or_insert(family).mut_metric().extend(series);
         }
         families.into_values().collect()

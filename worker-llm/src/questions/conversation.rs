@@ -1,7 +1,7 @@
 //! Asks a model about one function, and asks once more if its decision is unclear.
 
 use llm::{CallError, Reply, Request};
-use python::without_reasoning;
+use python::{answer::functions_in, without_reasoning};
 use queue::stage::StageError;
 use records::{
     Function,
@@ -39,6 +39,11 @@ pub fn prompt(
     let variables = PromptVariables { numbered_calls: &calls.join("\n"), ..variables };
     let rendered = template.render(&function, variables);
     rendered.map_err(|error| StageError::Failed(format!("prompt template {}: {error:#}", template.name)))
+}
+
+/// Whether an answer defines a function. One that should, and does not, may come from a broken server.
+pub fn has_code(answer: &str) -> bool {
+    !functions_in(answer).is_empty()
 }
 
 /// The questions about one function.
@@ -98,8 +103,13 @@ impl<'a> Conversation<'a> {
     }
 
     /// The text of a complete answer. A request that the server refuses or always fails on has none.
-    pub async fn ask(&mut self, prompt: &str, schema: Option<&Value>) -> Result<Option<String>, StageError> {
-        let reply = self.model.ask_at_length(&self.request(prompt), schema, LIMIT_FACTOR).await;
+    pub async fn ask(
+        &mut self,
+        prompt: &str,
+        schema: Option<&Value>,
+        is_usable: &(dyn Fn(&str) -> bool + Sync),
+    ) -> Result<Option<String>, StageError> {
+        let reply = self.model.ask_at_length(&self.request(prompt), schema, LIMIT_FACTOR, is_usable).await;
         self.seed = (self.seed + 1) & 0x7fff_ffff;
         let reply: Reply = match reply {
             Ok(reply) => reply,
@@ -120,16 +130,17 @@ impl<'a> Conversation<'a> {
         &mut self,
         prompt: &str,
         keys: &[&str],
-        read: impl Fn(&str) -> Option<T>,
+        read: impl Fn(&str) -> Option<T> + Sync,
     ) -> Result<Option<(T, String)>, StageError> {
-        let Some(answer) = self.ask(prompt, None).await? else { return Ok(None) };
+        let is_usable = |text: &str| read(text).is_some();
+        let Some(answer) = self.ask(prompt, None, &is_usable).await? else { return Ok(None) };
         if let Some(decision) = read(&answer) {
             return Ok(Some((decision, answer)));
         }
         let request = UNCLEAR.trim_end().replace("{keys}", &keys.join(", "));
         let (before, after) = request.split_once("{answer}").unwrap_or_default();
         let request = [&before.replace("{question}", prompt), answer.trim(), after].concat();
-        let second = self.ask(&request, Some(&schema_of(keys))).await?;
+        let second = self.ask(&request, Some(&schema_of(keys)), &is_usable).await?;
         Ok(second.and_then(|text| read(&text)).map(|decision| (decision, answer)))
     }
 

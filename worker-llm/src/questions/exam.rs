@@ -13,6 +13,9 @@ use crate::{model::ModelWriter, prompt::PromptVariables};
 /// A model may overlook so many faults. It must keep every good function.
 const MAX_MISSES: usize = 1;
 
+/// The seeds of the two chances. A conversation adds 1 for each further request.
+const SEEDS: [u64; 2] = [1, 101];
+
 struct Case {
     name: &'static str,
     program: &'static str,
@@ -69,10 +72,10 @@ const CASES: [Case; 6] = [
 
 impl Case {
     /// What is wrong with the model's review, if anything.
-    async fn mistake(&self, model: &ModelWriter) -> Result<Option<Mistake>, StageError> {
+    async fn mistake(&self, model: &ModelWriter, seed: u64) -> Result<Option<Mistake>, StageError> {
         let calls = self.calls.lines().map(|call| call.trim_start_matches('!').to_owned()).enumerate().collect();
         let (name, listing) = (self.name, Listing { long_calls: Vec::new(), program: self.program.to_owned(), calls });
-        let mut conversation = Conversation::new(model, llm::batch::TEST_STEP, 1);
+        let mut conversation = Conversation::new(model, llm::batch::TEST_STEP, seed);
         let opinion = conversation.opinion(name, &listing, PromptVariables::default()).await?;
         let is_misjudged = |kept: &[usize]| {
             let wrong = self.calls.lines().enumerate().filter(|(at, call)| kept.contains(at) == call.starts_with('!'));
@@ -169,18 +172,25 @@ impl Grade {
     }
 }
 
-/// Tests the model. One that fails on the first function is asked no more.
+/// Tests the model. If it fails, it gets a second chance, because a good model slips now and then.
 pub async fn take(model: &ModelWriter) -> Result<Grade, StageError> {
+    let [first_seed, second_seed] = SEEDS;
+    let grade = take_once(model, first_seed).await?;
+    if grade.has_passed { Ok(grade) } else { take_once(model, second_seed).await }
+}
+
+/// A model that fails on the first function is asked no more.
+async fn take_once(model: &ModelWriter, seed: u64) -> Result<Grade, StageError> {
     let [first, others @ ..] = &CASES;
-    let mistake = first.mistake(model).await;
+    let mistake = first.mistake(model, seed).await;
     if matches!(mistake, Err(StageError::Deferred)) {
         // The other functions go into the same batch, which saves a round.
-        join_all(others.iter().map(|case| case.mistake(model))).await;
+        join_all(others.iter().map(|case| case.mistake(model, seed))).await;
     }
     if let Some(Mistake { cause, phrase }) = mistake? {
         return Ok(Grade { has_passed: false, explanation: phrase, cause: Some(cause) });
     }
-    let found = join_all(others.iter().map(|case| case.mistake(model))).await;
+    let found = join_all(others.iter().map(|case| case.mistake(model, seed))).await;
     let found = found.into_iter().collect::<Result<Vec<_>, _>>()?;
     let harms_good = others.iter().zip(&found).any(|(case, mistake)| case.is_good && mistake.is_some());
     let cause = found.iter().flatten().map(|mistake| mistake.cause).max();

@@ -11,7 +11,7 @@ use records::{
     review::{Opinion, Question, ReviewAnswer, ReviewReply, ReviewRequest},
 };
 
-pub use self::conversation::{Conversation, LIMIT_FACTOR, prompt};
+pub use self::conversation::{Conversation, LIMIT_FACTOR, has_code, prompt};
 use crate::{metrics::Metrics, model::ModelWriter, opinion, prompt::PromptVariables};
 
 /// Follows the prompt of a blind attempt.
@@ -65,7 +65,7 @@ pub async fn answer(
         Question::Generator { listing, source, problem } => {
             let variables = PromptVariables { answer: Some(source.trim_end()), problem: Some(problem), ..variables };
             let prompt = conversation.question(&model.prompts().repair_generator, name, listing, variables).await?;
-            let text = conversation.ask(&prompt, None).await?;
+            let text = conversation.ask(&prompt, None, &has_code).await?;
             let source = text.and_then(|text| generator_in(&text, name));
             (usable(source.is_some()), ReviewAnswer::Generator(source))
         }
@@ -77,7 +77,7 @@ pub async fn answer(
             (verdict(&opinion), ReviewAnswer::Questions(opinion))
         }
         Question::Attempt(prompt) => {
-            let text = conversation.ask(&format!("{prompt}\n{}", QUESTIONS.trim_end()), None).await?;
+            let text = conversation.ask(&format!("{prompt}\n{}", QUESTIONS.trim_end()), None, &has_code).await?;
             (usable(text.is_some()), ReviewAnswer::Attempt(text))
         }
         Question::Calls(listing) => {

@@ -97,9 +97,14 @@ async fn complete(State(script): State<Arc<Script>>, body: String) -> Response {
     if request["max_tokens"] == 1 {
         return StatusCode::from_u16(script.startup_status).expect("a status").into_response();
     }
-    script.requests.lock().expect("no test panics in here").push(request);
+    // Probes use no prepared reply and are not recorded.
+    let is_probe = request.get("temperature").is_none() && request.get("seed").is_none();
+    if !is_probe {
+        script.requests.lock().expect("no test panics in here").push(request);
+    }
     let next = match script.faults.iter().find(|(text, _)| body.contains(text)) {
         Some((_, reply)) => Some(*reply),
+        None if is_probe => None,
         None => script.replies.lock().expect("no test panics in here").pop_front(),
     };
     match next.unwrap_or(Reply::Text(BLOCK)) {

@@ -1,27 +1,51 @@
 //! How far the functions are published. A restarted coordinator does not publish those again that the queues still hold.
+//!
+//! Messages name their items by number. So they are of use only while the collector finds the same functions under those
+//! numbers, which a digest for each unwritten shard shows. The program itself may be another one.
 
-use std::path::{Path, PathBuf};
+use std::{
+    collections::BTreeMap,
+    path::{Path, PathBuf},
+};
 
-use queue::standing::unique_id;
-use runtime::{failpoint, output_folder::state_file, saved_state};
+use queue::unique_id;
+use records::message::ItemKey;
+use runtime::{error::Failure, failpoint, output_folder::state_file, print_note, saved_state};
 use serde::{Deserialize, Serialize};
 
-use super::planning::RunPlan;
-use crate::{identity::derive_run_id, items::resume::collector_id, sink::shards::Shards};
+use crate::{
+    items::{item_keys, resume::Remaining},
+    sink::shards::Shards,
+};
 
 const FILE: &str = "published.json";
+
+/// For each shard, the sum of the hashes of its published functions.
+type Digests = BTreeMap<u64, u64>;
 
 /// It lies beside the journals, so it is lost together with the outcomes that it counts on.
 #[derive(Serialize, Deserialize)]
 pub struct Cursor {
     /// The name of the run on the broker.
     name: String,
-    /// A hash of all that must stay the same for the queued messages to be of use.
-    basis: String,
-    /// That hash with a random start. The workers drop messages that have another one.
+    /// The workers drop messages that have another one.
     pub plan_id: String,
     /// The number after the last published item.
     pub next: u64,
+    /// Sealing gives all remaining items new numbers.
+    #[serde(default)]
+    first_shard: u64,
+    /// 0.8.0 has stored none. Later releases collect its items by its rules.
+    #[serde(default)]
+    digests: Option<Digests>,
+    /// The functions of earlier shards all have outcomes, so they need no digest.
+    #[serde(default)]
+    first_digest: u64,
+    /// The functions from `next` on that are finished, and so will not be published.
+    #[serde(skip)]
+    finished: BTreeMap<u64, ItemKey>,
+    #[serde(skip)]
+    shard_size: u64,
     #[serde(skip)]
     file: PathBuf,
 }
@@ -37,29 +61,89 @@ impl Cursor {
         Some(saved.name)
     }
 
-    pub fn open(shards: &Shards, plan: &RunPlan, name: &str) -> anyhow::Result<Self> {
-        let file = Self::file(shards);
-        let basis = derive_run_id((plan, name, collector_id(), shards.state().first_shard)).0;
-        let cursor = match saved_state::read_json::<Self>(&file)? {
-            Some(saved) if saved.basis == basis => Self { file, ..saved },
-            _ => Self { plan_id: format!("{basis}-{}", unique_id()), name: name.into(), basis, next: 0, file },
+    /// Goes on with the queued functions if `remaining` has the same ones. This may read a part of the input.
+    pub fn open(shards: &Shards, remaining: &mut Remaining, name: &str) -> Result<Self, Failure> {
+        let state = shards.state();
+        let mut cursor = Self {
+            name: name.into(),
+            plan_id: unique_id(),
+            next: 0,
+            first_shard: state.first_shard,
+            digests: None,
+            first_digest: 0,
+            finished: BTreeMap::new(),
+            shard_size: state.shard_size(),
+            file: Self::file(shards),
         };
+        let unwritten = state.first_unwritten..shards.end_index().div_ceil(cursor.shard_size);
+        for shard in unwritten.filter(|shard| state.takes(*shard)) {
+            cursor.finished.extend(shards.keys(shard)?.into_iter().filter(|(_, key)| key.is_function));
+        }
+        let saved = saved_state::read_json::<Self>(&cursor.file)?;
+        if let Some(saved) = saved.filter(|saved| saved.name == name && saved.first_shard == state.first_shard) {
+            let mut digests = Digests::new();
+            let finished = cursor.finished.range(..saved.next).map(|(index, key)| (*index, *key));
+            for (index, key) in finished.chain(keys_below(saved.next, remaining)?) {
+                cursor.add(&mut digests, index, key);
+            }
+            let comparable = |mut digests: Digests| {
+                digests.retain(|shard, _| *shard >= saved.first_digest && state.takes(*shard));
+                digests
+            };
+            if saved.digests.is_none_or(|saved| comparable(saved) == comparable(digests.clone())) {
+                let finished = cursor.finished.split_off(&saved.next);
+                cursor = Self { plan_id: saved.plan_id, next: saved.next, digests: Some(digests), finished, ..cursor };
+            } else {
+                print_note!("the collector finds other functions than the queues have; they are published again");
+            }
+        }
         cursor.save()?;
         failpoint::pass("cursor.opened");
         Ok(cursor)
+    }
+
+    fn add(&self, digests: &mut Digests, index: u64, key: ItemKey) {
+        if key.is_function {
+            let digest = digests.entry(index / self.shard_size).or_default();
+            *digest = digest.wrapping_add(item_keys::hash_with(index, key));
+        }
     }
 
     fn save(&self) -> anyhow::Result<()> {
         saved_state::replace(&self.file, &serde_json::to_vec(self)?)
     }
 
-    pub fn advance(&mut self, next: u64) {
-        if next > self.next {
-            self.next = next;
-            failpoint::pass("cursor.before_write");
-            // The sink reports a full disk. Without this write, a restart only publishes some functions twice.
-            let _ = self.save();
-            failpoint::pass("cursor.written");
+    /// Notes that these items are published. All functions before `first_unfinished` have outcomes.
+    pub fn advance(&mut self, published: &[(u64, ItemKey)], first_unfinished: u64) {
+        let new = &published[published.partition_point(|(index, _)| *index < self.next)..];
+        let Some((last, _)) = new.last() else { return };
+        self.next = last + 1;
+        let mut digests = self.digests.take().unwrap_or_default();
+        let passed: Vec<_> = self.finished.extract_if(..self.next, |_, _| true).collect();
+        passed.iter().chain(new).for_each(|(index, key)| self.add(&mut digests, *index, *key));
+        self.first_digest = first_unfinished.min(self.next) / self.shard_size;
+        self.digests = Some(digests.split_off(&self.first_digest));
+        failpoint::pass("cursor.before_write");
+        // The sink reports a full disk. Without this write, a restart only publishes some functions twice.
+        let _ = self.save();
+        failpoint::pass("cursor.written");
+    }
+}
+
+/// The keys of the remaining items below a number. The items stay in `remaining`.
+fn keys_below(next: u64, remaining: &mut Remaining) -> Result<Vec<(u64, ItemKey)>, Failure> {
+    let mut first_items = Vec::new();
+    for item in remaining.items.by_ref() {
+        let item = item?;
+        let is_last = item.index >= next;
+        first_items.push(item);
+        if is_last {
+            break;
         }
     }
+    let below = first_items.iter().filter(|item| item.index < next);
+    let keys = below.map(|item| (item.index, item_keys::of_item(item))).collect();
+    let rest = std::mem::replace(&mut remaining.items, Box::new(std::iter::empty()));
+    remaining.items = Box::new(first_items.into_iter().map(Ok).chain(rest));
+    Ok(keys)
 }

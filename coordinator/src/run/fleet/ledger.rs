@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use llm::budget::Usage;
-use queue::standing::unique_id;
+use queue::unique_id;
 use records::fleet::Report;
 use runtime::{error::Failure, failpoint};
 use serde::{Deserialize, Serialize};
@@ -58,6 +58,11 @@ impl Ledger {
             self.assignments.insert(report.assignment.clone(), usage);
             self.adaptations.extend(adaptations);
         }
+    }
+
+    /// What an assignment has used, as far as it has reported.
+    pub fn tokens_of(&self, assignment: &str) -> u64 {
+        self.assignments.get(assignment).map_or(0, Usage::tokens)
     }
 
     pub fn total(&self) -> Usage {

@@ -2,6 +2,7 @@
 
 use std::{
     cell::{Cell, Ref, RefCell},
+    collections::{BTreeMap, BTreeSet},
     convert::Infallible,
     time::{Duration, Instant},
 };
@@ -10,17 +11,17 @@ use futures_util::future::join_all;
 use llm::budget::Budget;
 use queue::{
     Consumer as _, Delivery, Queue as _, QueueName, Receipt,
-    legacy::claim,
     rabbitmq::{
-        BrokerSettings, RabbitQueue, Role,
+        BrokerSettings, RabbitQueue,
         announcements::{self, Announcements},
+        ownership::Ownership,
     },
-    standing::{REPORT_INTERVAL, unique_id},
+    standing::REPORT_INTERVAL,
+    unique_id,
 };
 use records::{
     RecordType,
     fleet::{Announcement, Plan, Report},
-    message::RunId,
 };
 use runtime::{error::Failure, failpoint, log_throttle::LogThrottle};
 use tokio::{
@@ -28,8 +29,8 @@ use tokio::{
     time::{sleep, timeout},
 };
 
-use super::{ledger::Ledger, roster::Roster};
-use crate::destination::Destination;
+use super::{ledger::Ledger, owner::Owner, roster::Roster};
+use crate::{destination::Destination, run::admission::headroom};
 
 /// An object store takes about one write to a file in a second.
 const SAVE_INTERVAL: Duration = Duration::from_secs(2);
@@ -40,7 +41,8 @@ const ANSWER_TIME: Duration = REPORT_INTERVAL.saturating_add(Duration::from_secs
 const END_TIMEOUT: Duration = Duration::from_secs(10);
 
 pub struct Link<'a> {
-    pub queue: RabbitQueue,
+    pub queue: &'a RabbitQueue,
+    ownership: &'a Ownership,
     pub budget: &'a Budget,
     pub destination: &'a Destination,
     startup_wait: Duration,
@@ -59,26 +61,18 @@ pub struct Link<'a> {
 }
 
 impl<'a> Link<'a> {
-    /// `run_id` is that of the output, if its run has begun.
-    pub async fn connect(
+    pub fn new(
         broker: &BrokerSettings,
-        run_id: Option<&RunId>,
+        owner: &'a Owner,
         ledger: Ledger,
         budget: &'a Budget,
         destination: &'a Destination,
     ) -> Result<Self, Failure> {
         let name = broker.part_name()?;
-        let queue = RabbitQueue::connect_with_lock(broker, Role::Sink).await?;
-        if let Ok(Some(holder)) = claim::holder(&queue).await
-            && Some(&holder.run_id) != run_id
-        {
-            return Err(Failure::Usage(format!(
-                "`submit` has begun another run with the name `{name}`; choose another --run, or delete it with `case2code purge`"
-            )));
-        }
         let run = broker.run_name()?.to_owned();
         Ok(Self {
-            queue,
+            queue: &owner.queue,
+            ownership: &owner.ownership,
             budget,
             destination,
             startup_wait: Duration::from_secs(broker.startup_wait),
@@ -149,20 +143,52 @@ impl<'a> Link<'a> {
     async fn keep_announcing(&self) -> Infallible {
         let mut changes = self.announcement.subscribe();
         loop {
-            let announcement = changes.borrow_and_update().clone();
+            self.ownership.held().await;
+            let announcement = Announcement { allowances: self.allowances(), ..changes.borrow_and_update().clone() };
             if announcement.plan.is_some() {
                 self.stream.announce(&announcement).await;
             }
-            let _ = timeout(announcements::INTERVAL, changes.changed()).await;
+            let outdated = async {
+                sleep(CHECK_INTERVAL).await;
+                while announcement.allowances.as_ref().is_none_or(|given| self.are_enough(given)) {
+                    sleep(CHECK_INTERVAL).await;
+                }
+            };
+            tokio::select! {
+                _ = timeout(announcements::INTERVAL, changes.changed()) => {}
+                () = outdated => {}
+            }
         }
+    }
+
+    /// Each worker-llm gets an equal share of what may still be spent. So they stop without having to be told.
+    fn allowances(&self) -> Option<BTreeMap<String, u64>> {
+        let (ledger, roster) = (self.ledger.borrow(), self.roster());
+        let headroom = headroom(self.budget, &self.budget.total())?;
+        let share = headroom.div_ceil(roster.llm_assignments().count().max(1) as u64);
+        Some(roster.llm_assignments().map(|id| (id.clone(), ledger.tokens_of(id).saturating_add(share))).collect())
+    }
+
+    /// Whether each worker has at least half of what it would get now.
+    fn are_enough(&self, given: &BTreeMap<String, u64>) -> bool {
+        let is_enough = |(id, due): (String, u64)| {
+            let used = self.ledger.borrow().tokens_of(&id);
+            given.get(&id).is_some_and(|given| given.saturating_sub(used) >= (due - used).div_ceil(2))
+        };
+        self.allowances().unwrap_or_default().into_iter().all(is_enough)
     }
 
     /// Missing workers end a run at its start. Once it was served, it waits for them.
     async fn watch_workers(&self) -> Failure {
         let log_throttle = LogThrottle::default();
         let mut was_served = false;
+        let mut failing = BTreeSet::new();
         loop {
             sleep(CHECK_INTERVAL).await;
+            let earlier = std::mem::replace(&mut failing, self.roster().failing_servers());
+            if failing.len() > earlier.len() {
+                failing.difference(&earlier).for_each(|server| tracing::warn!("an LLM server fails: {server}"));
+            }
             if let Some(reason) = self.roster().halt() {
                 return Failure::Unavailable(reason);
             }
@@ -247,25 +273,37 @@ impl<'a> Link<'a> {
         Ok(())
     }
 
+    /// Tells the workers to stop, and waits until they have reported the requests that were under way.
+    pub async fn wait_for_last_requests(&self) {
+        self.roles.take();
+        self.announcement.send_modify(|announcement| announcement.has_ended = true);
+        while self.roster().llm_assignments().next().is_some() {
+            sleep(CHECK_INTERVAL).await;
+        }
+    }
+
     /// Tells the workers to stop. The queues stay if they may hold begun functions.
-    pub async fn end(self, keeps_queues: bool) {
+    pub async fn end(self, keeps_queues: bool, last_status: impl Future<Output = ()>) {
         let mut announcement = self.announcement.borrow().clone();
         announcement.has_ended = true;
         let ending = async {
-            let (saved, ()) = tokio::join!(self.save(), self.stream.announce(&announcement));
+            let (saved, (), ()) = tokio::join!(self.save(), self.stream.announce(&announcement), last_status);
             saved?;
             if !keeps_queues {
                 self.wait_until_unused().await;
+                self.ownership.stop_seeking();
                 failpoint::pass("queues.before_delete");
                 self.queue.delete().await?;
                 failpoint::pass("queues.deleted");
             }
+            self.ownership.stop_seeking();
             // An outcome or a report that comes again changes nothing.
             let _ = tokio::join!(self.queue.try_close(), self.stream.close());
             Ok::<_, Failure>(())
         };
         if !matches!(timeout(END_TIMEOUT, ending).await, Ok(Ok(()))) && !keeps_queues {
-            tracing::warn!("the queues of {} may be left; `case2code purge` deletes them", announcement.name);
+            let command = self.queue.listed().purge_command();
+            tracing::warn!("the queues of {} may be left; `{command}` deletes them", announcement.name);
         }
     }
 

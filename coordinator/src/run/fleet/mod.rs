@@ -1,6 +1,7 @@
 //! `case2code run --fleet`: standing workers do the stages, and this process owns the run.
 //!
-//! - [`args`]: its flags, and the name of the run
+//! - [`args`]: its flags. [`name`] has the run's id and name, and `command_line` the command that `status` shows
+//! - `owner`: makes this process the run's only coordinator
 //! - `link`: announces the run and reads the reports. `roster` has the workers, and [`ledger`] their usage
 //! - `planning`: fixes the plan
 //! - `transport`: carries functions and outcomes. `cursor` remembers which are published
@@ -10,9 +11,12 @@
 //! outcome is on disk. If no queue and no worker has any of them, it publishes them again.
 
 pub mod args;
+mod command_line;
 mod cursor;
 pub mod ledger;
 mod link;
+pub mod name;
+mod owner;
 mod planning;
 mod roster;
 mod transport;
@@ -20,12 +24,11 @@ mod transport;
 use std::{
     cell::{Cell, RefCell},
     convert::Infallible,
-    path::Path,
     sync::Arc,
     time::Duration,
 };
 
-use queue::rabbitmq::BrokerSettings;
+use queue::rabbitmq::{BrokerSettings, processes::host};
 use records::message::RunOpen;
 use runtime::{
     error::Failure, failpoint, format::VERSION, manifest::Identity, print_note, shutdown::unless_stopped,
@@ -36,7 +39,7 @@ use worker_exec::plan::ExecutionPlan;
 use worker_llm::{Grade, plan::WritingPlan, settings::WriterSettings};
 
 pub use self::planning::RunPlan;
-use self::{cursor::Cursor, ledger::Ledger, link::Link, transport::Transport};
+use self::{cursor::Cursor, ledger::Ledger, link::Link, name::RunName, owner::Owner, transport::Transport};
 use super::{
     admission::Admission,
     flow::{self, ItemFlow},
@@ -46,7 +49,10 @@ use super::{
 use crate::{
     command::Context,
     items::resume::Corpus,
-    progress::{run_status::last_status, usage::RunUsage},
+    progress::{
+        run_status::{FleetRun, RunPhase},
+        usage::RunUsage,
+    },
     restart::Places,
     sink::{monitor::RunMonitor, shards::Shards},
 };
@@ -65,7 +71,7 @@ pub fn draft(writer: &WriterSettings, execution: ExecutionPlan) -> Result<RunPla
 
 pub struct Coordinator<'a> {
     pub broker: &'a BrokerSettings,
-    pub out: &'a Path,
+    pub name: &'a RunName,
     pub writer: &'a WriterSettings,
     pub setup: &'a Setup,
     pub places: &'a Places,
@@ -84,41 +90,46 @@ impl Coordinator<'_> {
         let ledger = Ledger::open(destination).await?;
         let budget = self.writer.budget(ledger.total())?.divided(destination.part.count);
         let run_id = shards.run().map(|run| &run.run_id);
-        let link = unless_stopped(stop, Link::connect(self.broker, run_id, ledger, &budget, destination)).await?;
-        let name = self.broker.run_name()?;
-        let output = args::name_of(self.out)?;
-        let last_output = last_status(&link.queue).await.and_then(|status| status.output);
-        let has_used_name = Cursor::saved_name(&destination.folder).as_deref() == Some(name);
-        if !has_used_name && last_output.is_some_and(|last| last != output) {
-            return Err(Failure::Usage(format!(
-                "a stopped run with another output has the name `{name}`; choose another --run, or give that run up with `{}`",
-                self.purge_command(name)
-            )));
-        }
-        print_note!("the run's name on the fleet is {name}");
+        telemetry.name_run(&self.broker.part_name()?);
+        let owner = unless_stopped(stop, Owner::take(self.broker, self.name, run_id)).await?;
+        let link = Link::new(self.broker, &owner, ledger, &budget, destination)?;
+        print_note!("the run's name on the fleet is {}", self.name.name);
         let monitor = RunMonitor::new(telemetry, link.queue.metrics().collectors())?;
         register(&telemetry.registry, monitor.metrics.submit_collectors())?;
-        monitor.status.send_modify(|status| status.output = Some(output));
+        monitor.status.send_modify(|status| {
+            status.output = Some(self.name.name_by_path.clone());
+            status.fleet = Some(self.description(&owner));
+        });
         monitor.update(&shards);
         monitor.show_usage(&budget);
-        monitor.publish(&link.queue).await;
+        stop.run_until_cancelled(monitor.publish(link.queue)).await;
         let cursor_file = Cursor::file(&shards);
         self.has_queued.set(cursor_file.exists());
+        let work = async {
+            let leftovers = self.name.note_leftovers(&self.broker.amqp_url);
+            tokio::join!(self.plan_and_process(&link, draft, shards, &monitor), stop.run_until_cancelled(leftovers)).0
+        };
         let result = tokio::select! {
-            result = self.plan_and_process(&link, draft, shards, &monitor) => result,
+            result = work => result,
             failure = link.keep_up() => Err(failure),
-            never = monitor.keep_publishing(&link.queue) => match never {},
+            // The queues are no longer this process's own, so it leaves them as they are.
+            failure = owner.replaced() => return Err(failure),
+            never = owner.keep_publishing(&monitor) => match never {},
         };
         monitor.show_usage(&budget);
+        let state = match &result {
+            Ok(_) => RunPhase::Finished,
+            Err(Failure::Limit(_)) => RunPhase::OutOfBudget,
+            Err(_) => RunPhase::Stopped,
+        };
+        monitor.status.send_modify(|status| status.fleet.iter_mut().for_each(|run| run.state = state));
         if self.has_queued.get() {
-            print_note!(
-                "begun functions stay on the broker; if you give the run up, run `{}`",
-                self.purge_command(name)
-            );
+            let command = link.queue.listed().purge_command();
+            print_note!("begun functions stay on the broker; if you give the run up, run `{command}`");
         } else {
             let _ = std::fs::remove_file(cursor_file); // a run that has published nothing has none
         }
-        link.end(self.has_queued.get()).await;
+        link.end(self.has_queued.get(), monitor.publish(&owner.queue)).await;
         result.map_err(|failure| match (failure, destination.part.count) {
             (Failure::Limit(reason), parts @ 2..) => {
                 Failure::Limit(format!("this part has 1/{parts} of the run's budget, and {reason}"))
@@ -127,11 +138,14 @@ impl Coordinator<'_> {
         })
     }
 
-    fn purge_command(&self, name: &str) -> String {
-        let part = self.places.destination.part;
-        match part.count {
-            1 => format!("case2code purge --run {name} --yes"),
-            count => format!("case2code purge --run {name} --parts {count} --part {} --yes", part.number),
+    fn description(&self, owner: &Owner) -> FleetRun {
+        FleetRun {
+            id: self.name.id.clone(),
+            place: self.name.place.clone(),
+            owner: owner.ownership.token().to_owned(),
+            state: RunPhase::Running,
+            host: host(),
+            command: command_line::of_process(),
         }
     }
 
@@ -154,14 +168,21 @@ impl Coordinator<'_> {
         let plan =
             unless_stopped(stop, planning::fix(link, draft, saved.as_ref(), self.setup.identity.derive > 0)).await?;
         let services =
-            Identity::new(plan.writing.identity(self.writer)?)?.with(json!({ "python": plan.execution.python }))?;
+            Identity::new(plan.writing.identity(self.writer)?)?.with(json!({ "python": plan.execution.python() }))?;
         let (run, identity) = self.job.open_run(self.setup, services, self.places, &mut shards).await?;
+        monitor.status.send_modify(|status| status.reviews_off = plan.writing.grade.as_ref().and_then(Grade::failure));
         self.job.follow(monitor.status.subscribe());
         let watched = link.queue.clone();
         self.context.telemetry.ready_while(move || watched.is_connected());
         let result = self.process(link, &plan, &run, shards, monitor).await;
+        if matches!(result, Err(Failure::Limit(_))) && self.has_queued.get() {
+            stop.run_until_cancelled(link.wait_for_last_requests()).await;
+        }
         stop.run_until_cancelled(link.catch_up()).await;
-        let shards = result?;
+        let shards = match result {
+            Err(Failure::Limit(reason)) => return Err(link.budget.failure().unwrap_or(Failure::Limit(reason))),
+            result => result?,
+        };
         failpoint::pass("shards.all_written");
         let mut adaptations = link.adaptations();
         adaptations.extend(plan.writing.grade.as_ref().and_then(Grade::failure));
@@ -179,8 +200,11 @@ impl Coordinator<'_> {
         monitor: &RunMonitor,
     ) -> Result<Shards, Failure> {
         let stop = &self.context.stop.child_token();
-        let (remaining, shards) = flow::remaining(self.corpus, shards, stop).await?;
-        let cursor = Cursor::open(&shards, plan, self.broker.run_name()?)?;
+        let (mut remaining, shards) = flow::remaining(self.corpus, shards, stop).await?;
+        let name = self.name.name.clone();
+        let opening =
+            tokio::task::spawn_blocking(move || Ok((Cursor::open(&shards, &mut remaining, &name)?, remaining, shards)));
+        let (cursor, remaining, shards) = unless_stopped(stop, async { opening.await? }).await?;
         self.has_queued.set(true);
         planning::announce(link, plan, Some(cursor.plan_id.clone()), None);
         let admission = &Arc::new(Admission::new(link.budget.clone(), cursor.next));
@@ -188,8 +212,8 @@ impl Coordinator<'_> {
         let queue =
             &Transport::new(link.queue.clone(), run.run_id.clone(), &cursor, Arc::clone(admission), stop.clone());
         let cursor = RefCell::new(cursor);
-        let flow =
-            ItemFlow { queue, run, admission, monitor, on_published: &|next| cursor.borrow_mut().advance(next), stop };
+        let advance = |published: &[_]| cursor.borrow_mut().advance(published, admission.first_unfinished());
+        let flow = ItemFlow { queue, run, admission, monitor, on_published: Some(&advance), stop };
         let destination = link.destination;
         let result = tokio::select! {
             result = flow.process(remaining, shards, async { Ok(()) }) => result,

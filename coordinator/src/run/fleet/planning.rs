@@ -16,10 +16,12 @@ use worker_llm::{Grade, plan::WritingPlan, roles::Role, task::GRADE_FILE};
 
 use super::link::Link;
 
-const FILE: &str = "plan.json";
+pub const FILE: &str = "plan.json";
 const CHECK_INTERVAL: Duration = Duration::from_millis(50);
 /// After the first offers, slower workers have this long for theirs.
 const OFFER_TIME: Duration = Duration::from_millis(500);
+/// They have this long while no server has solved the easy task, because the quickest one may be broken.
+const PROOF_TIME: Duration = Duration::from_secs(40);
 
 pub type RunPlan = Plan<WritingPlan, ExecutionPlan>;
 
@@ -51,17 +53,18 @@ pub async fn fix(
     {
         adopt(&mut plan, &stored);
     }
-    while !plan.writing.has_models() || plan.execution.python.is_none() || plan.writing.needs_test() {
+    while !plan.writing.has_models() || plan.execution.python().is_none() || plan.writing.needs_test() {
         ask_workers(link, &mut plan).await;
     }
     if derives && let Some(objection) = plan.writing.grade.as_ref().and_then(Grade::objection_to_deriving) {
         return Err(Failure::Usage(objection));
     }
     failpoint::pass("plan.before_write");
-    let first = destination.first_note(FILE, plan.clone()).await?;
+    let mut first = destination.first_note(FILE, plan.clone()).await?;
     failpoint::pass("plan.written");
     adopt(&mut draft, &first);
     adopt(&mut draft, &plan);
+    first.writing.proven_models.clone_from(&draft.writing.proven_models); // they change no result
     let differences = saved_state::differences("", &json!(first), &json!(draft));
     if saved.is_none() && first.version == draft.version && !differences.is_empty() {
         return Err(Failure::Usage(format!(
@@ -79,7 +82,7 @@ pub async fn fix(
 /// Fills the gaps of a draft from a run that may have begun without a fleet.
 fn adopt_identity(draft: &mut RunPlan, saved: &Identity) {
     let text = |key: &str| saved.settings().get(key)?.as_str().map(str::to_owned);
-    draft.execution.python = text("python");
+    draft.execution.adopt_python(text("python").as_deref());
     draft.writing.name_models(|role| match role {
         Role::Writer => text("model"),
         _ => text(&format!("{}_model", role.name())),
@@ -88,7 +91,8 @@ fn adopt_identity(draft: &mut RunPlan, saved: &Identity) {
 
 /// Fills the gaps of a draft from a fixed plan.
 fn adopt(draft: &mut RunPlan, fixed: &RunPlan) {
-    draft.execution.python = draft.execution.python.take().or(fixed.execution.python.clone());
+    draft.execution.adopt_python(fixed.execution.python());
+    draft.writing.proven_models.extend(fixed.writing.proven_models.iter().cloned());
     draft.writing.name_models(|role| fixed.writing.model_of(role).map(str::to_owned));
     if draft.writing.needs_test() && draft.writing.model_of(Role::Reviewer) == fixed.writing.model_of(Role::Reviewer) {
         draft.writing.grade.clone_from(&fixed.writing.grade);
@@ -102,16 +106,30 @@ async fn ask_workers(link: &Link<'_>, plan: &mut RunPlan) {
         sleep(CHECK_INTERVAL).await;
     }
     sleep(OFFER_TIME).await;
-    plan.execution.python = plan.execution.python.take().or_else(|| link.roster().python());
+    plan.execution.adopt_python(link.roster().python().as_deref());
     plan.writing.name_models(|role| link.roster().model(role));
-    let reviewer = plan.writing.model_of(Role::Reviewer);
-    let examiner = link.roster().llm_offers().find_map(|(worker, offer)| {
-        (offer.models.get(&Role::Reviewer).map(String::as_str) == reviewer).then(|| worker.clone())
-    });
+    let asked = Instant::now();
+    loop {
+        plan.writing.proven_models.extend(link.roster().llm_offers().flat_map(|(_, offer)| offer.proven_models));
+        if plan.writing.has_proven_models() || !link.roster().has_starting() || asked.elapsed() >= PROOF_TIME {
+            break;
+        }
+        sleep(CHECK_INTERVAL).await;
+    }
+    let examiner = examiner_for(link, plan);
     if let Some(examiner) = examiner.filter(|_| plan.writing.needs_test()) {
         announce(link, plan, None, Some(examiner.clone()));
         plan.writing.grade = wait_for_grade(link, &examiner).await;
     }
+}
+
+/// A worker with the reviewer's model, if possible one that has solved the easy task.
+fn examiner_for(link: &Link<'_>, plan: &RunPlan) -> Option<String> {
+    let reviewer = plan.writing.model_of(Role::Reviewer)?;
+    let roster = link.roster();
+    let able =
+        roster.llm_offers().filter(|(_, offer)| offer.models.get(&Role::Reviewer).is_some_and(|it| it == reviewer));
+    able.max_by_key(|(_, offer)| offer.proven_models.contains(reviewer)).map(|(worker, _)| worker.clone())
 }
 
 async fn wait_for_grade(link: &Link<'_>, examiner: &str) -> Option<Grade> {

@@ -1,7 +1,7 @@
 //! The workers that have answered the current announcement.
 
 use std::{
-    collections::BTreeMap,
+    collections::{BTreeMap, BTreeSet},
     time::{Duration, Instant},
 };
 
@@ -30,7 +30,10 @@ impl Roster {
     pub fn enter(&mut self, record_type: RecordType, report: Report) {
         if report.plan_id == self.plan_id {
             let key = (record_type == RecordType::LlmReport, report.assignment.clone());
-            self.latest.insert(key, (report, Instant::now()));
+            if self.latest.insert(key, (report, Instant::now())).is_none() {
+                // Workers come and go for weeks.
+                self.latest.retain(|_, (_, heard_at)| heard_at.elapsed() < MAX_SILENCE);
+            }
         }
     }
 
@@ -50,6 +53,16 @@ impl Roster {
             WorkerState::Offers(offer) => Some((&report.worker, Offer::deserialize(offer).ok()?)),
             _ => None,
         })
+    }
+
+    /// The assignments of all worker-llm, also of those that do not work now.
+    pub fn llm_assignments(&self) -> impl Iterator<Item = &String> {
+        self.live(true).map(|report| &report.assignment)
+    }
+
+    /// The LLM servers that fail, each with the reason.
+    pub fn failing_servers(&self) -> BTreeSet<String> {
+        self.live(true).flat_map(|report| &report.failing_servers).map(|text| printable(text)).collect()
     }
 
     /// The model that most workers offer for a role.
@@ -104,13 +117,17 @@ impl Roster {
 
     fn explain(&self, is_llm: bool, worker: &str) -> String {
         let reason = most_common(self.live(is_llm).filter_map(|report| match &report.state {
-            // Control codes of an LLM server must not reach the terminal.
-            WorkerState::Refuses(reason) => Some(format!("one says: {}", reason.replace(char::is_control, " "))),
+            WorkerState::Refuses(reason) => Some(format!("one says: {}", printable(reason))),
             WorkerState::Starting => Some("one is still starting".into()),
             _ => None,
         }));
         format!("no {worker} serves this run ({})", reason.as_deref().unwrap_or("start one without --run"))
     }
+}
+
+/// Control codes of an LLM server must not reach the terminal.
+fn printable(text: &str) -> String {
+    text.replace(char::is_control, " ")
 }
 
 fn most_common(values: impl Iterator<Item = String>) -> Option<String> {

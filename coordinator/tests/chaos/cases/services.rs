@@ -18,7 +18,9 @@ fn llm_down(context: &mut CaseContext) -> Result<CaseReport, String> {
     context.run_with_fault("the LLM is killed and restarted", &[], |context, fleet, work| {
         let llm = &mut work.llm;
         llm.kill();
-        wait_until("the workers notice", DEADLINE, || (fleet.log("llm-0") + &fleet.log("llm-1")).contains("it rests"));
+        wait_until("the workers notice", DEADLINE, || {
+            (fleet.log("llm-0") + &fleet.log("llm-1")).contains("it gets no work")
+        });
         wait_until("the status says so", DEADLINE, || {
             let status = context.case2code("status").stdout;
             String::from_utf8_lossy(&status).contains("worker-llm cannot work: no LLM server works")

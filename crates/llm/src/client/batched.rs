@@ -102,6 +102,6 @@ impl Client {
     pub async fn wait_for_batches(&self) -> Result<(), Failure> {
         let Some(batches) = &self.batches else { return Ok(()) };
         let place = self.provider().map_or("batch-dir", |endpoint| &endpoint.url);
-        batches.finish_round(self.provider(), &self.model, |usage| self.spend(place, usage)).await
+        batches.finish_round(self.provider(), &self.model, |usage| self.meter.spend(place, usage)).await
     }
 }

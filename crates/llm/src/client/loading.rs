@@ -11,7 +11,7 @@ use futures_util::future::join_all;
 use runtime::log_throttle::LogThrottle;
 use tokio::net::TcpSocket;
 
-use crate::{http::Endpoint, settings::LlmSettings};
+use crate::{http::Endpoint, proxy, settings::LlmSettings};
 
 const MAX_LOADING_TIME: Duration = Duration::from_secs(30 * 60);
 
@@ -22,8 +22,8 @@ const MAX_STARTING_TIME: Duration = Duration::from_secs(30);
 const SERVERS: [&str; 4] = ["vllm", "sglang", "llama-server", "ollama"];
 const USUAL_PORTS: [u16; 4] = [8000, 30000, 8080, 11434];
 
-/// Returns when one of the servers is ready, or when none seems to be loading any more.
-pub(super) async fn wait_while_loading(endpoints: &[Endpoint], settings: &LlmSettings) {
+/// Returns when one of the servers is ready, or when none seems to be loading any more. Calls `on_wait` if it waits.
+pub(super) async fn wait_while_loading(endpoints: &[Endpoint], settings: &LlmSettings, on_wait: impl Fn()) {
     let (started, throttle) = (Instant::now(), LogThrottle::default());
     loop {
         let signs = join_all(endpoints.iter().map(|endpoint| sign_of_loading(endpoint, settings))).await;
@@ -34,6 +34,7 @@ pub(super) async fn wait_while_loading(endpoints: &[Endpoint], settings: &LlmSet
             return;
         }
         if throttle.allows(&sign) {
+            on_wait();
             tracing::warn!("{sign}, so it may be loading its model; waiting up to {} s", max_wait.as_secs());
         }
         tokio::time::sleep(Duration::from_secs(1)).await;
@@ -44,10 +45,12 @@ pub(super) async fn wait_while_loading(endpoints: &[Endpoint], settings: &LlmSet
 async fn sign_of_loading(endpoint: &Endpoint, settings: &LlmSettings) -> Option<(Duration, String)> {
     let error = endpoint.models().await.err()?;
     if error.is_unavailable() {
-        return Some((MAX_LOADING_TIME, "the LLM server answers 503".to_owned()));
+        // A proxy answers so if it cannot reach the server.
+        let max_wait = if error.proxy.is_some() { MAX_STARTING_TIME } else { MAX_LOADING_TIME };
+        return Some((max_wait, format!("the LLM server at {} answers 503 ({error})", endpoint.url)));
     }
     // A worker of a fleet ends and is started again. Until then, `status` shows why it cannot work.
-    if !error.is_port_closed || settings.is_in_fleet {
+    if !error.is_port_closed || error.proxy.is_some() || settings.is_in_fleet {
         return None;
     }
     let short_wait = MAX_STARTING_TIME.min(Duration::from_secs(settings.servers.llm_timeout));
@@ -58,14 +61,12 @@ async fn sign_of_loading(endpoint: &Endpoint, settings: &LlmSettings) -> Option<
 /// Whether the URL names a port of this machine that no process has reserved, or is about to.
 fn is_free_local_port(url: &str) -> bool {
     let Ok(url) = reqwest::Url::parse(url) else { return false };
-    let host = url.host_str().unwrap_or_default();
-    let is_local = ["localhost", "[::1]", "0.0.0.0"].contains(&host) || host.starts_with("127.");
     let address = SocketAddr::from((Ipv4Addr::LOCALHOST, url.port_or_known_default().unwrap_or_default()));
     let is_reserved = || {
         let bound = TcpSocket::new_v4().and_then(|socket| socket.bind(address));
         bound.is_err_and(|error| error.kind() == std::io::ErrorKind::AddrInUse)
     };
-    is_local && !is_reserved() && !command_lines().any(|line| is_starting_server(&line, address.port()))
+    proxy::is_local(&url) && !is_reserved() && !command_lines().any(|line| is_starting_server(&line, address.port()))
 }
 
 /// The command lines of this machine's processes, with a zero after each word.

@@ -1,29 +1,28 @@
 //! Sends requests to the servers, with a concurrency limit and retries.
 //!
-//! After each failed request, except a rate limit, the client asks the same server a harmless question. If the server
-//! answers that one, the request is to blame, and is given up after several such failures. Otherwise it waits. A pause
-//! that a server asks for holds for all requests to it. A prompt that does not fit into the model's `context` is
-//! refused at once, also if the server cuts it silently.
+//! A pause that a server asks for holds for all requests to it. A prompt that does not fit into the model's `context` is
+//! refused at once, also if the server cuts it silently. `blame` finds the cause of any other failure, and of an unusable
+//! answer.
 
 mod batched;
+mod blame;
 mod context;
-mod health;
 mod loading;
 mod negotiation;
 mod thinking;
 mod untagged;
 
 use std::{
-    sync::atomic::{AtomicBool, AtomicU64, Ordering},
+    sync::{
+        Arc,
+        atomic::{AtomicBool, AtomicU64, Ordering},
+    },
     time::{Duration, Instant},
 };
 
 use backon::{BackoffBuilder, ExponentialBuilder};
 use futures_util::future::join_all;
-use runtime::{
-    attempt::{ATTEMPT_DEADLINE, StageError},
-    error::Failure,
-};
+use runtime::{attempt::StageError, error::Failure, log_throttle::LogThrottle};
 use serde_json::{Value, json};
 use tokio::sync::OnceCell;
 
@@ -34,17 +33,24 @@ use crate::{
     cache::Cache,
     dialect::Dialect,
     error::{CallError, RequestError},
-    http::{Endpoint, ListedModel, Timeouts},
+    http::{Endpoint, ListedModel},
+    meter::Meter,
     metrics::Metrics,
-    pool::{Lease, Pool},
+    pool::{Lease, Peer, Pool},
     protocol::{Reply, Request},
     recent::RecentReplies,
-    settings::LlmSettings,
+    servers::Servers,
+    settings::{LlmSettings, MAX_WAIT},
 };
 
-/// How long requests for one function may wait for a server that works, and maximum time for an answer. Both together
-/// end before the worker's own deadline, which would count as a failure of the function.
-pub const MAX_WAIT: Duration = Duration::from_secs(ATTEMPT_DEADLINE.as_secs() / 2 - 60);
+/// Says whether a reply is of any use. An unusable one counts only once its server is known to be sound.
+pub type Check<'a> = Option<&'a (dyn Fn(&Reply) -> bool + Sync)>;
+
+/// A worker keeps its work through a shorter outage.
+const MAX_DOWNTIME: Duration = Duration::from_secs(5);
+
+/// How often a waiting request looks whether it should give up.
+const LOOK_INTERVAL: Duration = Duration::from_millis(200);
 
 /// How often a request can fail on a server that works, until the client gives up.
 const MAX_FAILURES: u32 = 6;
@@ -96,14 +102,16 @@ pub struct Client {
     cache: Option<Cache>,
     /// Set if the run sends batches, or has sent some.
     batches: Option<Batches>,
-    /// The role that this model serves, such as `reviewer`. `None` for the main model.
-    role: Option<&'static str>,
-    /// Used without a cache.
-    recent: RecentReplies,
+    /// Keeps this run's replies apart from those of others on the same [`Servers`].
+    account: Option<String>,
+    /// Set once the model has been asked for the easy task.
+    baseline: OnceCell<()>,
+    refusals: LogThrottle,
     /// The replies for which a limit was too low. They are never saved, because the server may think less next time.
     cut_by_thinking: RecentReplies,
     metrics: Metrics,
     budget: Budget,
+    meter: Arc<Meter>,
 }
 
 impl Client {
@@ -112,27 +120,32 @@ impl Client {
     /// # Errors
     /// [`Failure::Unavailable`] if no server can be used, [`Failure::Usage`] for a wrong setting.
     pub async fn connect(settings: &LlmSettings, metrics: &Metrics, budget: &Budget) -> Result<Self, Failure> {
+        Self::connect_to(Servers::start(settings, metrics)?, None, settings, metrics, budget).await
+    }
+
+    /// Like [`Self::connect`], with `servers` that several runs share. `account` identifies the run.
+    ///
+    /// # Errors
+    /// See there.
+    pub async fn connect_to(
+        servers: Arc<Servers>,
+        account: Option<&str>,
+        settings: &LlmSettings,
+        metrics: &Metrics,
+        budget: &Budget,
+    ) -> Result<Self, Failure> {
         settings.check_batch_provider()?;
-        let key_variable = settings.key_variable();
-        let key = std::env::var(key_variable).ok().map(|key| key.trim().to_owned()).filter(|key| !key.is_empty());
-        let timeout = |seconds| Duration::from_secs(seconds).min(MAX_WAIT);
-        let timeouts = Timeouts {
-            connect: timeout(settings.servers.llm_connect_timeout),
-            first_byte: timeout(settings.servers.llm_first_byte_timeout.unwrap_or(settings.servers.llm_timeout)),
-            answer: timeout(settings.servers.llm_timeout),
-        };
-        let headers = settings.headers()?;
-        let endpoint = |url: &String| Endpoint::new(url, key.clone(), headers.clone(), timeouts);
-        let has_server = !matches!(settings.batch, Some(BatchMode::Files(_)));
-        let urls = settings.servers.llm_url.iter().filter(|_| has_server);
-        let mut endpoints = urls.map(endpoint).collect::<Result<Vec<_>, _>>()?;
-        endpoints.iter_mut().for_each(|endpoint| endpoint.key_variable = key_variable);
-        // Until the first of them answers, none works as far as we know.
-        endpoints.iter().for_each(|endpoint| metrics.resting.with_label_values(&[&endpoint.url]).set(1));
+        let endpoints = servers.endpoints();
         let cache = settings.servers.cache.as_deref().map(Cache::open).transpose()?;
-        loading::wait_while_loading(&endpoints, settings).await;
+        loading::wait_while_loading(&endpoints, settings, || servers.doubt(settings)).await;
         let (model, other_models) = match settings.model.clone() {
-            wanted if has_server => choose_model(&endpoints, wanted, Request::canary(settings, "")?.limit()).await?,
+            wanted if !matches!(settings.batch, Some(BatchMode::Files(_))) => {
+                let chosen = choose_model(&endpoints, wanted, Request::canary(settings, "")?.limit()).await;
+                if matches!(chosen, Err(Failure::Unavailable(_))) {
+                    servers.doubt(settings);
+                }
+                chosen?
+            }
             Some(model) => (model, None),
             None => return Err(Failure::Usage("--batch-dir needs --model, because no server is asked".into())),
         };
@@ -148,6 +161,13 @@ impl Client {
         probe.body.insert("seed".into(), Value::from(1 << 30));
         probe.set_answer_count(settings.n.0 as usize);
         let removed_fields = settings.extra_fields()?.into_iter().filter(|(_, value)| value.is_null());
+        let circuits = servers.circuits(&model, settings.sampling.api);
+        let meter = Meter {
+            model: model.clone(),
+            role: settings.role_name(),
+            budget: budget.clone(),
+            metrics: metrics.clone(),
+        };
         let client = Self {
             other_models: other_models.clone().filter(|listed| !listed.is_empty()),
             canary,
@@ -161,12 +181,14 @@ impl Client {
             is_in_fleet: settings.is_in_fleet,
             context: context::Context::default(),
             takes_only_batches: false.into(),
-            pool: Pool::new(endpoints, settings.fixed_concurrency()?, metrics, settings.server_group),
+            pool: Pool::new(servers, endpoints, circuits),
             max_wait: settings.max_wait.unwrap_or(MAX_WAIT),
             cache,
             batches: Batches::open(settings, budget)?,
-            role: settings.role_name(),
-            recent: RecentReplies::default(),
+            account: account.map(str::to_owned),
+            baseline: OnceCell::new(),
+            refusals: LogThrottle::default(),
+            meter: Arc::new(meter),
             cut_by_thinking: RecentReplies::default(),
             metrics: metrics.clone(),
             budget: budget.clone(),
@@ -240,6 +262,16 @@ impl Client {
         self.pool.outage().filter(|_| !self.sends_batches())
     }
 
+    /// The servers that fail, each with the reason.
+    pub fn failing_servers(&self) -> Vec<String> {
+        self.pool.failing()
+    }
+
+    /// Whether this is a worker of a fleet that should leave its work to others, because none of its servers works.
+    pub fn is_down(&self) -> bool {
+        self.is_in_fleet && self.pool.downtime() > Some(MAX_DOWNTIME)
+    }
+
     /// A request with this prompt, and with the settings that all requests of a run share.
     pub fn request(&self, prompt: &str, seed: u64) -> Request {
         self.canary.with_prompt(prompt, seed)
@@ -262,7 +294,7 @@ impl Client {
             "required": ["answer"],
             "additionalProperties": false,
         }));
-        match self.ask(&canary, deadline).await {
+        match self.ask(&canary, None, deadline).await {
             Ok(_) => Ok(true),
             // Some servers fail on a schema instead of refusing it.
             Err(CallError::Refused(_) | CallError::Service(StageError::Failed(_))) => Ok(false),
@@ -285,7 +317,14 @@ impl Client {
 
     /// The latest answers. Without a cache, only they are not paid for again.
     pub fn recent(&self) -> &RecentReplies {
-        &self.recent
+        &self.pool.servers.recent
+    }
+
+    fn key_in_memory(&self, request: &Request) -> blake3::Hash {
+        match &self.account {
+            Some(account) => blake3::hash(&[account.as_bytes(), request.hash().as_bytes()].concat()),
+            None => request.hash(),
+        }
     }
 
     /// Returns the answer to a request, from the cache, from memory or from a server. With a rising limit, a request that
@@ -293,8 +332,8 @@ impl Client {
     ///
     /// # Errors
     /// See [`CallError`].
-    pub async fn ask(&self, request: &Request, deadline: Instant) -> Result<Reply, CallError> {
-        let reply = self.reply_to(request, deadline).await?;
+    pub async fn ask(&self, request: &Request, check: Check<'_>, deadline: Instant) -> Result<Reply, CallError> {
+        let reply = self.reply_to(request, check, deadline).await?;
         if self.is_only_thoughts(&reply) { Err(CallError::Refused(thinking::only_thoughts("its"))) } else { Ok(reply) }
     }
 
@@ -306,8 +345,8 @@ impl Client {
     ///
     /// # Errors
     /// See [`CallError`].
-    pub async fn reply_to(&self, request: &Request, deadline: Instant) -> Result<Reply, CallError> {
-        let hash = request.hash();
+    pub async fn reply_to(&self, request: &Request, check: Check<'_>, deadline: Instant) -> Result<Reply, CallError> {
+        let hash = self.key_in_memory(request);
         let known = match &self.cache {
             Some(cache) => {
                 let mut reply = cache.get(request).await;
@@ -319,65 +358,72 @@ impl Client {
                 self.metrics.cache.with_label_values(&[if reply.is_some() { "hit" } else { "miss" }]).inc();
                 reply
             }
-            None => self.recent.get(&hash),
+            None => self.recent().get(&hash),
         };
         if let Some(reply) = known {
             self.budget.spend(&Usage { cache_hits: 1, ..Usage::default() });
             return Ok(reply);
         }
         let reply = match &self.easy_request {
-            Some(easy) => self.ask_with_room(request, easy, deadline).await?,
-            None => self.ask_servers(request, deadline).await?,
+            Some(easy) => self.ask_with_room(request, easy, check, deadline).await?,
+            None => self.ask_servers(request, check, deadline).await?,
         };
         match &self.cache {
             _ if self.is_only_thoughts(&reply) => {}
             Some(cache) => cache.put(request, &reply).await,
-            None => self.recent.put(hash, &reply),
+            None => self.recent().put(hash, &reply),
         }
         Ok(reply)
     }
 
-    /// Sends a request until it is answered.
-    ///
-    /// After each failure, the same server gets the *canary*, a request with a harmless prompt. If the server answers
-    /// it, the request is at fault, and after several such failures the client gives up. Otherwise the server is at
-    /// fault, and gets no requests for some seconds. Rate limits never count against the request.
-    async fn ask_servers(&self, request: &Request, deadline: Instant) -> Result<Reply, CallError> {
+    /// Sends a request until it is answered, or has failed several times on a server that works. Rate limits never count
+    /// against the request.
+    async fn ask_servers(&self, request: &Request, check: Check<'_>, deadline: Instant) -> Result<Reply, CallError> {
         if let Some(result) = self.ask_batches(request).await {
             return result;
         }
+        let check = check.filter(|_| !self.sends_batches());
+        if check.is_some() && self.budget.why().is_none() && !self.budget.permit().is_revoked() {
+            let _ = tokio::time::timeout_at(deadline.into(), self.solves_easy_task()).await;
+        }
         let (mut failures, mut pauses) = (0, PAUSES.with_max_delay(MAX_PAUSE).without_max_times().build());
-        let mut last_error = "every LLM server is busy or fails".to_owned();
+        let mut last_error = None;
         let mut waiting_since = Instant::now();
         loop {
             // Without a server, the function starts again later. Its answers so far are known then.
-            let Some(lease) = self.lease(deadline).await else { return Err(unavailable(last_error)) };
-            self.record(lease.endpoint(), &Usage::waited(waiting_since.elapsed()));
-            // The budget may have been used up while this request waited.
-            if let Some(reason) = self.budget.why() {
-                return Err(unavailable(reason));
-            }
-            let (sent, dialect) = (Instant::now(), lease.endpoint().dialect());
-            let Some(result) = self.send_unless_hung(&dialect, &lease, request).await else {
+            let lease = self.lease(deadline, last_error.as_deref()).await?;
+            let peer = lease.0;
+            self.record(&peer.endpoint, &Usage::waited(waiting_since.elapsed()));
+            let (sent, dialect) = (Instant::now(), peer.endpoint.dialect());
+            let Some(result) = self.send_unless_hung(&dialect, peer, request).await else {
                 waiting_since = Instant::now();
                 continue;
             };
             let error = match result {
-                Ok(reply) if !reply.is_empty(request) || self.is_server_working(&lease, sent, deadline).await => {
-                    lease.record_answer(sent);
-                    return self.unless_cut(lease.endpoint(), request, reply).await;
+                Ok(reply)
+                    if !reply.is_empty(request) || self.is_request_to_blame(peer, request, sent, deadline).await =>
+                {
+                    peer.record_answer(sent);
+                    let reply = self.unless_cut(&peer.endpoint, request, reply).await?;
+                    drop(lease);
+                    if self.is_final(peer, &reply, check, sent, deadline).await {
+                        return Ok(reply);
+                    }
+                    self.record(&peer.endpoint, &Usage { retries: 1, ..Usage::default() });
+                    waiting_since = Instant::now();
+                    continue;
                 }
                 Ok(_) => RequestError::new("the LLM server gives empty answers"),
                 Err(error) if error.is_too_long => {
-                    return Err(self.refuse_too_long(lease.endpoint(), request, error).await);
+                    return Err(self.refuse_too_long(&peer.endpoint, request, error).await);
                 }
                 Err(error) => error,
             };
             waiting_since = Instant::now();
             // The test request at the start may have been left out, or the server was not ready for it.
-            if error.is_about_body() && !lease.is_resting() {
-                match tokio::time::timeout_at(deadline.into(), self.negotiate(lease.endpoint())).await {
-                    Ok(Ok(())) if lease.endpoint().dialect() != dialect => continue,
+            if error.is_about_body() && !peer.is_resting() {
+                match tokio::time::timeout_at(deadline.into(), self.negotiate(&peer.endpoint)).await {
+                    Ok(Ok(())) if peer.endpoint.dialect() != dialect => continue,
                     Ok(Err(error)) if error.is_too_long => return Err(self.halt_for_limit(&error.to_string())),
                     _ => {}
                 }
@@ -387,14 +433,14 @@ impl Client {
                     self.budget.halt(&error.to_string());
                     return Err(unavailable(error.to_string()));
                 }
-                lease.rest(&error);
+                self.blame_server_or_run(peer, &error).await;
             } else if error.is_rate_limit() {
                 // Some providers report a used-up quota only in words.
-                if !lease.endpoint().has_limited_rate.swap(true, Ordering::Relaxed) {
-                    tracing::warn!(endpoint = lease.endpoint().url, %error, "waiting and sending fewer requests");
+                if !peer.endpoint.has_limited_rate.swap(true, Ordering::Relaxed) {
+                    tracing::warn!(endpoint = peer.endpoint.url, %error, "waiting and sending fewer requests");
                 }
-                lease.record_rate_limit();
-            } else if self.is_server_working(&lease, sent, deadline).await {
+                peer.record_rate_limit();
+            } else if self.is_request_to_blame(peer, request, sent, deadline).await {
                 failures += 1;
                 // A quick failure after a long wait for a free server says nothing about the request.
                 let is_slow = !error.is_refusal() && sent.elapsed() >= SLOW_FAILURE;
@@ -403,57 +449,84 @@ impl Client {
                     request.body.contains_key("response_format") || request.limit() > self.canary.limit();
                 let falls_back = has_fallback && error.is_about_body() && failures >= MAX_REFUSALS_WITH_FALLBACK;
                 if failures == MAX_FAILURES || falls_back || is_too_slow {
+                    // The record has only our own words, because those of a server may change.
+                    if !falls_back && self.refusals.allows("request") {
+                        tracing::warn!(%error, "the LLM server answers other requests, but not this one");
+                    }
                     return Err(error.blamed_on_request(failures));
                 }
             }
-            self.record(lease.endpoint(), &Usage { retries: 1, ..Usage::default() });
+            self.record(&peer.endpoint, &Usage { retries: 1, ..Usage::default() });
             drop(lease);
-            last_error = error.to_string();
-            let pause = tokio::time::sleep(pauses.next().unwrap_or(MAX_PAUSE));
-            if tokio::time::timeout_at(deadline.into(), pause).await.is_err() {
-                return Err(unavailable(last_error));
-            }
+            last_error = Some(error.to_string());
+            let pause = pauses.next().unwrap_or(MAX_PAUSE);
+            tokio::time::sleep_until((Instant::now() + pause).min(deadline).into()).await;
         }
     }
 
-    /// Finds out whether a server works that failed on a request sent at `failed`. It does if it answers the canary or a
-    /// later request. Otherwise the server rests.
-    async fn is_server_working(&self, lease: &Lease<'_>, failed: Instant, deadline: Instant) -> bool {
-        if lease.is_resting() {
-            return false;
-        }
-        tokio::time::sleep(lease.endpoint().pause_left().min(CANARY_TIMEOUT)).await;
-        let sent = Instant::now();
-        let canary = self.fresh_canary();
-        // A server that reports its queue is alive, and may only be busy.
-        let patience = async {
-            tokio::time::sleep(CANARY_TIMEOUT).await;
-            while Instant::now() < deadline && matches!(lease.endpoint().queue_length().await, Ok(Some(_))) {
-                tokio::time::sleep(MAX_PAUSE).await;
-            }
-        };
-        let answer = tokio::select! {
-            answer = self.send(lease.endpoint(), &canary) => answer,
-            () = patience => Err(RequestError::new("timed out")),
-            () = lease.wait_for_answer_to_request_after(failed) => return true,
-        };
-        let error = match answer {
-            Ok(reply) if reply.is_empty(&canary) => "it gives empty answers".to_owned(),
-            Ok(_) => {
-                lease.record_answer(sent);
-                return true;
-            }
-            Err(error) => {
-                // Another model or version may be behind the address now.
-                if let (true, Ok(mut is_known)) = (error.is_about_body(), lease.endpoint().is_dialect_known.try_lock())
-                {
-                    *is_known = false;
+    /// Waits for a free server, and for the permit to send a request.
+    async fn lease(&self, deadline: Instant, last_error: Option<&str>) -> Result<Lease<'_>, CallError> {
+        let permitted = async {
+            loop {
+                while !self.budget.is_permitted() {
+                    tokio::time::sleep(LOOK_INTERVAL).await;
                 }
-                error.to_string()
+                let lease = self.pool.lease().await;
+                if self.budget.is_permitted() {
+                    return lease;
+                }
             }
         };
-        lease.rest(&error);
-        false
+        let given_up = async {
+            loop {
+                if let Some(reason) = self.reason_to_give_up(deadline, last_error) {
+                    return reason;
+                }
+                tokio::time::sleep(LOOK_INTERVAL).await;
+            }
+        };
+        tokio::select! {
+            biased;
+            reason = given_up => Err(unavailable(reason)),
+            // The budget may have been used up a moment ago.
+            lease = permitted => self.budget.why().map_or(Ok(lease), |reason| Err(unavailable(reason))),
+        }
+    }
+
+    fn reason_to_give_up(&self, deadline: Instant, last_error: Option<&str>) -> Option<String> {
+        // A worker waits instead, because its servers may get a new key or model, and others may serve the run.
+        if let Some(outage) = self.pool.lasting_outage().filter(|_| !self.is_in_fleet) {
+            self.budget.halt(&outage);
+        }
+        if self.budget.permit().is_revoked() {
+            return Some(self.budget.why().unwrap_or_else(|| "the run is stopped".into()));
+        }
+        let has_waited_enough = self.is_down() || Instant::now() >= deadline;
+        let problem = || {
+            let last_error = last_error.map(str::to_owned).or_else(|| self.pool.outage());
+            last_error.unwrap_or_else(|| "every LLM server is busy or fails".into())
+        };
+        self.budget.why().or_else(|| has_waited_enough.then(problem))
+    }
+
+    /// Sends a request once, and gives it up if its server hangs while another one could answer it.
+    async fn send_unless_hung(
+        &self,
+        dialect: &Dialect,
+        peer: &Peer,
+        request: &Request,
+    ) -> Option<Result<Reply, RequestError>> {
+        let sent = Instant::now();
+        let hung = async {
+            while !peer.circuit.with(|breaker| breaker.has_hung_since(sent)) {
+                tokio::time::sleep(MAX_DOWNTIME / 5).await;
+            }
+        };
+        peer.circuit.prober.charge_to(&self.meter);
+        tokio::select! {
+            result = self.send_in(dialect, &peer.endpoint, request) => Some(result),
+            () = hung => None,
+        }
     }
 
     /// Sends a request once.
@@ -477,20 +550,8 @@ impl Client {
         Ok(reply)
     }
 
-    /// Counts usage for the limits of the run and for Prometheus.
     fn record(&self, endpoint: &Endpoint, usage: &Usage) {
-        match self.role {
-            Some(role) => self.spend(&endpoint.url, &usage.clone().booked(role, self.role, false)),
-            None => self.spend(&endpoint.url, usage),
-        }
-    }
-
-    fn spend(&self, place: &str, usage: &Usage) {
-        self.budget.spend(usage);
-        self.metrics.record(&self.model, place, usage);
-        if let Some(cost) = usage.cost(self.budget.prices()) {
-            self.metrics.cost.with_label_values(&[&self.model]).inc_by(cost);
-        }
+        self.meter.record(&endpoint.url, usage);
     }
 }
 

@@ -75,6 +75,9 @@ impl Client {
             if let Some(reason) = self.budget.why() {
                 return Err(RequestError::new(reason));
             }
+            if self.budget.permit().is_revoked() {
+                return Err(RequestError::new("the run is stopped"));
+            }
             match self.send_in(dialect, endpoint, &self.probe).await {
                 Ok(_) => Ok(None),
                 Err(error) if error.is_about_body() => Ok(Some(error)),

@@ -5,7 +5,7 @@ use std::{
     time::{Duration, Instant},
 };
 
-use super::{CallError, Client, MAX_WAIT, Reply, Request, unavailable};
+use super::{CallError, Check, Client, MAX_WAIT, Reply, Request, unavailable};
 
 /// The limit grows by `STEP` at a time, up to `MAX_FACTOR` times `--max-tokens`.
 const STEP: u64 = 4;
@@ -41,14 +41,15 @@ impl Client {
         &self,
         request: &Request,
         easy: &Request,
+        check: Check<'_>,
         deadline: Instant,
     ) -> Result<Reply, CallError> {
-        let (reply, factor) = self.raise_limit(request, deadline).await?;
+        let (reply, factor) = self.raise_limit(request, check, deadline).await?;
         if !reply.has_only_thoughts() {
             return Ok(reply);
         }
         // This process may have seen no answer only because the others were stored or cached.
-        let ask_easy = async || Ok(!self.raise_limit(easy, deadline).await?.0.has_only_thoughts());
+        let ask_easy = async || Ok(!self.raise_limit(easy, None, deadline).await?.0.has_only_thoughts());
         if self.limit_factor.load(Ordering::Relaxed) > 0 || *self.answers_easy_request.get_or_try_init(ask_easy).await?
         {
             return Ok(reply);
@@ -63,14 +64,19 @@ impl Client {
     /// with the limit that was enough. Also returns the highest multiple of the limit that was too low.
     ///
     /// A function that passes its deadline starts again. It does not pay again for the limits that were too low then.
-    async fn raise_limit(&self, request: &Request, deadline: Instant) -> Result<(Reply, u64), CallError> {
+    async fn raise_limit(
+        &self,
+        request: &Request,
+        check: Check<'_>,
+        deadline: Instant,
+    ) -> Result<(Reply, u64), CallError> {
         let mut factor = self.first_factor(request).await;
         let mut max_factor = if request.limit().is_some() { MAX_FACTOR } else { 1 };
         let (mut too_low, mut last) = (0, Reply::default());
         while factor > too_low {
             let raised = raised(request, factor);
             let known = self.cut_by_thinking.get(&raised.hash());
-            match if let Some(reply) = known { Ok(reply) } else { self.ask_servers(&raised, deadline).await } {
+            match if let Some(reply) = known { Ok(reply) } else { self.ask_servers(&raised, check, deadline).await } {
                 Ok(mut reply) => {
                     if let Err(error) = self.tag_thoughts(&mut reply, deadline).await {
                         self.cut_by_thinking.put(raised.hash(), &reply);

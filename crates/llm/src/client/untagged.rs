@@ -41,7 +41,7 @@ impl Client {
         for factor in CANARY_FACTORS {
             let mut canary = self.canary.clone();
             canary.change_limit(|limit| limit.saturating_mul(factor));
-            let reply = match self.ask_servers(&canary, deadline).await {
+            let reply = match self.ask_servers(&canary, None, deadline).await {
                 Err(CallError::Refused(_)) => break,
                 reply => reply?,
             };

@@ -4,16 +4,18 @@
 //! - `route`: the queues of each stage
 //! - `share`: divides a worker among its runs
 //! - `worker`: processes one message
+//! - `ending`: the two ways to end a loop
 //! - `metrics`: counts and times
 //!
 //! If a worker dies, the broker delivers all its messages again. After three deliveries, a record may be what kills the
-//! workers. So it moves to an `.isolated` queue, whose records are processed alone. If it crashes three workers there,
-//! it is rejected as `poison`.
+//! workers. So it moves to an `.isolated` queue, whose records are processed one at a time, beside other work. If a worker
+//! dies on one of them, that one is processed alone. If it crashes two more workers so, it is rejected as `poison`.
 //!
 //! During an outage, a worker keeps its results. When their messages come again, it only acknowledges them; another
 //! worker processes them a second time. worker-llm takes about one and a half times as many functions as its servers
 //! work on, so that the others are left for other workers.
 
+mod ending;
 mod metrics;
 mod route;
 mod share;
@@ -30,6 +32,7 @@ use tokio_util::{sync::CancellationToken, task::TaskTracker};
 use self::worker::Worker;
 pub(crate) use self::worker::{attempt, poison};
 pub use self::{
+    ending::Ending,
     metrics::StageMetrics,
     route::Route,
     share::{Share, Shares},
@@ -59,7 +62,7 @@ pub async fn consume<S: Stage, Q: Queue>(
     metrics: StageMetrics,
     stop: CancellationToken,
 ) {
-    consume_share(stage, queue, route, concurrency, metrics, Shares::default().add(""), stop).await;
+    consume_share(stage, queue, route, concurrency, metrics, Shares::default().add(""), Ending::at(stop)).await;
 }
 
 /// Like [`consume`], in a worker that has further loops.
@@ -70,20 +73,21 @@ pub async fn consume_share<S: Stage, Q: Queue>(
     concurrency: usize,
     metrics: StageMetrics,
     share: Share,
-    stop: CancellationToken,
+    ending: Ending,
 ) {
+    let stop = &ending.finish;
     let concurrency = u16::try_from(concurrency.max(1)).unwrap_or(u16::MAX);
     metrics.begin(S::NAME, S::OUTCOMES, concurrency);
     let tasks = TaskTracker::new();
     let mut consumers = vec![queue.consume(route.isolated, 1)];
     // Whether to take other than isolated records, and how many of each queue.
     let (mut takes_all, mut prefetch) = (false, 0);
-    let worker = Arc::new(Worker::new(Arc::clone(&stage), queue.clone(), route, metrics, stop.clone()));
+    let worker = Arc::new(Worker::new(Arc::clone(&stage), queue.clone(), route, metrics, ending.clone()));
     while !stop.is_cancelled() {
         if stage.is_down() || share.is_isolating() {
             join_all(consumers.drain(..).map(Consumer::retire)).await;
             stop.run_until_cancelled(share.wait_out_isolation()).await;
-            if stop.run_until_cancelled(stage.wait_until_up()).await.is_none() {
+            if stop.run_until_cancelled(wait_until_up(&*stage)).await.is_none() {
                 break;
             }
             consumers.push(queue.consume(route.isolated, 1));
@@ -114,7 +118,10 @@ pub async fn consume_share<S: Stage, Q: Queue>(
             _ => break, // stopped, or a queue is closed
         };
         let is_isolated = position == 0;
-        let turn = match is_isolated.then(|| share.try_isolation()) {
+        // Most suspects are innocent: a worker that is killed takes all its records with it.
+        let is_alone = is_isolated && delivery.delivery_count > 0;
+        takes_all |= is_isolated && !is_alone;
+        let turn = match is_alone.then(|| share.try_isolation()) {
             Some(None) => None, // another loop has one
             isolation => stop.run_until_cancelled(share.turn(isolation.flatten())).await,
         };
@@ -123,7 +130,7 @@ pub async fn consume_share<S: Stage, Q: Queue>(
             let _ = delivery.receipt.requeue().await;
             continue;
         }
-        if is_isolated {
+        if is_alone {
             // If the record crashes this process, messages that it has received would count as delivered once more.
             join_all(consumers.drain(1..).map(Consumer::retire)).await;
             (takes_all, prefetch) = (false, 0);
@@ -136,7 +143,7 @@ pub async fn consume_share<S: Stage, Q: Queue>(
             worker.handle(delivery, is_isolated).await;
             drop(turn);
         });
-        if is_isolated {
+        if is_alone {
             stop.run_until_cancelled(share.wait_out_isolation()).await;
         }
     }
@@ -146,11 +153,17 @@ pub async fn consume_share<S: Stage, Q: Queue>(
     tokio::pin!(all_done);
     tokio::select! {
         _ = &mut all_done => {}
-        () = async { stop.cancelled().await; grace_period(&*stage).await } => {
+        () = async { ending.hurry.cancelled().await; grace_period(&*stage).await } => {
             tracing::info!(stage = S::NAME.as_str(), "requeueing unfinished records");
             worker.requeue_unfinished.cancel();
             all_done.await;
         }
+    }
+}
+
+async fn wait_until_up(stage: &impl Stage) {
+    while stage.is_down() {
+        tokio::time::sleep(PATIENCE).await;
     }
 }
 

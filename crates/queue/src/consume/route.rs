@@ -5,7 +5,7 @@ use crate::QueueName;
 /// The queues that a stage reads from and writes to.
 #[derive(Clone, Copy, Debug)]
 pub struct Route {
-    /// The queue whose records are processed alone and before all others, because they may crash the worker.
+    /// The queue whose records are processed one at a time and before all others, because they may crash the worker.
     pub isolated: QueueName,
     /// The queues that other records come from, the most urgent first.
     pub from: &'static [QueueName],

@@ -22,7 +22,7 @@ use runtime::{
 use tokio::sync::Mutex;
 use tokio_util::sync::CancellationToken;
 
-use super::{metrics::StageMetrics, route::Route};
+use super::{ending::Ending, metrics::StageMetrics, route::Route};
 use crate::{
     Delivery, Queue, QueueName,
     stage::{Input, Output, Stage, StageError, Verdict},
@@ -40,7 +40,7 @@ pub(super) struct Worker<S, Q> {
     metrics: StageMetrics,
     /// Limits the warnings about an outage.
     log_throttle: LogThrottle,
-    stop: CancellationToken,
+    ending: Ending,
     /// When cancelled, unfinished records are requeued.
     pub requeue_unfinished: CancellationToken,
     /// The messages that are being processed or could not be acknowledged, by their hash, and when their results were
@@ -50,14 +50,14 @@ pub(super) struct Worker<S, Q> {
 }
 
 impl<S: Stage, Q: Queue> Worker<S, Q> {
-    pub fn new(stage: Arc<S>, queue: Q, route: Route, metrics: StageMetrics, stop: CancellationToken) -> Self {
+    pub fn new(stage: Arc<S>, queue: Q, route: Route, metrics: StageMetrics, ending: Ending) -> Self {
         Self {
             stage,
             queue,
             route,
             metrics,
             log_throttle: LogThrottle::default(),
-            stop,
+            ending,
             requeue_unfinished: CancellationToken::new(),
             unacknowledged: Mutex::default(),
             hasher: RandomState::new(),
@@ -80,7 +80,7 @@ impl<S: Stage, Q: Queue> Worker<S, Q> {
                 next = self.process(&message, delivery_count, is_isolated) => next,
                 () = self.requeue_unfinished.cancelled() => (self.route.retry, message),
             };
-            if let Err(error) = self.queue.publish_with_retry(to, &next, &self.stop).await {
+            if let Err(error) = self.queue.publish_with_retry(to, &next, &self.ending.hurry).await {
                 if self.log_throttle.allows("publish") {
                     tracing::warn!(stage, %error, "could not publish results; the queue will deliver their records again");
                 }
@@ -142,7 +142,7 @@ impl<S: Stage, Q: Queue> Worker<S, Q> {
             Err(StageError::Unavailable(reason)) => {
                 self.metrics.failed.with_label_values(&[stage, "unavailable"]).inc();
                 // While the process stops, a stage may return this error for every record that it holds.
-                if !self.stop.is_cancelled() && self.log_throttle.allows(&reason) {
+                if !self.ending.finish.is_cancelled() && self.log_throttle.allows(&reason) {
                     tracing::warn!(stage, reason, "waiting for a service");
                 }
                 (self.route.retry, message.clone())

@@ -20,7 +20,7 @@ use super::{
     statement::{Statement, WorkerSettings},
 };
 use crate::{
-    consume::{Route, Shares, StageMetrics, consume_share},
+    consume::{Ending, Route, Shares, StageMetrics, consume_share},
     rabbitmq::{RabbitQueue, metrics::BrokerMetrics, topology::Topology},
     stage::Stage,
     worker_process::WorkerProcess,
@@ -127,7 +127,8 @@ impl<'a> SingleRunWorker<'a> {
                 let loops = parts.iter().map(|part| {
                     let queue = StampedQueue { queue: part.clone(), stamp: Arc::clone(&stamp) };
                     let share = shares.add(run);
-                    consume_share(Arc::clone(&stage), queue, route, concurrency, metrics.clone(), share, pause.clone())
+                    let ending = Ending::at(pause.clone());
+                    consume_share(Arc::clone(&stage), queue, route, concurrency, metrics.clone(), share, ending)
                 });
                 let mut consuming = pin!(join_all(loops));
                 tokio::select! {

@@ -8,21 +8,17 @@ use std::{
 };
 
 use futures_util::StreamExt as _;
-use lapin::{
-    BasicProperties, Connection,
-    options::{BasicAckOptions, BasicConsumeOptions, BasicQosOptions, QueueDeclareOptions},
-    types::{AMQPValue, FieldTable},
-};
+use lapin::{BasicProperties, options::BasicAckOptions};
 use records::fleet::Announcement;
 use runtime::{error::Failure, log_throttle::LogThrottle};
 use tokio::{sync::watch, time::timeout};
 
 use super::{
-    RabbitQueue,
     connection::{BrokerConnection, with_timeout},
     publisher::Publisher,
+    stream,
 };
-use crate::{QueueError, RETRY_PAUSE, legacy::claim};
+use crate::{QueueError, RETRY_PAUSE};
 
 /// No run's name begins with `_`. The broker's user for worker-exec may read names that end in `.settings`, and cannot
 /// write to them.
@@ -33,15 +29,26 @@ pub const INTERVAL: Duration = Duration::from_secs(3);
 /// How far a new reader looks back.
 const LOOK_BACK: &str = "10s";
 /// A run that is not announced for so long has lost its coordinator.
-const MAX_SILENCE: Duration = Duration::from_secs(30);
+pub const MAX_SILENCE: Duration = Duration::from_secs(30);
 /// A reader waits so long for further messages, which may say that a run has ended since.
 const SETTLING_TIME: Duration = Duration::from_millis(100);
+/// If messages keep coming, the reader passes on what it has heard this often.
+const MAX_ROUND: Duration = Duration::from_millis(500);
+
+/// The latest announcement of a run.
+#[derive(Clone, Debug, PartialEq)]
+pub struct LiveRun {
+    /// What it says.
+    pub announcement: Announcement,
+    /// When it came.
+    pub heard_at: Instant,
+}
 
 /// The live runs, by the names of their queues.
-pub type LiveRuns = BTreeMap<String, Announcement>;
+pub type LiveRuns = BTreeMap<String, LiveRun>;
 
-/// The latest announcements, by their names and by whether they have a plan.
-type Heard = BTreeMap<(String, bool), (Announcement, Instant)>;
+/// The runs by their names and by whether they have a plan, each with the time since which it counts as silent.
+type Heard = BTreeMap<(String, bool), (LiveRun, Instant)>;
 
 /// A connection to the stream.
 pub struct Announcements {
@@ -72,7 +79,8 @@ impl Announcements {
     pub async fn announce(&self, announcement: &Announcement) {
         let body = serde_json::json!(announcement).to_string();
         let announcing = async {
-            declare(&*self.publisher.connection().get().await?).await?; // the broker may have lost it
+            let connection = self.publisher.connection().get_from_any_node().await?;
+            stream::declare(&connection, STREAM, MAX_STREAM_BYTES).await?; // the broker may have lost it
             self.publisher.publish(STREAM.into(), false, body.as_bytes(), BasicProperties::default()).await
         };
         match announcing.await {
@@ -80,19 +88,6 @@ impl Announcements {
                 tracing::warn!(%error, "cannot announce the run to the workers; trying again");
             }
             _ => {}
-        }
-    }
-
-    /// Asks the standing worker-exec to answer the requests in these queues.
-    pub async fn keep_inviting(self, queue: RabbitQueue) -> Infallible {
-        let name = queue.topology().exchange().to_string();
-        let announcement = Announcement { run: name.clone(), name, ..Announcement::default() };
-        loop {
-            // A run of `submit` has workers of its own.
-            if matches!(claim::is_claimed(&queue).await, Ok(false)) {
-                self.announce(&announcement).await;
-            }
-            tokio::time::sleep(INTERVAL).await;
         }
     }
 
@@ -107,27 +102,22 @@ impl Announcements {
                 tokio::time::sleep(RETRY_PAUSE).await;
                 self.close().await; // a channel that met no queue is lost for good
                 // During an outage, silence says nothing about a coordinator.
-                heard.values_mut().for_each(|(_, heard_at)| *heard_at = Instant::now());
+                heard.values_mut().for_each(|(_, silent_since)| *silent_since = Instant::now());
             }
         }
     }
 
     /// Returns after a long silence, because the broker may have forgotten this reader.
     async fn read(&self, heard: &mut Heard, live: &watch::Sender<LiveRuns>) -> Result<(), QueueError> {
-        let connection = self.publisher.connection().get().await?;
+        let connection = self.publisher.connection().get_from_any_node().await?;
         if self.may_declare {
-            declare(&connection).await?;
+            stream::declare(&connection, STREAM, MAX_STREAM_BYTES).await?;
         }
-        let channel = with_timeout(connection.create_channel()).await?;
-        with_timeout(channel.basic_qos(1_000, BasicQosOptions::default())).await?;
-        let mut arguments = FieldTable::default();
-        arguments.insert("x-stream-offset".into(), AMQPValue::LongString(LOOK_BACK.into()));
-        let consuming = channel.basic_consume(STREAM.into(), "".into(), BasicConsumeOptions::default(), arguments);
-        let mut deliveries = with_timeout(consuming).await?;
+        let (channel, mut deliveries) = stream::consume(&connection, STREAM, LOOK_BACK).await?;
         let mut last_delivery = Instant::now();
         while last_delivery.elapsed() < MAX_SILENCE / 2 {
             let round = Instant::now();
-            while round.elapsed() < RETRY_PAUSE
+            while round.elapsed() < MAX_ROUND
                 && let Ok(delivery) = timeout(SETTLING_TIME, deliveries.next()).await
             {
                 let Some(Ok(delivery)) = delivery else {
@@ -136,28 +126,20 @@ impl Announcements {
                 last_delivery = Instant::now();
                 with_timeout(delivery.acker.ack(BasicAckOptions::default())).await?;
                 match serde_json::from_slice::<Announcement>(&delivery.data) {
-                    Ok(run) => _ = heard.insert((run.name.clone(), run.plan.is_some()), (run, last_delivery)),
+                    Ok(announcement) => {
+                        let key = (announcement.name.clone(), announcement.plan.is_some());
+                        heard.insert(key, (LiveRun { announcement, heard_at: last_delivery }, last_delivery));
+                    }
                     Err(error) => tracing::warn!(%error, "cannot read the announcement of a run"),
                 }
             }
-            heard.retain(|_, (run, heard_at)| !run.has_ended && heard_at.elapsed() < MAX_SILENCE);
+            heard.retain(|_, (run, silent_since)| !run.announcement.has_ended && silent_since.elapsed() < MAX_SILENCE);
             // Of two announcements with one name, that with a plan comes last and wins.
-            let runs: LiveRuns = heard.values().map(|(run, _)| (run.name.clone(), run.clone())).collect();
+            let runs: LiveRuns = heard.iter().map(|((name, _), (run, _))| (name.clone(), run.clone())).collect();
             if *live.borrow() != runs {
                 live.send_replace(runs);
             }
         }
         with_timeout(channel.close(200, "idle".into())).await
     }
-}
-
-async fn declare(connection: &Connection) -> Result<(), QueueError> {
-    let channel = with_timeout(connection.create_channel()).await?;
-    let mut arguments = FieldTable::default();
-    arguments.insert("x-queue-type".into(), AMQPValue::LongString("stream".into()));
-    arguments.insert("x-max-length-bytes".into(), AMQPValue::LongInt(MAX_STREAM_BYTES));
-    arguments.insert("x-stream-max-segment-size-bytes".into(), AMQPValue::LongInt(MAX_STREAM_BYTES / 8));
-    let durable = QueueDeclareOptions { durable: true, ..QueueDeclareOptions::default() };
-    with_timeout(channel.queue_declare(STREAM.into(), durable, arguments)).await?;
-    with_timeout(channel.close(200, "declared".into())).await
 }

@@ -76,6 +76,11 @@ impl Caller {
         Self { queue, to, pending, next_request: AtomicU64::new(0), reply_queue, reader }
     }
 
+    /// Receives no further reply. Otherwise it would declare deleted queues again.
+    pub fn stop(&self) {
+        self.reader.abort();
+    }
+
     /// Publishes a request and waits for the reply, without a timeout.
     pub async fn call<T: MessageBody>(&self, request: &T) -> Result<Message, QueueError> {
         let index = self.next_request.fetch_add(1, Ordering::Relaxed);
@@ -109,7 +114,7 @@ impl Caller {
 
 impl Drop for Caller {
     fn drop(&mut self) {
-        self.reader.abort();
+        self.stop();
     }
 }
 

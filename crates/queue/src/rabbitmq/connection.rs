@@ -76,6 +76,17 @@ impl BrokerConnection {
         })
     }
 
+    /// Like [`Self::get`], but tries each node once.
+    pub async fn get_from_any_node(&self) -> Result<Arc<Connection>, QueueError> {
+        for _ in 1..self.nodes.len() {
+            match self.get().await {
+                Err(QueueError::Unavailable(_)) => {}
+                result => return result,
+            }
+        }
+        self.get().await
+    }
+
     /// Closes the connection after everything that was sent on it. If this fails, the broker may have missed the last
     /// messages.
     pub async fn close(&self) -> Result<(), QueueError> {

@@ -15,7 +15,14 @@ use lapin::{
 use records::message::Message;
 use serde::Serialize;
 
-use super::{RabbitQueue, connection::with_timeout, error::reply_code, topology::Topology, wire};
+use super::{
+    RabbitQueue,
+    connection::{BrokerConnection, with_timeout},
+    error::reply_code,
+    run_list::{self, ListedRun},
+    topology::Topology,
+    wire,
+};
 use crate::{QueueError, QueueName};
 
 /// The length of a queue.
@@ -131,9 +138,23 @@ impl RabbitQueue {
         Ok(self.first(QueueName::Progress).await?.map(|message| (message.data, *message.properties.timestamp())))
     }
 
-    /// Whether a process holds the lock of `role` (`submit` or `sink`).
+    /// Whether a `run --fleet` owns the run, or waits to.
+    pub async fn has_owner(&self) -> Result<bool, QueueError> {
+        Ok(self.depth(QueueName::Owner).await?.consumers > 0)
+    }
+
+    /// Whether a process holds the lock of `role` (`submit` or `sink`). `run --fleet` of 0.8.0 holds that of the sink.
     pub async fn is_locked(&self, role: &str) -> Result<bool, QueueError> {
-        let channel = self.open_channel().await?;
+        // A channel that meets no queue is lost for good, so it must not be one of a connection that works.
+        let broker = BrokerConnection::new(&self.inner.amqp_url, "locks".into(), None, None);
+        let broker = broker.map_err(|error| QueueError::Refused(error.to_string()))?;
+        let channel = with_timeout(broker.get_from_any_node().await?.create_channel()).await?;
+        let is_locked = self.is_locked_on(&channel, role).await;
+        let _ = broker.close().await; // it has sent nothing that counts
+        is_locked
+    }
+
+    async fn is_locked_on(&self, channel: &Channel, role: &str) -> Result<bool, QueueError> {
         let passive = QueueDeclareOptions { passive: true, ..QueueDeclareOptions::default() };
         let name = self.topology().lock(role).into();
         match channel.queue_declare(name, passive, FieldTable::default()).await {
@@ -155,7 +176,19 @@ impl RabbitQueue {
     /// Deletes the run's exchanges and queues with all messages.
     pub async fn delete(&self) -> Result<(), QueueError> {
         let channel = self.open_channel().await?;
-        with_timeout(self.topology().delete(&channel)).await
+        with_timeout(self.topology().delete(&channel)).await?;
+        run_list::record(&self.inner.amqp_url, self.listed(), false).await;
+        Ok(())
+    }
+
+    /// The name of the run and the number of its part.
+    pub fn listed(&self) -> &ListedRun {
+        &self.inner.listed
+    }
+
+    /// Lets `status` find the run.
+    pub async fn add_to_list(&self) {
+        run_list::record(&self.inner.amqp_url, self.listed(), true).await;
     }
 }
 

@@ -8,7 +8,10 @@
 //! - `messaging`: implements the `Queue` trait with these two
 //! - [`wire`]: converts messages to AMQP properties and back
 //! - [`announcements`]: the stream from which standing workers learn of runs
-//! - [`caller`]: sends requests to workers and receives the replies
+//! - [`ownership`]: gives a run one coordinator at a time
+//! - [`run_list`]: the names of all runs that have queues. `stream` has what it shares with the announcements
+//! - [`caller`]: sends requests to workers and receives the replies. [`guest`] makes and deletes the queues for that
+//! - [`alarm`]: whether the broker blocks publishers
 //! - [`inspect`]: functions for commands that inspect a run
 //! - [`processes`]: what each process says about itself
 //! - [`metrics`]: metrics of publishing and consuming
@@ -18,17 +21,22 @@
 //! A message is requeued by publishing it again, because some versions count a negative acknowledgement as a delivery.
 //! A lock belongs to the connection that its holder works with, so lock and work end together.
 
+pub mod alarm;
 pub mod announcements;
 pub mod caller;
 pub mod connection;
 pub mod consumer;
 mod error;
+pub mod guest;
 pub mod inspect;
 mod messaging;
 pub mod metrics;
+pub mod ownership;
 pub mod processes;
 pub(crate) mod publisher;
+pub mod run_list;
 mod settings;
+mod stream;
 pub mod topology;
 pub mod wire;
 
@@ -49,6 +57,7 @@ use self::{
     connection::{BrokerConnection, with_timeout, without_passwords},
     metrics::BrokerMetrics,
     publisher::Publisher,
+    run_list::ListedRun,
     topology::Topology,
 };
 pub use self::{inspect::Depth, settings::BrokerSettings};
@@ -56,7 +65,7 @@ use super::{QueueError, QueueName, RETRY_PAUSE};
 
 /// How long to wait for a lock that another connection holds. The broker needs a moment to notice that a process was
 /// killed.
-const LOCK_TIMEOUT: Duration = Duration::from_secs(8);
+pub const LOCK_TIMEOUT: Duration = Duration::from_secs(8);
 const NO_BROKER_YET: &str = "cannot use the broker yet; trying again";
 
 /// The queues of one run on a broker. Clones share the connections.
@@ -66,6 +75,8 @@ pub struct RabbitQueue {
 }
 
 struct Inner {
+    amqp_url: String,
+    listed: ListedRun,
     /// `None` for a process without a lock.
     locked_role: Option<Role>,
     topology: Topology,
@@ -106,20 +117,24 @@ impl Role {
 impl RabbitQueue {
     /// Connects to the broker and declares the run's queues. Waits up to `startup_wait` seconds for the broker.
     pub async fn connect(settings: &BrokerSettings, role: &str) -> Result<Self, Failure> {
-        Self::connect_with(settings, role, Topology::new(&settings.part_name()?), None, BrokerMetrics::unregistered()?)
-            .await
+        Self::create(settings, role, None).await
     }
 
     /// Like [`Self::connect`], but fails with [`Failure::Usage`] if another process has the same role.
     pub async fn connect_with_lock(settings: &BrokerSettings, role: Role) -> Result<Self, Failure> {
-        Self::connect_with(
-            settings,
-            role.as_str(),
-            Topology::new(&settings.part_name()?),
-            Some(role),
-            BrokerMetrics::unregistered()?,
-        )
-        .await
+        let queue = Self::create(settings, role.as_str(), Some(role)).await?;
+        if role == Role::Sink && queue.has_owner().await? {
+            let owner = queue.topology().queue(QueueName::Owner).to_string();
+            return Err(connection_failure(settings, QueueError::Taken(owner)));
+        }
+        Ok(queue)
+    }
+
+    async fn create(settings: &BrokerSettings, role: &str, locked_role: Option<Role>) -> Result<Self, Failure> {
+        let topology = Topology::new(&settings.part_name()?);
+        let queue = Self::connect_with(settings, role, topology, locked_role, BrokerMetrics::unregistered()?).await?;
+        queue.add_to_list().await;
+        Ok(queue)
     }
 
     /// Like [`Self::connect`], but fails if the run does not exist, instead of creating it.
@@ -146,12 +161,9 @@ impl RabbitQueue {
         let (publish, consume) = (connection("publish", Role::Submit)?, connection("consume", Role::Sink)?);
         let first = if locked_role == Some(Role::Submit) { &publish } else { &consume };
         let (begun, log_throttle) = (Instant::now(), LogThrottle::default());
-        while let Err(error) = first.get().await {
+        while let Err(error) = first.get_from_any_node().await {
             let timeout = match error {
                 QueueError::Unavailable(_) => Duration::from_secs(settings.startup_wait),
-                QueueError::Taken(_) if settings.waits_for_lock => {
-                    LOCK_TIMEOUT.max(Duration::from_secs(settings.startup_wait))
-                }
                 QueueError::Taken(_) => LOCK_TIMEOUT,
                 QueueError::Refused(_) | QueueError::Unknown(_) => Duration::ZERO,
             };
@@ -170,6 +182,8 @@ impl RabbitQueue {
         let (retired, log_throttle) = (Mutex::default(), LogThrottle::default());
         Ok(Self {
             inner: Arc::new(Inner {
+                amqp_url: settings.amqp_url.clone(),
+                listed: ListedRun::of(settings),
                 locked_role,
                 topology,
                 publisher,
@@ -247,6 +261,18 @@ impl RabbitQueue {
 pub async fn reach(settings: &BrokerSettings) -> Result<String, Failure> {
     connection::reach(&settings.amqp_url).await?.map_err(|error| connection_failure(settings, error))?;
     Ok(without_passwords(&settings.amqp_url))
+}
+
+/// Whether the run or its part has queues.
+pub async fn has_queues(settings: &BrokerSettings) -> Result<bool, Failure> {
+    let mut topology = Topology::new(&settings.part_name()?);
+    topology.must_exist = true;
+    let broker = BrokerConnection::new(&settings.amqp_url, "status".into(), Some(topology), None)?;
+    match broker.get_from_any_node().await {
+        Ok(_) => Ok(broker.close().await.map(|()| true)?),
+        Err(QueueError::Unknown(_)) => Ok(false),
+        Err(error) => Err(connection_failure(settings, error)),
+    }
 }
 
 /// Says which broker cannot be used, and which setting to change.

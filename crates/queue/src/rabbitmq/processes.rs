@@ -36,10 +36,13 @@ pub struct ProcessStatus {
     /// The LLM servers that fail, each with the reason.
     #[serde(default)]
     pub failing_servers: Vec<String>,
+    /// Set in the last status of a process.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    has_ended: bool,
 }
 
 /// The name of this machine or container.
-pub(crate) fn host() -> String {
+pub fn host() -> String {
     // All pods of worker-exec have the same host name, because programs can read it.
     let host = std::env::var("POD_NAME").or_else(|_| std::fs::read_to_string("/proc/sys/kernel/hostname"));
     host.unwrap_or_default().trim().to_owned()
@@ -59,23 +62,38 @@ impl RabbitQueue {
         failing_servers: impl Fn() -> Vec<String>,
     ) -> Infallible {
         loop {
-            let status = ProcessStatus {
-                program: program.to_owned(),
-                host: host(),
-                pid: std::process::id(),
-                unacknowledged: self.held(),
-                problem: problem(),
-                failing_servers: failing_servers(),
-                errors: runtime::repeated_errors::current(),
-            };
-            // Plain data with string keys, so writing it as JSON cannot fail.
-            let body = serde_json::to_vec(&status).unwrap_or_default();
-            let to = self.topology().queue(QueueName::Processes);
-            if let Err(error) = self.inner.publisher.publish(to, false, &body, BasicProperties::default()).await {
+            let status =
+                ProcessStatus { problem: problem(), failing_servers: failing_servers(), ..self.status(program) };
+            if let Err(error) = self.publish_status(&status).await {
                 tracing::debug!(%error, "could not publish the status of this process");
             }
             tokio::time::sleep(INTERVAL).await;
         }
+    }
+
+    /// Takes this process off the list at once.
+    pub(super) async fn report_end(&self, program: &str) -> Result<(), QueueError> {
+        self.publish_status(&ProcessStatus { has_ended: true, ..self.status(program) }).await
+    }
+
+    fn status(&self, program: &str) -> ProcessStatus {
+        ProcessStatus {
+            program: program.to_owned(),
+            host: host(),
+            pid: std::process::id(),
+            unacknowledged: self.held(),
+            problem: None,
+            failing_servers: Vec::new(),
+            errors: runtime::repeated_errors::current(),
+            has_ended: false,
+        }
+    }
+
+    async fn publish_status(&self, status: &ProcessStatus) -> Result<(), QueueError> {
+        // Plain data with string keys, so writing it as JSON cannot fail.
+        let body = serde_json::to_vec(status).unwrap_or_default();
+        let to = self.topology().queue(QueueName::Processes);
+        self.inner.publisher.publish(to, false, &body, BasicProperties::default()).await
     }
 
     /// Returns the latest status of each process that has published one in the last seconds.
@@ -87,6 +105,6 @@ impl RabbitQueue {
                 latest.insert((status.program.clone(), status.host.clone(), status.pid), status);
             }
         }
-        Ok(latest.into_values().collect())
+        Ok(latest.into_values().filter(|status| !status.has_ended).collect())
     }
 }

@@ -112,9 +112,9 @@ impl Publisher {
             let (connection, channel) = Object::take(pooled);
             if is_undeclared {
                 abandon(&connection).await;
-            } else {
-                tokio::spawn(async move { channel.close(200, "discarded".into()).await });
+                return Err(QueueError::Unknown(problem));
             }
+            tokio::spawn(async move { channel.close(200, "discarded".into()).await });
             Err(QueueError::Unavailable(problem))
         })
     }

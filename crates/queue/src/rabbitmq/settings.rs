@@ -23,16 +23,12 @@ pub struct BrokerSettings {
     /// Seconds to wait at the start for a broker that cannot be reached
     #[arg(long, default_value_t = 10)]
     pub startup_wait: u64,
-    /// Whether to wait as long for a lock. A process on a lost node holds it until the broker misses its heartbeats.
-    #[arg(skip)]
-    #[serde(skip)]
-    pub waits_for_lock: bool,
 }
 
 impl BrokerSettings {
     /// The settings for a run of one part.
     pub fn new(amqp_url: String, run: &str, startup_wait: u64) -> Self {
-        Self { amqp_url, run: Some(run.to_owned()), parts: 1, part: None, startup_wait, waits_for_lock: false }
+        Self { amqp_url, run: Some(run.to_owned()), parts: 1, part: None, startup_wait }
     }
 
     /// The settings of each part that this process works on.

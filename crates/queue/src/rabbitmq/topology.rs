@@ -181,7 +181,10 @@ impl Topology {
             arguments.insert("x-overflow".into(), text("drop-head"));
             return arguments;
         }
-        if name == QueueName::Processes {
+        if name == QueueName::Owner {
+            arguments.insert("x-single-active-consumer".into(), AMQPValue::Boolean(true));
+        }
+        if matches!(name, QueueName::Processes | QueueName::Owner) {
             arguments.insert("x-message-ttl".into(), AMQPValue::LongInt(PROCESS_STATUS_TTL_MS));
             return arguments;
         }

@@ -9,9 +9,15 @@ use std::{
 use prometheus::Registry;
 use records::{
     RecordType,
-    fleet::{Announcement, Plan, Report, WorkerState},
+    fleet::{Announcement, Report, WorkerState},
 };
-use runtime::{error::Failure, format::VERSION, log_throttle::LogThrottle, shutdown::CancellationToken};
+use runtime::{
+    error::Failure,
+    format::VERSION,
+    log_throttle::LogThrottle,
+    permit::{Grant, Permit},
+    shutdown::CancellationToken,
+};
 use serde_json::Value;
 use tokio::{
     sync::watch,
@@ -20,10 +26,16 @@ use tokio::{
 
 use super::{run_metrics::RunMetrics, run_queue::RunQueue};
 use crate::{
-    RETRY_PAUSE,
-    consume::{Route, Shares, consume_share},
-    rabbitmq::{BrokerSettings, RabbitQueue, metrics::BrokerMetrics, topology::Topology},
+    QueueError, RETRY_PAUSE,
+    consume::{Ending, Route, Shares, consume_share},
+    rabbitmq::{
+        BrokerSettings, RabbitQueue,
+        announcements::{LiveRun, MAX_SILENCE},
+        metrics::BrokerMetrics,
+        topology::Topology,
+    },
     stage::Stage,
+    unique_id,
 };
 
 /// A worker reports at least this often.
@@ -47,16 +59,59 @@ pub trait Resources: Send + Sync + 'static {
     /// Creates and registers the metrics of one run.
     fn run_metrics(&self, registry: &Registry) -> prometheus::Result<Self::Metrics>;
 
+    /// Whether they could serve a run now, as far as is known.
+    fn is_ready(&self) -> bool {
+        true
+    }
+
     /// Makes a stage that follows the plan. The error says why that is not possible.
     fn follow(
         &self,
-        plan: Option<&Plan>,
-        is_examiner: bool,
+        job: &Job<'_>,
         metrics: &Self::Metrics,
     ) -> impl Future<Output = Result<Follower<Self::Stage>, Failure>> + Send;
 
     /// Adds what only this kind of stage knows to a report.
     fn complete(_stage: &Self::Stage, _report: &mut Report) {}
+}
+
+/// What a run asks of one worker.
+pub struct Job<'a> {
+    /// The run and its plan.
+    pub run: &'a Announcement,
+    /// Whether this worker takes the review test.
+    pub is_examiner: bool,
+    /// Says when the worker may begin a paid request.
+    pub permit: &'a Permit,
+}
+
+/// One worker's part in one announcement.
+pub(super) struct Assignment {
+    pub run: Announcement,
+    id: String,
+    permit: Permit,
+    ending: Ending,
+}
+
+impl Assignment {
+    /// `stop` is that of the process.
+    pub fn new(run: &LiveRun, stop: &CancellationToken) -> Self {
+        let announcement = run.announcement.clone();
+        let assignment =
+            Self { run: announcement, id: unique_id(), permit: Permit::default(), ending: Ending::below(stop) };
+        assignment.renew(run);
+        assignment
+    }
+
+    pub fn renew(&self, LiveRun { announcement, heard_at }: &LiveRun) {
+        let max_tokens = announcement.allowances.as_ref().map(|all| all.get(&self.id).copied().unwrap_or(0));
+        self.permit.renew(Grant { until: Some(*heard_at + MAX_SILENCE), max_tokens });
+    }
+
+    pub fn end(&self) {
+        self.permit.revoke();
+        self.ending.finish.cancel();
+    }
 }
 
 /// A stage that follows a plan.
@@ -94,6 +149,7 @@ impl<R: Resources> Progress<R> {
         let mut report = Report { state: self.state.borrow().clone(), ..self.head.clone() };
         if let Some(Follower { stage, concurrency, .. }) = self.follower.get() {
             report.capacity = stage.capacity().min(*concurrency);
+            report.failing_servers = stage.failing_servers();
             if let Some(outage) = stage.outage().filter(|_| stage.is_down()) {
                 report.state = WorkerState::Refuses(outage);
             }
@@ -113,28 +169,26 @@ impl<R: Resources> Progress<R> {
         self.follower.get().map(|follower| follower.stage.failing_servers()).unwrap_or_default()
     }
 
-    async fn keep_reporting(&self, queue: &RunQueue) -> Infallible {
+    async fn keep_reporting(&self, queue: &RunQueue, ending: &Ending) -> Infallible {
         let mut states = self.state.subscribe();
         loop {
-            queue.report().await;
+            // The run is finished or given up, so nobody needs the results that are left.
+            if matches!(queue.report().await, Err(QueueError::Unknown(_))) && ending.finish.is_cancelled() {
+                ending.hurry.cancel();
+            }
             let _ = timeout(REPORT_INTERVAL, states.changed()).await;
         }
     }
 }
 
 impl<R: Resources> Worker<R> {
-    /// Serves a run until `end` is cancelled.
-    pub async fn serve(
-        self: Arc<Self>,
-        run: Announcement,
-        assignment: String,
-        metrics: Arc<RunMetrics<R::Metrics>>,
-        end: CancellationToken,
-    ) {
-        let Some(queue) = end.run_until_cancelled(self.connect(&run.name)).await else { return };
+    /// Serves a run until the assignment has ended, and its last results are published.
+    pub async fn serve(self: Arc<Self>, assignment: Arc<Assignment>, metrics: Arc<RunMetrics<R::Metrics>>) {
+        let Assignment { run, ending, .. } = &*assignment;
+        let Some(queue) = ending.finish.run_until_cancelled(self.connect(&run.name)).await else { return };
         let head = Report {
             worker: self.id.clone(),
-            assignment,
+            assignment: assignment.id.clone(),
             account: run.account.clone(),
             plan_id: run.plan_id.clone(),
             ..Report::default()
@@ -142,10 +196,10 @@ impl<R: Resources> Worker<R> {
         let progress =
             Arc::new(Progress::<R> { head, state: watch::Sender::default(), follower: OnceLock::new(), metrics });
         let reported = Arc::clone(&progress);
-        let run_queue = RunQueue::new(queue.clone(), &run, R::REPORT, move || reported.report());
+        let run_queue = RunQueue::new(queue.clone(), run, R::REPORT, move || reported.report());
         tokio::select! {
-            () = self.work(&run, &progress, &run_queue, &end) => {}
-            never = progress.keep_reporting(&run_queue) => match never {},
+            () = self.work(&assignment, &progress, &run_queue) => {}
+            never = progress.keep_reporting(&run_queue, ending) => match never {},
             never = queue.keep_reporting_servers(R::PROGRAM, || progress.problem(), || progress.failing_servers()) => match never {},
         }
         progress.state.send_replace(WorkerState::Gone);
@@ -154,29 +208,35 @@ impl<R: Resources> Worker<R> {
         tokio::spawn(Arc::clone(&progress.metrics).linger());
     }
 
-    async fn work(&self, run: &Announcement, progress: &Progress<R>, queue: &RunQueue, end: &CancellationToken) {
-        let Some(follower) = end.run_until_cancelled(self.wait_until_able(run, progress)).await else { return };
+    async fn work(&self, assignment: &Assignment, progress: &Progress<R>, queue: &RunQueue) {
+        let Assignment { run, permit, ending, .. } = assignment;
+        let job = Job { run, is_examiner: run.examiner.as_ref() == Some(&self.id), permit };
+        // The requests of the review test are finished and counted like all others.
+        let end = if job.is_examiner { &ending.hurry } else { &ending.finish };
+        let Some(Some(follower)) = end.run_until_cancelled(self.wait_until_able(&job, progress)).await else { return };
         let Follower { stage, route, concurrency, offer } = progress.follower.get_or_init(|| follower);
         progress.state.send_replace(WorkerState::Offers(offer.clone()));
         if run.plan.is_some() && !run.is_fixed {
-            return end.cancelled().await;
+            return ending.finish.cancelled().await;
         }
         tracing::info!(run = run.name, concurrency, "working");
         let share = self.shares.add(&run.run);
         let metrics = progress.metrics.stage.clone();
-        consume_share(Arc::clone(stage), queue.clone(), *route, *concurrency, metrics, share, end.clone()).await;
+        consume_share(Arc::clone(stage), queue.clone(), *route, *concurrency, metrics, share, ending.clone()).await;
     }
 
-    async fn wait_until_able(&self, run: &Announcement, progress: &Progress<R>) -> Follower<R::Stage> {
+    /// `None` if the assignment ends first.
+    async fn wait_until_able(&self, job: &Job<'_>, progress: &Progress<R>) -> Option<Follower<R::Stage>> {
         let log_throttle = LogThrottle::default();
-        let is_examiner = run.examiner.as_ref() == Some(&self.id);
+        let run = job.run;
         loop {
             let failure = match &run.plan {
                 Some(plan) if plan.version != VERSION => {
                     Failure::Usage(format!("it has version {VERSION}, but the run needs {}", plan.version))
                 }
-                plan => match self.resources.follow(plan.as_ref(), is_examiner, &progress.metrics.own).await {
-                    Ok(follower) => return follower,
+                _ => match self.resources.follow(job, &progress.metrics.own).await {
+                    Ok(follower) => return Some(follower),
+                    Err(_) if job.permit.is_revoked() => return None,
                     Err(failure) => failure,
                 },
             };

@@ -6,18 +6,16 @@
 //!
 //! Every 3 seconds, a coordinator writes its plan to the stream `_plans.settings`, which worker-exec can only read. A
 //! worker follows each plan of the last 30 seconds, and answers in the run's queue `.reports`.
+//!
+//! An announcement also permits requests to a model, for those 30 seconds and up to the run's limit. When a run stops or
+//! falls silent, a worker begins no further request. It finishes the begun ones, and publishes their results and their usage.
 
 mod assignment;
 mod run_metrics;
 mod run_queue;
 
-use std::{
-    collections::BTreeMap,
-    hash::{BuildHasher as _, RandomState},
-    sync::Arc,
-};
+use std::{collections::BTreeMap, sync::Arc};
 
-use records::fleet::Announcement;
 use runtime::{
     error::Failure,
     settings::retry_while_unavailable,
@@ -25,10 +23,13 @@ use runtime::{
     telemetry::{Telemetry, register},
 };
 use tokio::sync::watch;
-use tokio_util::{sync::DropGuard, task::TaskTracker};
+use tokio_util::task::TaskTracker;
 
-pub use self::assignment::{Follower, REPORT_INTERVAL, Resources};
-use self::{assignment::Worker, run_metrics::MetricsByRun};
+pub use self::assignment::{Follower, Job, REPORT_INTERVAL, Resources};
+use self::{
+    assignment::{Assignment, Worker},
+    run_metrics::MetricsByRun,
+};
 use crate::{
     consume::Shares,
     rabbitmq::{
@@ -36,15 +37,11 @@ use crate::{
         announcements::{Announcements, LiveRuns},
         metrics::BrokerMetrics,
     },
+    unique_id,
 };
 
 /// The label `run` in those metrics of a standing worker that concern all runs. No run has such a name.
 pub const RUN_LABEL: &str = "_standing";
-
-/// A text that no other call in any process returns.
-pub fn unique_id() -> String {
-    format!("{:016x}", RandomState::new().hash_one(0))
-}
 
 /// Serves all announced runs until `stop` is cancelled.
 pub(crate) async fn serve<R: Resources>(
@@ -64,26 +61,32 @@ pub(crate) async fn serve<R: Resources>(
     register(&telemetry.registry, worker.broker_metrics.collectors())?;
     let announcements = Arc::new(Announcements::new(&broker.amqp_url, R::PROGRAM)?);
     let watched = Arc::clone(&announcements);
-    telemetry.ready_while(move || watched.is_connected());
+    let watched_worker = Arc::clone(&worker);
+    telemetry.ready_while(move || watched.is_connected() && watched_worker.resources.is_ready());
     tracing::info!("waiting for runs");
     let (live, mut changes) = watch::channel(LiveRuns::new());
     let tasks = TaskTracker::new();
     let assign = async {
-        let mut assigned: BTreeMap<String, (Announcement, DropGuard)> = BTreeMap::new();
+        let mut assigned: BTreeMap<String, Arc<Assignment>> = BTreeMap::new();
         let mut by_run = MetricsByRun::new(telemetry, R::PROGRAM);
         while stop.run_until_cancelled(changes.changed()).await.is_some() {
             let mut runs = changes.borrow_and_update().clone();
-            runs.retain(|_, run| run.plan.is_some() || R::ANSWERS_REQUESTS);
-            assigned.retain(|name, (run, _)| runs.get(name) == Some(run));
+            runs.retain(|_, run| run.announcement.plan.is_some() || R::ANSWERS_REQUESTS);
+            let is_over = |name: &String, assignment: &mut Arc<Assignment>| {
+                runs.get(name).is_none_or(|run| !run.announcement.is_same_job(&assignment.run))
+            };
+            assigned.extract_if(.., is_over).for_each(|(_, assignment)| assignment.end());
             for (name, run) in runs {
-                let metrics = by_run.get(&run.run, |registry| worker.resources.run_metrics(registry))?;
-                assigned.entry(name).or_insert_with(|| {
-                    let end = stop.child_token();
-                    tasks.spawn(Arc::clone(&worker).serve(run.clone(), unique_id(), metrics, end.clone()));
-                    (run, end.drop_guard())
+                let metrics = by_run.get(&run.announcement.run, |registry| worker.resources.run_metrics(registry))?;
+                let assignment = assigned.entry(name).or_insert_with(|| {
+                    let assignment = Arc::new(Assignment::new(&run, stop));
+                    tasks.spawn(Arc::clone(&worker).serve(Arc::clone(&assignment), metrics));
+                    assignment
                 });
+                assignment.renew(&run);
             }
         }
+        assigned.values().for_each(|assignment| assignment.end());
         Ok::<_, Failure>(())
     };
     tokio::select! {

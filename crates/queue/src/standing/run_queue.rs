@@ -57,17 +57,15 @@ impl RunQueue {
         }
     }
 
-    /// A failure is only logged, because the next report has all of this one.
-    pub async fn report(&self) {
+    /// A failure does no harm, because the next report has all of this one.
+    pub async fn report(&self) -> Result<(), QueueError> {
         let mut reported = self.reported_usage.lock().await;
         let report = self.current_report();
-        if self.plan_id.is_none() {
-            return;
+        if self.plan_id.is_some() {
+            self.queue.publish(QueueName::Reports, &report.message(self.record_type)).await?;
+            reported.usage = report.usage;
         }
-        match self.queue.publish(QueueName::Reports, &report.message(self.record_type)).await {
-            Ok(()) => reported.usage = report.usage,
-            Err(error) => tracing::debug!(%error, "could not report to the coordinator"),
-        }
+        Ok(())
     }
 
     fn current_report(&self) -> Report {
@@ -104,7 +102,7 @@ impl Queue for RunQueue {
     type Consumer = PlanConsumer;
 
     async fn publish(&self, to: QueueName, message: &Message) -> Result<(), QueueError> {
-        self.report().await;
+        let _ = self.report().await;
         self.queue.publish(to, message).await
     }
 

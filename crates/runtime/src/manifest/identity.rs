@@ -160,9 +160,10 @@ impl Identity {
         let mut common = other.common_to_parts();
         if self.version != other.version {
             // These come with the program.
-            common.retain(|name, _| name != "sandbox_image_digest" && TEMPLATES.iter().all(|(hash, _)| hash != name));
+            common.retain(|name, _| TEMPLATES.iter().all(|(hash, _)| hash != name));
         }
         let mut own = self.common_to_parts();
+        forget_same_environment(&mut common, &own);
         for settings in [&mut own, &mut common] {
             settings.entry(ITEM_RULES).or_insert(json!(1));
         }
@@ -190,9 +191,7 @@ impl Identity {
         }
         // The user's templates may move, because their hashes are compared. So may a commit, because its files are.
         now.retain(|name, _| !["schema", "version", "wording_file", "prompts_dir", "commits"].contains(&name.as_str()));
-        if self.version.as_deref() != Some(VERSION) {
-            now.remove("sandbox_image_digest"); // the image contains a part of the program
-        }
+        forget_same_environment(&mut now, &self.stored);
         for name in ["decontaminate", "exclude"] {
             let hash = |settings: &Map<String, Value>| settings.get(name)?.get("hash").cloned();
             if hash(&now).is_some() && hash(&now) == hash(&self.stored) {
@@ -202,6 +201,20 @@ impl Identity {
         self.stored_format.align(&mut now, &self.stored);
         ensure_same_identity(&self.settings.clone().into(), &now.into(), location)
     }
+}
+
+/// The first two numbers of a version of Python: `3.11` of `3.11.2`.
+pub fn minor_version(version: &str) -> &str {
+    version.match_indices('.').nth(1).map_or(version, |(end, _)| &version[..end])
+}
+
+/// A new build has another image, and perhaps a newer patch release of Python. Each sample names its own.
+fn forget_same_environment(now: &mut Map<String, Value>, before: &Map<String, Value>) {
+    let python = |settings: &Map<String, Value>| Some(minor_version(settings.get("python")?.as_str()?).to_owned());
+    if python(now) == python(before) {
+        now.remove("python");
+    }
+    now.remove("sandbox_image_digest");
 }
 
 fn table(settings: impl Serialize) -> anyhow::Result<Map<String, Value>> {

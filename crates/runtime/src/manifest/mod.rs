@@ -8,5 +8,5 @@ mod identity;
 mod releases;
 mod run_json;
 
-pub use identity::{Identity, IdentityFields};
+pub use identity::{Identity, IdentityFields, minor_version};
 pub use run_json::{LastProcess, Manifest, WorkerCount};

@@ -32,7 +32,8 @@ const REVIEW_TEST: [(&str, &str); 6] = [
 /// The step that a prompt belongs to.
 pub fn step_of(prompt: &str) -> &'static str {
     match prompt {
-        "Say yes." => "check",
+        _ if prompt.starts_with("Say yes.") => "check",
+        _ if prompt.starts_with("Write three example inputs") => "probe",
         _ if prompt.starts_with("You write test inputs") || is_repair(prompt) => "inputs",
         _ if prompt.starts_with("You review") && review_test(prompt).is_some() => "test",
         _ if prompt.starts_with("You review") => "review",
@@ -51,6 +52,7 @@ pub fn step_of(prompt: &str) -> &'static str {
 pub fn answer(prompt: &str) -> String {
     match (step_of(prompt), Subject::named_in(prompt)) {
         ("check", _) => "yes".into(),
+        ("probe", _) => fenced("examples = [dict(x=4), dict(x=5), dict(x=6)]\n"),
         ("test", _) => review_test(prompt).unwrap_or_default().into(),
         ("sentences", _) => "verdict: keep".into(),
         ("clarify", _) => fenced("RULES = {'ONCE': 'Each customer is served once.'}\n"),
