@@ -41,9 +41,13 @@ class MockModel(ThreadingHTTPServer):
         self.tests = 0
         # After so many answers about functions, no request gets an answer.
         self.hangs_after: int | None = None
+        # While it lasts: "error", "hang" or "nonsense".
+        self.fault: str | None = None
+        self.tokens_per_answer = TOKENS_PER_ANSWER
         # For each answer about a function: its number, and the time.
         self.answers: list[tuple[int, float]] = []
         self.tokens = 0
+        self.counting = threading.Lock()
         threading.Thread(target=self.serve_forever, daemon=True).start()
 
     def review(self, name: str) -> str:
@@ -58,7 +62,12 @@ class MockModel(ThreadingHTTPServer):
         """Returns the text and its tokens."""
         if self.hangs_after is not None and len(self.answers) >= self.hangs_after:
             threading.Event().wait()
-        if prompt == "Say yes.":
+        while self.fault == "hang":
+            time.sleep(0.1)
+        if self.fault == "nonsense":
+            time.sleep(self.latency_s)
+            return "!" * 200, self.tokens_per_answer
+        if prompt.startswith("Say yes."):
             return "yes", 2
         function = re.search(r"fee_(\d+)", prompt)
         if function:
@@ -73,7 +82,7 @@ class MockModel(ThreadingHTTPServer):
             text = f"```python\n{source_of(int(function[1]))}```"
         else:
             text = f"```python\nexamples = [{INPUTS}]\n```"
-        return text, TOKENS_PER_ANSWER
+        return text, self.tokens_per_answer
 
 
 class Handler(BaseHTTPRequestHandler):
@@ -81,8 +90,12 @@ class Handler(BaseHTTPRequestHandler):
 
     def do_POST(self) -> None:
         request = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
+        if self.server.fault == "error":
+            self.send_error(500)
+            return
         text, tokens = self.server.answer(request["messages"][-1]["content"])
-        self.server.tokens += tokens
+        with self.server.counting:
+            self.server.tokens += tokens
         usage = {"prompt_tokens": tokens * 4 // 5, "completion_tokens": tokens - tokens * 4 // 5}
         reply = {"choices": [{"message": {"content": text}, "finish_reason": "stop"}], "usage": usage}
         with suppress(ConnectionError):

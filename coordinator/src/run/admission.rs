@@ -38,6 +38,7 @@ pub struct Admission {
     used_before: f64,
     /// The functions below this number were begun by an earlier process, and are still in the queues.
     begun_below: u64,
+    finishes_last: bool,
     state: Mutex<State>,
     finished: Notify,
 }
@@ -66,7 +67,19 @@ impl State {
 impl Admission {
     pub fn new(budget: Budget, begun_below: u64) -> Self {
         let used_before = budget.share_of(&budget.total()).unwrap_or_default();
-        Self { budget, used_before, begun_below, state: Mutex::default(), finished: Notify::new() }
+        Self {
+            budget,
+            used_before,
+            begun_below,
+            finishes_last: false,
+            state: Mutex::default(),
+            finished: Notify::new(),
+        }
+    }
+
+    /// Lets a last single function finish, whatever it costs.
+    pub fn finishing_last(self) -> Self {
+        Self { finishes_last: true, ..self }
     }
 
     fn state(&self) -> MutexGuard<'_, State> {
@@ -86,6 +99,12 @@ impl Admission {
     pub fn first_unfinished(&self) -> u64 {
         let state = self.state();
         state.under_way.keys().next().copied().unwrap_or(state.next)
+    }
+
+    /// See [`headroom`].
+    pub fn headroom(&self, total: &Usage) -> Option<u64> {
+        let is_exempt = self.finishes_last && self.state().under_way.len() <= 1;
+        headroom(&self.budget, total).filter(|_| !is_exempt)
     }
 
     pub fn is_idle(&self) -> bool {
@@ -179,7 +198,7 @@ impl Admission {
             if std::mem::replace(&mut last_progress, progress) != progress {
                 changed_at = Instant::now();
             }
-            if headroom(&self.budget, &total) == Some(0)
+            if self.headroom(&total) == Some(0)
                 && changed_at.elapsed() >= SETTLING_TIME
                 && !self.is_idle()
                 && let Some(failure) = self.budget.failure()

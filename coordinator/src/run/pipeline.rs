@@ -17,7 +17,7 @@ use tokio::sync::watch;
 use worker_exec::{metrics::CheckMetrics, samples::SampleSettings, task::ExecWorker};
 
 use super::{
-    admission::{self, Admission},
+    admission::Admission,
     flow::{self, ItemFlow},
     models::Models,
 };
@@ -86,7 +86,7 @@ impl<'a> Pipeline<'a> {
         let queue = self.start_workers(metrics, &stop_or_limit);
         let rounds = models.rounds();
         let out = &destination.folder;
-        let admission = &Arc::new(Admission::new(models.admitted.clone(), 0));
+        let admission = &Arc::new(Admission::new(models.admitted.clone(), 0).finishing_last());
         let flow = ItemFlow { queue: &queue, run, admission, monitor, on_published: None, stop: &stop_or_limit };
         let work = async {
             let (remaining, shards) = flow::remaining(corpus, shards, &stop_or_limit).await?;
@@ -94,7 +94,7 @@ impl<'a> Pipeline<'a> {
         };
         let result = tokio::select! {
             biased;
-            never = keep_permitting(&models.admitted, &stop_or_limit) => match never {},
+            never = keep_permitting(&models.admitted, admission, &stop_or_limit) => match never {},
             result = work => result,
             Err(error) = rounds.keep_deferred(&queue) => Err(error.context("saving a record for the next batch").into()),
             failure = destination.keep_uploading() => Err(failure),
@@ -145,10 +145,10 @@ impl<'a> Pipeline<'a> {
 }
 
 /// Lets no request begin after a stop, or far beyond the limit.
-async fn keep_permitting(budget: &Budget, stop: &CancellationToken) -> Infallible {
+async fn keep_permitting(budget: &Budget, admission: &Admission, stop: &CancellationToken) -> Infallible {
     while !stop.is_cancelled() {
         let total = budget.total();
-        let max_tokens = admission::headroom(budget, &total).map(|headroom| total.tokens().saturating_add(headroom));
+        let max_tokens = admission.headroom(&total).map(|headroom| total.tokens().saturating_add(headroom));
         budget.permit().renew(Grant { until: None, max_tokens });
         stop.run_until_cancelled(tokio::time::sleep(PERMIT_INTERVAL)).await;
     }

@@ -157,9 +157,13 @@ impl FleetStatus {
 }
 
 impl FleetStatus {
+    pub fn is_running(&self) -> bool {
+        self.state == RunPhase::Running
+    }
+
     /// The text for a list of all runs. One that is not running needs no table.
     pub fn in_list(&self) -> String {
-        if self.state == RunPhase::Running {
+        if self.is_running() {
             return self.to_string();
         }
         let waiting: u32 = self.queues.iter().map(|queue| queue.depth.ready).sum();
@@ -181,7 +185,7 @@ impl FleetStatus {
             text.extend(sink.reviews_off.as_ref().map(|reason| line("reviews", reason)));
         }
         text += &line("state", self.state);
-        if self.state == RunPhase::Running {
+        if self.is_running() {
             return text;
         }
         match self.sink.as_ref().and_then(|sink| sink.fleet.as_ref()) {

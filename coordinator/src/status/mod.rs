@@ -89,6 +89,8 @@ impl StatusArgs {
                 tracing::warn!("{BLOCKED}");
                 runs.iter_mut().for_each(|run| run.status.problems.insert(0, BLOCKED.into()));
             }
+            // The running runs come first, because 0.8.0 has listed no others.
+            runs.sort_by_key(|run| !run.status.is_running());
             let json_of = |run: &FoundRun| {
                 let mut json = self.json_of(&run.status);
                 json["run"] = json!(run.name);

@@ -16,6 +16,7 @@ use std::{
 
 use crate::{
     context::DEADLINE,
+    llm::Llm,
     process::{handles_sigterm, program, wait_until},
     work::{Job, Work},
 };
@@ -50,6 +51,17 @@ impl FleetPlan {
         commands.extend(["exec-0", "exec-1"].map(|role| (role, ("worker-exec", work.sandbox_flags()))));
         commands.values_mut().for_each(|(_, arguments)| *arguments += &common);
         Self { commands, folder: folder.to_owned() }
+    }
+
+    /// Standing workers without a run. Each worker-llm has a server of its own.
+    pub fn of_workers(work: &Work, servers: [&Llm; 2], amqp_url: &str, folder: &Path) -> Self {
+        let mut plan = Self::new(work, "", amqp_url, folder);
+        plan.commands.retain(|role, _| WORKERS.contains(role));
+        for (role, server) in WORKERS.into_iter().zip(servers) {
+            let (_, arguments) = plan.commands.get_mut(role).expect("a role");
+            *arguments = arguments.replace(&work.llm.flags(), &server.flags());
+        }
+        plan
     }
 }
 

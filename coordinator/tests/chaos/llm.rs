@@ -6,12 +6,26 @@ use std::{
     time::Duration,
 };
 
-use axum::{Router, extract::State, routing::post};
+use axum::{Router, extract::State, http::StatusCode, routing::post};
 use serde_json::{Value, json};
 use testing::script::{self, Course, Subject};
 use tokio::runtime::{Builder, Runtime};
 
 use crate::broker::free_port;
+
+/// The server refuses every request with this field, and fails on every request with that one.
+pub const REFUSED_FIELD: &str = "unknown_option";
+pub const CRASHING_FIELD: &str = "fatal_option";
+
+#[derive(Clone, Copy, Default, PartialEq, Eq)]
+pub enum Condition {
+    #[default]
+    Sound,
+    Failing,
+    /// No request is answered until this ends.
+    Hanging,
+    Nonsense,
+}
 
 /// A server. It is killed when dropped.
 pub struct Llm {
@@ -26,6 +40,7 @@ struct Behaviour {
     /// The mean time until an answer about a function.
     latency: Duration,
     is_holding: bool,
+    condition: Condition,
     /// The body of each request about a function.
     requests: Vec<String>,
 }
@@ -49,6 +64,10 @@ impl Llm {
 
     pub fn release(&self) {
         self.behaviour().is_holding = false;
+    }
+
+    pub fn set_condition(&self, condition: Condition) {
+        self.behaviour().condition = condition;
     }
 
     /// Number of requests that the server had got before.
@@ -77,10 +96,19 @@ impl Llm {
     }
 }
 
-async fn answer(State(behaviour): State<Arc<Mutex<Behaviour>>>, body: String) -> String {
+async fn answer(State(behaviour): State<Arc<Mutex<Behaviour>>>, body: String) -> Result<String, StatusCode> {
     let behaviour = || behaviour.lock().expect("no panic");
     let request: Value = serde_json::from_str(&body).expect("JSON");
     let prompt = request["messages"][0]["content"].as_str().expect("a prompt");
+    while behaviour().condition == Condition::Hanging {
+        tokio::time::sleep(Duration::from_millis(20)).await;
+    }
+    if behaviour().condition == Condition::Failing || request.get(CRASHING_FIELD).is_some() {
+        return Err(StatusCode::INTERNAL_SERVER_ERROR);
+    }
+    if request.get(REFUSED_FIELD).is_some() {
+        return Err(StatusCode::BAD_REQUEST);
+    }
     if let Some(subject) = Subject::named_in(prompt) {
         // Answers overtake each other.
         let latency = behaviour().latency * u32::from(blake3::hash(body.as_bytes()).as_bytes()[0]) / 128;
@@ -91,7 +119,7 @@ async fn answer(State(behaviour): State<Arc<Mutex<Behaviour>>>, body: String) ->
             tokio::time::sleep(Duration::from_millis(20)).await;
         }
     }
-    let text = script::answer(prompt);
+    let text = if behaviour().condition == Condition::Nonsense { "!".repeat(200) } else { script::answer(prompt) };
     let usage = json!({ "prompt_tokens": prompt.len() / 4, "completion_tokens": text.len() / 4 });
-    json!({ "choices": [{ "message": { "content": text }, "finish_reason": "stop" }], "usage": usage }).to_string()
+    Ok(json!({ "choices": [{ "message": { "content": text }, "finish_reason": "stop" }], "usage": usage }).to_string())
 }

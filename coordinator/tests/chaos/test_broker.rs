@@ -121,20 +121,32 @@ impl TestBroker {
         }
     }
 
-    /// Runs `rabbitmqctl`, which must succeed.
-    pub fn control(&self, arguments: &[&str]) {
+    /// Runs `rabbitmqctl`, which must succeed. Returns its output.
+    pub fn control(&self, arguments: &[&str]) -> String {
         let output = match self {
             Self::Package(broker) => broker.control(arguments),
             Self::Cluster(nodes) => nodes[0].control(arguments),
             Self::Container(container) => container.control(arguments),
         };
-        must_succeed(output, arguments);
+        must_succeed(output, arguments)
+    }
+
+    pub fn queue_names(&self) -> Vec<String> {
+        self.control(&["list_queues", "--silent", "name"]).lines().map(str::to_owned).collect()
+    }
+
+    /// Lets faults hit the next node of a cluster.
+    pub fn turn_to_next_node(&mut self) {
+        if let Self::Cluster(nodes) = self {
+            nodes.rotate_left(1);
+        }
     }
 }
 
-fn must_succeed(output: std::io::Result<Output>, arguments: &[&str]) {
+fn must_succeed(output: std::io::Result<Output>, arguments: &[&str]) -> String {
     let output = output.expect("rabbitmqctl starts");
     assert!(output.status.success(), "rabbitmqctl {arguments:?}: {}", String::from_utf8_lossy(&output.stderr));
+    String::from_utf8_lossy(&output.stdout).into_owned()
 }
 
 impl Container {

@@ -115,7 +115,10 @@ fn output_of(folder: &Path, line: &str) -> Vec<Vec<u8>> {
     let complete = move |body: String| {
         // The inputs of `odd` need a repair.
         let text = if body.contains("def odd") { "No." } else { "```python\nexamples = [dict(x=1), dict(x=2)]\n```" };
-        seen.lock().expect("no panic").push(body.into_bytes());
+        // The probes of the server's health have random numbers.
+        if !body.contains("Write three example inputs") {
+            seen.lock().expect("no panic").push(body.into_bytes());
+        }
         std::future::ready(chat::reply(text))
     };
     let url = chat::serve(complete);

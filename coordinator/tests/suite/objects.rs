@@ -292,7 +292,7 @@ fn a_run_saves_what_is_in_flight_when_the_input_fails() {
     }));
     let failed = Arc::clone(&input_failed);
     let complete = move |body: String| async move {
-        if !body.contains("\"max_tokens\":1,") {
+        if body.contains("def f") {
             request_received.add_permits(1);
             let _failed = failed.acquire().await;
         }
@@ -306,7 +306,7 @@ fn a_run_saves_what_is_in_flight_when_the_input_fails() {
     let folder = tempfile::tempdir().expect("a folder");
     let out = folder.path().join("out");
     let mut run = program("case2code");
-    run.args(["run", "s3://plain/rows.jsonl", "--writer", "openai"]);
+    run.args(["run", "s3://plain/rows.jsonl", "--writer", "openai", "--review", "off"]);
     run.args(["--llm-url", &model, "--out"]).arg(&out);
     let mut run = Running(run.envs(environment(&url)).stderr(Stdio::piped()).spawn().expect("it starts"));
     let stderr = BufReader::new(run.0.stderr.take().expect("it is piped"));

@@ -36,7 +36,7 @@ fn next_turn(request: &Value) -> Option<Value> {
     let (call, garbled) = (tool_call("call", r#"{"input": "7"}"#), tool_call("call", "{input: 7"));
     let check = tool_call("check", &json!({ "draft": "def func(arg1): return 0" }).to_string());
     let (content, calls) = match (player, turn) {
-        ("Say yes.", _) => ("yes", vec![]),
+        _ if player.starts_with("Say yes.") => ("yes", vec![]),
         ("long", 1) => return None,
         ("talkative", _) => ("Let me", vec![]),
         ("garbled", _) | ("clumsy", 0) => ("", vec![garbled]),

@@ -64,12 +64,12 @@ impl Scene {
             let prompt = request["messages"][0]["content"].as_str().expect("a prompt");
             seen.lock().expect("no panic").push(prompt.to_owned());
             let text = match step_of(prompt) {
-                "check" => "yes".to_owned(),
+                "check" | "probe" => script::answer(prompt),
                 "inputs" if prompt.contains("def spread(numbers)") || prompt.contains("def twice") => examples(INPUTS),
                 step => answer(step, prompt),
             };
-            let usage =
-                json!({ "prompt_tokens": 100, "completion_tokens": if prompt == "Say yes." { 0 } else { 900 } });
+            let is_about_server = matches!(step_of(prompt), "check" | "probe");
+            let usage = json!({ "prompt_tokens": 100, "completion_tokens": if is_about_server { 0 } else { 900 } });
             let finish_reason = if text.ends_with('…') { "length" } else { "stop" };
             let choice = json!({ "message": { "content": text }, "finish_reason": finish_reason });
             json!({ "choices": [choice], "usage": usage }).to_string()
@@ -226,7 +226,7 @@ fn auto_reviews_only_with_a_model_that_passes_the_test() {
     assert!(log.contains("as with --review off") && log.contains("keeps the bad function `rate`"), "{log}");
     weak.run("off", "--review off");
     assert_eq!(parts(&weak.path().join("auto")), parts(&weak.path().join("off")));
-    assert_eq!((weak.asked("test").len(), weak.asked("review").len()), (6, 0));
+    assert_eq!((weak.asked("test").len(), weak.asked("review").len()), (2 * 6, 0), "it has two chances");
     let doctor =
         command(weak.path(), &format!("doctor --model any --llm-url {}", weak.url)).output().expect("it starts");
     assert!(String::from_utf8_lossy(&doctor.stdout).contains("--review auto is off: it judges 4 of 6"), "{doctor:?}");

@@ -18,16 +18,16 @@ use crate::{
     review::Scene,
 };
 
-const DEADLINE: Duration = Duration::from_secs(600);
-const ONE_REQUEST_EACH: &str = "--writer openai --review off --repair 0 --mutants 0";
+pub const DEADLINE: Duration = Duration::from_secs(600);
+pub const ONE_REQUEST_EACH: &str = "--writer openai --review off --repair 0 --mutants 0";
 
-struct Fleet {
-    broker: Broker,
-    scene: Scene,
+pub struct Fleet {
+    pub broker: Broker,
+    pub scene: Scene,
 }
 
 impl Fleet {
-    fn new(scene: Scene) -> Self {
+    pub fn new(scene: Scene) -> Self {
         Self { broker: Broker::start(), scene }
     }
 
@@ -37,27 +37,27 @@ impl Fleet {
         Self::new(scene)
     }
 
-    fn line(&self, line: &str) -> String {
+    pub fn line(&self, line: &str) -> String {
         format!("{line} --amqp-url {}", self.broker.url())
     }
 
-    fn worker(&self, program: &str, flags: &str) -> Running {
+    pub fn worker(&self, program: &str, flags: &str) -> Running {
         Running::start(program, &Vec::from_iter(self.line(flags).split_whitespace()))
     }
 
-    fn llm_worker(&self, flags: &str) -> Running {
+    pub fn llm_worker(&self, flags: &str) -> Running {
         self.worker("worker-llm", &format!("--model any --llm-url {} {flags}", self.scene.url))
     }
 
-    fn start(&self, line: &str) -> Running {
+    pub fn start(&self, line: &str) -> Running {
         Running(command(self.scene.path(), &self.line(line)).spawn().expect("it starts"))
     }
 
-    fn expect_exit(&self, code: i32, line: &str) -> String {
+    pub fn expect_exit(&self, code: i32, line: &str) -> String {
         expect_exit(code, self.scene.path(), &self.line(line))
     }
 
-    fn wait_for_status(&self, flags: &str, text: &str) {
+    pub fn wait_for_status(&self, flags: &str, text: &str) {
         wait_until(text, DEADLINE, || {
             let status = command(self.scene.path(), &self.line(&format!("status {flags}"))).output();
             String::from_utf8_lossy(&status.expect("it starts").stdout).contains(text)
@@ -65,7 +65,7 @@ impl Fleet {
     }
 }
 
-fn json(file: &Path) -> Value {
+pub fn json(file: &Path) -> Value {
     serde_json::from_slice(&fs::read(file).expect("a file")).expect("JSON")
 }
 
@@ -134,7 +134,7 @@ fn one_budget_and_one_review_test_hold_over_workers_parts_and_lost_folders() {
     };
     let tokens = || {
         1000 * (fleet.scene.asked("inputs").len() + fleet.scene.asked("test").len())
-            + 100 * fleet.scene.asked("check").len()
+            + 100 * (fleet.scene.asked("check").len() + fleet.scene.asked("probe").len())
     };
     for _restart in 0..2 {
         let _workers = [fleet.llm_worker(""), fleet.llm_worker("")];

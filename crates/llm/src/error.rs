@@ -206,8 +206,9 @@ impl From<reqwest::Error> for RequestError {
         let mut kinds = causes.clone().filter_map(|cause| Some(cause.downcast_ref::<std::io::Error>()?.kind()));
         let is_port_closed =
             kinds.any(|kind| matches!(kind, ErrorKind::ConnectionRefused | ErrorKind::ConnectionReset));
-        // The first two causes only say that a request has failed.
-        let server_message = Vec::from_iter(causes.skip(2).map(ToString::to_string)).join(": ");
+        // The first two causes only say that a request has failed. A closed port needs no more words.
+        let details = causes.skip(2).filter(|_| !is_port_closed);
+        let server_message = Vec::from_iter(details.map(ToString::to_string)).join(": ");
         Self {
             server_message,
             is_unreachable: error.is_connect(),

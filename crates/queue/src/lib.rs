@@ -145,7 +145,7 @@ pub enum QueueError {
     /// Another process holds the lock of this role. Trying again helps only after that process has ended.
     #[error("another process works on this run: it holds the lock `{0}`; a different run needs another --run")]
     Taken(String),
-    /// The run does not exist.
+    /// The run does not exist, or one of its queues.
     #[error("{0}")]
     Unknown(String),
 }

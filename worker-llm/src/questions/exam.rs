@@ -175,8 +175,15 @@ impl Grade {
 /// Tests the model. If it fails, it gets a second chance, because a good model slips now and then.
 pub async fn take(model: &ModelWriter) -> Result<Grade, StageError> {
     let [first_seed, second_seed] = SEEDS;
-    let grade = take_once(model, first_seed).await?;
-    if grade.has_passed { Ok(grade) } else { take_once(model, second_seed).await }
+    match take_once(model, first_seed).await {
+        Ok(grade) if !grade.has_passed => take_once(model, second_seed).await,
+        Err(StageError::Deferred) => {
+            // The second chance goes into the same batch, which saves a round.
+            let _ = take_once(model, second_seed).await;
+            Err(StageError::Deferred)
+        }
+        result => result,
+    }
 }
 
 /// A model that fails on the first function is asked no more.

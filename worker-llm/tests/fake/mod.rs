@@ -98,7 +98,7 @@ async fn complete(State(script): State<Arc<Script>>, body: String) -> Response {
         return StatusCode::from_u16(script.startup_status).expect("a status").into_response();
     }
     // Probes use no prepared reply and are not recorded.
-    let is_probe = request.get("temperature").is_none() && request.get("seed").is_none();
+    let is_probe = body.contains("Say yes. (") || body.contains("Write three example inputs");
     if !is_probe {
         script.requests.lock().expect("no test panics in here").push(request);
     }

@@ -80,7 +80,7 @@ async fn a_prompt_that_is_too_long_costs_one_call() {
     for id in ["x", "y"] {
         assert!(refusal_of(writer.process(task(id), 7).await).contains("maximum context length"));
     }
-    assert_eq!(calls.load(Ordering::SeqCst), 2 + 2, "two requests test the server");
+    assert_eq!(calls.load(Ordering::SeqCst), 2 + 4, "four requests test the server");
     assert!(writer.budget().failure().is_none());
 
     assert!(writer.process(task("z"), 7).await.is_err(), "not even the prompt for an easy function fits");
@@ -123,5 +123,5 @@ async fn the_counts_of_any_server_show_a_cut() {
     for id in ["x", "y", "z"] {
         record_of(writer.process(task(id), 7).await);
     }
-    assert_eq!(calls.load(Ordering::SeqCst), 3 + 2, "two requests test the server");
+    assert_eq!(calls.load(Ordering::SeqCst), 3 + 3, "three requests test the server");
 }

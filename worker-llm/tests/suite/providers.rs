@@ -45,7 +45,8 @@ impl Requests {
 }
 
 fn is_question(body: &Value) -> bool {
-    body["messages"][0]["content"] != "Say yes."
+    let prompt = body["messages"][0]["content"].as_str().unwrap_or_default();
+    !matches!(testing::script::step_of(prompt), "check" | "probe")
 }
 
 fn answer(text: &str, finish_reason: &str) -> (u16, Value) {

@@ -217,7 +217,9 @@ impl SubmitArgs {
         // The connection may break just after it was opened.
         let is_claimed = loop {
             match claim::claim(&queue, &run).await {
-                Err(QueueError::Unavailable(_)) if !stop.is_cancelled() => sleep(CHECK_INTERVAL).await,
+                Err(QueueError::Unavailable(_) | QueueError::Unknown(_)) if !stop.is_cancelled() => {
+                    sleep(CHECK_INTERVAL).await;
+                }
                 result => break result?,
             }
         };

@@ -162,7 +162,12 @@ impl<'a> Link<'a> {
     }
 
     /// Each worker-llm gets an equal share of what may still be spent. So they stop without having to be told.
+    ///
+    /// A draft has none. It costs only the review test, which a worker reports when it is over.
     fn allowances(&self) -> Option<BTreeMap<String, u64>> {
+        if !self.announcement.borrow().is_fixed {
+            return None;
+        }
         let (ledger, roster) = (self.ledger.borrow(), self.roster());
         let headroom = headroom(self.budget, &self.budget.total())?;
         let share = headroom.div_ceil(roster.llm_assignments().count().max(1) as u64);

@@ -5,6 +5,7 @@ mod cluster;
 mod derived;
 mod disk;
 mod legacy;
+mod month;
 mod network;
 mod pauses;
 mod processes;
@@ -17,6 +18,7 @@ use super::context::Case;
 pub fn all() -> Vec<Case> {
     [
         broker::CASES, // the longest quick case is first
+        month::CASES,
         processes::CASES,
         derived::CASES,
         pauses::CASES,

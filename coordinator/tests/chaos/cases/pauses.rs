@@ -18,7 +18,7 @@ pub const CASES: &[Case] = &[
         name: "coordinator-frozen",
         is_quick: false,
         broker: BrokerNeeds::Any,
-        // During the pause the broker frees the coordinator's lock, and the workers give its run up.
+        // During the pause the coordinator loses its ownership, and the workers give its run up.
         run: |context| frozen(context, &["run"], &[Evidence::Reconnects(1)]),
     },
     Case { name: "rolling-restart", is_quick: false, broker: BrokerNeeds::Any, run: rolling_restart },

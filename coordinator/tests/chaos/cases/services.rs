@@ -4,6 +4,7 @@ use std::process::{Command, Stdio};
 
 use crate::{
     context::{BrokerNeeds, Case, CaseContext, CaseReport, DEADLINE, Evidence, sleep_s, wait_until_working},
+    llm::Condition,
     process::wait_until,
     test_broker::BrokerVersion,
     work::Work,
@@ -11,6 +12,7 @@ use crate::{
 
 pub const CASES: &[Case] = &[
     Case { name: "llm-down", is_quick: true, broker: BrokerNeeds::Any, run: llm_down },
+    Case { name: "llm-nonsense", is_quick: false, broker: BrokerNeeds::Any, run: llm_nonsense },
     Case { name: "engine-restarted", is_quick: false, broker: BrokerNeeds::Any, run: engine_restarted },
 ];
 
@@ -26,6 +28,19 @@ fn llm_down(context: &mut CaseContext) -> Result<CaseReport, String> {
             String::from_utf8_lossy(&status).contains("worker-llm cannot work: no LLM server works")
         });
         llm.restart();
+    })
+}
+
+fn llm_nonsense(context: &mut CaseContext) -> Result<CaseReport, String> {
+    let evidence = [Evidence::LogContains("run", "answers with nonsense")];
+    context.run_with_fault("the LLM writes nonsense for a while", &evidence, |context, fleet, work| {
+        work.llm.set_condition(Condition::Nonsense);
+        work.llm.release();
+        wait_until("the status and the coordinator say so", DEADLINE, || {
+            let status = String::from_utf8_lossy(&context.case2code("status").stdout).into_owned();
+            [status, fleet.log("run")].iter().all(|text| text.contains("answers with nonsense"))
+        });
+        work.llm.set_condition(Condition::Sound);
     })
 }
 

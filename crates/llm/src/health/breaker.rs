@@ -43,6 +43,8 @@ pub(crate) enum Test {
     Failed(String),
     /// The server does not take such a request, so it cannot be tested.
     Refused,
+    /// It has met a rate limit.
+    Postponed,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -268,6 +270,7 @@ impl Breaker {
     pub fn record_test(&mut self, sent: Instant, now: Instant, test: Test, is_proven: bool) {
         let was_baseline = std::mem::take(&mut self.wants_baseline) && self.suspected_at <= self.cleared_at;
         match test {
+            Test::Postponed => {}
             Test::Failed(_) if !is_proven || was_baseline && self.ejection.is_none() => {}
             Test::Failed(problem) => {
                 self.failed_tries += 1;

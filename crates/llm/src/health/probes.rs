@@ -113,7 +113,7 @@ impl Prober {
                 Err(error) if error.is_too_long && size > 0 && !has_resized => size - 1,
                 Err(error) if error.is_rate_limit() => {
                     sleep(RATE_LIMIT_PAUSE).await;
-                    continue;
+                    return Test::Postponed;
                 }
                 Err(error) if error.may_be_about_model() => return Test::Refused,
                 Err(error) => return Test::Failed(error.to_string()),

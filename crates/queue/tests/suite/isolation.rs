@@ -1,4 +1,5 @@
-//! Messages that may crash workers are processed alone, and this must never count as a failed delivery of others.
+//! Messages that may crash workers are processed one at a time, and alone once a worker has died on them. This must never
+//! count as a failed delivery of others.
 
 use std::{
     collections::BTreeSet,
@@ -29,14 +30,22 @@ const CONCURRENCY: usize = 32;
 const RECORDS: u64 = 300;
 const DEADLINE: Duration = Duration::from_secs(900);
 
-/// Counts the records that it is processing, and rejects a suspect that is not alone.
+/// Counts the records and the suspects that it is processing, and rejects one that has more company than it should.
 #[derive(Default)]
-struct Slow(AtomicUsize);
+struct Slow {
+    records: AtomicUsize,
+    suspects: AtomicUsize,
+    /// How many suspects were processed beside other records.
+    accompanied: AtomicUsize,
+}
 
-/// Every fourth message is to be processed alone, as after a fleet was killed several times.
+/// Every fourth message is a suspect, as after a fleet was killed several times.
 fn is_suspect(index: u64) -> bool {
     index.is_multiple_of(4)
 }
+
+/// A worker has died on the first suspects.
+const DIED_ON: u64 = 3;
 
 impl Stage for Slow {
     type Input = Function;
@@ -44,10 +53,15 @@ impl Stage for Slow {
     const NAME: StageName = StageName::WriteInputs;
 
     async fn process(&self, function: Function, _seed: u64) -> Result<Verdict<Function>, StageError> {
-        let before = self.0.fetch_add(1, Ordering::SeqCst);
+        let index: u64 = function.id.parse().expect("a number");
+        let is_suspect = is_suspect(index);
+        let before = self.records.fetch_add(1, Ordering::SeqCst);
+        let other_suspects = self.suspects.fetch_add(is_suspect.into(), Ordering::SeqCst);
         tokio::time::sleep(Duration::from_millis(20)).await;
-        let after = self.0.fetch_sub(1, Ordering::SeqCst) - 1;
-        if is_suspect(function.id.parse().expect("a number")) && before + after > 0 {
+        self.suspects.fetch_sub(is_suspect.into(), Ordering::SeqCst);
+        let has_company = before + self.records.fetch_sub(1, Ordering::SeqCst) > 1;
+        self.accompanied.fetch_add((is_suspect && has_company).into(), Ordering::SeqCst);
+        if is_suspect && (other_suspects > 0 || has_company && index < 4 * DIED_ON) {
             return Ok(Rejection::of(&function, Reason::Poison, "not alone").into());
         }
         Ok(Verdict::Pass(function))
@@ -82,18 +96,20 @@ async fn no_record_is_rejected_because_others_are_processed_alone() {
         let to = if is_suspect(index) { QueueName::FunctionsIsolated } else { QueueName::Functions };
         queue.publish(to, &message(index)).await.expect("confirmed");
     }
+    let dying = connect().await;
+    let mut suspects = dying.consume(QueueName::FunctionsIsolated, DIED_ON as u16);
+    for _ in 0..DIED_ON {
+        std::mem::forget(suspects.next().await);
+    }
+    drop(suspects);
+    dying.close().await;
+    let stages: Vec<Arc<Slow>> = (0..WORKERS).map(|_| Arc::default()).collect();
     let stop = CancellationToken::new();
     let mut workers = Vec::new();
-    for _ in 0..WORKERS {
+    for stage in &stages {
         let metrics = StageMetrics::register(&prometheus::Registry::new()).expect("a fresh registry");
-        let worked = consume(
-            Arc::new(Slow::default()),
-            connect().await,
-            Route::WRITE_INPUTS,
-            CONCURRENCY,
-            metrics,
-            stop.clone(),
-        );
+        let worked =
+            consume(Arc::clone(stage), connect().await, Route::WRITE_INPUTS, CONCURRENCY, metrics, stop.clone());
         workers.push(tokio::spawn(worked));
     }
     let mut passed = queue.consume(QueueName::Inputs, 100);
@@ -114,4 +130,5 @@ async fn no_record_is_rejected_because_others_are_processed_alone() {
     for worker in workers {
         worker.await.expect("no panic");
     }
+    assert!(stages.iter().any(|stage| stage.accompanied.load(Ordering::SeqCst) > 0), "suspects hold up all work");
 }

@@ -176,13 +176,13 @@ async fn deleted_queues_are_declared_again(broker: &Broker) {
         channel.queue_unbind(name.clone(), queue.topology().exchange(), name, lapin::types::FieldTable::default());
     unbind.await.expect("unbound");
     let lost = queue.publish(QueueName::Outcomes, &message(1)).await;
-    assert!(matches!(lost, Err(QueueError::Unavailable(_))), "the broker acks what it cannot route: {lost:?}");
+    assert!(matches!(lost, Err(QueueError::Unknown(_))), "the broker acks what it cannot route: {lost:?}");
     // The next publish declares the queues and bindings again.
     queue.publish(QueueName::Outcomes, &message(1)).await.expect("bound again");
     assert_eq!(queue.depth(QueueName::Outcomes).await.expect("a depth").ready, 1);
     channel.exchange_delete(queue.topology().exchange(), Default::default()).await.expect("deleted");
     let lost = queue.publish(QueueName::Outcomes, &message(2)).await;
-    assert!(matches!(lost, Err(QueueError::Unavailable(_))), "there is no exchange: {lost:?}");
+    assert!(matches!(lost, Err(QueueError::Unknown(_))), "there is no exchange: {lost:?}");
     queue.publish(QueueName::Outcomes, &message(2)).await.expect("there again");
     assert_eq!(queue.depth(QueueName::Outcomes).await.expect("a depth").ready, 2);
 }
