@@ -46,7 +46,7 @@ fn the_test_of_the_model_costs_no_round() {
     });
     let model = Provider::start(&scene, |_, _| Fate::Answered);
     assert_eq!(alternate(&scene, &model, "--writer openai"), (Some(0), 1));
-    assert_eq!(model.books().paid.len(), 6 + 2);
+    assert_eq!(model.books().paid.len(), 2 * 6 + 2, "the test has two chances");
     assert_same_as_direct(&scene, "--review off --writer openai");
 }
 

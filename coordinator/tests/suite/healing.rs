@@ -157,6 +157,7 @@ import http.server, ssl
 class Models(http.server.BaseHTTPRequestHandler):
     def do_GET(self):
         self.send_error(404)
+    do_HEAD = do_GET
 server = http.server.HTTPServer(('127.0.0.1', 0), Models)
 context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
 context.load_cert_chain('own.pem', 'own.key')

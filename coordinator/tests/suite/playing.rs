@@ -73,10 +73,8 @@ fn scene() -> (tempfile::TempDir, String, Arc<AtomicUsize>) {
     let complete = move |body: String| {
         let request: Value = serde_json::from_str(&body).expect("JSON");
         let response = next_turn(&request);
-        counter.fetch_add(
-            usize::from(response.is_some() && request["tools"][1]["function"]["name"] == "check"),
-            Ordering::SeqCst,
-        );
+        let is_about_episode = request["tools"][1]["function"]["name"] == "check" && !body.contains("Say yes.");
+        counter.fetch_add(usize::from(response.is_some() && is_about_episode), Ordering::SeqCst);
         let refusal = (StatusCode::BAD_REQUEST, json!({ "error": { "message": "too long" } }).to_string());
         std::future::ready(response.map_or(refusal, |it| (StatusCode::OK, it.to_string())))
     };

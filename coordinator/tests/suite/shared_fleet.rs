@@ -55,14 +55,13 @@ impl Fleet {
         serde_json::from_str(&self.stdout("status --json")).expect("a list")
     }
 
-    /// Waits until no worker reads the queues of the only run, or holds one of its messages if `is_idle` is wanted.
-    fn wait_until_left(&self, is_idle: bool) {
-        let is_left = |queue: &Value| queue["consumers"] == 0;
-        wait_until("the workers have left", DEADLINE, || {
-            let run = self.listed().remove(0);
-            let queues = run["queues"].as_array().expect("queues");
-            queues.iter().all(is_left) && (!is_idle || queues.iter().all(|queue| queue["unacknowledged"] == 0))
-        });
+    /// The queue of functions of the only run.
+    fn functions(&self) -> Value {
+        self.listed()[0]["queues"][0].take()
+    }
+
+    fn wait_until_left(&self) {
+        wait_until("the workers have left", DEADLINE, || self.functions()["consumers"] == 0);
     }
 
     /// Leaves a stopped run with 6 functions, of which 2 are paid for.
@@ -75,9 +74,9 @@ impl Fleet {
         wait_until("both slots are taken", DEADLINE, || gate.begun() == 2);
         run.signal(signal);
         run.wait(DEADLINE);
-        self.wait_until_left(false);
+        wait_until("the others are given back", DEADLINE, || self.functions()["ready"] == 4);
         gate.is_open.store(true, Ordering::SeqCst);
-        self.wait_until_left(true);
+        self.wait_until_left();
         assert_eq!(gate.begun(), 2, "a request has begun after the stop");
         workers
     }
@@ -218,7 +217,7 @@ fn a_worker_recovers_without_a_run_and_one_run_cannot_take_its_server_away() {
     wait_until("it is not ready", DEADLINE, || !is_ready());
     first.signal(libc::SIGINT);
     first.wait(DEADLINE);
-    fleet.wait_until_left(true);
+    fleet.wait_until_left();
     is_down.store(false, Ordering::SeqCst);
     wait_until("it is ready again", DEADLINE, is_ready);
 
@@ -266,13 +265,13 @@ fn eval_and_solve_leave_no_queues() {
     let fleet = Fleet::new(scene_with(2));
     let folder = fleet.scene.path();
     crate::process::expect_exit(0, folder, "run corpus --out samples --writer builtin");
-    let mut stopped = fleet.start("eval --data samples --out stopped --run asked --completions /dev/null");
+    let model = format!("--run asked --model any --llm-url {}", fleet.scene.url);
+    let mut stopped = fleet.start(&format!("eval --data samples --out stopped {model}"));
     fleet.wait_for_status("", "RUN asked");
     stopped.terminate();
     assert_eq!(stopped.wait(DEADLINE), Some(130));
     assert_eq!(fleet.listed(), [Value::Null; 0]);
     let _worker = fleet.worker("worker-exec", "");
-    let model = format!("--run asked --model any --llm-url {}", fleet.scene.url);
     let commands = [
         format!("eval --data samples --out scores {model}"),
         format!("solve samples --out solved --attempts 1 {model}"),
