@@ -38,6 +38,7 @@ pub mod plan;
 pub mod process;
 pub mod prompt;
 mod prompts;
+mod proofs;
 pub mod published;
 mod questions;
 mod role;

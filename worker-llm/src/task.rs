@@ -25,6 +25,7 @@ use tokio::sync::OnceCell;
 use crate::{
     derive::derive,
     model::ModelWriter,
+    proofs::Proofs,
     questions::{
         self,
         exam::{self, Grade},
@@ -77,6 +78,7 @@ pub struct LlmWorker {
     shared_test: Option<SharedTest>,
     /// The folder of the run's state. Workers of a fleet have none.
     state: Option<PathBuf>,
+    proofs: Option<Proofs>,
     /// Known once the first function has come.
     grade: OnceCell<Grade>,
     /// Why it has not taken a seed.
@@ -86,7 +88,14 @@ pub struct LlmWorker {
 impl LlmWorker {
     /// A worker that follows a plan, which has the `grade` once it is fixed.
     pub(crate) fn planned(writer: Arc<Writer>, grade: Option<Grade>) -> Self {
-        Self { writer, state: None, shared_test: None, grade: OnceCell::new_with(grade), refusal: OnceLock::new() }
+        Self {
+            writer,
+            state: None,
+            proofs: None,
+            shared_test: None,
+            grade: OnceCell::new_with(grade),
+            refusal: OnceLock::new(),
+        }
     }
 
     /// A worker that shares its review test with others.
@@ -103,7 +112,8 @@ impl LlmWorker {
             model.client().recent().keep_in(state, model.role_name())?;
         }
         let grade = saved_state::read_json(&state.join(GRADE_FILE))?;
-        Ok(Self { state: Some(state.to_owned()), ..Self::planned(writer, grade) })
+        let proofs = Some(Proofs::resume(state, &writer)?);
+        Ok(Self { state: Some(state.to_owned()), proofs, ..Self::planned(writer, grade) })
     }
 
     /// Whether `--review auto` can go on without a further batch. Otherwise its requests are deferred now.
@@ -273,7 +283,11 @@ impl Stage for LlmWorker {
             let _ = self.work(task, seed, true).await;
             return Err(StageError::Deferred);
         }
-        self.work(task, seed, reviews?).await
+        let result = self.work(task, seed, reviews?).await;
+        if let Some(proofs) = &self.proofs {
+            proofs.update(&self.writer);
+        }
+        result
     }
 
     fn belongs_in(&self, task: &LlmTask) -> Option<QueueName> {

@@ -36,7 +36,7 @@ fn assert_same_as_undisturbed(scene: &Scene, flags: &str) {
 }
 
 /// A server with the scene's model. After so many answers about functions, it writes nonsense until it `is_mended`.
-fn breaking_after(scene: &Scene, answers: usize, is_mended: &Arc<AtomicBool>) -> String {
+pub fn breaking_after(scene: &Scene, answers: usize, is_mended: &Arc<AtomicBool>) -> String {
     let (complete, is_mended) = (Arc::clone(&scene.complete), Arc::clone(is_mended));
     let asked = Arc::new(AtomicUsize::new(0));
     chat::serve(async move |body: String| {
@@ -76,6 +76,25 @@ fn a_run_waits_out_the_nonsense_of_its_only_server_and_caches_none() {
     assert!(
         !Command::new("grep").args(["-rq", "!!!!"]).arg(scene.path().join("cache")).status().expect("grep").success()
     );
+}
+
+#[test]
+fn a_run_that_is_restarted_on_a_broken_server_still_knows_nonsense() {
+    let scene = scene_with(6);
+    let is_mended = Arc::default();
+    let line = line("out", &breaking_after(&scene, 3, &is_mended), "--review off --concurrency 1");
+    let start = |log: &str| {
+        let log = scene.path().join(log);
+        let mut run = command(scene.path(), &line);
+        let run = Running(run.stderr(fs::File::create(&log).expect("a file")).spawn().expect("it starts"));
+        wait_until("it notices", DEADLINE, || fs::read_to_string(&log).is_ok_and(|said| said.contains("nonsense")));
+        run
+    };
+    drop(start("first.log"));
+    let mut second = start("second.log");
+    is_mended.store(true, Ordering::SeqCst);
+    assert_eq!(second.wait(DEADLINE), Some(0));
+    assert_same_as_undisturbed(&scene, "--review off");
 }
 
 #[test]

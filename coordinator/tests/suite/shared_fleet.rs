@@ -15,7 +15,7 @@ use testing::script::Course;
 
 use crate::{
     chat,
-    healing::scene_with,
+    healing::{breaking_after, scene_with},
     process::{command, counts, page, wait_until},
     review::Scene,
     standing::{DEADLINE, Fleet, ONE_REQUEST_EACH, json},
@@ -244,6 +244,21 @@ fn a_worker_that_starts_on_a_broken_server_neither_takes_the_review_test_nor_cos
     fleet.expect_exit(0, "run corpus --fleet --out out --writer openai --mutants 0");
     let counts = counts(&fleet.scene.path().join("out"));
     assert!(counts["accepted"] == 2 && counts["review"]["accepted_unreviewed"] == 0, "{counts}");
+}
+
+/// The model has never solved anything, so the run takes it for unfit.
+#[test]
+fn a_worker_keeps_no_nonsense_of_a_server_that_was_broken_from_the_start() {
+    let fleet = Fleet::new(scene_with(12));
+    let is_mended = Arc::default();
+    let flags = format!("--model any --llm-url {}", breaking_after(&fleet.scene, 0, &is_mended));
+    let _workers = [fleet.worker("worker-llm", &flags), fleet.worker("worker-exec", "")];
+    let line = format!("run corpus --fleet --out out {ONE_REQUEST_EACH}");
+    assert!(fleet.expect_exit(3, &line).contains("no usable inputs"));
+    fleet.wait_until_left();
+    is_mended.store(true, Ordering::SeqCst);
+    fleet.expect_exit(0, &line);
+    assert!(counts(&fleet.scene.path().join("out"))["accepted"].as_u64() >= Some(10));
 }
 
 #[test]

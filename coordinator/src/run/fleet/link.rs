@@ -4,6 +4,7 @@ use std::{
     cell::{Cell, Ref, RefCell},
     collections::{BTreeMap, BTreeSet},
     convert::Infallible,
+    sync::Arc,
     time::{Duration, Instant},
 };
 
@@ -39,10 +40,13 @@ const CHECK_INTERVAL: Duration = Duration::from_millis(200);
 const ANSWER_TIME: Duration = REPORT_INTERVAL.saturating_add(Duration::from_secs(1));
 /// A process that is told to stop must end soon, even if the broker is down.
 const END_TIMEOUT: Duration = Duration::from_secs(10);
+/// No fleet spends so much on one part before it hears again, or notices a silence. Far from its limit, a large run thus
+/// need not send each worker a list of all workers.
+const AMPLE_TOKENS: u64 = 1_000_000_000;
 
 pub struct Link<'a> {
     pub queue: &'a RabbitQueue,
-    ownership: &'a Ownership,
+    pub ownership: &'a Arc<Ownership>,
     pub budget: &'a Budget,
     pub destination: &'a Destination,
     startup_wait: Duration,
@@ -169,7 +173,7 @@ impl<'a> Link<'a> {
             return None;
         }
         let (ledger, roster) = (self.ledger.borrow(), self.roster());
-        let headroom = headroom(self.budget, &self.budget.total())?;
+        let headroom = headroom(self.budget, &self.budget.total()).filter(|headroom| *headroom < AMPLE_TOKENS)?;
         let share = headroom.div_ceil(roster.llm_assignments().count().max(1) as u64);
         Some(roster.llm_assignments().map(|id| (id.clone(), ledger.tokens_of(id).saturating_add(share))).collect())
     }
@@ -256,6 +260,7 @@ impl<'a> Link<'a> {
         let log_throttle = LogThrottle::default();
         loop {
             sleep(SAVE_INTERVAL).await;
+            self.ownership.held().await;
             if let Err(error) = self.save().await
                 && log_throttle.allows("usage")
             {
@@ -292,6 +297,7 @@ impl<'a> Link<'a> {
         let mut announcement = self.announcement.borrow().clone();
         announcement.has_ended = true;
         let ending = async {
+            self.ownership.held().await; // another process may have taken the run
             let (saved, (), ()) = tokio::join!(self.save(), self.stream.announce(&announcement), last_status);
             saved?;
             if !keeps_queues {

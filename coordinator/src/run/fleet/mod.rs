@@ -209,8 +209,7 @@ impl Coordinator<'_> {
         planning::announce(link, plan, Some(cursor.plan_id.clone()), None);
         let admission = &Arc::new(Admission::new(link.budget.clone(), cursor.next));
         admission.set_window(0);
-        let queue =
-            &Transport::new(link.queue.clone(), run.run_id.clone(), &cursor, Arc::clone(admission), stop.clone());
+        let queue = &Transport::new(link, run.run_id.clone(), &cursor, Arc::clone(admission), stop.clone());
         let cursor = RefCell::new(cursor);
         let advance = |published: &[_]| cursor.borrow_mut().advance(published, admission.first_unfinished());
         let flow = ItemFlow { queue, run, admission, monitor, on_published: Some(&advance), stop };

@@ -2,6 +2,7 @@
 
 use std::{
     convert::Infallible,
+    sync::Arc,
     time::{Duration, Instant},
 };
 
@@ -24,7 +25,7 @@ const CHECK_INTERVAL: Duration = Duration::from_secs(2);
 
 pub struct Owner {
     pub queue: RabbitQueue,
-    pub ownership: Ownership,
+    pub ownership: Arc<Ownership>,
     /// The token of the owner before this one.
     predecessor: Option<String>,
 }
@@ -36,7 +37,7 @@ impl Owner {
     /// [`Failure::Usage`] if another process stays the owner, or the name belongs to another run.
     pub async fn take(broker: &BrokerSettings, name: &RunName, run_id: Option<&RunId>) -> Result<Self, Failure> {
         let queue = RabbitQueue::connect(broker, "sink").await?;
-        let ownership = Ownership::seek(queue.clone());
+        let ownership = Arc::new(Ownership::seek(queue.clone()));
         wait_for_turn(&queue, &ownership, LOCK_TIMEOUT.max(Duration::from_secs(broker.startup_wait))).await?;
         let purge_command = queue.listed().purge_command();
         if let Ok(Some(holder)) = claim::holder(&queue).await

@@ -12,7 +12,7 @@ use futures_util::future::join_all;
 use queue::{
     Consumer, Delivery, Queue, QueueError, QueueName,
     memory::{MemoryConsumer, MemoryQueue},
-    rabbitmq::{RabbitQueue, consumer::RabbitConsumer},
+    rabbitmq::{RabbitQueue, consumer::RabbitConsumer, ownership::Ownership},
     standing::REPORT_INTERVAL,
 };
 use records::message::{Message, RunId};
@@ -29,6 +29,7 @@ const MAX_DECLARE_INTERVAL: Duration = Duration::from_secs(120);
 #[derive(Clone)]
 pub struct Transport {
     broker: RabbitQueue,
+    ownership: Arc<Ownership>,
     /// For the collector's rejections, and for the messages that close shards.
     local: MemoryQueue,
     run_id: RunId,
@@ -44,14 +45,15 @@ pub struct Transport {
 
 impl Transport {
     pub fn new(
-        broker: RabbitQueue,
+        link: &Link<'_>,
         run_id: RunId,
         cursor: &Cursor,
         admission: Arc<Admission>,
         stop: CancellationToken,
     ) -> Self {
         Self {
-            broker,
+            broker: link.queue.clone(),
+            ownership: Arc::clone(link.ownership),
             local: MemoryQueue::with_capacities(|_| 2 * BATCH_SIZE),
             run_id,
             plan_id: RunId(cursor.plan_id.clone()),
@@ -184,7 +186,12 @@ impl Consumer for Outcomes {
                 }
                 self.transport.intrusion.cancel();
             }
-            tokio::spawn(delivery.receipt.ack()); // its item gets an outcome under this plan
+            // Its item gets an outcome under this plan. But it may belong to a process that has taken the run over.
+            let ownership = Arc::clone(&self.transport.ownership);
+            tokio::spawn(self.transport.stop.clone().run_until_cancelled_owned(async move {
+                ownership.held().await;
+                delivery.receipt.ack().await
+            }));
         }
     }
 

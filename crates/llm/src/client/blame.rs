@@ -43,6 +43,17 @@ impl Client {
         }
     }
 
+    /// Whether the model is known to solve the easy task.
+    pub fn is_model_proven(&self) -> bool {
+        self.pool.model().is_some_and(|model| model.is_proven())
+    }
+
+    /// Whether a reply is unusable, while no server is known to give usable ones. They may be mended before it is needed again.
+    pub(super) fn is_doubtful(&self, reply: &Reply, check: Check<'_>) -> bool {
+        let is_served = self.sends_batches() || self.pool.peers().any(|peer| peer.circuit.with(|it| it.is_serving()));
+        !is_served && check.is_some_and(|is_usable| !is_usable(reply))
+    }
+
     /// Whether the model is known to solve the easy task. If it is not, the first call asks all servers.
     pub async fn solves_easy_task(&self) -> bool {
         let Some(model) = self.pool.model() else { return false };

@@ -371,6 +371,7 @@ impl Client {
         match &self.cache {
             _ if self.is_only_thoughts(&reply) => {}
             Some(cache) => cache.put(request, &reply).await,
+            None if self.is_doubtful(&reply, check) => {}
             None => self.recent().put(hash, &reply),
         }
         Ok(reply)

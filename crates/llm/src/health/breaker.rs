@@ -45,6 +45,9 @@ pub(crate) enum Test {
     Refused,
     /// It has met a rate limit.
     Postponed,
+    /// The server refuses the key, or the quota is used up.
+    NoAccount(String),
+    Unreachable(String),
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -271,6 +274,8 @@ impl Breaker {
         let was_baseline = std::mem::take(&mut self.wants_baseline) && self.suspected_at <= self.cleared_at;
         match test {
             Test::Postponed => {}
+            Test::NoAccount(problem) => self.eject(now, Fault::Account, problem),
+            Test::Unreachable(problem) => self.eject(now, Fault::Outage, problem),
             Test::Failed(_) if !is_proven || was_baseline && self.ejection.is_none() => {}
             Test::Failed(problem) => {
                 self.failed_tries += 1;
@@ -375,6 +380,17 @@ mod tests {
         breaker.record_test(at(44), at(45), Test::Passed, true);
         assert!(breaker.ejection().is_none() && breaker.max_tries == MIN_TRIES);
         assert_eq!([4, 43].map(|sent| breaker.is_cleared(at(sent), at(44))), [Some(false); 2]);
+    }
+
+    #[test]
+    fn a_key_that_expires_during_nonsense_is_left_to_the_pings() {
+        let (mut breaker, at) = start();
+        breaker.record_unusable(at(1));
+        (1..3).for_each(|second| breaker.record_test(at(second), at(second), nonsense(), true));
+        breaker.record_test(at(4), at(4), Test::NoAccount("expired".into()), true);
+        assert!(breaker.wants_ping(at(5)) && !breaker.wants_test(at(99), true));
+        (5..9).for_each(|second| breaker.record_ping(at(second), at(second), Ping::NoAccount("expired".into())));
+        assert!(breaker.ejection().is_some_and(Ejection::needs_new_account));
     }
 
     #[test]

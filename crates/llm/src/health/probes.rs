@@ -116,6 +116,8 @@ impl Prober {
                     return Test::Postponed;
                 }
                 Err(error) if error.may_be_about_model() => return Test::Refused,
+                Err(error) if error.is_about_account() => return Test::NoAccount(error.to_string()),
+                Err(error) if error.is_unreachable => return Test::Unreachable(error.to_string()),
                 Err(error) => return Test::Failed(error.to_string()),
             };
             self.test_size.store(better_size as u64, Ordering::Relaxed);

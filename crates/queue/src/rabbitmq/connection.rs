@@ -32,6 +32,9 @@ const CONNECT_TIMEOUT_MS: u64 = 10_000;
 /// Interval of heartbeats. A connection counts as lost after two missed heartbeats.
 const HEARTBEAT_S: u16 = 15;
 
+/// The node that this process has last reached. A new connection tries it first, so a lost node costs no further timeouts.
+static LAST_REACHED: AtomicUsize = AtomicUsize::new(0);
+
 /// One connection, which reconnects when needed.
 pub struct BrokerConnection {
     /// The nodes of the cluster, as listed in `--amqp-url`.
@@ -50,7 +53,8 @@ impl BrokerConnection {
     /// Prepares a connection without opening it. It can only be opened if the `lock` is free.
     pub fn new(urls: &str, name: String, topology: Option<Topology>, lock: Option<String>) -> Result<Self, Failure> {
         let nodes = parse_urls(urls)?;
-        Ok(Self { nodes, attempts: AtomicUsize::new(0), name, topology, lock, current: Mutex::default() })
+        let attempts = AtomicUsize::new(LAST_REACHED.load(Ordering::Relaxed));
+        Ok(Self { nodes, attempts, name, topology, lock, current: Mutex::default() })
     }
 
     /// Returns the open connection. If there is none, tries once to connect to the next node of the cluster and to
@@ -103,10 +107,11 @@ impl BrokerConnection {
     }
 
     async fn connect(&self) -> Result<Connection, QueueError> {
-        let node = &self.nodes[self.attempts.fetch_add(1, Ordering::SeqCst) % self.nodes.len()];
+        let node = self.attempts.fetch_add(1, Ordering::SeqCst) % self.nodes.len();
         let properties = ConnectionProperties::default().with_connection_name(self.name.as_str().into());
         let connect = async {
-            let connection = open(node.clone(), properties).await?;
+            let connection = open(self.nodes[node].clone(), properties).await?;
+            LAST_REACHED.store(node, Ordering::Relaxed);
             if let Some(topology) = &self.topology {
                 topology.declare(&connection).await?;
             }
@@ -129,7 +134,7 @@ impl BrokerConnection {
         Err(match reply_code(&error) {
             Some(404) if let Some(topology) = self.topology.as_ref().filter(|topology| topology.must_exist) => {
                 QueueError::Unknown(format!(
-                    "there is no run `{}` on this broker; check --run and --parts. If not all parts have begun, choose one with --part. `run --fleet` removes its queues at its end and at a limit",
+                    "there is no run `{}` on this broker; check --run and --parts. If not all parts have begun, choose one with --part. `case2code status` lists the runs",
                     topology.exchange()
                 ))
             }

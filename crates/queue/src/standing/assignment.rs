@@ -110,7 +110,9 @@ impl Assignment {
 
     pub fn end(&self) {
         self.permit.revoke();
-        self.ending.finish.cancel();
+        // Work without a plan is not paid for, and its queues may be gone at once.
+        let ending = if self.run.plan.is_some() { &self.ending.finish } else { &self.ending.hurry };
+        ending.cancel();
     }
 }
 
