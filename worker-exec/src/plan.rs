@@ -78,6 +78,7 @@ pub(crate) struct Sandboxes {
 impl Resources for Sandboxes {
     type Stage = ExecWorker;
     type Metrics = CheckMetrics;
+    type Account = ();
     const PROGRAM: &str = "worker-exec";
     const REPORT: RecordType = RecordType::ExecReport;
     const ANSWERS_REQUESTS: bool = true;
@@ -88,7 +89,7 @@ impl Resources for Sandboxes {
         Ok(metrics)
     }
 
-    async fn follow(&self, job: &Job<'_>, metrics: &CheckMetrics) -> Result<Follower<ExecWorker>, Failure> {
+    async fn follow(&self, job: &Job<'_>, metrics: &CheckMetrics, (): &()) -> Result<Follower<ExecWorker>, Failure> {
         let plan = match &job.run.plan {
             Some(plan) => ExecutionPlan::deserialize(&plan.execution)?,
             None => ExecutionPlan::draft(&self.settings, &AssembleSettings::default())?,

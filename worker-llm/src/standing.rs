@@ -1,9 +1,9 @@
 //! How a standing worker-llm follows a plan.
 
-use std::sync::Arc;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use llm::{
-    budget::Usage,
+    budget::{Budget, Usage},
     settings::{AnswersPerRequest, Sampling, SpendingLimits},
 };
 use prometheus::Registry;
@@ -60,6 +60,20 @@ impl Servers {
     }
 }
 
+/// The budget of the latest attempt to follow a plan. It begins with the usage of the attempts before.
+#[derive(Default)]
+pub(crate) struct Account(Mutex<Option<Budget>>);
+
+impl Account {
+    fn budget(&self) -> MutexGuard<'_, Option<Budget>> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    fn total(&self) -> Usage {
+        self.budget().as_ref().map(Budget::total).unwrap_or_default()
+    }
+}
+
 fn other_model(own: &str, wanted: &str, role: Role) -> Failure {
     Failure::Usage(format!("it has the model {own}, but the run needs {wanted} as its {}", role.name()))
 }
@@ -67,6 +81,7 @@ fn other_model(own: &str, wanted: &str, role: Role) -> Failure {
 impl Resources for Servers {
     type Stage = LlmWorker;
     type Metrics = Metrics;
+    type Account = Account;
     const PROGRAM: &str = "worker-llm";
     const REPORT: RecordType = RecordType::LlmReport;
     const ANSWERS_REQUESTS: bool = false;
@@ -82,7 +97,12 @@ impl Resources for Servers {
         !self.servers.are_down()
     }
 
-    async fn follow(&self, job: &Job<'_>, metrics: &Metrics) -> Result<Follower<LlmWorker>, Failure> {
+    async fn follow(
+        &self,
+        job: &Job<'_>,
+        metrics: &Metrics,
+        account: &Account,
+    ) -> Result<Follower<LlmWorker>, Failure> {
         let plan = job.run.plan.as_ref().ok_or_else(|| Failure::Usage("the run has no plan".into()))?;
         let plan = WritingPlan::deserialize(&plan.writing)?;
         let settings = plan.on(&self.settings);
@@ -93,7 +113,8 @@ impl Resources for Servers {
                 return Err(other_model(own, wanted, role));
             }
         }
-        let budget = settings.budget(Usage::default())?.with_permit(job.permit.clone());
+        let budget = settings.budget(account.total())?.with_permit(job.permit.clone());
+        *account.budget() = Some(budget.clone());
         let servers = self.servers.for_run(&job.run.account);
         let writer = Writer::start_in_fleet(&settings, &servers, budget, metrics.clone()).await?;
         let mut offer = Offer::default();
@@ -131,10 +152,10 @@ impl Resources for Servers {
         })
     }
 
-    fn complete(stage: &LlmWorker, report: &mut Report) {
-        let budget = stage.writer.budget();
-        report.usage = json!(WorkerUsage { usage: budget.total(), adaptations: stage.writer.adaptations() });
-        if let Some(reason) = budget.why() {
+    fn complete(account: &Account, stage: Option<&LlmWorker>, report: &mut Report) {
+        let adaptations = stage.map(|stage| stage.writer.adaptations()).unwrap_or_default();
+        report.usage = json!(WorkerUsage { usage: account.total(), adaptations });
+        if let Some(reason) = stage.and_then(|stage| stage.writer.budget().why()) {
             report.state = WorkerState::Halted(reason);
         }
     }

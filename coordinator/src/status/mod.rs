@@ -20,6 +20,7 @@ use self::{fleet::FleetStatus, folder::FolderStatus, list::FoundRun};
 use crate::{
     command::{Context, print},
     progress::run_status::{RunStatus, UsageStatus},
+    run::fleet::command_line::broker_hint,
 };
 
 const WATCH_INTERVAL: Duration = Duration::from_secs(2);
@@ -102,6 +103,9 @@ impl StatusArgs {
         for parts in runs.chunk_by(|one, other| one.run == other.run) {
             text.extend(parts.iter().map(|part| format!("RUN {}\n{}\n", part.name, part.status.in_list())));
             text.extend(total_usage(parts.iter().map(|part| &part.status)));
+        }
+        if !runs.is_empty() && !broker_hint().is_empty() {
+            text += &format!("run these commands{}\n", broker_hint());
         }
         text.extend(is_blocked.then(|| format!("PROBLEM: {BLOCKED}\n")));
         text

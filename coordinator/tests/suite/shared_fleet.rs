@@ -200,6 +200,33 @@ fn a_budget_holds_when_functions_become_dear() {
 }
 
 #[test]
+fn the_review_test_stops_at_the_limit_and_is_counted() {
+    let fleet = Fleet::new(scene_with(2));
+    let _workers = [fleet.llm_worker("--concurrency 1"), fleet.worker("worker-exec", "")];
+    let line = "run corpus --fleet --out out --writer openai --mutants 0";
+    let said = fleet.expect_exit(5, &format!("{line} --max-tokens-total 2000"));
+    let [tests, checks, probes] = ["test", "check", "probe"].map(|step| fleet.scene.asked(step).len());
+    assert!(
+        tests == 2 && said.contains(&format!("used {} tokens", 2_000 + 100 * (checks + probes))),
+        "{tests}: {said}"
+    );
+    fleet.expect_exit(0, line);
+    assert_eq!(fleet.scene.asked("test").len(), 6);
+}
+
+#[test]
+fn a_second_coordinator_with_a_copy_of_the_output_is_refused() {
+    let fleet = Fleet::new(scene_with(2));
+    let line = format!("run corpus --fleet {ONE_REQUEST_EACH}");
+    let _first = fleet.start(&format!("{line} --out out --startup-wait 900"));
+    fleet.wait_for_status("", "running");
+    let copied = std::process::Command::new("cp").current_dir(fleet.scene.path()).args(["-a", "out", "copy"]).status();
+    assert!(copied.expect("it starts").success());
+    let said = fleet.expect_exit(2, &format!("{line} --out copy --startup-wait 1"));
+    assert!(said.contains("another process works on this run") && !said.contains("takes no messages"), "{said}");
+}
+
+#[test]
 fn a_worker_recovers_without_a_run_and_one_run_cannot_take_its_server_away() {
     let fleet = Fleet::new(scene_with(3));
     let (is_down, complete) = (Arc::new(AtomicBool::new(true)), Arc::clone(&fleet.scene.complete));

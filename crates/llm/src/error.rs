@@ -132,6 +132,11 @@ impl RequestError {
         matches!(self.status, 401 | 403) || self.is_out_of_quota
     }
 
+    /// Whether the port that refuses connections is that of a proxy.
+    pub fn is_proxy_down(&self) -> bool {
+        self.proxy.is_some() && self.is_unreachable && self.is_port_closed
+    }
+
     /// Whether a proxy may have caused it. An LLM server sends its own errors as JSON.
     fn may_be_from_proxy(&self) -> bool {
         matches!(self.status, 0 | 407 | 502..=504) || !self.server_message.starts_with(['{', '['])
@@ -174,7 +179,8 @@ impl std::fmt::Display for RequestError {
             write!(f, " ({})", self.server_message)?;
         }
         if let Some(proxy) = self.proxy.as_ref().filter(|_| self.may_be_from_proxy()) {
-            write!(f, ", through the proxy {proxy} (to go around it, add the host to no_proxy)")?;
+            let part = if self.is_proxy_down() { "refused by" } else { "through" };
+            write!(f, ", {part} the proxy {proxy} (to go around it, add the host to no_proxy)")?;
         }
         let key = self.key_variable.unwrap_or(KEY_VARIABLE);
         match self.status {

@@ -31,7 +31,8 @@ const MAX_SCRAPE_WAIT: Duration = Duration::from_secs(65);
 /// Starts logging: text on a terminal, JSON otherwise. `CASE2CODE_LOG` sets the filter. The default is `info`, without
 /// the logs of the AMQP library and the routine logs of the index.
 pub fn init_logs() {
-    let filter = std::env::var("CASE2CODE_LOG").unwrap_or_else(|_| "info,lapin=off,lsm_tree=warn,fjall=warn".into());
+    let filter = std::env::var("CASE2CODE_LOG")
+        .unwrap_or_else(|_| "info,lapin=off,rustls_platform_verifier=off,lsm_tree=warn,fjall=warn".into());
     let logs = tracing_subscriber::fmt::layer()
         .with_writer(std::io::stderr)
         // It would panic if nobody reads stderr any more.

@@ -17,6 +17,12 @@ pub fn of_process() -> String {
     }
 }
 
+/// What to say after a command for the broker, which has no address because that may hold a password.
+pub fn broker_hint() -> &'static str {
+    let has_flag = std::env::args_os().any(|word| word.to_string_lossy().starts_with("--amqp-url"));
+    if has_flag { " with the same --amqp-url" } else { "" }
+}
+
 fn public(words: impl IntoIterator<Item = String>) -> String {
     let mut words = words.into_iter();
     let mut shown = Vec::new();

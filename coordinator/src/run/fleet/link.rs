@@ -57,6 +57,7 @@ pub struct Link<'a> {
     roles: RefCell<&'static [worker_llm::roles::Role]>,
     /// When the run last had all workers that it needs.
     last_served: Cell<Instant>,
+    announced_at: Cell<Instant>,
     ledger: RefCell<Ledger>,
     /// The reports that are not saved yet.
     receipts: RefCell<Vec<Box<dyn Receipt>>>,
@@ -90,6 +91,7 @@ impl<'a> Link<'a> {
             roster: RefCell::default(),
             roles: RefCell::default(),
             last_served: Cell::new(Instant::now()),
+            announced_at: Cell::new(Instant::now()),
             ledger: RefCell::new(ledger),
             receipts: RefCell::default(),
             mark: watch::Sender::default(),
@@ -113,6 +115,7 @@ impl<'a> Link<'a> {
         examiner: Option<String>,
     ) {
         self.roles.replace(roles);
+        self.announced_at.set(Instant::now());
         self.announcement.send_modify(|announcement| {
             announcement.is_fixed = id.is_some();
             announcement.plan_id = id.unwrap_or_else(unique_id);
@@ -166,12 +169,7 @@ impl<'a> Link<'a> {
     }
 
     /// Each worker-llm gets an equal share of what may still be spent. So they stop without having to be told.
-    ///
-    /// A draft has none. It costs only the review test, which a worker reports when it is over.
     fn allowances(&self) -> Option<BTreeMap<String, u64>> {
-        if !self.announcement.borrow().is_fixed {
-            return None;
-        }
         let (ledger, roster) = (self.ledger.borrow(), self.roster());
         let headroom = headroom(self.budget, &self.budget.total()).filter(|headroom| *headroom < AMPLE_TOKENS)?;
         let share = headroom.div_ceil(roster.llm_assignments().count().max(1) as u64);
@@ -207,7 +205,7 @@ impl<'a> Link<'a> {
                 continue;
             };
             let waited = self.last_served.get().elapsed();
-            if waited < ANSWER_TIME {
+            if waited.min(self.announced_at.get().elapsed()) < ANSWER_TIME {
                 continue;
             }
             if !was_served && waited > self.startup_wait && !self.roster().has_starting() {

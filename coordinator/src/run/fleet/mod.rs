@@ -11,7 +11,7 @@
 //! outcome is on disk. If no queue and no worker has any of them, it publishes them again.
 
 pub mod args;
-mod command_line;
+pub(crate) mod command_line;
 mod cursor;
 pub mod ledger;
 mod link;
@@ -125,7 +125,10 @@ impl Coordinator<'_> {
         monitor.status.send_modify(|status| status.fleet.iter_mut().for_each(|run| run.state = state));
         if self.has_queued.get() {
             let command = link.queue.listed().purge_command();
-            print_note!("begun functions stay on the broker; if you give the run up, run `{command}`");
+            print_note!(
+                "begun functions stay on the broker; if you give the run up, run `{command}`{}",
+                command_line::broker_hint()
+            );
         } else {
             let _ = std::fs::remove_file(cursor_file); // a run that has published nothing has none
         }

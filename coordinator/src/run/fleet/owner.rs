@@ -90,7 +90,7 @@ async fn wait_for_turn(queue: &RabbitQueue, ownership: &Ownership, patience: Dur
         let is_held = timeout(CHECK_INTERVAL, ownership.held()).await.is_ok();
         let has_rival = match queue.is_locked("sink").await {
             Ok(false) if is_held => return Ok(()),
-            Ok(false) => queue.depth(QueueName::Owner).await.is_ok_and(|depth| depth.consumers > 1),
+            Ok(false) => ownership.has_rival(),
             is_locked => is_locked.unwrap_or(false),
         };
         if has_rival && begun.elapsed() >= patience {
@@ -98,7 +98,7 @@ async fn wait_for_turn(queue: &RabbitQueue, ownership: &Ownership, patience: Dur
             return Err(Failure::Usage(QueueError::Taken(lock).to_string()));
         }
         let reason = if has_rival { "another process works on this run" } else { "the broker takes no messages" };
-        if log_throttle.allows(reason) {
+        if (has_rival || begun.elapsed() >= 2 * CHECK_INTERVAL) && log_throttle.allows(reason) {
             tracing::warn!("waiting, because {reason}");
         }
         if is_held {

@@ -15,6 +15,7 @@ use worker_exec::plan::ExecutionPlan;
 use worker_llm::{Grade, plan::WritingPlan, roles::Role, task::GRADE_FILE};
 
 use super::link::Link;
+use crate::run::admission::headroom;
 
 pub const FILE: &str = "plan.json";
 const CHECK_INTERVAL: Duration = Duration::from_millis(50);
@@ -55,6 +56,10 @@ pub async fn fix(
     }
     while !plan.writing.has_models() || plan.execution.python().is_none() || plan.writing.needs_test() {
         ask_workers(link, &mut plan).await;
+        if plan.writing.needs_test() && is_overrun(link) {
+            link.wait_for_last_requests().await;
+            return Err(link.budget.failure().unwrap_or(Failure::Interrupted));
+        }
     }
     if derives && let Some(objection) = plan.writing.grade.as_ref().and_then(Grade::objection_to_deriving) {
         return Err(Failure::Usage(objection));
@@ -132,12 +137,18 @@ fn examiner_for(link: &Link<'_>, plan: &RunPlan) -> Option<String> {
     able.max_by_key(|(_, offer)| offer.proven_models.contains(reviewer)).map(|(worker, _)| worker.clone())
 }
 
+/// Whether the workers begin no further request.
+fn is_overrun(link: &Link<'_>) -> bool {
+    headroom(link.budget, &link.budget.total()) == Some(0)
+}
+
 async fn wait_for_grade(link: &Link<'_>, examiner: &str) -> Option<Grade> {
     let asked = Instant::now();
     loop {
         sleep(CHECK_INTERVAL).await;
         let roster = link.roster();
         match roster.state_of(examiner) {
+            Some(WorkerState::Starting) if is_overrun(link) => return None,
             Some(WorkerState::Starting | WorkerState::Halted(_)) => {}
             None if asked.elapsed() < 2 * REPORT_INTERVAL => {}
             _ => return roster.llm_offers().find_map(|(_, offer)| offer.grade),

@@ -581,10 +581,12 @@ async fn choose_model(
                     return Ok((wanted.clone(), Some(String::new())));
                 }
                 let url = &endpoint.url;
-                let hint = if error.is_unreachable { "" } else { ", or name the model with --model" };
-                failure = Failure::Unavailable(format!(
-                    "cannot use the LLM server at {url} ({error}); check --llm-url{hint}"
-                ));
+                let hint = match &error {
+                    _ if error.is_untrusted || error.is_about_account() || error.is_proxy_down() => "",
+                    _ if error.is_unreachable => "; check --llm-url",
+                    _ => "; check --llm-url, or name the model with --model",
+                };
+                failure = Failure::Unavailable(format!("cannot use the LLM server at {url} ({error}){hint}"));
                 continue;
             }
         };

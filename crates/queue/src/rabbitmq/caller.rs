@@ -31,7 +31,7 @@ use tokio::{
 use tokio_util::sync::CancellationToken;
 
 use super::{
-    RabbitQueue,
+    RabbitQueue, announcements,
     connection::{abandon, with_timeout},
     inspect::Depth,
     wire,
@@ -159,6 +159,7 @@ async fn read_from_new_queue(
     let mut replies = with_timeout(consumer).await?;
     names.send_replace(name.to_string());
     let (mut last_reply, mut checks) = (Instant::now(), tokio::time::interval(CHECK_INTERVAL));
+    checks.reset_after(announcements::INTERVAL); // standing workers need a moment to come
     let no_worker = LogThrottle::default();
     loop {
         tokio::select! {

@@ -53,7 +53,7 @@ impl Guest {
             let command = self.queue.listed().purge_command();
             tracing::warn!("the queues of this command may be left; `{command}` deletes them");
         }
-        self.queue.close().await;
+        let _ = self.queue.try_close().await; // it has nothing to acknowledge
     }
 
     async fn clean_up(&self) -> Result<(), Failure> {

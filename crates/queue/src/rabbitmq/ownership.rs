@@ -44,6 +44,7 @@ struct Ping {
 pub struct Ownership {
     token: String,
     held_until: watch::Receiver<Instant>,
+    confirmed_until: watch::Receiver<Instant>,
     task: AbortOnDropHandle<Infallible>,
 }
 
@@ -52,15 +53,22 @@ struct Candidate {
     token: String,
     begun: Instant,
     held_until: watch::Sender<Instant>,
+    /// Until when the last ping that the broker has confirmed counts.
+    confirmed_until: watch::Sender<Instant>,
 }
 
 impl Ownership {
     /// Begins to ask for the ownership, and keeps it from then on.
     pub fn seek(queue: RabbitQueue) -> Self {
         let (token, begun) = (unique_id(), Instant::now());
-        let (sender, held_until) = watch::channel(begun);
-        let candidate = Candidate { queue, token: token.clone(), begun, held_until: sender };
-        Self { token, held_until, task: AbortOnDropHandle::new(tokio::spawn(candidate.keep_seeking())) }
+        let [held_until, confirmed_until] = [begun; 2].map(watch::Sender::new);
+        let candidate = Candidate { queue, token: token.clone(), begun, held_until, confirmed_until };
+        Self {
+            token,
+            held_until: candidate.held_until.subscribe(),
+            confirmed_until: candidate.confirmed_until.subscribe(),
+            task: AbortOnDropHandle::new(tokio::spawn(candidate.keep_seeking())),
+        }
     }
 
     /// Lets the ownership end with the connection. Otherwise a candidate would declare deleted queues again.
@@ -76,6 +84,11 @@ impl Ownership {
     /// Whether this process owns the run now. That is not known while the broker is down or blocked.
     pub fn is_held(&self) -> bool {
         Instant::now() < *self.held_until.borrow()
+    }
+
+    /// Whether the broker takes the pings, and gives them to another process. RabbitMQ 4 does not count waiting consumers.
+    pub fn has_rival(&self) -> bool {
+        !self.is_held() && Instant::now() < *self.confirmed_until.borrow()
     }
 
     /// Waits until this process owns the run.
@@ -114,8 +127,8 @@ impl Candidate {
         let name = self.queue.topology().queue(QueueName::Owner);
         let consuming = channel.basic_consume(name, "".into(), BasicConsumeOptions::default(), FieldTable::default());
         let mut pings = with_timeout(consuming).await?;
-        let _pinging =
-            AbortOnDropHandle::new(tokio::spawn(keep_pinging(self.queue.clone(), self.token.clone(), self.begun)));
+        let pinging = keep_pinging(self.queue.clone(), self.token.clone(), self.begun, self.confirmed_until.clone());
+        let _pinging = AbortOnDropHandle::new(tokio::spawn(pinging));
         let mut deadline = Instant::now() + LEASE;
         while let Ok(delivery) = timeout_at(deadline.into(), pings.next()).await {
             let Some(Ok(delivery)) = delivery else {
@@ -136,8 +149,14 @@ impl Candidate {
     }
 }
 
-async fn keep_pinging(queue: RabbitQueue, token: String, begun: Instant) -> Infallible {
+async fn keep_pinging(
+    queue: RabbitQueue,
+    token: String,
+    begun: Instant,
+    confirmed_until: watch::Sender<Instant>,
+) -> Infallible {
     loop {
+        let sent = Instant::now();
         let ping = serde_json::json!(Ping { token: token.clone(), sent: begun.elapsed() }).to_string();
         let queue = queue.clone();
         // A publish that is cancelled would leave its confirmation to the next one.
@@ -145,6 +164,10 @@ async fn keep_pinging(queue: RabbitQueue, token: String, begun: Instant) -> Infa
             let to = queue.topology().queue(QueueName::Owner);
             queue.publisher().publish(to, false, ping.as_bytes(), BasicProperties::default()).await
         });
-        let _ = tokio::join!(tokio::time::timeout(LEASE, publishing), sleep(PING_INTERVAL)); // the next ping follows soon
+        // A ping that comes back does so within the pause.
+        let (published, ()) = tokio::join!(tokio::time::timeout(LEASE, publishing), sleep(PING_INTERVAL));
+        if matches!(published, Ok(Ok(Ok(())))) {
+            confirmed_until.send_replace(sent + LEASE);
+        }
     }
 }

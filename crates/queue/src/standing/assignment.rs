@@ -49,6 +49,8 @@ pub trait Resources: Send + Sync + 'static {
     type Stage: Stage;
     /// What that stage counts for each run.
     type Metrics: Send + Sync;
+    /// What an assignment has spent, also before it has a stage.
+    type Account: Default + Send + Sync;
     /// The name of the program.
     const PROGRAM: &str;
     /// The type of its reports.
@@ -69,10 +71,11 @@ pub trait Resources: Send + Sync + 'static {
         &self,
         job: &Job<'_>,
         metrics: &Self::Metrics,
+        account: &Self::Account,
     ) -> impl Future<Output = Result<Follower<Self::Stage>, Failure>> + Send;
 
-    /// Adds what only this kind of stage knows to a report.
-    fn complete(_stage: &Self::Stage, _report: &mut Report) {}
+    /// Adds what only this kind of worker knows to a report.
+    fn complete(_account: &Self::Account, _stage: Option<&Self::Stage>, _report: &mut Report) {}
 }
 
 /// What a run asks of one worker.
@@ -144,6 +147,7 @@ struct Progress<R: Resources> {
     state: watch::Sender<WorkerState>,
     follower: OnceLock<Follower<R::Stage>>,
     metrics: Arc<RunMetrics<R::Metrics>>,
+    account: R::Account,
 }
 
 impl<R: Resources> Progress<R> {
@@ -155,8 +159,8 @@ impl<R: Resources> Progress<R> {
             if let Some(outage) = stage.outage().filter(|_| stage.is_down()) {
                 report.state = WorkerState::Refuses(outage);
             }
-            R::complete(stage, &mut report);
         }
+        R::complete(&self.account, self.follower.get().map(|follower| &*follower.stage), &mut report);
         report
     }
 
@@ -195,8 +199,8 @@ impl<R: Resources> Worker<R> {
             plan_id: run.plan_id.clone(),
             ..Report::default()
         };
-        let progress =
-            Arc::new(Progress::<R> { head, state: watch::Sender::default(), follower: OnceLock::new(), metrics });
+        let (state, account) = (watch::Sender::default(), R::Account::default());
+        let progress = Arc::new(Progress::<R> { head, state, follower: OnceLock::new(), metrics, account });
         let reported = Arc::clone(&progress);
         let run_queue = RunQueue::new(queue.clone(), run, R::REPORT, move || reported.report());
         tokio::select! {
@@ -231,12 +235,13 @@ impl<R: Resources> Worker<R> {
     async fn wait_until_able(&self, job: &Job<'_>, progress: &Progress<R>) -> Option<Follower<R::Stage>> {
         let log_throttle = LogThrottle::default();
         let run = job.run;
+        let mut pause = RETRY_PAUSE;
         loop {
             let failure = match &run.plan {
                 Some(plan) if plan.version != VERSION => {
                     Failure::Usage(format!("it has version {VERSION}, but the run needs {}", plan.version))
                 }
-                _ => match self.resources.follow(job, &progress.metrics.own).await {
+                _ => match self.resources.follow(job, &progress.metrics.own, &progress.account).await {
                     Ok(follower) => return Some(follower),
                     Err(_) if job.permit.is_revoked() => return None,
                     Err(failure) => failure,
@@ -247,7 +252,8 @@ impl<R: Resources> Worker<R> {
                 tracing::info!(run = run.name, reason, "this worker cannot serve a run");
             }
             progress.state.send_replace(WorkerState::Refuses(reason));
-            sleep(if matches!(failure, Failure::Usage(_)) { REFUSAL_PAUSE } else { RETRY_PAUSE }).await;
+            sleep(if matches!(failure, Failure::Usage(_)) { REFUSAL_PAUSE } else { pause }).await;
+            pause = (2 * pause).min(REPORT_INTERVAL);
         }
     }
 
