@@ -8,7 +8,7 @@ use std::{
 use queue::{
     QueueError, QueueName,
     legacy::claim,
-    rabbitmq::{Depth, RabbitQueue, guest, processes::ProcessStatus},
+    rabbitmq::{Depth, RabbitQueue, guest, processes::ProcessStatus, run_list::ListedRun},
 };
 use serde::Serialize;
 
@@ -46,6 +46,20 @@ struct QueueStatus {
 }
 
 impl FleetStatus {
+    /// The status of a run that has only some of its queues left.
+    pub fn half_deleted(run: &ListedRun) -> Self {
+        Self {
+            state: RunPhase::Stopped,
+            purge_command: run.purge_command(),
+            queues: Vec::new(),
+            sink: None,
+            told_unix_s: None,
+            shards_waiting_on_dead: BTreeSet::new(),
+            processes: Vec::new(),
+            problems: vec!["some of its queues are deleted".into()],
+        }
+    }
+
     pub async fn read(queue: &RabbitQueue) -> Result<Self, QueueError> {
         let processes = queue.processes().await?;
         let mut queues = Vec::new();
@@ -189,7 +203,7 @@ impl FleetStatus {
             return text;
         }
         match self.sink.as_ref().and_then(|sink| sink.fleet.as_ref()) {
-            _ if self.state == RunPhase::Finished => {}
+            _ if self.state == RunPhase::Finished || self.queues.is_empty() => {}
             Some(run) => {
                 let limit = if self.state == RunPhase::OutOfBudget { ", with a higher limit" } else { "" };
                 text += &line("to continue", format_args!("on {}{limit}: {}", run.host, run.command));

@@ -64,6 +64,9 @@ async fn status_of(settings: &BrokerSettings) -> Result<Option<FleetStatus>, Fai
     };
     match read.await {
         Err(failure) if rabbitmq::has_queues(settings).await? => Err(failure),
+        Err(_) if rabbitmq::is_half_deleted(settings).await? => {
+            Ok(Some(FleetStatus::half_deleted(&ListedRun::of(settings))))
+        }
         Err(_) => Ok(None),
         status => status,
     }

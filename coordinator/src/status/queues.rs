@@ -5,7 +5,7 @@ use futures_util::future::try_join_all;
 use queue::{
     QueueName,
     legacy::once::forget_review_test,
-    rabbitmq::{BrokerSettings, RabbitQueue},
+    rabbitmq::{self, BrokerSettings, RabbitQueue},
 };
 use runtime::error::Failure;
 use serde_json::json;
@@ -63,7 +63,10 @@ impl PurgeArgs {
     /// Deletes the queues of a run and all messages in them.
     pub(crate) async fn run(self) -> Result<(), Failure> {
         let broker = self.broker;
-        let queues = connect(&broker, "purge").await?;
+        let queues = match connect(&broker, "purge").await {
+            Err(_) if restore_half_deleted(&broker).await => connect(&broker, "purge").await?,
+            queues => queues?,
+        };
         let run = if broker.part.is_some() { broker.part_name()? } else { broker.run_name()?.to_owned() };
         let (mut messages, mut users) = (0, 0);
         for queue in &queues {
@@ -92,4 +95,19 @@ impl PurgeArgs {
         try_join_all(queues.iter().map(RabbitQueue::delete)).await.map_err(anyhow::Error::from)?;
         print(&format!("deleted run {run} with {messages} messages\n"))
     }
+}
+
+/// Declares the queues that an interrupted deletion has removed, so that the run can be deleted as a whole. Returns whether
+/// there were any.
+async fn restore_half_deleted(broker: &BrokerSettings) -> bool {
+    let mut has_restored = false;
+    for part in broker.each_part() {
+        if rabbitmq::is_half_deleted(&part).await.unwrap_or(false)
+            && let Ok(queue) = RabbitQueue::connect(&part, "purge").await
+        {
+            queue.close().await;
+            has_restored = true;
+        }
+    }
+    has_restored
 }

@@ -176,6 +176,18 @@ fn a_new_start_takes_over_or_names_the_queues_of_a_deleted_output() {
 }
 
 #[test]
+fn a_run_whose_deletion_was_cut_short_is_listed_and_can_be_removed() {
+    let fleet = Fleet::new(scene_with(6));
+    let _workers = fleet.stop_run(&format!("run corpus --fleet --run cut --out out {ONE_REQUEST_EACH}"), libc::SIGINT);
+    assert!(fleet.broker.control(&["delete_queue", "cut.functions"]).expect("it starts").status.success());
+    assert!(fleet.stdout("status").contains("case2code purge --run cut --yes"));
+    fleet.expect_exit(0, "purge --run cut --yes --force");
+    let queues = fleet.broker.control(&["list_queues", "name"]).expect("it starts").stdout;
+    assert!(!String::from_utf8_lossy(&queues).contains("cut."), "{}", String::from_utf8_lossy(&queues));
+    assert_eq!(fleet.listed(), [Value::Null; 0]);
+}
+
+#[test]
 fn a_budget_holds_when_functions_become_dear() {
     const DEAR: u64 = 13_000;
     let fleet = Fleet::new(scene_with(300));

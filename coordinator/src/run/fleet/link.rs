@@ -40,6 +40,8 @@ const CHECK_INTERVAL: Duration = Duration::from_millis(200);
 const ANSWER_TIME: Duration = REPORT_INTERVAL.saturating_add(Duration::from_secs(1));
 /// A process that is told to stop must end soon, even if the broker is down.
 const END_TIMEOUT: Duration = Duration::from_secs(10);
+/// A busy broker that answers needs longer to delete all queues.
+const DELETE_TIMEOUT: Duration = Duration::from_secs(60);
 /// No fleet spends so much on one part before it hears again, or notices a silence. Far from its limit, a large run thus
 /// need not send each worker a list of all workers.
 const AMPLE_TOKENS: u64 = 1_000_000_000;
@@ -294,23 +296,24 @@ impl<'a> Link<'a> {
     pub async fn end(self, keeps_queues: bool, last_status: impl Future<Output = ()>) {
         let mut announcement = self.announcement.borrow().clone();
         announcement.has_ended = true;
-        let ending = async {
+        let telling = async {
             self.ownership.held().await; // another process may have taken the run
-            let (saved, (), ()) = tokio::join!(self.save(), self.stream.announce(&announcement), last_status);
-            saved?;
-            if !keeps_queues {
-                self.wait_until_unused().await;
-                self.ownership.stop_seeking();
-                failpoint::pass("queues.before_delete");
-                self.queue.delete().await?;
-                failpoint::pass("queues.deleted");
-            }
-            self.ownership.stop_seeking();
-            // An outcome or a report that comes again changes nothing.
-            let _ = tokio::join!(self.queue.try_close(), self.stream.close());
-            Ok::<_, Failure>(())
+            tokio::join!(self.save(), self.stream.announce(&announcement), last_status).0
         };
-        if !matches!(timeout(END_TIMEOUT, ending).await, Ok(Ok(()))) && !keeps_queues {
+        let deleting = async {
+            self.wait_until_unused().await;
+            self.ownership.stop_seeking();
+            failpoint::pass("queues.before_delete");
+            self.queue.delete().await.inspect(|()| failpoint::pass("queues.deleted"))
+        };
+        let is_told = matches!(timeout(END_TIMEOUT, telling).await, Ok(Ok(())));
+        let is_deleted = is_told && !keeps_queues && matches!(timeout(DELETE_TIMEOUT, deleting).await, Ok(Ok(())));
+        self.ownership.stop_seeking();
+        if is_told {
+            // An outcome or a report that comes again changes nothing.
+            let _ = timeout(END_TIMEOUT, async { tokio::join!(self.queue.try_close(), self.stream.close()) }).await;
+        }
+        if !is_deleted && !keeps_queues {
             let command = self.queue.listed().purge_command();
             tracing::warn!("the queues of {} may be left; `{command}` deletes them", announcement.name);
         }

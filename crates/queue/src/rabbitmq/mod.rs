@@ -275,6 +275,18 @@ pub async fn has_queues(settings: &BrokerSettings) -> Result<bool, Failure> {
     }
 }
 
+/// Whether the deletion of the run or its part was cut short. Its exchange is deleted last.
+pub async fn is_half_deleted(settings: &BrokerSettings) -> Result<bool, Failure> {
+    if has_queues(settings).await? {
+        return Ok(false);
+    }
+    let broker = BrokerConnection::new(&settings.amqp_url, "status".into(), None, None)?;
+    let connection = broker.get_from_any_node().await?;
+    let has_exchange = with_timeout(Topology::new(&settings.part_name()?).has_exchange(&connection)).await;
+    let _ = broker.close().await; // it has sent nothing that counts
+    Ok(has_exchange?)
+}
+
 /// Says which broker cannot be used, and which setting to change.
 fn connection_failure(settings: &BrokerSettings, error: QueueError) -> Failure {
     let problem = match error {

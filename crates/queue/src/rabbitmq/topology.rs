@@ -156,6 +156,16 @@ impl Topology {
         channel.close(200, "declared".into()).await
     }
 
+    /// Whether the run's exchange exists.
+    pub async fn has_exchange(&self, connection: &Connection) -> lapin::Result<bool> {
+        let channel = connection.create_channel().await?;
+        let passive = ExchangeDeclareOptions { passive: true, ..ExchangeDeclareOptions::default() };
+        match channel.exchange_declare(self.exchange(), ExchangeKind::Direct, passive, FieldTable::default()).await {
+            Err(error) if reply_code(&error) == Some(404) => Ok(false),
+            result => result.map(|()| true),
+        }
+    }
+
     /// Deletes the exchanges and all queues with their messages.
     pub async fn delete(&self, channel: &Channel) -> lapin::Result<()> {
         for name in QueueName::ALL {
