@@ -12,7 +12,7 @@ use queue::{
 use runtime::{error::Failure, print_note};
 use serde::{Deserialize, Serialize, de::IgnoredAny};
 
-use super::{cursor::Cursor, planning};
+use super::cursor::Cursor;
 use crate::{
     destination::{Destination, remote::Remote},
     identity::derive_run_id,
@@ -20,6 +20,8 @@ use crate::{
 };
 
 const FILE: &str = "fleet.json";
+/// An output of 0.8.0 has only this one.
+pub const PLAN_FILE: &str = "plan.json";
 
 #[derive(Clone, Serialize, Deserialize)]
 struct Stored {
@@ -54,7 +56,7 @@ impl RunName {
             Some(stored) => stored,
             None => {
                 // Only 0.8.0 fixes a plan before the id.
-                let is_older = destination.read_note::<IgnoredAny>(planning::FILE).await?.is_some();
+                let is_older = destination.read_note::<IgnoredAny>(PLAN_FILE).await?.is_some();
                 let default_name = if is_older { name_by_path.clone() } else { format!("{stem}{new_id:.10}") };
                 destination.first_note(FILE, Stored { id: new_id.clone(), default_name }).await?
             }

@@ -14,10 +14,9 @@ use tokio::time::sleep;
 use worker_exec::plan::ExecutionPlan;
 use worker_llm::{Grade, plan::WritingPlan, roles::Role, task::GRADE_FILE};
 
-use super::link::Link;
+use super::{link::Link, name::PLAN_FILE};
 use crate::run::admission::headroom;
 
-pub const FILE: &str = "plan.json";
 const CHECK_INTERVAL: Duration = Duration::from_millis(50);
 /// After the first offers, slower workers have this long for theirs.
 const OFFER_TIME: Duration = Duration::from_millis(500);
@@ -50,7 +49,7 @@ pub async fn fix(
     }
     let mut plan = draft.clone();
     if (saved.is_some() || destination.part.count > 1)
-        && let Some(stored) = destination.read_note(FILE).await?
+        && let Some(stored) = destination.read_note(PLAN_FILE).await?
     {
         adopt(&mut plan, &stored);
     }
@@ -65,7 +64,7 @@ pub async fn fix(
         return Err(Failure::Usage(objection));
     }
     failpoint::pass("plan.before_write");
-    let mut first = destination.first_note(FILE, plan.clone()).await?;
+    let mut first = destination.first_note(PLAN_FILE, plan.clone()).await?;
     failpoint::pass("plan.written");
     adopt(&mut draft, &first);
     adopt(&mut draft, &plan);
