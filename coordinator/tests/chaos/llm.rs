@@ -40,6 +40,7 @@ struct Behaviour {
     /// The mean time until an answer about a function.
     latency: Duration,
     is_holding: bool,
+    holds_all: bool,
     condition: Condition,
     /// The body of each request about a function.
     requests: Vec<String>,
@@ -60,6 +61,11 @@ impl Llm {
     /// Holds back the review of the last function in each scripted corpus, so that no run can end before [`Self::release`].
     pub fn hold(&self) {
         self.behaviour().is_holding = true;
+    }
+
+    /// Holds back all answers about functions, or no longer.
+    pub fn hold_all(&self, holds_all: bool) {
+        self.behaviour().holds_all = holds_all;
     }
 
     pub fn release(&self) {
@@ -115,7 +121,8 @@ async fn answer(State(behaviour): State<Arc<Mutex<Behaviour>>>, body: String) ->
         behaviour().requests.push(body);
         tokio::time::sleep(latency).await;
         let may_be_held = subject.course == Course::Questioned && script::step_of(prompt) != "inputs";
-        while may_be_held && behaviour().is_holding {
+        let is_held = |behaviour: &Behaviour| behaviour.holds_all || may_be_held && behaviour.is_holding;
+        while is_held(&behaviour()) {
             tokio::time::sleep(Duration::from_millis(20)).await;
         }
     }

@@ -76,8 +76,12 @@ fn kill_each_role(context: &mut CaseContext) -> Result<CaseReport, String> {
 
 fn die_in_coordinator(context: &mut CaseContext) -> Result<CaseReport, String> {
     let work = Work::usual();
+    // On a busy machine, the first starts would save all outcomes, and leave none for the later points.
+    work.llm.hold_all(true);
     let mut fleet = context.start_fleet(&work, &["run"]);
-    fleet.crash_at("run", &[STARTING_POINTS, SINK_POINTS, USAGE_POINTS].concat());
+    fleet.crash_at("run", STARTING_POINTS);
+    work.llm.hold_all(false);
+    fleet.crash_at("run", &[SINK_POINTS, USAGE_POINTS].concat());
     work.llm.release();
     fleet.crash_at("run", ENDING_POINTS);
     fleet.start_again("run");
