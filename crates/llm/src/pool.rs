@@ -241,7 +241,7 @@ impl Pool {
     }
 }
 
-/// Counts a request as waiting until it is dropped.
+/// A guard that counts one request as waiting, until the guard is dropped.
 struct Waiter<'a>(&'a Waiting);
 
 impl<'a> Waiter<'a> {

@@ -41,7 +41,7 @@ pub struct Announcement {
     pub examiner: Option<String>,
     /// Whether the coordinator has stopped.
     pub has_ended: bool,
-    /// If the run has a limit: the tokens that each assignment may have used when it begins a request. Others must wait.
+    /// If set, an assignment begins no request once it has used this many tokens. One that is not listed must wait.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub allowances: Option<BTreeMap<String, u64>>,
 }

@@ -178,7 +178,7 @@ impl<'a> Link<'a> {
         Some(roster.llm_assignments().map(|id| (id.clone(), ledger.tokens_of(id).saturating_add(share))).collect())
     }
 
-    /// Whether each worker has at least half of what it would get now.
+    /// Whether each worker has at least half as many tokens left as a new allowance would give it.
     fn are_enough(&self, given: &BTreeMap<String, u64>) -> bool {
         let is_enough = |(id, due): (String, u64)| {
             let used = self.ledger.borrow().tokens_of(&id);

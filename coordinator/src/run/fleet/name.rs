@@ -91,7 +91,7 @@ impl RunName {
         }
     }
 
-    /// At a run's first start, names the queues that an earlier run in the same place has left.
+    /// At a run's first start, tells the user about queues that an earlier run with the same --out has left.
     pub async fn note_leftovers(&self, amqp_url: &str) {
         if !self.is_new {
             return;

@@ -23,7 +23,7 @@ const ACCOUNT_FAILURES: u32 = 5;
 
 const HANGS: &str = "it hangs, and does not answer even a short request";
 
-/// What has become of a ping.
+/// The result of a ping.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Ping {
     Answered,
@@ -36,7 +36,7 @@ pub(crate) enum Ping {
     Failed(String),
 }
 
-/// What has become of a test.
+/// The result of a test.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Test {
     Passed,

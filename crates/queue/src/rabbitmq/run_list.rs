@@ -73,7 +73,7 @@ fn connection_to(amqp_url: &str) -> Result<BrokerConnection, QueueError> {
     BrokerConnection::new(amqp_url, "list of runs".into(), None, None).map_err(|it| QueueError::Refused(it.to_string()))
 }
 
-/// Records that a run has queues now, or no longer. A failure is only logged.
+/// Records that a run's queues were made or deleted. A failure is only logged.
 pub(super) async fn record(amqp_url: &str, listed: &ListedRun, has_queues: bool) {
     let body = serde_json::json!(Entry { listed: listed.clone(), has_queues }).to_string();
     let writing = async {
