@@ -74,13 +74,6 @@ def broker():
         server.wait()
 
 
-def queues(run, amqp):
-    """Returns the queues in the output of `case2code status`, by name. Empty if the run does not exist yet."""
-    command = [str(BIN / "case2code"), "status", "--json", "--run", run, "--amqp-url", amqp]
-    done = subprocess.run(command, capture_output=True, text=True)
-    return {} if done.returncode else {queue["queue"]: queue for queue in json.loads(done.stdout)["queues"]}
-
-
 def wait_for(condition, what, seconds=120, pause=0.1):
     """Waits until `condition()` is true. Returns its value."""
     deadline = time.monotonic() + seconds
@@ -88,22 +81,6 @@ def wait_for(condition, what, seconds=120, pause=0.1):
         assert time.monotonic() < deadline, f"waited {seconds} s: {what}"
         time.sleep(pause)
     return seen
-
-
-def wait_for_consumers(run, amqp, **wanted):
-    """Waits until each of these queues has at least the given number of consumers."""
-    def all_there():
-        seen = queues(run, amqp)
-        return seen and all(seen[name]["consumers"] >= number for name, number in wanted.items())
-    wait_for(all_there, f"consumers {wanted}")
-
-
-def shards_done(out):
-    """Returns how many shards of a run are finished, or 0 after the end of the run, when its state is deleted."""
-    try:
-        return (out / ".state/run.jsonl").read_bytes().count(b'{"done"')
-    except FileNotFoundError:
-        return 0
 
 
 def case2code(*arguments, programs=BIN, **options):

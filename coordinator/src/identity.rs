@@ -7,12 +7,14 @@ use collect::{CollectSettings, InputIdentity, Listing};
 use records::message::RunId;
 use runtime::{
     error::Failure,
-    format::VERSION,
+    format::{MAX_SHARD_SIZE, VERSION},
     manifest::Identity,
     shutdown::{CancellationToken, unless_stopped},
 };
 use serde::{Deserialize, Serialize};
 use serde_json::json;
+
+use crate::sharding;
 
 /// Settings that several stages share.
 #[derive(Clone, Debug, clap::Args, Serialize, Deserialize)]
@@ -20,9 +22,10 @@ pub struct SharedSettings {
     /// Seed for all random choices: requests to the model, which examples are shown, and how they are worded
     #[arg(long, default_value_t = 0)]
     pub seed: u64,
-    /// Number of items per shard. Each shard becomes one file of the output
-    #[arg(long, default_value = "1000")]
-    pub shard_size: NonZeroU64,
+    /// Number of items per shard. Each shard becomes one file of the output [default: 1000; in `run`, shards grow from there
+    /// to 250000]
+    #[arg(long)]
+    pub shard_size: Option<NonZeroU64>,
     /// Let the model derive harder functions from those of the input: N from each, or 1. A finished dataset as input gives
     /// the next level
     #[arg(long, value_name = "N", num_args = 0..=1, default_value = "0", default_missing_value = "1", hide_default_value = true, value_parser = count_or_flag)]
@@ -44,6 +47,17 @@ impl SharedSettings {
             ));
         }
         Ok(())
+    }
+
+    /// The settings for an identity. Shards grow unless the user, or the `saved` run, has fixed their size.
+    pub fn identity(&self, saved: Option<&Identity>) -> anyhow::Result<Identity> {
+        let first_size = self.shard_size.or(NonZeroU64::new(sharding::DEFAULT_SIZE));
+        let identity = Identity::new(json!({ "version": VERSION }))?;
+        let identity = identity.with(Self { shard_size: first_size, ..self.clone() })?;
+        match saved.map_or(Some(sharding::MAX_SIZE), |saved| saved.max_shard_size) {
+            Some(max_size) if self.shard_size.is_none() => identity.with(json!({ MAX_SHARD_SIZE: max_size })),
+            _ => Ok(identity),
+        }
     }
 
     /// Gives the collector the settings that it shares with other stages.
@@ -72,14 +86,13 @@ pub async fn list_inputs(
 ) -> Result<(Listing, Identity), Failure> {
     shared.check()?;
     let (arguments, collect) = (arguments.to_owned(), settings.clone());
-    let shard_size = shared.shard_size.get();
-    let identity = Identity::new(json!({ "version": VERSION }))?.with(shared)?;
+    let identity = shared.identity(saved.as_ref())?;
     // Listing millions of files takes a while, so it runs on its own thread.
     let listed = tokio::task::spawn_blocking(move || {
         let collect = collect.pinned(&arguments, saved.as_ref())?;
         let (mut listing, collect) = list_as_saved(&arguments, collect, saved.as_ref())?;
-        if saved.is_none() {
-            note_many_shards(&listing, &collect, shard_size);
+        if saved.is_none() && identity.max_shard_size.is_none() {
+            note_many_shards(&listing, &collect, identity.shard_size);
         }
         // A corpus may move, because its files are compared. The run keeps the arguments with which it began.
         let earlier =

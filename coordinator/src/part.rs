@@ -32,32 +32,4 @@ impl Part {
     pub fn shard_in_run(self, shard: u64) -> u64 {
         shard * self.count + self.number
     }
-
-    /// The number in the run of one of this part's items.
-    pub fn item_in_run(self, item: u64, shard_size: u64) -> u64 {
-        self.shard_in_run(item / shard_size).saturating_mul(shard_size).saturating_add(item % shard_size)
-    }
-
-    /// How many items this part has before an item of the run.
-    pub fn items_before(self, item: u64, shard_size: u64) -> u64 {
-        let shard = item / shard_size;
-        let whole = (shard + self.count - 1 - self.number) / self.count;
-        whole * shard_size + if self.has(shard) { item % shard_size } else { 0 }
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::Part;
-
-    #[test]
-    fn each_item_has_one_place_in_one_part() {
-        for part in (0..3).map(|number| Part { number, count: 3 }).chain([Part::WHOLE]) {
-            let own: Vec<u64> = (0..50).filter(|item| part.has(item / 4)).collect();
-            assert_eq!((0..own.len() as u64).map(|item| part.item_in_run(item, 4)).collect::<Vec<_>>(), own);
-            for item in 0..50 {
-                assert_eq!(part.items_before(item, 4), own.partition_point(|it| *it < item) as u64);
-            }
-        }
-    }
 }

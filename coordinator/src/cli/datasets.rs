@@ -8,7 +8,7 @@ use std::{
 use clap::Args;
 use dataset::{
     input::Dataset,
-    output::{counts::RunManifest, report},
+    output::{counts::RunManifest, report, table_files::TableFiles},
 };
 use runtime::{
     error::Failure,
@@ -21,7 +21,7 @@ use view::Viewer;
 
 use crate::{
     command::{Context, download, print, run_blocking, shell_word},
-    sink::snapshot::Readable,
+    snapshot::Readable,
 };
 
 const DEFAULT_PORT: u16 = 8642;
@@ -43,7 +43,7 @@ impl SelectArgs {
         download(self.inputs.iter_mut().chain(&mut self.settings.exclude), remote::Needed::Samples, context).await?;
         let work = move || {
             let readable: Vec<Readable> =
-                self.inputs.iter().map(|path| Readable::of(path)).collect::<Result<_, _>>()?;
+                self.inputs.iter().map(|path| Readable::samples_of(path)).collect::<Result<_, _>>()?;
             let mut datasets = Vec::new();
             for (path, readable) in self.inputs.iter().zip(&readable) {
                 datasets.push(Dataset { path: path.clone(), ..Dataset::open_finished(&readable.path)? });
@@ -94,7 +94,7 @@ pub(crate) struct ViewArgs {
 
 impl ViewArgs {
     pub(crate) async fn run(mut self, context: &Context) -> Result<(), Failure> {
-        download([&mut self.dataset], remote::Needed::All, context).await?;
+        download([&mut self.dataset], remote::Needed::ToLookAt, context).await?;
         let bind = |port| TcpListener::bind((Ipv4Addr::LOCALHOST, port));
         let listener = match (bind(self.port.unwrap_or(DEFAULT_PORT)).await, self.port) {
             (Err(error), Some(port)) => return Err(Failure::Unavailable(format!("--port {port}: {error}"))),
@@ -104,9 +104,10 @@ impl ViewArgs {
         let load = move || {
             let readable = Readable::of(&self.dataset)?;
             let state = if readable.is_unfinished() { " (unfinished)" } else { "" };
-            Ok(Viewer::load(&readable.path)?.named(format!("{}{state}", self.dataset.display())))
+            Ok((Viewer::load(&readable.path)?.named(format!("{}{state}", self.dataset.display())), readable))
         };
-        let viewer = run_blocking(load, &context.stop).await?;
+        // The pages are read from the snapshot for as long as they are served.
+        let (viewer, _snapshot) = run_blocking(load, &context.stop).await?;
         let path = match &self.conditions[..] {
             [] => "/".to_owned(),
             [only] => viewer.path_for(only)?,
@@ -143,7 +144,7 @@ impl ReportArgs {
             (false, true, _) => solve::pages::report(&read_manifest(out)?, out)?,
             (false, ..) if run.identity.is_varied() => variants::pages::report(&read_manifest(out)?, out)?,
             (false, _, true) => select::pages::report(&read_manifest(out)?, out)?,
-            (false, ..) => report::render(&run, out)?,
+            (false, ..) => report::render(&run, &TableFiles::in_folder(out)?)?,
         };
         std::fs::write(out.join("report.html"), page)?;
         let (found, written) = (Dataset::open(out)?.ids().count() as u64, run.counts.samples);

@@ -83,7 +83,7 @@ impl CollectArgs {
     pub(crate) async fn run(self, context: &Context) -> Result<(), Failure> {
         let seed = self.seed.seed.unwrap_or(0);
         let mut settings = CollectSettings { seed, ..self.collect };
-        let _snapshots = crate::sink::snapshot::of_excluded(&mut settings)?;
+        let _snapshots = crate::snapshot::of_excluded(&mut settings)?;
         let is_saved = self.rejected.is_some();
         let work = move || {
             let mut out = BufWriter::new(io::stdout().lock());

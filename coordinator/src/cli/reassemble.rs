@@ -1,26 +1,36 @@
 //! `case2code assemble OUT --out OUT2`: makes samples again from the saved records of a run.
 
-use std::{collections::HashSet, path::Path};
+use std::{
+    collections::HashSet,
+    path::{Path, PathBuf},
+};
+
+use anyhow::Context as _;
 
 use assemble::{AssembleSettings, Assembler};
 use dataset::{
     input::{self, Dataset},
     output::{Layout, counts::RunManifest, read},
-    shard::{ShardSummary, Target, write_parts},
+    shard::{Entry, ShardSummary},
     stages,
 };
-use records::{ItemOutcome, Rejection, Sample};
+use records::{ItemOutcome, RawRejection, Rejection, Sample};
 use runtime::{
     error::Failure,
-    output_folder::{Command, OutputFolder, SampleFiles, is_written_by_us, read_manifest},
+    output_folder::{Command, OutputFolder, SampleFiles, is_written_by_us, read_manifest, shard_manifest},
     print_note,
 };
+use serde::de::IgnoredAny;
 use serde_json::json;
 
 use crate::{
     identity,
     progress::run_status::{RunStatus, unix_time},
-    sink::finish::{self, FinishedRun},
+    sink::{
+        assembly::{self, Assembly, ItemEntry},
+        finish::{self, FinishedRun},
+        manifest::Manifest,
+    },
 };
 
 /// Makes samples from the run in `from` and writes them to `out`. The default `seed` is that of the run.
@@ -31,10 +41,9 @@ pub fn reassemble(from: &Path, out: &Path, settings: &AssembleSettings, seed: Op
     }
     let run: RunManifest = read_manifest(from)?;
     let seed = seed.unwrap_or(run.identity.seed);
-    let (assembler, layout) = (
-        Assembler::new(settings, seed)?.with_variants(variants::samples::of_record),
-        Layout::of(settings).for_run(&run.identity),
-    );
+    let assembler = || anyhow::Ok(Assembler::new(settings, seed)?.with_variants(variants::samples::of_record));
+    assembler()?; // reports invalid settings before anything is written
+    let layout = Layout::of(settings).for_run(&run.identity);
     let parts = stages::outcome_parts(from)?;
     if parts.is_empty() {
         return Err(without_stages(from));
@@ -43,17 +52,36 @@ pub fn reassemble(from: &Path, out: &Path, settings: &AssembleSettings, seed: Op
     let identity = run.identity.with(identity::of_samples(settings)?)?.with(json!({ "seed": seed }))?;
     let Some(folder) = OutputFolder::open(out, Command::Assemble)?.resume(&identity)? else { return Ok(()) };
     finish::begin(&folder, &identity)?;
-    let (mut summaries, mut deleted) = (Vec::new(), 0);
+    let (mut summaries, mut deleted, mut without_rows) = (Vec::new(), 0, 0);
     for (shard, part) in parts {
-        let target = Target { out, shard, layout, keep_stages: true };
-        let records = stages::records(&part)?.filter(|record| {
-            let (Some(remaining), Ok(record)) = (&remaining, record) else { return true };
+        let (entries, left_out) = entries_of(from, shard, &part)?;
+        let entries = entries.filter(|entry| {
+            let (Some(remaining), Ok((_, Entry::Outcome(record)))) = (&remaining, entry) else { return true };
             let Ok(ItemOutcome::Executed(executed)) = ItemOutcome::read(record) else { return true };
             let is_left = remaining.contains(&blake3::hash(executed.function.id.as_bytes()));
             deleted += u64::from(!is_left);
             is_left
         });
-        summaries.push(write_parts(target, records, &assembler)?);
+        without_rows += left_out.items;
+        let assembly = Assembly {
+            out: out.to_owned(),
+            shard,
+            file_number: shard,
+            first_item: 0,
+            keep_stages: true,
+            has_state: false,
+            assembler: assembler()?,
+            layout,
+            screens: None,
+            left_out,
+        };
+        summaries.push(assembly.run(entries)?);
+    }
+    if without_rows > 0 {
+        print_note!(
+            "{} has lost or changed the tables with {without_rows} rejections by the collector; they are counted, but get no rows",
+            from.join("rejected").display()
+        );
     }
     if remaining.is_some() {
         print_note!(
@@ -77,6 +105,36 @@ pub fn reassemble(from: &Path, out: &Path, settings: &AssembleSettings, seed: Op
     .write(folder, out)
 }
 
+type Entries = Box<dyn Iterator<Item = ItemEntry>>;
+
+/// The items of a shard, from its `records` and its table of rejections. If that table is gone, the collector's rejections are
+/// left out, and only their counts are returned.
+fn entries_of(from: &Path, shard: u64, records: &Path) -> anyhow::Result<(Entries, ShardSummary)> {
+    let outcomes = stages::records(records)?.map(|record| assembly::entry_of(record?));
+    // The records of an older release have all items.
+    let Some(manifest) = Manifest::open(&shard_manifest::path(from, shard))? else {
+        return Ok((Box::new(outcomes), ShardSummary::default()));
+    };
+    let mut outcomes = outcomes.filter(|entry| entry.as_ref().map_or(true, |(item, _)| item.key.is_function));
+    let (head, IgnoredAny, items) = manifest.body()?;
+    let table = head.files.keys().find(|name| name.starts_with("rejected/") && head.has_unchanged(from, name));
+    let listed = items.iter().filter(|item| !item.key.is_function).count() as u64;
+    let Some(table): Option<PathBuf> =
+        table.filter(|_| listed == head.notes.of_collector.items).map(|it| from.join(it))
+    else {
+        return Ok((Box::new(outcomes), head.notes.of_collector));
+    };
+    let mut rejections = read::rows(&table).filter(|row| row.as_ref().map_or(true, RawRejection::is_of_collector));
+    let entries = items.into_iter().filter_map(move |item| {
+        if item.key.is_function {
+            return outcomes.next();
+        }
+        let rejection = rejections.next().with_context(|| format!("{} lacks rows", table.display())).flatten();
+        Some(rejection.map(|rejection| (item, Entry::Rejected(rejection))))
+    });
+    Ok((Box::new(entries), ShardSummary::default()))
+}
+
 /// The failure for samples that have no saved records.
 pub fn without_stages(from: &Path) -> Failure {
     Failure::Usage(format!(
@@ -93,7 +151,9 @@ fn remaining_ids(from: &Path, samples: u64) -> Result<Option<HashSet<blake3::Has
             let id = row.get("id").and_then(|id| id.as_str()).unwrap_or_default();
             blake3::hash(Sample::function_id_of(id).as_bytes())
         };
-        input::rows(file, Some(&["id"])).map(move |row| row.map(id))
+        let is_function = |(_, row): &(u64, input::Columns)| row.get("stage").is_none_or(|stage| stage != "collect");
+        let rows = input::rows(file, Some(&["id", "stage"])).filter(move |row| row.as_ref().map_or(true, is_function));
+        rows.map(move |row| row.map(id))
     };
     let files = SampleFiles::find(from)?.files;
     let sample_ids = || files.iter().flat_map(|file| ids_in(&file.path));

@@ -8,6 +8,7 @@ use evaluate::prompt;
 use queue::rabbitmq::BrokerSettings;
 use runtime::{
     error::Failure,
+    format::MAX_SHARD_SIZE,
     manifest::Identity,
     output_folder::{Command, saved_identity},
 };
@@ -57,6 +58,9 @@ pub fn of_run(command: &str, given: &ArgMatches) -> Result<Map<String, Value>, F
         && settings.get("docstrings").is_some_and(|it| it == false)
     {
         settings.remove("answer"); // the profile implies it
+    }
+    if settings.remove(MAX_SHARD_SIZE).is_some() {
+        settings.remove("shard_size"); // the flag would fix the size
     }
     if command == "run" && given.try_get_one("fleet").is_ok_and(|flag| flag == Some(&true)) {
         settings.remove("sandbox"); // the workers have their own

@@ -1,6 +1,8 @@
 //! Where the output of a run goes. With a URL or with parts, it is written to a work folder. Each finished file is
-//! uploaded from there and then deleted, so whatever is left in the folder is what has to be uploaded.
+//! uploaded from there and then deleted, so whatever is left in the folder is what has to be uploaded. Until then, the output
+//! has a [`backup`] of the paid work.
 
+pub mod backup;
 pub mod board;
 pub mod claim;
 mod merge;
@@ -20,21 +22,25 @@ use std::{
 };
 
 use anyhow::{Context as _, anyhow, ensure};
-use dataset::output::{card, counts::RunManifest, credits::Credits, report, rows::Row};
+use dataset::{
+    output::{card, counts::RunManifest, credits::Credits, report},
+    stages,
+};
 use futures_util::{StreamExt as _, TryStreamExt as _, stream};
-use records::{Rejection, Sample};
 use runtime::{
     error::Failure,
     failpoint,
     log_throttle::LogThrottle,
     manifest::Identity,
-    output_folder::{read_manifest, saved_identity},
+    output_folder::{PART_FOLDERS, is_unfinished, read_manifest, saved_identity, shard_manifest},
     saved_state,
 };
+use tokio::sync::Mutex;
 
 use self::{
+    backup::Backup,
     claim::Claim,
-    names::{is_of_records, list_name, manifest_name, shard_of},
+    names::{is_of_records, is_shard_manifest, list_name, manifest_name, shard_of},
     remote::{Remote, unavailable},
     uploads::{Sizes, Uploads, ensure_stored},
 };
@@ -44,14 +50,14 @@ const UPLOAD_INTERVAL: Duration = Duration::from_secs(1);
 /// A process that is told to stop must end soon, even if the store is down.
 const ABORT_TIMEOUT: Duration = Duration::from_secs(10);
 const UPLOADS_AT_ONCE: usize = 8;
-/// The folder in the work folder to which the shards for the report are downloaded.
-const COPIES: &str = ".report";
 
 pub struct Destination {
     /// The folder to write to.
     pub folder: PathBuf,
     pub part: Part,
     pub remote: Option<Remote>,
+    /// Only `run` has one. A sink cannot make a work folder again.
+    pub backup: Option<Mutex<Backup>>,
     has_uploaded: AtomicBool,
     has_claimed: AtomicBool,
 }
@@ -71,8 +77,15 @@ pub fn local_folder(out: &Path, work_dir: Option<&Path>, name: &str, part: Part)
 
 impl Destination {
     /// `remote` is `None` if `folder` is the output itself.
-    pub fn new(folder: PathBuf, remote: Option<Remote>, part: Part) -> Self {
-        Self { folder, remote, part, has_uploaded: false.into(), has_claimed: false.into() }
+    pub fn new(folder: PathBuf, remote: Option<Remote>, part: Part, backup: Option<Backup>) -> Self {
+        Self {
+            folder,
+            remote,
+            part,
+            backup: backup.map(Mutex::new),
+            has_uploaded: false.into(),
+            has_claimed: false.into(),
+        }
     }
 
     /// Ties the work folder and the output to each other. Without `identity`, the claim keeps the one that it has.
@@ -125,7 +138,7 @@ impl Destination {
         let log_throttle = LogThrottle::default();
         loop {
             tokio::time::sleep(UPLOAD_INTERVAL).await;
-            match self.move_files(remote, |name| shard_of(name).is_some()).await {
+            match self.upload(remote, false).await {
                 Err(refusal @ Failure::Usage(_)) => return refusal,
                 Err(error) if log_throttle.allows("upload") => {
                     tracing::warn!(%error, to = remote.url(), "cannot upload; trying again until it works");
@@ -135,13 +148,45 @@ impl Destination {
         }
     }
 
+    /// Brings the backup up to date, and moves the files of written shards.
+    async fn upload(&self, remote: &Remote, is_last: bool) -> Result<(), Failure> {
+        let Some(backup) = &self.backup else { return self.move_files(remote, |name| shard_of(name).is_some()).await };
+        let backup = &mut *backup.lock().await;
+        self.has_uploaded.store(true, Ordering::Relaxed);
+        // On a full disk, the backup may fail until files have moved.
+        let updated = backup.update(remote, is_last, async || Ok(self.hold_claim(remote).await?)).await;
+        let written = backup.written_shards();
+        self.move_files(remote, |name| shard_of(name).is_some()).await?;
+        for shard in written {
+            backup.release(remote, shard).await?;
+        }
+        Ok(updated?)
+    }
+
+    /// A process that ends early leaves all its paid work in the output, because its work folder may go with it.
+    async fn upload_before_ending(&self, remote: &Remote, failure: &Failure) {
+        let has_run = is_unfinished(&self.folder) && saved_identity(&self.folder).is_ok_and(|run| run.is_some());
+        if self.backup.is_none() || !self.has_claimed.load(Ordering::Relaxed) || !has_run {
+            return;
+        }
+        let is_in_no_hurry = matches!(failure, Failure::Limit(_) | Failure::Waiting(_));
+        let timeout = if is_in_no_hurry { Duration::MAX } else { ABORT_TIMEOUT };
+        match tokio::time::timeout(timeout, self.upload(remote, true)).await {
+            Ok(Ok(()) | Err(Failure::Usage(_))) => {}
+            _ => tracing::warn!("the latest results are only in {}, and not in the output", self.folder.display()),
+        }
+    }
+
     /// Uploads the rest of a finished run. `run.json` comes last, from the part that finishes last.
-    /// If `result` is an error, this uploads nothing more and aborts the open uploads.
+    /// If `result` is an error, this uploads what is paid for, and aborts the open uploads.
     pub async fn finish_after(&self, result: Result<(), Failure>) -> Result<(), Failure> {
         let Some(remote) = &self.remote else { return result };
         let result = match result {
             Ok(()) => self.finish_at(remote).await.map_err(|error| unavailable(remote, error)),
-            failure => failure,
+            Err(failure) => {
+                self.upload_before_ending(remote, &failure).await;
+                Err(failure)
+            }
         };
         // Another process may own the folder if this one has never got to upload.
         if self.has_uploaded.load(Ordering::Relaxed) {
@@ -152,7 +197,6 @@ impl Destination {
 
     async fn finish_at(&self, remote: &Remote) -> anyhow::Result<()> {
         let own: RunManifest = read_manifest(&self.folder)?;
-        let _ = fs::remove_dir_all(self.folder.join(COPIES)); // only a killed process leaves it
         let own_name = if self.part == Part::WHOLE { "run.json".to_owned() } else { manifest_name(self.part.number) };
         let is_published = remote.read_json::<RunManifest>("run.json").await?.is_some();
         if is_published {
@@ -168,14 +212,16 @@ impl Destination {
             remove_unfinished_copies(&folder, &uploaded)?;
         }
         if is_published {
-            return Ok(());
+            return backup::remove(remote, self.part, &stored).await;
         }
         self.hold_claim(remote).await?;
         if self.part == Part::WHOLE {
-            return self.publish(remote, &own, stored).await;
+            self.publish(remote, &own, &stored).await?;
+            return backup::remove(remote, self.part, &stored).await;
         }
         remote.put(&list_name(self.part.number), serde_json::to_string(&uploaded)?).await?;
         remote.put(&own_name, own.to_text()).await?;
+        backup::remove(remote, self.part, &stored).await?;
         let mut parts: Vec<RunManifest> = Vec::new();
         for number in 0..self.part.count {
             let Some(part) = remote.read_json(&manifest_name(number)).await? else {
@@ -196,33 +242,20 @@ impl Destination {
                 anyhow!("part {number}: {problem}; put them back, or repeat the command of part {number}. With a sink, make the part again, as docs/legacy.md says")
             })?;
         }
-        self.publish(remote, &run, stored).await?;
+        self.publish(remote, &run, &stored).await?;
         let (items, samples) = (run.counts.items, run.counts.samples);
         runtime::print_note!("all {} parts are finished: {samples} samples from {items} items", self.part.count);
         Ok(())
     }
 
     /// Writes the report, the dataset card and `run.json` of the whole run. Parts that end together all do this.
-    async fn publish(&self, remote: &Remote, run: &RunManifest, stored: Sizes) -> anyhow::Result<()> {
-        let mut names: Vec<String> = stored.into_keys().collect();
-        names.sort_by_key(|name| shard_of(name));
-        let in_folders = |folders: &[&str]| -> Vec<&String> {
-            let in_folder = |folder: &&str| {
-                let start = format!("{folder}/part-");
-                names.iter().filter(move |name| name.starts_with(&start))
-            };
-            folders.iter().flat_map(in_folder).collect()
-        };
-        let copies = self.folder.join(COPIES);
-        fs::create_dir_all(&copies)?;
-        let wanted = [Sample::FOLDERS, Rejection::FOLDERS].map(|folders| report::parts_to_read(in_folders(folders)));
-        let downloads = stream::iter(wanted.concat()).map(|name| remote.download(&copies, name));
-        downloads.buffer_unordered(UPLOADS_AT_ONCE).try_collect::<()>().await?;
+    async fn publish(&self, remote: &Remote, run: &RunManifest, stored: &Sizes) -> anyhow::Result<()> {
+        let (tables, own_run) = (remote.tables().await?, run.clone());
+        let read = move || anyhow::Ok((report::render(&own_run, &tables)?, Credits::read(&tables.samples)?));
+        let (report, credits) = tokio::task::spawn_blocking(read).await??;
         failpoint::pass("report.downloaded");
-        let report = report::render(run, &copies)?;
-        let credits = Credits::read(&copies)?;
-        fs::remove_dir_all(&copies)?;
-        let folders: Vec<&str> = Sample::FOLDERS.iter().copied().filter(|it| !in_folders(&[it]).is_empty()).collect();
+        let has_files = |folder: &&str| stored.keys().any(|name| name.starts_with(&format!("{folder}/part-")));
+        let folders: Vec<&str> = PART_FOLDERS.into_iter().filter(has_files).collect();
         let put = |name: &'static str, text: String| async move {
             if self.part == Part::WHOLE { remote.put(name, text).await } else { remote.put_shared(name, text).await }
         };
@@ -236,19 +269,24 @@ impl Destination {
     async fn move_files(&self, remote: &Remote, is_wanted: impl Fn(&str) -> bool) -> Result<(), Failure> {
         self.has_uploaded.store(true, Ordering::Relaxed);
         remote.abort_uploads(&self.folder).await;
-        let mut names = files(&self.folder, "")?;
-        names.retain(|name| is_wanted(name));
-        if !names.is_empty() || !self.has_claimed.load(Ordering::Relaxed) {
+        // The files of a shard appear and move in one order: manifest, records, tables. Listing them backwards misses no earlier one.
+        let mut tables = files(&self.folder, "")?;
+        tables.retain(|name| is_wanted(name) && !is_of_records(name) && !is_shard_manifest(name));
+        let [records, manifests] = [stages::OUTCOMES, shard_manifest::FOLDER].map(|folder| {
+            let path = self.folder.join(folder);
+            if path.exists() { files(&path, &format!("{folder}/")) } else { Ok(Vec::new()) }
+        });
+        let steps = [manifests?, records?, tables];
+        let has_files = steps.iter().any(|names| !names.is_empty());
+        if has_files || !self.has_claimed.load(Ordering::Relaxed) {
             self.hold_claim(remote).await?;
         }
-        if names.is_empty() {
+        if !has_files {
             return Ok(());
         }
         let mut uploads = Uploads::open(&self.folder)?;
         let upload = async |name: String| anyhow::Ok((remote.upload(&self.folder, &name).await?, name));
-        // The records go first, because the other files of a shard can be made again from them.
-        let (records, others): (Vec<_>, Vec<_>) = names.into_iter().partition(|name| is_of_records(name));
-        for names in [records, others] {
+        for names in steps {
             let moves = stream::iter(names).map(upload).buffer_unordered(UPLOADS_AT_ONCE);
             moves.try_for_each(|(bytes, name)| std::future::ready(uploads.add(&name, bytes))).await?;
         }
@@ -258,7 +296,10 @@ impl Destination {
 
 /// Fails if files of a run or a part have been deleted, moved or cut off since their upload.
 fn ensure_complete(run: &RunManifest, uploaded: &Sizes, stored: &Sizes) -> anyhow::Result<()> {
-    // The list may lack files that another version has uploaded, so the shards are counted as well.
+    if run.identity.max_shard_size.is_some() {
+        return ensure_stored(uploaded, stored);
+    }
+    // The list may lack files that an older release has uploaded, so the shards are counted as well.
     let part = Part::in_identity(&run.identity);
     let shards: HashSet<u64> = stored.keys().filter_map(|name| shard_of(name)).filter(|it| part.has(*it)).collect();
     let missing = run.counts.items.div_ceil(run.identity.shard_size.max(1)).saturating_sub(shards.len() as u64);

@@ -1,6 +1,7 @@
 //! The names of the files in an output that is written through work folders.
 
-use runtime::output_folder::PARTS;
+use dataset::stages;
+use runtime::output_folder::{PARTS, shard_manifest};
 
 use crate::part::Part;
 
@@ -24,12 +25,26 @@ pub fn claim_name(part: Part) -> String {
     format!("{PARTS}/{}.of-{}.json", part.number, part.count)
 }
 
+/// What the names of a part's [backup](super::backup) begin with.
+pub fn backup_prefix(part: Part) -> String {
+    format!("{PARTS}/{}.backup/", part.number)
+}
+
 /// The shard that a file belongs to.
 pub fn shard_of(name: &str) -> Option<u64> {
     name.rsplit_once("/part-")?.1.split_once('.')?.0.parse().ok()
 }
 
 /// Whether a file is in `stages/`.
-pub fn is_of_records(name: &str) -> bool {
+pub fn is_of_stages(name: &str) -> bool {
     name.starts_with("stages/")
+}
+
+/// Whether a file has the records of a shard.
+pub fn is_of_records(name: &str) -> bool {
+    name.starts_with(stages::OUTCOMES)
+}
+
+pub fn is_shard_manifest(name: &str) -> bool {
+    name.starts_with(shard_manifest::FOLDER)
 }

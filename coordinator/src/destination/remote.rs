@@ -7,14 +7,19 @@ use std::{
 
 use anyhow::{Context as _, ensure};
 use bytes::Bytes;
+use dataset::output::{
+    rows::Row as _,
+    table_files::{TableFile, TableFiles},
+};
 use futures_util::{Stream, TryStreamExt as _};
 use object_store::{ObjectStoreExt as _, PutMode, buffered::BufWriter, path::Path as Key};
+use records::{Rejection, Sample};
 use remote::{ObjectUrl, again_if_cut};
 use runtime::error::Failure;
 use serde::de::DeserializeOwned;
 use tokio::io::AsyncWriteExt as _;
 
-use super::{multipart, uploads::Sizes};
+use super::{multipart, names::shard_of, uploads::Sizes};
 
 /// Names in it are relative to the output, such as `data/part-00000.parquet`.
 pub struct Remote {
@@ -54,7 +59,11 @@ impl Remote {
 
     /// Returns the size of the file.
     pub async fn upload(&self, folder: &Path, name: &str) -> anyhow::Result<u64> {
-        let mut file = tokio::fs::File::open(folder.join(name)).await?;
+        self.upload_file(tokio::fs::File::open(folder.join(name)).await?, folder, name).await
+    }
+
+    /// Like [`Self::upload`], for a file that has another name in the work folder `folder`.
+    pub async fn upload_file(&self, mut file: tokio::fs::File, folder: &Path, name: &str) -> anyhow::Result<u64> {
         let bytes = file.metadata().await?.len();
         if let Some(store) = self.url.multipart.as_deref().filter(|_| bytes > multipart::PART_BYTES) {
             multipart::upload(store, &self.key(name)?, file, folder).await.with_context(|| name.to_owned())?;
@@ -91,6 +100,12 @@ impl Remote {
         Ok(())
     }
 
+    /// Writes a file that fits into memory.
+    pub async fn put_bytes(&self, name: &str, bytes: Vec<u8>) -> anyhow::Result<()> {
+        self.url.store.put(&self.key(name)?, bytes.into()).await.with_context(|| name.to_owned())?;
+        Ok(())
+    }
+
     /// Like [`Self::put`], for a file that another part may replace at any time.
     pub async fn put_shared(&self, name: &str, text: String) -> anyhow::Result<()> {
         self.url.store.put(&self.key(name)?, text.into()).await?;
@@ -118,15 +133,36 @@ impl Remote {
         }
     }
 
-    pub async fn download(&self, folder: &Path, name: &str) -> anyhow::Result<()> {
-        let path = folder.join(name);
-        tokio::fs::create_dir_all(path.parent().unwrap_or(folder)).await?;
-        let mut file = tokio::fs::File::create(path).await?;
-        let mut chunks = self.url.store.get(&self.key(name)?).await?.into_stream();
-        while let Some(chunk) = chunks.try_next().await? {
+    /// The copy appears at `path` only when it is complete.
+    pub async fn download(&self, name: &str, path: &Path) -> anyhow::Result<()> {
+        let temporary = path.with_added_extension("tmp");
+        tokio::fs::create_dir_all(path.parent().unwrap_or(path)).await?;
+        let mut file = tokio::fs::File::create(&temporary).await?;
+        let mut chunks = self.url.store.get(&self.key(name)?).await.with_context(|| name.to_owned())?.into_stream();
+        while let Some(chunk) = chunks.try_next().await.with_context(|| name.to_owned())? {
             file.write_all(&chunk).await?;
         }
-        Ok(file.flush().await?)
+        file.flush().await?;
+        file.sync_all().await?;
+        Ok(tokio::fs::rename(temporary, path).await?)
+    }
+
+    /// The tables of the output. They are read where they are, and only in part. Do not read them in asynchronous code.
+    pub async fn tables(&self) -> anyhow::Result<TableFiles> {
+        if let Some(folder) = self.folder() {
+            return TableFiles::in_folder(&folder);
+        }
+        let url = format!("{}/", self.url().trim_end_matches('/'));
+        let mut found = tokio::task::spawn_blocking(move || remote::find(&url, &Default::default())).await??;
+        found.objects.sort_by_key(|object| shard_of(&object.key));
+        let in_folder = |folder: &&str| {
+            let start = format!("{}{folder}/part-", found.folder);
+            let objects = found.objects.iter().filter(move |object| object.key.starts_with(&start)).cloned();
+            objects.map(|object| TableFile::new(object.url.clone(), move |options| object.open_table(options)))
+        };
+        let [samples, rejections] =
+            [Sample::FOLDERS, Rejection::FOLDERS].map(|folders| folders.iter().flat_map(in_folder).collect());
+        Ok(TableFiles { samples, rejections })
     }
 
     /// `None` if there is no such file.
@@ -134,7 +170,8 @@ impl Remote {
         self.read(name).await?.map(|text| serde_json::from_slice(&text).with_context(|| name.to_owned())).transpose()
     }
 
-    async fn read(&self, name: &str) -> anyhow::Result<Option<Bytes>> {
+    /// `None` if there is no such file.
+    pub async fn read(&self, name: &str) -> anyhow::Result<Option<Bytes>> {
         let key = self.key(name)?;
         match again_if_cut(|| async { self.url.store.get(&key).await?.bytes().await }).await {
             Ok(bytes) => Ok(Some(bytes)),

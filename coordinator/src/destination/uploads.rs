@@ -41,6 +41,11 @@ impl<'a> Uploads<'a> {
         saved_state::replace(&folder.join(FILE), lines.as_bytes())
     }
 
+    /// Notes a file that the output has already.
+    pub fn note(&mut self, name: &str, bytes: u64) -> anyhow::Result<()> {
+        Ok(self.journal.append_record(&(name, bytes))?)
+    }
+
     /// Notes an uploaded file and deletes its own copy.
     pub fn add(&mut self, name: &str, bytes: u64) -> anyhow::Result<()> {
         let noted = self.journal.append_record(&(name, bytes));

@@ -16,6 +16,7 @@ use runtime::{error::Failure, manifest::Identity, shutdown::CancellationToken};
 use tokio::sync::mpsc;
 
 use super::resume::Items;
+use crate::sharding::Sharding;
 
 /// Number of items that are collected and published together.
 pub const CHUNK_SIZE: usize = 256;
@@ -51,7 +52,7 @@ pub fn collect_chunks(mut collector: Items) -> mpsc::Receiver<Result<Vec<Item>, 
     receiver
 }
 
-/// Publishes items: functions to the workers, rejections to the sink. After an error it is safe to publish them again.
+/// Publishes items: functions to the workers, and rejections to the sink. After an error it is safe to publish them again.
 pub async fn publish_chunk<Q: Queue>(
     queue: &Q,
     run: &RunOpen,
@@ -60,8 +61,9 @@ pub async fn publish_chunk<Q: Queue>(
 ) -> Result<(), Failure> {
     let identity = Identity::from_json(&run.identity, "the run")?;
     let reviewable = identity.first_format >= FIRST_FORMAT_WITH_REVIEWS;
+    let sharding = Sharding::of_open(run);
     let messages = chunk.into_iter().map(|item| {
-        let address = address(run, item.index / run.shard_size, item.index);
+        let address = address(run, sharding.shard_of(item.index), item.index);
         match item.outcome {
             Ok(function) if identity.variants > 0 => {
                 let (imports, count) = (identity.imports.clone(), identity.variants);
@@ -99,8 +101,10 @@ pub async fn close_shards<Q: Queue>(
     items: Range<u64>,
     stop: &CancellationToken,
 ) -> Result<(), Failure> {
-    for shard in items.start / run.shard_size..items.end / run.shard_size {
-        close_shard(queue, run, shard, run.shard_size, stop).await?;
+    let sharding = Sharding::of_open(run);
+    for shard in sharding.shard_of(items.start)..sharding.shard_of(items.end) {
+        let closed = ShardClosed { shard, first: sharding.first_item(shard), count: sharding.size(shard), spooled: 0 };
+        publish_to_sink(queue, run, &closed, stop).await?;
     }
     Ok(())
 }
@@ -112,22 +116,13 @@ pub async fn close_run<Q: Queue>(
     items: u64,
     stop: &CancellationToken,
 ) -> Result<(), Failure> {
-    if !items.is_multiple_of(run.shard_size) {
-        close_shard(queue, run, items / run.shard_size, items % run.shard_size, stop).await?;
+    let sharding = Sharding::of_open(run);
+    let shard = sharding.shard_of(items);
+    let first = sharding.first_item(shard);
+    if items > first {
+        publish_to_sink(queue, run, &ShardClosed { shard, first, count: items - first, spooled: 0 }, stop).await?;
     }
-    let closed = RunClosed { shards: items.div_ceil(run.shard_size), items };
-    publish_to_sink(queue, run, &closed, stop).await
-}
-
-async fn close_shard<Q: Queue>(
-    queue: &Q,
-    run: &RunOpen,
-    shard: u64,
-    count: u64,
-    stop: &CancellationToken,
-) -> Result<(), Failure> {
-    let closed = ShardClosed { shard, first: shard * run.shard_size, count };
-    publish_to_sink(queue, run, &closed, stop).await
+    publish_to_sink(queue, run, &RunClosed { shards: sharding.count(items), items }, stop).await
 }
 
 /// Tells the sink something about the run itself, not about an item.

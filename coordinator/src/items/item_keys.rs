@@ -3,7 +3,8 @@
 use std::collections::{HashMap, HashSet};
 
 use collect::Item;
-use records::{Function, Rejection, message::ItemKey, reason::StageName};
+use records::{Function, Rejection, message::ItemKey, reason::Reason};
+use runtime::output_folder::shard_manifest::ListedItem;
 use serde::Deserialize;
 
 pub fn of_item(item: &Item) -> ItemKey {
@@ -13,12 +14,13 @@ pub fn of_item(item: &Item) -> ItemKey {
     }
 }
 
-/// The key of the item that has this outcome, which is JSON.
-pub fn of_outcome(record: &str) -> anyhow::Result<ItemKey> {
-    Ok(match Function::collected_in(record.as_bytes()) {
-        Ok(function) => of_function(&function),
-        Err(_) => of_rejection(&serde_json::from_str(record)?),
-    })
+/// The item that has this outcome, which is JSON.
+pub fn of_outcome(record: &str) -> anyhow::Result<ListedItem> {
+    if let Ok(function) = Function::collected_in(record.as_bytes()) {
+        return Ok(ListedItem { key: of_function(&function), is_unlicensed: false });
+    }
+    let rejection: Rejection = serde_json::from_str(record)?;
+    Ok(ListedItem { key: of_rejection(&rejection), is_unlicensed: rejection.reason == Reason::License })
 }
 
 /// A derived function has the key of its item, which has the code of the seed.
@@ -29,12 +31,13 @@ fn of_function(Function { id, code, lineage, .. }: &Function) -> ItemKey {
     }
 }
 
-pub fn of_rejection(Rejection { id, stage, record, .. }: &Rejection) -> ItemKey {
+pub fn of_rejection(rejection: &Rejection) -> ItemKey {
+    let Rejection { id, record, .. } = rejection;
     if let Some(function) = record.get("lineage").and_then(|_| Function::deserialize(record).ok()) {
         return of_function(&function);
     }
     let code = record["code"].as_str().or(record["content"].as_str()).unwrap_or_default();
-    key(id, code, *stage != StageName::Collect)
+    key(id, code, !rejection.is_of_collector())
 }
 
 pub fn key(id: &str, code: &str, is_function: bool) -> ItemKey {

@@ -4,3 +4,4 @@ pub mod division;
 pub mod feed;
 pub mod item_keys;
 pub mod resume;
+pub mod spooling;

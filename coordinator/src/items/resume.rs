@@ -7,16 +7,25 @@
 //! The check collects again: from a checkpoint if the same program made it, and otherwise from the start. It compares
 //! the id and the collected source of each item with what is stored under its number.
 
-use std::{convert::Infallible, path::Path, time::Duration};
+use std::{
+    convert::Infallible,
+    fs::File,
+    io::{self, BufReader, BufWriter, Seek as _},
+    path::Path,
+    time::Duration,
+};
 
-use collect::{CollectSettings, Collector, Division, Index, Input, Item, Share};
+use collect::{CollectSettings, Collector, Division, Index, Inputs, Item, Share};
 use prometheus::Gauge;
-use records::{Rejection, SkippedRows, message::ItemKey, reason::Reason};
+use records::{Function, Rejection, SkippedRows, message::ItemKey, reason::Reason};
 use runtime::{error::Failure, format::VERSION, manifest::Identity};
 use serde_json::json;
 
-use super::item_keys::{self, Progress};
-use crate::{part::Part, sink::shards::Shards};
+use super::{
+    item_keys::{self, Progress},
+    spooling::{Chunk, Chunks, Spooler},
+};
+use crate::{part::Part, sharding::PartNumbers, sink::shards::Shards};
 
 const ESTIMATE_INTERVAL: Duration = Duration::from_millis(500);
 
@@ -25,18 +34,18 @@ pub type Items = Box<dyn Iterator<Item = Result<Item, Failure>> + Send>;
 
 /// What is left to publish.
 pub struct Remaining {
-    pub items: Items,
-    /// All numbers below this one are taken, also if `items` is empty.
+    pub chunks: Chunks,
+    /// All numbers below this one are taken, and their rejections are in the spool.
     pub end: u64,
 }
 
 /// The input of a run. It can be collected several times.
 #[derive(Clone)]
 pub struct Corpus {
-    inputs: Vec<Input>,
+    inputs: Inputs,
     settings: CollectSettings,
     part: Part,
-    shard_size: u64,
+    numbers: PartNumbers,
     pub index: Index,
     /// The items of the part, if the parts have divided the input.
     share: Option<Share>,
@@ -50,15 +59,10 @@ pub fn collector_id() -> String {
 
 impl Corpus {
     /// `index` is the folder of the collector's index.
-    pub fn open(
-        inputs: Vec<Input>,
-        settings: CollectSettings,
-        identity: &Identity,
-        index: &Path,
-    ) -> anyhow::Result<Self> {
+    pub fn open(inputs: Inputs, settings: CollectSettings, identity: &Identity, index: &Path) -> anyhow::Result<Self> {
         let index = Index::open(index, &format!("{} {}", collector_id(), json!(identity)))?;
-        let shard_size = identity.shard_size;
-        Ok(Self { inputs, settings, part: Part::in_identity(identity), shard_size, index, share: None })
+        let (part, numbers) = (Part::in_identity(identity), PartNumbers::of(identity));
+        Ok(Self { inputs, settings, part, numbers, index, share: None })
     }
 
     /// Takes this part's share of the input. See [`Division::run`].
@@ -86,17 +90,17 @@ impl Corpus {
         if let Some((first, items)) = self.share.as_ref().map(|share| share.items_near(item)) {
             return Ok((first, Box::new(items)));
         }
-        let Self { part, shard_size, .. } = *self;
-        let item = part.item_in_run(item, shard_size);
-        let collector = Collector::resume(self.inputs.clone(), &self.settings, self.index.clone(), item)?;
-        let first = part.items_before(collector.next_index(), shard_size);
-        let own = collector.filter(move |item| item.as_ref().map_or(true, |item| part.has(item.index / shard_size)));
+        let numbers = self.numbers.clone();
+        let collector =
+            Collector::resume(self.inputs.clone(), &self.settings, self.index.clone(), numbers.in_run(item))?;
+        let first = numbers.items_before(collector.next_index());
+        let own = collector.filter(move |item| item.as_ref().map_or(true, |item| numbers.has(item.index)));
         Ok((first, Box::new(own.zip(first..).map(|(item, index)| Ok(Item { index, ..item? })))))
     }
 
     /// Whether [`Self::items_near`] saves any reading.
     pub fn has_checkpoint(&self, item: u64) -> bool {
-        self.share.is_some() || self.index.has_checkpoint_before(self.part.item_in_run(item, self.shard_size))
+        self.share.is_some() || self.index.has_checkpoint_before(self.numbers.in_run(item))
     }
 
     /// Keeps `expected_items` at an estimate of this part's items.
@@ -150,38 +154,70 @@ impl Corpus {
         runtime::print_note!("the collector finds other items than before; those that are finished stay as they are");
         shards.seal(shards.state().first_shard + 1)?;
         let end = shards.state().first_index();
-        Ok(Remaining { items: self.items(&shards.inventory(0, usize::MAX)?.items, end)?, end })
+        let items = self.items(&shards.inventory(0, usize::MAX)?.items, end)?;
+        Ok(Remaining { chunks: Spooler::new(shards.spool().clone(), shards.state().sharding()).chunks(items), end })
     }
 
     /// Returns `None` if the numbers in `shards` do not fit the items.
     fn remaining_with_same_numbers(&self, shards: &Shards) -> Result<Option<Remaining>, Failure> {
         let (state, end) = (shards.state(), shards.end_index());
+        let sharding = state.sharding();
         let (start, mut items) = match state.first_shard {
-            0 => self.items_near(end.min(state.first_unwritten.saturating_mul(state.shard_size())))?,
+            0 => self.items_near(end.min(sharding.first_item(state.first_unwritten)))?,
             _ => (state.first_index(), self.items(&shards.inventory(0, usize::MAX)?.items, state.first_index())?),
         };
         // That release has stored the mended code of a function as its key, so only the id can be compared.
         let was_run_by_0_8 = state.versions.iter().any(|version| version == "0.8.0");
-        // These were in flight, so they are few.
-        let mut unfinished = Vec::new();
-        for shard in start / state.shard_size()..end.div_ceil(state.shard_size()) {
-            let (finished, first) = (shards.keys(shard)?, shard * state.shard_size());
+        shards.spool().clear()?;
+        let mut spooler = Spooler::new(shards.spool().clone(), sharding.clone());
+        let mut unfinished = Unfinished::new(&shards.folder().state_file(""))?;
+        for shard in sharding.shard_of(start)..sharding.count(end) {
+            let finished = shards.keys(shard)?;
             let has_mended_keys = state.written.contains(&shard) && was_run_by_0_8;
-            for index in first.max(start)..end.min(first.saturating_add(state.shard_size())) {
+            for index in sharding.first_item(shard).max(start)..end.min(sharding.first_item(shard + 1)) {
                 let Some(item) = items.next().transpose()? else { return Ok(None) };
                 let collected = item_keys::of_item(&item);
                 match finished.get(&index) {
                     Some(key) if *key == collected => {}
                     Some(key)
                         if has_mended_keys && key.is_function && collected.is_function && key.id == collected.id => {}
-                    None if !state.written.contains(&shard) => unfinished.push(Ok(item)),
+                    None if !state.written.contains(&shard) => {
+                        spooler.add(item)?.map_or(Ok(()), |it| unfinished.add(it))?
+                    }
                     _ => return Ok(None),
                 }
             }
+            unfinished.add(spooler.flush())?;
         }
         if state.has_last_item() && items.next().transpose()?.is_some() {
             return Ok(None);
         }
-        Ok(Some(Remaining { items: Box::new(unfinished.into_iter().chain(items)), end }))
+        Ok(Some(Remaining { chunks: Box::new(unfinished.chunks()?.chain(spooler.chunks(items))), end }))
+    }
+}
+
+/// The begun functions without an outcome. They wait in a temporary file, because with batches they may be millions.
+struct Unfinished(BufWriter<File>);
+
+type StoredItem = (u64, Result<Function, Box<Rejection>>);
+
+impl Unfinished {
+    fn new(folder: &Path) -> io::Result<Self> {
+        Ok(Self(BufWriter::new(tempfile::tempfile_in(folder)?)))
+    }
+
+    fn add(&mut self, chunk: Chunk) -> anyhow::Result<()> {
+        let items: Vec<StoredItem> = chunk.functions.into_iter().map(|item| (item.index, item.outcome)).collect();
+        Ok(serde_json::to_writer(&mut self.0, &items)?)
+    }
+
+    fn chunks(self) -> anyhow::Result<impl Iterator<Item = Result<Chunk, Failure>> + Send + use<>> {
+        let mut file = self.0.into_inner()?;
+        file.rewind()?;
+        let lists = serde_json::Deserializer::from_reader(BufReader::new(file)).into_iter::<Vec<StoredItem>>();
+        Ok(lists.map(|items| {
+            let functions = items?.into_iter().map(|(index, outcome)| Item { index, outcome }).collect();
+            Ok(Chunk { functions, ..Chunk::default() })
+        }))
     }
 }

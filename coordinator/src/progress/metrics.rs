@@ -9,6 +9,7 @@ use records::reason::Reason;
 use runtime::telemetry::Collectors;
 
 use super::run_status::{RunStatus, UsageStatus, unix_time};
+use crate::sharding::Sharding;
 
 /// The metrics of one process. All clones share their values.
 #[derive(Clone, Debug)]
@@ -177,6 +178,10 @@ impl CoordinatorMetrics {
         }
     }
 
+    pub(crate) fn count_spooled(&self, reason: Reason, items: u64) {
+        self.submitted.with_label_values(&[reason.as_str()]).inc_by(items);
+    }
+
     pub(crate) fn show_usage(&self, UsageStatus { tokens, cost, share_of_limit }: UsageStatus) {
         for (measure, value) in [("tokens", Some(tokens as f64)), ("cost", cost), ("share_of_limit", share_of_limit)] {
             value.inspect(|value| self.usage.with_label_values(&[measure]).set(*value));
@@ -187,7 +192,7 @@ impl CoordinatorMetrics {
     pub fn show_finished(&self, run: RunManifest) {
         UsageStatus::of_finished(&run.usage).inspect(|usage| self.show_usage(*usage));
         let items = run.counts.items;
-        let written = items.div_ceil(run.identity.shard_size.max(1));
+        let written = Sharding::of(&run.identity).count(items);
         self.update(&RunStatus { items: Some(items), outcomes: items, written, ..RunStatus::default() }, || run.counts);
     }
 

@@ -9,8 +9,8 @@ use llm::{
 use runtime::{output_folder::state_file, saved_state};
 use serde::{Deserialize, Serialize};
 
-const FILE: &str = "usage.json";
-const LIMIT_FILE: &str = "limit.json";
+pub const FILE: &str = "usage.json";
+pub const LIMIT_FILE: &str = "limit.json";
 
 /// The usage of earlier processes in the output folder `out`.
 pub fn saved(out: &Path) -> anyhow::Result<Usage> {

@@ -7,7 +7,10 @@ use runtime::output_folder::PARTS;
 use crate::{
     destination::{
         claim::Claim,
-        names::{claim_name, is_of_records, manifest_name, shard_of, status_name},
+        names::{
+            backup_prefix, claim_name, is_of_records, is_of_stages, is_shard_manifest, manifest_name, shard_of,
+            status_name,
+        },
         uploads::{Sizes, ensure_stored},
     },
     part::Part,
@@ -106,6 +109,12 @@ impl Found {
         numbered.filter(|(shard, _)| self.part.has(*shard))
     }
 
+    /// Whether the output has shards of the part, or a backup of its state.
+    pub fn has_paid_work(&self) -> bool {
+        let backup = backup_prefix(self.part);
+        self.own_files().next().is_some() || self.output.files.keys().any(|name| name.starts_with(&backup))
+    }
+
     /// Whether the command is `run --parts`.
     fn is_job(&self) -> bool {
         self.is_run && self.part != Part::WHOLE
@@ -137,7 +146,9 @@ impl Found {
         let recorded: BTreeSet<u64> =
             self.own_files().filter(|(_, name)| is_of_records(name)).map(|(shard, _)| shard).collect();
         let has_identity = self.output.claim.as_ref().is_some_and(|claim| claim.identity.is_some());
-        self.is_run && has_identity && self.own_files().all(|(shard, _)| recorded.contains(&shard))
+        self.is_run
+            && has_identity
+            && self.own_files().all(|(shard, name)| is_shard_manifest(name) || recorded.contains(&shard))
     }
 
     /// Whether the output has files that are not from the other parts.
@@ -145,8 +156,9 @@ impl Found {
         let is_expected = |name: &String| match shard_of(name) {
             _ if self.part == Part::WHOLE => false,
             Some(shard) => !self.part.has(shard),
+            None if name.starts_with(&backup_prefix(self.part)) => false,
             None if *name == manifest_name(self.part.number) || *name == claim_name(Part::WHOLE) => false,
-            None => is_of_records(name) || name.split('/').next() == Some(PARTS),
+            None => is_of_stages(name) || name.split('/').next() == Some(PARTS),
         };
         !self.output.files.keys().all(is_expected)
     }

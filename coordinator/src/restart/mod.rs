@@ -12,11 +12,12 @@
 //! - [`decision`]: whether to continue, to make something again, or to refuse
 //! - [`changed_input`]: explains a refusal for other input files
 //! - `found`: reads what the decision needs
-//! - `work_folder`: carries it out
+//! - `work_folder`: carries it out, and `restore` then takes over the shards and the backup in the output
 
 pub mod changed_input;
 pub mod decision;
 mod found;
+mod restore;
 mod work_folder;
 
 use std::{
@@ -39,6 +40,7 @@ pub use self::found::job_folder;
 use crate::{
     destination::{
         Destination,
+        backup::Backup,
         remote::{Remote, unavailable},
     },
     part::Part,
@@ -58,7 +60,7 @@ impl Places {
     /// Leaves `folder` with state of the run in `out` only. Nothing in the output changes before the settings are checked.
     pub async fn open(out: &Path, folder: PathBuf, part: Part, command: Command) -> Result<Self, Failure> {
         if folder == out {
-            let destination = Destination::new(folder, None, part);
+            let destination = Destination::new(folder, None, part, None);
             return Ok(Self { destination, out: out.into(), found: None, _lock: None });
         }
         let lock = lock_folder(&job_folder(&folder), format!("cannot work in {}", folder.display()))?;
@@ -78,15 +80,19 @@ impl Places {
         // A sink's work folder has the name of its run.
         let claimed = found.output.claim.as_ref().map(|claim| claim.work_folder.file_name());
         let is_other_sink = command == Command::Sink && claimed.is_some_and(|name| name != folder.file_name());
+        let backup = Backup::new(&folder, part, &found.output.files);
         match found.decide() {
             Decision::Recall if is_other_sink => return Err(explain(Refusal::ForeignFiles, out, &folder)),
             Decision::Continue => {}
             Decision::StartAnew => work_folder::start_anew(&folder)?,
             Decision::Recall => work_folder::recall(&folder, &remote, &found).await?,
-            Decision::Rebuild => work_folder::take_over(&folder, &found)?,
+            Decision::Rebuild => {
+                work_folder::take_over(&folder, &found)?;
+                backup.restore_files(&remote).await.map_err(|error| unavailable(&remote, error))?;
+            }
             Decision::Refuse(refusal) => return Err(explain(refusal, out, &folder)),
         }
-        let destination = Destination::new(folder, Some(remote), part);
+        let destination = Destination::new(folder, Some(remote), part, found.is_run.then_some(backup));
         Ok(Self { destination, out: out.into(), found: Some(found), _lock: Some(lock) })
     }
 
@@ -96,7 +102,7 @@ impl Places {
     }
 
     fn identity_of_shards(&self) -> Option<&Identity> {
-        let found = self.found.as_ref().filter(|found| found.own_files().next().is_some())?;
+        let found = self.found.as_ref().filter(|found| found.has_paid_work())?;
         found.output.claim.as_ref()?.identity.as_ref()
     }
 
@@ -114,10 +120,12 @@ impl Places {
         folder.resume(identity)
     }
 
-    /// Adds the shards that only the output has to an open run.
+    /// Adds the shards and the outcomes that only the output has to an open run.
     pub async fn restore(&self, shards: &mut Shards) -> Result<(), Failure> {
         let (Some(remote), Some(found)) = (&self.destination.remote, &self.found) else { return Ok(()) };
-        work_folder::restore(shards, remote, found).await.map_err(|error| unavailable(remote, error))
+        let Some(backup) = &self.destination.backup else { return Ok(()) };
+        let restored = restore::restore(shards, remote, found, &*backup.lock().await).await;
+        restored.map_err(|error| unavailable(remote, error))
     }
 }
 

@@ -1,15 +1,13 @@
 //! Replaces a work folder that does not belong to its output.
 
 use std::{
-    collections::BTreeMap,
     fs, io,
     path::{Path, PathBuf},
 };
 
 use anyhow::Context as _;
-use dataset::{output::counts::RunManifest, stages};
+use dataset::output::counts::RunManifest;
 use llm::salvage;
-use records::message::ShardClosed;
 use runtime::{
     error::Failure,
     output_folder::{OUTPUT_MARK, PART_FOLDERS, is_written_by_us, state_file},
@@ -22,16 +20,12 @@ use crate::{
     command::shell_word,
     destination::{
         claim,
-        names::{is_of_records, manifest_name},
+        names::{backup_prefix, manifest_name},
         remote::{Remote, unavailable},
         uploads::Uploads,
     },
     part::Part,
     progress::usage,
-    sink::{
-        shards::{Change, Shards},
-        state::StateEvent,
-    },
 };
 
 /// Deletes a folder so that a crash leaves no half of it under its name.
@@ -103,57 +97,17 @@ pub fn take_over(folder: &Path, found: &Found) -> Result<(), Failure> {
     let parents = [folder, &claim.work_folder].into_iter().filter_map(Path::parent);
     let beside: Vec<PathBuf> = parents.flat_map(inside).collect();
     let mut folders = beside.iter().cloned().chain(beside.iter().flat_map(|folder| inside(folder)));
+    let has_usage = found.output.files.contains_key(&(backup_prefix(found.part) + usage::FILE));
     match folders.find(|folder| has_start(folder)) {
         Some(earlier) => {
             let _lock = lock_folder(&state_file(folder, ""), folder.display())?;
             salvage::copy_answers(&state_file(&earlier, ""), &state_file(folder, ""))?;
             usage::copy(&earlier, folder)?;
         }
-        None if claim.identity.is_some() => {
+        None if claim.identity.is_some() && !has_usage => {
             tracing::warn!("{} is lost, so the usage and its limits count from 0", claim.work_folder.display());
         }
         None => {}
     }
     Ok(())
-}
-
-/// Makes each shard that the output has, and `shards` lacks, again from its records. That needs no model.
-pub async fn restore(shards: &mut Shards, remote: &Remote, found: &Found) -> anyhow::Result<()> {
-    for name in ["run.json".to_owned(), manifest_name(found.part.number)] {
-        if found.output.files.contains_key(&name) {
-            remote.delete(&name).await?;
-        }
-    }
-    let mut unknown: BTreeMap<u64, Vec<&String>> = BTreeMap::new();
-    for (shard, name) in found.own_files() {
-        unknown.entry(shard / found.part.count).or_default().push(name);
-    }
-    unknown.retain(|shard, _| shards.state().takes(*shard));
-    if !unknown.is_empty() {
-        print_note!("making {} shards again from their records in the output", unknown.len());
-    }
-    for (shard, names) in unknown {
-        let Some(records) = names.iter().find(|name| is_of_records(name)) else { continue };
-        let copies = tempfile::tempdir_in(shards.folder().state_file(""))?;
-        remote.download(copies.path(), records).await?;
-        let changes = changes_of(shard, shards.state().shard_size(), &copies.path().join(records));
-        let changes = changes.with_context(|| format!("{records} is damaged; delete all files of its number"))?;
-        for name in names.iter().filter(|name| !is_of_records(name)) {
-            remote.delete(name).await?;
-        }
-        tokio::task::block_in_place(|| shards.save(&changes).and_then(|()| shards.save(&[Change::WriteComplete])))?;
-    }
-    Ok(())
-}
-
-/// What a sink would have received for the shard with these records.
-fn changes_of(shard: u64, shard_size: u64, records: &Path) -> anyhow::Result<Vec<Change>> {
-    let first = shard * shard_size;
-    let mut changes = Vec::new();
-    for (index, record) in (first..).zip(stages::records(records)?) {
-        changes.push(Change::Outcome { shard, index, record: record?.into_bytes(), workers: Vec::new() });
-    }
-    let closed = ShardClosed { shard, first, count: changes.len() as u64 };
-    changes.push(Change::State(Box::new(StateEvent::ShardClosed(closed))));
-    Ok(changes)
 }

@@ -101,6 +101,18 @@ impl Admission {
         state.under_way.keys().next().copied().unwrap_or(state.next)
     }
 
+    /// The functions under way after which at least so many others have begun.
+    pub fn overtaken_by(&self, functions: usize) -> Vec<u64> {
+        let state = self.state();
+        let overtaken = state.under_way.iter().take_while(|(_, earlier)| state.begun - **earlier > functions);
+        overtaken.map(|(item, _)| *item).collect()
+    }
+
+    /// The most functions that may be under way.
+    pub fn window(&self) -> Option<usize> {
+        self.state().window
+    }
+
     /// See [`headroom`].
     pub fn headroom(&self, total: &Usage) -> Option<u64> {
         let is_exempt = self.finishes_last && self.state().under_way.len() <= 1;

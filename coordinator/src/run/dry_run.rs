@@ -7,14 +7,9 @@ use llm::budget::Usage;
 use runtime::error::Failure;
 use worker_llm::{estimate::Estimate, settings::WriterSettings};
 
-const SHOWN_PROMPTS: u64 = 3;
+use super::forecast::Forecast;
 
-/// CPU seconds for a collected function, a derived one, and a variant. docs/performance.md has the measurements.
-const CPU_S: [f64; 3] = [0.075, 0.17, 0.04];
-/// Bytes of output for a function or a variant, and for an item that the collector rejects.
-const OUTPUT_BYTES: [f64; 2] = [5000.0, 500.0];
-/// Bytes for a function in the indexes of `--near-duplicates` and `--validation`.
-const INDEX_BYTES: f64 = 3300.0;
+const SHOWN_PROMPTS: u64 = 3;
 
 /// Collects the functions and describes the run: the first prompts, then the expected calls, tokens and cost.
 pub fn estimate(
@@ -22,6 +17,7 @@ pub fn estimate(
     collect: &CollectSettings,
     writer: &WriterSettings,
     variants: u32,
+    mut forecast: Forecast,
 ) -> Result<String, Failure> {
     writer.check()?;
     writer.budget(Usage::default())?;
@@ -32,9 +28,10 @@ pub fn estimate(
     let (inputs, index) = (Input::discover(inputs, collect)?, Index::default());
     let mut collector = Collector::resume(inputs.clone(), collect, index.clone(), 0)?;
     for item in &mut collector {
-        match item?.outcome {
+        let item = item?;
+        match &item.outcome {
             Ok(function) => {
-                let prompt = estimate.add(&function)?;
+                let prompt = estimate.add(function)?;
                 if let Some(prompt) = prompt.filter(|_| shown < SHOWN_PROMPTS) {
                     shown += 1;
                     text += &format!("=== prompt for {}\n{}\n\n", function.id, prompt.trim_end());
@@ -42,10 +39,11 @@ pub fn estimate(
                 functions += 1;
             }
             Err(rejection) => {
-                unread.add(&rejection);
+                unread.add(rejection);
                 *rejected.entry(rejection.reason).or_default() += 1;
             }
         }
+        forecast.add(item)?;
     }
     let items = functions + rejected.values().sum::<u64>();
     let kind = if collect.derive > 0 { "functions to derive" } else { "functions to write inputs for" };
@@ -58,8 +56,7 @@ pub fn estimate(
         text += &format!("  {count:>7}  {reason}\n");
     }
     text.extend(unread.lines().chain(collector.skipped_rows().line()).map(|line| line + "\n"));
-    let resources = |factor: f64| resources(factor * functions as f64, factor * items as f64, collect, variants);
-    text += &(estimate.describe()? + &resources(1.0));
+    text += &(estimate.describe()? + &forecast.describe(1.0, collect, variants)?);
     let mut factor = 1.0 / collect.sample.unwrap_or(1.0);
     if collect.max_functions.is_some_and(|max| functions >= max) {
         let unlimited = CollectSettings { max_functions: None, ..collect.clone() };
@@ -75,19 +72,7 @@ pub fn estimate(
             "\nThe whole input is about {factor:.1} times as large: {items:.0} items and {functions:.0} functions. It has more \
              duplicates than a sample shows, so these figures may be too high.\n"
         );
-        text += &(estimate.describe()? + &resources(factor));
+        text += &(estimate.describe()? + &forecast.describe(factor, collect, variants)?);
     }
     Ok(text + estimate.limits())
-}
-
-/// The rows for CPU time and disk. Both leave out the model's server.
-fn resources(functions: f64, items: f64, collect: &CollectSettings, variants: u32) -> String {
-    let ([collected_s, derived_s, variant_s], [function_bytes, rejection_bytes]) = (CPU_S, OUTPUT_BYTES);
-    let function_s = if collect.derive > 0 { derived_s } else { collected_s };
-    let hours = functions * (function_s + f64::from(variants) * variant_s) / 3600.0;
-    let mut bytes = functions * f64::from(variants.max(1)) * function_bytes + (items - functions) * rejection_bytes;
-    if collect.near_duplicates.or(collect.validation).is_some() {
-        bytes += functions * INDEX_BYTES;
-    }
-    format!("{:<19}{hours:>12.2}\n{:<19}{:>12.3}\n", "CPU hours", "disk in GB", bytes / 1e9)
 }

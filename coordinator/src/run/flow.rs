@@ -15,6 +15,7 @@ use crate::{
     items::{
         feed, item_keys,
         resume::{Corpus, Remaining},
+        spooling::{self, Chunk},
     },
     sink::{BATCH_SIZE, drain, monitor::RunMonitor, shards::Shards},
 };
@@ -85,24 +86,24 @@ impl<Q: Queue> ItemFlow<'_, Q> {
 
     async fn feed(&self, remaining: Remaining, first_index: u64) -> Result<(), Failure> {
         let Self { queue, run, stop, .. } = *self;
-        let mut chunks = feed::collect_chunks(remaining.items);
+        let mut chunks = spooling::in_background(remaining.chunks);
         let mut end = remaining.end;
         feed::close_shards(queue, run, first_index..end, stop).await?;
         while let Some(chunk) = chunks.recv().await {
-            let mut waiting = chunk.inspect_err(|failure| {
+            let Chunk { functions: mut waiting, spooled, end: chunk_end } = chunk.inspect_err(|failure| {
                 tracing::error!(%failure, "cannot read the rest of the input; finishing what is in flight");
             })?;
+            spooled.into_iter().for_each(|(reason, count)| self.monitor.metrics.count_spooled(reason, count));
             while !waiting.is_empty() {
                 let count = self.admission.admit(&waiting).await?;
-                let next = waiting[count - 1].index + 1;
                 self.monitor.metrics.count_submitted(&waiting[..count]);
                 let keyed = waiting[..count].iter().filter(|_| self.on_published.is_some());
                 let keys: Vec<_> = keyed.map(|item| (item.index, item_keys::of_item(item))).collect();
                 feed::publish_chunk(queue, run, waiting.drain(..count).collect(), stop).await?;
                 self.on_published.iter().for_each(|on_published| on_published(&keys));
-                feed::close_shards(queue, run, end..next, stop).await?;
-                end = end.max(next);
             }
+            feed::close_shards(queue, run, end..chunk_end, stop).await?;
+            end = end.max(chunk_end);
         }
         feed::close_run(queue, run, end, stop).await
     }

@@ -4,6 +4,7 @@ mod admission;
 mod dry_run;
 pub mod fleet;
 mod flow;
+mod forecast;
 mod models;
 pub mod part_job;
 mod pipeline;
@@ -15,6 +16,7 @@ use std::path::PathBuf;
 use assemble::{AssembleSettings, Assembler};
 use clap::Args;
 use collect::{CollectSettings, content_identity};
+use dataset::output::Layout;
 use llm::batch_mode::BatchArgs;
 use runtime::{
     error::Failure,
@@ -33,6 +35,7 @@ use worker_llm::{
 
 use self::{
     fleet::{Coordinator, args::FleetArgs, ledger::Ledger, name::RunName},
+    forecast::Forecast,
     models::Models,
     part_job::{PartArgs, PartJob, work_name},
     pipeline::Pipeline,
@@ -46,12 +49,13 @@ use crate::{
     part::Part,
     progress::usage::{self, RunUsage},
     restart::{self, Places, changed_input},
+    sharding::Sharding,
     sink::{
         finish::FinishedRun,
         monitor::RunMonitor,
         shards::{Shards, StageSettings},
-        snapshot,
     },
+    snapshot,
 };
 
 #[derive(Debug, Args)]
@@ -64,7 +68,7 @@ pub(crate) struct RunArgs {
     /// With a URL as --out, or with --parts, the state and the unfinished shards are kept below DIR [default: ./.case2code-sink/URL]
     #[arg(long, value_name = "DIR")]
     work_dir: Option<PathBuf>,
-    /// Only extract the functions, then print three prompts and an estimate of calls, tokens, cost, CPU time and disk.
+    /// Only extract the functions, then print three prompts and an estimate of calls, tokens, cost, CPU time, files and disk.
     /// With --sample or --max-functions, it also estimates the whole input. No model is called and nothing is written
     #[arg(long)]
     dry_run: bool,
@@ -128,8 +132,11 @@ impl RunArgs {
         let part = self.parts.part()?;
         let _snapshots = snapshot::of_excluded(&mut self.collect)?;
         if self.dry_run {
-            let estimate =
-                move || dry_run::estimate(&self.inputs.paths, &self.collect, &self.writer, self.shared.variants);
+            let sharding = Sharding::of(&self.shared.identity(None)?);
+            let forecast = Forecast::new(sharding, Layout::of(&self.assemble), !self.stages.no_stages);
+            let estimate = move || {
+                dry_run::estimate(&self.inputs.paths, &self.collect, &self.writer, self.shared.variants, forecast)
+            };
             let text = tokio::task::spawn_blocking(estimate).await.map_err(anyhow::Error::from)??;
             return print(&text);
         }

@@ -4,11 +4,20 @@ use std::path::{Path, PathBuf};
 
 use dataset::{
     input::{self, Columns, Dataset},
-    output::read,
+    output::{counts::RunCounts, read},
 };
-use records::{Rejection, Sample};
-use runtime::{error::Failure, parallel};
-use serde_json::Value;
+use records::{RawRejection, Rejection, Sample};
+use runtime::{
+    error::Failure,
+    output_folder::{read_manifest, shard_manifest},
+    parallel, print_note,
+};
+use serde_json::{Value, json};
+
+use crate::{destination::names::shard_of, items::item_keys, sink::manifest::Manifest};
+
+/// A run with more rejections is searched for a name or a file among them only if no sample has it.
+const MAX_UNASKED_REJECTIONS: u64 = 200_000;
 
 /// What a row has in common with the query. Only the best kind that occurs is shown.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -33,31 +42,69 @@ pub fn find(dataset: &Dataset, query: &str) -> Result<Vec<Found>, Failure> {
     let files = dataset.files.iter().filter(|file| !(file.has_both_splits && file.is_for_validation));
     let samples: Vec<PathBuf> = files.map(|file| file.path.clone()).collect();
     let rejections = if dataset.is_whole_folder { read::parts::<Rejection>(&dataset.path)? } else { Vec::new() };
-    for files in [&samples, &rejections] {
-        let mut found = scan(files, &["id", "reason"], query)?;
-        found.retain(|row| row.kind == Match::Id);
-        if !found.is_empty() {
-            return Ok(found);
-        }
+    let has_id = |row: &Found| row.kind == Match::Id;
+    let mut found = scan(&samples, |file| in_columns(file, &["id", "reason"], query))?;
+    found.retain(has_id);
+    if found.is_empty() {
+        found = scan(&rejections, |file| match may_have_id(&dataset.path, file, query)? {
+            true => in_columns(file, &["id", "reason"], query),
+            false => Ok(Vec::new()),
+        })?;
+        found.retain(has_id);
     }
-    let mut found = scan(&samples, &["id", "function_name", "meta"], query)?;
-    found.extend(scan(&rejections, &["id", "reason", "detail", "record"], query)?);
+    if !found.is_empty() {
+        return Ok(found);
+    }
+    found = scan(&samples, |file| in_columns(file, &["id", "function_name", "meta"], query))?;
+    let rejected = read_manifest::<RunCounts>(&dataset.path).map_or(0, |run| run.counts.rejected);
+    if !found.is_empty() && rejected > MAX_UNASKED_REJECTIONS {
+        print_note!(
+            "the {rejected} rejections were not searched, because a sample matches; `case2code view` searches them"
+        );
+    } else {
+        found.extend(scan(&rejections, |file| in_rejections(file, query))?);
+    }
     let best = found.iter().map(|row| row.kind).min();
     found.retain(|row| Some(row.kind) == best);
     Ok(found)
 }
 
-fn scan(files: &[PathBuf], columns: &[&str], query: &str) -> Result<Vec<Found>, Failure> {
+type Scanned = Result<Vec<Found>, Failure>;
+
+fn scan(files: &[PathBuf], in_file: impl Fn(&PathBuf) -> Scanned + Sync) -> Scanned {
     let (mut files, mut found) = (files.iter(), Vec::new());
-    let in_file = |file: &PathBuf| {
-        let rows = input::rows(file, Some(columns));
-        rows.filter_map(|row| row.map(|(_, row)| compare(&row, query, file)).transpose()).collect()
-    };
-    parallel::for_each_in_order(
-        || files.next(),
-        in_file,
-        |rows: Result<Vec<_>, _>| rows.map(|rows| found.extend(rows)),
-    )?;
+    parallel::for_each_in_order(|| files.next(), in_file, |rows| rows.map(|rows| found.extend(rows)))?;
+    Ok(found)
+}
+
+fn in_columns(file: &Path, columns: &[&str], query: &str) -> Scanned {
+    let rows = input::rows(file, Some(columns));
+    rows.filter_map(|row| row.map(|(_, row)| compare(&row, query, file)).transpose()).collect()
+}
+
+/// False if the manifest of a table's shard has no item with this id.
+fn may_have_id(out: &Path, table: &Path, id: &str) -> anyhow::Result<bool> {
+    let name = table.strip_prefix(out)?.to_string_lossy();
+    let manifest = shard_of(&name).map(|shard| Manifest::open(&shard_manifest::path(out, shard))).transpose()?;
+    let Some(manifest) = manifest.flatten().filter(|it| it.head.has_unchanged(out, &name)) else { return Ok(true) };
+    let hash = item_keys::key(id, "", false).id;
+    Ok(manifest.items()?.iter().any(|item| item.key.id == hash))
+}
+
+/// Parses a record only if its row has the last part of the query somewhere.
+fn in_rejections(file: &Path, query: &str) -> Scanned {
+    let needle = Path::new(query).file_name().and_then(|name| name.to_str()).unwrap_or_default();
+    let quoted = json!(needle).to_string();
+    let in_json = &quoted[1..quoted.len() - 1];
+    let mut found = Vec::new();
+    for row in read::rows::<RawRejection>(file) {
+        let row = row?;
+        if (row.id.contains(needle) || row.detail.contains(needle) || row.record.get().contains(in_json))
+            && let Value::Object(columns) = json!(row)
+        {
+            found.extend(compare(&columns, query, file));
+        }
+    }
     Ok(found)
 }
 

@@ -23,7 +23,7 @@ use self::{
 };
 use crate::{
     command::{Context, download, print},
-    sink::snapshot::Readable,
+    snapshot::Readable,
 };
 
 #[derive(Debug, Args)]
@@ -38,7 +38,7 @@ pub(crate) struct ShowArgs {
 
 impl ShowArgs {
     pub(crate) async fn run(mut self, context: &Context) -> Result<(), Failure> {
-        download([&mut self.out], remote::Needed::All, context).await?;
+        download([&mut self.out], remote::Needed::ToLookAt, context).await?;
         let readable = Readable::of(&self.out)?;
         let dataset = Dataset::open(&readable.path)?;
         let text = match &self.id {

@@ -8,15 +8,16 @@ use dataset::{
         counts::{RunCounts, RunManifest},
         credits::Credits,
         report,
-        rows::{Row as _, TRAINING},
+        rows::TRAINING,
+        table_files::TableFiles,
     },
     shard::ShardSummary,
 };
-use records::{Sample, SkippedRows};
+use records::SkippedRows;
 use runtime::{
     error::Failure,
     manifest::{Identity, WorkerCount},
-    output_folder::OutputFolder,
+    output_folder::{OutputFolder, PART_FOLDERS},
     print_note,
 };
 use serde::Deserialize as _;
@@ -57,9 +58,10 @@ impl FinishedRun {
         (run.versions, run.usage, run.last_process) = (self.versions, self.usage, Some(self.status.last_process()));
         run.workers = self.workers;
         let out = folder.path();
-        let folders: Vec<&str> = Sample::FOLDERS.iter().copied().filter(|folder| out.join(folder).exists()).collect();
-        let report = report::render(&run, out)?;
-        let card = card::render(Some(&run), &folders, &Credits::read(out)?)?;
+        let folders: Vec<&str> = PART_FOLDERS.into_iter().filter(|folder| out.join(folder).exists()).collect();
+        let tables = TableFiles::in_folder(out)?;
+        let report = report::render(&run, &tables)?;
+        let card = card::render(Some(&run), &folders, &Credits::read(&tables.samples)?)?;
         folder.finish(&run, &report, &card)?;
 
         let RunCounts { items, accepted, rejected, samples, without_model, .. } = run.counts;

@@ -1,25 +1,22 @@
 //! Keeps a mended function from repeating a benchmark or another sample. The collector has seen only its original.
 
 use std::{
-    collections::HashMap,
-    path::{Path, PathBuf},
+    collections::{BTreeMap, HashMap},
     sync::{Arc, Mutex, MutexGuard, PoisonError},
 };
 
 use collect::derived::{Comparer, duplicate_key};
 use dataset::shard::Screened;
 use records::reason::Reason;
-use runtime::{manifest::Identity, saved_state};
+use runtime::manifest::Identity;
 
 /// For the key of each reviewed sample's function, whether it was mended.
-pub type Kept = HashMap<u64, bool>;
+pub type Reviewed = BTreeMap<u64, bool>;
 
 /// The reviewed samples of the written shards. Clones share them.
 #[derive(Clone)]
 pub struct Mended {
     known: Arc<Mutex<Known>>,
-    /// The folder to save to.
-    state: PathBuf,
 }
 
 struct Known {
@@ -31,18 +28,8 @@ struct Known {
 }
 
 impl Mended {
-    /// Reads from the folder `saved` what the `written` shards have kept.
-    pub fn open(
-        saved: &Path,
-        state: PathBuf,
-        run: Identity,
-        written: impl Iterator<Item = u64>,
-    ) -> anyhow::Result<Self> {
-        let mut known = Known { run, first: HashMap::new(), comparer: None };
-        for shard in written {
-            known.add(shard, &saved_state::read_json(&file(saved, shard))?.unwrap_or_default());
-        }
-        Ok(Self { known: Arc::new(Mutex::new(known)), state })
+    pub fn new(run: Identity) -> Self {
+        Self { known: Arc::new(Mutex::new(Known { run, first: HashMap::new(), comparer: None })) }
     }
 
     fn known(&self) -> MutexGuard<'_, Known> {
@@ -54,7 +41,7 @@ impl Mended {
         &self,
         shard: u64,
         function: &Screened,
-        kept: &mut Kept,
+        kept: &mut Reviewed,
     ) -> anyhow::Result<Option<(Reason, String)>> {
         if !function.is_accepted || !function.is_reviewed {
             return Ok(None);
@@ -78,22 +65,16 @@ impl Mended {
         Ok(Some((Reason::Duplicate, detail.into())))
     }
 
-    pub fn save(&self, shard: u64, kept: &Kept) -> anyhow::Result<()> {
-        if !kept.is_empty() {
-            saved_state::replace(&file(&self.state, shard), &serde_json::to_vec(kept)?)?;
-            self.known().add(shard, kept);
+    /// Takes what a written shard has kept.
+    pub fn add(&self, shard: u64, kept: &[(u64, bool)]) {
+        let mut known = self.known();
+        for (key, is_mended) in kept {
+            known.first.entry(*key).or_insert((shard, *is_mended));
         }
-        Ok(())
     }
 }
 
 impl Known {
-    fn add(&mut self, shard: u64, kept: &Kept) {
-        for (key, is_mended) in kept {
-            self.first.entry(*key).or_insert((shard, *is_mended));
-        }
-    }
-
     fn overlap(&mut self, program: &str) -> anyhow::Result<Option<(Reason, String)>> {
         let read = || {
             let comparer = Comparer::new(&self.run).map_err(|failure| failure.to_string());
@@ -106,8 +87,4 @@ impl Known {
             Err(problem) => Ok(Some((Reason::Unreadable, problem.clone()))),
         }
     }
-}
-
-fn file(state: &Path, shard: u64) -> PathBuf {
-    state.join(format!("reviewed-{shard:05}.json"))
 }

@@ -5,33 +5,35 @@
 //! - [`shards`]: tracks which outcomes each shard has, and writes its samples when it is complete
 //! - [`assembly`]: writes the files of a shard, in the background
 //! - [`state`]: which shards are closed, sealed and written
-//! - [`derived`] and `mended`: duplicates among the functions that a model has written
-//! - [`shard_keys`]: which items the written shards contain
+//! - `screens`, `derived` and `mended`: duplicates among the functions that a model has written
+//! - [`manifest`]: which items a written shard contains
 //! - [`journal`]: saves the outcomes of one shard as they arrive
+//! - [`spool`]: holds the collector's rejections meanwhile
 //! - [`upgrade`]: converts the files of a run that an older release began
-//! - [`snapshot`]: reads the finished functions of an unfinished run
 //! - [`monitor`]: shows how far the run is
 //! - [`finish`]: the files and messages at the end of a run
 //!
-//! A shard is complete when its journal has as many outcomes as were announced. The sink takes further outcomes while
-//! it writes the shard, and then deletes the journal. Only the sink sees all derived and mended functions, so it finds
+//! A shard is complete when its journal and its spool have as many items as were announced. The sink takes further outcomes
+//! while it writes the shard, and then deletes both. Only the sink sees all derived and mended functions, so it finds
 //! their duplicates. For that, it writes shards with reviews in order.
 
-mod assembly;
-pub mod derived;
+pub mod assembly;
+mod derived;
 pub mod finish;
-mod journal;
+pub mod journal;
+pub mod manifest;
 mod mended;
 pub mod monitor;
-mod shard_keys;
+pub mod screens;
 pub mod shards;
-pub mod snapshot;
+pub mod spool;
 pub mod state;
 mod upgrade;
 
 use std::time::Duration;
 
 use anyhow::Context;
+use dataset::shard::ShardSummary;
 use futures_util::future::join_all;
 use queue::{Consumer, Delivery, Queue, QueueName, Receipt};
 use records::{RecordType, message::Message};
@@ -39,7 +41,6 @@ use runtime::shutdown::CancellationToken;
 use tokio::task::JoinSet;
 
 use self::{
-    assembly::Assembled,
     monitor::RunMonitor,
     shards::{Change, Shards},
     state::StateEvent,
@@ -108,7 +109,7 @@ pub async fn drain(
         if assembly.is_empty()
             && let Some(next) = shards.next_assembly().transpose()
         {
-            assembly.spawn_blocking(|| next?.run());
+            assembly.spawn_blocking(|| next?());
         }
         for (address, from_index) in requests.into_iter().filter(|(address, _)| address.reply_to.is_some()) {
             let inventory = tokio::task::block_in_place(|| shards.inventory(from_index, INVENTORY_PAGE))?;
@@ -137,7 +138,7 @@ pub async fn drain(
         tokio::select! {
             biased;
             change = assembled(&mut assembly), if !assembly.is_empty() => changes.extend(change?),
-            delivery = consumer.next(), if shards.complete().count() < MAX_COMPLETE_SHARDS => match delivery {
+            delivery = consumer.next(), if shards.backlog() < MAX_COMPLETE_SHARDS => match delivery {
                 Some(first) => batch = fill_batch(first, consumer).await,
                 None => break,
             },
@@ -148,9 +149,9 @@ pub async fn drain(
 }
 
 /// Waits for the shard that is being written, if there is one.
-async fn assembled(assembly: &mut JoinSet<anyhow::Result<Assembled>>) -> anyhow::Result<Option<Change>> {
+async fn assembled(assembly: &mut JoinSet<anyhow::Result<ShardSummary>>) -> anyhow::Result<Option<Change>> {
     Ok(assembly.join_next().await.transpose()?.map(|result| match result {
-        Ok(assembled) => Change::Assembled(Box::new(assembled)),
+        Ok(summary) => Change::Assembled(Box::new(summary)),
         // `write` tries again, and knows what to do if the error stays.
         Err(_) => Change::WriteComplete,
     }))

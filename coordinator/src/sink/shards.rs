@@ -1,7 +1,7 @@
 //! Writes the samples of a shard once it has as many outcomes as its closing message says.
 
 use std::{
-    collections::{BTreeMap, HashMap},
+    collections::{BTreeMap, BTreeSet},
     io,
 };
 
@@ -10,7 +10,7 @@ use assemble::{AssembleSettings, Assembler};
 use dataset::{output::Layout, shard::ShardSummary};
 use records::{
     ExecutedFunction, MessageBody, RecordType, Rejection,
-    message::{Address, Inventory, InventoryRequest, ItemKey, Message, RunOpen},
+    message::{Address, Inventory, InventoryRequest, ItemKey, Message, RunOpen, ShardClosed},
 };
 use runtime::{
     error::Failure,
@@ -23,11 +23,11 @@ use runtime::{
 use serde_json::json;
 
 use super::{
-    assembly::{Assembled, Assembly},
-    derived::Derived,
-    journal::ShardJournal,
-    mended::Mended,
-    shard_keys,
+    assembly::{self, Assembly},
+    journal::{JournalFile, ShardJournal},
+    manifest::{self, Notes},
+    screens::Screens,
+    spool::{self, Spool},
     state::{RunState, StateEvent},
     upgrade::upgrade_files,
 };
@@ -56,11 +56,17 @@ pub struct Shards {
     events: Journal,
     state: RunState,
     /// The journals of the shards that are not written yet.
-    open: HashMap<u64, ShardJournal>,
-    /// Only with `--derive`, once the run is open.
-    derived: Option<Derived>,
+    open: BTreeMap<u64, ShardJournal>,
+    /// Number of outcomes in them.
+    journaled: u64,
+    spool: Spool,
+    /// The shards that have all their outcomes, and can be written at any time.
+    complete: BTreeSet<u64>,
+    /// Those with derived or reviewed functions. They wait for all earlier shards, because they may repeat a function that
+    /// a model has written there.
+    complete_in_order: BTreeSet<u64>,
     /// Set once the run is known.
-    mended: Option<Mended>,
+    screens: Option<Screens>,
     duplicates: u64,
     out_of_order: u64,
     highest_index: u64,
@@ -74,7 +80,7 @@ pub enum Change {
     /// Seals the shards. The sender waits for a reply.
     Seal(InventoryRequest),
     /// The files of a shard are written.
-    Assembled(Box<Assembled>),
+    Assembled(Box<ShardSummary>),
     /// Writes all complete shards, and waits for that.
     WriteComplete,
     /// The outcome of an item, as JSON without line breaks.
@@ -94,29 +100,42 @@ impl Shards {
             saved_state::replace(&folder.state_file(WORDING_FILE), text.as_bytes())?;
         }
         let mut shards = Self {
+            spool: Spool::new(folder.path()),
             folder,
             settings,
             events,
             stages,
             state: RunState::default(),
-            open: HashMap::new(),
-            derived: None,
-            mended: None,
+            open: BTreeMap::new(),
+            journaled: 0,
+            complete: BTreeSet::new(),
+            complete_in_order: BTreeSet::new(),
+            screens: None,
             duplicates: 0,
             out_of_order: 0,
             highest_index: 0,
             resumed_outcomes: 0,
             started_unix_s: unix_time(),
         };
+        let mut closed = Vec::new();
         for event in saved {
+            match &event {
+                StateEvent::ShardClosed(shard) => closed.push((shard.shard, shard.spooled)),
+                StateEvent::Sealed { .. } => closed.clear(),
+                _ => {}
+            }
             shards.state.apply(event);
         }
         shards.ensure_has_files()?;
+        for (shard, spooled) in closed.into_iter().filter(|(shard, _)| shards.state.takes(*shard)) {
+            shards.spool.expect(shard, spooled);
+        }
         for shard in ShardJournal::shards_in(shards.folder.path())? {
-            let journal = ShardJournal::open(&shards.folder, shard)?;
+            let journal = ShardJournal::open(shards.folder.path(), shard, shards.state.sharding().first_item(shard))?;
             if shards.state.written.contains(&shard) {
                 journal.remove()?; // the process ended after writing the shard, just before this step
             } else {
+                shards.journaled += journal.count();
                 shards.open.insert(shard, journal);
             }
         }
@@ -126,15 +145,16 @@ impl Shards {
     }
 
     fn open_screens(&mut self) -> anyhow::Result<()> {
-        if self.mended.is_none() && self.run().is_some() {
-            let (state, written) = (self.folder.state_file(""), self.state.written.iter().copied());
-            self.mended = Some(Mended::open(&state, state.clone(), self.identity()?, written)?);
-        }
-        if self.derived.is_none() && self.run().is_some() && self.identity()?.derive > 0 {
-            self.derived =
-                Some(Derived::open(self.folder.state_file(""), &self.identity()?, self.state.written.iter().copied())?);
+        if self.screens.is_none() && self.run().is_some() {
+            let written = self.state.written.iter().copied();
+            self.screens = Some(Screens::open(self.folder.path(), &self.identity()?, written)?);
+            self.check_all();
         }
         Ok(())
+    }
+
+    pub fn spool(&self) -> &Spool {
+        &self.spool
     }
 
     pub fn run(&self) -> Option<&RunOpen> {
@@ -211,9 +231,9 @@ impl Shards {
         Ok(())
     }
 
-    /// Number of outcomes on disk, including those of earlier processes.
+    /// Number of items that are rejected by the collector or have an outcome on disk, including those of earlier processes.
     fn outcomes(&self) -> u64 {
-        self.state.total.items + self.open.values().map(|journal| journal.items().len() as u64).sum::<u64>()
+        self.state.total.items + self.journaled + self.spool.known()
     }
 
     pub fn run_status(&self) -> RunStatus {
@@ -235,31 +255,54 @@ impl Shards {
 
     /// The number after the last item that has an outcome or is in a closed shard.
     pub fn end_index(&self) -> u64 {
-        let closed = self.state.closed.last_key_value().map(|(shard, count)| shard * self.state.shard_size() + count);
-        let received = self.open.values().filter_map(|journal| Some(journal.items().max()? + 1));
-        received.chain(closed).fold(self.state.first_index(), u64::max)
+        let last_closed = self.state.closed.last_key_value();
+        let closed = last_closed.map(|(shard, count)| self.state.sharding().first_item(*shard) + count);
+        self.open.values().map(|journal| journal.end).chain(closed).fold(self.state.first_index(), u64::max)
     }
 
-    /// The items of a shard that have an outcome, by their numbers.
+    /// The items of a shard that are written or in its journal, by their numbers.
     pub fn keys(&self, shard: u64) -> anyhow::Result<BTreeMap<u64, ItemKey>> {
         if self.state.written.contains(&shard) {
-            return Ok((shard * self.state.shard_size()..).zip(shard_keys::load(&self.folder, shard)?).collect());
+            let numbers = self.state.sharding().first_item(shard)..;
+            return Ok(numbers.zip(manifest::keys(self.folder.path(), shard)?).collect());
         }
-        let Some(journal) = self.open.get(&shard) else { return Ok(BTreeMap::new()) };
-        journal
-            .items()
-            .zip(journal.records()?)
-            .map(|(index, record)| Ok((index, item_keys::of_outcome(&record?)?)))
-            .collect()
+        let outcomes = self.journal_file(shard)?.map(JournalFile::outcomes).transpose()?;
+        let key = |(index, record): (u64, String)| Ok((index, item_keys::of_outcome(&record)?.key));
+        outcomes.into_iter().flatten().map(|outcome| outcome.and_then(key)).collect()
+    }
+
+    fn journal_file(&self, shard: u64) -> io::Result<Option<JournalFile>> {
+        self.open.contains_key(&shard).then(|| JournalFile::open(self.folder.path(), shard)).transpose()
+    }
+
+    /// Takes a shard that another work folder has written. Its manifest must be in the state.
+    pub fn adopt(&mut self, shard: u64, notes: &Notes) -> anyhow::Result<()> {
+        let summary = notes.summary(shard);
+        self.close(shard, summary.items)?;
+        self.screens.as_ref().context("the run is not open")?.add(shard, &notes.kept)?;
+        self.finish_shard(&summary)
+    }
+
+    /// Says how many items a shard has.
+    pub fn close(&mut self, shard: u64, count: u64) -> anyhow::Result<()> {
+        let closed = ShardClosed { shard, first: self.state.sharding().first_item(shard), count, spooled: 0 };
+        self.save(&[Change::State(Box::new(StateEvent::ShardClosed(closed)))])
+    }
+
+    /// Counts all outcomes so far as those of earlier processes.
+    pub fn note_restored(&mut self) {
+        (self.resumed_outcomes, self.duplicates, self.out_of_order) = (self.outcomes(), 0, 0);
     }
 
     /// Writes all shards with the outcomes that they have, unless those before `first_shard` are sealed already.
     pub fn seal(&mut self, first_shard: u64) -> anyhow::Result<()> {
         if first_shard > self.state.first_shard {
             // One number stays unused, so that a late message that closes the run is recognised as old.
-            let unused = self.end_index().div_ceil(self.state.shard_size());
+            let unused = self.state.sharding().count(self.end_index());
             self.save_event(StateEvent::Sealed { first_shard: first_shard.max(unused + 1) })?;
             failpoint::pass("shards.sealed");
+            self.spool.forget()?;
+            self.check_all();
         }
         self.write_complete_shards()
     }
@@ -268,7 +311,8 @@ impl Shards {
     pub fn inventory(&self, from_index: u64, limit: usize) -> anyhow::Result<Inventory> {
         let first_shard = self.state.first_shard;
         let mut items = Vec::new();
-        for shard in self.state.written.range((from_index / self.state.shard_size()).min(first_shard)..first_shard) {
+        for shard in self.state.written.range(self.state.sharding().shard_of(from_index).min(first_shard)..first_shard)
+        {
             for (index, key) in self.keys(*shard)?.range(from_index..) {
                 if items.len() == limit {
                     return Ok(Inventory { first_shard, items, next_index: Some(*index) });
@@ -300,7 +344,7 @@ impl Shards {
                 return Err(format!("belongs to run {run_id}, this is run {}", run.run_id));
             }
             let is_outcome = matches!(message.record_type, RecordType::ExecutedFunction | RecordType::Rejection);
-            if is_outcome && index / run.shard_size.max(1) != shard {
+            if is_outcome && self.state.sharding().shard_of(index) != shard {
                 return Err(format!("item {index} does not belong to shard {shard}"));
             }
         }
@@ -330,6 +374,11 @@ impl Shards {
         let mut outcomes: BTreeMap<u64, Vec<_>> = BTreeMap::new();
         for change in changes {
             match change {
+                Change::State(event) if let StateEvent::ShardClosed(closed) = &**event => {
+                    let spooled = self.spool.count(closed.shard);
+                    self.save_event(StateEvent::ShardClosed(ShardClosed { spooled, ..*closed }))?;
+                    self.check(closed.shard);
+                }
                 Change::State(event) => {
                     self.save_event(StateEvent::clone(event))?;
                     if matches!(**event, StateEvent::Open(_)) {
@@ -337,7 +386,7 @@ impl Shards {
                     }
                 }
                 Change::Seal(request) => self.seal(request.first_shard)?,
-                Change::Assembled(assembled) => self.finish_shard(assembled)?,
+                Change::Assembled(summary) => self.finish_shard(summary)?,
                 Change::WriteComplete => self.write_complete_shards()?,
                 Change::Outcome { shard, index, record, workers } => {
                     workers.iter().try_for_each(|worker| self.save_event(StateEvent::Worker(worker.clone())))?;
@@ -350,55 +399,84 @@ impl Shards {
             }
         }
         for (shard, outcomes) in outcomes {
-            let total = outcomes.len();
-            let new = if !self.state.takes(shard) {
-                0
-            } else {
-                if !self.open.contains_key(&shard) {
-                    self.open.insert(shard, ShardJournal::open(&self.folder, shard)?);
-                }
-                self.open.get_mut(&shard).context("the journal is open")?.append(outcomes.into_iter())?
-            };
-            self.duplicates += (total - new) as u64;
+            self.duplicates += outcomes.len() as u64 - self.append(shard, outcomes)?;
         }
         Ok(())
     }
 
-    /// The shards that have all their outcomes, but are not written. A shard with derived or reviewed functions
-    /// waits for all earlier ones, because it may repeat a function that a model has written there.
-    pub fn complete(&self) -> impl Iterator<Item = u64> {
-        let is_complete = |(shard, journal): &(&u64, &ShardJournal)| {
-            let outcomes = journal.items().len() as u64;
-            **shard < self.state.first_shard && outcomes > 0 || self.state.closed.get(*shard) == Some(&outcomes)
-        };
-        let is_next = |shard: &u64| {
-            let needs_earlier = self.derived.is_some() || self.open[shard].has_reviews;
-            !needs_earlier || *shard <= self.state.first_unwritten
-        };
-        self.open.iter().filter(is_complete).map(|(shard, _)| *shard).filter(is_next)
+    /// Returns how many of the outcomes were new.
+    fn append(&mut self, shard: u64, outcomes: Vec<(u64, Vec<usize>, &[u8])>) -> anyhow::Result<u64> {
+        if !self.state.takes(shard) {
+            return Ok(0);
+        }
+        if !self.open.contains_key(&shard) {
+            let first_item = self.state.sharding().first_item(shard);
+            self.open.insert(shard, ShardJournal::open(self.folder.path(), shard, first_item)?);
+        }
+        let new = self.open.get_mut(&shard).context("the journal is open")?.append(outcomes.into_iter())?;
+        self.journaled += new;
+        self.check(shard);
+        Ok(new)
     }
 
-    /// The work of writing the first complete shard. Its result is a [`Change::Assembled`].
-    pub fn next_assembly(&self) -> anyhow::Result<Option<Assembly>> {
-        let Some((shard, run)) = self.complete().min().zip(self.run()) else { return Ok(None) };
-        let Some(mended) = self.mended.clone() else { return Ok(None) };
-        Ok(Some(Assembly {
-            mended,
-            out: self.folder.path().to_owned(),
+    /// Notes whether a shard has all its outcomes.
+    fn check(&mut self, shard: u64) {
+        let journal = self.open.get(&shard);
+        let outcomes = journal.map_or(0, ShardJournal::count) + self.spool.count(shard);
+        let is_complete =
+            shard < self.state.first_shard && outcomes > 0 || self.state.closed.get(&shard) == Some(&outcomes);
+        if !is_complete || self.state.written.contains(&shard) {
+            return;
+        }
+        if matches!(self.screens, Some(Screens::Derived(_))) || journal.is_some_and(|journal| journal.has_reviews) {
+            self.complete_in_order.insert(shard);
+        } else {
+            self.complete.insert(shard);
+        }
+    }
+
+    fn check_all(&mut self) {
+        (self.complete, self.complete_in_order) = Default::default();
+        Vec::from_iter(self.open.keys().copied()).into_iter().for_each(|shard| self.check(shard));
+    }
+
+    /// Number of shards that could be written in any order.
+    pub fn backlog(&self) -> usize {
+        self.complete.len()
+    }
+
+    /// The work of writing the first shard that can be written. Its result is a [`Change::Assembled`].
+    pub fn next_assembly(
+        &self,
+    ) -> anyhow::Result<Option<impl FnOnce() -> anyhow::Result<ShardSummary> + Send + use<>>> {
+        let in_order = self.complete_in_order.first().filter(|shard| **shard <= self.state.first_unwritten);
+        let next = self.complete.first().into_iter().chain(in_order).min();
+        let (Some(&shard), Some(run), Some(_)) = (next, self.run(), &self.screens) else { return Ok(None) };
+        let (identity, out) = (self.identity()?, self.folder.path());
+        let assembly = Assembly {
+            out: out.to_owned(),
             shard,
-            file_number: Part::in_identity(&self.identity()?).shard_in_run(shard),
+            file_number: Part::in_identity(&identity).shard_in_run(shard),
+            first_item: self.state.sharding().first_item(shard),
             keep_stages: !self.stages.no_stages,
-            records: self.open[&shard].records()?,
-            by_worker: self.open[&shard].by_worker.clone(),
-            derived: self.derived.clone().map(|derived| (derived, shard * run.shard_size)),
+            has_state: true,
             assembler: Assembler::new(&self.settings, run.seed)?.with_variants(variants::samples::of_record),
-            layout: Layout::of(&self.settings).for_run(&self.identity()?),
+            layout: Layout::of(&self.settings).for_run(&identity),
+            screens: self.screens.clone(),
+            left_out: ShardSummary::default(),
+        };
+        let journal = self.journal_file(shard)?;
+        let spooled = (self.spool.count(shard) > 0).then(|| spool::read(out, shard)).transpose()?;
+        let by_worker = self.open.get(&shard).map(|journal| journal.by_worker.clone()).unwrap_or_default();
+        Ok(Some(move || {
+            let entries = assembly::merged(journal, spooled.into_iter().flatten())?;
+            Ok(ShardSummary { by_worker, ..assembly.run(entries)? })
         }))
     }
 
     fn write_complete_shards(&mut self) -> anyhow::Result<()> {
         while let Some(assembly) = self.next_assembly()? {
-            self.finish_shard(&assembly.run()?)?;
+            self.finish_shard(&assembly()?)?;
         }
         Ok(())
     }
@@ -412,12 +490,17 @@ impl Shards {
         Ok(())
     }
 
-    fn finish_shard(&mut self, Assembled { summary, keys }: &Assembled) -> anyhow::Result<()> {
+    fn finish_shard(&mut self, summary: &ShardSummary) -> anyhow::Result<()> {
         let shard = summary.shard;
-        shard_keys::save(&self.folder, shard, keys)?;
         self.save_event(StateEvent::Done(Box::new(summary.clone())))?;
         failpoint::pass("shard.done");
-        self.open.remove(&shard).map_or(Ok(()), ShardJournal::remove)?;
+        self.complete.remove(&shard);
+        self.complete_in_order.remove(&shard);
+        self.spool.remove(shard)?;
+        if let Some(journal) = self.open.remove(&shard) {
+            self.journaled -= journal.count();
+            journal.remove()?;
+        }
         Ok(())
     }
 }

@@ -7,6 +7,8 @@ use records::message::{RunClosed, RunOpen, ShardClosed};
 use runtime::manifest::WorkerCount;
 use serde::{Deserialize, Serialize};
 
+use crate::{part::Part, sharding::Sharding};
+
 /// Further sets of settings are not counted.
 const MAX_WORKERS: usize = 200;
 
@@ -33,6 +35,7 @@ pub enum StateEvent {
 pub struct RunState {
     /// The run. `None` until it is open.
     pub run: Option<RunOpen>,
+    sharding: Option<Sharding>,
     pub versions: Vec<String>,
     /// The settings of the workers. Journals and summaries know them by their positions.
     pub workers: Vec<String>,
@@ -73,7 +76,7 @@ impl RunState {
             return;
         }
         match event {
-            StateEvent::Open(run) => self.run = Some(run),
+            StateEvent::Open(run) => (self.sharding, self.run) = (Some(Sharding::of_open(&run)), Some(run)),
             StateEvent::Version(version) => self.versions.push(version),
             StateEvent::Worker(worker) => self.workers.push(worker),
             StateEvent::ShardClosed(closed) => _ = self.closed.insert(closed.shard, closed.count),
@@ -110,18 +113,19 @@ impl RunState {
         shard >= self.first_shard && !self.written.contains(&shard)
     }
 
-    pub fn shard_size(&self) -> u64 {
-        self.run.as_ref().map_or(1, |run| run.shard_size.max(1))
+    pub fn sharding(&self) -> Sharding {
+        self.sharding.clone().unwrap_or_else(|| Sharding::new(1, None, Part::WHOLE))
     }
 
     /// The first number of an item that is not sealed.
     pub fn first_index(&self) -> u64 {
-        self.first_shard * self.shard_size()
+        self.sharding().first_item(self.first_shard)
     }
 
     /// Whether the collector has announced its last item. Only the last shard can be smaller than the others.
     pub fn has_last_item(&self) -> bool {
-        self.run_closed.is_some() || self.closed.last_key_value().is_some_and(|(_, count)| *count < self.shard_size())
+        let is_smaller = |(shard, count): (&u64, &u64)| *count < self.sharding().size(*shard);
+        self.run_closed.is_some() || self.closed.last_key_value().is_some_and(is_smaller)
     }
 
     /// Number of shards of the whole run. `None` until all items are submitted.

@@ -46,7 +46,7 @@ pub fn assert_same_as_direct(scene: &Scene, flags: &str) {
     assert!(parts(&scene.path().join("out")) == parts(&scene.path().join("direct")), "the data differs");
 }
 
-fn assert_paid_once(provider: &Provider) {
+pub fn assert_paid_once(provider: &Provider) {
     let paid = &provider.books().paid;
     assert_eq!(paid.iter().collect::<HashSet<_>>().len(), paid.len());
 }

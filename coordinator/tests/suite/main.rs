@@ -52,6 +52,7 @@ mod scripts;
 mod sequence;
 mod serve;
 mod shared_fleet;
+mod sizes;
 mod solve;
 mod spending;
 mod stages;

@@ -252,13 +252,13 @@ fn a_run_that_an_older_release_began_gets_no_reviews() {
     expect_exit(5, scene.path(), &scene.line("out", flags));
     let state = scene.path().join("out/.state/run.jsonl");
     let events = fs::read_to_string(&state).expect("a state");
-    assert!(events.contains(r#""review":"off","#) && events.contains(r#""schema":9"#), "{events}");
+    assert!(events.contains(r#""review":"off","#) && events.contains(r#""schema":10"#), "{events}");
     fs::write(
         &state,
         events
             .replace(r#""review":"off","#, "")
             .replace(r#""first_format":9,"#, "")
-            .replace(r#""schema":9"#, r#""schema":3"#),
+            .replace(r#""schema":10"#, r#""schema":3"#),
     )
     .expect("a file");
     let log = expect_exit(0, scene.path(), &scene.line("out", ""));

@@ -85,7 +85,7 @@ fn saved_records_can_be_used_with_the_filters() {
     let out = run(folder.path(), "out", &["--format", "jsonl"]);
     let packed = std::fs::File::open(out.join("stages/outcomes/part-00000.jsonl.zst")).expect("a file");
     let saved = zstd::decode_all(packed).expect("zstd");
-    assert_eq!(String::from_utf8_lossy(&saved).lines().count(), 25, "there must be one line per item");
+    assert_eq!(String::from_utf8_lossy(&saved).lines().count(), 18, "there must be one line per function");
     let outcomes = folder.path().join("outcomes.jsonl");
     std::fs::write(&outcomes, saved).expect("a file");
 
@@ -93,7 +93,9 @@ fn saved_records_can_be_used_with_the_filters() {
     let seed = ["--seed", "5", "--rejected", text(&rejected)];
     let samples = succeed(&[&["assemble", text(&outcomes)], seed.as_slice()].concat()).stdout;
     assert!(samples == parts(&out)["data/part-00000.jsonl"]);
-    assert!(std::fs::read(&rejected).expect("a file") == parts(&out)["rejected/part-00000.jsonl"]);
+    let all = String::from_utf8_lossy(&parts(&out)["rejected/part-00000.jsonl"]).into_owned();
+    let of_functions = all.lines().filter(|line| !line.contains(r#""stage":"collect""#));
+    assert!(std::fs::read_to_string(&rejected).expect("a file").lines().eq(of_functions));
 }
 
 #[test]

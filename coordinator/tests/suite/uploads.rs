@@ -22,12 +22,10 @@ fn a_killed_run_goes_on_uploading_and_frees_its_disk() {
     fs::write(path("store/data/part-00003.parquet#2"), "PAR1").expect("a file");
     let killed = program("case2code").args(&upload).env("CASE2CODE_FAILPOINT", "report.downloaded=1").output();
     assert_eq!(killed.expect("it starts").status.code(), None);
-    assert!(path("work/run/.report/data").exists());
     let names = |name: &str| parts(&path(name)).into_keys().collect::<Vec<_>>();
     for _ in 0..2 {
         succeed(&upload);
         assert_eq!((names("store"), names("work/run")), (names("local"), Vec::new()));
-        assert!(!path("work/run/.report").exists(), "the copies for the report are left");
         assert!(parts(&path("store")) == parts(&path("local")));
         assert_eq!(counts(&path("store")), counts(&path("local")));
     }

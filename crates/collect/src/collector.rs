@@ -9,7 +9,7 @@ use records::{Function, Rejection, SkippedRows, reason::Reason};
 use runtime::error::Failure;
 
 use super::{
-    CollectSettings, Input, Progress,
+    CollectSettings, Input, Inputs, Progress,
     benchmarks::Benchmarks,
     excluded::Excluded,
     index::{Checkpoint, Index, Kind},
@@ -59,7 +59,7 @@ impl Collector {
     ///
     /// # Errors
     /// A setting names a file that cannot be read.
-    pub fn from_inputs(inputs: Vec<Input>, settings: &CollectSettings) -> Result<Self, Failure> {
+    pub fn from_inputs(inputs: Inputs, settings: &CollectSettings) -> Result<Self, Failure> {
         Self::resume(inputs, settings, Index::default(), 0)
     }
 
@@ -67,14 +67,14 @@ impl Collector {
     ///
     /// # Errors
     /// The same as for [`Self::from_inputs`].
-    pub fn resume(inputs: Vec<Input>, settings: &CollectSettings, index: Index, item: u64) -> Result<Self, Failure> {
+    pub fn resume(inputs: Inputs, settings: &CollectSettings, index: Index, item: u64) -> Result<Self, Failure> {
         let files = 0..inputs.len();
         Self::of_files(inputs, files, settings, index, item)
     }
 
     /// Like [`Self::resume`], for some of the inputs. Their functions may still use code from the others.
     pub(crate) fn of_files(
-        mut inputs: Vec<Input>,
+        inputs: Inputs,
         files: Range<usize>,
         settings: &CollectSettings,
         index: Index,
@@ -85,12 +85,12 @@ impl Collector {
         let Checkpoint { mut position, items, accepted, skipped } = index.checkpoint_before(item);
         position.file = position.file.max(files.start);
         let repository = reader::repository_of(&inputs, settings);
-        inputs.truncate(files.end);
-        let total = inputs.iter().map(Input::size_bytes).sum::<u64>().max(1) as f64;
-        let add =
-            |share: &mut f64, input: &Input| Some(std::mem::replace(share, *share + input.size_bytes() as f64 / total));
-        let shares_before = inputs.iter().scan(0.0, add).collect();
+        let sizes = || inputs.iter().take(files.end).map(|input| input.size_bytes());
+        let total = sizes().sum::<u64>().max(1) as f64;
+        let add = |share: &mut f64, bytes| Some(std::mem::replace(share, *share + bytes as f64 / total));
+        let shares_before = sizes().scan(0.0, add).collect();
         index.set_progress(Progress { skipped, items, accepted, finished: (0.0, 0) });
+        let inputs = inputs.iter_from(position.file).take(files.end.saturating_sub(position.file));
         let codes = reader::read_with(repository, inputs, settings, index.clone(), position);
         Ok(Self {
             candidates: parser::parse_all(codes, benchmarks, excluded, settings),

@@ -42,7 +42,7 @@ fn of_files(files: &[PathBuf]) -> Result<Value, Failure> {
 
 fn of_argument(argument: &Path, settings: &CollectSettings) -> Result<Value, Failure> {
     let (mut hasher, mut size) = (blake3::Hasher::new(), 0);
-    for input in Listing::unchecked(&[argument.to_owned()], settings)?.inputs {
+    for input in Listing::unchecked(&[argument.to_owned()], settings)?.inputs.iter() {
         let is_inside = input.path != argument;
         if is_inside {
             hasher.update(input.name.as_bytes()).update(&[0]);

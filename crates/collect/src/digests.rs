@@ -5,7 +5,7 @@ use std::{fs::File, io, os::unix::fs::FileExt as _};
 use runtime::{error::Failure, parallel};
 use serde::{Deserialize, Serialize};
 
-use super::Input;
+use super::{Input, Inputs};
 
 /// Each part of a run reads this much at its start. In a larger input, large files are only sampled.
 const MAX_WHOLE_INPUT_BYTES: u64 = 4 << 30;
@@ -28,23 +28,47 @@ pub struct FileDigest {
     pub sampled_at: Option<i64>,
 }
 
-/// # Errors
-/// A file cannot be read.
-pub fn digests_of(inputs: &[Input], threads: usize) -> Result<Vec<FileDigest>, Failure> {
-    let is_large = inputs.iter().map(Input::size_bytes).sum::<u64>() > MAX_WHOLE_INPUT_BYTES;
-    let of_files = |files: &[Input]| Vec::from_iter(files.iter().map(|file| digest_of(file, is_large)));
-    parallel::map(threads, inputs.chunks(FILES_PER_JOB), of_files).into_iter().flatten().collect()
+/// The digests of a list of files.
+#[derive(Clone, Debug, Default)]
+pub struct Digests {
+    inputs: Inputs,
+    hashes: Vec<[u8; 8]>,
 }
 
-fn digest_of(input: &Input, is_in_large_input: bool) -> Result<FileDigest, Failure> {
-    let bytes = input.size_bytes();
-    let sampled = input.version.filter(|_| is_in_large_input && bytes > SAMPLED_BLOCKS * BLOCK_BYTES as u64);
+impl Digests {
+    /// # Errors
+    /// A file cannot be read.
+    pub(super) fn of(inputs: &Inputs, threads: usize) -> Result<Self, Failure> {
+        let (mut files, mut hashes) = (inputs.iter(), Vec::with_capacity(inputs.len()));
+        let next_job = || Some(Vec::from_iter(files.by_ref().take(FILES_PER_JOB))).filter(|job| !job.is_empty());
+        let of_files = |files: Vec<Input>| files.iter().map(|file| hash_of(file, inputs)).collect();
+        let take = |more: Result<Vec<_>, Failure>| more.map(|more| hashes.extend(more));
+        parallel::for_each_in_order_on(Some(threads), next_job, of_files, take)?;
+        Ok(Self { inputs: inputs.clone(), hashes })
+    }
+
+    /// In the order of the files.
+    pub fn iter(&self) -> impl Iterator<Item = FileDigest> {
+        self.inputs.iter().zip(&self.hashes).map(|(input, hash)| FileDigest {
+            bytes: input.size_bytes(),
+            hash: format!("{:016x}", u64::from_be_bytes(*hash)),
+            sampled_at: input.version.filter(|_| is_sampled(&input, &self.inputs)).map(|version| version.modified.0),
+            name: input.name,
+        })
+    }
+}
+
+fn is_sampled(input: &Input, all: &Inputs) -> bool {
+    all.bytes() > MAX_WHOLE_INPUT_BYTES && input.size_bytes() > SAMPLED_BLOCKS * BLOCK_BYTES as u64
+}
+
+fn hash_of(input: &Input, all: &Inputs) -> Result<[u8; 8], Failure> {
     let mut hasher = blake3::Hasher::new();
     let read = match &input.object {
         Some(object) => hasher.update_reader(object.version.as_bytes()).map(drop),
         // It is a broken link, or stdin.
         None if input.version.is_none() => Ok(()),
-        None if sampled.is_some() => add_blocks(input, &mut hasher),
+        None if is_sampled(input, all) => add_blocks(input, &mut hasher),
         None => input.open().and_then(|file| hasher.update_reader(file).map(drop)),
     };
     // The reader rejects a file that it may not read.
@@ -53,8 +77,8 @@ fn digest_of(input: &Input, is_in_large_input: bool) -> Result<FileDigest, Failu
     }
     // A later commit is as true of unchanged files, so only the licence counts.
     let license = input.origin.as_ref().and_then(|origin| origin.license.as_deref());
-    let hash = hasher.update(license.unwrap_or_default().as_bytes()).finalize().to_hex()[..16].to_owned();
-    Ok(FileDigest { name: input.name.clone(), bytes, hash, sampled_at: sampled.map(|version| version.modified.0) })
+    let hash = hasher.update(license.unwrap_or_default().as_bytes()).finalize();
+    Ok(*hash.as_bytes().first_chunk().expect("a hash has 32 bytes"))
 }
 
 /// The blocks are spread evenly, from the file's first byte to its last.

@@ -1,7 +1,6 @@
 //! Lists the input files of a command.
 
 use std::{
-    collections::HashSet,
     fmt::Display,
     fs,
     path::{Path, PathBuf},
@@ -13,27 +12,30 @@ use runtime::{
 };
 
 use super::{
-    CollectSettings, Input,
-    digests::FileDigest,
-    folder,
+    CollectSettings, Digests, Input, Inputs, folder,
     input::{InputKind, name},
+    input_list::InputsBuilder,
     objects,
     origin::Origins,
     probe,
     settings::ItemRules,
     skipped::Skipped,
     subjects,
+    unique_ids::hash,
 };
+
+/// The origins of so many files are found together.
+const FILES_AT_ONCE: usize = 20_000;
 
 /// The files that the arguments of a command name.
 #[derive(Debug, Default)]
 pub struct Listing {
     /// The files to read, in order.
-    pub inputs: Vec<Input>,
+    pub inputs: Inputs,
     /// What the folders contain besides.
     pub skipped: Skipped,
     /// By these, a run recognises the files. Empty until it has read them.
-    pub digests: Vec<FileDigest>,
+    pub digests: Digests,
     /// Whether the names of the files begin with their arguments.
     has_whole_paths: bool,
 }
@@ -51,16 +53,14 @@ impl Listing {
     /// if a table lacks the column with the source code.
     pub fn of(arguments: &[PathBuf], settings: &CollectSettings) -> Result<Self, Failure> {
         let mut listing = Self::unchecked(arguments, settings)?;
-        let inputs = &mut listing.inputs;
-        let mut names = HashSet::new();
-        if !inputs.iter().all(|input| names.insert(&input.name)) {
+        if has_equal_names(&listing.inputs) {
             listing.has_whole_paths = true;
-            // Two files have the same name. Use the whole paths, so that ids stay unique.
-            for input in inputs.iter_mut() {
-                input.name = input.object.as_ref().map_or_else(|| name(&input.path), |object| object.url.clone());
-            }
+            // Use the whole paths, so that ids stay unique.
+            let whole_path =
+                |input: &Input| input.object.as_ref().map_or_else(|| name(&input.path), |it| it.url.clone());
+            listing.inputs = listing.inputs.iter().map(|input| Input { name: whole_path(&input), ..input }).collect();
         }
-        probe::check(inputs, settings, &mut listing.skipped)?;
+        probe::check(&listing.inputs, settings, &mut listing.skipped)?;
         Ok(listing)
     }
 
@@ -75,35 +75,44 @@ impl Listing {
             moves.extend(before.ancestors().nth(same).zip(now.ancestors().nth(same)));
         }
         moves.dedup();
-        for input in self.inputs.iter_mut().filter(|input| input.object.is_none()) {
-            if let Some(path) =
-                moves.iter().find_map(|(before, now)| Some(before.join(input.path.strip_prefix(now).ok()?)))
-            {
-                input.name = name(&path);
+        let renamed = |input: Input| {
+            let path = moves.iter().find_map(|(before, now)| Some(before.join(input.path.strip_prefix(now).ok()?)));
+            match path.filter(|_| input.object.is_none()) {
+                Some(path) => Input { name: name(&path), ..input },
+                None => input,
             }
-        }
+        };
+        self.inputs = self.inputs.iter().map(renamed).collect();
     }
 
     pub(super) fn unchecked(arguments: &[PathBuf], settings: &CollectSettings) -> Result<Self, Failure> {
-        let mut listing = Self::default();
+        let (mut all, mut skipped) = (InputsBuilder::default(), Skipped::default());
         let mut origins = Origins::new(settings.threads(), settings.is_older());
         if arguments.is_empty() {
-            listing.inputs.push(Input::stdin());
+            all.push(Input::stdin());
         }
         for argument in arguments {
-            match argument.to_str().filter(|text| remote::is_url(text)) {
-                Some(url) => listing.inputs.extend(objects::discover(url, settings, &mut listing.skipped)?),
-                None => {
-                    for path in expand_pattern(argument)? {
-                        let mut inputs = inputs_of(&path, settings, &mut listing.skipped)?;
-                        add_origins(&mut inputs, &path, &mut origins, settings)?;
-                        listing.inputs.extend(inputs);
-                    }
+            if let Some(url) = argument.to_str().filter(|text| remote::is_url(text)) {
+                objects::discover(url, settings, &mut skipped)?.into_iter().for_each(|input| all.push(input));
+                continue;
+            }
+            for path in expand_pattern(argument)? {
+                let mut inputs = inputs_of(&path, settings, &mut skipped)?.iter().peekable();
+                while inputs.peek().is_some() {
+                    let mut some = Vec::from_iter(inputs.by_ref().take(FILES_AT_ONCE));
+                    add_origins(&mut some, &path, &mut origins, settings)?;
+                    some.into_iter().for_each(|input| all.push(input));
                 }
             }
         }
-        Ok(listing)
+        Ok(Self { inputs: all.finish(), skipped, ..Self::default() })
     }
+}
+
+fn has_equal_names(inputs: &Inputs) -> bool {
+    let mut hashes = Vec::from_iter(inputs.iter().map(|input| hash(&input.name)));
+    hashes.sort_unstable();
+    hashes.windows(2).any(|pair| pair[0] == pair[1])
 }
 
 impl Input {
@@ -111,7 +120,7 @@ impl Input {
     ///
     /// # Errors
     /// The same as for [`Listing::of`].
-    pub fn discover(arguments: &[PathBuf], settings: &CollectSettings) -> Result<Vec<Self>, Failure> {
+    pub fn discover(arguments: &[PathBuf], settings: &CollectSettings) -> Result<Inputs, Failure> {
         let Listing { inputs, skipped, .. } = Listing::of(arguments, settings)?;
         skipped.print();
         Ok(inputs)
@@ -119,9 +128,9 @@ impl Input {
 }
 
 /// Lists the inputs of a path or `-`.
-fn inputs_of(argument: &Path, settings: &CollectSettings, skipped: &mut Skipped) -> Result<Vec<Input>, Failure> {
+fn inputs_of(argument: &Path, settings: &CollectSettings, skipped: &mut Skipped) -> Result<Inputs, Failure> {
     if argument == Path::new("-") {
-        return Ok(vec![Input::stdin()]);
+        return Ok(Inputs::from_iter([Input::stdin()]));
     }
     let unavailable = |error: &dyn Display| Failure::Unavailable(format!("input {}: {error}", argument.display()));
     let metadata = fs::metadata(argument).map_err(|error| unavailable(&error))?;
@@ -140,7 +149,7 @@ fn inputs_of(argument: &Path, settings: &CollectSettings, skipped: &mut Skipped)
     if subjects::is_list(&input, settings) {
         input.kind = InputKind::Subjects;
     }
-    Ok(vec![input])
+    Ok(Inputs::from_iter([input]))
 }
 
 /// Tells the source files among the inputs of an argument where they come from.
@@ -163,7 +172,7 @@ fn add_origins(
 }
 
 /// The tables of a finished dataset. Their names tell their split.
-fn samples_in(dataset: &Path) -> Result<Vec<Input>, Failure> {
+fn samples_in(dataset: &Path) -> Result<Inputs, Failure> {
     let SampleFiles { folder, files, .. } = SampleFiles::find(dataset)?;
     if folder.is_some_and(|folder| is_unfinished(&folder)) {
         return Err(Failure::Usage(format!("input {}: {UNFINISHED}", dataset.display())));

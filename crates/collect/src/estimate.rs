@@ -10,7 +10,7 @@ use std::{
 
 use serde_json::Value;
 
-use super::{CollectSettings, Input, columns::value_of, language};
+use super::{CollectSettings, Input, Inputs, columns::value_of, language};
 
 /// Even a compressed corpus of short functions has fewer.
 const MAX_ITEMS_PER_BYTE: f64 = 0.1;
@@ -23,18 +23,21 @@ const SAMPLED_ROWS: u64 = 1000;
 const SAMPLED_FILES: usize = 100;
 
 /// Returns a rough number of the items, if there may be more than `limit`. Only then is anything read.
-pub fn items_beyond(limit: u64, inputs: &[Input], settings: &CollectSettings) -> Option<u64> {
+pub fn items_beyond(limit: u64, inputs: &Inputs, settings: &CollectSettings) -> Option<u64> {
     let at_most = settings.max_functions.map_or(u64::MAX, |max| max.saturating_mul(ITEMS_PER_FUNCTION));
-    let bytes = |inputs: &[&Input]| {
-        inputs.iter().map(|input| input.size_bytes() as f64).sum::<f64>() * settings.sample.unwrap_or(1.0)
-    };
-    let (files, tables): (Vec<&Input>, Vec<&Input>) = inputs.iter().partition(|input| input.kind.is_source());
-    if at_most <= limit || (bytes(&files) + bytes(&tables)) * MAX_ITEMS_PER_BYTE <= limit as f64 {
+    let share = settings.sample.unwrap_or(1.0);
+    if at_most <= limit || inputs.bytes() as f64 * share * MAX_ITEMS_PER_BYTE <= limit as f64 {
         return None;
     }
+    let tables = Vec::from_iter(inputs.iter().filter(|input| !input.kind.is_source()));
+    let table_bytes = tables.iter().map(Input::size_bytes).sum::<u64>();
     let largest = tables.iter().max_by_key(|table| table.size_bytes());
-    let in_tables = largest.and_then(|table| density_of_table(table, settings).ok()).unwrap_or(0.0) * bytes(&tables);
-    let items = (in_tables + density_of_files(&files, settings) * bytes(&files)) as u64;
+    let in_tables =
+        largest.and_then(|table| density_of_table(table, settings).ok()).unwrap_or(0.0) * table_bytes as f64;
+    let step = (inputs.len() - tables.len()).div_ceil(SAMPLED_FILES).max(1);
+    let files = inputs.iter().filter(|input| input.kind.is_source()).step_by(step);
+    let in_files = density_of_files(files, settings) * (inputs.bytes() - table_bytes) as f64;
+    let items = ((in_tables + in_files) * share) as u64;
     Some(items.min(at_most)).filter(|items| *items > limit)
 }
 
@@ -48,9 +51,9 @@ fn items_in(code: &str, settings: &CollectSettings) -> u64 {
 }
 
 /// Items in a byte.
-fn density_of_files(files: &[&Input], settings: &CollectSettings) -> f64 {
+fn density_of_files(files: impl Iterator<Item = Input>, settings: &CollectSettings) -> f64 {
     let (mut items, mut bytes) = (0, 1);
-    for file in files.iter().step_by(files.len().div_ceil(SAMPLED_FILES).max(1)) {
+    for file in files {
         let mut code = Vec::new();
         bytes += file.open().and_then(|file| file.take(SAMPLED_BYTES).read_to_end(&mut code)).unwrap_or(0);
         items += items_in(&String::from_utf8_lossy(&code), settings);

@@ -26,9 +26,10 @@ use super::{
 pub fn explain(arguments: &[PathBuf], settings: &CollectSettings, out: &mut dyn Write) -> Result<(), Failure> {
     let (inputs, imports) = (Input::discover(arguments, settings)?, settings.allowed_imports());
     let files = reader::repository_of(&inputs, settings);
-    for input in inputs {
+    for input in inputs.iter() {
         let path = input.display_path();
-        let rows = reader::read_with(files.clone(), vec![input], settings, Default::default(), Default::default());
+        let rows =
+            reader::read_with(files.clone(), std::iter::once(input), settings, Default::default(), Default::default());
         for entry in
             rows.flat_map(|row| row.map_or_else(|it| vec![Err(it)], |(row, _)| row.into_iter().map(Ok).collect()))
         {

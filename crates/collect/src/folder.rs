@@ -1,7 +1,7 @@
 //! Chooses the files of a folder, as ripgrep and ruff do.
 
 use std::{
-    collections::{HashMap, HashSet},
+    collections::HashMap,
     fs,
     path::{Path, PathBuf},
 };
@@ -17,8 +17,10 @@ use runtime::{
 };
 
 use super::{
-    CollectSettings, Input,
+    CollectSettings, Input, Inputs,
+    folder_tree::FolderTree,
     input::{InputKind, name},
+    input_list::InputsBuilder,
     probe,
     settings::Files,
     settings::ItemRules,
@@ -33,13 +35,14 @@ const ENVIRONMENT_MARKS: [&str; 2] = ["pyvenv.cfg", "conda-meta"];
 const UNMENTIONED: [&str; 4] = [".git", ".gitattributes", ".gitignore", "__pycache__"];
 
 /// Lists the inputs in a local folder. Their names are relative to it.
-pub(super) fn inputs(root: &Path, settings: &CollectSettings, skipped: &mut Skipped) -> Result<Vec<Input>, Failure> {
+pub(super) fn inputs(root: &Path, settings: &CollectSettings, skipped: &mut Skipped) -> Result<Inputs, Failure> {
     let mut noted = Skipped::default();
     // People often ignore a whole corpus, with `data/*` or `*.parquet`. If they name its folder, it is meant.
     for uses_ignore_files in [true, false] {
         noted = skipped.clone();
-        let files = walk(root, settings, uses_ignore_files, &mut noted)?;
-        let inputs = choose(files, settings, &mut noted)?;
+        let mut walk = Walk { root, settings, inputs: InputsBuilder::default(), skipped: &mut noted };
+        walk.add_all(root, uses_ignore_files)?;
+        let inputs = choose(&walk.inputs.finish(), settings, &mut noted)?;
         if !inputs.is_empty() {
             *skipped = noted;
             return Ok(inputs);
@@ -72,92 +75,104 @@ fn skip_of(path: &Path, is_folder: bool, files: Files) -> Option<Skip> {
     }
 }
 
-/// All files below `root` that are not skipped. Links to folders are not followed, as they may be circular.
-fn walk(
-    root: &Path,
-    settings: &CollectSettings,
-    uses_ignore_files: bool,
-    skipped: &mut Skipped,
-) -> Result<Vec<Input>, Failure> {
-    let files = settings.files;
-    let unavailable =
-        |error: &dyn std::fmt::Display| Failure::Unavailable(format!("input {}: {error}", root.display()));
-    let ignores = uses_ignore_files && files == Files::Project;
-    let is_in_git = fs::canonicalize(root).is_ok_and(|root| root.ancestors().any(|it| it.join(".git").exists()));
-    // The user's global rules stay off, so that every machine reads the same files.
-    let mut walk = WalkBuilder::new(root);
-    walk.standard_filters(false).ignore(ignores).git_ignore(ignores).git_exclude(ignores);
-    walk.parents(ignores && is_in_git).require_git(is_in_git).sort_by_file_name(Ord::cmp);
-    walk.filter_entry(move |entry| {
-        skip_of(entry.path(), entry.file_type().is_some_and(|it| it.is_dir()), files).is_none()
-    });
-    let (mut inputs, mut folders, mut visited) = (Vec::new(), Vec::new(), HashSet::new());
-    for entry in walk.build() {
-        let entry = match entry {
-            Ok(entry) => entry,
-            // A bad pattern in an ignore file costs only itself.
-            Err(error) if error.io_error().is_none() => continue,
-            Err(error) => return Err(unavailable(&error)),
-        };
-        let (path, metadata) = (entry.path().to_owned(), fs::metadata(entry.path()).ok());
-        visited.insert(path.clone());
-        if entry.depth() == 0 || entry.file_type().is_some_and(|it| it.is_dir()) {
-            folders.push(path);
-        } else if metadata.as_ref().is_none_or(fs::Metadata::is_file) {
-            let name = name(path.strip_prefix(root).unwrap_or(&path));
-            inputs.push(Input::local(path, name, metadata.as_ref()));
-        } else {
-            skipped.add(Skip::Link, name(&path));
+/// Lists all files below `root` that are not skipped, in order. Links to folders are not followed, as they may be circular.
+struct Walk<'a> {
+    root: &'a Path,
+    settings: &'a CollectSettings,
+    inputs: InputsBuilder,
+    skipped: &'a mut Skipped,
+}
+
+impl Walk<'_> {
+    fn add_all(&mut self, top: &Path, uses_ignore_files: bool) -> Result<(), Failure> {
+        let files = self.settings.files;
+        let ignores = uses_ignore_files && files == Files::Project;
+        let is_in_git = fs::canonicalize(top).is_ok_and(|top| top.ancestors().any(|it| it.join(".git").exists()));
+        // The user's global rules stay off, so that every machine reads the same files.
+        let mut walk = WalkBuilder::new(top);
+        walk.standard_filters(false).ignore(ignores).git_ignore(ignores).git_exclude(ignores);
+        walk.parents(ignores && is_in_git).require_git(is_in_git);
+        walk.filter_entry(move |entry| {
+            skip_of(entry.path(), entry.file_type().is_some_and(|it| it.is_dir()), files).is_none()
+        });
+        let mut tree = FolderTree::default();
+        for entry in walk.build() {
+            let entry = match entry {
+                Ok(entry) => entry,
+                // A bad pattern in an ignore file costs only itself.
+                Err(error) if error.io_error().is_none() => continue,
+                Err(error) => return Err(unavailable(top, &error)),
+            };
+            let is_folder = entry.depth() == 0 || entry.file_type().is_some_and(|it| it.is_dir());
+            tree.add(entry.depth(), entry.file_name(), is_folder);
         }
+        tree.sort();
+        self.add_folder(&tree, 0, top, ignores)
     }
-    // The walk does not say what it leaves out.
-    let read_folders: HashSet<&Path> = visited.iter().filter_map(|path| path.parent()).collect();
-    for folder in folders {
+
+    fn add_folder(&mut self, tree: &FolderTree, number: usize, folder: &Path, ignores: bool) -> Result<(), Failure> {
         // Some projects ignore `*`, and add their files by force.
-        let is_all_ignored = ignores && folder != root && !read_folders.contains(folder.as_path());
-        if is_all_ignored && settings.item_rules > ItemRules::V1 && folder.join(".git").exists() {
-            for mut input in self::walk(&folder, settings, false, skipped)? {
-                input.name = name(input.path.strip_prefix(root).unwrap_or(&input.path));
-                inputs.push(input);
-            }
-            continue;
+        let is_all_ignored = ignores && number > 0 && tree.entries(number).len() == 0;
+        if is_all_ignored && self.settings.item_rules > ItemRules::V1 && folder.join(".git").exists() {
+            return self.add_all(folder, false);
         }
-        let entries = fs::read_dir(folder).map_err(|error| unavailable(&error))?.flatten();
-        let mut left_out: Vec<PathBuf> = entries.map(|it| it.path()).filter(|it| !visited.contains(it)).collect();
+        // The walk does not say what it leaves out.
+        let entries = fs::read_dir(folder).map_err(|error| unavailable(self.root, &error))?.flatten();
+        let mut left_out: Vec<PathBuf> =
+            entries.filter(|it| !tree.has(number, &it.file_name())).map(|it| it.path()).collect();
         left_out.sort();
         for path in left_out.iter().filter(|path| !UNMENTIONED.iter().any(|name| path.ends_with(name))) {
-            skipped.add(skip_of(path, path.is_dir(), files).unwrap_or(Skip::Ignored), name(path));
+            self.skipped.add(skip_of(path, path.is_dir(), self.settings.files).unwrap_or(Skip::Ignored), name(path));
+        }
+        for (own_name, subfolder) in tree.entries(number) {
+            let path = folder.join(own_name);
+            match subfolder {
+                Some(subfolder) => self.add_folder(tree, subfolder, &path, ignores)?,
+                None => self.add_file(path),
+            }
+        }
+        Ok(())
+    }
+
+    fn add_file(&mut self, path: PathBuf) {
+        let metadata = fs::metadata(&path).ok();
+        if metadata.as_ref().is_none_or(fs::Metadata::is_file) {
+            let name = name(path.strip_prefix(self.root).unwrap_or(&path));
+            self.inputs.push(Input::local(path, name, metadata.as_ref()));
+        } else {
+            self.skipped.add(Skip::Link, name(&path));
         }
     }
-    Ok(inputs)
 }
 
-/// Removes the files that an earlier `save_to_disk` has left beside those of the last one.
-pub(super) fn remove_stale_shards(found: &mut Vec<Input>, settings: &CollectSettings, skipped: &mut Skipped) {
-    let states = found.iter().filter(|input| input.file_name() == STATE_FILE && !settings.has_older_listing);
-    let read = |state: &Input| Some((state.path.parent()?.to_owned(), SavedShards::read(state.open().ok()?)?));
-    let shards: HashMap<PathBuf, SavedShards> = states.filter_map(read).collect();
-    let is_stale = |input: &mut Input| {
-        input.path.parent().and_then(|folder| shards.get(folder)).is_some_and(|it| it.is_stale(input.file_name()))
-    };
-    found.extract_if(.., is_stale).for_each(|input| skipped.add(Skip::Stale, input.display_path()));
+fn unavailable(folder: &Path, error: &dyn std::fmt::Display) -> Failure {
+    Failure::Unavailable(format!("input {}: {error}", folder.display()))
 }
 
-/// Takes the notebooks among the files of a folder, and its Python files or else its tables.
-pub(super) fn choose(
-    mut found: Vec<Input>,
+/// Tells the files that an earlier `save_to_disk` has left beside those of the last one.
+pub(super) fn stale_among<I: Iterator<Item = Input>>(
+    found: I,
     settings: &CollectSettings,
-    skipped: &mut Skipped,
-) -> Result<Vec<Input>, Failure> {
-    found.sort_by(|one, other| one.path.cmp(&other.path));
-    remove_stale_shards(&mut found, settings, skipped);
+) -> impl Fn(&Input) -> bool + Sync + use<I> {
+    let states = found.filter(|input| input.file_name() == STATE_FILE && !settings.has_older_listing);
+    let read = |state: Input| Some((state.path.parent()?.to_owned(), SavedShards::read(state.open().ok()?)?));
+    let shards: HashMap<PathBuf, SavedShards> = states.filter_map(read).collect();
+    move |input| {
+        input.path.parent().and_then(|folder| shards.get(folder)).is_some_and(|it| it.is_stale(input.file_name()))
+    }
+}
+
+/// Takes the notebooks among the files of a folder, and its Python files or else its tables. They must be sorted by path.
+pub(super) fn choose(found: &Inputs, settings: &CollectSettings, skipped: &mut Skipped) -> Result<Inputs, Failure> {
+    let is_stale = stale_among(found.iter(), settings);
     let is_unknown = |input: &Input| settings.files == Files::Legacy && !input.has_legacy_name();
     // A dataset on the Hub may have a script at its top that loads its tables.
     let is_below_top = |input: &Input| input.object.as_ref().is_some_and(|object| object.key.contains('/'));
     let is_dataset = found.iter().any(|input| input.is_on_hub() && input.kind == InputKind::Rows)
-        && !found.iter().any(|input| input.kind.is_source() && is_below_top(input));
-    let has_python = !is_dataset && found.iter().any(|input| input.kind == InputKind::Python && !is_unknown(input));
+        && !found.iter().any(|input| input.kind.is_source() && is_below_top(&input));
+    let has_python = !is_dataset && found.iter().any(|input| input.kind == InputKind::Python && !is_unknown(&input));
     let skip_of = |input: &Input| match input.kind {
+        _ if is_stale(input) => Some(Skip::Stale),
         _ if is_unknown(input) => Some(Skip::NoCode),
         InputKind::Python | InputKind::Notebook => is_dataset.then_some(Skip::LoadingScript),
         InputKind::Rows | InputKind::Data if has_python => Some(Skip::BesidePython),
@@ -170,7 +185,7 @@ pub(super) fn choose(
             (has_python || !probe::has_code(input, settings)).then(|| Skip::of_other(&input.name))
         }
     };
-    let (mut inputs, mut found) = (Vec::new(), found.into_iter());
+    let (mut inputs, mut found) = (InputsBuilder::default(), found.iter());
     let take = |(skip, input): (Option<Skip>, Input)| {
         match skip {
             Some(skip) => {
@@ -182,6 +197,11 @@ pub(super) fn choose(
         }
         Ok::<(), Failure>(())
     };
-    parallel::for_each_in_order(|| found.next(), |input| (skip_of(&input), input), take)?;
-    Ok(inputs)
+    if has_python {
+        // No file is opened then.
+        found.map(|input| (skip_of(&input), input)).try_for_each(take)?;
+    } else {
+        parallel::for_each_in_order(|| found.next(), |input| (skip_of(&input), input), take)?;
+    }
+    Ok(inputs.finish())
 }

@@ -9,12 +9,8 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
 use super::{
-    CollectSettings, Input,
-    benchmarks::tables_of,
-    digests::{FileDigest, digests_of},
-    excluded::parts_of,
-    input::FileVersion,
-    settings::ItemRules,
+    CollectSettings, Digests, Input, Inputs, benchmarks::tables_of, digests::FileDigest, excluded::parts_of,
+    input::FileVersion, settings::ItemRules,
 };
 
 /// Identifies the input files of a run, which can only resume with the same ones.
@@ -40,21 +36,17 @@ impl InputIdentity {
     ///
     /// # Errors
     /// [`Failure::Usage`] for stdin, which cannot be read again.
-    pub fn of(
-        arguments: &[PathBuf],
-        inputs: &[Input],
-        settings: &CollectSettings,
-    ) -> Result<(Self, Vec<FileDigest>), Failure> {
-        if inputs.iter().any(Input::is_stdin) {
+    pub fn of(arguments: &[PathBuf], inputs: &Inputs, settings: &CollectSettings) -> Result<(Self, Digests), Failure> {
+        if inputs.iter().any(|input| input.is_stdin()) {
             let message =
                 "stdin cannot be read a second time, so the run could not be resumed: give the input as a file";
             return Err(Failure::Usage(message.into()));
         }
         if !settings.is_older() {
-            let digests = digests_of(inputs, settings.threads())?;
+            let digests = Digests::of(inputs, settings.threads())?;
             return Ok((Self::of_digests(arguments, &digests), digests));
         }
-        let name_and_version = |input: &Input| match &input.object {
+        let name_and_version = |input: Input| match &input.object {
             Some(object) => {
                 let version = FileVersion { bytes: object.size, ..FileVersion::default() };
                 (format!("{}\0{}", input.name, object.version), version)
@@ -65,14 +57,11 @@ impl InputIdentity {
                 (name, input.version.unwrap_or_default())
             }
         };
-        Ok((Self::of_versions(arguments, inputs.iter().map(name_and_version)), Vec::new()))
+        Ok((Self::of_versions(arguments, inputs.iter().map(name_and_version)), Digests::default()))
     }
 
-    fn of_digests(arguments: &[PathBuf], digests: &[FileDigest]) -> Self {
-        let version = |file: &FileDigest| {
-            (format!("{}\0{}", file.name, file.hash), FileVersion { bytes: file.bytes, ..FileVersion::default() })
-        };
-        Self::of_versions(arguments, digests.iter().map(version))
+    fn of_digests(arguments: &[PathBuf], digests: &Digests) -> Self {
+        Self::of_versions(arguments, versions_of(digests))
     }
 
     /// The identity of other files, such as benchmarks.
@@ -159,21 +148,27 @@ impl CollectSettings {
             return InputIdentity::of_tables(&self.decontaminate, &self.commits, has_subfolders);
         }
         let tables = tables_of(&self.decontaminate, &self.commits, has_subfolders)?;
-        Ok(InputIdentity::of_digests(&self.decontaminate, &digests_of(&tables, self.threads())?))
+        Ok(InputIdentity::of_digests(&self.decontaminate, &Digests::of(&Inputs::from_iter(tables), self.threads())?))
     }
 
     fn excluded_identity(&self) -> Result<InputIdentity, Failure> {
         if self.is_older() {
             return InputIdentity::of_outputs(&self.exclude);
         }
-        let mut tables = Vec::new();
+        let (mut tables, mut rejections) = (Vec::new(), Vec::new());
         for folder in self.excluded_paths() {
             for part in parts_of(folder)? {
                 let metadata = fs::metadata(&part)?;
-                tables.push(Input::local(part, String::new(), Some(&metadata)));
+                // Tables of rejections are large, and otherwise not read. So they are known by their sizes.
+                if self.item_rules > ItemRules::V3 && part.parent().is_some_and(|it| it.ends_with("rejected")) {
+                    rejections.push((String::new(), FileVersion { bytes: metadata.len(), ..FileVersion::default() }));
+                } else {
+                    tables.push(Input::local(part, String::new(), Some(&metadata)));
+                }
             }
         }
-        Ok(InputIdentity::of_digests(&self.exclude, &digests_of(&tables, self.threads())?))
+        let digests = Digests::of(&Inputs::from_iter(tables), self.threads())?;
+        Ok(InputIdentity::of_versions(&self.exclude, versions_of(&digests).chain(rejections)))
     }
 
     /// Like [`Self::identity`], but keeps the `saved` identity of the benchmarks if only matched folders are new. Up to
@@ -195,6 +190,13 @@ impl CollectSettings {
         }
         Ok(identity)
     }
+}
+
+fn versions_of(digests: &Digests) -> impl Iterator<Item = (String, FileVersion)> {
+    let version = |file: FileDigest| {
+        (format!("{}\0{}", file.name, file.hash), FileVersion { bytes: file.bytes, ..FileVersion::default() })
+    };
+    digests.iter().map(version)
 }
 
 fn as_texts(paths: &[PathBuf]) -> Vec<String> {

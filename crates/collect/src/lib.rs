@@ -2,7 +2,7 @@
 //!
 //! A [`Collector`] combines these steps:
 //!
-//! 1. `discover` lists the input files ([`Input`]). They are in a `folder` or at a URL (`objects`).
+//! 1. `discover` lists the input files ([`Inputs`]). They are in a `folder` or at a URL (`objects`).
 //!    `probe` checks that they can be read, and `origin` finds their repositories and licences.
 //! 2. `reader` reads raw code from them: Python files and notebooks (`source_file`), and the rows of tables
 //!    (`table_rows`), whose `columns` `row` interprets. Rows in another `language` are skipped, and `blobs` fetches missing code.
@@ -39,11 +39,14 @@ mod estimate;
 mod excluded;
 mod explain;
 mod extractor;
+mod file_set;
 mod filter;
 mod folder;
+mod folder_tree;
 mod identity;
 mod index;
 mod input;
+mod input_list;
 mod language;
 mod location;
 mod near_duplicates;
@@ -71,15 +74,17 @@ mod unique_ids;
 
 pub use benchmarks::{Benchmarks, Overlap};
 pub use collector::{Collector, Item};
-pub use digests::FileDigest;
+pub use digests::{Digests, FileDigest};
 pub use discover::Listing;
 pub use division::{Division, Share};
 pub use estimate::items_beyond;
+pub use excluded::{KnownFunction, KnownFunctions};
 pub use explain::explain;
 pub use filter::run_filter;
 pub use identity::InputIdentity;
 pub use index::Index;
 pub use input::Input;
+pub use input_list::Inputs;
 pub use progress::Progress;
 pub use settings::{CollectProfile, CollectSettings, Files, ItemRules};
 pub use skipped::Skipped;

@@ -65,9 +65,12 @@ fn inputs_of(
                 is_code.then(|| skipped.add(Skip::NotInCard, input.display_path()));
             }
         }
-        inputs = folder::choose(without_skipped(inputs, &url, settings.files, skipped), settings, skipped)?;
+        inputs = without_skipped(inputs, &url, settings.files, skipped);
+        inputs.sort_by(|one, other| one.path.cmp(&other.path));
+        inputs = folder::choose(&inputs.into_iter().collect(), settings, skipped)?.iter().collect();
     } else if named == Named::Pattern {
-        folder::remove_stale_shards(&mut inputs, settings, skipped);
+        let is_stale = folder::stale_among(inputs.clone().into_iter(), settings);
+        inputs.extract_if(.., |input| is_stale(input)).for_each(|input| skipped.add(Skip::Stale, input.display_path()));
         // A pattern such as `corpus/*` also matches a README.
         let is_unknown = |input: &mut Input| match settings.files {
             Files::Legacy => !input.has_legacy_name(),

@@ -132,16 +132,18 @@ pub(super) struct Source {
 }
 
 impl Source {
-    /// The record is the whole row if it has no other function, or else only the function.
+    /// The code in the rejection of a function: the whole row if it has no other one. Copying that for each of its
+    /// functions would take quadratic time.
+    pub fn code_for<'a>(&'a self, function: &'a Function) -> &'a str {
+        if function.id == self.raw.id { &self.raw.content } else { &function.code }
+    }
+
     pub fn reject_function(&self, function: &Function, line: u32, reason: Reason, message: &str) -> Box<Rejection> {
         let detail = self.location.detail_at(line, format!("`{}`: {message}", function.name));
-        // Copying the whole row for each of its functions would take quadratic time.
-        let RawCode { id, content, import_code, meta, .. } = &self.raw;
-        let content = if function.id == *id { content } else { &function.code };
-        let (import_code, meta) = (import_code.clone(), meta.clone());
+        let (import_code, meta) = (self.raw.import_code.clone(), self.raw.meta.clone());
         let record = RawCode {
             id: function.id.clone(),
-            content: content.clone(),
+            content: self.code_for(function).to_owned(),
             import_code,
             meta,
             ancestor: None,

@@ -148,6 +148,9 @@ fn parse(rows: Rows, benchmarks: &Benchmarks, excluded: &Excluded, settings: &Co
             for candidate in variants.filter(|candidate| !excluded.has_derived(candidate)) {
                 let candidate =
                     candidate.map_err(|rejection| shortened_rejection(secrets::masked(rejection, settings)));
+                if candidate.as_ref().is_err_and(|rejection| excluded.has_rejection(rejection)) {
+                    continue;
+                }
                 let project = candidate.as_ref().ok().and_then(|parsed| parsed.project());
                 batch.projects.extend(project.filter(|it| batch.projects.last() != Some(it)).cloned());
                 batch.parsed.push(Ok(Parsed::Candidate(candidate)));

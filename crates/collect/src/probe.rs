@@ -9,7 +9,7 @@ use runtime::{error::Failure, parallel};
 use tables::{RowError, type_name};
 
 use super::{
-    CollectSettings, Input,
+    CollectSettings, Input, Inputs,
     columns::{BLOB_ID, name_of, value_of},
     input::InputKind,
     skipped::{Skip, Skipped},
@@ -59,17 +59,17 @@ pub(super) fn has_code(input: &Input, settings: &CollectSettings) -> bool {
 
 /// # Errors
 /// A table lacks the column with the source code, or no file has anything readable.
-pub(super) fn check(inputs: &[Input], settings: &CollectSettings, skipped: &mut Skipped) -> Result<(), Failure> {
+pub(super) fn check(inputs: &Inputs, settings: &CollectSettings, skipped: &mut Skipped) -> Result<(), Failure> {
     let needs_no_probe = |input: &Input| input.is_stdin() || input.kind == InputKind::Subjects;
-    let (mut is_readable, mut first_failure) = (inputs.iter().any(needs_no_probe), None);
+    let (mut is_readable, mut first_failure) = (inputs.iter().any(|input| needs_no_probe(&input)), None);
     let tables = inputs.iter().filter(|input| !input.kind.is_source() && !needs_no_probe(input));
     let (on_hub, others): (Vec<_>, Vec<_>) = tables.partition(|input| input.is_on_hub());
     let mut tables = on_hub.into_iter().filter(|input| input.size_bytes() > 0).take(1).chain(others);
-    let probe = |input| (input, probe_table(input, settings));
+    let probe = |input| (probe_table(&input, settings), input);
     parallel::for_each_in_order(
         || tables.next(),
         probe,
-        |(input, probed): (&Input, _)| {
+        |(probed, input): (_, Input)| {
             let usage = |message| Failure::Usage(format!("input {}: {message}", input.path.display()));
             match probed? {
                 Ok(()) => is_readable = true,
@@ -93,7 +93,7 @@ pub(super) fn check(inputs: &[Input], settings: &CollectSettings, skipped: &mut 
         if is_readable {
             break;
         }
-        match source_file::unreadable(input, settings)? {
+        match source_file::unreadable(&input, settings)? {
             Some(detail) => _ = first_failure.get_or_insert(Failure::Unavailable(format!("input {detail}"))),
             None => is_readable = true,
         }

@@ -1,7 +1,7 @@
 //! Divides files into projects, in which calls of a function are searched for.
 
 use std::{
-    collections::{BTreeSet, HashMap, VecDeque},
+    collections::{HashMap, VecDeque},
     sync::{Arc, Mutex, PoisonError},
 };
 
@@ -9,11 +9,13 @@ use inputs::calls::{CallIndex, FileCalls};
 use python::Module;
 use runtime::{error::Failure, parallel};
 
-use super::CollectSettings;
+use super::{
+    CollectSettings,
+    file_set::{FileSet, folders_of},
+};
 
-/// A larger folder is divided into its subfolders. Each file counts as at least [`MIN_FILE_BYTES`].
+/// A larger folder is divided into its subfolders.
 const MAX_PROJECT_BYTES: u64 = 48 << 20;
-const MIN_FILE_BYTES: u64 = 4 << 10;
 /// The indexes that were used last stay in memory, up to this size of their sources.
 const MAX_INDEXED_BYTES: u64 = 2 * MAX_PROJECT_BYTES;
 
@@ -31,39 +33,30 @@ struct Calls {
 /// One thread makes the index while the others wait.
 type IndexSlot = Arc<Mutex<Calls>>;
 
-#[derive(Debug, Default)]
+#[derive(Debug)]
 pub(super) struct Projects {
-    paths: BTreeSet<String>,
-    folder_bytes: HashMap<String, u64>,
+    files: Arc<FileSet>,
     indexes: Mutex<VecDeque<(String, IndexSlot)>>,
 }
 
 impl Projects {
-    /// Takes the path and size of each file.
-    pub fn new<'a>(files: impl Iterator<Item = (&'a String, u64)>) -> Self {
-        let mut projects = Self::default();
-        for (path, bytes) in files {
-            for folder in folders_of(path) {
-                *projects.folder_bytes.entry(folder.to_owned()).or_default() += bytes.max(MIN_FILE_BYTES);
-            }
-            projects.paths.insert(path.clone());
-        }
-        projects
+    pub fn new(files: Arc<FileSet>) -> Self {
+        Self { files, indexes: Mutex::default() }
     }
 
     /// The nearest folder that has `setup.py` or tests and is no package, or else the largest within the limit.
     /// It is at most `depth` folders above that of the file, where its repository ends.
     pub fn root_of<'p>(&self, path: &'p str, depth: Option<usize>) -> Option<&'p str> {
-        self.paths.get(path)?;
+        self.files.position(path)?;
         let mut root = None;
         let folders = folders_of(path).take(depth.map_or(usize::MAX, |depth| depth + 1));
-        for folder in folders.take_while(|folder| self.folder_bytes[*folder] <= MAX_PROJECT_BYTES) {
-            if root.is_none_or(|inner: &str| self.folder_bytes[inner] < self.folder_bytes[folder]) {
+        for folder in folders.take_while(|folder| self.files.folder_bytes(folder) <= MAX_PROJECT_BYTES) {
+            if root.is_none_or(|inner: &str| self.files.folder_bytes(inner) < self.files.folder_bytes(folder)) {
                 root = Some(folder);
             }
             let has = |name: &str| {
                 let path = [folder, name].concat();
-                self.paths.contains(&path) || self.folder_bytes.contains_key(&path)
+                self.files.position(&path).is_some() || self.files.folder_bytes(&path) > 0
             };
             if !has("__init__.py") && ["setup.py", "tests/", "test/"].into_iter().any(has) {
                 break;
@@ -97,8 +90,8 @@ impl Projects {
         if let Some(index) = &calls.index {
             return Ok(Arc::clone(index));
         }
-        let paths = self.paths.range(root.to_owned()..).take_while(|path| path.starts_with(root));
-        let mut files: Vec<_> = paths.map(|path| (path, calls.files.remove(path))).collect();
+        let paths = self.files.paths_below(root);
+        let mut files: Vec<_> = paths.iter().map(|path| (path, calls.files.remove(path))).collect();
         let threads = |files: usize| {
             if files < 2 * FILES_PER_THREAD { 1 } else { settings.threads().min(files / FILES_PER_THREAD) }
         };
@@ -122,7 +115,7 @@ impl Projects {
         let mut bytes = 0;
         indexes.retain(|(root, _)| {
             // The minimum keeps the list short.
-            bytes += self.folder_bytes[root].max(1 << 20);
+            bytes += self.files.folder_bytes(root).max(1 << 20);
             bytes <= MAX_INDEXED_BYTES
         });
         slot
@@ -132,9 +125,4 @@ impl Projects {
 fn file_calls(root: &str, module: &Module, path: &str) -> FileCalls {
     let mut words = path[root.len()..].split(['/', '_', '.']);
     FileCalls::of(module, path, words.any(|word| matches!(word, "test" | "tests" | "conftest")))
-}
-
-/// The folders above a file, each with its `/`, from the nearest to the empty path.
-fn folders_of(path: &str) -> impl Iterator<Item = &str> {
-    path.rmatch_indices('/').map(|(at, _)| &path[..=at]).chain([""])
 }

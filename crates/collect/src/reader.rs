@@ -9,13 +9,14 @@ use std::{
 use runtime::error::Failure;
 
 use super::{
-    CollectProfile, CollectSettings, Input,
+    CollectProfile, CollectSettings, Input, Inputs,
     columns::{origin, value_of},
     entry::{Entry, LocatedCode, is_sampled},
+    file_set::path_of,
     index::Index,
     input::InputKind,
     location::{Position, SourceLocation},
-    repository::{Repository, RepositoryPath, path_of},
+    repository::{Repository, RepositoryPath},
     settings::Files,
     source_file, subjects,
     table_rows::TableRows,
@@ -30,22 +31,22 @@ pub(super) const MIN_ROW_BYTES: usize = 1 << 10;
 pub(super) type Row = Vec<Entry>;
 
 /// The Python files among the inputs, if functions may use code from other files.
-pub(super) fn repository_of(inputs: &[Input], settings: &CollectSettings) -> Option<Arc<Repository>> {
+pub(super) fn repository_of(inputs: &Inputs, settings: &CollectSettings) -> Option<Arc<Repository>> {
     (settings.collect == CollectProfile::Broad && settings.derive == 0)
         .then(|| Repository::of_inputs(inputs, &Arc::new(settings.clone())))
 }
 
 /// Reads the rows and Python files of the inputs. Only one of them is in memory, or with `--collect broad`, some rows of the
-/// same repository. Their size is limited. Starts at `from`, and returns each with the position after it.
+/// same repository. Their size is limited. `inputs` begin with the file of `from`. Starts there, and returns each with the position after it.
 ///
 /// Nothing comes after an error: [`Failure::Unavailable`] if a file cannot be read or has changed.
-pub(super) fn read_with(
+pub(super) fn read_with<I: Iterator<Item = Input> + Send>(
     repository: Option<Arc<Repository>>,
-    inputs: Vec<Input>,
+    inputs: I,
     settings: &CollectSettings,
     index: Index,
     from: Position,
-) -> impl Iterator<Item = Result<(Row, Position), Failure>> + Send + use<> {
+) -> impl Iterator<Item = Result<(Row, Position), Failure>> + Send + use<I> {
     let settings = Arc::new(settings.clone());
     let (own, mut total, mut has_failed) = (Arc::clone(&settings), from.total, false);
     let rows_of = move |(file, input)| {
@@ -75,7 +76,7 @@ pub(super) fn read_with(
         }
         Ok((row, Position { total, ..position }))
     };
-    let rows = inputs.into_iter().enumerate().skip(from.file).flat_map(rows_of).map(with_ids);
+    let rows = (from.file..).zip(inputs).flat_map(rows_of).map(with_ids);
     rows.take_while(move |row: &Result<_, Failure>| !std::mem::replace(&mut has_failed, row.is_err()))
 }
 

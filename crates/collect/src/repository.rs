@@ -2,7 +2,6 @@
 
 use std::{
     collections::HashMap,
-    path,
     sync::{Arc, Mutex, PoisonError},
 };
 
@@ -11,8 +10,8 @@ use python::{AllowedImports, Definition, Module, RepositoryFile};
 use runtime::error::Failure;
 
 use super::{
-    CollectSettings, Input,
-    input::InputKind,
+    CollectSettings, Inputs,
+    file_set::{FileSet, Files},
     origin::{Origin, names::without_later_versions},
     projects::Projects,
     source_file::read_python_file,
@@ -24,20 +23,13 @@ const MAX_PARSED_BYTES: usize = 64 << 20;
 /// The Python files of the input, or rows from the same repository.
 #[derive(Debug)]
 pub(super) struct Repository {
-    files: HashMap<String, File>,
+    files: Arc<FileSet>,
     /// The licence column of each row.
     licenses: HashMap<String, String>,
     settings: Arc<CollectSettings>,
     allowed_imports: AllowedImports,
     parsed: Mutex<ParsedFiles>,
     projects: Projects,
-}
-
-#[derive(Debug)]
-enum File {
-    Input(Box<Input>),
-    /// The source code in a row.
-    Text(String),
 }
 
 #[derive(Debug, Default)]
@@ -61,16 +53,10 @@ pub(super) struct RepositoryPath {
 }
 
 impl Repository {
-    fn new(
-        files: HashMap<String, File>,
-        licenses: HashMap<String, String>,
-        settings: &Arc<CollectSettings>,
-    ) -> Arc<Self> {
+    fn new(files: Files, licenses: HashMap<String, String>, settings: &Arc<CollectSettings>) -> Arc<Self> {
         let (settings, allowed_imports) = (Arc::clone(settings), settings.allowed_imports());
-        let projects = Projects::new(files.iter().map(|(path, file)| match file {
-            File::Input(input) => (path, input.size_bytes()),
-            File::Text(text) => (path, text.len() as u64),
-        }));
+        let files = Arc::new(FileSet::new(files));
+        let projects = Projects::new(Arc::clone(&files));
         Arc::new(Self { files, licenses, settings, allowed_imports, parsed: Mutex::default(), projects })
     }
 
@@ -80,17 +66,12 @@ impl Repository {
         licenses: HashMap<String, String>,
         settings: &Arc<CollectSettings>,
     ) -> Arc<Self> {
-        Self::new(files.into_iter().map(|(path, text)| (path, File::Text(text))).collect(), licenses, settings)
+        Self::new(Files::Texts(files.into_iter().collect()), licenses, settings)
     }
 
     /// A repository that consists of all Python files of the input.
-    pub fn of_inputs(inputs: &[Input], settings: &Arc<CollectSettings>) -> Arc<Self> {
-        let python_files = inputs.iter().filter(|input| input.kind == InputKind::Python);
-        Self::new(
-            python_files.map(|input| (path_of(input), File::Input(Box::new(input.clone())))).collect(),
-            HashMap::new(),
-            settings,
-        )
+    pub fn of_inputs(inputs: &Inputs, settings: &Arc<CollectSettings>) -> Arc<Self> {
+        Self::new(Files::Inputs(inputs.clone()), HashMap::new(), settings)
     }
 
     /// Reads and parses a file. `None` if there is none with this path, or if it is not valid Python. A file that `collect`
@@ -99,26 +80,30 @@ impl Repository {
     /// # Errors
     /// The file cannot be read, or has changed.
     fn load(&self, path: &str) -> Result<Option<ParsedFile>, Failure> {
-        let Some(file) = self.files.get(path) else { return Ok(None) };
+        if self.files.position(path).is_none() {
+            return Ok(None);
+        }
         let parsed = || self.parsed.lock().unwrap_or_else(PoisonError::into_inner);
         if let Some(parsed) = parsed().files.get(path) {
             return Ok(parsed.clone());
         }
-        let source = self.source_of(file)?;
+        let source = self.source_of(path)?;
         Ok(self.remember(path, RepositoryFile::parse(&source, &self.allowed_imports).ok(), &source))
     }
 
     fn origin_of(&self, path: &str) -> Option<&Origin> {
-        let File::Input(input) = self.files.get(path)? else { return None };
-        input.origin.as_deref()
+        let Files::Inputs(inputs) = &self.files.files else { return None };
+        inputs.origin(self.files.position(path)?)
     }
 
-    fn source_of(&self, file: &File) -> Result<String, Failure> {
-        Ok(match file {
-            File::Text(text) => python::normalize(text).into(),
-            File::Input(input) => {
-                let code = read_python_file(input, &self.settings)?;
-                code.map_or_else(|_| String::new(), |raw| python::normalize(&raw.content).into())
+    /// Empty if there is no such file.
+    fn source_of(&self, path: &str) -> Result<String, Failure> {
+        let Some(position) = self.files.position(path) else { return Ok(String::new()) };
+        Ok(match &self.files.files {
+            Files::Texts(texts) => python::normalize(&texts[position].1).into(),
+            Files::Inputs(inputs) => {
+                let code = inputs.get(position).map(|input| read_python_file(&input, &self.settings)).transpose()?;
+                code.and_then(Result::ok).map(|raw| python::normalize(&raw.content).into()).unwrap_or_default()
             }
         })
     }
@@ -170,8 +155,7 @@ impl Project {
     /// A file cannot be read.
     pub fn calls(&self) -> Result<Arc<CallIndex>, Failure> {
         let Self { repository, root } = self;
-        let read = |path: &str| repository.source_of(&repository.files[path]);
-        repository.projects.calls(root, &repository.settings, read)
+        repository.projects.calls(root, &repository.settings, |path| repository.source_of(path))
     }
 }
 
@@ -181,7 +165,8 @@ impl RepositoryPath {
         let name = name.split('.').next().unwrap_or_default();
         let ends = self.path.match_indices('/').map(|(at, _)| at + 1).chain([0]);
         let mut paths = ends.flat_map(|end| [".py", "/__init__.py"].map(|it| [&self.path[..end], name, it].concat()));
-        self.path.split('/').any(|folder| folder == name) || paths.any(|path| self.repository.files.contains_key(&path))
+        self.path.split('/').any(|folder| folder == name)
+            || paths.any(|path| self.repository.files.position(&path).is_some())
     }
 
     /// The project of this file, if it is part of one.
@@ -195,7 +180,7 @@ impl RepositoryPath {
     pub fn add_parsed(&self, module: &Module) -> Option<Arc<RepositoryFile>> {
         let Self { repository, path } = self;
         // Rows with the same path have no entry, and must not get each other's names.
-        repository.files.get(path)?;
+        repository.files.position(path)?;
         let known = repository.parsed.lock().unwrap_or_else(PoisonError::into_inner).files.get(path).cloned();
         let parse =
             || repository.remember(path, Some(RepositoryFile::new(module, &repository.allowed_imports)), module.source);
@@ -224,13 +209,5 @@ impl RepositoryPath {
     /// Another file cannot be read.
     pub fn context_of(&self, module: &Module, definition: &Definition) -> Result<Option<String>, Failure> {
         module.context_from_repository(definition, &self.path, &|path| self.load(path))
-    }
-}
-
-/// The absolute path or URL of an input.
-pub(super) fn path_of(input: &Input) -> String {
-    match &input.object {
-        Some(object) => object.url.clone(),
-        None => path::absolute(&input.path).unwrap_or_else(|_| input.path.clone()).to_string_lossy().into_owned(),
     }
 }

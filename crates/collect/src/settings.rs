@@ -158,7 +158,7 @@ pub enum ItemRules {
     V1 = 1,
     /// 0.7.0: copies are found by their tokens, and files are identified by their times.
     V2,
-    /// 0.8.0: as a parent, a mended sample is not known by its original.
+    /// 0.8.0: as a parent, a mended sample is not known by its original, and `--exclude` parses rejected code.
     V3,
     /// The current ones.
     #[default]

@@ -4,12 +4,12 @@
 
 use std::{fs, path::Path};
 
-use collect::{CollectSettings, Collector, Index, Input, Item};
+use collect::{CollectSettings, Collector, Index, Input, Inputs, Item};
 use records::reason::Reason;
 use runtime::error::Failure;
 
 /// Two files whose rows repeat ids, code, and code with one changed number.
-fn corpus(folder: &Path) -> Result<(Vec<Input>, CollectSettings), Failure> {
+fn corpus(folder: &Path) -> Result<(Inputs, CollectSettings), Failure> {
     for file in 0..2 {
         let row = |k: usize| {
             let family = (k * 7 + file * 100) % 230;

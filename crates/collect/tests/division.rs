@@ -9,7 +9,7 @@ use std::{
     thread,
 };
 
-use collect::{CollectSettings, Collector, Division, Index, Input, Item};
+use collect::{CollectSettings, Collector, Division, Index, Input, Inputs, Item};
 use records::{Function, reason::Reason};
 use remote::SharedFolder;
 use runtime::{error::Failure, shutdown::CancellationToken};
@@ -49,7 +49,7 @@ impl Run {
         self.folder.path().join(name)
     }
 
-    fn inputs(&self) -> Result<Vec<Input>, Failure> {
+    fn inputs(&self) -> Result<Inputs, Failure> {
         Input::discover(&[self.path("corpus")], &self.settings)
     }
 

@@ -9,7 +9,8 @@ use std::{
 
 use anyhow::Context;
 use records::{
-    ExecutedFunction, Function, Generation, ItemOutcome, Rejection, Sample, SkippedRows, UnreadFiles, WriteMethod,
+    ExecutedFunction, Function, Generation, ItemOutcome, RawRejection, Rejection, Sample, SkippedRows, UnreadFiles,
+    WriteMethod,
     reason::{Reason, StageName},
 };
 use runtime::{failpoint, parallel};
@@ -19,12 +20,16 @@ use crate::{
     output::{
         Layout, PartWriter,
         counts::{RunCounts, add_counts},
+        parts::ClosedFile,
         review_counts::ReviewCounts,
         rows::{REJECTED, TRAINING, VALIDATION},
     },
     stages::StageWriter,
 };
 use assemble::{Assembler, assemble};
+
+/// Handing a job to a thread costs more than a rejection by the collector, so a job has up to so many.
+const MAX_JOB_ENTRIES: usize = 256;
 
 /// Counts the items of a shard, or of several.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -94,6 +99,21 @@ impl ShardSummary {
         }
     }
 
+    fn add_rejection(&mut self, rejection: &RawRejection) -> serde_json::Result<()> {
+        let RawRejection { stage, reason, ref detail, .. } = *rejection;
+        self.items += 1;
+        *self.rejected.entry(reason).or_default() += 1;
+        *self.rejected_by_stage.entry(stage).or_default() += 1;
+        match reason {
+            Reason::Unreadable | Reason::TooLarge => self.unread.add(&rejection.parsed()?),
+            Reason::Contaminated if let Some((_, name)) = detail.rsplit_once(Rejection::BENCHMARK) => {
+                *self.rejected_by_benchmark.entry(name.to_owned()).or_default() += 1;
+            }
+            _ => {}
+        }
+        Ok(())
+    }
+
     fn add(&mut self, other: &Self) {
         self.items += other.items;
         self.review += other.review;
@@ -124,16 +144,31 @@ pub struct Target<'a> {
     pub keep_stages: bool,
 }
 
-/// Writes the files of a shard. `records` are the outcomes of its items as JSON, in the order of the items.
-///
-/// The same records always give the same bytes. If the call fails, it can be repeated: each file is then either
-/// complete or in its former state.
-pub fn write_parts(
-    target: Target<'_>,
-    records: impl Iterator<Item = anyhow::Result<String>> + Send,
-    assembler: &Assembler,
-) -> anyhow::Result<ShardSummary> {
-    write_screened_parts(target, records, assembler, |_| Ok(None))
+/// What has become of an item.
+pub enum Entry {
+    /// Any outcome, as JSON.
+    Outcome(String),
+    /// A rejection by the collector.
+    Rejected(RawRejection),
+}
+
+/// Sees the functions of a shard in order, while they are written.
+pub trait Screen {
+    /// Why an executed function is rejected after all.
+    fn objection(&mut self, function: Screened) -> anyhow::Result<Option<(Reason, String)>>;
+
+    /// Gets the rows of a function, and the folder of their table.
+    fn written(&mut self, folder: &'static str, rows: Result<&[Sample], &Rejection>) -> anyhow::Result<()>;
+}
+
+/// A shard whose files have not got their names yet.
+pub struct ClosedShard {
+    /// The counts of its functions.
+    pub of_functions: ShardSummary,
+    /// The counts of the items that the collector has rejected.
+    pub of_collector: ShardSummary,
+    /// The records come first, because the tables can be made again from them.
+    pub files: Vec<ClosedFile>,
 }
 
 /// An executed function on its way into the files of a shard.
@@ -150,64 +185,145 @@ pub struct Screened {
     pub is_mended: bool,
 }
 
-/// Like [`write_parts`], but `screen` may reject an executed function. It gets them in order.
-pub fn write_screened_parts(
+/// Writes the files of a shard. `entries` are in the order of the items. The same ones always give the same bytes.
+pub fn write_parts(
     target: Target<'_>,
-    records: impl Iterator<Item = anyhow::Result<String>> + Send,
+    mut entries: impl Iterator<Item = anyhow::Result<Entry>>,
     assembler: &Assembler,
-    mut screen: impl FnMut(Screened) -> anyhow::Result<Option<(Reason, String)>>,
-) -> anyhow::Result<ShardSummary> {
+    screen: &mut impl Screen,
+) -> anyhow::Result<ClosedShard> {
     let Target { out, shard, layout, keep_stages } = target;
-    let mut summary = ShardSummary { shard, ..ShardSummary::default() };
-    let mut stages = keep_stages.then(|| StageWriter::new(out, shard)).transpose()?;
-    let mut training = PartWriter::<Sample>::new(&out.join(TRAINING), shard, layout)?;
-    let mut validation = PartWriter::<Sample>::new(&out.join(VALIDATION), shard, layout)?;
-    let mut rejections = PartWriter::<Rejection>::new(&out.join(REJECTED), shard, layout)?;
-    let mut records = records.enumerate();
-    let assemble_record = |(index, record): (usize, anyhow::Result<String>)| {
-        let record = record?;
-        let outcome = ItemOutcome::read(&record);
-        let outcome = outcome.with_context(|| format!("shard {shard}: record {} is not an outcome", index + 1))?;
-        let function = if let ItemOutcome::Executed(it) = &outcome { Some(it.function.clone()) } else { None };
-        anyhow::Ok((index, record, function, assemble_item(outcome, assembler)))
+    let mut files = ShardFiles {
+        of_functions: ShardSummary::default(),
+        of_collector: ShardSummary::default(),
+        stages: keep_stages.then(|| StageWriter::new(out, shard)).transpose()?,
+        training: PartWriter::new(&out.join(TRAINING), shard, layout)?,
+        validation: PartWriter::new(&out.join(VALIDATION), shard, layout)?,
+        rejections: PartWriter::new(&out.join(REJECTED), shard, layout)?,
     };
-    parallel::for_each_in_order(
-        || records.next(),
-        assemble_record,
-        |assembled| {
-            let (index, mut record, function, (mut item, mut result)) = assembled?;
-            let is_for_validation = function.as_ref().is_some_and(|it: &Function| it.validation);
-            if let Some(function) = function
-                && let Some((reason, detail)) = screen(Screened {
-                    index,
-                    program: function.program(),
-                    is_accepted: result.is_ok(),
-                    is_reviewed: item.review.reviewed > 0,
-                    is_mended: item.review.mended > 0,
-                })?
-                && let ItemOutcome::Executed(executed) = ItemOutcome::read(&record)?
-            {
-                record = overruled(*executed, reason, detail)?;
-                (item, result) = assemble_item(ItemOutcome::read(&record)?, assembler);
+    let assemble_job = |job: anyhow::Result<Job>| {
+        let Job { rejections, outcome } = job?;
+        let assembled = outcome.map(|record| Assembled::of(record, assembler)).transpose();
+        anyhow::Ok((rejections, assembled.with_context(|| format!("shard {shard}: a record is not an outcome"))?))
+    };
+    let write_job = |job: anyhow::Result<(Vec<RawRejection>, Option<Assembled>)>| {
+        let (rejections, assembled) = job?;
+        rejections.into_iter().try_for_each(|rejection| files.add_of_collector(rejection))?;
+        let Some(assembled) = assembled else { return Ok(()) };
+        let index = (files.of_functions.items + files.of_collector.items) as usize;
+        files.add(assembled.screened(index, assembler, screen)?, screen)
+    };
+    parallel::for_each_in_order(|| Job::next(&mut entries).transpose(), assemble_job, write_job)?;
+    files.close()
+}
+
+/// Some rejections by the collector, and the outcome after them.
+#[derive(Default)]
+struct Job {
+    rejections: Vec<RawRejection>,
+    outcome: Option<String>,
+}
+
+impl Job {
+    fn next(entries: &mut impl Iterator<Item = anyhow::Result<Entry>>) -> anyhow::Result<Option<Self>> {
+        let mut job = Self::default();
+        for entry in entries.take(MAX_JOB_ENTRIES) {
+            match entry? {
+                Entry::Rejected(rejection) => job.rejections.push(rejection),
+                Entry::Outcome(record) => return Ok(Some(Self { outcome: Some(record), ..job })),
             }
-            if let Some(stages) = &mut stages {
-                stages.add(&record).context("writing to stages/")?;
+        }
+        Ok(Some(job).filter(|job| !job.rejections.is_empty()))
+    }
+}
+
+/// An outcome with its rows.
+struct Assembled {
+    record: String,
+    /// Only if it was executed.
+    function: Option<Function>,
+    /// All its counts but those of its rejection.
+    counts: ShardSummary,
+    rows: Result<Vec<Sample>, Box<Rejection>>,
+}
+
+impl Assembled {
+    fn of(record: String, assembler: &Assembler) -> serde_json::Result<Self> {
+        let outcome = ItemOutcome::read(&record)?;
+        let function = if let ItemOutcome::Executed(it) = &outcome { Some(it.function.clone()) } else { None };
+        let (counts, rows) = assemble_item(outcome, assembler);
+        Ok(Self { record, function, counts, rows })
+    }
+
+    fn screened(self, index: usize, assembler: &Assembler, screen: &mut impl Screen) -> anyhow::Result<Self> {
+        let Some(function) = &self.function else { return Ok(self) };
+        let screened = Screened {
+            index,
+            program: function.program(),
+            is_accepted: self.rows.is_ok(),
+            is_reviewed: self.counts.review.reviewed > 0,
+            is_mended: self.counts.review.mended > 0,
+        };
+        if let Some((reason, detail)) = screen.objection(screened)?
+            && let ItemOutcome::Executed(executed) = ItemOutcome::read(&self.record)?
+        {
+            return Ok(Self { function: self.function, ..Self::of(overruled(*executed, reason, detail)?, assembler)? });
+        }
+        Ok(self)
+    }
+}
+
+/// The files of a shard while they are written.
+struct ShardFiles {
+    of_functions: ShardSummary,
+    of_collector: ShardSummary,
+    stages: Option<StageWriter>,
+    training: PartWriter<Sample>,
+    validation: PartWriter<Sample>,
+    rejections: PartWriter<RawRejection>,
+}
+
+impl ShardFiles {
+    fn add_of_collector(&mut self, rejection: RawRejection) -> anyhow::Result<()> {
+        self.of_collector.add_rejection(&rejection)?;
+        self.rejections.add(rejection)
+    }
+
+    fn add(&mut self, assembled: Assembled, screen: &mut impl Screen) -> anyhow::Result<()> {
+        let Assembled { record, function, counts, rows } = assembled;
+        let rows = match rows {
+            Err(rejection) if function.is_none() && rejection.is_of_collector() => {
+                return self.add_of_collector(RawRejection::new(*rejection)?);
             }
-            summary.add(&item);
-            match result {
-                Ok(rows) => {
-                    let samples = if is_for_validation { &mut validation } else { &mut training };
-                    rows.into_iter().try_for_each(|row| samples.add(row))
-                }
-                Err(rejection) => rejections.add(*rejection),
+            rows => rows,
+        };
+        if let Some(stages) = &mut self.stages {
+            stages.add(&record).context("writing to stages/")?;
+        }
+        self.of_functions.add(&counts);
+        match rows {
+            Ok(samples) => {
+                let (folder, table) = match function.is_some_and(|function| function.validation) {
+                    true => (VALIDATION, &mut self.validation),
+                    false => (TRAINING, &mut self.training),
+                };
+                screen.written(folder, Ok(&samples))?;
+                samples.into_iter().try_for_each(|sample| table.add(sample))
             }
-        },
-    )?;
-    stages.map_or(Ok(()), StageWriter::finish)?;
-    training.finish()?;
-    validation.finish()?;
-    rejections.finish()?;
-    Ok(summary)
+            Err(rejection) => {
+                screen.written(REJECTED, Err(&rejection))?;
+                let rejection = RawRejection::new(*rejection)?;
+                self.of_functions.add_rejection(&rejection)?;
+                self.rejections.add(rejection)
+            }
+        }
+    }
+
+    fn close(self) -> anyhow::Result<ClosedShard> {
+        let mut files = Vec::from_iter(self.stages.map(StageWriter::close).transpose()?);
+        files.extend([self.training.close()?, self.validation.close()?, self.rejections.close()?]);
+        Ok(ClosedShard { of_functions: self.of_functions, of_collector: self.of_collector, files })
+    }
 }
 
 /// The record of a function to which a screen objects.
@@ -218,9 +334,9 @@ fn overruled(executed: ExecutedFunction, reason: Reason, detail: String) -> serd
     serde_json::to_string(&Rejection { stage: StageName::Assemble, ..Rejection::of(&executed, reason, detail) })
 }
 
-/// Makes samples from one item. Also returns the summary of this item.
+/// Makes samples from one item. Also returns its counts, without those of a rejection.
 fn assemble_item(outcome: ItemOutcome, assembler: &Assembler) -> (ShardSummary, Result<Vec<Sample>, Box<Rejection>>) {
-    let mut summary = ShardSummary { items: 1, ..ShardSummary::default() };
+    let mut summary = ShardSummary::default();
     let result = match outcome {
         ItemOutcome::Rejected(rejection) => Err(rejection),
         ItemOutcome::Executed(executed) => {
@@ -235,22 +351,10 @@ fn assemble_item(outcome: ItemOutcome, assembler: &Assembler) -> (ShardSummary, 
             assemble_or_reject(*executed, assembler)
         }
     };
-    match &result {
-        Ok(samples) => {
-            (summary.accepted, summary.samples) = (1, samples.len() as u64);
-            summary.review.mended = samples.iter().any(|sample| sample.traits.original_code.is_some()).into();
-            summary.review.accepted_unreviewed = 1 - summary.review.reviewed;
-        }
-        Err(rejection) => {
-            summary.unread.add(rejection);
-            if let (Reason::Contaminated, Some((_, name))) =
-                (rejection.reason, rejection.detail.rsplit_once(Rejection::BENCHMARK))
-            {
-                summary.rejected_by_benchmark.insert(name.to_owned(), 1);
-            }
-            summary.rejected.insert(rejection.reason, 1);
-            summary.rejected_by_stage.insert(rejection.stage, 1);
-        }
+    if let Ok(samples) = &result {
+        (summary.items, summary.accepted, summary.samples) = (1, 1, samples.len() as u64);
+        summary.review.mended = samples.iter().any(|sample| sample.traits.original_code.is_some()).into();
+        summary.review.accepted_unreviewed = 1 - summary.review.reviewed;
     }
     (summary, result)
 }

@@ -1,5 +1,6 @@
 //! Keeps the complete records of a run in `OUT/stages/outcomes/`, so that samples can be made again without a model or a
-//! sandbox. There is one file of compressed JSON Lines for each shard, with a line for each item.
+//! sandbox. There is one file of compressed JSON Lines for each shard, with a line for each function. Up to format 9,
+//! it also had the rejections of the collector.
 
 use std::{
     fs::File,
@@ -11,10 +12,13 @@ use anyhow::Context;
 use runtime::{format, output_folder::numbered_files, saved_state};
 use serde_json::{Value, json};
 
-use crate::output::parts::AtomicFile;
+use crate::output::parts::{AtomicFile, ClosedFile};
 
 /// The name of the folder.
 pub const FOLDER: &str = "stages";
+
+/// The folder of the records.
+pub const OUTCOMES: &str = "stages/outcomes";
 
 /// The file that has the format version. It may be missing.
 const FORMAT_FILE: &str = "format.json";
@@ -27,7 +31,7 @@ pub(crate) struct StageWriter {
 
 impl StageWriter {
     pub fn new(out: &Path, shard: u64) -> anyhow::Result<Self> {
-        let file = AtomicFile::new(&out.join(FOLDER).join("outcomes"), &format!("part-{shard:05}.jsonl.zst"))?;
+        let file = AtomicFile::new(&out.join(OUTCOMES), &format!("part-{shard:05}.jsonl.zst"))?;
         let encoder = zstd::Encoder::new(file.create()?, zstd::DEFAULT_COMPRESSION_LEVEL)?;
         let (path, version) = (out.join(FOLDER).join(FORMAT_FILE), json!({ "schema": format::FORMAT }));
         if saved_state::read_json::<Value>(&path)?.as_ref() != Some(&version) {
@@ -36,15 +40,14 @@ impl StageWriter {
         Ok(Self { file, encoder })
     }
 
-    /// Adds the outcome of the next item, as JSON.
+    /// Adds the outcome of the next function, as JSON.
     pub fn add(&mut self, outcome: &str) -> io::Result<()> {
         self.encoder.write_all(outcome.as_bytes())?;
         self.encoder.write_all(b"\n")
     }
 
-    /// Makes the file appear under its name.
-    pub fn finish(self) -> anyhow::Result<()> {
-        self.file.finish(Some(self.encoder.finish()?))
+    pub fn close(self) -> anyhow::Result<ClosedFile> {
+        self.file.close(Some(self.encoder.finish()?))
     }
 }
 
@@ -53,11 +56,11 @@ impl StageWriter {
 pub fn outcome_parts(out: &Path) -> anyhow::Result<Vec<(u64, PathBuf)>> {
     let version = saved_state::read_json::<Value>(&out.join(FOLDER).join(FORMAT_FILE))?.unwrap_or_default();
     format::ensure_readable(version["schema"].as_u64().unwrap_or(0), out.join(FOLDER).display())?;
-    numbered_files(&out.join(FOLDER).join("outcomes"), &["jsonl.zst"])
+    numbered_files(&out.join(OUTCOMES), &["jsonl.zst"])
 }
 
 /// The outcomes in one of the [`outcome_parts`], in order and as JSON. The iterator reads one line at a time.
-pub fn records(part: &Path) -> anyhow::Result<impl Iterator<Item = anyhow::Result<String>>> {
+pub fn records(part: &Path) -> anyhow::Result<impl Iterator<Item = anyhow::Result<String>> + use<>> {
     let reading = format!("reading {}", part.display());
     let file = File::open(part).and_then(zstd::Decoder::new).with_context(|| reading.clone())?;
     Ok(BufReader::new(file).lines().map(move |line| line.with_context(|| reading.clone())))

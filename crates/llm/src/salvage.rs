@@ -17,6 +17,27 @@ use crate::{
 /// The cache in the state of a run with batches, for its models without batches.
 pub const DIRECT_ANSWERS: &str = "direct-answers";
 
+/// The names of the files from which a new state gets the batches of a run again, and their answers. A batch's own file
+/// comes after those that it relies on.
+///
+/// # Errors
+/// A folder cannot be read.
+pub fn batch_files(state: &Path) -> io::Result<Vec<String>> {
+    let names_in = |folder: &Path| -> io::Result<Vec<String>> {
+        fs::read_dir(folder)?.map(|entry| Ok(entry?.file_name().to_string_lossy().into_owned())).collect()
+    };
+    let mut files = Vec::new();
+    for folder in names_in(state)?.iter().filter(|name| name.starts_with(FOLDER_PREFIX)) {
+        let is_needed =
+            |name: &String| [".json", ".requests.jsonl", ".answers.jsonl"].iter().any(|it| name.ends_with(it));
+        files.extend(
+            names_in(&state.join(folder))?.into_iter().filter(is_needed).map(|name| format!("{folder}/{name}")),
+        );
+    }
+    files.sort_by_key(|name| name.ends_with(".json"));
+    Ok(files)
+}
+
 /// Copies the answers and the batches to the new state of the same run.
 ///
 /// # Errors

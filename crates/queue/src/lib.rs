@@ -44,7 +44,7 @@ pub enum QueueName {
     Attempts,
     /// Records that wait for a batch. Only `run` has this queue.
     Deferred,
-    /// Functions that wait for another attempt.
+    /// Functions that wait for another attempt. Only workers of 0.8.0 and older use it.
     FunctionsRetry,
     /// Example inputs that wait for another attempt.
     InputsRetry,
@@ -162,6 +162,9 @@ const RETRY_PAUSE: Duration = Duration::from_secs(1);
 pub trait Queue: Clone + Send + Sync + 'static {
     /// Receives messages from one queue.
     type Consumer: Consumer;
+
+    /// How long a record waits for another attempt.
+    const RETRY_AFTER: Duration = Duration::from_secs(5);
 
     /// Publishes a message. After `Ok` the queue has stored it. After `Err` it may or may not have arrived, and
     /// publishing it again is safe.

@@ -15,9 +15,6 @@ use tokio_util::sync::CancellationToken;
 
 use super::{BoxFuture, Consumer, Delivery, Queue, QueueError, QueueName, Receipt};
 
-/// How long a record waits for another attempt.
-const RETRY_AFTER: Duration = Duration::from_secs(1);
-
 /// All queues of one run. Clones share them.
 #[derive(Clone)]
 pub struct MemoryQueue {
@@ -81,13 +78,11 @@ impl MemoryQueue {
 impl Queue for MemoryQueue {
     type Consumer = MemoryConsumer;
 
+    const RETRY_AFTER: Duration = Duration::from_secs(1);
+
     async fn publish(&self, to: QueueName, message: &Message) -> Result<(), QueueError> {
         // Messages for another attempt are added to the original queue, after a delay.
-        let name = match to {
-            QueueName::FunctionsRetry => QueueName::Functions,
-            QueueName::InputsRetry => QueueName::Inputs,
-            other => other,
-        };
+        let name = if to == QueueName::InputsRetry { QueueName::Inputs } else { to };
         let (channel, message) = (Arc::clone(&self.channels[&name]), message.clone());
         channel.in_work.iter().for_each(|count| count.send_modify(|count| *count += 1));
         if name == to {
@@ -104,7 +99,7 @@ impl Queue for MemoryQueue {
             Err(_) => _ = channel.excess.fetch_add(1, Ordering::SeqCst),
         }
         tokio::spawn(async move {
-            tokio::time::sleep(RETRY_AFTER).await;
+            tokio::time::sleep(Self::RETRY_AFTER).await;
             channel.add(message);
         });
         Ok(())

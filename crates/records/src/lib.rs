@@ -42,7 +42,7 @@ pub use inputs::{GeneratedInputs, Generation, Method, RepairRequest, WriteMethod
 pub use lines::{Counts, line, read_record};
 pub use outcome::{ItemOutcome, Verdict};
 pub use record::{MessageBody, Record, RecordType};
-pub use rejection::{FlagCounts, Rejection};
+pub use rejection::{FlagCounts, RawRejection, Rejection};
 pub use sample::{Difficulty, Example, Measures, Sample, Traits, text_or_messages};
 pub use skipped_rows::SkippedRows;
 pub use unread::UnreadFiles;

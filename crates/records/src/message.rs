@@ -125,6 +125,9 @@ pub struct ShardClosed {
     pub first: u64,
     /// Number of its items.
     pub count: u64,
+    /// Those of them that the collector has rejected, and that pass through no queue.
+    #[serde(default)]
+    pub spooled: u64,
 }
 
 /// Control message: every item of the run has been published.

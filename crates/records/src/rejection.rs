@@ -3,7 +3,7 @@ use std::{cmp::Reverse, collections::BTreeMap};
 use std::path::PathBuf;
 
 use serde::{Deserialize, Serialize};
-use serde_json::Value;
+use serde_json::{Value, value::RawValue};
 
 use super::Record;
 use crate::reason::{Reason, StageName};
@@ -22,6 +22,42 @@ pub struct Rejection {
     pub detail: String,
     /// The rejected [`super::Function`], or the raw row if `collect` rejected it.
     pub record: Value,
+}
+
+/// A [`Rejection`] whose record stays text. It is much quicker to copy.
+#[derive(Debug, Serialize, Deserialize)]
+#[expect(missing_docs, reason = "they are those of a rejection")]
+pub struct RawRejection {
+    pub id: String,
+    pub stage: StageName,
+    pub reason: Reason,
+    pub detail: String,
+    pub record: Box<RawValue>,
+}
+
+impl RawRejection {
+    /// The same rejection, with its record as text.
+    pub fn new(Rejection { id, stage, reason, detail, record }: Rejection) -> serde_json::Result<Self> {
+        Ok(Self { id, stage, reason, detail, record: serde_json::value::to_raw_value(&record)? })
+    }
+
+    /// The same rejection, with its record as a value.
+    pub fn parsed(&self) -> serde_json::Result<Rejection> {
+        let record = serde_json::from_str(self.record.get())?;
+        Ok(Rejection {
+            id: self.id.clone(),
+            stage: self.stage,
+            reason: self.reason,
+            detail: self.detail.clone(),
+            record,
+        })
+    }
+
+    /// See [`Rejection::is_of_collector`].
+    pub fn is_of_collector(&self) -> bool {
+        let is_derived = || self.parsed().is_ok_and(|rejection| !rejection.is_of_collector());
+        self.stage == StageName::Collect && !(self.record.get().contains(r#""lineage":"#) && is_derived())
+    }
 }
 
 /// Names the benchmarks of `--decontaminate`. A path keeps only as many of its folders as tell it from the others.
@@ -44,6 +80,11 @@ impl Rejection {
     /// The flag with which the item would not have been rejected for this reason, if `detail` names one.
     pub fn flag(&self) -> Option<&str> {
         self.detail.rsplit_once(Self::FLAG_HINT).map(|(_, flag)| flag)
+    }
+
+    /// Whether collecting again gives it again, at no cost. A derived function may fail the same checks, but was paid for.
+    pub fn is_of_collector(&self) -> bool {
+        self.stage == StageName::Collect && self.record.get("lineage").is_none()
     }
 
     /// The name of the function, if the item is one.

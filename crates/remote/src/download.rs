@@ -5,7 +5,7 @@ use std::{
     path::{Component, Path, PathBuf},
 };
 
-use runtime::{error::Failure, output_folder::SampleFiles};
+use runtime::{error::Failure, output_folder::SampleFiles, print_note};
 
 use crate::{
     Found, Named, Object, find,
@@ -13,11 +13,18 @@ use crate::{
     is_url,
 };
 
+/// See [`Needed::ToLookAt`].
+const MAX_UNASKED_BYTES: u64 = 1 << 30;
+
 /// Which files of an output folder a command reads.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Needed {
     /// The tables of samples and answers.
     Samples,
+    /// Everything but the complete records.
+    Tables,
+    /// Everything, but `rejected/` and `stages/` only if they are small.
+    ToLookAt,
     /// Also rejections, complete records and the report.
     All,
 }
@@ -35,7 +42,7 @@ pub fn local_path(argument: &Path, needed: Needed) -> Result<PathBuf, Failure> {
         |needed| cache.join(format!("last-{}", &blake3::hash(format!("{needed:?} {url}").as_bytes()).to_hex()[..16]));
     let found = match find(url, &Commits::new()) {
         Err(failure) if hub::is_url(url) && hub::is_out_of_reach() => {
-            let last = [needed, Needed::All].into_iter().find_map(|it| link(it).canonicalize().ok());
+            let last = [needed, Needed::All, Needed::ToLookAt].into_iter().find_map(|it| link(it).canonicalize().ok());
             last.iter().for_each(|_| tracing::warn!("the Hub cannot be asked, so the last copy of {url} is used"));
             return last.ok_or(failure);
         }
@@ -47,10 +54,23 @@ pub fn local_path(argument: &Path, needed: Needed) -> Result<PathBuf, Failure> {
     Ok(path)
 }
 
-fn is_needed(path: &str, needed: Needed) -> bool {
-    let is_in = |folders: &[&str]| path.split_once('/').is_some_and(|(folder, _)| folders.contains(&folder));
-    let is_read = SampleFiles::is_table(path) || path.ends_with("README.md");
-    needed == Needed::All || is_read && !is_in(&["stages", "rejected"])
+/// The folders that are not downloaded.
+fn left_out(url: &str, found: &Found, needed: Needed) -> Vec<&'static str> {
+    let is_large = |folder: &&str| {
+        let start = format!("{}{folder}", found.folder);
+        let bytes: u64 = found.objects.iter().filter(|it| it.key.starts_with(&start)).map(|it| it.size).sum();
+        if bytes > MAX_UNASKED_BYTES {
+            let gigabytes = bytes as f64 / 1e9;
+            print_note!("leaving out {folder} with its {gigabytes:.1} GB; to read that too, copy {url} to a folder");
+        }
+        bytes > MAX_UNASKED_BYTES
+    };
+    match needed {
+        Needed::Samples => vec!["stages/", "rejected/"],
+        Needed::Tables => vec!["stages/outcomes/"],
+        Needed::ToLookAt => ["stages/", "rejected/"].into_iter().filter(is_large).collect(),
+        Needed::All => Vec::new(),
+    }
 }
 
 fn download_all(url: &str, found: &Found, needed: Needed, cache: &Path) -> Result<PathBuf, Failure> {
@@ -62,11 +82,13 @@ fn download_all(url: &str, found: &Found, needed: Needed, cache: &Path) -> Resul
     let name = Path::new(&found.folder).file_name().unwrap_or("files".as_ref());
     let folder = cache.join(&hasher.finalize().to_hex()[..16]).join(name);
     let mut last = None;
-    for object in found
-        .objects
-        .iter()
-        .filter(|it| found.named != Named::Folder || is_needed(&it.key[found.folder.len()..], needed))
-    {
+    let left_out = left_out(url, found, needed);
+    let is_needed = |path: &str| {
+        let is_read = needed != Needed::Samples || SampleFiles::is_table(path) || path.ends_with("README.md");
+        is_read && !left_out.iter().any(|folder| path.starts_with(folder))
+    };
+    let objects = found.objects.iter();
+    for object in objects.filter(|it| found.named != Named::Folder || is_needed(&it.key[found.folder.len()..])) {
         let below = Path::new(&object.key[found.folder.len()..]);
         if !below.components().all(|part| matches!(part, Component::Normal(_))) {
             return Err(Failure::Usage(format!("input {}: a file cannot have this name", object.url)));

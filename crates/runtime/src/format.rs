@@ -5,7 +5,7 @@ use std::fmt::Display;
 use crate::error::Failure;
 
 /// The format that this program writes. It also reads all older ones.
-pub const FORMAT: u64 = 9;
+pub const FORMAT: u64 = 10;
 
 /// The last format that has changed the columns of samples.
 pub const COLUMN_FORMAT: u64 = 9;
@@ -13,6 +13,9 @@ pub const COLUMN_FORMAT: u64 = 9;
 /// The key of an identity that has the version of the rules for items. Runs of 0.6.0 and older lack it, and have version 1.
 /// All parts of a run need the same rules, because they take its items by their numbers.
 pub const ITEM_RULES: &str = "item_rules";
+
+/// The key of an identity whose shards grow. Without it, all shards have the same size.
+pub const MAX_SHARD_SIZE: &str = "max_shard_size";
 
 /// The version of this program.
 pub const VERSION: &str = env!("CARGO_PKG_VERSION");

@@ -3,7 +3,7 @@
 use std::{
     fmt::Display,
     fs::{self, File, OpenOptions, TryLockError},
-    io::{self, BufRead, BufReader, ErrorKind, Write},
+    io::{self, BufRead, BufReader, BufWriter, ErrorKind, Write},
     path::{Path, PathBuf},
 };
 
@@ -24,12 +24,17 @@ const MAX_SHOWN_BYTES: usize = 300;
 
 /// Replaces a file in one step. After a crash it has either the old content or the new one.
 pub fn replace(path: &Path, content: &[u8]) -> anyhow::Result<()> {
+    replace_with(path, |file| file.write_all(content))
+}
+
+/// Like [`replace`], for content that is too large for the memory.
+pub fn replace_with(path: &Path, fill: impl FnOnce(&mut BufWriter<File>) -> io::Result<()>) -> anyhow::Result<()> {
     let temporary = path.with_added_extension("tmp");
     let write = || -> io::Result<()> {
         exit_if_lost(path);
-        let mut file = File::create(&temporary)?;
-        file.write_all(content)?;
-        file.sync_all()?;
+        let mut file = BufWriter::new(File::create(&temporary)?);
+        fill(&mut file)?;
+        file.into_inner()?.sync_all()?;
         fs::rename(&temporary, path)?;
         sync_folder_of(path)
     };
@@ -99,6 +104,12 @@ impl Journal {
             Ok(Self { path: path.to_owned(), file, bytes })
         };
         open().with_context(|| format!("opening {}", path.display()))
+    }
+
+    /// Opens a journal without reading it. This process must have left it with so many [`Self::bytes`].
+    pub fn reopen(path: &Path, bytes: u64) -> io::Result<Self> {
+        exit_if_lost(path);
+        Ok(Self { path: path.to_owned(), file: OpenOptions::new().append(true).open(path)?, bytes })
     }
 
     /// Opens or creates a journal and reads its lines as records.

@@ -7,7 +7,7 @@ use dataset::output::{
     answers::{ScoredAnswer, Verdict},
     card, pages, read,
     recipes::recipe,
-    report::parts_to_read,
+    table_files::parts_to_read,
 };
 use runtime::manifest::Manifest;
 use serde_json::json;

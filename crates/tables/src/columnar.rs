@@ -44,7 +44,11 @@ pub(crate) fn parquet(file: impl Read + Seek + Send + 'static, options: &Options
         }
         let mask = ProjectionMask::leaves(metadata.parquet_schema(), leaves);
         let length = u64::try_from(metadata.metadata().file_metadata().num_rows()).ok();
-        let builder = ParquetRecordBatchReaderBuilder::new_with_metadata(file, metadata);
+        let mut builder = ParquetRecordBatchReaderBuilder::new_with_metadata(file, metadata);
+        if let Some(rows) = &options.rows {
+            let (groups, skipped) = projection::row_groups(builder.metadata(), rows);
+            builder = builder.with_row_groups(groups).with_offset(skipped).with_limit((rows.end - rows.start) as usize);
+        }
         Ok((schema, length, builder.with_projection(mask).with_batch_size(batch_rows).build()?))
     })?;
     Ok(Table { length, ..table(&schema, batches, options) })

@@ -1,4 +1,4 @@
-//! Chooses the columns of a Parquet or Arrow file that are decoded.
+//! Chooses the columns and row groups of a Parquet or Arrow file that are decoded.
 
 use std::{collections::BTreeMap, ops::Range};
 
@@ -67,6 +67,20 @@ fn count_leaves(field: &Field) -> usize {
         }
         _ => 1,
     }
+}
+
+/// The row groups that have these rows, and how many rows of the first one come before them.
+pub(crate) fn row_groups(metadata: &ParquetMetaData, rows: &Range<u64>) -> (Vec<usize>, usize) {
+    let (mut groups, mut skipped, mut start) = (Vec::new(), 0, 0);
+    for (at, group) in metadata.row_groups().iter().enumerate() {
+        let end = start + group.num_rows().max(0) as u64;
+        if start < rows.end && end > rows.start {
+            groups.push(at);
+            skipped += rows.start.saturating_sub(start) as usize;
+        }
+        start = end;
+    }
+    (groups, skipped)
 }
 
 /// Where these leaves are in the file.

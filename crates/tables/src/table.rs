@@ -28,6 +28,8 @@ pub struct Options {
     pub synonyms: Vec<Vec<&'static str>>,
     /// Values for the rows that lack these columns.
     pub constants: Columns,
+    /// Of a Parquet file, only these rows are read. They are counted from 0, and numbered as if there were no others.
+    pub rows: Option<Range<u64>>,
     /// Is told which bytes of a Parquet file will be read.
     pub plan: Option<ReadPlan>,
     /// The columns that hold lists. CSV has these as text.
@@ -48,6 +50,7 @@ impl Options {
             item_columns: Vec::new(),
             synonyms: Vec::new(),
             constants: Columns::new(),
+            rows: None,
             plan: None,
             list_columns: &[],
             max_row_bytes: 256 << 20,

@@ -1,13 +1,14 @@
 //! Serves the rows of a dataset as web pages: `case2code view`.
 //!
-//! 1. `tables` reads the samples, rejections and answers of a folder.
-//! 2. `store` keeps them in a temporary file, by columns, and searches them.
+//! 1. `viewer` finds the samples, rejections and answers of a folder.
+//! 2. `store` searches them where they are. It reads a `block` at a time, and only the columns that a query names.
 //! 3. `page` renders the rows that a query finds, and `server` answers a browser.
 
+mod block;
 mod page;
 mod server;
 mod store;
-mod tables;
+mod viewer;
 
 pub use server::serve;
-pub use tables::Viewer;
+pub use viewer::Viewer;

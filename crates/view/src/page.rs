@@ -9,9 +9,14 @@ use runtime::error::Failure;
 use serde_json::{Value, json};
 use url::form_urlencoded;
 
-use crate::{Viewer, store::Store};
+use crate::{
+    Viewer,
+    store::{Filter, Matches, Store},
+};
 
 const PAGE_ROWS: usize = 20;
+/// A run has up to a hundred million rejections. So a search looks at about so many, unless it asks for all.
+const MAX_SEARCHED_REJECTIONS: usize = 500_000;
 /// More of a text is not shown.
 const MAX_TEXT_BYTES: usize = 100_000;
 /// The columns that are shown as blocks, and whether each is Python code as a whole.
@@ -24,6 +29,7 @@ pub(crate) struct Query {
     condition: String,
     /// From 1.
     page: usize,
+    searches_all: bool,
 }
 
 impl Query {
@@ -34,6 +40,7 @@ impl Query {
                 "search" => query.search = value.trim().to_owned(),
                 "where" => query.condition = value.trim().to_owned(),
                 "page" => query.page = value.parse::<u32>().unwrap_or(1).max(1) as usize,
+                "all" => query.searches_all = true,
                 _ => {}
             }
         }
@@ -49,12 +56,13 @@ impl Query {
         words.filter(|word| !word.is_empty()).map(str::to_owned).collect()
     }
 
-    fn find(&self, store: &Store) -> Result<(usize, Vec<Columns>), Failure> {
+    fn find(&self, table: &str, store: &Store) -> Result<Matches, Failure> {
         let condition = Some(&self.condition).filter(|text| !text.is_empty() && store.len() > 0);
-        let condition = condition.map(|text| Condition::new(text, &store.columns())).transpose();
+        let condition =
+            condition.map(|text| Condition::new(text, &store.columns())).transpose().map_err(Failure::Usage)?;
         let wanted = (self.page - 1) * PAGE_ROWS..self.page * PAGE_ROWS;
-        let (total, places) = store.find(&self.words(), condition.map_err(Failure::Usage)?.as_ref(), wanted)?;
-        Ok((total, store.rows(&places)?))
+        let max_rows = if table == "rejections" && !self.searches_all { MAX_SEARCHED_REJECTIONS } else { usize::MAX };
+        store.find(&Filter { words: self.words(), condition: condition.as_ref() }, wanted, max_rows)
     }
 }
 
@@ -68,13 +76,17 @@ pub(crate) fn link(table: &str, search: &str, condition: &str, page: usize) -> S
 
 /// Returns the page, and whether the query was valid.
 pub(crate) fn render(viewer: &Viewer, table: &str, store: &Store, query: &Query) -> Result<(String, bool), Failure> {
-    let (total, rows, error) = match query.find(store) {
-        Ok((total, rows)) => (total, rows, None),
-        Err(Failure::Usage(message)) => (0, Vec::new(), Some(message)),
+    let (Matches { total, rows, searched }, error) = match query.find(table, store) {
+        Ok(matches) => (matches, None),
+        Err(Failure::Usage(message)) => (Matches { rows: Vec::new(), total: 0, searched: 0 }, Some(message)),
         Err(failure) => return Err(failure),
     };
     let pages = total.div_ceil(PAGE_ROWS);
-    let to_page = |page| link(table, &query.search, &query.condition, page);
+    let link_to = |page, searches_all| {
+        let link = link(table, &query.search, &query.condition, page);
+        if searches_all && link.contains('?') { link + "&all" } else { link }
+    };
+    let to_page = |page| link_to(page, query.searches_all);
     let tab = |(name, store): &(&str, Store)| json!({"name": name, "rows": store.len(), "link": link(name, "", "", 1)});
     let values = json!({
         "name": viewer.name,
@@ -86,6 +98,7 @@ pub(crate) fn render(viewer: &Viewer, table: &str, store: &Store, query: &Query)
         "columns": store.columns(),
         "error": error,
         "total": total,
+        "partly": (searched < store.len()).then(|| json!({"searched": searched, "rows": store.len(), "link": link_to(query.page, true)})),
         "first": (query.page - 1) * PAGE_ROWS + 1,
         "previous": (query.page > 1).then(|| to_page((query.page - 1).min(pages))),
         "next": (query.page < pages).then(|| to_page(query.page + 1)),

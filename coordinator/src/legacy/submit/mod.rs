@@ -4,7 +4,7 @@ mod cursor;
 mod remaining;
 
 use std::{
-    num::NonZeroU32,
+    num::{NonZeroU32, NonZeroU64},
     path::{Path, PathBuf},
 };
 
@@ -46,6 +46,7 @@ use crate::{
     part::Part,
     progress::{metrics::CoordinatorMetrics, run_status::unix_time},
     restart::changed_input,
+    sharding,
 };
 
 #[derive(Debug, Args)]
@@ -97,11 +98,13 @@ impl SubmitArgs {
 
     /// Publishes a run, or the rest of one.
     async fn submit(self, context: &Context) -> Result<(), Failure> {
-        let Self { broker, shared, submit: mut settings, .. } = self;
+        let Self { broker, mut shared, submit: mut settings, .. } = self;
+        // A sink of an older release knows only shards of one size.
+        shared.shard_size = shared.shard_size.or(NonZeroU64::new(sharding::DEFAULT_SIZE));
         let mut collect = shared.for_collecting(self.collect);
         let (name, part, stop) = (&broker.part_name()?, super::part_of(&broker)?, &context.stop);
         let state = state_folder(settings.state.as_deref(), name);
-        let _snapshots = crate::sink::snapshot::of_excluded(&mut collect)?;
+        let _snapshots = crate::snapshot::of_excluded(&mut collect)?;
         let (listing, identity) = identity::list_inputs(
             &self.inputs.paths,
             &mut collect,
@@ -164,7 +167,7 @@ impl SubmitArgs {
         }
         let watched = queue.clone();
         context.telemetry.ready_while(move || watched.is_connected());
-        let (seed, shard_size) = (shared.seed, shared.shard_size.get());
+        let (seed, shard_size) = (shared.seed, identity.shard_size);
         let run = RunOpen { run_id: cursor.run_id.clone(), seed, shard_size, identity: json!(identity) };
         let own = Statement {
             program: "submit".into(),

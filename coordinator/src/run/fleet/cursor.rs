@@ -14,16 +14,17 @@ use runtime::{error::Failure, failpoint, output_folder::state_file, print_note, 
 use serde::{Deserialize, Serialize};
 
 use crate::{
+    destination::backup::CURSOR_FILE,
     items::{item_keys, resume::Remaining},
+    part::Part,
+    sharding::Sharding,
     sink::shards::Shards,
 };
-
-const FILE: &str = "published.json";
 
 /// For each shard, the sum of the hashes of its published functions.
 type Digests = BTreeMap<u64, u64>;
 
-/// It lies beside the journals, so it is lost together with the outcomes that it counts on.
+/// It lies beside the journals. After a lost work folder, it may count on outcomes that are gone, which are then made again.
 #[derive(Serialize, Deserialize)]
 pub struct Cursor {
     /// The name of the run on the broker.
@@ -44,20 +45,24 @@ pub struct Cursor {
     /// The functions from `next` on that are finished, and so will not be published.
     #[serde(skip)]
     finished: BTreeMap<u64, ItemKey>,
-    #[serde(skip)]
-    shard_size: u64,
+    #[serde(skip, default = "any_sharding")]
+    sharding: Sharding,
     #[serde(skip)]
     file: PathBuf,
 }
 
+fn any_sharding() -> Sharding {
+    Sharding::new(1, None, Part::WHOLE)
+}
+
 impl Cursor {
     pub fn file(shards: &Shards) -> PathBuf {
-        shards.folder().state_file(FILE)
+        shards.folder().state_file(CURSOR_FILE)
     }
 
     /// The name under which the run in this folder has left functions in the queues.
     pub fn saved_name(folder: &Path) -> Option<String> {
-        let saved: Self = saved_state::read_json(&state_file(folder, FILE)).ok()??;
+        let saved: Self = saved_state::read_json(&state_file(folder, CURSOR_FILE)).ok()??;
         Some(saved.name)
     }
 
@@ -72,10 +77,10 @@ impl Cursor {
             digests: None,
             first_digest: 0,
             finished: BTreeMap::new(),
-            shard_size: state.shard_size(),
+            sharding: state.sharding(),
             file: Self::file(shards),
         };
-        let unwritten = state.first_unwritten..shards.end_index().div_ceil(cursor.shard_size);
+        let unwritten = state.first_unwritten..cursor.sharding.count(shards.end_index());
         for shard in unwritten.filter(|shard| state.takes(*shard)) {
             cursor.finished.extend(shards.keys(shard)?.into_iter().filter(|(_, key)| key.is_function));
         }
@@ -104,7 +109,7 @@ impl Cursor {
 
     fn add(&self, digests: &mut Digests, index: u64, key: ItemKey) {
         if key.is_function {
-            let digest = digests.entry(index / self.shard_size).or_default();
+            let digest = digests.entry(self.sharding.shard_of(index)).or_default();
             *digest = digest.wrapping_add(item_keys::hash_with(index, key));
         }
     }
@@ -121,7 +126,7 @@ impl Cursor {
         let mut digests = self.digests.take().unwrap_or_default();
         let passed: Vec<_> = self.finished.extract_if(..self.next, |_, _| true).collect();
         passed.iter().chain(new).for_each(|(index, key)| self.add(&mut digests, *index, *key));
-        self.first_digest = first_unfinished.min(self.next) / self.shard_size;
+        self.first_digest = self.sharding.shard_of(first_unfinished.min(self.next));
         self.digests = Some(digests.split_off(&self.first_digest));
         failpoint::pass("cursor.before_write");
         // The sink reports a full disk. Without this write, a restart only publishes some functions twice.
@@ -130,20 +135,20 @@ impl Cursor {
     }
 }
 
-/// The keys of the remaining items below a number. The items stay in `remaining`.
+/// The keys of the remaining functions below a number. They stay in `remaining`.
 fn keys_below(next: u64, remaining: &mut Remaining) -> Result<Vec<(u64, ItemKey)>, Failure> {
-    let mut first_items = Vec::new();
-    for item in remaining.items.by_ref() {
-        let item = item?;
-        let is_last = item.index >= next;
-        first_items.push(item);
+    let mut first_chunks = Vec::new();
+    for chunk in remaining.chunks.by_ref() {
+        let chunk = chunk?;
+        let is_last = chunk.end >= next || chunk.functions.last().is_some_and(|item| item.index >= next);
+        first_chunks.push(chunk);
         if is_last {
             break;
         }
     }
-    let below = first_items.iter().filter(|item| item.index < next);
+    let below = first_chunks.iter().flat_map(|chunk| &chunk.functions).filter(|item| item.index < next);
     let keys = below.map(|item| (item.index, item_keys::of_item(item))).collect();
-    let rest = std::mem::replace(&mut remaining.items, Box::new(std::iter::empty()));
-    remaining.items = Box::new(first_items.into_iter().map(Ok).chain(rest));
+    let rest = std::mem::replace(&mut remaining.chunks, Box::new(std::iter::empty()));
+    remaining.chunks = Box::new(first_chunks.into_iter().map(Ok).chain(rest));
     Ok(keys)
 }

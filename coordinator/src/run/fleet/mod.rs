@@ -8,7 +8,7 @@
 //!
 //! The output holds the plan and the usage, so the broker may lose both. A report has all that its worker has used for
 //! the run so far, so a lost or repeated one changes no total. The coordinator keeps each begun function until its
-//! outcome is on disk. If no queue and no worker has any of them, it publishes them again.
+//! outcome is on disk. It publishes one again if no queue and no worker has any, or if thousands have overtaken it.
 
 pub mod args;
 pub(crate) mod command_line;

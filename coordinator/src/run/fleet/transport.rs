@@ -23,21 +23,33 @@ use crate::{run::admission::Admission, sink::BATCH_SIZE};
 
 /// Functions are lost if no queue and no worker has had any for so long.
 const MIN_IDLE_TIME: Duration = REPORT_INTERVAL.saturating_mul(3);
+/// In a busy run, a function is lost if it has been under way for so long, while so many windows of others have begun. All
+/// later shards with reviews would wait for it. Each further attempt gets twice the time.
+const MIN_STRAGGLER_TIME: Duration = Duration::from_secs(30 * 60);
+const STRAGGLER_WINDOWS: usize = 3;
 /// A run in which nothing finishes declares its queues again at least this often.
 const MAX_DECLARE_INTERVAL: Duration = Duration::from_secs(120);
+
+/// A function under way.
+struct Begun {
+    message: Message,
+    /// From when on it may count as a straggler.
+    due: Instant,
+    next_wait: Duration,
+}
 
 #[derive(Clone)]
 pub struct Transport {
     broker: RabbitQueue,
     ownership: Arc<Ownership>,
-    /// For the collector's rejections, and for the messages that close shards.
+    /// For the messages that close shards.
     local: MemoryQueue,
     run_id: RunId,
     plan_id: RunId,
     /// An earlier process has published the functions below this number.
     published_below: u64,
     admission: Arc<Admission>,
-    copies: Arc<Mutex<BTreeMap<u64, Message>>>,
+    copies: Arc<Mutex<BTreeMap<u64, Begun>>>,
     /// Cancelled by an outcome of a worker that follows no plan.
     intrusion: CancellationToken,
     stop: CancellationToken,
@@ -65,7 +77,7 @@ impl Transport {
         }
     }
 
-    fn copies(&self) -> MutexGuard<'_, BTreeMap<u64, Message>> {
+    fn copies(&self) -> MutexGuard<'_, BTreeMap<u64, Begun>> {
         self.copies.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
@@ -105,15 +117,33 @@ impl Transport {
                 last_intact = Instant::now();
             }
             if last_activity.elapsed() >= max_idle_time {
-                let lost: Vec<Message> = self.copies().values().cloned().collect();
-                tracing::warn!(functions = lost.len(), "the broker has lost functions; publishing them again");
-                join_all(
-                    lost.iter().map(|copy| self.broker.publish_with_retry(QueueName::Functions, copy, &self.stop)),
-                )
-                .await;
+                let lost = self.copies().values().map(|copy| copy.message.clone()).collect();
+                self.publish_again(lost).await;
                 last_activity = Instant::now();
                 max_idle_time *= 2; // the same fault may lose them again, and each attempt costs tokens
             }
+            self.publish_again(self.stragglers()).await;
+        }
+    }
+
+    fn stragglers(&self) -> Vec<Message> {
+        let Some(window) = self.admission.window().filter(|window| *window > 0) else { return Vec::new() };
+        let (mut copies, mut stragglers) = (self.copies(), Vec::new());
+        for item in self.admission.overtaken_by(STRAGGLER_WINDOWS * window) {
+            if let Some(copy) = copies.get_mut(&item).filter(|copy| copy.due <= Instant::now()) {
+                copy.due = Instant::now() + copy.next_wait;
+                copy.next_wait *= 2;
+                stragglers.push(copy.message.clone());
+            }
+        }
+        stragglers
+    }
+
+    async fn publish_again(&self, lost: Vec<Message>) {
+        if !lost.is_empty() {
+            tracing::warn!(functions = lost.len(), "the broker has lost functions; publishing them again");
+            join_all(lost.iter().map(|copy| self.broker.publish_with_retry(QueueName::Functions, copy, &self.stop)))
+                .await;
         }
     }
 
@@ -149,7 +179,9 @@ impl Queue for Transport {
         if item >= self.published_below && self.admission.is_under_way(item) {
             self.broker.publish_with_retry(to, &message, stop).await?;
         }
-        self.copies().insert(item, message);
+        // The outcome of an earlier process's function may have gone with its work folder.
+        let wait = if item < self.published_below { Duration::ZERO } else { MIN_STRAGGLER_TIME };
+        self.copies().insert(item, Begun { message, due: Instant::now() + wait, next_wait: 2 * MIN_STRAGGLER_TIME });
         Ok(())
     }
 

@@ -97,7 +97,7 @@ fn die_in_uploads(context: &mut CaseContext) -> Result<CaseReport, String> {
     work.llm.release();
     fleet.crash_at("neighbour", &[ENDING_POINTS, &["report.downloaded=1"]].concat());
     fleet.start_again("neighbour");
-    let evidence = [Evidence::LogContains("neighbour", "again from their records")];
+    let evidence = [Evidence::LogContains("neighbour", "shards from the output")];
     context.finish(&mut fleet, &work, "dies, and loses its work folder", &evidence)
 }
 

@@ -33,7 +33,7 @@ use self::{
     share::Verdict,
     spool::SegmentWriter,
 };
-use crate::{CollectSettings, Collector, Index, Input};
+use crate::{CollectSettings, Collector, Index, Inputs};
 
 /// A segment of the spool ends after about so many checkpoints, or when its keys fill the outbox. A restart repeats one
 /// segment.
@@ -88,7 +88,7 @@ impl Division {
     /// The input or a folder cannot be used, or `stop` is cancelled.
     pub fn run(
         &self,
-        inputs: Vec<Input>,
+        inputs: Inputs,
         settings: &CollectSettings,
         index: &Index,
         report: impl Fn(&[u32]) -> Result<Vec<u32>, Failure>,
@@ -117,7 +117,7 @@ impl Division {
     ///
     /// # Errors
     /// See there.
-    pub fn prepare(&self, inputs: Vec<Input>, settings: &CollectSettings, index: &Index) -> Result<Vec<u32>, Failure> {
+    pub fn prepare(&self, inputs: Inputs, settings: &CollectSettings, index: &Index) -> Result<Vec<u32>, Failure> {
         let mail = self.mail_of(self.part);
         self.collect(&mail, &mut self.saved_progress()?, inputs, settings, index)?;
         index.remove()?;
@@ -140,7 +140,7 @@ impl Division {
     }
 
     /// Sends the keys of another part. They are the same whoever collects them.
-    fn collect_for(&self, part: u32, inputs: Vec<Input>, settings: &CollectSettings) -> Result<(), Failure> {
+    fn collect_for(&self, part: u32, inputs: Inputs, settings: &CollectSettings) -> Result<(), Failure> {
         runtime::print_note!("the shared index lacks part {part}, which no longer collects; collecting for it");
         let other = Self { part, own_folder: self.own_folder.join(format!("for-{part}")), ..self.clone() };
         let index = Index::open(&other.own_folder.join("index"), &self.collector)?;
@@ -166,7 +166,7 @@ impl Division {
         &self,
         mail: &Mail,
         progress: &mut Progress,
-        inputs: Vec<Input>,
+        inputs: Inputs,
         settings: &CollectSettings,
         index: &Index,
     ) -> Result<(), Failure> {
@@ -199,11 +199,11 @@ impl Division {
         &self,
         outbox: &mut Outbox,
         progress: &mut Progress,
-        inputs: Vec<Input>,
+        inputs: Inputs,
         settings: &CollectSettings,
         index: &Index,
     ) -> Result<(), Failure> {
-        let files = files_of(self.part, self.parts, &inputs.iter().map(Input::size_bytes).collect::<Vec<_>>());
+        let files = files_of(self.part, self.parts, &inputs.iter().map(|input| input.size_bytes()).collect::<Vec<_>>());
         let advice =
             if files.is_empty() { "; files are not split, so more and smaller ones divide better" } else { "" };
         runtime::print_note!("this part collects {} of {} input files{advice}", files.len(), inputs.len());

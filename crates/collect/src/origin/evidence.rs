@@ -47,8 +47,18 @@ pub(super) fn claims_in(folder: &Path, names: &[String], is_older: bool) -> Vec<
 }
 
 pub(super) fn names_in(folder: &Path) -> Option<Vec<String>> {
+    sorted_names(folder, |_| true)
+}
+
+/// Like [`names_in`], without the Python files that say nothing about the folder. It may have millions.
+pub(super) fn names_beside_code(folder: &Path) -> Option<Vec<String>> {
+    sorted_names(folder, |name| !name.ends_with(".py") || metadata::FILES.contains(&name.as_str()))
+}
+
+fn sorted_names(folder: &Path, is_wanted: impl Fn(&String) -> bool) -> Option<Vec<String>> {
     let entries = fs::read_dir(folder).ok()?.flatten();
-    let mut names: Vec<String> = entries.map(|entry| entry.file_name().to_string_lossy().into_owned()).collect();
+    let mut names =
+        Vec::from_iter(entries.map(|entry| entry.file_name().to_string_lossy().into_owned()).filter(is_wanted));
     names.sort();
     Some(names)
 }

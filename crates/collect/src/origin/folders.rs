@@ -26,7 +26,7 @@ struct Folder {
     has_sidecars: bool,
 }
 
-/// Reads each folder once, also if several arguments are in it.
+/// Remembers the folders above the last files, because the next ones are often in them too.
 pub(crate) struct Origins {
     folders: HashMap<PathBuf, Folder>,
     threads: usize,
@@ -36,7 +36,7 @@ pub(crate) struct Origins {
 
 impl Folder {
     fn read(path: &Path, is_older: bool) -> Result<Self, Failure> {
-        let names = evidence::names_in(path);
+        let names = evidence::names_beside_code(path);
         // `fees.py.license` is only about `fees.py`.
         let is_for_all =
             |name: &&String| is_older || !name.strip_suffix(".license").is_some_and(|file| file.contains('.'));
@@ -57,7 +57,7 @@ impl Origins {
         Self { folders: HashMap::new(), threads, is_older }
     }
 
-    /// The origin of each of the files that an argument names.
+    /// The origin of each of some files that an argument names.
     pub fn of_files(&mut self, argument: &Path, files: &[&Path]) -> Result<Vec<Arc<Origin>>, Failure> {
         let real = fs::canonicalize(argument).unwrap_or_else(|_| argument.to_owned());
         let top = self.outermost_folder(&real)?;
@@ -68,9 +68,10 @@ impl Origins {
         };
         let paths = Vec::from_iter(files.iter().map(real_path));
         let parents: BTreeSet<&Path> = paths.iter().filter_map(|path| path.parent()).collect();
-        self.read(
-            parents.into_iter().flat_map(|parent| parent.ancestors().take_while(|folder| folder.starts_with(top))),
-        )?;
+        let above = |parent| Path::ancestors(parent).take_while(|folder| folder.starts_with(top));
+        let needed: BTreeSet<&Path> = parents.into_iter().flat_map(above).collect();
+        self.folders.retain(|folder, _| needed.contains(folder.as_path()) || real.starts_with(folder));
+        self.read(needed)?;
         let mut origins = Vec::<Arc<Origin>>::new();
         for origin in paths.iter().map(|path| self.origin_of(path, top)) {
             let shared = origins.last().filter(|last| ***last == origin).cloned();

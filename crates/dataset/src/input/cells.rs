@@ -154,6 +154,18 @@ pub(super) fn sample(cells: Columns) -> Result<Sample, String> {
     Ok(sample)
 }
 
+/// Some cells of a sample from one of our own tables, with the values that the whole sample would give them.
+pub fn plain_cells(mut row: Columns) -> Columns {
+    for (name, cell) in &mut row {
+        let Some(column) = COLUMNS.iter().find(|column| column.name == name) else { continue };
+        *cell = match cell[0].get("content") {
+            Some(content) if matches!(column.name, "prompt" | "completion") => content.clone(),
+            _ => typed(cell.take(), column).unwrap_or_default(),
+        };
+    }
+    row
+}
+
 /// The cell in the type of its column. The error names the column.
 fn typed(cell: Value, column: &Column) -> Result<Value, String> {
     let number = cell.as_f64().or_else(|| cell.as_str().filter(|text| text.len() < 32)?.trim().parse().ok());

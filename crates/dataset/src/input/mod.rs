@@ -12,6 +12,7 @@ use std::{
     path::{Path, PathBuf},
 };
 
+pub use cells::plain_cells;
 pub use condition::{Condition, Verdict};
 use records::{Sample, reason::Reason};
 use runtime::{

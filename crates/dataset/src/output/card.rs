@@ -55,11 +55,11 @@ const REJECTED_CONFIG: &str = "\
 ";
 
 /// Returns the dataset card. `run` is the content of `run.json`, or `None` if the run is not finished. `folders` are those
-/// that contain samples.
+/// that contain samples or rejections.
 pub fn render(run: Option<&RunManifest>, folders: &[&str], credits: &Credits) -> anyhow::Result<String> {
     // A configuration without files must be left out. Otherwise, `datasets` cannot load the other one either.
     let (samples, rejected) =
-        match run.map_or((false, false), |run| (run.counts.samples == 0, run.counts.rejected == 0)) {
+        match run.map_or((false, false), |run| (run.counts.samples == 0, !folders.contains(&REJECTED))) {
             (true, false) => ("", REJECTED_CONFIG),
             (false, true) => (SAMPLES_CONFIG, ""),
             _ => (SAMPLES_CONFIG, REJECTED_CONFIG),
@@ -108,11 +108,11 @@ rejected = load_dataset(\"PATH\", \"rejected\", split=\"train\")
 ```
 
 `PATH` is this folder. You can load it while the run is still writing, because files appear only when they are complete.
-`rejected` can be loaded as soon as an item was rejected. It and `stages/` also hold code that was rejected for its
+`rejected` can be loaded as soon as an item was rejected. It also holds code that was rejected for its
 licence or as part of a benchmark. To publish only the samples, copy them with `case2code select`.
 {trainers}"
     );
-    card += &credits.section(run.map(|run| run.counts.samples));
+    card += &credits.section();
     // Older runs have a weaker check, and do not count by benchmark.
     if let Some(run) =
         run.filter(|run| run.identity.settings().get(ITEM_RULES).is_some_and(|rules| rules.as_u64() > Some(2)))
@@ -157,7 +157,7 @@ pub fn of_tables(
     if run.identity.derive > 0 {
         text = [text.trim_end(), DERIVED, "\n"].concat();
     }
-    text += &Credits::read(out)?.section(None);
+    text += &Credits::in_folder(out)?.section();
     for (name, folders, columns) in tables {
         let mut files = String::new();
         for (folder, split) in folders.iter().zip(["train", "validation"]) {

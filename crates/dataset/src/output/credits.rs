@@ -2,20 +2,18 @@
 
 use std::{
     cmp::Reverse,
-    collections::{BTreeMap, BTreeSet},
+    collections::{BTreeMap, BTreeSet, HashMap},
     path::Path,
 };
 
-use anyhow::{Context as _, anyhow};
 use records::Sample;
+use runtime::parallel;
 use serde_json::Value;
 
-use super::read::parts;
+use super::table_files::{self, TableFile};
 
 /// A table has at most so many rows.
 const MAX_ROWS: usize = 200;
-/// Further repositories are not counted, so that the memory stays small.
-const MAX_COUNTED: usize = 20_000;
 const HEAD: &str = "
 ## Licences and credits
 
@@ -23,73 +21,102 @@ Each sample keeps the licence of its code. Its `meta` says what is known of that
 Most licences require their text and copyright notice beside a copy. These are in the repositories, not in this dataset.
 ";
 
-/// Counts samples by where their code comes from.
+/// A repository and its commit.
+type Repository = (String, String);
+
+/// Counts samples by where their code comes from. A corpus has a million repositories, so only the largest keep their names.
 #[derive(Debug, Default)]
 pub struct Credits {
-    samples: u64,
-    by_license: BTreeMap<String, u64>,
-    /// By the repository and its commit: the number of samples, and their licences.
-    by_repository: BTreeMap<(String, String), (u64, BTreeSet<String>)>,
+    /// For each licence, its number among them, and the number of its samples.
+    by_license: BTreeMap<String, (u32, u64)>,
+    /// The number of samples, by the hash of their repository.
+    by_repository: HashMap<u64, u64>,
+    /// The hash of a repository with the number of each of its licences.
+    licenses: BTreeSet<(u64, u32)>,
+    largest: BTreeSet<(Reverse<u64>, Repository)>,
 }
 
 impl Credits {
     /// Reads the column `meta` of the samples in an output folder.
-    pub fn read(out: &Path) -> anyhow::Result<Self> {
-        let mut credits = Self::default();
-        let options = tables::Options { max_row_bytes: u32::MAX.into(), ..tables::Options::new(&["id", "meta"]) };
-        for part in parts::<Sample>(out)? {
-            for row in tables::open_path(&part, &options).with_context(|| format!("reading {}", part.display()))? {
-                let columns = row?.columns.map_err(|error| anyhow!("reading {}: {error}", part.display()))?;
-                let meta = columns.get("meta").unwrap_or(&Value::Null);
-                credits.add(meta.as_str().and_then(tables::nested_value).as_ref().unwrap_or(meta));
-            }
-        }
+    pub fn in_folder(out: &Path) -> anyhow::Result<Self> {
+        Self::read(&table_files::in_folder::<Sample>(out)?)
+    }
+
+    /// Reads the column `meta` of tables of samples.
+    pub fn read(tables: &[TableFile]) -> anyhow::Result<Self> {
+        let origins_in = |table: &TableFile| {
+            let mut origins = Vec::new();
+            table.read(tables::Options::new(&["id", "meta"]), usize::MAX, |row, _| {
+                let meta = row.get("meta").unwrap_or(&Value::Null);
+                origins.push(origin_in(meta.as_str().and_then(tables::nested_value).as_ref().unwrap_or(meta)));
+                Ok(())
+            })?;
+            anyhow::Ok(origins)
+        };
+        let (mut credits, mut tables) = (Self::default(), tables.iter());
+        parallel::for_each_in_order(
+            || tables.next(),
+            origins_in,
+            |origins| origins.map(|origins| origins.into_iter().for_each(|origin| credits.add(origin))),
+        )?;
         Ok(credits)
     }
 
-    fn add(&mut self, meta: &Value) {
-        let first = |keys: &[&str]| keys.iter().map(|key| cell(&meta[key])).find(|text| !text.is_empty());
-        let license = first(&assemble::LICENCE_COLUMNS).unwrap_or_else(|| "unknown".to_owned());
-        self.samples += 1;
-        *self.by_license.entry(license.clone()).or_default() += 1;
-        let Some(repository) = first(&["repo_url", "repo_name", "max_stars_repo_name"]) else { return };
-        let key = (repository, cell(&meta["commit"]));
-        if self.by_repository.len() < MAX_COUNTED || self.by_repository.contains_key(&key) {
-            let (count, licenses) = self.by_repository.entry(key).or_default();
-            *count += 1;
-            licenses.insert(license);
+    fn add(&mut self, (license, repository): (String, Option<Repository>)) {
+        let next_number = self.by_license.len() as u32;
+        let (license, samples) = self.by_license.entry(license).or_insert((next_number, 0));
+        *samples += 1;
+        let Some(repository) = repository else { return };
+        let hash = hash_of(&repository);
+        self.licenses.insert((hash, *license));
+        let count = self.by_repository.entry(hash).or_default();
+        let before = (Reverse(*count), repository);
+        *count += 1;
+        self.largest.remove(&before);
+        self.largest.insert((Reverse(*count), before.1));
+        if self.largest.len() > MAX_ROWS {
+            self.largest.pop_last();
         }
     }
 
-    /// The section, or nothing without samples. `total` is the number of samples in the dataset, if not all may be read.
-    pub(super) fn section(&self, total: Option<u64>) -> String {
-        if self.samples == 0 {
+    /// The section, or nothing without samples.
+    pub(super) fn section(&self) -> String {
+        if self.by_license.is_empty() {
             return String::new();
         }
-        let mut text = HEAD.to_owned();
-        if let Some(total) = total.filter(|total| *total > self.samples) {
-            text += &format!("These tables count only {} of the {total} samples.\n", self.samples);
-            text += "The card of `case2code select` counts all.\n";
-        }
         let mut licenses = Vec::from_iter(&self.by_license);
-        licenses.sort_by_key(|(_, count)| Reverse(**count));
-        let rows = licenses.iter().map(|(license, count)| format!("| {license} | {count} |\n"));
-        text += &table("| licence | samples |\n| --- | --- |", rows.collect());
-        let mut repositories = Vec::from_iter(&self.by_repository);
-        repositories.sort_by_key(|(_, (count, _))| Reverse(*count));
-        let rows = repositories.iter().map(|((name, commit), (count, licenses))| {
-            let licenses = Vec::from_iter(licenses.iter().map(String::as_str)).join("; ");
-            format!("| {name} | {commit:.12} | {licenses} | {count} |\n")
+        licenses.sort_by_key(|(_, (_, count))| Reverse(*count));
+        let rows = licenses.iter().take(MAX_ROWS).map(|(license, (_, count))| format!("| {license} | {count} |\n"));
+        let of_licenses = table("| licence | samples |\n| --- | --- |", rows.collect(), licenses.len());
+        let rows = self.largest.iter().map(|(Reverse(count), repository @ (name, commit))| {
+            let hash = hash_of(repository);
+            let own = self.by_license.iter().filter(|(_, (number, _))| self.licenses.contains(&(hash, *number)));
+            let own = Vec::from_iter(own.map(|(license, _)| license.as_str())).join("; ");
+            format!("| {name} | {commit:.12} | {own} | {count} |\n")
         });
-        text + &table("| repository | commit | licence | samples |\n| --- | --- | --- | --- |", rows.collect())
+        let header = "| repository | commit | licence | samples |\n| --- | --- | --- | --- |";
+        [HEAD, &of_licenses, &table(header, rows.collect(), self.by_repository.len())].concat()
     }
 }
 
-fn table(header: &str, rows: Vec<String>) -> String {
-    match rows.len() {
+/// The licence and the repository in a sample's `meta`.
+fn origin_in(meta: &Value) -> (String, Option<Repository>) {
+    let first = |keys: &[&str]| keys.iter().map(|key| cell(&meta[key])).find(|text| !text.is_empty());
+    let license = first(&assemble::LICENCE_COLUMNS).unwrap_or_else(|| "unknown".to_owned());
+    (license, first(&["repo_url", "repo_name", "max_stars_repo_name"]).map(|name| (name, cell(&meta["commit"]))))
+}
+
+fn hash_of((name, commit): &Repository) -> u64 {
+    let hash = blake3::Hasher::new().update(name.as_bytes()).update(&[0]).update(commit.as_bytes()).finalize();
+    u64::from_le_bytes(*hash.as_bytes().first_chunk().expect("a hash has 32 bytes"))
+}
+
+/// `rows` are the largest of `total`.
+fn table(header: &str, rows: String, total: usize) -> String {
+    match total {
         0 => String::new(),
-        1..=MAX_ROWS => format!("\n{header}\n{}", rows.concat()),
-        _ => format!("\n{header}\n{}\nThere are more than these {MAX_ROWS}.\n", rows[..MAX_ROWS].concat()),
+        1..=MAX_ROWS => format!("\n{header}\n{rows}"),
+        _ => format!("\n{header}\n{rows}\nThese are the {MAX_ROWS} of {total} that have the most samples.\n"),
     }
 }
 

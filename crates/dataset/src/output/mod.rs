@@ -10,7 +10,7 @@
 //! - [`card`]: the dataset card, `README.md`, with its [`credits`]
 //! - [`distributions`]: counts how long prompts are, how many examples they show, and so on
 //! - [`pages`]: what all HTML pages share
-//! - [`report`]: the page `report.html`
+//! - [`report`]: the page `report.html`. It and the card read the [`table_files`]
 
 pub mod answers;
 pub mod benchmarks;
@@ -29,6 +29,7 @@ pub mod recipes;
 pub mod report;
 pub mod review_counts;
 pub mod rows;
+pub mod table_files;
 pub mod trainers;
 mod upgrade;
 mod variety;

@@ -18,15 +18,15 @@ use tempfile::TempPath;
 use super::{
     Format, Layout,
     columns::schema,
-    rows::{self, Row, encode},
+    rows::{self, Row},
 };
 
 /// Rows that are converted to columns at a time.
 const BATCH_ROWS: usize = 32;
 
-/// The largest number of rows in a row group of a Parquet file, and its largest compressed size. The writer keeps a row
-/// group in memory until it is complete.
-const ROW_GROUP_ROWS: usize = 1_000;
+/// The largest number of rows in a row group of a Parquet file.
+pub const ROW_GROUP_ROWS: usize = 1_000;
+/// Its largest compressed size. The writer keeps a row group in memory until it is complete.
 const ROW_GROUP_BYTES: usize = 128 << 20;
 
 /// The name of the writer in the metadata of Parquet files. It changes only with the schema, so that a new release
@@ -63,7 +63,12 @@ impl<R: Row> PartWriter<R> {
 
     /// Makes the part appear under its name and replaces an older one. If there are no rows, there will be no part, and
     /// an older one is deleted.
-    pub fn finish(mut self) -> anyhow::Result<()> {
+    pub fn finish(self) -> anyhow::Result<()> {
+        self.close()?.commit()
+    }
+
+    /// The first half of [`Self::finish`]: the part is on disk, but has no name yet.
+    pub fn close(mut self) -> anyhow::Result<ClosedFile> {
         if !self.batch.is_empty() {
             self.write_batch()?;
         }
@@ -72,14 +77,16 @@ impl<R: Row> PartWriter<R> {
             Some(RowWriter::Lines(file)) => Some(file),
             Some(RowWriter::Parquet(writer)) => Some(writer.into_inner().with_context(|| self.file.error_context())?),
         };
-        self.file.finish(file)
+        self.file.close(file)
     }
 
     fn write_batch(&mut self) -> anyhow::Result<()> {
         let writer = match &mut self.writer {
             Some(writer) => writer,
             none => none.insert(match self.layout.format {
-                Format::Parquet => RowWriter::Parquet(Box::new(parquet_writer::<R>(self.file.create()?, self.layout)?)),
+                Format::Parquet => {
+                    RowWriter::Parquet(Box::new(parquet_writer::<R, _>(self.file.create()?, self.layout)?))
+                }
                 Format::Jsonl | Format::Reference => RowWriter::Lines(self.file.create()?),
             }),
         };
@@ -90,15 +97,28 @@ impl<R: Row> PartWriter<R> {
                 let added = rows.iter().try_for_each(|row| rows::add_line(row, self.layout, &mut lines));
                 added.map_err(anyhow::Error::from).and_then(|()| Ok(file.write_all(&lines)?))
             }
-            RowWriter::Parquet(writer) => encode(&rows, self.layout).and_then(|batch| Ok(writer.write(&batch)?)),
+            RowWriter::Parquet(writer) => R::encode(&rows, self.layout).and_then(|batch| Ok(writer.write(&batch)?)),
         };
         written.with_context(|| self.file.error_context())
     }
 }
 
+/// The bytes that these rows take in a part. Nothing is written.
+pub fn size_of<R: Row>(rows: &[R], layout: Layout) -> anyhow::Result<usize> {
+    let mut bytes = Vec::new();
+    if layout.format == Format::Parquet {
+        let mut writer = parquet_writer::<R, _>(&mut bytes, layout)?;
+        rows.chunks(BATCH_ROWS).try_for_each(|rows| anyhow::Ok(writer.write(&R::encode(rows, layout)?)?))?;
+        writer.close()?;
+    } else {
+        rows.iter().try_for_each(|row| rows::add_line(row, layout, &mut bytes))?;
+    }
+    Ok(bytes.len())
+}
+
 /// The file contains nothing but the rows and [`CREATED_BY`], so that its bytes do not depend on the time or the
 /// machine.
-fn parquet_writer<R: Row>(file: BufWriter<File>, layout: Layout) -> anyhow::Result<ArrowWriter<BufWriter<File>>> {
+fn parquet_writer<R: Row, W: Write + Send>(file: W, layout: Layout) -> anyhow::Result<ArrowWriter<W>> {
     let properties = WriterProperties::builder()
         .set_created_by(CREATED_BY.to_owned())
         .set_compression(Compression::ZSTD(ZstdLevel::default()))
@@ -138,27 +158,51 @@ impl AtomicFile {
         file.map(BufWriter::new).with_context(|| self.error_context())
     }
 
-    /// Renames the temporary file to its final name. If `file` is `None`, deletes an older file of that name instead.
+    /// Waits until the temporary file is on disk. If `file` is `None`, there is to be no file of this name.
+    pub fn close(self, file: Option<BufWriter<File>>) -> anyhow::Result<ClosedFile> {
+        let sync = |file: BufWriter<File>| {
+            let file = file.into_inner().map_err(io::IntoInnerError::into_error)?;
+            file.sync_all()?;
+            io::Result::Ok(file.metadata()?.len())
+        };
+        let bytes = file.map(sync).transpose().with_context(|| self.error_context())?;
+        Ok(ClosedFile { file: self, bytes })
+    }
+}
+
+/// A complete file that has not got its name yet.
+pub struct ClosedFile {
+    file: AtomicFile,
+    /// Its size. `None` if it would have had no rows.
+    pub bytes: Option<u64>,
+}
+
+impl ClosedFile {
+    /// Where it will be.
+    pub fn path(&self) -> &Path {
+        &self.file.path
+    }
+
+    /// Renames the file to its final name. Without rows, deletes an older file of that name instead.
     /// In both cases, the change is on disk when the call returns.
-    pub fn finish(self, file: Option<BufWriter<File>>) -> anyhow::Result<()> {
-        exit_if_lost(&self.path);
-        let context = self.error_context();
-        if let Some(file) = file {
-            let synced = file.into_inner().map_err(io::IntoInnerError::into_error).and_then(|file| file.sync_all());
-            synced.with_context(|| context.clone())?;
+    pub fn commit(self) -> anyhow::Result<()> {
+        let context = self.file.error_context();
+        let AtomicFile { folder, path, temporary } = self.file;
+        exit_if_lost(&path);
+        if self.bytes.is_some() {
             failpoint::pass("part.before_rename");
-            self.temporary.persist(&self.path).with_context(|| context)?;
+            temporary.persist(&path).with_context(|| context)?;
             failpoint::pass("part.renamed");
         } else {
-            match fs::remove_file(&self.path) {
-                Err(error) if error.kind() == ErrorKind::NotFound && !self.folder.exists() => return Ok(()),
+            match fs::remove_file(&path) {
+                Err(error) if error.kind() == ErrorKind::NotFound && !folder.exists() => return Ok(()),
                 Err(error) if error.kind() != ErrorKind::NotFound => return Err(error).with_context(|| context),
                 _ => {}
             }
         }
         // The folder may be new, so its parent must be synced as well.
-        sync_folder(&self.folder)?;
-        self.folder.parent().map_or(Ok(()), sync_folder)
+        sync_folder(&folder)?;
+        folder.parent().map_or(Ok(()), sync_folder)
     }
 }
 

@@ -13,7 +13,7 @@ use parquet::arrow::arrow_reader::ParquetRecordBatchReaderBuilder;
 use records::{Rejection, Sample};
 use runtime::output_folder::numbered_files;
 
-use super::rows::{Row, decode, read_line};
+use super::rows::{Row, read_line};
 
 /// How many rows of a Parquet file are decoded at a time.
 const BATCH_ROWS: usize = 32;
@@ -57,7 +57,7 @@ pub fn rows<R: Row + 'static>(part: &Path) -> impl Iterator<Item = anyhow::Resul
         let batches = ParquetRecordBatchReaderBuilder::try_new(file)?.with_batch_size(BATCH_ROWS).build()?;
         let rows = |batch: Result<RecordBatch, ArrowError>| match batch
             .map_err(anyhow::Error::from)
-            .and_then(|batch| decode(&batch))
+            .and_then(|batch| R::decode(&batch))
         {
             Ok(rows) => rows.into_iter().map(Ok).collect(),
             Err(error) => vec![Err(error)],

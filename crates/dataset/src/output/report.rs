@@ -13,8 +13,8 @@ use super::{
     counts::{RunCounts, RunManifest},
     distributions::{Bin, Distributions},
     pages,
-    read::{self, parts},
     rows::Row,
+    table_files::{self, TableFile, TableFiles},
 };
 use runtime::random::Random;
 
@@ -23,13 +23,10 @@ const MAX_ROWS: usize = 50;
 
 const NAMED_REASONS: usize = 3;
 
-/// At most this many parts are read, so that the report of a large run does not take long.
-const MAX_PARTS: usize = 50;
-
 /// Returns the numbers in the report: the content of `run.json` with `per_accepted` and `distributions`.
 pub fn numbers(run: &RunManifest, out: &Path) -> anyhow::Result<Value> {
     let mut distributions = Distributions::default();
-    random_rows(out, |sample: &Sample| distributions.add(sample))?;
+    table_files::read_some(&table_files::in_folder::<Sample>(out)?, |sample: Sample| distributions.add(&sample))?;
     let mut numbers = json!(run);
     numbers["per_accepted"] = per_accepted(run);
     numbers["distributions"] = distributions.to_json();
@@ -37,11 +34,13 @@ pub fn numbers(run: &RunManifest, out: &Path) -> anyhow::Result<Value> {
 }
 
 /// Returns the page. `run` is the content of `run.json`. The same run and parts always give the same page.
-pub fn render(run: &RunManifest, out: &Path) -> anyhow::Result<String> {
+pub fn render(run: &RunManifest, tables: &TableFiles) -> anyhow::Result<String> {
     // The first rejection for each reason.
     let mut examples: BTreeMap<Reason, Value> = BTreeMap::new();
     let mut flags = FlagCounts::default();
-    let rejections = random_rows(out, |rejection: &Rejection| {
+    let mut counted_rejections = 0;
+    let rejections = random_rows(&tables.rejections, |rejection: &Rejection| {
+        counted_rejections += 1;
         flags.add(rejection);
         examples.entry(rejection.reason).or_insert_with(|| rejection_view(rejection));
     })?;
@@ -56,6 +55,7 @@ pub fn render(run: &RunManifest, out: &Path) -> anyhow::Result<String> {
         "rejected": counts.rejected,
         "reasons": reason_rows(counts, &examples),
         "flags": flags.largest(),
+        "counted_rejections": counted_rejections,
         "usage": run.usage,
         "prompt_tokens": counts.prompt_tokens,
         "completion_tokens": counts.completion_tokens,
@@ -65,13 +65,17 @@ pub fn render(run: &RunManifest, out: &Path) -> anyhow::Result<String> {
         "review": counts.review,
         "rejections": rejections.iter().map(rejection_view).collect::<Vec<_>>(),
     });
-    pages::render(include_str!("pages/run.html"), &with_samples(values, out)?)
+    pages::render(include_str!("pages/run.html"), &with_samples_of(values, &tables.samples)?)
 }
 
 /// Adds what the template `samples.html` shows about the samples in `out`.
-pub fn with_samples(mut values: Value, out: &Path) -> anyhow::Result<Value> {
+pub fn with_samples(values: Value, out: &Path) -> anyhow::Result<Value> {
+    with_samples_of(values, &table_files::in_folder::<Sample>(out)?)
+}
+
+fn with_samples_of(mut values: Value, tables: &[TableFile]) -> anyhow::Result<Value> {
     let mut distributions = Distributions::default();
-    values["samples"] = json!(random_rows(out, |sample: &Sample| distributions.add(sample))?);
+    values["samples"] = json!(random_rows(tables, |sample: &Sample| distributions.add(sample))?);
     values["counted_samples"] = json!(distributions.samples);
     values["charts"] = distributions.bins().iter().map(|(name, bins)| chart(name, bins)).collect();
     values["origins"] = json!(shares(&distributions.origins()));
@@ -106,29 +110,19 @@ fn chart(name: &str, bins: &[Bin]) -> Value {
     json!({"title": name.replace('_', " "), "bars": bins.iter().map(bar).collect::<Vec<_>>()})
 }
 
-/// The parts that a report reads. They are spread evenly.
-pub fn parts_to_read<T>(parts: Vec<T>) -> Vec<T> {
-    let step = parts.len().div_ceil(MAX_PARTS).max(1);
-    parts.into_iter().step_by(step).collect()
-}
-
-/// Returns at most [`MAX_ROWS`] random rows. The choice is always the same. Calls `visit` for every row of the parts that
-/// are read.
-fn random_rows<R: Row + 'static>(out: &Path, mut visit: impl FnMut(&R)) -> anyhow::Result<Vec<R>> {
+/// Returns at most [`MAX_ROWS`] random rows. The choice is always the same. Calls `visit` for every row that is read.
+fn random_rows<R: Row>(tables: &[TableFile], mut visit: impl FnMut(&R)) -> anyhow::Result<Vec<R>> {
     let (mut random, mut chosen, mut count) = (Random::new(0, "report"), Vec::new(), 0);
-    for part in parts_to_read(parts::<R>(out)?) {
-        for row in read::rows::<R>(&part) {
-            let row = row?;
-            visit(&row);
-            count += 1;
-            // Every row has the same chance to remain (reservoir sampling).
-            if chosen.len() < MAX_ROWS {
-                chosen.push(row);
-            } else if let Some(place) = chosen.get_mut(random.below(count)) {
-                *place = row;
-            }
+    table_files::read_some(tables, |row: R| {
+        visit(&row);
+        count += 1;
+        // Every row has the same chance to remain (reservoir sampling).
+        if chosen.len() < MAX_ROWS {
+            chosen.push(row);
+        } else if let Some(place) = chosen.get_mut(random.below(count)) {
+            *place = row;
         }
-    }
+    })?;
     Ok(chosen)
 }
 

@@ -1,13 +1,15 @@
 //! Converts records to rows with typed columns, and back. Both go through JSON, so only the table of columns must change
 //! if a record gets another field.
 
+use std::sync::Arc;
+
 use anyhow::Context;
-use arrow_array::RecordBatch;
+use arrow_array::{ArrayRef, RecordBatch, StringArray, cast::AsArray as _};
 use arrow_json::{LineDelimitedWriter, ReaderBuilder};
-use records::{Rejection, Sample};
+use records::{RawRejection, Rejection, Sample};
 use runtime::format::COLUMN_FORMAT;
 use serde::{Serialize, de::DeserializeOwned};
-use serde_json::{Map, Value, json};
+use serde_json::{Map, Value, json, value::RawValue};
 
 use super::{
     Format, Layout,
@@ -36,6 +38,16 @@ pub trait Row: Serialize + DeserializeOwned {
     fn in_reference_format(&self) -> Value {
         json!(self)
     }
+
+    /// Converts rows to a batch of columns. Fails if a value does not fit its column.
+    fn encode(rows: &[Self], layout: Layout) -> anyhow::Result<RecordBatch> {
+        encode(rows, layout)
+    }
+
+    /// Converts a batch of columns to rows. Fails if a column is missing or has another type.
+    fn decode(batch: &RecordBatch) -> anyhow::Result<Vec<Self>> {
+        decode(batch)
+    }
 }
 
 impl Row for Sample {
@@ -63,6 +75,44 @@ impl Row for Rejection {
 
     fn columns(_: Layout) -> Vec<Column> {
         REJECTIONS.into()
+    }
+}
+
+/// A run has a hundred million of these, so they do not go through JSON.
+impl Row for RawRejection {
+    const FOLDERS: &'static [&'static str] = Rejection::FOLDERS;
+
+    fn columns(layout: Layout) -> Vec<Column> {
+        Rejection::columns(layout)
+    }
+
+    fn encode(rows: &[Self], _: Layout) -> anyhow::Result<RecordBatch> {
+        let cells: [fn(&Self) -> &str; 5] = [
+            |row| &row.id,
+            |row| row.stage.as_str(),
+            |row| row.reason.as_str(),
+            |row| &row.detail,
+            |row| row.record.get(),
+        ];
+        let columns = cells.map(|cell| Arc::new(StringArray::from_iter_values(rows.iter().map(cell))) as ArrayRef);
+        Ok(RecordBatch::try_new(schema(&REJECTIONS), columns.into())?)
+    }
+
+    fn decode(batch: &RecordBatch) -> anyhow::Result<Vec<Self>> {
+        let columns = REJECTIONS.map(|column| batch.column_by_name(column.name)?.as_string_opt::<i32>());
+        let [Some(id), Some(stage), Some(reason), Some(detail), Some(record)] = columns else {
+            anyhow::bail!("it does not have the columns of rejections");
+        };
+        let row = |at| {
+            Ok(Self {
+                id: id.value(at).to_owned(),
+                stage: serde_json::from_value(stage.value(at).into())?,
+                reason: serde_json::from_value(reason.value(at).into())?,
+                detail: detail.value(at).to_owned(),
+                record: RawValue::from_string(record.value(at).to_owned()).context("column record")?,
+            })
+        };
+        (0..batch.num_rows()).map(row).collect()
     }
 }
 
@@ -121,8 +171,7 @@ fn with_messages<R: Row>(row: &R, columns: &[Column]) -> serde_json::Result<Valu
     Ok(value)
 }
 
-/// Converts rows to a batch of columns. Fails if a value does not fit its column.
-pub(super) fn encode<R: Row>(rows: &[R], layout: Layout) -> anyhow::Result<RecordBatch> {
+fn encode<R: Row>(rows: &[R], layout: Layout) -> anyhow::Result<RecordBatch> {
     let columns = &R::columns(layout);
     let mut values = rows.iter().map(|row| with_messages(row, columns)).collect::<Result<Vec<Value>, _>>()?;
     for (column, is_optional) in json_columns::<R>() {
@@ -135,27 +184,29 @@ pub(super) fn encode<R: Row>(rows: &[R], layout: Layout) -> anyhow::Result<Recor
     decoder.flush()?.context("there are no rows")
 }
 
-/// Converts a batch of columns to rows. Fails if a column is missing or has another type.
-pub(super) fn decode<R: Row>(batch: &RecordBatch) -> anyhow::Result<Vec<R>> {
+fn decode<R: Row>(batch: &RecordBatch) -> anyhow::Result<Vec<R>> {
     let mut lines = LineDelimitedWriter::new(Vec::new());
     lines.write(batch)?;
     lines.finish()?;
     let lines = lines.into_inner();
     let rows = serde_json::Deserializer::from_slice(&lines).into_iter::<Map<String, Value>>();
-    rows.map(|row| {
-        let mut row = row?;
-        for (column, is_optional) in json_columns::<R>() {
-            if is_optional && !row.contains_key(column) {
-                continue;
-            }
-            let text =
-                row.get(column).and_then(Value::as_str).with_context(|| format!("there is no column {column}"))?;
-            let value = serde_json::from_str(text).with_context(|| format!("column {column}"))?;
-            row.insert(column.to_owned(), value);
+    rows.map(|row| from_columns(row?, true)).collect()
+}
+
+/// Converts the cells of a row. Parquet `has_json_as_text`.
+pub(super) fn from_columns<R: Row>(mut row: Map<String, Value>, has_json_as_text: bool) -> anyhow::Result<R> {
+    if !has_json_as_text {
+        return Ok(serde_json::from_value(replace_origins(row.into(), &UNKNOWN_ORIGIN.into(), &Value::Null))?);
+    }
+    for (column, is_optional) in json_columns::<R>() {
+        if is_optional && !row.contains_key(column) {
+            continue;
         }
-        Ok(serde_json::from_value(Value::Object(row))?)
-    })
-    .collect()
+        let text = row.get(column).and_then(Value::as_str).with_context(|| format!("there is no column {column}"))?;
+        let value = serde_json::from_str(text).with_context(|| format!("column {column}"))?;
+        row.insert(column.to_owned(), value);
+    }
+    Ok(serde_json::from_value(Value::Object(row))?)
 }
 
 /// Their names, and whether they may be null.

@@ -10,9 +10,11 @@ use dataset::{
     output::{
         Format, Layout, PartWriter, card,
         counts::{RunCounts, RunManifest},
+        credits::Credits,
         read_rejections, read_samples, report,
+        table_files::TableFiles,
     },
-    shard::{Target, write_parts},
+    shard::{Entry, Screen, Screened, Target, write_parts},
 };
 use records::{Rejection, Sample, reason::Reason};
 use serde_json::{Value, json};
@@ -104,19 +106,49 @@ fn chat_samples_contain_messages() {
 }
 
 #[test]
+fn the_card_finds_the_largest_of_many_repositories() {
+    let out = tempfile::tempdir().expect("a folder");
+    let row = |repository: usize, license| json!({ "id": "", "meta": { "repo_name": format!("r{repository}"), "license": license } });
+    let mut rows = Vec::from_iter((0..30_000).map(|repository| row(repository, "MIT")));
+    rows.extend([row(29_999, "MIT"), row(29_999, "Zlib"), row(25_000, "MIT")]);
+    fs::create_dir(out.path().join("data")).expect("a folder");
+    fs::write(out.path().join("data/part-00000.jsonl"), String::from_iter(rows.iter().map(|row| format!("{row}\n"))))
+        .expect("a part");
+    let card =
+        card::render(Some(&run()), &["data"], &Credits::in_folder(out.path()).expect("credits")).expect("a card");
+    assert!(card.contains("| r29999 |  | MIT; Zlib | 3 |\n| r25000 |  | MIT | 2 |\n| r0 |"), "{card}");
+    assert!(card.contains("| MIT | 30002 |") && card.contains("the 200 of 30000"), "{card}");
+}
+
+struct NoScreen;
+
+impl Screen for NoScreen {
+    fn objection(&mut self, _: Screened) -> anyhow::Result<Option<(Reason, String)>> {
+        Ok(None)
+    }
+
+    fn written(&mut self, _: &'static str, _: Result<&[Sample], &Rejection>) -> anyhow::Result<()> {
+        Ok(())
+    }
+}
+
+#[test]
 fn functions_for_validation_have_a_folder_of_their_own() {
     let executed = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/assemble/kept/executed.jsonl");
     let executed = fs::read_to_string(executed).expect("a case");
     let mut records = executed.lines().enumerate().map(|(index, line)| {
         let mut record: Value = serde_json::from_str(line)?;
         record["function"]["validation"] = (index == 1).into();
-        Ok(record.to_string())
+        Ok(Entry::Outcome(record.to_string()))
     });
     let out = tempfile::tempdir().expect("a folder");
     let target = Target { out: out.path(), shard: 0, layout: Format::Jsonl.into(), keep_stages: false };
     let skip_filters = ["trivial", "not_inferable", "weak_tests"].map(String::from).into();
     let settings = AssembleSettings { format: Format::Jsonl, skip_filters, ..AssembleSettings::default() };
-    write_parts(target, &mut records, &Assembler::new(&settings, 7).expect("valid settings")).expect("parts");
+    let assembler = Assembler::new(&settings, 7).expect("valid settings");
+    for file in write_parts(target, &mut records, &assembler, &mut NoScreen).expect("parts").files {
+        file.commit().expect("a name");
+    }
     let count = |folder: &str| {
         fs::read_to_string(out.path().join(folder).join("part-00000.jsonl")).expect("a part").lines().count()
     };
@@ -212,7 +244,7 @@ fn run() -> RunManifest {
 fn the_card_has_both_configurations_and_every_column() {
     let mut descriptions = Vec::new();
     for run in [None, Some(&run())] {
-        let card = card::render(run, &["data"], &Default::default()).expect("a card");
+        let card = card::render(run, &["data", "rejected"], &Default::default()).expect("a card");
         let header = card.strip_prefix("---\n").and_then(|rest| rest.split_once("\n---\n")).expect("a header").0;
         let lines = header.lines().skip_while(|line| *line != "configs:");
         let (described, configs): (Vec<&str>, Vec<&str>) = lines.partition(|line| line.starts_with("  description: "));
@@ -235,7 +267,7 @@ fn the_report_shows_counts_reasons_and_rows_and_escapes_them() {
     let out = tempfile::tempdir().expect("a folder");
     let samples: Vec<Sample> = (0..140).map(sample).collect();
     write(Format::Parquet, out.path(), 0, &samples, &rejections()).expect("parts");
-    let html = report::render(&run(), out.path()).expect("a page");
+    let html = report::render(&run(), &TableFiles::in_folder(out.path()).expect("tables")).expect("a page");
     assert_eq!(html.matches("class=\"sample\"").count(), 50);
     assert_eq!(html.matches("class=\"rejection\"").count(), 3);
     for reason in [Reason::Unreadable, Reason::UndefinedGlobal, Reason::OnlyNone] {
@@ -245,7 +277,7 @@ fn the_report_shows_counts_reasons_and_rows_and_escapes_them() {
     for text in ["<script", "{<b>", "http://", "https://", "src=", "url("] {
         assert!(!html.contains(text), "{text} in the page");
     }
-    assert_eq!(html, report::render(&run(), out.path()).expect("a page"));
+    assert_eq!(html, report::render(&run(), &TableFiles::in_folder(out.path()).expect("tables")).expect("a page"));
 }
 
 #[test]
@@ -253,11 +285,13 @@ fn the_report_opens_with_the_result_orders_reasons_and_omits_zero_costs() {
     let out = tempfile::tempdir().expect("a folder");
     write(Format::Jsonl, out.path(), 0, &[Sample { shown: vec![1], ..sample(1) }], &rejections()).expect("parts");
     let mut run = run();
-    assert!(report::render(&run, out.path()).expect("a page").contains("tokens"));
+    assert!(
+        report::render(&run, &TableFiles::in_folder(out.path()).expect("tables")).expect("a page").contains("tokens")
+    );
     run.usage = json!({"calls": 0, "prompt_tokens": 0});
     let rejected_by_reason = [(Reason::Unreadable, 1), (Reason::OnlyNone, 2)].into();
     run.counts = RunCounts { rejected_by_reason, ..RunCounts::default() };
-    let html = report::render(&run, out.path()).expect("a page");
+    let html = report::render(&run, &TableFiles::in_folder(out.path()).expect("tables")).expect("a page");
     let order = [
         "From raw code",
         "What to do next",

@@ -110,7 +110,9 @@ impl Batches {
             settings.state.as_ref().map(|state| state.join(format!("{FOLDER_PREFIX}{}", role.unwrap_or("main"))));
         let Some(folder) = folder.filter(|folder| settings.batch.is_some() || folder.exists()) else { return Ok(None) };
         let (mut state, counted) = (State::default(), budget.total().accounts);
-        for mut batch in Batch::all_in(&folder)? {
+        let batches = Batch::all_in(&folder)?;
+        Batch::unpack_answers(&folder, &batches)?;
+        for mut batch in batches {
             if let Some(BatchMode::Files(named)) = &settings.batch {
                 batch.move_to(named)?;
             }

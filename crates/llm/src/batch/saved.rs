@@ -3,7 +3,7 @@
 use std::{
     collections::{BTreeMap, BTreeSet},
     fs::{self, File},
-    io::{BufWriter, Write},
+    io::{BufReader, BufWriter, Write},
     path::{Path, PathBuf},
 };
 
@@ -28,6 +28,9 @@ use crate::{
 
 /// How much of an error in the results is kept for messages.
 const MAX_PROBLEM_CHARS: usize = 1_000;
+
+/// The ending of the file that has all answers of a batch. It can be copied as a whole, which millions of small files cannot.
+const ANSWERS: &str = "answers.jsonl";
 
 /// One batch. Its file is `NAME.json`.
 #[derive(Debug, Default, Serialize, Deserialize)]
@@ -232,10 +235,11 @@ impl Batch {
         let own_file = self.exchange_folder.as_ref().map(|folder| self.result_file(folder));
         let unfinished_file = own_file.filter(|file| !file.is_complete());
         let mut outcome = Outcome { problem: "the results lack them".into(), unfinished_file, ..Outcome::default() };
+        let mut answers = BufWriter::new(cache::shared_file_in(&self.folder)?);
         for path in results {
             let mut has_own_result = false;
             for result in results_in(path).with_context(|| format!("reading {}", path.display()))? {
-                has_own_result |= self.take(&result?, &mut outcome)?;
+                has_own_result |= self.take(&result?, &mut outcome, &mut answers)?;
             }
             if !has_own_result && self.exchange_folder.is_some() {
                 bail!("{} has no result for a request of {}; replace it", path.display(), self.name);
@@ -245,7 +249,7 @@ impl Batch {
             // The user may have deleted it.
             for result in results_in(&file.path).into_iter().flatten().map_while(Result::ok) {
                 if reply_in(&result).is_some() {
-                    self.take(&result, &mut outcome)?;
+                    self.take(&result, &mut outcome, &mut answers)?;
                 }
             }
         }
@@ -258,6 +262,7 @@ impl Batch {
         }
         outcome.usage = outcome.usage.booked(&self.name, role, self.exchange_folder.is_none());
         self.outcome = Some(outcome.clone());
+        answers.into_inner()?.persist(self.path(ANSWERS))?;
         // The answers must survive a power cut if the outcome does.
         nix::unistd::syncfs(File::open(&self.folder)?)?;
         self.save()?;
@@ -269,8 +274,23 @@ impl Batch {
         Ok(outcome)
     }
 
+    /// Stores the answers of these batches again, if their folder has come back from a backup without them.
+    pub fn unpack_answers(folder: &Path, batches: &[Self]) -> anyhow::Result<()> {
+        let (stored, unpacked) = (folder.join("answers"), folder.join(".unpacked"));
+        let files = batches.iter().filter(|_| !stored.exists()).flat_map(|batch| File::open(batch.path(ANSWERS)));
+        for answer in files.flat_map(|file| serde_json::Deserializer::from_reader(BufReader::new(file)).into_iter()) {
+            let (hash, answer): (String, StoredAnswer) = answer?;
+            cache::write(&cache::entry_path(&unpacked, hash.parse()?), &answer)?;
+        }
+        if unpacked.exists() {
+            nix::unistd::syncfs(File::open(folder)?)?;
+            fs::rename(unpacked, stored)?;
+        }
+        Ok(())
+    }
+
     /// Takes one line of the results. Returns whether it is a result for an open request.
-    fn take(&mut self, result: &Value, outcome: &mut Outcome) -> anyhow::Result<bool> {
+    fn take(&mut self, result: &Value, outcome: &mut Outcome, answers: &mut impl Write) -> anyhow::Result<bool> {
         let hash = result["custom_id"].as_str().unwrap_or_default();
         let (response, error) = (&result["response"], &result["error"]);
         let Some(sent) = self.requests.get(hash).filter(|_| !response.is_null() || !error.is_null()) else {
@@ -281,6 +301,8 @@ impl Batch {
             let reply = Reply { sent: Some(sent.sampling.clone()), ..reply };
             let stored = StoredAnswer { reasoning_tokens: reply.reasoning_tokens, reply };
             cache::write(&StoredAnswer::path(&self.folder, hash.parse()?), &stored)?;
+            serde_json::to_writer(&mut *answers, &(hash, &stored))?;
+            answers.write_all(b"\n")?;
             outcome.failed.remove(hash);
             self.requests.remove(hash);
             return Ok(true);

@@ -13,7 +13,7 @@ pub struct Route {
     pub to: QueueName,
     /// The queue for results that go back to the stage before. The first stage has none, and names its own.
     pub back: QueueName,
-    /// The queue in which records wait for another attempt.
+    /// The queue for records that need another attempt. If it is `back`, they go before new work, and wait in the worker.
     pub retry: QueueName,
 }
 
@@ -24,7 +24,7 @@ impl Route {
         from: &[QueueName::Repairs, QueueName::Reviews, QueueName::Attempts, QueueName::Functions],
         to: QueueName::Inputs,
         back: QueueName::Repairs,
-        retry: QueueName::FunctionsRetry,
+        retry: QueueName::Repairs,
     };
     /// The route of worker-exec: example inputs become outcomes.
     pub const EXECUTE: Self = Self {

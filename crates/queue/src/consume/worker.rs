@@ -78,7 +78,7 @@ impl<S: Stage, Q: Queue> Worker<S, Q> {
         if !is_published || delivery_count == 0 {
             let (to, next) = tokio::select! {
                 next = self.process(&message, delivery_count, is_isolated) => next,
-                () = self.requeue_unfinished.cancelled() => (self.route.retry, message),
+                () = self.requeue_unfinished.cancelled() => (self.route.retry, message.clone()),
             };
             if let Err(error) = self.queue.publish_with_retry(to, &next, &self.ending.hurry).await {
                 if self.log_throttle.allows("publish") {
@@ -86,8 +86,8 @@ impl<S: Stage, Q: Queue> Worker<S, Q> {
                 }
                 return;
             }
-            // Otherwise the same message comes again on purpose.
-            *published_at = (to != self.route.retry && to != self.route.isolated).then(Instant::now);
+            let comes_again = [self.route.retry, self.route.isolated].contains(&to) && next.body == message.body;
+            *published_at = (!comes_again).then(Instant::now);
         }
         match receipt.ack().await {
             Ok(()) => _ = self.unacknowledged.lock().await.remove(&hash),
@@ -145,7 +145,7 @@ impl<S: Stage, Q: Queue> Worker<S, Q> {
                 if !self.ending.finish.is_cancelled() && self.log_throttle.allows(&reason) {
                     tracing::warn!(stage, reason, "waiting for a service");
                 }
-                (self.route.retry, message.clone())
+                self.retry(message.clone()).await
             }
             Err(StageError::Failed(reason)) => {
                 self.metrics.failed.with_label_values(&[stage, "failed"]).inc();
@@ -154,9 +154,16 @@ impl<S: Stage, Q: Queue> Worker<S, Q> {
                 if attempt >= MAX_ATTEMPTS {
                     return self.reject(message);
                 }
-                (self.route.retry, Message { attempt, ..message.clone() })
+                self.retry(Message { attempt, ..message.clone() }).await
             }
         }
+    }
+
+    async fn retry(&self, message: Message) -> (QueueName, Message) {
+        if self.route.retry == self.route.back {
+            self.ending.finish.run_until_cancelled(tokio::time::sleep(Q::RETRY_AFTER)).await;
+        }
+        (self.route.retry, message)
     }
 
     /// Returns the rejection of a record for which no attempts are left.

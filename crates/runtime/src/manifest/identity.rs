@@ -9,7 +9,7 @@ use serde_json::{Map, Value, json};
 use super::releases::{self, Format};
 use crate::{
     error::Failure,
-    format::{COLUMN_FORMAT, FORMAT, ITEM_RULES, VERSION, ensure_readable},
+    format::{COLUMN_FORMAT, FORMAT, ITEM_RULES, MAX_SHARD_SIZE, VERSION, ensure_readable},
     saved_state::{differences, ensure_same_identity, read_json},
 };
 
@@ -47,8 +47,10 @@ pub struct IdentityFields {
     command: Option<String>,
     /// The seed of all random choices.
     pub seed: u64,
-    /// Number of items in a shard.
+    /// Number of items in a shard, or in the first ones if shards grow.
     pub shard_size: u64,
+    /// Number of items up to which shards grow. `None` if they do not.
+    pub max_shard_size: Option<u64>,
     /// The number of the part, from 0.
     pub part: u64,
     /// Number of parts. 0 for a run without parts.
@@ -166,6 +168,7 @@ impl Identity {
         forget_same_environment(&mut common, &own);
         for settings in [&mut own, &mut common] {
             settings.entry(ITEM_RULES).or_insert(json!(1));
+            settings.entry(MAX_SHARD_SIZE).or_insert(Value::Null);
         }
         differences("", &own.into(), &common.into())
     }
@@ -199,7 +202,13 @@ impl Identity {
             }
         }
         self.stored_format.align(&mut now, &self.stored);
-        ensure_same_identity(&self.settings.clone().into(), &now.into(), location)
+        let mut before = self.settings.clone();
+        if now.contains_key("shard_size") {
+            for settings in [&mut before, &mut now] {
+                settings.entry(MAX_SHARD_SIZE).or_insert(Value::Null);
+            }
+        }
+        ensure_same_identity(&before.into(), &now.into(), location)
     }
 }
 

@@ -11,9 +11,12 @@ use std::{
 use anyhow::Context as _;
 use serde::Serialize;
 
-use super::contents::{
-    Contents, HAS_OUTPUT, MANIFEST, OUTPUT_MARK, PART_FOLDERS, PARTS, SINK_IDENTITY, SOLVE_IDENTITY, STATE, UNFINISHED,
-    VARY_IDENTITY, is_deleted, is_part, read_manifest, state_file,
+use super::{
+    contents::{
+        Contents, HAS_OUTPUT, MANIFEST, OUTPUT_MARK, PART_FOLDERS, PARTS, SINK_IDENTITY, SOLVE_IDENTITY, STATE,
+        UNFINISHED, VARY_IDENTITY, is_deleted, is_part, read_manifest, state_file,
+    },
+    shard_manifest,
 };
 use crate::{
     error::Failure,
@@ -23,8 +26,9 @@ use crate::{
     saved_state::{self, lock_folder},
 };
 
-const OTHER_PART_FOLDERS: [&str; 8] = [
+const OTHER_PART_FOLDERS: [&str; 9] = [
     "stages/outcomes",
+    shard_manifest::FOLDER,
     "transcripts/train",
     "transcripts/validation",
     "answers",

@@ -1,4 +1,4 @@
-//! Reads the tables that the viewer shows.
+//! Finds the tables that the viewer shows.
 
 use std::{
     collections::HashMap,
@@ -9,7 +9,7 @@ use dataset::{
     input::{self, Columns, Dataset},
     output::{answers::ScoredAnswer, read, rows::Row},
 };
-use records::Rejection;
+use records::{Rejection, Sample};
 use runtime::{
     error::Failure,
     output_folder::{SampleFile, is_evaluation},
@@ -17,7 +17,9 @@ use runtime::{
 };
 use serde_json::{Value, json};
 
-use crate::store::{Rows, Store};
+use crate::{block::Kind, store::Store};
+
+type Rows = Box<dyn Iterator<Item = Result<Columns, Failure>>>;
 
 /// The tables of a dataset or an evaluation, ready to be searched.
 pub struct Viewer {
@@ -28,39 +30,25 @@ pub struct Viewer {
 }
 
 impl Viewer {
-    /// Reads all rows.
+    /// Reads little more than the footers of our own Parquet files. The files must stay while the viewer is used.
     ///
     /// # Errors
     /// `path` holds neither samples nor an evaluation, or a row cannot be read.
     pub fn load(path: &Path) -> Result<Self, Failure> {
-        let (mut progress, mut total) = (Progress::start("rows"), 0);
-        progress.update(0, None, "reading".into());
-        let mut count = |rows: usize| {
-            total += rows as u64;
-            progress.update(total, None, "reading".into());
-        };
         let mut tables = Vec::new();
         if is_evaluation(path) {
-            let searched = ["id", "answer", "problem", "first_difference"];
-            tables.push(("verdicts", Store::load(vec![path], verdicts, &searched, &mut count)?));
+            tables.push(("verdicts", copied(verdicts(path), &["id", "answer", "problem", "first_difference"])?));
         } else if path.is_file() && input::episode_log(path)?.next().is_some_and(|(_, row)| row.contains_key("turns")) {
-            let searched = ["id", "answer", "failure", "turns"];
-            tables.push(("episodes", Store::load(vec![path], episodes, &searched, &mut count)?));
+            tables.push(("episodes", copied(episodes(path), &["id", "answer", "failure", "turns"])?));
         } else {
             let dataset = Dataset::open(path)?;
-            let searched = ["id", "prompt", "completion", "code", "meta", "behaviour"];
-            tables.push(("samples", Store::load(dataset.files, samples, &searched, &mut count)?));
+            tables.push(("samples", samples(&dataset)?));
             if dataset.is_whole_folder {
-                let searched = ["id", "reason", "detail", "code"];
-                tables.push((
-                    "rejections",
-                    Store::load(read::parts::<Rejection>(path)?, rejections, &searched, &mut count)?,
-                ));
-                let searched = ["id", "answer", "failure"];
-                tables.push((
-                    "answers",
-                    Store::load(read::parts::<ScoredAnswer>(path)?, typed::<ScoredAnswer>, &searched, &mut count)?,
-                ));
+                let rejections = read::parts::<Rejection>(path)?.into_iter().map(|part| (part, Kind::Rejections));
+                tables
+                    .push(("rejections", Store::of_files(rejections.collect(), &["id", "reason", "detail", "code"])?));
+                let answers = read::parts::<ScoredAnswer>(path)?.into_iter().flat_map(typed::<ScoredAnswer>);
+                tables.push(("answers", copied(answers, &["id", "answer", "failure"])?));
                 tables.retain(|(name, store)| *name == "samples" || store.len() > 0);
             }
         }
@@ -79,8 +67,36 @@ impl Viewer {
     }
 }
 
-fn samples(file: SampleFile) -> Rows {
-    Box::new(input::samples(&file).map(move |sample| Ok(input::as_row(&sample?, file.is_for_validation))))
+fn copied(
+    rows: impl Iterator<Item = Result<Columns, Failure>>,
+    searched: &'static [&'static str],
+) -> Result<Store, Failure> {
+    let mut progress = Progress::start("rows");
+    let counted = rows.zip(0..).map(|(row, count): (_, u64)| {
+        if count.is_multiple_of(256) {
+            progress.update(count, None, "reading".into());
+        }
+        row
+    });
+    Store::of_rows(counted, searched)
+}
+
+fn samples(dataset: &Dataset) -> Result<Store, Failure> {
+    let searched = &["id", "prompt", "completion", "code", "meta", "behaviour"];
+    let is_own = |file: &SampleFile| {
+        let (name, folder) = (file.path.file_name().unwrap_or_default(), file.path.parent().unwrap_or(&file.path));
+        name.to_string_lossy().starts_with("part-")
+            && file.path.extension().is_some_and(|extension| extension == "parquet" || extension == "jsonl")
+            && Sample::FOLDERS.iter().any(|own| folder.ends_with(own))
+    };
+    if dataset.folder.is_some() && dataset.files.iter().all(is_own) {
+        let kind = |file: &SampleFile| Kind::Samples { is_for_validation: file.is_for_validation };
+        return Store::of_files(dataset.files.iter().map(|file| (file.path.clone(), kind(file))).collect(), searched);
+    }
+    copied(
+        dataset.samples().map(|row| row.map(|(sample, is_for_validation)| input::as_row(&sample, is_for_validation))),
+        searched,
+    )
 }
 
 fn episodes(log: &Path) -> Rows {
@@ -94,24 +110,6 @@ fn typed<R: Row + 'static>(part: PathBuf) -> Rows {
     Box::new(read::rows::<R>(&part).map(|row| match json!(row?) {
         Value::Object(columns) => Ok(columns),
         _ => Ok(Columns::new()),
-    }))
-}
-
-/// The record of a rejection gives the columns `code`, `function_name` and `meta`.
-fn rejections(part: PathBuf) -> Rows {
-    Box::new(read::rows::<Rejection>(&part).map(|rejection| {
-        let rejection = rejection?;
-        let row = [
-            ("id", json!(rejection.id)),
-            ("stage", json!(rejection.stage)),
-            ("reason", json!(rejection.reason)),
-            ("meaning", json!(rejection.reason.describe())),
-            ("detail", json!(rejection.detail)),
-            ("function_name", json!(rejection.function_name().unwrap_or_default())),
-            ("code", json!(rejection.source())),
-            ("meta", rejection.record.get("meta").cloned().unwrap_or_else(|| json!({}))),
-        ];
-        Ok(row.into_iter().map(|(name, value)| (name.to_owned(), value)).collect())
     }))
 }
 

@@ -1,0 +1,217 @@
+//! The finished functions of an unfinished run, as a dataset in a temporary folder. The run is neither locked nor changed.
+
+use std::{
+    collections::BTreeSet,
+    fs,
+    io::ErrorKind,
+    os::unix::fs::symlink,
+    path::{Path, PathBuf},
+};
+
+use assemble::{AssembleSettings, Assembler};
+use dataset::{
+    output::{
+        Layout,
+        counts::{RunCounts, RunManifest},
+        rows::Row as _,
+    },
+    shard::ShardSummary,
+    stages,
+};
+use records::Sample;
+use runtime::{
+    error::Failure,
+    manifest::Identity,
+    output_folder::{
+        PART_FOLDERS, PARTS, is_deleted, is_unfinished, numbered_files, saved_identity, shard_manifest, state_file,
+    },
+    print_note, saved_state,
+};
+use tempfile::TempDir;
+
+use crate::{
+    destination::{
+        backup,
+        claim::{Claim, start_of},
+        names::shard_of,
+    },
+    part::Part,
+    sharding::Sharding,
+    sink::{
+        assembly::{self, Assembly},
+        journal::{JournalFile, ShardJournal},
+        manifest,
+        screens::Screens,
+        shards::WORDING_FILE,
+        spool,
+    },
+};
+
+/// With batches, all shards are open. So a snapshot takes only so many of the collector's rejections from open ones.
+const MAX_SPOOLED: usize = 1_000_000;
+
+/// What a command reads for a path. A snapshot is deleted when this is dropped.
+pub struct Readable {
+    pub path: PathBuf,
+    snapshot: Option<TempDir>,
+}
+
+impl Readable {
+    /// A snapshot if `out` holds an unfinished run, and else `out` itself.
+    pub fn of(out: &Path) -> Result<Self, Failure> {
+        Self::new(out, MAX_SPOOLED)
+    }
+
+    /// The same, for a command that reads no rejections.
+    pub fn samples_of(out: &Path) -> Result<Self, Failure> {
+        Self::new(out, 0)
+    }
+
+    fn new(out: &Path, max_spooled: usize) -> Result<Self, Failure> {
+        let snapshot = take(out, max_spooled)?;
+        Ok(Self { path: snapshot.as_ref().map_or(out, TempDir::path).to_owned(), snapshot })
+    }
+
+    pub fn is_unfinished(&self) -> bool {
+        self.snapshot.is_some()
+    }
+}
+
+/// Lets `--exclude` read unfinished runs, for as long as the result is kept.
+pub fn of_excluded(settings: &mut collect::CollectSettings) -> Result<Vec<TempDir>, Failure> {
+    let mut snapshots = Vec::new();
+    for out in &settings.exclude {
+        if let Some(snapshot) = take(out, MAX_SPOOLED)? {
+            settings.snapshots.insert(out.clone(), snapshot.path().to_owned());
+            snapshots.push(snapshot);
+        }
+    }
+    Ok(snapshots)
+}
+
+fn take(out: &Path, max_spooled: usize) -> Result<Option<TempDir>, Failure> {
+    if out.join("run.json").exists() || is_deleted(out) {
+        return Ok(None);
+    }
+    let claims = claims_in(out);
+    let identity = match is_unfinished(out) {
+        true => saved_identity(out)?,
+        false => claims.iter().find_map(|claim| claim.identity.clone()),
+    };
+    let Some(identity) = identity else { return Ok(None) };
+    print_note!("the run in {} is unfinished; reading the functions that are finished so far", out.display());
+    let snapshot = tempfile::Builder::new().prefix("case2code-").tempdir()?;
+    // Outcomes move from a journal to a work folder and on to the output. In this order, none is missed on its way.
+    for Claim { work_folder, start, identity } in claims {
+        if start_of(&work_folder) != Some(start) {
+            print_note!(
+                "{} is not on this machine, so its open shards lack the last minutes and the collector's rejections",
+                work_folder.display()
+            );
+            identity.map_or(Ok(()), |identity| assemble_backup(out, &identity, snapshot.path()))?;
+            continue;
+        }
+        assemble_unfinished(&work_folder, snapshot.path(), max_spooled)?;
+        add_shards(&work_folder, snapshot.path(), |from, to| fs::copy(from, to).map(drop))?;
+    }
+    assemble_unfinished(out, snapshot.path(), max_spooled)?;
+    add_shards(&out.canonicalize()?, snapshot.path(), |from, to| symlink(from, to))?;
+    let manifest = RunManifest::new(identity.of_whole_run()?, RunCounts::default());
+    fs::write(snapshot.path().join("run.json"), manifest.to_text())?;
+    Ok(Some(snapshot))
+}
+
+fn claims_in(out: &Path) -> Vec<Claim> {
+    let files = fs::read_dir(out.join(PARTS)).into_iter().flatten().flatten();
+    files.filter_map(|file| saved_state::read_json(&file.path()).ok()?).collect()
+}
+
+/// Makes the samples of those shards of a part that the output has only in its backup.
+fn assemble_backup(out: &Path, identity: &Identity, snapshot: &Path) -> Result<(), Failure> {
+    let (part, folder) = (Part::in_identity(identity), TempDir::with_prefix("case2code-")?);
+    let mut written = BTreeSet::new();
+    for table in Sample::FOLDERS {
+        written.extend(numbered_files(&out.join(table), &["parquet", "jsonl"])?.into_iter().map(|(number, _)| number));
+    }
+    backup::unpack_pieces(out, part, folder.path(), |shard| !written.contains(&part.shard_in_run(shard)))?;
+    for number in written.iter().filter(|number| part.has(**number)) {
+        let stored = std::path::absolute(shard_manifest::path(out, *number))?;
+        symlink(stored, manifest::state_path(folder.path(), number / part.count))?;
+    }
+    assemble_open_shards(folder.path(), identity, snapshot, 0)
+}
+
+fn assemble_unfinished(folder: &Path, snapshot: &Path, max_spooled: usize) -> Result<(), Failure> {
+    let identity = saved_identity(folder)?.filter(|_| is_unfinished(folder));
+    identity.map_or(Ok(()), |identity| assemble_open_shards(folder, &identity, snapshot, max_spooled))
+}
+
+fn assemble_open_shards(
+    folder: &Path,
+    identity: &Identity,
+    snapshot: &Path,
+    max_spooled: usize,
+) -> Result<(), Failure> {
+    let journals = BTreeSet::from_iter(ShardJournal::shards_in(folder)?);
+    let spools = BTreeSet::from_iter(spool::shards_in(folder)?.into_iter().filter(|_| max_spooled > 0));
+    let Some(&first_open) = journals.union(&spools).next() else { return Ok(()) };
+    let settings = settings_of(folder, identity)?;
+    let screens = Screens::open(folder, identity, 0..first_open)?;
+    let mut spooled = 0;
+    for &shard in journals.union(&spools) {
+        let journal = journals.contains(&shard).then(|| JournalFile::open(folder, shard)).transpose();
+        let rejections = spools.contains(&shard).then(|| spool::read(folder, shard)).transpose();
+        let (journal, rejections) = match journal.and_then(|journal| Ok((journal, rejections?))) {
+            Err(error) if error.kind() == ErrorKind::NotFound => continue, // its samples have just been written
+            opened => opened?,
+        };
+        let rejections = rejections.into_iter().flatten().take_while(Result::is_ok).take(max_spooled - spooled);
+        let assembly = Assembly {
+            out: snapshot.to_owned(),
+            shard,
+            file_number: Part::in_identity(identity).shard_in_run(shard),
+            first_item: Sharding::of(identity).first_item(shard),
+            keep_stages: true,
+            has_state: false,
+            assembler: Assembler::new(&settings, identity.seed)?.with_variants(variants::samples::of_record),
+            layout: Layout::of(&settings).for_run(identity),
+            screens: Some(screens.clone()),
+            left_out: ShardSummary::default(),
+        };
+        assembly.run(assembly::merged(journal, rejections.inspect(|_| spooled += 1))?)?;
+    }
+    if spooled == MAX_SPOOLED {
+        print_note!("of the collector's rejections in open shards, only the first {MAX_SPOOLED} are read");
+    }
+    Ok(())
+}
+
+fn settings_of(folder: &Path, identity: &Identity) -> Result<AssembleSettings, Failure> {
+    let named = identity.settings().get("wording_file").and_then(|file| file.as_str());
+    let copy = state_file(folder, WORDING_FILE);
+    let wording = named.map(|file| if copy.exists() { copy } else { file.into() });
+    Ok(AssembleSettings { wording, ..AssembleSettings::from_identity(identity.settings())? })
+}
+
+/// Adds the files of a folder's written shards that the snapshot lacks.
+fn add_shards(
+    folder: &Path,
+    snapshot: &Path,
+    add: impl Fn(&Path, &Path) -> std::io::Result<()>,
+) -> std::io::Result<()> {
+    for subfolder in PART_FOLDERS.into_iter().chain([stages::OUTCOMES, shard_manifest::FOLDER]) {
+        for entry in fs::read_dir(folder.join(subfolder)).into_iter().flatten() {
+            let name = format!("{subfolder}/{}", entry?.file_name().display());
+            let is_being_copied = name.contains('#');
+            if shard_of(&name).is_none() || is_being_copied || snapshot.join(&name).exists() {
+                continue;
+            }
+            fs::create_dir_all(snapshot.join(subfolder))?;
+            match add(&folder.join(&name), &snapshot.join(&name)) {
+                Err(error) if error.kind() == ErrorKind::NotFound => {} // it has just moved to the output
+                result => result?,
+            }
+        }
+    }
+    Ok(())
+}
