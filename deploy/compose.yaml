@@ -75,7 +75,7 @@ services:
     environment:
       <<: *environment
       CASE2CODE_IN_FLIGHT: "${IN_FLIGHT:-100000}"
-      CASE2CODE_SHARD_SIZE: "${SHARD_SIZE:-1000}"
+      CASE2CODE_SHARD_SIZE: "${SHARD_SIZE:-}"
       HF_TOKEN: "${HF_TOKEN:-}"
       HF_ENDPOINT: "${HF_ENDPOINT:-}"
     volumes:
@@ -121,7 +121,7 @@ services:
     command: [run, "${INPUT:-/input}", --out, "/data/${RUN:-demo}", --fleet, --run, "${RUN:-demo}", --stay]
     environment:
       <<: *environment
-      CASE2CODE_SHARD_SIZE: "${SHARD_SIZE:-1000}"
+      CASE2CODE_SHARD_SIZE: "${SHARD_SIZE:-}"
       CASE2CODE_MODEL: "${LLM_MODEL:-}"
       CASE2CODE_WRITER: "${LLM_WRITER:-}"
       CASE2CODE_PRICE: "${PRICE:-}"

@@ -1,7 +1,7 @@
 //! Which items make up each shard.
 //!
 //! Without `--shard-size`, shards grow slowly with their number in the run. So a small run has small files and a large one
-//! has few, without an estimate of its size. Neighbours have nearly the same size, which keeps parts even.
+//! has few, without an estimate of its size. Parts take them in turn, so they differ by at most one shard.
 
 use std::sync::Arc;
 

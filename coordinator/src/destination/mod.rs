@@ -18,7 +18,7 @@ use std::{
     io::ErrorKind,
     path::{Path, PathBuf},
     sync::atomic::{AtomicBool, Ordering},
-    time::Duration,
+    time::{Duration, Instant},
 };
 
 use anyhow::{Context as _, anyhow, ensure};
@@ -49,6 +49,8 @@ use crate::part::Part;
 const UPLOAD_INTERVAL: Duration = Duration::from_secs(1);
 /// A process that is told to stop must end soon, even if the store is down.
 const ABORT_TIMEOUT: Duration = Duration::from_secs(10);
+/// After so long, uploads of shards make way for the backup.
+const MAX_TURN: Duration = Duration::from_secs(30);
 const UPLOADS_AT_ONCE: usize = 8;
 
 pub struct Destination {
@@ -150,15 +152,19 @@ impl Destination {
 
     /// Brings the backup up to date, and moves the files of written shards.
     async fn upload(&self, remote: &Remote, is_last: bool) -> Result<(), Failure> {
-        let Some(backup) = &self.backup else { return self.move_files(remote, |name| shard_of(name).is_some()).await };
+        let is_of_shard = |name: &str| shard_of(name).is_some();
+        let Some(backup) = &self.backup else {
+            return self.move_files(remote, is_of_shard, Duration::MAX).await.map(drop);
+        };
         let backup = &mut *backup.lock().await;
         self.has_uploaded.store(true, Ordering::Relaxed);
         // On a full disk, the backup may fail until files have moved.
         let updated = backup.update(remote, is_last, async || Ok(self.hold_claim(remote).await?)).await;
         let written = backup.written_shards();
-        self.move_files(remote, |name| shard_of(name).is_some()).await?;
-        for shard in written {
-            backup.release(remote, shard).await?;
+        if self.move_files(remote, is_of_shard, if is_last { Duration::MAX } else { MAX_TURN }).await? {
+            for shard in written {
+                backup.release(remote, shard).await?;
+            }
         }
         Ok(updated?)
     }
@@ -203,7 +209,7 @@ impl Destination {
             let is_own = remote.read_json(&own_name).await?.as_ref() == Some(&own);
             ensure!(is_own, "it holds the output of another run; choose another place");
         }
-        self.move_files(remote, |name| name.contains('/')).await.map_err(anyhow::Error::msg)?;
+        self.move_files(remote, |name| name.contains('/'), Duration::MAX).await.map_err(anyhow::Error::msg)?;
         let (uploaded, stored) = (Uploads::open(&self.folder)?.earlier, remote.sizes().await?);
         ensure_complete(&own, &uploaded, &stored).map_err(|problem| {
             anyhow!("{problem}; put them back. {}", saved_state::advice_to_start_anew(remote.url().as_ref()))
@@ -266,7 +272,13 @@ impl Destination {
         put("run.json", run.to_text()).await
     }
 
-    async fn move_files(&self, remote: &Remote, is_wanted: impl Fn(&str) -> bool) -> Result<(), Failure> {
+    /// Begins no upload after `max_time`. Returns whether all files have moved.
+    async fn move_files(
+        &self,
+        remote: &Remote,
+        is_wanted: impl Fn(&str) -> bool,
+        max_time: Duration,
+    ) -> Result<bool, Failure> {
         self.has_uploaded.store(true, Ordering::Relaxed);
         remote.abort_uploads(&self.folder).await;
         // The files of a shard appear and move in one order: manifest, records, tables. Listing them backwards misses no earlier one.
@@ -282,15 +294,18 @@ impl Destination {
             self.hold_claim(remote).await?;
         }
         if !has_files {
-            return Ok(());
+            return Ok(true);
         }
         let mut uploads = Uploads::open(&self.folder)?;
         let upload = async |name: String| anyhow::Ok((remote.upload(&self.folder, &name).await?, name));
+        let begun = Instant::now();
+        let has_time = || begun.elapsed() < max_time;
         for names in steps {
+            let names = names.into_iter().take_while(|_| has_time());
             let moves = stream::iter(names).map(upload).buffer_unordered(UPLOADS_AT_ONCE);
             moves.try_for_each(|(bytes, name)| std::future::ready(uploads.add(&name, bytes))).await?;
         }
-        Ok(())
+        Ok(has_time())
     }
 }
 
@@ -313,7 +328,11 @@ fn ensure_complete(run: &RunManifest, uploaded: &Sizes, stored: &Sizes) -> anyho
 fn remove_unfinished_copies(folder: &Path, uploaded: &Sizes) -> anyhow::Result<()> {
     let is_own_shard = |name: &str| shard_of(name).is_some() && uploaded.contains_key(name);
     let is_copy = |name: &&String| name.rsplit_once('#').is_some_and(|(name, _)| is_own_shard(name));
-    let names = if uploaded.is_empty() { Vec::new() } else { files(folder, "")? };
+    let tables: HashSet<&str> = uploaded.keys().filter_map(|name| Some(name.split_once('/')?.0)).collect();
+    let mut names = Vec::new();
+    for table in tables {
+        names.extend(files(&folder.join(table), &format!("{table}/"))?);
+    }
     for name in names.iter().filter(is_copy) {
         match fs::remove_file(folder.join(name)) {
             Err(error) if error.kind() != ErrorKind::NotFound => return Err(error).context(name.clone()),

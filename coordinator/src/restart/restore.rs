@@ -78,6 +78,10 @@ impl Restorer<'_> {
                 return self.shards.adopt(shard, &manifest.head.notes);
             }
             items = Some(manifest.items().with_context(|| is_damaged(name))?);
+        } else if self.shards.identity()?.max_shard_size.is_some() {
+            tracing::warn!(
+                "the manifest of {records} is gone, so the collector's rejections there move to a new shard"
+            );
         }
         let copy = self.shards.folder().state_file("restored.jsonl.zst");
         self.remote.download(records, &copy).await?;

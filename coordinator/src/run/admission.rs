@@ -101,16 +101,15 @@ impl Admission {
         state.under_way.keys().next().copied().unwrap_or(state.next)
     }
 
-    /// The functions under way after which at least so many others have begun.
-    pub fn overtaken_by(&self, functions: usize) -> Vec<u64> {
+    /// The functions under way that began before so many windows of finished ones. After a restart, more than a window may
+    /// be under way, and that number counts instead.
+    pub fn overtaken_by(&self, windows: usize) -> Vec<u64> {
         let state = self.state();
-        let overtaken = state.under_way.iter().take_while(|(_, earlier)| state.begun - **earlier > functions);
-        overtaken.map(|(item, _)| *item).collect()
-    }
-
-    /// The most functions that may be under way.
-    pub fn window(&self) -> Option<usize> {
-        self.state().window
+        let Some(window) = state.window.filter(|window| *window > 0) else { return Vec::new() };
+        let enough = windows * window.max(state.under_way.len());
+        let with_later_ones = state.under_way.iter().zip((0..state.under_way.len()).rev());
+        let overtaken = with_later_ones.take_while(|((_, earlier), later)| state.begun - **earlier - later > enough);
+        overtaken.map(|((item, _), _)| *item).collect()
     }
 
     /// See [`headroom`].
@@ -259,6 +258,16 @@ mod tests {
     #[test]
     fn far_from_the_limit_nothing_waits() {
         assert_eq!(with_limit(1 << 30, 0).try_admit(functions(0)), 5_000);
+    }
+
+    #[test]
+    fn only_finished_functions_overtake() {
+        let admission = with_limit(1 << 30, 5_000);
+        admission.set_window(1_000);
+        assert_eq!(admission.try_admit(functions(0)), 5_000);
+        assert!(admission.overtaken_by(3).is_empty());
+        (1..4_500).for_each(|item| admission.finish(item));
+        assert_eq!(admission.overtaken_by(3), [0]);
     }
 
     #[test]

@@ -98,6 +98,8 @@ impl Forecast {
         let mut bytes = factor * self.rejected_bytes as f64 * compression;
         let samples = functions * f64::from(variants.max(1));
         bytes += samples * if self.layout.format == Format::Parquet { PARQUET_BYTES } else { JSON_BYTES };
+        // The state has the manifests too.
+        bytes += items * MANIFEST_BYTES;
         if self.keeps_stages {
             bytes += samples * RECORD_BYTES + items * MANIFEST_BYTES;
         }

@@ -139,6 +139,10 @@ impl Shards {
                 shards.open.insert(shard, journal);
             }
         }
+        for shard in spool::shards_in(shards.folder.path())?.into_iter().filter(|it| shards.state.written.contains(it))
+        {
+            shards.spool.remove(shard)?;
+        }
         shards.resumed_outcomes = shards.outcomes();
         shards.open_screens()?;
         Ok(shards)

@@ -257,6 +257,24 @@ fn batches_are_paid_once_with_a_new_work_folder_for_each_round() {
 }
 
 #[test]
+fn the_backup_gets_the_answers_of_batches_that_were_finished_without_one() {
+    let scene = batches::scene();
+    let provider = Provider::start(&scene, |_, _| Fate::Answered);
+    let places = format!("--out file://{} --work-dir work", scene.path().join("out").display());
+    let line =
+        format!("run code.py --model any --review on --llm-url {} --batch --price 0,2000 {places}", provider.url);
+    expect_exit(5, scene.path(), &format!("{line} --max-cost 2.5"));
+    let mut packed = files_below(scene.path());
+    packed.retain(|path| path.to_string_lossy().ends_with(".answers.jsonl"));
+    assert!(packed.len() >= 2, "{packed:?}");
+    packed.iter().try_for_each(fs::remove_file).expect("the files that 0.8.0 does not write");
+    expect_exit(5, scene.path(), &format!("{line} --max-cost 4"));
+    fs::remove_dir_all(scene.path().join("work")).expect("the work folder");
+    expect_exit(0, scene.path(), &line);
+    batches::assert_paid_once(&provider);
+}
+
+#[test]
 fn open_shards_hold_no_files() {
     let scene = Scene::new("", |_, _| String::new());
     corpus(scene.path(), 1400);

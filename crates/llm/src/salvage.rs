@@ -17,8 +17,8 @@ use crate::{
 /// The cache in the state of a run with batches, for its models without batches.
 pub const DIRECT_ANSWERS: &str = "direct-answers";
 
-/// The names of the files from which a new state gets the batches of a run again, and their answers. A batch's own file
-/// comes after those that it relies on.
+/// The names of the files from which a new state gets the batches of a run again, and their answers. Not all of them exist.
+/// A batch's own file comes right after those that it relies on.
 ///
 /// # Errors
 /// A folder cannot be read.
@@ -28,13 +28,11 @@ pub fn batch_files(state: &Path) -> io::Result<Vec<String>> {
     };
     let mut files = Vec::new();
     for folder in names_in(state)?.iter().filter(|name| name.starts_with(FOLDER_PREFIX)) {
-        let is_needed =
-            |name: &String| [".json", ".requests.jsonl", ".answers.jsonl"].iter().any(|it| name.ends_with(it));
-        files.extend(
-            names_in(&state.join(folder))?.into_iter().filter(is_needed).map(|name| format!("{folder}/{name}")),
-        );
+        for batch in names_in(&state.join(folder))?.iter().filter_map(|name| name.strip_suffix(".json")) {
+            files
+                .extend(["requests.jsonl", "answers.jsonl", "json"].map(|ending| format!("{folder}/{batch}.{ending}")));
+        }
     }
-    files.sort_by_key(|name| name.ends_with(".json"));
     Ok(files)
 }
 
@@ -81,7 +79,7 @@ pub fn export_answers(state: &Path, folder: &Path) -> anyhow::Result<usize> {
 }
 
 /// The files in those entries of a folder whose names begin with `prefix`.
-fn files_below(folder: &Path, prefix: &str) -> io::Result<Vec<PathBuf>> {
+pub(crate) fn files_below(folder: &Path, prefix: &str) -> io::Result<Vec<PathBuf>> {
     let mut files = Vec::new();
     if !folder.exists() {
         return Ok(files);

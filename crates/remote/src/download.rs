@@ -5,7 +5,11 @@ use std::{
     path::{Component, Path, PathBuf},
 };
 
-use runtime::{error::Failure, output_folder::SampleFiles, print_note};
+use runtime::{
+    error::Failure,
+    output_folder::{PARTS, SampleFiles},
+    print_note,
+};
 
 use crate::{
     Found, Named, Object, find,
@@ -15,6 +19,8 @@ use crate::{
 
 /// See [`Needed::ToLookAt`].
 const MAX_UNASKED_BYTES: u64 = 1 << 30;
+/// A run that is still going may replace a file between the listing and the download.
+const MAX_LISTINGS: usize = 4;
 
 /// Which files of an output folder a command reads.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -40,7 +46,7 @@ pub fn local_path(argument: &Path, needed: Needed) -> Result<PathBuf, Failure> {
     let cache = cache.or_else(|| Some(std::env::home_dir()?.join(".cache"))).unwrap_or_default().join("case2code");
     let link =
         |needed| cache.join(format!("last-{}", &blake3::hash(format!("{needed:?} {url}").as_bytes()).to_hex()[..16]));
-    let found = match find(url, &Commits::new()) {
+    let mut found = match find(url, &Commits::new()) {
         Err(failure) if hub::is_url(url) && hub::is_out_of_reach() => {
             let last = [needed, Needed::All, Needed::ToLookAt].into_iter().find_map(|it| link(it).canonicalize().ok());
             last.iter().for_each(|_| tracing::warn!("the Hub cannot be asked, so the last copy of {url} is used"));
@@ -48,7 +54,17 @@ pub fn local_path(argument: &Path, needed: Needed) -> Result<PathBuf, Failure> {
         }
         found => found?,
     };
-    let path = download_all(url, &found, needed, &cache)?;
+    let left_out = left_out(url, &found, needed);
+    let mut listings = 1;
+    let path = loop {
+        match download_all(url, &found, needed, &left_out, &cache) {
+            Err(_) if listings < MAX_LISTINGS && found.objects.iter().any(|it| is_of_parts(name_in(&found, it))) => {
+                found = find(url, &Commits::new())?;
+                listings += 1;
+            }
+            result => break result?,
+        }
+    };
     _ = fs::remove_file(link(needed));
     _ = std::os::unix::fs::symlink(std::path::absolute(&path)?, link(needed));
     Ok(path)
@@ -73,28 +89,40 @@ fn left_out(url: &str, found: &Found, needed: Needed) -> Vec<&'static str> {
     }
 }
 
-fn download_all(url: &str, found: &Found, needed: Needed, cache: &Path) -> Result<PathBuf, Failure> {
-    let mut hasher = blake3::Hasher::new();
-    for Object { url, version, .. } in &found.objects {
-        hasher.update(url.as_bytes()).update(&[0]).update(version.as_bytes());
-    }
+fn name_in<'a>(found: &Found, object: &'a Object) -> &'a str {
+    &object.key[found.folder.len()..]
+}
+
+fn is_of_parts(name: &str) -> bool {
+    name.split_once('/').is_some_and(|(folder, _)| folder == PARTS)
+}
+
+/// Whether a run rewrites a file every few seconds. Of its backup, readers need only the pieces of the journals.
+fn is_volatile(name: &str) -> bool {
+    let is_of_backup = name.contains(".backup/") && !name.contains(".backup/journal-");
+    is_of_parts(name) && (is_of_backup || name.ends_with(".status.json"))
+}
+
+fn download_all(url: &str, found: &Found, needed: Needed, left_out: &[&str], cache: &Path) -> Result<PathBuf, Failure> {
+    let mut objects: Vec<&Object> = found.objects.iter().filter(|it| !is_volatile(name_in(found, it))).collect();
     // The name of a folder may say which split it holds.
     let name = Path::new(&found.folder).file_name().unwrap_or("files".as_ref());
-    let folder = cache.join(&hasher.finalize().to_hex()[..16]).join(name);
-    let mut last = None;
-    let left_out = left_out(url, found, needed);
+    let folder = cache.join(format!("{:.16}", hash_of(&objects))).join(name);
     let is_needed = |path: &str| {
         let is_read = needed != Needed::Samples || SampleFiles::is_table(path) || path.ends_with("README.md");
         is_read && !left_out.iter().any(|folder| path.starts_with(folder))
     };
-    let objects = found.objects.iter();
-    for object in objects.filter(|it| found.named != Named::Folder || is_needed(&it.key[found.folder.len()..])) {
-        let below = Path::new(&object.key[found.folder.len()..]);
+    objects.retain(|it| found.named != Named::Folder || is_needed(name_in(found, it)));
+    // The pieces of a backup are soon deleted, while the files of shards stay.
+    objects.sort_by_key(|it| !is_of_parts(name_in(found, it)));
+    let mut last = None;
+    for object in objects {
+        let below = Path::new(name_in(found, object));
         if !below.components().all(|part| matches!(part, Component::Normal(_))) {
             return Err(Failure::Usage(format!("input {}: a file cannot have this name", object.url)));
         }
         let file = last.insert(folder.join(below));
-        download(object, file).map_err(|error| {
+        download(object, file, cache).map_err(|error| {
             Failure::Unavailable(format!("downloading {} to {}: {error}", object.url, folder.display()))
         })?;
     }
@@ -102,11 +130,57 @@ fn download_all(url: &str, found: &Found, needed: Needed, cache: &Path) -> Resul
     Ok(if found.named == Named::File { last } else { folder })
 }
 
-fn download(object: &Object, path: &Path) -> io::Result<()> {
+fn hash_of(objects: &[&Object]) -> String {
+    let mut hasher = blake3::Hasher::new();
+    for Object { url, version, .. } in objects {
+        hasher.update(url.as_bytes()).update(&[0]).update(version.as_bytes());
+    }
+    hasher.finalize().to_string()
+}
+
+/// Copies share their files, so a second look at a growing dataset downloads only what is new.
+fn download(object: &Object, path: &Path, cache: &Path) -> io::Result<()> {
     let Some(folder) = path.parent().filter(|_| !path.exists()) else { return Ok(()) };
+    let shared = cache.join("files");
     fs::create_dir_all(folder)?;
+    fs::create_dir_all(&shared)?;
+    let shared = shared.join(hash_of(&[object]));
+    if fs::hard_link(&shared, path).is_ok() {
+        return Ok(());
+    }
     let mut file = tempfile::NamedTempFile::new_in(folder)?;
     io::copy(&mut object.open(), &mut file)?;
     file.as_file().sync_all()?;
-    Ok(file.persist(path).map(drop)?)
+    file.persist(path)?;
+    _ = fs::hard_link(path, shared); // some file systems have no links
+    Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_running_run_may_change_its_usage_and_add_shards_meanwhile() -> Result<(), Failure> {
+        use std::os::unix::fs::MetadataExt as _;
+        let (out, cache) = (tempfile::tempdir()?, tempfile::tempdir()?);
+        let write = |name: &str, text: &str| {
+            fs::create_dir_all(out.path().join(name).parent().unwrap_or(out.path()))?;
+            fs::write(out.path().join(name), text)
+        };
+        let [table, piece, usage] =
+            ["data/part-00000.jsonl", "parts/0.backup/journal-00001-a", "parts/0.backup/usage.json"];
+        [table, piece, usage].into_iter().try_for_each(|name| write(name, "{}"))?;
+        let url = format!("file://{}/", out.path().display());
+        let listed = find(&url, &Commits::new())?;
+        write(usage, r#"{"calls": 1}"#)?;
+        let first = download_all(&url, &listed, Needed::All, &[], cache.path())?;
+        assert!(first.join(piece).exists() && !first.join(usage).exists());
+
+        write("data/part-00001.jsonl", "{}")?;
+        let second = download_all(&url, &find(&url, &Commits::new())?, Needed::All, &[], cache.path())?;
+        assert!(second.join("data/part-00001.jsonl").exists() && first != second);
+        assert_eq!(first.join(table).metadata()?.ino(), second.join(table).metadata()?.ino());
+        Ok(())
+    }
 }

@@ -23,8 +23,8 @@ use crate::{run::admission::Admission, sink::BATCH_SIZE};
 
 /// Functions are lost if no queue and no worker has had any for so long.
 const MIN_IDLE_TIME: Duration = REPORT_INTERVAL.saturating_mul(3);
-/// In a busy run, a function is lost if it has been under way for so long, while so many windows of others have begun. All
-/// later shards with reviews would wait for it. Each further attempt gets twice the time.
+/// In a busy run, a function is lost if it has been under way for so long, while so many windows of later ones have
+/// finished. All later shards with reviews would wait for it. Each further attempt gets twice the time.
 const MIN_STRAGGLER_TIME: Duration = Duration::from_secs(30 * 60);
 const STRAGGLER_WINDOWS: usize = 3;
 /// A run in which nothing finishes declares its queues again at least this often.
@@ -127,9 +127,8 @@ impl Transport {
     }
 
     fn stragglers(&self) -> Vec<Message> {
-        let Some(window) = self.admission.window().filter(|window| *window > 0) else { return Vec::new() };
         let (mut copies, mut stragglers) = (self.copies(), Vec::new());
-        for item in self.admission.overtaken_by(STRAGGLER_WINDOWS * window) {
+        for item in self.admission.overtaken_by(STRAGGLER_WINDOWS) {
             if let Some(copy) = copies.get_mut(&item).filter(|copy| copy.due <= Instant::now()) {
                 copy.due = Instant::now() + copy.next_wait;
                 copy.next_wait *= 2;

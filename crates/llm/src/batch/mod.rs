@@ -112,6 +112,7 @@ impl Batches {
         let (mut state, counted) = (State::default(), budget.total().accounts);
         let batches = Batch::all_in(&folder)?;
         Batch::unpack_answers(&folder, &batches)?;
+        Batch::pack_answers(&folder, &batches)?;
         for mut batch in batches {
             if let Some(BatchMode::Files(named)) = &settings.batch {
                 batch.move_to(named)?;

@@ -23,6 +23,7 @@ use crate::{
     dialect::Dialect,
     error::RequestError,
     protocol::{Reply, Request},
+    salvage,
     settings::Api,
 };
 
@@ -289,6 +290,23 @@ impl Batch {
         Ok(())
     }
 
+    /// Gives the batches that 0.8.0 has finished their files of answers. The first one gets all stored answers.
+    pub fn pack_answers(folder: &Path, batches: &[Self]) -> anyhow::Result<()> {
+        let mut unpacked = batches.iter().filter(|batch| batch.outcome.is_some() && !batch.path(ANSWERS).exists());
+        let Some(first) = unpacked.next() else { return Ok(()) };
+        let mut answers = BufWriter::new(cache::shared_file_in(folder)?);
+        for path in salvage::files_below(&folder.join("answers"), "")? {
+            let Some(hash) = path.file_stem().and_then(|name| name.to_str()) else { continue };
+            if let (Ok(_), Ok(Some(answer))) = (blake3::Hash::from_hex(hash), saved_state::read_json(&path)) {
+                write_answer(&mut answers, hash, &answer)?;
+            }
+        }
+        let answers = answers.into_inner()?;
+        answers.as_file().sync_all()?;
+        answers.persist(first.path(ANSWERS))?;
+        Ok(unpacked.try_for_each(|batch| fs::write(batch.path(ANSWERS), ""))?)
+    }
+
     /// Takes one line of the results. Returns whether it is a result for an open request.
     fn take(&mut self, result: &Value, outcome: &mut Outcome, answers: &mut impl Write) -> anyhow::Result<bool> {
         let hash = result["custom_id"].as_str().unwrap_or_default();
@@ -301,8 +319,7 @@ impl Batch {
             let reply = Reply { sent: Some(sent.sampling.clone()), ..reply };
             let stored = StoredAnswer { reasoning_tokens: reply.reasoning_tokens, reply };
             cache::write(&StoredAnswer::path(&self.folder, hash.parse()?), &stored)?;
-            serde_json::to_writer(&mut *answers, &(hash, &stored))?;
-            answers.write_all(b"\n")?;
+            write_answer(answers, hash, &stored)?;
             outcome.failed.remove(hash);
             self.requests.remove(hash);
             return Ok(true);
@@ -321,6 +338,11 @@ impl Batch {
         }
         Ok(true)
     }
+}
+
+fn write_answer(answers: &mut impl Write, hash: &str, answer: &StoredAnswer) -> anyhow::Result<()> {
+    serde_json::to_writer(&mut *answers, &(hash, answer))?;
+    Ok(answers.write_all(b"\n")?)
 }
 
 fn reply_in(result: &Value) -> Option<Reply> {
