@@ -74,7 +74,10 @@ impl Fleet {
         wait_until("both slots are taken", DEADLINE, || gate.begun() == 2);
         run.signal(signal);
         run.wait(DEADLINE);
-        wait_until("the others are given back", DEADLINE, || self.functions()["ready"] == 4);
+        wait_until("the others are given back", DEADLINE, || {
+            let queues = self.listed()[0]["queues"].take();
+            queues.as_array().into_iter().flatten().filter_map(|queue| queue["ready"].as_u64()).sum::<u64>() == 4
+        });
         gate.is_open.store(true, Ordering::SeqCst);
         self.wait_until_left();
         assert_eq!(gate.begun(), 2, "a request has begun after the stop");

@@ -12,6 +12,7 @@ use axum::{
     Router,
     body::{Body, to_bytes},
     extract::{Request, State},
+    http::HeaderMap,
     response::Response,
 };
 use serde_json::json;
@@ -92,7 +93,20 @@ async fn answer(State(store): State<Shared>, request: Request) -> Response {
         }
         _ => (store.uploads.remove(&id).map_or(404, |_| 204), Vec::new()),
     };
-    Response::builder().status(status).header("etag", "\"e\"").body(Body::from(body)).expect("all parts are valid")
+    let response = Response::builder().header("etag", "\"e\"");
+    let response = match range_in(&request.headers).filter(|_| status == 200) {
+        Some((first, last)) => response
+            .status(206)
+            .header("content-range", format!("bytes {first}-{last}/{}", body.len()))
+            .body(Body::from(body[first..=last].to_vec())),
+        None => response.status(status).body(Body::from(body)),
+    };
+    response.expect("all parts are valid")
+}
+
+fn range_in(headers: &HeaderMap) -> Option<(usize, usize)> {
+    let (first, last) = headers.get("range")?.to_str().ok()?.strip_prefix("bytes=")?.split_once('-')?;
+    Some((first.parse().ok()?, last.parse().ok()?))
 }
 
 /// A command whose rejections need several parts.

@@ -77,12 +77,13 @@ impl RejectionSet {
         }
     }
 
+    /// If a rejection has no code, its id alone decides.
     fn has(&self, id: &str, code: &str) -> bool {
         if self.0.is_empty() {
             return false;
         }
-        let key = rejection_key(hash(id), hash(code));
-        self.0.get(&(key as u8)).is_some_and(|list| list.binary_search(&key).is_ok())
+        let keys = [code, ""].map(|code| rejection_key(hash(id), hash(code)));
+        keys.iter().any(|key| self.0.get(&(*key as u8)).is_some_and(|list| list.binary_search(key).is_ok()))
     }
 }
 

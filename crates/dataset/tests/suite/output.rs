@@ -309,7 +309,7 @@ fn the_report_opens_with_the_result_orders_reasons_and_omits_zero_costs() {
 fn the_card_declares_the_types_of_json_lines() {
     for (format, samples, rejected) in [("jsonl", true, true), ("reference", false, true), ("parquet", false, false)] {
         let run = RunManifest::new(run().identity.with(json!({"format": format})).expect("settings"), run().counts);
-        let card = card::render(Some(&run), &["data"], &Default::default()).expect("a card");
+        let card = card::render(Some(&run), &["data", "rejected"], &Default::default()).expect("a card");
         assert_eq!(card.contains(r#"{"name":"error","dtype":"string"}"#), samples, "{card}");
         assert_eq!(card.contains(r#"{"name":"record","dtype":"json"}"#), rejected, "{card}");
     }
