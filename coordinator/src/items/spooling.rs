@@ -11,13 +11,14 @@ use records::reason::Reason;
 use runtime::{error::Failure, log_throttle::LogThrottle};
 use tokio::sync::mpsc;
 
-use super::{feed::CHUNK_SIZE, item_keys};
+use super::item_keys;
 use crate::{
     sharding::Sharding,
     sink::spool::{Lines, Spool},
 };
 
-/// A chunk ends once its rejections have this size.
+/// A chunk ends once it has so many functions, or its rejections have this size.
+const MAX_FUNCTIONS: usize = 256;
 const MAX_LINE_BYTES: usize = 1 << 20;
 /// The delay before writing to a full disk is tried again.
 const RETRY_DELAY: Duration = Duration::from_secs(1);
@@ -60,7 +61,7 @@ impl Spooler {
             _ => self.chunk.functions.push(item),
         }
         self.chunk.end = end;
-        let is_full = self.chunk.functions.len() >= CHUNK_SIZE || self.lines.bytes() >= MAX_LINE_BYTES;
+        let is_full = self.chunk.functions.len() >= MAX_FUNCTIONS || self.lines.bytes() >= MAX_LINE_BYTES;
         Ok((is_full || ends_shard).then(|| self.flush()))
     }
 
@@ -97,9 +98,9 @@ impl Spooler {
 }
 
 /// Makes the chunks on their own thread, so that parsing does not block other tasks.
-pub fn in_background(chunks: Chunks) -> mpsc::Receiver<Result<Chunk, Failure>> {
+pub fn in_background(mut chunks: Chunks) -> mpsc::Receiver<Result<Chunk, Failure>> {
     let (sender, receiver) = mpsc::channel(4);
     // Sending fails if the run was stopped.
-    tokio::task::spawn_blocking(move || chunks.map(|chunk| sender.blocking_send(chunk).is_ok()).all(|is_sent| is_sent));
+    tokio::task::spawn_blocking(move || chunks.all(|chunk| sender.blocking_send(chunk).is_ok()));
     receiver
 }

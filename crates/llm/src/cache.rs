@@ -157,6 +157,26 @@ pub(crate) fn write(path: &Path, entry: &impl Serialize) -> std::io::Result<()> 
     Ok(())
 }
 
+/// The files in those entries of a folder whose names begin with `prefix`.
+pub(crate) fn files_below(folder: &Path, prefix: &str) -> std::io::Result<Vec<PathBuf>> {
+    let mut files = Vec::new();
+    if !folder.exists() {
+        return Ok(files);
+    }
+    for entry in std::fs::read_dir(folder)? {
+        let entry = entry?;
+        if !entry.file_name().to_string_lossy().starts_with(prefix) {
+            continue;
+        }
+        if entry.file_type()?.is_dir() {
+            files.extend(files_below(&entry.path(), "")?);
+        } else {
+            files.push(entry.path());
+        }
+    }
+    Ok(files)
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

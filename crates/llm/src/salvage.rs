@@ -1,15 +1,12 @@
 //! Saves the paid answers in the state of a run that cannot go on where it is.
 
-use std::{
-    fs, io,
-    path::{Path, PathBuf},
-};
+use std::{fs, io, path::Path};
 
 use runtime::saved_state::read_json;
 
 use crate::{
     batch::{FOLDER_PREFIX, StoredAnswer},
-    cache,
+    cache::{self, files_below},
     protocol::Reply,
     recent::{self, FILE_PREFIX},
 };
@@ -76,24 +73,4 @@ pub fn export_answers(state: &Path, folder: &Path) -> anyhow::Result<usize> {
         }
     }
     Ok(count)
-}
-
-/// The files in those entries of a folder whose names begin with `prefix`.
-pub(crate) fn files_below(folder: &Path, prefix: &str) -> io::Result<Vec<PathBuf>> {
-    let mut files = Vec::new();
-    if !folder.exists() {
-        return Ok(files);
-    }
-    for entry in fs::read_dir(folder)? {
-        let entry = entry?;
-        if !entry.file_name().to_string_lossy().starts_with(prefix) {
-            continue;
-        }
-        if entry.file_type()?.is_dir() {
-            files.extend(files_below(&entry.path(), "")?);
-        } else {
-            files.push(entry.path());
-        }
-    }
-    Ok(files)
 }

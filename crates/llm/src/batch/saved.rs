@@ -23,7 +23,6 @@ use crate::{
     dialect::Dialect,
     error::RequestError,
     protocol::{Reply, Request},
-    salvage,
     settings::Api,
 };
 
@@ -295,7 +294,7 @@ impl Batch {
         let mut unpacked = batches.iter().filter(|batch| batch.outcome.is_some() && !batch.path(ANSWERS).exists());
         let Some(first) = unpacked.next() else { return Ok(()) };
         let mut answers = BufWriter::new(cache::shared_file_in(folder)?);
-        for path in salvage::files_below(&folder.join("answers"), "")? {
+        for path in cache::files_below(&folder.join("answers"), "")? {
             let Some(hash) = path.file_stem().and_then(|name| name.to_str()) else { continue };
             if let (Ok(_), Ok(Some(answer))) = (blake3::Hash::from_hex(hash), saved_state::read_json(&path)) {
                 write_answer(&mut answers, hash, &answer)?;
