@@ -42,7 +42,7 @@ use self::{
     setup::Setup,
 };
 use crate::{
-    command::{Context, InputArgs, StayArgs, print},
+    command::{Context, InputArgs, StayArgs, print, run_blocking},
     destination::local_folder,
     identity::{self, SharedSettings},
     items::resume::Corpus,
@@ -137,8 +137,7 @@ impl RunArgs {
             let estimate = move || {
                 dry_run::estimate(&self.inputs.paths, &self.collect, &self.writer, self.shared.variants, forecast)
             };
-            let text = tokio::task::spawn_blocking(estimate).await.map_err(anyhow::Error::from)??;
-            return print(&text);
+            return print(&run_blocking(estimate, &context.stop).await?);
         }
         let folder = self.folder(part);
         if self.fleet.fleet {

@@ -158,7 +158,7 @@ mod tests {
     #[test]
     fn files_come_back_from_any_position() {
         let input = |number: usize| Input {
-            version: (number % 3 > 0).then_some(FileVersion { bytes: number as u64, modified: (-5, 7) }),
+            version: (!number.is_multiple_of(3)).then_some(FileVersion { bytes: number as u64, modified: (-5, 7) }),
             origin: number.is_multiple_of(5).then(|| Origin::unknown(true).into()),
             ..Input::local(OsStr::from_bytes(b"not\xffutf8").into(), format!("{number}.py"), None)
         };
