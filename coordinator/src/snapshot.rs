@@ -81,7 +81,9 @@ impl Readable {
 pub fn of_excluded(settings: &mut collect::CollectSettings) -> Result<Vec<TempDir>, Failure> {
     let mut snapshots = Vec::new();
     for out in &settings.exclude {
-        if let Some(snapshot) = take(out, MAX_SPOOLED)? {
+        let copy = tokio::task::block_in_place(|| remote::local_path(out, remote::Needed::Tables));
+        let copy = copy.map_err(|failure| Failure::Usage(format!("--exclude {}: {failure}", out.display())))?;
+        if let Some(snapshot) = take(&copy, MAX_SPOOLED)? {
             settings.snapshots.insert(out.clone(), snapshot.path().to_owned());
             snapshots.push(snapshot);
         }
@@ -105,7 +107,7 @@ fn take(out: &Path, max_spooled: usize) -> Result<Option<TempDir>, Failure> {
     for Claim { work_folder, start, identity } in claims {
         if start_of(&work_folder) != Some(start) {
             print_note!(
-                "{} is not on this machine, so its open shards lack the last minutes and the collector's rejections",
+                "{} is gone or on another machine, so its open shards lack the last minutes and the collector's rejections",
                 work_folder.display()
             );
             identity.map_or(Ok(()), |identity| assemble_backup(out, &identity, snapshot.path()))?;

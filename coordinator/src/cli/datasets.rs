@@ -44,6 +44,12 @@ impl SelectArgs {
         let work = move || {
             let readable: Vec<Readable> =
                 self.inputs.iter().map(|path| Readable::samples_of(path)).collect::<Result<_, _>>()?;
+            let mut snapshots = Vec::new();
+            for path in &self.settings.exclude {
+                let excluded = Readable::samples_of(path)?;
+                self.settings.snapshots.insert(path.clone(), excluded.path.clone());
+                snapshots.push(excluded);
+            }
             let mut datasets = Vec::new();
             for (path, readable) in self.inputs.iter().zip(&readable) {
                 datasets.push(Dataset { path: path.clone(), ..Dataset::open_finished(&readable.path)? });
@@ -132,6 +138,10 @@ pub(crate) struct ReportArgs {
 impl ReportArgs {
     pub(crate) fn run(&self) -> Result<(), Failure> {
         let out = &self.out;
+        if out.to_str().is_some_and(remote::is_url) {
+            let remedy = "the run has left its report.html there. To make a new one, copy the output to a folder";
+            return Err(Failure::Usage(format!("{}: a report needs a folder; {remedy}", out.display())));
+        }
         if !is_written_by_us(out) && SampleFiles::find(out).is_ok() {
             let remedy = "`case2code select` makes one from a split or a table";
             return Err(Failure::Usage(format!("{}: a report needs a whole output folder; {remedy}", out.display())));

@@ -27,7 +27,7 @@ use worker_exec::stage::Execute;
 use worker_llm::{WriteTask, Writer, settings::WriterSettings};
 
 use super::reassemble;
-use crate::command::{Context, InputArgs, run_blocking};
+use crate::command::{Context, InputArgs, download, run_blocking};
 
 /// The seed, for commands that need no other shared setting.
 #[derive(Debug, Args, serde::Serialize, serde::Deserialize)]
@@ -175,7 +175,8 @@ pub(crate) struct AssembleArgs {
 }
 
 impl AssembleArgs {
-    pub(crate) async fn run(self, context: &Context) -> Result<(), Failure> {
+    pub(crate) async fn run(mut self, context: &Context) -> Result<(), Failure> {
+        download(self.files.file.as_mut().filter(|_| self.out.is_some()), remote::Needed::All, context).await?;
         let settings: AssembleSettings = self.assemble;
         let seed = self.seed.seed;
         let work = move || {

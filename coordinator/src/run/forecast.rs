@@ -13,18 +13,20 @@ use crate::sharding::Sharding;
 const COLLECTED_S: f64 = 0.075;
 const DERIVED_S: f64 = 0.17;
 const VARIANT_S: f64 = 0.04;
-const ITEM_S: f64 = 0.000_1;
+const ITEM_S: f64 = 0.000_2;
 
 /// Bytes for a function or a variant: its row in Parquet or JSON Lines, and its record.
-const PARQUET_BYTES: f64 = 1_500.0;
-const JSON_BYTES: f64 = 6_000.0;
-const RECORD_BYTES: f64 = 3_500.0;
+const PARQUET_BYTES: f64 = 1_600.0;
+const JSON_BYTES: f64 = 7_000.0;
+const RECORD_BYTES: f64 = 2_400.0;
 /// Bytes for an item in the manifest of its shard.
 const MANIFEST_BYTES: f64 = 17.0;
 /// Bytes for a function in the indexes of `--near-duplicates` and `--validation`.
 const INDEX_BYTES: f64 = 3_300.0;
-/// `run.json`, the card and the report.
-const OTHER_FILES: u64 = 3;
+/// What each file needs beyond its rows.
+const FILE_BYTES: f64 = 1_500.0;
+/// `run.json`, the card, the report and the list of inputs.
+const OTHER_FILES: u64 = 4;
 
 /// One in so many row groups of rejections is compressed, to see how small they get.
 const MEASURED_EVERY: u64 = 50;
@@ -107,6 +109,7 @@ impl Forecast {
             bytes += functions * INDEX_BYTES;
         }
         let files = self.files(factor, collect.validation.is_some());
+        bytes += files as f64 * FILE_BYTES;
         Ok(format!(
             "{:<19}{hours:>12.2}\n{:<19}{files:>12}\n{:<19}{:>12.3}\n",
             "CPU hours",

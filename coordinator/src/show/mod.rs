@@ -47,7 +47,9 @@ impl ShowArgs {
         };
         let problem = match (text, &self.id) {
             (Some(text), _) => return print(&text),
-            _ if readable.is_unfinished() || is_unfinished(&self.out) => UNFINISHED.to_owned(),
+            _ if readable.is_unfinished() || is_unfinished(&self.out) => {
+                format!("nothing matches so far; {UNFINISHED}")
+            }
             (None, Some(id)) => {
                 format!(
                     "there is no function or sample with the id, name or file `{id}`; `case2code view` searches all text"

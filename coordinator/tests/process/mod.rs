@@ -160,7 +160,7 @@ pub fn corpus(folder: &Path, count: usize) -> PathBuf {
 /// `case2code` with the words of `line`, in a folder.
 pub fn command(folder: &Path, line: &str) -> Command {
     let mut command = program("case2code");
-    command.current_dir(folder).args(line.split_whitespace());
+    command.current_dir(folder).env("XDG_CACHE_HOME", folder.join(".cache")).args(line.split_whitespace());
     command
 }
 

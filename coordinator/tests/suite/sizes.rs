@@ -82,8 +82,7 @@ fn shards_grow_in_the_same_way_in_parts_and_after_a_crash() {
     let forecast = stdout(folder, &format!("{run} --out any --dry-run"));
     let figure = |name: &str| forecast.lines().find_map(|line| line.strip_prefix(name)?.trim().parse::<f64>().ok());
     let files = files_below(&folder.join("whole"));
-    let visible = files.iter().filter(|path| !path.ends_with(".inputs.json")).count();
-    assert_eq!(figure("files"), Some(visible as f64), "{forecast}");
+    assert_eq!(figure("files"), Some(files.len() as f64), "{forecast}");
 
     let viewer = Viewer::start(folder, "whole");
     viewer.expect("/rejections?page=700", "notify_14009");
@@ -190,6 +189,14 @@ fn a_lost_work_folder_costs_only_the_function_in_progress() {
     drop(killed);
     fs::remove_dir_all(folder.join("work")).expect("the work folder");
     assert!(expect_exit(0, folder, "select out --out early").contains("11 samples = 11 kept"));
+    for unfinished in ["out".to_owned(), format!("file://{}", out.display())] {
+        let rest = stdout(folder, &format!("run corpus --out any --exclude {unfinished} --dry-run"));
+        assert!(rest.contains("; 1 of them are functions"), "{rest}");
+        assert!(
+            expect_exit(0, folder, &format!("select early --exclude {unfinished} --out rest")).contains("= 0 kept")
+        );
+        fs::remove_dir_all(folder.join("rest")).expect("the selection");
+    }
     assert!(expect_exit(2, folder, &format!("{line} --seed 1")).contains("seed"));
 
     let before = stamps(&out);
@@ -200,6 +207,8 @@ fn a_lost_work_folder_costs_only_the_function_in_progress() {
     assert!(scene.asked("inputs").len() <= 13 && !out.join("parts/0.backup").exists());
     expect_exit(0, folder, &format!("{run} --out direct"));
     assert!(parts(&out) == parts(&folder.join("direct")));
+    expect_exit(0, folder, &format!("assemble file://{} --out again", out.display()));
+    assert_eq!(counts(&folder.join("again")), counts(&out));
 }
 
 #[test]

@@ -46,7 +46,7 @@ pub fn local_path(argument: &Path, needed: Needed) -> Result<PathBuf, Failure> {
     let cache = cache.or_else(|| Some(std::env::home_dir()?.join(".cache"))).unwrap_or_default().join("case2code");
     let link =
         |needed| cache.join(format!("last-{}", &blake3::hash(format!("{needed:?} {url}").as_bytes()).to_hex()[..16]));
-    let mut found = match find(url, &Commits::new()) {
+    let mut found = match find_file_or_folder(url) {
         Err(failure) if hub::is_url(url) && hub::is_out_of_reach() => {
             let last = [needed, Needed::All, Needed::ToLookAt].into_iter().find_map(|it| link(it).canonicalize().ok());
             last.iter().for_each(|_| tracing::warn!("the Hub cannot be asked, so the last copy of {url} is used"));
@@ -59,7 +59,7 @@ pub fn local_path(argument: &Path, needed: Needed) -> Result<PathBuf, Failure> {
     let path = loop {
         match download_all(url, &found, needed, &left_out, &cache) {
             Err(_) if listings < MAX_LISTINGS && found.objects.iter().any(|it| is_of_parts(name_in(&found, it))) => {
-                found = find(url, &Commits::new())?;
+                found = find_file_or_folder(url)?;
                 listings += 1;
             }
             result => break result?,
@@ -68,6 +68,16 @@ pub fn local_path(argument: &Path, needed: Needed) -> Result<PathBuf, Failure> {
     _ = fs::remove_file(link(needed));
     _ = std::os::unix::fs::symlink(std::path::absolute(&path)?, link(needed));
     Ok(path)
+}
+
+/// `run --out` takes a folder without a `/` at its end, so its readers do too.
+fn find_file_or_folder(url: &str) -> Result<Found, Failure> {
+    find(url, &Commits::new()).or_else(|failure| {
+        if hub::is_url(url) || url.ends_with('/') {
+            return Err(failure);
+        }
+        find(&format!("{url}/"), &Commits::new()).ok().filter(|found| !found.objects.is_empty()).ok_or(failure)
+    })
 }
 
 /// The folders that are not downloaded.

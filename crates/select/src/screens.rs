@@ -48,8 +48,8 @@ impl Screens {
         for text in &settings.conditions {
             screens.push(Screen::Where(Condition::new(text, &columns).map_err(|problem| invalid(text, &problem))?));
         }
-        for path in &settings.exclude {
-            let mut set = SampleSet::read(&SampleFiles::find(path)?.files)?;
+        for (path, readable) in settings.exclude.iter().zip(settings.excluded_paths()) {
+            let mut set = SampleSet::read(&SampleFiles::find(&readable)?.files)?;
             if set.lacks_behaviours {
                 set.learn_behaviours(inputs.iter().flat_map(|input| &input.files))?;
             }

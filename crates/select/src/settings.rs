@@ -1,7 +1,7 @@
 //! The settings of `select`, and what its output inherits from its inputs.
 
 use std::{
-    collections::BTreeSet,
+    collections::{BTreeMap, BTreeSet},
     num::NonZeroU32,
     path::{Path, PathBuf},
 };
@@ -27,6 +27,9 @@ pub struct SelectSettings {
     /// Leave out the samples of these test sets or datasets, their twins, their families of derived functions, and functions that have one as a helper
     #[arg(long, value_delimiter = ',', value_name = "DATASET,…")]
     pub exclude: Vec<PathBuf>,
+    /// For each unfinished run in `exclude`, a folder with its finished samples.
+    #[arg(skip)]
+    pub snapshots: BTreeMap<PathBuf, PathBuf>,
     /// Leave out functions that occur in these benchmarks, as `run` does
     #[arg(long, value_delimiter = ',', value_name = "FILE,…")]
     pub decontaminate: Vec<PathBuf>,
@@ -48,6 +51,11 @@ pub struct SelectSettings {
 }
 
 impl SelectSettings {
+    /// The folders and tables to read for `--exclude`.
+    pub(crate) fn excluded_paths(&self) -> Vec<PathBuf> {
+        self.exclude.iter().map(|path| self.snapshots.get(path).unwrap_or(path).clone()).collect()
+    }
+
     /// The output has all columns of today, also if an older release wrote an input.
     pub(crate) fn layout(&self, inputs: &[Dataset]) -> Result<Layout, Failure> {
         let has_columns = self.format != Format::Reference;
@@ -82,7 +90,7 @@ impl SelectSettings {
             "command": "select",
             "inputs": InputIdentity { arguments, ..InputIdentity::of_files(&files.collect::<Vec<_>>())? },
             "where": self.conditions,
-            "exclude": InputIdentity::of_benchmarks(&self.exclude, &Default::default())?,
+            "exclude": InputIdentity::of_benchmarks(&self.excluded_paths(), &Default::default())?,
             "decontaminate": InputIdentity::of_benchmarks(&self.decontaminate, &Default::default())?,
             "pass_rates": InputIdentity::of_files(&Vec::from_iter(self.pass_rates.iter().map(|path| with_manifest(path))))?,
             "max_per_behaviour": self.max_per_behaviour,

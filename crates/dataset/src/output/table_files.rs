@@ -70,8 +70,9 @@ pub(super) fn in_folder<R: Row>(out: &Path) -> anyhow::Result<Vec<TableFile>> {
 
 /// The parts that a report reads. They are spread evenly.
 pub fn parts_to_read<T>(parts: Vec<T>) -> Vec<T> {
-    let step = parts.len().div_ceil(MAX_TABLES).max(1);
-    parts.into_iter().step_by(step).collect()
+    let count = parts.len();
+    let is_read = |at: usize| at * MAX_TABLES % count < MAX_TABLES;
+    parts.into_iter().enumerate().filter(|(at, _)| is_read(*at)).map(|(_, part)| part).collect()
 }
 
 /// Passes the rows that a report reads to `visit`.
