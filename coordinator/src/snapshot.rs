@@ -33,14 +33,15 @@ use crate::{
     destination::{
         backup,
         claim::{Claim, start_of},
-        names::shard_of,
+        names::{backup_prefix, shard_of},
+        uploads::Uploads,
     },
     part::Part,
     sharding::Sharding,
     sink::{
         assembly::{self, Assembly},
         journal::{JournalFile, ShardJournal},
-        manifest,
+        manifest::{self, Manifest},
         screens::Screens,
         shards::WORDING_FILE,
         spool,
@@ -49,6 +50,8 @@ use crate::{
 
 /// With batches, all shards are open. So a snapshot takes only so many of the collector's rejections from open ones.
 const MAX_SPOOLED: usize = 1_000_000;
+/// The extensions of the tables of a shard.
+const TABLES: &[&str] = &["parquet", "jsonl"];
 
 /// What a command reads for a path. A snapshot is deleted when this is dropped.
 pub struct Readable {
@@ -75,6 +78,25 @@ impl Readable {
     pub fn is_unfinished(&self) -> bool {
         self.snapshot.is_some()
     }
+
+    /// Whether a shard has a table, but no file in this folder of `stages/`.
+    pub fn lacks_files_in(&self, folder: &str, extension: &str) -> anyhow::Result<bool> {
+        let with_file = shards_with_files(&self.path, &[folder], &[extension])?;
+        Ok(!shards_with_files(&self.path, &PART_FOLDERS, TABLES)?.is_subset(&with_file))
+    }
+
+    /// The counts of a snapshot.
+    pub fn counts(&self) -> Result<RunCounts, Failure> {
+        if self.lacks_files_in(shard_manifest::FOLDER, shard_manifest::EXTENSION)? {
+            let problem = "with --no-stages, or with shards of an older release, a run is counted only at its end";
+            return Err(Failure::Unavailable(format!("{problem}; `case2code select` makes a report of its samples")));
+        }
+        let mut summaries = Vec::new();
+        for (shard, path) in numbered_files(&self.path.join(shard_manifest::FOLDER), &[shard_manifest::EXTENSION])? {
+            summaries.extend(Manifest::open(&path)?.map(|manifest| manifest.head.notes.summary(shard)));
+        }
+        Ok(ShardSummary::sum(&summaries).to_counts())
+    }
 }
 
 /// Lets `--exclude` read unfinished runs, for as long as the result is kept.
@@ -84,6 +106,10 @@ pub fn of_excluded(settings: &mut collect::CollectSettings) -> Result<Vec<TempDi
         let copy = tokio::task::block_in_place(|| remote::local_path(out, remote::Needed::Tables));
         let copy = copy.map_err(|failure| Failure::Usage(format!("--exclude {}: {failure}", out.display())))?;
         if let Some(snapshot) = take(&copy, MAX_SPOOLED)? {
+            tracing::warn!(
+                "if the run in {} goes on, a run that excludes it cannot be resumed; let it finish first, or keep it stopped",
+                out.display()
+            );
             settings.snapshots.insert(out.clone(), snapshot.path().to_owned());
             snapshots.push(snapshot);
         }
@@ -110,11 +136,19 @@ fn take(out: &Path, max_spooled: usize) -> Result<Option<TempDir>, Failure> {
                 "{} is gone or on another machine, so its open shards lack the last minutes and the collector's rejections",
                 work_folder.display()
             );
-            identity.map_or(Ok(()), |identity| assemble_backup(out, &identity, snapshot.path()))?;
+            identity.map_or(Ok(()), |identity| assemble_backup(out, &identity, snapshot.path(), |_| true))?;
             continue;
         }
         assemble_unfinished(&work_folder, snapshot.path(), max_spooled)?;
         add_shards(&work_folder, snapshot.path(), |from, to| fs::copy(from, to).map(drop))?;
+        // A download lacks the shards that were uploaded since it began, but has their backup.
+        let uploaded = Uploads::read(&work_folder).into_keys();
+        let of_samples = uploaded.filter(|name| Sample::FOLDERS.iter().any(|folder| name.starts_with(folder)));
+        let moved: BTreeSet<u64> = of_samples.filter_map(|name| shard_of(&name)).collect();
+        let missed = &moved - &shards_with_files(snapshot.path(), Sample::FOLDERS, TABLES)?;
+        if let Some(identity) = identity {
+            assemble_backup(out, &identity, snapshot.path(), |number| missed.contains(&number))?;
+        }
     }
     assemble_unfinished(out, snapshot.path(), max_spooled)?;
     add_shards(&out.canonicalize()?, snapshot.path(), |from, to| symlink(from, to))?;
@@ -128,14 +162,28 @@ fn claims_in(out: &Path) -> Vec<Claim> {
     files.filter_map(|file| saved_state::read_json(&file.path()).ok()?).collect()
 }
 
-/// Makes the samples of those shards of a part that the output has only in its backup.
-fn assemble_backup(out: &Path, identity: &Identity, snapshot: &Path) -> Result<(), Failure> {
-    let (part, folder) = (Part::in_identity(identity), TempDir::with_prefix("case2code-")?);
-    let mut written = BTreeSet::new();
-    for table in Sample::FOLDERS {
-        written.extend(numbered_files(&out.join(table), &["parquet", "jsonl"])?.into_iter().map(|(number, _)| number));
+/// The numbers in the names of some files of `out`.
+fn shards_with_files(out: &Path, folders: &[&str], extensions: &[&str]) -> anyhow::Result<BTreeSet<u64>> {
+    let mut shards = BTreeSet::new();
+    for folder in folders {
+        shards.extend(numbered_files(&out.join(folder), extensions)?.into_iter().map(|(number, _)| number));
     }
-    backup::unpack_pieces(out, part, folder.path(), |shard| !written.contains(&part.shard_in_run(shard)))?;
+    Ok(shards)
+}
+
+/// Makes the samples of those shards of a part that the output has only in its backup. `is_wanted` gets their numbers in the run.
+fn assemble_backup(
+    out: &Path,
+    identity: &Identity,
+    snapshot: &Path,
+    is_wanted: impl Fn(u64) -> bool,
+) -> Result<(), Failure> {
+    let (part, folder) = (Part::in_identity(identity), TempDir::with_prefix("case2code-")?);
+    let written = shards_with_files(out, Sample::FOLDERS, TABLES)?;
+    let is_needed = |number| is_wanted(number) && !written.contains(&number);
+    backup::unpack_pieces(out, part, folder.path(), |shard| is_needed(part.shard_in_run(shard)))?;
+    let wording = std::path::absolute(out.join(backup_prefix(part)).join(WORDING_FILE))?;
+    symlink(wording, state_file(folder.path(), WORDING_FILE))?;
     for number in written.iter().filter(|number| part.has(**number)) {
         let stored = std::path::absolute(shard_manifest::path(out, *number))?;
         symlink(stored, manifest::state_path(folder.path(), number / part.count))?;

@@ -127,7 +127,7 @@ impl ViewArgs {
 
 #[derive(Debug, Args)]
 pub(crate) struct ReportArgs {
-    /// Output folder of a finished run
+    /// Output folder of a run
     #[arg(value_name = "DIR")]
     out: PathBuf,
     /// Print the numbers of the report as JSON, and write nothing
@@ -141,6 +141,10 @@ impl ReportArgs {
         if out.to_str().is_some_and(remote::is_url) {
             let remedy = "the run has left its report.html there. To make a new one, copy the output to a folder";
             return Err(Failure::Usage(format!("{}: a report needs a folder; {remedy}", out.display())));
+        }
+        let readable = Readable::of(out)?;
+        if readable.is_unfinished() {
+            return self.report_so_far(&readable);
         }
         if !is_written_by_us(out) && SampleFiles::find(out).is_ok() {
             let remedy = "`case2code select` makes one from a split or a table";
@@ -164,6 +168,24 @@ impl ReportArgs {
             );
         }
         print_note!("report: {}", out.join("report.html").display());
+        Ok(())
+    }
+
+    fn report_so_far(&self, snapshot: &Readable) -> Result<(), Failure> {
+        let mut run: RunManifest = read_manifest(&snapshot.path)?;
+        run.counts = snapshot.counts()?;
+        if self.json {
+            let mut numbers = report::numbers(&run, &snapshot.path)?;
+            numbers["complete"] = false.into();
+            return print(&format!("{numbers:#}\n"));
+        }
+        let page = report::render_unfinished(&run, &TableFiles::in_folder(&snapshot.path)?)?;
+        let path = self.out.join("report.html");
+        // The run may have ended meanwhile, and left its own report.
+        if !self.out.join("run.json").exists() {
+            std::fs::write(&path, page)?;
+        }
+        print_note!("report: {}", path.display());
         Ok(())
     }
 }

@@ -31,13 +31,19 @@ use crate::{
         finish::{self, FinishedRun},
         manifest::Manifest,
     },
+    snapshot::Readable,
 };
 
-/// Makes samples from the run in `from` and writes them to `out`. The default `seed` is that of the run.
-pub fn reassemble(from: &Path, out: &Path, settings: &AssembleSettings, seed: Option<u64>) -> Result<(), Failure> {
+/// Makes samples from the run in the `named` folder and writes them to `out`. The default `seed` is that of the run.
+pub fn reassemble(named: &Path, out: &Path, settings: &AssembleSettings, seed: Option<u64>) -> Result<(), Failure> {
     let status = RunStatus { started_unix_s: unix_time(), ..RunStatus::default() };
+    let readable = Readable::of(named)?;
+    let from = readable.path.as_path();
+    if readable.is_unfinished() && readable.lacks_files_in(stages::OUTCOMES, "jsonl.zst")? {
+        return Err(without_stages(named));
+    }
     if !is_written_by_us(from) && Dataset::open(from).is_ok() {
-        return Err(without_stages(from));
+        return Err(without_stages(named));
     }
     let run: RunManifest = read_manifest(from)?;
     let seed = seed.unwrap_or(run.identity.seed);
@@ -46,7 +52,7 @@ pub fn reassemble(from: &Path, out: &Path, settings: &AssembleSettings, seed: Op
     let layout = Layout::of(settings).for_run(&run.identity);
     let parts = stages::outcome_parts(from)?;
     if parts.is_empty() {
-        return Err(without_stages(from));
+        return Err(without_stages(named));
     }
     let remaining = remaining_ids(from, run.counts.samples)?;
     let identity = run.identity.with(identity::of_samples(settings)?)?.with(json!({ "seed": seed }))?;
@@ -80,7 +86,7 @@ pub fn reassemble(from: &Path, out: &Path, settings: &AssembleSettings, seed: Op
     if without_rows > 0 {
         print_note!(
             "{} has lost or changed the tables with {without_rows} rejections by the collector; they are counted, but get no rows",
-            from.join("rejected").display()
+            named.join("rejected").display()
         );
     }
     if remaining.is_some() {

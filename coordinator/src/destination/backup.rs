@@ -17,11 +17,16 @@ use super::{names::backup_prefix, remote::Remote, uploads::Sizes};
 use crate::{
     part::Part,
     progress::usage,
-    sink::journal::{self, ShardJournal},
+    sink::{
+        journal::{self, ShardJournal},
+        shards::WORDING_FILE,
+    },
 };
 
 /// The state file that says how many bytes of each journal are in pieces. Until it exists, the pieces may have more.
 const COPIED: &str = "copied-journals.json";
+/// Once the state has this file, any other that it lacks was deleted on purpose.
+const FILES_RESTORED: &str = "files-restored";
 /// The state file of the cursor of `run --fleet`.
 pub const CURSOR_FILE: &str = "published.json";
 const PIECE_PREFIX: &str = "journal-";
@@ -48,19 +53,36 @@ pub struct Backup {
 }
 
 impl Backup {
-    /// `stored` are all files of the output.
-    pub fn new(folder: &Path, part: Part, stored: &Sizes) -> Self {
-        let prefix = backup_prefix(part);
-        let (mut files, mut pieces) = (BTreeMap::new(), BTreeMap::<u64, BTreeSet<String>>::new());
-        for (name, bytes) in stored {
-            let Some(own_name) = name.strip_prefix(&prefix) else { continue };
-            match shard_of_piece(own_name) {
-                Some(shard) => _ = pieces.entry(shard).or_default().insert(name.clone()),
-                None => _ = files.insert(own_name.to_owned(), (*bytes, None)),
-            }
+    /// It knows nothing of the output until [`Self::take_over`].
+    pub fn new(folder: &Path, part: Part) -> Self {
+        Self {
+            folder: folder.to_owned(),
+            prefix: backup_prefix(part),
+            files: BTreeMap::new(),
+            pieces: BTreeMap::new(),
+            files_copied_at: Instant::now(),
+            journals_copied_at: Instant::now(),
         }
-        let now = Instant::now();
-        Self { folder: folder.to_owned(), prefix, files, pieces, files_copied_at: now, journals_copied_at: now }
+    }
+
+    /// Lists the backup, and gives a new work folder those files that it lacks. The output must be claimed, because until
+    /// then an earlier process may still be writing.
+    pub async fn take_over(&mut self, remote: &Remote) -> anyhow::Result<()> {
+        let mark = state_file(&self.folder, FILES_RESTORED);
+        let is_restored = mark.exists();
+        for (name, bytes) in remote.sizes().await? {
+            let Some(own_name) = name.strip_prefix(&self.prefix) else { continue };
+            if let Some(shard) = shard_of_piece(own_name) {
+                self.pieces.entry(shard).or_default().insert(name);
+                continue;
+            }
+            let path = state_file(&self.folder, own_name);
+            if !is_restored && !path.exists() {
+                remote.download(&name, &path).await?;
+            }
+            self.files.insert(own_name.to_owned(), (bytes, None));
+        }
+        if is_restored { Ok(()) } else { saved_state::replace(&mark, b"") }
     }
 
     /// Copies what has changed, unless the last time was too recent. `may_write` must succeed before anything is written.
@@ -76,46 +98,44 @@ impl Backup {
         may_write().await?;
         let pieces = self.pieces.values().map(BTreeSet::len).sum::<usize>();
         let interval = INTERVAL_PER_PIECE.saturating_mul(pieces as u32).min(MAX_INTERVAL);
+        let mut of_journals = Ok(());
         if is_last || self.journals_copied_at.elapsed() >= interval {
-            self.copy_journals(remote).await?;
-            self.journals_copied_at = Instant::now();
+            of_journals = self.copy_journals(remote).await.inspect(|()| self.journals_copied_at = Instant::now());
         }
         self.copy_files(remote).await?;
         self.files_copied_at = Instant::now();
-        Ok(())
+        of_journals
     }
 
     async fn copy_journals(&mut self, remote: &Remote) -> anyhow::Result<()> {
         let path = state_file(&self.folder, COPIED);
         let Some(mut copied) = saved_state::read_json::<BTreeMap<u64, u64>>(&path)? else { return Ok(()) };
         let shards = ShardJournal::shards_in(&self.folder)?;
-        let before = copied.clone();
         copied.retain(|shard, _| shards.binary_search(shard).is_ok());
         for shard in shards {
-            let start = copied.entry(shard).or_default();
-            while let Some(lines) = lines_after(&journal::path_of(&self.folder, shard), *start)? {
+            let mut start = copied.get(&shard).copied().unwrap_or(0);
+            while let Some(lines) = lines_after(&journal::path_of(&self.folder, shard), start)? {
                 let name =
                     format!("{}{PIECE_PREFIX}{shard:05}-{:.16}.jsonl.zst", self.prefix, blake3::hash(&lines).to_hex());
-                *start += lines.len() as u64;
+                start += lines.len() as u64;
                 let is_all = lines.len() < MAX_PIECE_BYTES;
                 let piece = tokio::task::spawn_blocking(move || zstd::bulk::compress(&lines, 1)).await??;
                 self.pieces.entry(shard).or_default().insert(name.clone());
                 remote.put_bytes(&name, piece).await?;
                 failpoint::pass("backup.piece_written");
+                copied.insert(shard, start);
+                saved_state::replace(&path, &serde_json::to_vec(&copied)?)?;
                 if is_all {
                     break;
                 }
             }
-        }
-        if copied != before {
-            saved_state::replace(&path, &serde_json::to_vec(&copied)?)?;
         }
         Ok(())
     }
 
     async fn copy_files(&mut self, remote: &Remote) -> anyhow::Result<()> {
         let mut names = llm::salvage::batch_files(&state_file(&self.folder, ""))?;
-        names.extend([usage::FILE, usage::LIMIT_FILE, CURSOR_FILE].map(str::to_owned));
+        names.extend([usage::FILE, usage::LIMIT_FILE, CURSOR_FILE, WORDING_FILE].map(str::to_owned));
         let mut gone: BTreeSet<String> = self.files.keys().cloned().collect();
         for name in names {
             let Some(file) = open_if_there(&state_file(&self.folder, &name))? else { continue };
@@ -130,7 +150,7 @@ impl Backup {
             }
         }
         for name in gone {
-            remote.delete(&format!("{}{name}", self.prefix)).await?;
+            remote.discard(&format!("{}{name}", self.prefix)).await?;
             self.files.remove(&name);
         }
         Ok(())
@@ -145,20 +165,9 @@ impl Backup {
     /// Deletes the pieces of a shard whose files are all in the output.
     pub async fn release(&mut self, remote: &Remote, shard: u64) -> anyhow::Result<()> {
         for name in self.pieces.get(&shard).into_iter().flatten() {
-            remote.delete(name).await?;
+            remote.discard(name).await?;
         }
         self.pieces.remove(&shard);
-        Ok(())
-    }
-
-    /// Gives a new work folder those copied files that it lacks.
-    pub async fn restore_files(&self, remote: &Remote) -> anyhow::Result<()> {
-        for name in self.files.keys() {
-            let path = state_file(&self.folder, name);
-            if !path.exists() {
-                remote.download(&format!("{}{name}", self.prefix), &path).await?;
-            }
-        }
         Ok(())
     }
 
@@ -180,7 +189,7 @@ impl Backup {
 pub async fn remove(remote: &Remote, part: Part, stored: &Sizes) -> anyhow::Result<()> {
     let prefix = backup_prefix(part);
     for name in stored.keys().filter(|name| name.starts_with(&prefix)) {
-        remote.delete(name).await?;
+        remote.discard(name).await?;
     }
     if let Some(out) = remote.folder() {
         let _ = fs::remove_dir_all(out.join(prefix)); // a part without a backup has no such folder
@@ -194,9 +203,11 @@ pub fn unpack_pieces(out: &Path, part: Part, folder: &Path, is_wanted: impl Fn(u
     for entry in fs::read_dir(out.join(backup_prefix(part))).into_iter().flatten() {
         let entry = entry?;
         let Some(shard) = shard_of_piece(&entry.file_name().to_string_lossy()) else { continue };
-        // A piece may be on its way, or may have just been deleted.
+        // A piece may be on its way, or may have been deleted or emptied.
         let is_complete = entry.path().extension().is_some_and(|extension| extension == "zst");
-        if let Some(piece) = open_if_there(&entry.path())?.filter(|_| is_complete && is_wanted(shard)) {
+        if let Some(piece) = open_if_there(&entry.path())?.filter(|_| is_complete && is_wanted(shard))
+            && piece.metadata()?.len() > 0
+        {
             let journal = File::options().append(true).create(true).open(journal::path_of(folder, shard))?;
             zstd::stream::copy_decode(piece, journal)?;
         }

@@ -32,7 +32,7 @@ use runtime::{
     failpoint,
     log_throttle::LogThrottle,
     manifest::Identity,
-    output_folder::{PART_FOLDERS, is_unfinished, read_manifest, saved_identity, shard_manifest},
+    output_folder::{PART_FOLDERS, is_unfinished, read_manifest, saved_identity, shard_manifest, state_file},
     saved_state,
 };
 use tokio::sync::Mutex;
@@ -62,6 +62,8 @@ pub struct Destination {
     pub backup: Option<Mutex<Backup>>,
     has_uploaded: AtomicBool,
     has_claimed: AtomicBool,
+    /// Those of an older release stay until opening the run has converted them.
+    may_move_shards: AtomicBool,
 }
 
 /// The folder that a process writes to. `out` may be a URL, and `name` is that of the run or its part.
@@ -87,6 +89,7 @@ impl Destination {
             backup: backup.map(Mutex::new),
             has_uploaded: false.into(),
             has_claimed: false.into(),
+            may_move_shards: false.into(),
         }
     }
 
@@ -98,7 +101,17 @@ impl Destination {
         }
         Claim::write(remote, self.part, &self.folder, identity).await.map_err(|error| unavailable(remote, error))?;
         self.has_claimed.store(true, Ordering::Relaxed);
+        self.may_move_shards.fetch_or(identity.is_some(), Ordering::Relaxed);
         Ok(())
+    }
+
+    /// Claims the output, and then takes what its backup has.
+    pub async fn take_over(&self) -> Result<(), Failure> {
+        self.claim(None).await?;
+        let (Some(remote), Some(backup)) = (&self.remote, &self.backup) else { return Ok(()) };
+        let is_current = saved_identity(&self.folder)?.is_some_and(|run| run.older_release().is_none());
+        self.may_move_shards.store(is_current, Ordering::Relaxed);
+        backup.lock().await.take_over(remote).await.map_err(|error| unavailable(remote, error))
     }
 
     async fn ensure_still_claimed(&self, remote: &Remote) -> Result<(), Failure> {
@@ -160,9 +173,14 @@ impl Destination {
         self.has_uploaded.store(true, Ordering::Relaxed);
         // On a full disk, the backup may fail until files have moved.
         let updated = backup.update(remote, is_last, async || Ok(self.hold_claim(remote).await?)).await;
+        if !self.may_move_shards.load(Ordering::Relaxed) {
+            return Ok(updated?);
+        }
         let written = backup.written_shards();
         if self.move_files(remote, is_of_shard, if is_last { Duration::MAX } else { MAX_TURN }).await? {
             for shard in written {
+                // A process that has taken over meanwhile may not know the files of the shard.
+                self.hold_claim(remote).await?;
                 backup.release(remote, shard).await?;
             }
         }
@@ -172,7 +190,9 @@ impl Destination {
     /// A process that ends early leaves all its paid work in the output, because its work folder may go with it.
     async fn upload_before_ending(&self, remote: &Remote, failure: &Failure) {
         let has_run = is_unfinished(&self.folder) && saved_identity(&self.folder).is_ok_and(|run| run.is_some());
-        if self.backup.is_none() || !self.has_claimed.load(Ordering::Relaxed) || !has_run {
+        // A new work folder takes the results of batches before it opens the run.
+        let has_batches = llm::salvage::batch_files(&state_file(&self.folder, "")).is_ok_and(|files| !files.is_empty());
+        if self.backup.is_none() || !self.has_claimed.load(Ordering::Relaxed) || !(has_run || has_batches) {
             return;
         }
         let is_in_no_hurry = matches!(failure, Failure::Limit(_) | Failure::Waiting(_));
@@ -210,7 +230,13 @@ impl Destination {
             ensure!(is_own, "it holds the output of another run; choose another place");
         }
         self.move_files(remote, |name| name.contains('/'), Duration::MAX).await.map_err(anyhow::Error::msg)?;
-        let (uploaded, stored) = (Uploads::open(&self.folder)?.earlier, remote.sizes().await?);
+        let uploads = Uploads::open(&self.folder)?;
+        for name in uploads.outdated()?.iter().filter(|_| !is_published) {
+            self.hold_claim(remote).await?;
+            remote.delete(name).await?;
+        }
+        let uploaded = uploads.earlier;
+        let stored = remote.sizes().await?;
         ensure_complete(&own, &uploaded, &stored).map_err(|problem| {
             anyhow!("{problem}; put them back. {}", saved_state::advice_to_start_anew(remote.url().as_ref()))
         })?;

@@ -3,6 +3,7 @@
 use std::{
     fmt::Display,
     path::{Path, PathBuf},
+    sync::Once,
 };
 
 use anyhow::{Context as _, ensure};
@@ -130,6 +131,18 @@ impl Remote {
         match self.url.store.delete(&self.key(name)?).await {
             Err(object_store::Error::NotFound { .. }) => Ok(()),
             result => result.with_context(|| format!("deleting {name}")),
+        }
+    }
+
+    /// Deletes a file of the backup. Without the right to delete, it leaves the file empty, which counts as gone.
+    pub async fn discard(&self, name: &str) -> anyhow::Result<()> {
+        match self.delete(name).await {
+            Err(error) if matches!(error.downcast_ref(), Some(object_store::Error::PermissionDenied { .. })) => {
+                static WARNING: Once = Once::new();
+                WARNING.call_once(|| tracing::warn!("may not delete in {}, so empty files stay in parts/", self.url()));
+                self.put_bytes(name, Vec::new()).await
+            }
+            result => result,
         }
     }
 

@@ -9,6 +9,8 @@ use super::names::shard_of;
 
 /// The file in the work folder. Each line has the name and the size of a file.
 const FILE: &str = ".uploads.jsonl";
+/// The names of tables in the output whose shards are written again.
+const REOPENED_FILE: &str = ".reopened.jsonl";
 /// An error names this many files.
 const NAMED_FILES: usize = 5;
 
@@ -44,6 +46,23 @@ impl<'a> Uploads<'a> {
     /// Notes a file that the output has already.
     pub fn note(&mut self, name: &str, bytes: u64) -> anyhow::Result<()> {
         Ok(self.journal.append_record(&(name, bytes))?)
+    }
+
+    /// Notes a table of the output whose shard is written again.
+    pub fn note_reopened(&self, name: &str) -> anyhow::Result<()> {
+        let (mut journal, _) = Journal::open_records::<String>(&self.folder.join(REOPENED_FILE))?;
+        Ok(journal.append_record(&name)?)
+    }
+
+    /// Those of these tables that no upload has replaced. Once all shards are uploaded, they must go.
+    pub fn outdated(&self) -> anyhow::Result<Vec<String>> {
+        let path = self.folder.join(REOPENED_FILE);
+        if !path.exists() {
+            return Ok(Vec::new());
+        }
+        let (_, mut names) = Journal::open_records::<String>(&path)?;
+        names.retain(|name| !self.earlier.contains_key(name));
+        Ok(names)
     }
 
     /// Notes an uploaded file and deletes its own copy.

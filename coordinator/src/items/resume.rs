@@ -11,7 +11,7 @@ use std::{
     convert::Infallible,
     fs::File,
     io::{self, BufReader, BufWriter, Seek as _},
-    path::Path,
+    path::{Path, PathBuf},
     time::Duration,
 };
 
@@ -22,7 +22,8 @@ use runtime::{error::Failure, format::VERSION, manifest::Identity};
 use serde_json::json;
 
 use super::{
-    item_keys::{self, Progress},
+    comparison::{self, KeyFile, Progress},
+    item_keys,
     spooling::{Chunk, Chunks, Spooler},
 };
 use crate::{part::Part, sharding::PartNumbers, sink::shards::Shards};
@@ -47,6 +48,8 @@ pub struct Corpus {
     part: Part,
     numbers: PartNumbers,
     pub index: Index,
+    /// The folder around the index. It gets temporary files.
+    folder: PathBuf,
     /// The items of the part, if the parts have divided the input.
     share: Option<Share>,
 }
@@ -60,9 +63,10 @@ pub fn collector_id() -> String {
 impl Corpus {
     /// `index` is the folder of the collector's index.
     pub fn open(inputs: Inputs, settings: CollectSettings, identity: &Identity, index: &Path) -> anyhow::Result<Self> {
+        let folder = index.parent().unwrap_or(index).to_owned();
         let index = Index::open(index, &format!("{} {}", collector_id(), json!(identity)))?;
         let (part, numbers) = (Part::in_identity(identity), PartNumbers::of(identity));
-        Ok(Self { inputs, settings, part, numbers, index, share: None })
+        Ok(Self { inputs, settings, part, numbers, index, folder, share: None })
     }
 
     /// Takes this part's share of the input. See [`Division::run`].
@@ -129,11 +133,29 @@ impl Corpus {
     /// The items that are not in sealed shards, numbered from `first_index`. With sealed items, this reads the whole
     /// input before it returns.
     pub fn items(&self, sealed: &[ItemKey], first_index: u64) -> Result<Items, Failure> {
+        let mut file = KeyFile::new(&self.folder)?;
+        sealed.iter().try_for_each(|key| file.add(*key))?;
+        self.items_without(file, first_index)
+    }
+
+    /// Like [`Self::items`], without having all keys in memory.
+    fn items_after_sealed(&self, shards: &Shards) -> Result<Items, Failure> {
+        let state = shards.state();
+        let mut sealed = KeyFile::new(&self.folder)?;
+        for shard in state.written.range(..state.first_shard) {
+            shards.keys(*shard)?.into_values().try_for_each(|key| sealed.add(key))?;
+        }
+        self.items_without(sealed, state.first_index())
+    }
+
+    fn items_without(&self, sealed: KeyFile, first_index: u64) -> Result<Items, Failure> {
         let mut progress = Vec::new().into_iter();
         if !sealed.is_empty() {
-            let collected: Result<Vec<_>, Failure> =
-                self.collect()?.map(|item| Ok(item_keys::of_item(&item?))).collect();
-            progress = item_keys::compare(sealed, &collected?).into_iter();
+            let mut collected = KeyFile::new(&self.folder)?;
+            for item in self.collect()? {
+                collected.add(item_keys::of_item(&item?))?;
+            }
+            progress = comparison::compare(sealed, collected)?.into_iter();
         }
         let outcomes = self.collect()?.filter_map(move |item| match (progress.next(), item) {
             (Some(Progress::Finished), Ok(_)) => None,
@@ -154,7 +176,7 @@ impl Corpus {
         runtime::print_note!("the collector finds other items than before; those that are finished stay as they are");
         shards.seal(shards.state().first_shard + 1)?;
         let end = shards.state().first_index();
-        let items = self.items(&shards.inventory(0, usize::MAX)?.items, end)?;
+        let items = self.items_after_sealed(shards)?;
         Ok(Remaining { chunks: Spooler::new(shards.spool().clone(), shards.state().sharding()).chunks(items), end })
     }
 
@@ -164,7 +186,7 @@ impl Corpus {
         let sharding = state.sharding();
         let (start, mut items) = match state.first_shard {
             0 => self.items_near(end.min(sharding.first_item(state.first_unwritten)))?,
-            _ => (state.first_index(), self.items(&shards.inventory(0, usize::MAX)?.items, state.first_index())?),
+            _ => (state.first_index(), self.items_after_sealed(shards)?),
         };
         // That release has stored the mended code of a function as its key, so only the id can be compared.
         let was_run_by_0_8 = state.versions.iter().any(|version| version == "0.8.0");

@@ -158,6 +158,7 @@ impl Found {
             Some(shard) => !self.part.has(shard),
             None if name.starts_with(&backup_prefix(self.part)) => false,
             None if *name == manifest_name(self.part.number) || *name == claim_name(Part::WHOLE) => false,
+            None if name == "report.html" => !self.output.files.contains_key("run.json"),
             None => is_of_stages(name) || name.split('/').next() == Some(PARTS),
         };
         !self.output.files.keys().all(is_expected)

@@ -80,16 +80,13 @@ impl Places {
         // A sink's work folder has the name of its run.
         let claimed = found.output.claim.as_ref().map(|claim| claim.work_folder.file_name());
         let is_other_sink = command == Command::Sink && claimed.is_some_and(|name| name != folder.file_name());
-        let backup = Backup::new(&folder, part, &found.output.files);
+        let backup = Backup::new(&folder, part);
         match found.decide() {
             Decision::Recall if is_other_sink => return Err(explain(Refusal::ForeignFiles, out, &folder)),
             Decision::Continue => {}
             Decision::StartAnew => work_folder::start_anew(&folder)?,
             Decision::Recall => work_folder::recall(&folder, &remote, &found).await?,
-            Decision::Rebuild => {
-                work_folder::take_over(&folder, &found)?;
-                backup.restore_files(&remote).await.map_err(|error| unavailable(&remote, error))?;
-            }
+            Decision::Rebuild => work_folder::take_over(&folder, &found)?,
             Decision::Refuse(refusal) => return Err(explain(refusal, out, &folder)),
         }
         let destination = Destination::new(folder, Some(remote), part, found.is_run.then_some(backup));
@@ -122,9 +119,10 @@ impl Places {
 
     /// Adds the shards and the outcomes that only the output has to an open run.
     pub async fn restore(&self, shards: &mut Shards) -> Result<(), Failure> {
-        let (Some(remote), Some(found)) = (&self.destination.remote, &self.found) else { return Ok(()) };
-        let Some(backup) = &self.destination.backup else { return Ok(()) };
-        let restored = restore::restore(shards, remote, found, &*backup.lock().await).await;
+        let Destination { remote: Some(remote), backup: Some(backup), part, .. } = &self.destination else {
+            return Ok(());
+        };
+        let restored = restore::restore(shards, remote, *part, &*backup.lock().await).await;
         restored.map_err(|error| unavailable(remote, error))
     }
 }

@@ -9,19 +9,22 @@ use anyhow::Context as _;
 use dataset::stages;
 use records::RawRejection;
 use runtime::{
-    output_folder::shard_manifest::{self, ListedItem},
+    output_folder::{
+        PART_FOLDERS,
+        shard_manifest::{self, ListedItem},
+    },
     print_note,
 };
 use serde_json::Value;
 
-use super::decision::Found;
 use crate::{
     destination::{
         backup::Backup,
-        names::{is_of_records, is_of_stages, is_shard_manifest, manifest_name},
+        names::{is_of_records, is_of_stages, is_shard_manifest, manifest_name, shard_of},
         remote::Remote,
         uploads::{Sizes, Uploads},
     },
+    part::Part,
     sink::{
         BATCH_SIZE, journal,
         manifest::{self, Manifest},
@@ -29,16 +32,20 @@ use crate::{
     },
 };
 
-pub async fn restore(shards: &mut Shards, remote: &Remote, found: &Found, backup: &Backup) -> anyhow::Result<()> {
-    for name in ["run.json".to_owned(), manifest_name(found.part.number)] {
-        if found.output.files.contains_key(&name) {
+pub async fn restore(shards: &mut Shards, remote: &Remote, part: Part, backup: &Backup) -> anyhow::Result<()> {
+    // An earlier process may have gone on until this one claimed the output.
+    let stored = remote.sizes().await?;
+    for name in ["run.json".to_owned(), manifest_name(part.number)] {
+        if stored.contains_key(&name) {
             remote.delete(&name).await?;
         }
     }
     // The files of each shard, by its numbers in the part and in the run.
     let mut unknown: BTreeMap<(u64, u64), Sizes> = BTreeMap::new();
-    for (number, name) in found.own_files() {
-        unknown.entry((number / found.part.count, number)).or_default().insert(name.clone(), found.output.files[name]);
+    for (name, bytes) in stored {
+        if let Some(number) = shard_of(&name).filter(|number| part.has(*number)) {
+            unknown.entry((number / part.count, number)).or_default().insert(name, bytes);
+        }
     }
     unknown.retain(|(shard, _), _| shards.state().takes(*shard));
     if !unknown.is_empty() {
@@ -74,7 +81,7 @@ impl Restorer<'_> {
             self.remote.download(name, &path).await?;
             let manifest = Manifest::open(&path).with_context(|| is_damaged(name))?.context("its copy is gone")?;
             if manifest.head.files.iter().all(|(name, bytes)| stored.get(name) == Some(bytes)) {
-                stored.iter().try_for_each(|(name, bytes)| self.uploads.note(name, *bytes))?;
+                self.keep_files(stored, &manifest.head.files)?;
                 return self.shards.adopt(shard, &manifest.head.notes);
             }
             items = Some(manifest.items().with_context(|| is_damaged(name))?);
@@ -88,7 +95,21 @@ impl Restorer<'_> {
         let reopened = tokio::task::block_in_place(|| self.reopen(shard, &copy, items.as_deref()));
         reopened.with_context(|| is_damaged(records))?;
         fs::remove_file(copy)?;
-        self.replace_tables(shard, number, stored).await
+        self.replace_tables(shard, number, stored)
+    }
+
+    /// A table that the manifest has not `listed` is left from before the shard was written again.
+    fn keep_files(&mut self, stored: &Sizes, listed: &Sizes) -> anyhow::Result<()> {
+        for (name, bytes) in stored {
+            let is_table = PART_FOLDERS.iter().any(|folder| name.starts_with(&format!("{folder}/part-")));
+            let has_own_format = listed.keys().any(|own| Path::new(own).extension() == Path::new(name).extension());
+            if is_table && has_own_format && !listed.contains_key(name) {
+                self.uploads.note_reopened(name)?;
+            } else {
+                self.uploads.note(name, *bytes)?;
+            }
+        }
+        Ok(())
     }
 
     /// Puts records into the journal. Without `items`, they are of an older release, which has one for each item.
@@ -125,14 +146,14 @@ impl Restorer<'_> {
     }
 
     /// If the shard is written again already, the output keeps those of its files that have come out the same. Its other
-    /// tables go, because the new shard may not have them.
-    async fn replace_tables(&mut self, shard: u64, number: u64, stored: &Sizes) -> anyhow::Result<()> {
+    /// tables stay until they are replaced, or else until the end of the run.
+    fn replace_tables(&mut self, shard: u64, number: u64, stored: &Sizes) -> anyhow::Result<()> {
         let is_written = !self.shards.state().takes(shard);
         for (name, bytes) in stored.iter().filter(|(name, _)| !is_of_stages(name)) {
             match fs::metadata(self.folder.join(name)).ok().filter(|_| is_written) {
                 Some(file) if file.len() == *bytes => self.uploads.add(name, *bytes)?,
                 Some(_) => {}
-                None => self.remote.delete(name).await?,
+                None => self.uploads.note_reopened(name)?,
             }
         }
         let records = stored.iter().find(|(name, _)| is_of_records(name) && self.folder.join(name).exists());

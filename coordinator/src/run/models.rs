@@ -70,7 +70,10 @@ impl Models {
         let worker = Arc::new(LlmWorker::resume(Arc::clone(&writer), &state)?);
         let models =
             Self { writer, worker, budget, admitted, has_budget, concurrency: settings.concurrency(), derives, state };
-        let prepared = models.prepare(stop).await;
+        let prepared = tokio::select! {
+            prepared = models.prepare(stop) => prepared,
+            failure = destination.keep_uploading() => Err(failure),
+        };
         usage::save(out, &models.budget);
         prepared.map(|()| models)
     }

@@ -38,6 +38,8 @@ pub struct Books {
     pub max_requests: usize,
     /// It refuses direct requests and `temperature`, checks files for a while, and writes statuses with a capital.
     pub is_azure: bool,
+    /// The batches from this number on are still in progress.
+    pub first_running: usize,
     has_unchecked_file: bool,
     fates: Fates,
     complete: Arc<dyn Fn(String) -> String + Send + Sync>,
@@ -61,6 +63,7 @@ impl Provider {
             paid,
             max_requests: 50_000,
             is_azure: false,
+            first_running: usize::MAX,
             has_unchecked_file: false,
             fates,
             complete,
@@ -77,8 +80,11 @@ impl Provider {
         };
         let content =
             async |State(books): Shared, Path(id): Path<usize>| books.lock().expect("no panic").files[id].clone();
-        let status =
-            async |State(books): Shared, Path(id): Path<usize>| books.lock().expect("no panic").batches[id].to_string();
+        let status = async |State(books): Shared, Path(id): Path<usize>| {
+            let books = books.lock().expect("no panic");
+            let running = json!({ "status": "in_progress" });
+            if id < books.first_running { books.batches[id].to_string() } else { running.to_string() }
+        };
         let routes = Router::new()
             .route("/files", post(upload))
             .route("/files/{id}", get(check).delete(delete))

@@ -82,7 +82,8 @@ fn a_lost_index_and_a_lost_work_folder_are_made_again_without_the_model() {
     let (scene, _) = scene();
     let mut operator = operator(&scene, Kind::SharedIndex, false);
     assert_eq!(operator.start(0, ""), Ok(()));
-    assert_eq!(operator.start(1, "upload.done=4"), Err(None));
+    // Each of its two shards has a manifest, records and a table. In any order, only a table is left.
+    assert_eq!(operator.start(1, "upload.done=5"), Err(None));
     for place in [Place::Index, Place::Work] {
         fs::remove_dir_all(operator.path(place)).expect("a folder");
     }

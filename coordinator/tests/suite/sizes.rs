@@ -266,6 +266,45 @@ fn batches_are_paid_once_with_a_new_work_folder_for_each_round() {
 }
 
 #[test]
+fn a_new_work_folder_backs_up_the_batches_that_it_takes_before_the_run_is_open() {
+    let scene = batches::scene();
+    let provider = Provider::start(&scene, |_, _| Fate::Answered);
+    let places = format!("--out file://{} --work-dir work", scene.path().join("out").display());
+    let line = format!("run code.py --model any --review on --llm-url {} --batch --no-wait {places}", provider.url);
+    provider.books().first_running = 0;
+    expect_exit(4, scene.path(), &line);
+    fs::remove_dir_all(scene.path().join("work")).expect("the work folder");
+
+    provider.books().first_running = usize::MAX;
+    expect_exit(3, scene.path(), &format!("{line} --python /no/such/python"));
+    assert!(provider.books().files.iter().all(String::is_empty), "the results are taken");
+    fs::remove_dir_all(scene.path().join("work")).expect("the work folder");
+    expect_exit(0, scene.path(), &line);
+    batches::assert_paid_once(&provider);
+}
+
+#[test]
+fn samples_stay_in_the_output_while_their_shard_is_made_again() {
+    let folder = tempfile::tempdir().expect("a folder");
+    let folder = folder.path();
+    let out = folder.join("out");
+    corpus(folder, 21);
+    let line = format!("run corpus.jsonl {CHEAP} --shard-size 9 --out file://{} --work-dir work", out.display());
+    crash(folder, &line, "report.downloaded=1");
+    let expected = parts(&out);
+    let before = stamps(&out.join("data"));
+    fs::remove_dir_all(folder.join("work")).expect("the work folder");
+    // An earlier version of a shard may have had a table that the new one lacks.
+    fs::rename(out.join("rejected"), out.join("validation")).expect("rejections");
+
+    crash(folder, &line, "part.before_rename=1");
+    assert_unchanged(&out, &before);
+    expect_exit(0, folder, &line);
+    assert!(parts(&out) == expected);
+    assert!(files_below(&out.join("validation")).is_empty());
+}
+
+#[test]
 fn the_backup_gets_the_answers_of_batches_that_were_finished_without_one() {
     let scene = batches::scene();
     let provider = Provider::start(&scene, |_, _| Fate::Answered);

@@ -21,7 +21,9 @@ use crate::{
     chat::serve_app,
     corpora::{json_lines, write},
     datasets::RUN,
+    histories,
     process::{Running, command, wait_until},
+    standing::ONE_REQUEST_EACH,
 };
 
 const DEADLINE: Duration = Duration::from_secs(300);
@@ -32,9 +34,22 @@ struct Store {
     /// The parts of each unfinished upload.
     uploads: BTreeMap<String, Vec<u8>>,
     begun: usize,
+    /// The uploads for which a part was sent. A process may end before it has learnt the id of any other.
+    with_parts: BTreeSet<String>,
     /// Kinds of requests that get no answer once, and that are always refused.
     stalling: BTreeSet<&'static str>,
     refused: BTreeSet<&'static str>,
+}
+
+impl Store {
+    fn unfinished_uploads(&self) -> usize {
+        self.uploads.keys().filter(|id| self.with_parts.contains(*id)).count()
+    }
+
+    fn backup_sizes(&self) -> Vec<usize> {
+        let backup = self.objects.iter().filter(|(key, _)| key.contains(".backup/"));
+        backup.map(|(_, bytes)| bytes.len()).collect()
+    }
 }
 
 type Shared = Arc<Mutex<Store>>;
@@ -56,13 +71,16 @@ async fn answer(State(store): State<Shared>, request: Request) -> Response {
         ("PUT", Some(_)) => "part",
         ("POST", None) => "begin",
         ("POST", Some(_)) => "complete",
-        _ => "abort",
+        (_, None) => "delete",
+        (_, Some(_)) => "abort",
     };
+    lock(&store).with_parts.extend(id.clone().filter(|_| kind == "part"));
     if lock(&store).stalling.remove(kind) {
         return std::future::pending().await;
     }
     let (mut store, id) = (lock(&store), id.unwrap_or_default());
     let (status, body): (u16, Vec<u8>) = match kind {
+        "delete" if store.refused.contains(kind) => (403, Vec::new()),
         _ if store.refused.contains(kind) => (400, Vec::new()),
         "list" => {
             let entry = |(key, bytes): (&String, &Vec<u8>)| {
@@ -79,6 +97,7 @@ async fn answer(State(store): State<Shared>, request: Request) -> Response {
         }
         "get" => store.objects.get(&key).map_or((404, Vec::new()), |bytes| (200, bytes.clone())),
         "put" => (200, store.objects.insert(key, body.into()).map(|_| Vec::new()).unwrap_or_default()),
+        "delete" => (store.objects.remove(&key).map_or(404, |_| 204), Vec::new()),
         "begin" => {
             store.begun += 1;
             let id = store.begun.to_string();
@@ -115,7 +134,11 @@ fn run(folder: &Path, store: &Shared) -> Command {
         &folder.join("t.jsonl"),
         json_lines(&vec![json!({"content": format!("x = '{}'", "x".repeat(12_000))}); 1000]),
     );
-    let mut run = command(folder, &format!("run t.jsonl {RUN} --format jsonl --no-stages --out s3://bucket/out"));
+    with_store(folder, &format!("run t.jsonl {RUN} --format jsonl --no-stages"), store)
+}
+
+fn with_store(folder: &Path, line: &str, store: &Shared) -> Command {
+    let mut run = command(folder, &format!("{line} --out s3://bucket/out"));
     run.env("AWS_ENDPOINT_URL", serve_app(Router::new().fallback(answer).with_state(Arc::clone(store))));
     run.envs([("AWS_ACCESS_KEY_ID", "dummy"), ("AWS_SECRET_ACCESS_KEY", "dummy"), ("NO_PROXY", "127.0.0.1")]);
     run
@@ -127,18 +150,41 @@ fn an_upload_that_fails_or_is_killed_leaves_no_parts() {
     let mut run = run(folder.path(), &store);
     lock(&store).refused.insert("part");
     assert_eq!(run.status().expect("it starts").code(), Some(3));
-    assert!(lock(&store).begun > 0);
-    assert_eq!(lock(&store).uploads.len(), 0, "after a failure");
+    assert!(!lock(&store).with_parts.is_empty());
+    assert_eq!(lock(&store).unfinished_uploads(), 0, "after a failure");
 
     lock(&store).refused.clear();
     lock(&store).stalling.insert("part");
     let process = Running(run.spawn().expect("it starts"));
     wait_until("a part is sent", DEADLINE, || lock(&store).stalling.is_empty());
     drop(process);
-    assert_eq!(lock(&store).uploads.len(), 1);
+    assert_eq!(lock(&store).unfinished_uploads(), 1);
     assert!(run.status().expect("it starts").success());
-    assert_eq!(lock(&store).uploads.len(), 0, "after a kill");
+    assert_eq!(lock(&store).unfinished_uploads(), 0, "after a kill");
     assert!(lock(&store).objects["out/rejected/part-00000.jsonl"].len() > 12_000_000);
+}
+
+#[test]
+fn the_backup_goes_even_without_the_right_to_delete() {
+    for may_delete in [true, false] {
+        let (scene, _) = histories::scene();
+        histories::write_corpus(&scene.path().join("corpus"), &[1, 2, 3, 4, 5, 6]);
+        let store = Shared::default();
+        if !may_delete {
+            lock(&store).refused.insert("delete");
+        }
+        let exit_code = |flags: &str| {
+            let line = format!("run corpus {ONE_REQUEST_EACH} --model any --llm-url {} {flags}", scene.url);
+            with_store(scene.path(), &line, &store).status().expect("it starts").code()
+        };
+        assert_eq!(exit_code("--work-dir first --max-tokens-total 3000"), Some(5));
+        assert!(!lock(&store).backup_sizes().is_empty());
+        assert_eq!(exit_code("--work-dir second"), Some(0));
+        assert_eq!(scene.asked("inputs").len(), 6);
+        let left = lock(&store).backup_sizes();
+        assert_eq!(left.is_empty(), may_delete);
+        assert_eq!(left.iter().sum::<usize>(), 0);
+    }
 }
 
 #[test]

@@ -6,12 +6,12 @@ use dataset::output::read_samples;
 
 use crate::{
     histories::{scene, write_corpus},
-    process::{command, expect_exit},
+    process::{command, counts, expect_exit},
 };
 
 #[test]
 fn what_is_paid_for_can_be_read() {
-    for places in ["", "--parts 2 --part 0"] {
+    for (places, loses_work_folder) in [("", false), ("--parts 2 --part 0", false), ("--parts 2 --part 0", true)] {
         let (scene, _) = scene();
         let folder = scene.path();
         write_corpus(&folder.join("corpus"), &Vec::from_iter(1..=12));
@@ -21,13 +21,25 @@ fn what_is_paid_for_can_be_read() {
         expect_exit(5, folder, &format!("{line} --max-tokens-total 4500"));
 
         fs::rename(folder.join("own.toml"), folder.join("moved.toml")).expect("a file");
+        if loses_work_folder {
+            fs::remove_dir_all(folder.join(".case2code-sink")).expect("the work folder");
+            expect_exit(0, folder, &format!("select file://{}/out --out downloaded", folder.display()));
+            assert_eq!(counts(&folder.join("downloaded"))["samples"], 5);
+        }
         assert!(expect_exit(0, folder, "select out --out kept").contains("unfinished"));
         let kept = read_samples(&folder.join("kept")).expect("samples");
         assert_eq!((kept.len(), scene.asked("inputs").len()), (5, 5), "{places}");
         let shown = command(folder, &format!("show out {}", kept[4].id)).output().expect("it starts");
         assert!(String::from_utf8_lossy(&shown.stdout).contains("Our own words."), "{shown:?}");
+        assert!(expect_exit(0, folder, "assemble out --wording moved.toml --out again").contains("unfinished"));
+        assert_eq!(read_samples(&folder.join("again")).expect("samples"), kept);
+        expect_exit(0, folder, "report out");
+        let report = || fs::read_to_string(folder.join("out/report.html")).expect("a report");
+        assert!(report().contains("5 samples from 5 of 5 items") && report().contains("is unfinished"));
 
         expect_exit(0, folder, &line.replace("own.toml", "moved.toml"));
         assert_eq!(read_samples(&folder.join("out")).expect("samples")[..5], kept);
+        expect_exit(0, folder, &line.replace("own.toml", "moved.toml").replace("--part 0", "--part 1"));
+        assert!(report().contains("12 samples from") && !report().contains("is unfinished"));
     }
 }

@@ -7,7 +7,7 @@ use std::{
 
 use runtime::{
     error::Failure,
-    output_folder::{PARTS, SampleFiles},
+    output_folder::{PARTS, SampleFiles, shard_manifest},
     print_note,
 };
 
@@ -107,10 +107,19 @@ fn is_of_parts(name: &str) -> bool {
     name.split_once('/').is_some_and(|(folder, _)| folder == PARTS)
 }
 
-/// Whether a run rewrites a file every few seconds. Of its backup, readers need only the pieces of the journals.
+/// Whether a run may rewrite a file every few seconds. Of its backup, readers need only the journals and the wording.
 fn is_volatile(name: &str) -> bool {
-    let is_of_backup = name.contains(".backup/") && !name.contains(".backup/journal-");
-    is_of_parts(name) && (is_of_backup || name.ends_with(".status.json"))
+    let is_rewritten = match name.split_once(".backup/") {
+        Some((_, copy)) => !copy.starts_with("journal-") && !copy.ends_with(".toml"),
+        None => name.ends_with(".status.json") || name.ends_with(".usage.json"),
+    };
+    is_of_parts(name) && is_rewritten
+}
+
+/// Whether the files are those of a run that has not ended.
+fn is_unfinished(found: &Found) -> bool {
+    let names = || found.objects.iter().map(|object| name_in(found, object));
+    names().any(is_of_parts) && !names().any(|name| name == "run.json")
 }
 
 fn download_all(url: &str, found: &Found, needed: Needed, left_out: &[&str], cache: &Path) -> Result<PathBuf, Failure> {
@@ -118,7 +127,12 @@ fn download_all(url: &str, found: &Found, needed: Needed, left_out: &[&str], cac
     // The name of a folder may say which split it holds.
     let name = Path::new(&found.folder).file_name().unwrap_or("files".as_ref());
     let folder = cache.join(format!("{:.16}", hash_of(&objects))).join(name);
+    let has_open_shards = is_unfinished(found);
     let is_needed = |path: &str| {
+        // The samples of open shards are made from these.
+        if has_open_shards && (is_of_parts(path) || path.starts_with(shard_manifest::FOLDER)) {
+            return true;
+        }
         let is_read = needed != Needed::Samples || SampleFiles::is_table(path) || path.ends_with("README.md");
         is_read && !left_out.iter().any(|folder| path.starts_with(folder))
     };
@@ -180,10 +194,12 @@ mod tests {
         };
         let [table, piece, usage] =
             ["data/part-00000.jsonl", "parts/0.backup/journal-00001-a", "parts/0.backup/usage.json"];
-        [table, piece, usage].into_iter().try_for_each(|name| write(name, "{}"))?;
+        let ledger = "parts/0.usage.json";
+        [table, piece, usage, ledger].into_iter().try_for_each(|name| write(name, "{}"))?;
         let url = format!("file://{}/", out.path().display());
         let listed = find(&url, &Commits::new())?;
         write(usage, r#"{"calls": 1}"#)?;
+        write(ledger, r#"{"calls": 1}"#)?;
         let first = download_all(&url, &listed, Needed::All, &[], cache.path())?;
         assert!(first.join(piece).exists() && !first.join(usage).exists());
 

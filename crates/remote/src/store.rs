@@ -132,6 +132,8 @@ fn s3(bucket: &str) -> Outcome<AmazonS3> {
         .with_bucket_name(bucket)
         .with_retry(retry_config())
         .with_allow_http(true);
+    // Files are deleted one by one, and some stores lack the request that deletes several.
+    let builder = builder.with_disable_bulk_delete(true);
     // Without credentials, the client would ask the machine's metadata server for some.
     let is_anonymous =
         bucket == SOFTWARE_HERITAGE && builder.get_config_value(&AmazonS3ConfigKey::AccessKeyId).is_none();
