@@ -12,8 +12,8 @@ use assemble::{AssembleSettings, Assembler};
 use dataset::{
     output::{
         Layout,
-        counts::{RunCounts, RunManifest},
-        rows::Row as _,
+        counts::{RunCounts, RunManifest, SNAPSHOT},
+        rows::{REJECTED, Row as _},
     },
     shard::ShardSummary,
     stages,
@@ -23,10 +23,12 @@ use runtime::{
     error::Failure,
     manifest::Identity,
     output_folder::{
-        PART_FOLDERS, PARTS, is_deleted, is_unfinished, numbered_files, saved_identity, shard_manifest, state_file,
+        PART_FOLDERS, PARTS, is_deleted, is_unfinished, numbered_files, read_manifest, saved_identity, shard_manifest,
+        state_file,
     },
     print_note, saved_state,
 };
+use serde_json::json;
 use tempfile::TempDir;
 
 use crate::{
@@ -62,6 +64,9 @@ pub struct Readable {
 impl Readable {
     /// A snapshot if `out` holds an unfinished run, and else `out` itself.
     pub fn of(out: &Path) -> Result<Self, Failure> {
+        if let Some(count) = missing_rejections(out) {
+            print_note!("{} has no {REJECTED}/, so its {count} rejections cannot be shown", out.display());
+        }
         Self::new(out, MAX_SPOOLED)
     }
 
@@ -105,8 +110,11 @@ pub fn of_excluded(settings: &mut collect::CollectSettings) -> Result<Vec<TempDi
     for out in &settings.exclude {
         let copy = tokio::task::block_in_place(|| remote::local_path(out, remote::Needed::Tables));
         let copy = copy.map_err(|failure| Failure::Usage(format!("--exclude {}: {failure}", out.display())))?;
+        if let Some(count) = missing_rejections(&copy) {
+            print_note!("{} has no {REJECTED}/, so its {count} rejected items are not excluded", out.display());
+        }
         if let Some(snapshot) = take(&copy, MAX_SPOOLED)? {
-            tracing::warn!(
+            print_note!(
                 "if the run in {} goes on, a run that excludes it cannot be resumed; let it finish first, or keep it stopped",
                 out.display()
             );
@@ -115,6 +123,13 @@ pub fn of_excluded(settings: &mut collect::CollectSettings) -> Result<Vec<TempDi
         }
     }
     Ok(snapshots)
+}
+
+/// The number of a finished run's rejections, if their folder is gone.
+fn missing_rejections(out: &Path) -> Option<u64> {
+    let RunManifest { identity, counts, .. } = read_manifest(out).ok()?;
+    let had_table = counts.rejected > 0 && !identity.is_selection() && !identity.is_varied();
+    (had_table && !out.join(REJECTED).exists()).then_some(counts.rejected)
 }
 
 fn take(out: &Path, max_spooled: usize) -> Result<Option<TempDir>, Failure> {
@@ -133,7 +148,7 @@ fn take(out: &Path, max_spooled: usize) -> Result<Option<TempDir>, Failure> {
     for Claim { work_folder, start, identity } in claims {
         if start_of(&work_folder) != Some(start) {
             print_note!(
-                "{} is gone or on another machine, so its open shards lack the last minutes and the collector's rejections",
+                "the work folder {} is gone or on another machine, so its open shards lack the last minutes and the collector's rejections",
                 work_folder.display()
             );
             identity.map_or(Ok(()), |identity| assemble_backup(out, &identity, snapshot.path(), |_| true))?;
@@ -152,7 +167,7 @@ fn take(out: &Path, max_spooled: usize) -> Result<Option<TempDir>, Failure> {
     }
     assemble_unfinished(out, snapshot.path(), max_spooled)?;
     add_shards(&out.canonicalize()?, snapshot.path(), |from, to| symlink(from, to))?;
-    let manifest = RunManifest::new(identity.of_whole_run()?, RunCounts::default());
+    let manifest = RunManifest::new(identity.of_whole_run()?.with(json!({ SNAPSHOT: true }))?, RunCounts::default());
     fs::write(snapshot.path().join("run.json"), manifest.to_text())?;
     Ok(Some(snapshot))
 }

@@ -139,7 +139,7 @@ impl ReportArgs {
     pub(crate) fn run(&self) -> Result<(), Failure> {
         let out = &self.out;
         if out.to_str().is_some_and(remote::is_url) {
-            let remedy = "the run has left its report.html there. To make a new one, copy the output to a folder";
+            let remedy = "a run leaves its report.html there when it ends. For a new one, give the path of the output or of a copy";
             return Err(Failure::Usage(format!("{}: a report needs a folder; {remedy}", out.display())));
         }
         let readable = Readable::of(out)?;
@@ -179,7 +179,7 @@ impl ReportArgs {
             numbers["complete"] = false.into();
             return print(&format!("{numbers:#}\n"));
         }
-        let page = report::render_unfinished(&run, &TableFiles::in_folder(&snapshot.path)?)?;
+        let page = report::render(&run, &TableFiles::in_folder(&snapshot.path)?)?;
         let path = self.out.join("report.html");
         // The run may have ended meanwhile, and left its own report.
         if !self.out.join("run.json").exists() {

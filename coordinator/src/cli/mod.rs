@@ -86,7 +86,7 @@ enum Command {
     MakeEpisodes(episodes::MakeEpisodesArgs),
     /// Write the files with which verl or slime train on samples or episodes
     Export(export::ExportArgs),
-    /// Write report.html of a finished run again
+    /// Write report.html of a run, finished or not
     Report(datasets::ReportArgs),
     /// Print what became of one function or one file, by default the first sample
     Show(show::ShowArgs),

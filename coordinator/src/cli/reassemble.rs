@@ -10,7 +10,11 @@ use anyhow::Context as _;
 use assemble::{AssembleSettings, Assembler};
 use dataset::{
     input::{self, Dataset},
-    output::{Layout, counts::RunManifest, read},
+    output::{
+        Layout,
+        counts::{RunManifest, is_snapshot},
+        read,
+    },
     shard::{Entry, ShardSummary},
     stages,
 };
@@ -56,7 +60,12 @@ pub fn reassemble(named: &Path, out: &Path, settings: &AssembleSettings, seed: O
     }
     let remaining = remaining_ids(from, run.counts.samples)?;
     let identity = run.identity.with(identity::of_samples(settings)?)?.with(json!({ "seed": seed }))?;
-    let Some(folder) = OutputFolder::open(out, Command::Assemble)?.resume(&identity)? else { return Ok(()) };
+    let folder = OutputFolder::open(out, Command::Assemble)?;
+    if folder.saved_identity().is_some_and(is_snapshot) {
+        let problem = "it was made from an unfinished run, which may have gone on; delete it, or choose another folder";
+        return Err(Failure::Usage(format!("--out {}: {problem}", out.display())));
+    }
+    let Some(folder) = folder.resume(&identity)? else { return Ok(()) };
     finish::begin(&folder, &identity)?;
     let (mut summaries, mut deleted, mut without_rows) = (Vec::new(), 0, 0);
     for (shard, part) in parts {

@@ -70,6 +70,7 @@ impl Backup {
     pub async fn take_over(&mut self, remote: &Remote) -> anyhow::Result<()> {
         let mark = state_file(&self.folder, FILES_RESTORED);
         let is_restored = mark.exists();
+        failpoint::pass("backup.before_restore");
         for (name, bytes) in remote.sizes().await? {
             let Some(own_name) = name.strip_prefix(&self.prefix) else { continue };
             if let Some(shard) = shard_of_piece(own_name) {
@@ -93,6 +94,10 @@ impl Backup {
         may_write: impl AsyncFn() -> anyhow::Result<()>,
     ) -> anyhow::Result<()> {
         if !is_last && self.files_copied_at.elapsed() < MIN_INTERVAL {
+            return Ok(());
+        }
+        // Files that have not arrived yet would count as deleted.
+        if !state_file(&self.folder, FILES_RESTORED).exists() {
             return Ok(());
         }
         may_write().await?;

@@ -40,7 +40,7 @@ use tokio::sync::Mutex;
 use self::{
     backup::Backup,
     claim::Claim,
-    names::{is_of_records, is_shard_manifest, list_name, manifest_name, shard_of},
+    names::{final_name, is_of_records, is_shard_manifest, list_name, manifest_name, shard_of},
     remote::{Remote, unavailable},
     uploads::{Sizes, Uploads, ensure_stored},
 };
@@ -223,7 +223,7 @@ impl Destination {
 
     async fn finish_at(&self, remote: &Remote) -> anyhow::Result<()> {
         let own: RunManifest = read_manifest(&self.folder)?;
-        let own_name = if self.part == Part::WHOLE { "run.json".to_owned() } else { manifest_name(self.part.number) };
+        let own_name = final_name(self.part);
         let is_published = remote.read_json::<RunManifest>("run.json").await?.is_some();
         if is_published {
             let is_own = remote.read_json(&own_name).await?.as_ref() == Some(&own);

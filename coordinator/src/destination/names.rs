@@ -10,6 +10,11 @@ pub fn manifest_name(part: u64) -> String {
     format!("{PARTS}/{part}.json")
 }
 
+/// The file that says that a part or an undivided run is finished.
+pub fn final_name(part: Part) -> String {
+    if part == Part::WHOLE { "run.json".to_owned() } else { manifest_name(part.number) }
+}
+
 /// The files that a finished part has uploaded.
 pub fn list_name(part: u64) -> String {
     format!("{PARTS}/{part}.files.json")

@@ -22,7 +22,8 @@ pub fn copy(from: &Path, to: &Path) -> anyhow::Result<()> {
     let finished = saved_state::read_json::<serde_json::Value>(&from.join("run.json"))?;
     let usage = match finished.and_then(|run| RunUsage::deserialize(&run["usage"]).ok()) {
         Some(usage) => usage.total,
-        None => saved(from)?,
+        None if state_file(from, FILE).exists() => saved(from)?,
+        None => return Ok(()), // the backup may have it
     };
     save_total(to, &usage)
 }

@@ -41,6 +41,7 @@ use crate::{
     destination::{
         Destination,
         backup::Backup,
+        names::final_name,
         remote::{Remote, unavailable},
     },
     part::Part,
@@ -115,6 +116,19 @@ impl Places {
         let folder = OutputFolder::open(&self.destination.folder, command)?;
         self.ensure_continues(identity)?;
         folder.resume(identity)
+    }
+
+    /// Claims the output, unless another process has finished the part since it was opened.
+    pub async fn take_over(&self) -> Result<(), Failure> {
+        if let (Some(remote), Some(found)) = (&self.destination.remote, &self.found) {
+            let name = final_name(found.part);
+            let manifest = remote.read(&name).await.map_err(|error| unavailable(remote, error))?;
+            if manifest.is_some() && !found.output.files.contains_key(&name) {
+                let problem = "another process has just finished this work; repeat the command";
+                return Err(Failure::Unavailable(format!("--out {}: {problem}", self.out.display())));
+            }
+        }
+        self.destination.take_over().await
     }
 
     /// Adds the shards and the outcomes that only the output has to an open run.

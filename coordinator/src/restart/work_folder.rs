@@ -20,11 +20,10 @@ use crate::{
     command::shell_word,
     destination::{
         claim,
-        names::{backup_prefix, manifest_name},
+        names::{backup_prefix, final_name},
         remote::{Remote, unavailable},
         uploads::Uploads,
     },
-    part::Part,
     progress::usage,
 };
 
@@ -73,7 +72,7 @@ pub fn start_anew(folder: &Path) -> Result<(), Failure> {
 
 /// Gives the folder the state of a finished part. So a part that runs twice does nothing twice.
 pub async fn recall(folder: &Path, remote: &Remote, found: &Found) -> Result<(), Failure> {
-    let name = if found.part == Part::WHOLE { "run.json".to_owned() } else { manifest_name(found.part.number) };
+    let name = final_name(found.part);
     let manifest: Option<RunManifest> = remote.read_json(&name).await.map_err(|error| unavailable(remote, error))?;
     let manifest = manifest.with_context(|| format!("{name} is gone"))?;
     start_anew(folder)?;

@@ -138,7 +138,7 @@ impl PartJob {
         stop: &CancellationToken,
     ) -> Result<Option<Corpus>, Failure> {
         self.join(&setup.collected, Stage::Collecting).await?;
-        places.destination.take_over().await?;
+        places.take_over().await?;
         let work_folder = &places.destination.folder;
         let open =
             |index: &Path| Corpus::open(setup.listing.inputs.clone(), setup.collect.clone(), &setup.collected, index);

@@ -144,6 +144,7 @@ fn exclude_gets_from_the_manifests_what_the_tables_say() {
 
     fs::remove_dir_all(folder.join("old/rejected")).expect("rejections");
     assert_eq!(new_items().1.lines().count(), 8, "what is deleted is not excluded");
+    assert!(expect_exit(0, folder, "collect corpus.jsonl --exclude old").contains("are not excluded"));
 }
 
 /// The scripted model with a corpus of 12 functions. It gives no answer about the seventh until the cell is set.
@@ -199,6 +200,7 @@ fn a_lost_work_folder_costs_only_the_function_in_progress() {
     }
     assert!(expect_exit(2, folder, &format!("{line} --seed 1")).contains("seed"));
 
+    crash(folder, &line, "backup.before_restore=1");
     let before = stamps(&out);
     may_answer.get_or_init(|| ());
     expect_exit(0, folder, &line);

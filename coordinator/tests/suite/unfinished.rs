@@ -33,13 +33,17 @@ fn what_is_paid_for_can_be_read() {
         assert!(String::from_utf8_lossy(&shown.stdout).contains("Our own words."), "{shown:?}");
         assert!(expect_exit(0, folder, "assemble out --wording moved.toml --out again").contains("unfinished"));
         assert_eq!(read_samples(&folder.join("again")).expect("samples"), kept);
+        for card in ["kept/README.md", "again/README.md"] {
+            assert!(fs::read_to_string(folder.join(card)).expect("a card").contains("unfinished run"), "{card}");
+        }
         expect_exit(0, folder, "report out");
         let report = || fs::read_to_string(folder.join("out/report.html")).expect("a report");
-        assert!(report().contains("5 samples from 5 of 5 items") && report().contains("is unfinished"));
+        assert!(report().contains("5 samples from 5 of 5 items") && report().contains("unfinished run"));
 
         expect_exit(0, folder, &line.replace("own.toml", "moved.toml"));
         assert_eq!(read_samples(&folder.join("out")).expect("samples")[..5], kept);
         expect_exit(0, folder, &line.replace("own.toml", "moved.toml").replace("--part 0", "--part 1"));
-        assert!(report().contains("12 samples from") && !report().contains("is unfinished"));
+        assert!(report().contains("12 samples from") && !report().contains("unfinished run"));
+        assert!(expect_exit(2, folder, "assemble out --wording moved.toml --out again").contains("unfinished run"));
     }
 }

@@ -3,7 +3,13 @@
 use std::path::Path;
 
 use dataset::input::Dataset;
-use dataset::output::{Layout, benchmarks, card, counts::RunCounts, pages, recipes::recipe, report::with_samples};
+use dataset::output::{
+    Layout, benchmarks, card,
+    counts::{RunCounts, is_snapshot},
+    pages,
+    recipes::recipe,
+    report::with_samples,
+};
 use runtime::{manifest::Manifest, output_folder::read_manifest};
 use serde_json::json;
 
@@ -42,7 +48,9 @@ pub fn card(run: &Manifest<Counts>, inputs: &[Dataset], layout: Layout, out: &Pa
             own.counts.rejected_by_benchmark.get(name).copied().unwrap_or(0)
         });
     }
+    let has_snapshot = inputs.iter().any(|input| is_snapshot(&input.identity));
     let text = text.trim_end().to_owned()
+        + if has_snapshot { card::ABOUT_SNAPSHOT } else { "" }
         + &card::about_variants(run.counts.functions_with_switches, run.counts.variants)
         + "\n"
         + &benchmarks::section(&rows);

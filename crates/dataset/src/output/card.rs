@@ -11,7 +11,7 @@ use super::{
     Layout,
     answers::{Demonstration, Preference, ScoredAnswer, Transcript},
     columns::{Column, REJECTIONS},
-    counts::RunManifest,
+    counts::{RunManifest, is_snapshot},
     credits::Credits,
     features,
     rows::{REJECTED, Row, TRAINING, VALIDATION},
@@ -24,6 +24,9 @@ const DERIVED: &str = "
 
 A model wrote the functions whose `level` is above 0. Each is derived from the code that `parent` names, and has its licence.
 A trained model has shown only the effect of the small built-in tasks. Unless you train with episodes, leave out the rows with `episodes_only`.";
+
+/// The paragraph of a card whose samples were read before their run had ended.
+pub const ABOUT_SNAPSHOT: &str = "\n\nSamples were taken from an unfinished run, so its later ones are missing.";
 
 /// A paragraph that counts functions and variants apart. Empty without variants.
 pub fn about_variants(functions: u64, samples: u64) -> String {
@@ -88,6 +91,7 @@ pub fn render(run: Option<&RunManifest>, folders: &[&str], credits: &Credits) ->
     let samples = described(samples, &Sample::columns(layout), format == Some("jsonl"));
     let rejected = described(rejected, &REJECTIONS, matches!(format, Some("jsonl" | "reference")));
     let mut review = run.map(|run| format!(" {}", run.counts.review)).unwrap_or_default();
+    review.extend(run.filter(|run| is_snapshot(&run.identity)).map(|_| ABOUT_SNAPSHOT));
     review.extend(run.filter(|run| run.identity.derive > 0).map(|_| DERIVED));
     review.extend(
         run.filter(|run| run.identity.variants > 0).map(|run| about_variants(run.counts.accepted, run.counts.samples)),

@@ -14,6 +14,14 @@ use super::review_counts::ReviewCounts;
 /// The `run.json` of a dataset.
 pub type RunManifest = Manifest<RunCounts>;
 
+/// This key of an identity marks a dataset that was taken from an unfinished run.
+pub const SNAPSHOT: &str = "from_unfinished_run";
+
+/// Whether an identity has the mark [`SNAPSHOT`].
+pub fn is_snapshot(identity: &runtime::manifest::Identity) -> bool {
+    identity.settings().contains_key(SNAPSHOT)
+}
+
 /// What has become of the items of a run. [`crate::shard::ShardSummary`] explains the fields.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]

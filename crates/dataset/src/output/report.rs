@@ -35,15 +35,6 @@ pub fn numbers(run: &RunManifest, out: &Path) -> anyhow::Result<Value> {
 
 /// Returns the page. `run` is the content of `run.json`. The same run and parts always give the same page.
 pub fn render(run: &RunManifest, tables: &TableFiles) -> anyhow::Result<String> {
-    render_page(run, tables, false)
-}
-
-/// Like [`render`], for what a run has finished so far.
-pub fn render_unfinished(run: &RunManifest, tables: &TableFiles) -> anyhow::Result<String> {
-    render_page(run, tables, true)
-}
-
-fn render_page(run: &RunManifest, tables: &TableFiles, is_unfinished: bool) -> anyhow::Result<String> {
     // The first rejection for each reason.
     let mut examples: BTreeMap<Reason, Value> = BTreeMap::new();
     let mut flags = FlagCounts::default();
@@ -55,7 +46,7 @@ fn render_page(run: &RunManifest, tables: &TableFiles, is_unfinished: bool) -> a
     })?;
     let counts = &run.counts;
     let values = json!({
-        "is_unfinished": is_unfinished,
+        "is_snapshot": super::counts::is_snapshot(&run.identity),
         "counts": counts,
         "model": run.identity.model,
         "version": run.version,
