@@ -26,7 +26,7 @@ x-environment: &environment
 # deploy/fleet sets CPUS, BROKER_CPUS, OUTPUT_USERNS and HOST_ADDRESS if the engine needs other values.
 services:
   rabbitmq:
-    image: &rabbitmq "${RABBITMQ_IMAGE:-rabbitmq:4.2.5-management}"
+    image: &rabbitmq "${RABBITMQ_IMAGE:-rabbitmq:4.3.6-management}"
     restart: unless-stopped
     # The image starts as root, changes the owner of the volume and then switches to the user rabbitmq.
     cap_drop: [ALL]
@@ -254,7 +254,7 @@ services:
       rabbitmq: {condition: service_healthy}
 
   prometheus:
-    image: "${PROMETHEUS_IMAGE:-prom/prometheus:v3.5.0}"
+    image: "${PROMETHEUS_IMAGE:-prom/prometheus:v3.5.3}"
     profiles: [monitoring, grafana]
     restart: unless-stopped
     user: "65534:65534"

@@ -23,14 +23,17 @@ def growth(counter: str, labels: str = "", of: str = PROCESSES) -> str:
 
     A run's series are new, and often have much of their count at the first scrape. `increase` would miss that. So a new
     or restarted series counts from 0, unless its process is old and Prometheus has only just begun to see it.
+    A series that has fallen was restarted within the window, and has gained something before and after that.
     """
     series = f"{counter}{{{of}{labels}}}"
     at_end = f"last_over_time({series}[{WINDOW}])"
+    peak = f"max_over_time({series}[{WINDOW}])"
     at_start = f"last_over_time({series}[5m] offset {WINDOW})"
     started = f'process_start_time_seconds{{job="case2code", {WITH_STANDING}}}'
     old = f"last_over_time({started}[{WINDOW}]) < time() - {WINDOW_S} - 300"
     unseen = f"{old} unless on (instance) {started} offset {WINDOW}"
-    return f"({at_end} - {at_start} >= 0 or 1 * {at_end} unless on (instance) ({unseen}))"
+    up_to_peak = f"({peak} - {at_start} >= 0 or 1 * {peak} unless on (instance) ({unseen}))"
+    return f"({up_to_peak} + {at_end} * ({at_end} < bool {peak}))"
 
 
 def rate(counter: str, labels: str = "", of: str = PROCESSES) -> str:

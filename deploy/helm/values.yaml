@@ -92,7 +92,7 @@ workerExec:
     limits: {cpu: "1", memory: 1Gi}
 
 broker:
-  image: rabbitmq:4.2.5-management
+  image: rabbitmq:4.3.6-management
   persistent: true # with false, it needs no StorageClass, and begun functions are paid for again when its pod is lost
   size: 50Gi # an upgrade cannot change it; enlarge the claim instead
   podAnnotations: {}

@@ -23,7 +23,7 @@ build_fleet() {
     COMPOSE='docker compose'
     if command -v docker-compose >/dev/null; then COMPOSE=docker-compose; fi
   fi
-  deploy/tests/images debian:trixie-slim python:3.13-slim-trixie rabbitmq:4.2.5-management
+  deploy/tests/images debian:trixie-slim python:3.13-slim-trixie rabbitmq:4.3.6-management
   if [ -z "${CASE2CODE_BIN:-}" ]; then cargo build --locked --workspace --bins --examples; fi
   mkdir "$1/dist"
   local name path

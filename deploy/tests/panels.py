@@ -164,6 +164,14 @@ class Panels(unittest.TestCase):
             moved = {"State": {"moved: out_of_budget": 1}, "Samples written": {"moved": 75}}
             check(Screen(server, "moved", ORIGIN + 2000), moved | {"Alerts": {"CoordinatorGone silent": 1}})
 
+    def test_a_restart_at_the_same_address_loses_no_work(self):
+        fleet = MadeUpFleet(SCRAPE_S, 2000)
+        fleet.workers("a", 603, 662)
+        fleet.workers("a", 666, 672)
+        with fleet.served() as server:
+            areas = Screen(server, "a", ORIGIN + 2000).areas("Records a second, by stage")
+        self.assertAlmostEqual(areas["execute"], 65)
+
     def test_a_late_prometheus_shows_no_peak(self):
         fleet = MadeUpFleet(SCRAPE_S, 300)
         fleet.workers("a", 0, 300, before=9000)

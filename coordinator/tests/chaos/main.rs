@@ -40,7 +40,7 @@ struct Cli {
     /// Run all cases, not only the quick selection
     #[arg(long = "include-ignored")]
     all: bool,
-    /// Version of RabbitMQ: 3.10 from Debian's package, or 4 from the container image rabbitmq:4.2.5-management
+    /// Version of RabbitMQ: 3.10 from Debian's package, or 4 from the container image rabbitmq:4.3.6-management
     #[arg(long, default_value = "3.10")]
     broker: BrokerVersion,
     /// Number of cases that run at once, each with its own broker

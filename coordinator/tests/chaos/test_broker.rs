@@ -14,7 +14,7 @@ use crate::{
     process::wait_until,
 };
 
-const IMAGE: &str = "rabbitmq:4.2.5-management";
+const IMAGE: &str = "rabbitmq:4.3.6-management";
 
 /// The version of RabbitMQ. The names are those on the command line.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]

@@ -17,8 +17,10 @@ use crate::protocol::Reply;
 
 /// The names of the files begin so.
 pub(crate) const FILE_PREFIX: &str = "replies";
-/// Maximum size of all texts together.
+/// Maximum size of all replies together.
 const MAX_BYTES: usize = 64 << 20;
+/// What a reply takes besides its texts: its fields, and its places in the table and in the queue.
+const ENTRY_BYTES: usize = 1 << 10;
 
 /// The latest replies, by the hash of their requests.
 #[derive(Debug, Default)]
@@ -100,7 +102,7 @@ impl RecentReplies {
 }
 
 fn bytes_of(reply: &Reply) -> usize {
-    reply.reasoning.len() + reply.texts().map(str::len).sum::<usize>()
+    ENTRY_BYTES + reply.reasoning.len() + reply.texts().map(str::len).sum::<usize>()
 }
 
 /// Each line is a list of replies. Up to 0.6.0, a file `.json` has all of them in one line.
@@ -116,4 +118,20 @@ pub(crate) fn read(path: &Path) -> anyhow::Result<Vec<(blake3::Hash, Reply)>> {
     };
     let lists = text.split(|byte| *byte == b'\n').flat_map(serde_json::from_slice::<Vec<(String, Reply)>>);
     lists.flatten().map(|(hash, reply)| Ok((hash.parse()?, reply))).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn short_replies_are_forgotten_too() {
+        let recent = RecentReplies::default();
+        let hash = |number: u32| blake3::hash(&number.to_le_bytes());
+        for number in 0..100_000 {
+            recent.put(hash(number), &Reply { text: "skip".into(), ..Reply::default() });
+        }
+        assert!(recent.get(&hash(0)).is_none());
+        assert!(recent.get(&hash(99_999)).is_some());
+    }
 }

@@ -6,7 +6,7 @@ metadata:
   namespace: case2code
 spec:
   replicas: 3
-  image: rabbitmq:4.2.5-management # a new version must not start on one node alone
+  image: rabbitmq:4.3.6-management # a new version must not start on one node alone
   persistence: {storage: 50Gi}
   affinity: # each on a machine of its own
     podAntiAffinity:

@@ -26,7 +26,7 @@ spec:
         seccompProfile: {type: RuntimeDefault}
       containers:
       - name: rabbitmq
-        image: rabbitmq:4.2.5-management
+        image: rabbitmq:4.3.6-management
         env:
         - {name: RABBITMQ_ENABLED_PLUGINS_FILE, value: /config/enabled_plugins}
         ports:
