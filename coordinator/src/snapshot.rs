@@ -255,7 +255,8 @@ fn settings_of(folder: &Path, identity: &Identity) -> Result<AssembleSettings, F
     let named = identity.settings().get("wording_file").and_then(|file| file.as_str());
     let copy = state_file(folder, WORDING_FILE);
     let wording = named.map(|file| if copy.exists() { copy } else { file.into() });
-    Ok(AssembleSettings { wording, ..AssembleSettings::from_identity(identity.settings())? })
+    Ok(AssembleSettings { wording, ..AssembleSettings::from_identity(identity.settings())? }
+        .for_run(&serde_json::json!(identity)))
 }
 
 /// Adds the files of a folder's written shards that the snapshot lacks.

@@ -4,13 +4,14 @@ from __future__ import annotations
 
 import contextlib
 import os
-import subprocess
 import sys
 from pathlib import Path
-from typing import TYPE_CHECKING, Iterable, NoReturn, Sequence, Union
+from typing import TYPE_CHECKING, Iterable, Mapping, NoReturn, Sequence, Union
 
-from ._program import environment as _environment
+from ._command import CommandError
+from ._command import call as _call
 from ._program import program
+from ._steps import assemble, collect, copy_prompts, evaluate, make_test
 from ._tasks import Episode, Task, Tasks, score, tasks
 from .inputs import Code, Row, Samples, as_arguments, code_of, samples_of
 
@@ -18,10 +19,11 @@ if TYPE_CHECKING:
     from datasets import Dataset
 
 __all__ = [
-    "Episode", "Task", "Tasks", "load", "make_episodes", "program", "run", "score", "select", "solve", "tasks", "vary",
+    "CommandError", "Episode", "Task", "Tasks", "assemble", "collect", "copy_prompts", "evaluate", "load", "make_episodes",
+    "make_test", "program", "run", "score", "select", "solve", "tasks", "vary",
 ]  # fmt: skip
 
-Option = Union[str, int, float, bool, "os.PathLike[str]", None]
+Option = Union[str, int, float, bool, "os.PathLike[str]", Mapping[str, object], None]
 
 
 def run(
@@ -31,16 +33,17 @@ def run(
 ) -> Path:
     """Makes samples from raw code, as ``case2code run`` does, and returns the output folder.
 
-    An input is a path, a pattern or a URL; a function; a source text; a row such as ``{"id": …, "content": …}``; or an
-    iterable of these, such as a ``DataFrame`` or a ``Dataset``. A function brings along the imports, constants and
+    An input is a path, a pattern or a URL; a function; a source text; a row such as ``{"id": …, "content": …}``; a record
+    of ``collect``; or an iterable of these, such as a ``DataFrame`` or a ``Dataset``. A function brings along the imports, constants and
     helpers that it uses.
 
     Each option has the name of a flag, with underscores: ``run("corpus", out="OUT", writer="builtin", max_functions=500)``.
-    ``True`` sets a flag without a value. A list gives the flag several times. The same call continues a run that was
+    Values are as in a settings file: ``review=False``, ``shown=(4, 6)``, ``extra_body={"top_k": 20}``.
+    The same call continues a run that was
     stopped. With ``derive=True``, a model derives harder functions from the input, which may also be a dataset of samples.
     With ``variants=20`` too, each of them gives 20 variants.
 
-    Raises ``subprocess.CalledProcessError`` if the run fails. The program has printed the reason then.
+    Raises ``CommandError``, a ``subprocess.CalledProcessError`` with the ``reason``, if the run fails.
     """
     columns = {name: str(options[name]) for name in ("content_column", "id_column") if options.get(name)}
     return _start("run", code_of(inputs, **columns), out, options)
@@ -56,8 +59,6 @@ def select(
     An input is a path, a ``DataFrame``, a ``Dataset`` or a list of samples. Options and errors are as in ``run``:
     ``select("OUT", "OUT2", out="BOTH", max_per_behaviour=1)``. ``chat=False`` turns lists of messages into texts.
     """
-    if options.get("chat") is False:
-        options["chat"] = "false"
     return _start("select", samples_of(inputs), out, options)
 
 
@@ -72,9 +73,6 @@ def vary(
     It needs no model. Without an input, it takes the starter set: ``vary(n=1000, rules=(2, 4), out="OUT")``.
     An input may also be a Python file with such a function, or a folder of them. The rest is as in ``select``.
     """
-    rules = options.get("rules")
-    if isinstance(rules, (list, tuple)):
-        options["rules"] = "-".join(map(str, rules))
     return _start("vary", samples_of(inputs) if inputs else None, out, {"n": n, **options})
 
 
@@ -90,9 +88,6 @@ def solve(
 
     Options and errors are as in ``run``: ``solve("OUT", out="SOLVED", llm_url=url, attempts=8, pass_rate=(0.1, 0.9))``.
     """
-    rates = options.get("pass_rate")
-    if isinstance(rates, (list, tuple)):
-        options["pass_rate"] = "..".join(map(str, rates))
     return _start("solve", samples_of([dataset]), out, options)
 
 
@@ -106,9 +101,7 @@ def make_episodes(
 
     ``dataset`` is a path. Options and errors are as in ``run``: ``make_episodes("OUT", out="episodes.jsonl", calls=10)``.
     """
-    flags = [f"--{name}={value}" for name, value in options.items()]
-    command = [program(), "make-episodes", os.fspath(out), "--from", os.fspath(dataset), *flags]
-    subprocess.run(command, env=_environment(), check=True)
+    _call(["make-episodes", os.fspath(out)], {"from": dataset, **options})
     return Path(out)
 
 
@@ -118,20 +111,8 @@ def _start(
     out: Union[str, "os.PathLike[str]"],
     options: dict[str, Union[Option, Sequence[Option]]],
 ) -> Path:
-    start, flags = [program(), command], ["--out", os.fspath(out)]
-    for name, value in options.items():
-        flag = "--" + name.replace("_", "-")
-        for each in value if isinstance(value, (list, tuple)) else [value]:
-            if callable(each) or (isinstance(each, Iterable) and not isinstance(each, (str, bytes))):
-                raise TypeError(f"{name} takes a text, a number or the path of a file, not {type(each).__name__}")
-            if name == "stability":  # the only one with the values true and false
-                flags.append(f"{flag}={str(each).lower()}")
-            elif each is True:
-                flags.append(flag)
-            elif each is not None and each is not False:
-                flags.append(f"{flag}={each}")
     with contextlib.nullcontext(([], None)) if inputs is None else as_arguments(inputs) as (arguments, table):
-        subprocess.run([*start, *arguments, *flags], stdin=table, env=_environment(), check=True)
+        _call([command, *arguments], {"out": out, **options}, table)
     return Path(out)
 
 

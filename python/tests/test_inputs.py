@@ -19,7 +19,6 @@ from fractions import Fraction
 from functools import reduce
 from operator import mul as times
 from pathlib import Path
-from unittest import mock
 
 import case2code
 from case2code.inputs import as_arguments, code_of
@@ -142,12 +141,6 @@ class TextsAndRows(unittest.TestCase):
         row = {"content": b"x", "stars": math.nan, "tags": {"b", "a"}, "image": object(), "list": (1, math.inf)}
         expected = {"content": "x", "stars": None, "tags": ["a", "b"], "image": None, "list": [1, None]}
         self.assertEqual(written("a", iter([row]), "b", row), (["a", "/dev/stdin", "b"], [expected, expected]))
-
-    def test_flags_of_select(self):
-        with mock.patch("subprocess.run") as run:
-            case2code.select("A", [{"id": "f"}], out="B", where=["x > 1", "y"], max_per_behaviour=1, chat=False)
-        flags = ["--out", "B", "--where=x > 1", "--where=y", "--max-per-behaviour=1", "--chat=false"]
-        self.assertEqual(run.call_args.args[0][1:], ["select", "A", "/dev/stdin", *flags])
 
 
 class Runs(unittest.TestCase):

@@ -90,7 +90,7 @@ pub struct WriterOutput {
     /// works in `run` and in a fleet. The reference profile sets it to `off`
     #[arg(long, value_enum, default_value_t = ReviewMode::Auto)]
     pub review: ReviewMode,
-    /// Whether prompts are as published: without the calls that people wrote, and without the allowed modules. Only the
+    /// Whether prompts are as bare as the paper's: without the calls that people wrote, and without the allowed modules. Only the
     /// reference profile sets it.
     #[arg(skip)]
     pub ignores_calls: bool,

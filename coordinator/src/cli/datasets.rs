@@ -62,6 +62,12 @@ impl SelectArgs {
             if counts.samples == 0 {
                 tracing::warn!("no sample is kept");
             }
+            if counts.with_local_path > 0 {
+                let count = counts.with_local_path;
+                tracing::warn!(
+                    "{count} samples name their file or their model by an absolute path, which an upload would show"
+                );
+            }
             let episodes = self.out.join(dataset::output::episodes::FILE);
             if episodes.exists() {
                 print_note!("episodes: {}", episodes.display());

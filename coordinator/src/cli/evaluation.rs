@@ -139,7 +139,10 @@ impl EvalArgs {
             splits.push(dataset.split(is_for_validation));
         }
         if tasks.iter().all(|task| task.examples.is_empty()) {
-            return Err(Failure::Usage(format!("--data {data}: it has no samples with the column `examples`")));
+            let advice = "after --for-eval, name a file in its data/";
+            return Err(Failure::Usage(format!(
+                "--data {data}: it has no samples with the column `examples`; {advice}"
+            )));
         }
         if splits.first() != splits.last() {
             let advice = if dataset.is_whole_folder {

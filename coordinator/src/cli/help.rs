@@ -66,8 +66,8 @@ pub(super) fn commands(program: &Command) -> impl Iterator<Item = &Command> {
 
 /// Gives the program its help texts, and the commands that score answers their defaults.
 pub(super) fn arrange(program: Command) -> Command {
-    let prompt = "For a test set: `code-block` adds to the item's prompt what the answer must look like, and `evaluate` does so in the \
-                  published wording. `plain` is the item's prompt alone, for models that were tuned on such prompts";
+    let prompt = "For a test set: `code-block` adds to the item's prompt what the answer must look like, and `evaluate` also names \
+                  `**input_dict`, like the paper. `plain` is the item's prompt alone, for models that were tuned on such prompts";
     let program = program
         // A trial costs money, so OPENAI_BASE_URL, which may be meant for other programs, does not start one.
         .mut_subcommand("doctor", |doctor| doctor.mut_arg("llm_url", |url| url.env(None::<&str>)))
@@ -112,7 +112,7 @@ fn arrange_command(command: Command) -> Command {
     let example = format!("{note}Example:\n  case2code {name} {example}\n\n");
     let command = command.after_help(format!("{example}`--help` lists all options."));
     let command =
-        command.after_long_help(example + "docs/providers.md explains environment variables and settings files.");
+        command.after_long_help(example + "docs/customising.md explains environment variables and settings files.");
     command.mut_args(|mut option| {
         if matches!(name, "benchmark" | "eval" | "solve") && option.get_help_heading() == Some("Writing inputs") {
             option = option.help_heading("Asking a model");

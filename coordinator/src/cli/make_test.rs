@@ -93,6 +93,9 @@ impl MakeTestArgs {
                 "chose {items} of the {samples} samples of the validation split; none has a twin in the training split\n"
             ));
         }
+        if 2 * items > samples {
+            tracing::warn!("this leaves less than half of the samples for training; --n chooses fewer");
+        }
         let (from, test) = (shell_word(&self.from), shell_word(&self.out));
         print(&format!(
             "chose {items} of {samples} samples. Before you train, remove them and their twins:\n  \

@@ -12,6 +12,7 @@ mod help;
 mod idle;
 mod ignored;
 mod make_test;
+mod prompt_files;
 mod reassemble;
 #[cfg(test)]
 mod reference;
@@ -20,6 +21,7 @@ mod scoring;
 mod serve;
 mod solve;
 mod vary;
+mod wording_file;
 
 use std::{io::ErrorKind, path::PathBuf};
 

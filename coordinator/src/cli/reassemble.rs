@@ -21,6 +21,7 @@ use dataset::{
 use records::{ItemOutcome, RawRejection, Rejection, Sample};
 use runtime::{
     error::Failure,
+    manifest::Identity,
     output_folder::{Command, OutputFolder, SampleFiles, is_written_by_us, read_manifest, shard_manifest},
     print_note,
 };
@@ -53,6 +54,7 @@ pub fn reassemble(named: &Path, out: &Path, settings: &AssembleSettings, seed: O
     let seed = seed.unwrap_or(run.identity.seed);
     let assembler = || anyhow::Ok(Assembler::new(settings, seed)?.with_variants(variants::samples::of_record));
     assembler()?; // reports invalid settings before anything is written
+    warn_of_dropped_settings(&run.identity, settings);
     let layout = Layout::of(settings).for_run(&run.identity);
     let parts = stages::outcome_parts(from)?;
     if parts.is_empty() {
@@ -118,6 +120,21 @@ pub fn reassemble(named: &Path, out: &Path, settings: &AssembleSettings, seed: O
         status,
     }
     .write(folder, out)
+}
+
+/// A user who changes one setting may expect the run's others to stay.
+fn warn_of_dropped_settings(run: &Identity, settings: &AssembleSettings) {
+    let Ok(mut saved) = AssembleSettings::from_identity(run.settings()) else { return };
+    let answer = saved.answer.take();
+    saved.answer = answer.filter(|answer| *answer != saved.answer_form());
+    saved.wording = run.settings().get("wording_file").and_then(|file| file.as_str()).map(PathBuf::from);
+    let (saved, now, defaults) = (json!(saved), json!(settings), json!(AssembleSettings::default()));
+    let names = defaults.as_object().into_iter().flat_map(|defaults| defaults.keys());
+    let dropped = names.filter(|name| saved[name] != defaults[name] && now[name] == defaults[name]);
+    let dropped = Vec::from_iter(dropped.map(|name| format!("{name} = {}", saved[name])));
+    if !dropped.is_empty() {
+        tracing::warn!("the run had {}; `assemble` takes the defaults unless you repeat that", dropped.join(", "));
+    }
 }
 
 type Entries = Box<dyn Iterator<Item = ItemEntry>>;

@@ -68,7 +68,7 @@ pub fn of_run(command: &str, given: &ArgMatches) -> Result<Map<String, Value>, F
     Ok(settings)
 }
 
-/// The published template was the default of 0.2.0. It stays so where it has begun, or where the user has replaced it.
+/// The template `evaluate` was the default of 0.2.0. It stays so where it has begun, or where the user has replaced it.
 fn of_evaluation(out: &Path, prompts: Option<&Path>) -> Map<String, Value> {
     let has = |name| prompts.is_some_and(|folder| folder.join(format!("{name}.jinja")).exists());
     let is_published = match evaluate::format::generation_setting(out, "prompt") {

@@ -180,6 +180,7 @@ impl SolveArgs {
         };
         let mut identity =
             self.identity(parts, file.as_ref())?.with(json!({ "first_format": run.identity.first_format }))?;
+        identity = identity.with(json!({ select::sources::KEY: select::sources::of(std::slice::from_ref(run)) }))?;
         let folder = OutputFolder::open(out, Command::Solve)?;
         folder.ensure_continues(&identity)?;
         let budget = self.model.llm.budget(usage::saved(out)?)?;

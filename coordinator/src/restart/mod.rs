@@ -10,10 +10,11 @@
 //! | `--state` of `submit` | by the identity, and by the run's id on the broker |
 //!
 //! - [`decision`]: whether to continue, to make something again, or to refuse
-//! - [`changed_input`]: explains a refusal for other input files
+//! - [`changed_input`]: explains a refusal for other input files, and [`advice`] names the cheapest way on
 //! - `found`: reads what the decision needs
 //! - `work_folder`: carries it out, and `restore` then takes over the shards and the backup in the output
 
+pub mod advice;
 pub mod changed_input;
 pub mod decision;
 mod found;

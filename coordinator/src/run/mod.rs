@@ -48,7 +48,7 @@ use crate::{
     items::resume::Corpus,
     part::Part,
     progress::usage::{self, RunUsage},
-    restart::{self, Places, changed_input},
+    restart::{self, Places, advice, changed_input},
     sharding::Sharding,
     sink::{
         finish::FinishedRun,
@@ -189,7 +189,7 @@ impl RunArgs {
         let stop = &context.stop;
         let setup = self.setup(places, job, stop).await?;
         let resumed = places.resume(Command::Run, &setup.comparable);
-        let Some(folder) = resumed.map_err(|refusal| self.with_changed_files(refusal, &setup, places))? else {
+        let Some(folder) = resumed.map_err(|refusal| self.with_cheapest_way(refusal, &setup, places))? else {
             if self.fleet.fleet {
                 let name = RunName::of_finished(&self.out, &places.destination).await?;
                 context.telemetry.name_run(&self.fleet.broker(&name, places.destination.part).part_name()?);
@@ -233,15 +233,18 @@ impl RunArgs {
         self.finish(&setup, identity, &corpus, usage, shards)
     }
 
-    fn with_changed_files(&self, refusal: Failure, setup: &Setup, places: &Places) -> Failure {
-        let saved = places.saved_identity().ok().flatten();
-        let describe =
-            |saved| changed_input::describe(&places.destination.folder, &setup.listing, &saved, &setup.identity);
-        match (refusal, saved.and_then(describe)) {
-            (Failure::Usage(text), Some(files)) => {
-                Failure::Usage(text + &files + &changed_input::commands(&self.out, &self.collect.exclude))
-            }
-            (refusal, _) => refusal,
+    /// Puts the way that keeps paid work before the advice to start anew.
+    fn with_cheapest_way(&self, refusal: Failure, setup: &Setup, places: &Places) -> Failure {
+        let (Failure::Usage(text), Ok(Some(saved))) = (&refusal, places.saved_identity()) else { return refusal };
+        let excluded = &self.collect.exclude;
+        let way = match changed_input::describe(&places.destination.folder, &setup.listing, &saved, &setup.identity) {
+            Some(files) => Some(files + &advice::for_new_functions(&self.out, excluded)),
+            None => advice::for_settings(&saved, &setup.comparable, &self.assemble, &self.out, excluded),
+        };
+        let anew = runtime::saved_state::advice_to_start_anew(&self.out);
+        match text.strip_suffix(&anew).zip(way) {
+            Some((problem, way)) => Failure::Usage(format!("{}{way}\n{anew}", problem.trim_end())),
+            None => refusal,
         }
     }
 

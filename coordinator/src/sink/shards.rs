@@ -478,7 +478,8 @@ impl Shards {
             first_item: self.state.sharding().first_item(shard),
             keep_stages: !self.stages.no_stages,
             has_state: true,
-            assembler: Assembler::new(&self.settings, run.seed)?.with_variants(variants::samples::of_record),
+            assembler: Assembler::new(&self.settings.for_run(&run.identity), run.seed)?
+                .with_variants(variants::samples::of_record),
             layout: Layout::of(&self.settings).for_run(&identity),
             screens: self.screens.clone(),
             left_out: ShardSummary::default(),

@@ -59,6 +59,7 @@ mod stages;
 mod standing;
 mod starter;
 mod stores;
+mod studies;
 mod trainers;
 mod tutorial;
 mod unfinished;

@@ -53,8 +53,8 @@ impl Assembler {
         settings.task.sort_unstable();
         settings.task.dedup();
         let wording = match &settings.wording_text {
-            Some(text) => Wording::parse(text, None, settings.profile)?,
-            None => Wording::load(settings.wording.as_deref(), settings.profile)?,
+            Some(text) => Wording::parse(text, None, settings.base_wording())?,
+            None => Wording::load(settings.wording.as_deref(), settings.base_wording())?,
         };
         Ok(Self { settings, skipped_rules, wording, seed, of_variants: None })
     }
@@ -240,7 +240,9 @@ impl Assembler {
                         let seeded = induction::plan(candidate, &self.settings, skipped, &mut random);
                         seeded.ok().filter(|it| it.episodes_only == fixed.episodes_only).unwrap_or(fixed)
                     }
-                    Profile::Reference => with_all_examples(select::reference(examples, &mut random)),
+                    Profile::Reference => {
+                        with_all_examples(select::reference(examples, self.settings.is_of_older_run, &mut random))
+                    }
                 };
                 let shown: Vec<&ExecutedExample> = plan.selection.shown.iter().map(|index| &examples[*index]).collect();
                 let is_clean = self.settings.answer_form() == AnswerForm::Clean && !plan.given.is_empty();

@@ -3,7 +3,7 @@
 
 use std::path::Path;
 
-use basics::{profile::Profile, random::Random, usage::UsageError};
+use basics::{random::Random, usage::UsageError};
 use python::{entries, examples_code, literals::is_literal, presentation::signature, with_module};
 use records::{Example, Execution, Function, Outcome, RaisedError};
 use serde::{Deserialize, Serialize};
@@ -12,7 +12,7 @@ use super::{
     examples::ExecutedExample,
     program::Program,
     render::{self, Notation},
-    wording::Wording,
+    wording::{BaseWording, Wording},
 };
 
 /// What is needed of a sample. The fields are those of [`records::Sample`].
@@ -34,7 +34,7 @@ pub struct Pair {
 }
 
 /// The wordings that a prompt may have. New prompts get the first.
-pub struct Controls([Wording; 3]);
+pub struct Controls([Wording; 4]);
 
 impl Controls {
     /// Knows the built-in wordings, and that of the file.
@@ -42,8 +42,14 @@ impl Controls {
     /// # Errors
     /// The file is no valid wording.
     pub fn new(file: Option<&Path>) -> Result<Self, UsageError> {
-        let own = Wording::load(file, Profile::Strict).or_else(|_| Wording::load(file, Profile::Reference))?;
-        Ok(Self([own, Wording::load(None, Profile::Strict)?, Wording::load(None, Profile::Reference)?]))
+        let own = Wording::load(file, BaseWording::Strict).or_else(|_| Wording::load(file, BaseWording::Reference))?;
+        let built_in = |base| Wording::load(None, base);
+        Ok(Self([
+            own,
+            built_in(BaseWording::Strict)?,
+            built_in(BaseWording::TestSet)?,
+            built_in(BaseWording::Reference)?,
+        ]))
     }
 
     /// A prompt in an unknown notation is worded anew. Returns `None` if its examples or its code cannot be read.

@@ -11,7 +11,7 @@ use records::Function;
 use super::{
     examples::ExecutedExample,
     program::Program,
-    wording::{ExampleFormat, PromptPart, QuestionWording, Quoting, Wording},
+    wording::{ArgumentForm, ExampleFormat, PromptPart, QuestionWording, Quoting, Wording},
 };
 use basics::random::Random;
 
@@ -55,10 +55,17 @@ pub(crate) fn induction(
     let writer = ExampleWriter { function_name: &program.function_name, positional, quoting: wording.quoting };
     let mut examples = writer.examples(shown, format);
     if has_header {
-        examples = format!("{}\n\n{examples}", fill_template(header, &names));
+        let gap = order.after_header.as_deref().unwrap_or("\n\n");
+        // Some built-in headers bring their own line breaks, which those of a user may lack.
+        let gap = if gap.is_empty() && !header.ends_with('\n') { "\n" } else { gap };
+        examples = format!("{}{gap}{examples}", fill_template(header, &names));
     }
+    examples.push_str(&format.after);
     let mut prompt = String::new();
     for (part, separator) in parts.iter().zip(separators) {
+        if *part == PromptPart::Function && function_header.is_empty() {
+            continue;
+        }
         prompt.push_str(match part {
             PromptPart::Instruction => &instruction,
             PromptPart::Function => &function_header,
@@ -171,7 +178,7 @@ pub(crate) fn question(
     random: &mut Random,
 ) -> Rendered {
     let writer = ExampleWriter { function_name: &program.function_name, positional: false, quoting: Quoting::Python };
-    let (call, input) = writer.call(example);
+    let (call, input) = writer.call(example, ArgumentForm::Named);
     let output = example.result.map_or_else(|raised| one_line(&raised.text()).into(), repr::to_source);
     let values = [("name", program.function_name.as_str()), ("call", &call), ("input", &input), ("output", &output)];
     let instruction = fill_template(wording.instructions.choose(random), &values);
@@ -200,13 +207,26 @@ struct ExampleWriter<'a> {
 }
 
 impl ExampleWriter<'_> {
+    /// The form depends on nothing but the call and the format, so that [`Notation::find`] can write a prompt again.
+    fn form_of(&self, example: &ExecutedExample, format: &ExampleFormat) -> ArgumentForm {
+        if format.arguments.is_empty() {
+            return if self.positional { ArgumentForm::Positional } else { ArgumentForm::Named };
+        }
+        let (call, _) = self.call(example, ArgumentForm::Named);
+        *Random::of(&format!("{} {call}", format.name)).pick(&format.arguments)
+    }
+
     /// Returns the call, `name(a=1)`, and its arguments alone, `a=1`.
-    fn call(&self, example: &ExecutedExample) -> (String, String) {
+    fn call(&self, example: &ExecutedExample, form: ArgumentForm) -> (String, String) {
         let mut input = String::with_capacity(example.size_bytes);
         for (name, source) in example.arguments {
             let text = (self.quoting == Quoting::Json).then(|| strings::value(source)).flatten();
             let separator = if input.is_empty() { "" } else { ", " };
-            let (name, equals) = if self.positional { ("", "") } else { (name.as_str(), "=") };
+            let (name, equals) = match form {
+                ArgumentForm::Positional => ("", ""),
+                ArgumentForm::Colon => (name.as_str(), ":"),
+                ArgumentForm::Named | ArgumentForm::Dict => (name.as_str(), "="),
+            };
             input.extend([
                 separator,
                 name,
@@ -214,12 +234,15 @@ impl ExampleWriter<'_> {
                 &text.map_or(Cow::from(source), |text| strings::json_ascii(&text).into()),
             ]);
         }
+        if form == ArgumentForm::Dict {
+            input = format!("dict({input})");
+        }
         (format!("{}({input})", self.function_name), input)
     }
 
     fn examples(&self, shown: &[&ExecutedExample], format: &ExampleFormat) -> String {
         let write = |(index, example): (usize, &&ExecutedExample)| {
-            let (call, mut input) = self.call(example);
+            let (call, mut input) = self.call(example, self.form_of(example, format));
             if input.is_empty() && self.quoting == Quoting::Python {
                 "(no arguments)".clone_into(&mut input);
             }
@@ -259,6 +282,9 @@ pub(crate) fn one_line(error: &str) -> String {
 }
 
 fn suits(format: &ExampleFormat, shown: &[&ExecutedExample]) -> bool {
+    if !format.arguments.is_empty() {
+        return true;
+    }
     let is_literal = |it: &&ExecutedExample| it.has_literal_arguments && (it.has_literal_output || !it.returns());
     let has_backtick = |it: &&ExecutedExample| {
         it.arguments.iter().any(|(_, source)| source.contains('`')) || it.outcome_key.contains('`')

@@ -5,7 +5,7 @@ use clap::{Args as _, FromArgMatches as _};
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};
 
-use super::wording;
+use super::wording::{self, BaseWording};
 
 /// Under the strict profile, a sample needs at least this many examples.
 pub(crate) const MIN_EXAMPLES: usize = 3;
@@ -109,7 +109,9 @@ impl std::str::FromStr for ShownRange {
 
     /// Reads a range such as `4..6`. A single number is the maximum: `8` means `5..8`.
     fn from_str(text: &str) -> Result<Self, String> {
-        let number = |text: &str| text.trim().parse::<usize>().map_err(|_| format!("`{text}` is not a number"));
+        let number = |text: &str| {
+            text.trim().parse::<usize>().map_err(|_| format!("`{text}` is not a number, or a range such as `4..6`"))
+        };
         let (min, max) = match text.split_once("..") {
             Some((min, max)) => (number(min)?, number(max.trim_start_matches('='))?),
             None => (DEFAULT_MIN_SHOWN.min(number(text)?), number(text)?),
@@ -141,7 +143,7 @@ impl TryFrom<String> for ShownRange {
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, clap::Args)]
 #[command(next_help_heading = "Samples")]
 pub struct AssembleSettings {
-    /// Which functions become samples, and how prompts look: `reference` does both as in the published dataset
+    /// Which functions become samples, and how prompts look: `reference` follows the paper's training data
     #[arg(long, value_enum, default_value_t = Profile::Strict)]
     pub profile: Profile,
     /// Format of the files in `data/` and `rejected/`
@@ -160,7 +162,8 @@ pub struct AssembleSettings {
     #[arg(long)]
     #[serde(default)]
     pub keep_raw: bool,
-    /// With `--format reference`, also write all columns of a published test set
+    /// With `--format reference`, also write all columns of the published test set. The reference profile then has that set's
+    /// one notation
     #[arg(long)]
     #[serde(default)]
     pub for_eval: bool,
@@ -170,7 +173,7 @@ pub struct AssembleSettings {
     /// Make K samples of each kind from a function, with different wording
     #[arg(long, default_value_t = 1, value_name = "K")]
     pub renderings: u32,
-    /// Show up to N examples in a prompt, or N..M examples. The reference profile ignores this and shows 3 to 10
+    /// Show up to N examples in a prompt, or N..M examples. The reference profile ignores this and shows 3 or more
     #[arg(long, default_value = "7..12", value_name = "N")]
     pub shown: ShownRange,
     /// In the prompt of a variant, list at most N rules that it does not follow. Fewer make it easier. Without this flag, all are listed
@@ -199,6 +202,10 @@ pub struct AssembleSettings {
     #[arg(skip)]
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub wording_text: Option<String>,
+    /// See [`Self::for_run`].
+    #[arg(skip)]
+    #[serde(skip)]
+    pub is_of_older_run: bool,
     /// Switch off rules of the profile. A rule is named by its rejection reason (`identity`, `constant_output` …);
     /// separate several by commas
     #[arg(long, value_delimiter = ',', value_name = "REASON,…")]
@@ -214,6 +221,20 @@ impl Default for AssembleSettings {
 }
 
 impl AssembleSettings {
+    /// The same for the run with this identity. If 0.8.0 or an older release has begun it, the reference profile keeps
+    /// the wording of the test set, and shows at most ten examples.
+    pub fn for_run(&self, identity: &Value) -> Self {
+        Self { is_of_older_run: identity["item_rules"].as_u64() < Some(4), ..self.clone() }
+    }
+
+    pub(crate) fn base_wording(&self) -> BaseWording {
+        match self.profile {
+            Profile::Strict => BaseWording::Strict,
+            Profile::Reference if self.for_eval || self.is_of_older_run => BaseWording::TestSet,
+            Profile::Reference => BaseWording::Reference,
+        }
+    }
+
     /// The value of `--answer`, or the default of the profile.
     pub fn answer_form(&self) -> AnswerForm {
         self.answer.unwrap_or(match self.profile {
@@ -239,7 +260,7 @@ impl AssembleSettings {
     /// The file cannot be read.
     pub fn portable(&self) -> Result<Self, UsageError> {
         let Some(file) = &self.wording else { return Ok(self.clone()) };
-        let text = wording::read_text(Some(file), self.profile)?;
+        let text = wording::read_text(Some(file), self.base_wording())?;
         Ok(Self { wording: None, wording_text: Some(text.into_owned()), ..self.clone() })
     }
 
@@ -247,7 +268,7 @@ impl AssembleSettings {
     /// same ones. If the file of `--wording` cannot be read, its hash is null, and [`super::Assembler::new`] reports
     /// the error.
     pub fn identity(&self) -> Value {
-        let wording = wording::read_text(self.wording.as_deref(), self.profile).ok();
+        let wording = wording::read_text(self.wording.as_deref(), self.base_wording()).ok();
         let mut identity = json!(self);
         identity["answer"] = json!(self.answer_form());
         identity["wording"] = json!(wording.map(|text| blake3::hash(text.as_bytes()).to_hex().to_string()));

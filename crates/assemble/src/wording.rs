@@ -2,13 +2,22 @@
 
 use std::{borrow::Cow, path::Path};
 
-use basics::{profile::Profile, usage::UsageError};
+use basics::usage::UsageError;
 use serde::{Deserialize, Deserializer, de::Error as _};
 
 use basics::random::Random;
 
 const STRICT: &str = include_str!("../../../prompts/samples.toml");
 const REFERENCE: &str = include_str!("../../../prompts/samples-reference.toml");
+const TEST_SET: &str = include_str!("../../../prompts/samples-test-set.toml");
+
+/// A built-in wording.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum BaseWording {
+    Strict,
+    Reference,
+    TestSet,
+}
 
 /// The content of a wording file. `prompts/samples.toml` documents each key. Each sample chooses one text from each list.
 #[derive(Clone, Debug, Deserialize)]
@@ -44,6 +53,7 @@ pub(crate) enum Quoting {
 pub(crate) struct Order {
     pub arrangements: Vec<Arrangement>,
     pub header: f64,
+    pub after_header: Option<String>,
     pub positional: f64,
     #[serde(default)]
     pub quoted: f64,
@@ -78,6 +88,11 @@ pub(crate) struct ExampleFormat {
     pub raises: String,
     #[serde(default = "newline")]
     pub between: String,
+    #[serde(default)]
+    pub after: String,
+    /// Each example gets one of these forms. Without any, all examples of a prompt have the same form.
+    #[serde(default)]
+    pub arguments: Vec<ArgumentForm>,
     /// Whether the text is a statement that can run. Then all its values must be literals.
     #[serde(default)]
     pub asserts: bool,
@@ -89,6 +104,16 @@ pub(crate) struct ExampleFormat {
     pub quoted: bool,
     /// A line before the examples, which tells how to read them.
     pub note: Option<String>,
+}
+
+/// How an example writes its arguments: `a=1`, `1`, `a:1` or `dict(a=1)`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub(crate) enum ArgumentForm {
+    Named,
+    Positional,
+    Colon,
+    Dict,
 }
 
 impl ExampleFormat {
@@ -157,28 +182,29 @@ fn newline() -> String {
     "\n".to_owned()
 }
 
-/// Reads the wording `file`. Without one, reads that of the profile.
-pub(crate) fn read_text(file: Option<&Path>, profile: Profile) -> Result<Cow<'static, str>, UsageError> {
-    match (file, profile) {
+/// Reads the wording `file`. Without one, reads `base`.
+pub(crate) fn read_text(file: Option<&Path>, base: BaseWording) -> Result<Cow<'static, str>, UsageError> {
+    match (file, base) {
         (Some(path), _) => std::fs::read_to_string(path)
             .map(|text| text.trim_start_matches('\u{feff}').replace("\r\n", "\n").into())
             .map_err(|error| UsageError(format!("--wording {}: {error}", path.display()))),
-        (None, Profile::Strict) => Ok(Cow::Borrowed(STRICT)),
-        (None, Profile::Reference) => Ok(Cow::Borrowed(REFERENCE)),
+        (None, BaseWording::Strict) => Ok(Cow::Borrowed(STRICT)),
+        (None, BaseWording::Reference) => Ok(Cow::Borrowed(REFERENCE)),
+        (None, BaseWording::TestSet) => Ok(Cow::Borrowed(TEST_SET)),
     }
 }
 
 impl Wording {
-    /// Reads and checks the wording `file`. The keys that it lacks have the values of the profile.
+    /// Reads and checks the wording `file`. The keys that it lacks have the values of `base`.
     ///
     /// # Errors
     /// [`UsageError`] names the file and the mistake.
-    pub fn load(file: Option<&Path>, profile: Profile) -> Result<Self, UsageError> {
-        Self::parse(&read_text(file, profile)?, file, profile)
+    pub fn load(file: Option<&Path>, base: BaseWording) -> Result<Self, UsageError> {
+        Self::parse(&read_text(file, base)?, file, base)
     }
 
     /// Like [`Self::load`], with the text of the file.
-    pub fn parse(text: &str, file: Option<&Path>, profile: Profile) -> Result<Self, UsageError> {
+    pub fn parse(text: &str, file: Option<&Path>, base: BaseWording) -> Result<Self, UsageError> {
         let invalid_file = |mistake: String| {
             let file = file.map_or("prompts/samples.toml".into(), Path::to_string_lossy);
             UsageError(format!("{file}: {mistake}"))
@@ -188,20 +214,20 @@ impl Wording {
         let alone = config::Config::builder().add_source(own.clone()).build();
         // A complete file stands alone, so that the optional keys which it leaves out keep their meaning.
         let is_complete = alone.and_then(config::Config::try_deserialize::<Self>).is_ok();
-        let built_in = if is_complete { Cow::Borrowed("") } else { read_text(None, profile)? };
+        let built_in = if is_complete { Cow::Borrowed("") } else { read_text(None, base)? };
         let wording: Self = config::Config::builder()
             .add_source(source(&built_in))
             .add_source(own)
             .build()
             .and_then(config::Config::try_deserialize)
             .map_err(|error| invalid_file(error.to_string()))?;
-        wording.check(profile).map_err(invalid_file)?;
+        wording.check(base).map_err(invalid_file)?;
         Ok(wording)
     }
 
-    fn check(&self, profile: Profile) -> Result<(), String> {
+    fn check(&self, base: BaseWording) -> Result<(), String> {
         // In each of these lists, every text needs one of the placeholders.
-        let signature: &[&str] = if profile == Profile::Strict { &["{signature}"] } else { &[""] };
+        let signature: &[&str] = if base == BaseWording::Strict { &["{signature}"] } else { &[""] };
         let lists: [(&str, &Texts, &[&str]); 12] = [
             ("instructions", &self.instructions, &[""]),
             ("headers", &self.headers, &[""]),

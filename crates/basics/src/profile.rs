@@ -9,7 +9,7 @@ pub enum Profile {
     /// Only samples that are correct and worth training on
     #[default]
     Strict,
-    /// As in the published dataset: one example that returns a value is enough, and values are strings within strings
+    /// As in the paper's training data: one example that returns a value is enough, and values are strings within strings
     Reference,
 }
 

@@ -41,6 +41,9 @@ pub(super) fn candidates_of(
     if settings.derive > 0 {
         return Ok(seeds::seeds_of(&source, benchmarks, settings));
     }
+    if let Some(function) = &source.raw.collected {
+        return Ok(vec![checked_again(function, &source, benchmarks, settings)?]);
+    }
     let Source { raw, location } = &*source;
     let reject_all = |reason, detail| Ok(vec![Err(Box::new(Rejection::new(&raw.id, reason, detail, raw)))]);
     let header = match import_header(raw, settings) {
@@ -77,6 +80,41 @@ pub(super) fn candidates_of(
         }
         Ok(candidates) => candidates,
     }
+}
+
+/// The candidate for a record of `collect`. The user may have edited it, so it must pass the checks of this run.
+fn checked_again(
+    collected: &Function,
+    source: &Arc<Source>,
+    benchmarks: &Benchmarks,
+    settings: &CollectSettings,
+) -> Result<Candidate, Failure> {
+    let Source { raw, location } = &**source;
+    let allowed_imports = settings.allowed_imports();
+    let program = collected.program();
+    let context_lines = program.lines().count() - collected.code.lines().count();
+    let checked = python::with_module_for(&program, &allowed_imports, |module| {
+        let bindings = (settings.collect != CollectProfile::Reference).then(|| module.bindings(&allowed_imports));
+        let checker = FunctionChecker { benchmarks, settings, module, bindings, header_lines: 0, repository: None };
+        match module.definitions().pop().filter(|definition| definition.line as usize > context_lines) {
+            Some(definition) => checker.check_copy(&definition),
+            None => Ok(Err((Reason::NoFunction, "no top-level def".to_owned()))),
+        }
+    });
+    Ok(match checked.unwrap_or_else(|error| Ok(Err((Reason::SyntaxError, error.message))))? {
+        Ok((mut function, hashes)) => {
+            // The record's context may also have imports that only its calls need.
+            if function.code == collected.code {
+                function.context.clone_from(&collected.context);
+            }
+            let Function { calls, extraction, validation, .. } = collected.clone();
+            let function =
+                Function { id: raw.id.clone(), meta: raw.meta.clone(), calls, extraction, validation, ..function };
+            let function = finished(function, settings);
+            Ok(Box::new(ParsedFunction { function, hashes, source: Arc::clone(source), line: 1, project: None }))
+        }
+        Err((reason, message)) => Err(Box::new(Rejection::new(&raw.id, reason, location.detail(message), raw))),
+    })
 }
 
 /// The imports in the column `import_code`. They are put in front of the source, so that they can be part of a context.

@@ -133,8 +133,9 @@ impl Collector {
             return Ok(Err(parsed.reject(Reason::NearDuplicate, &message)));
         }
         let mut split = None;
-        if parsed.source.raw.ancestor.is_some() {
-            // A sample has its split.
+        let is_collected = parsed.source.raw.collected.is_some() && self.settings.validation.is_none();
+        if parsed.source.raw.ancestor.is_some() || is_collected {
+            // A sample has its split, and so has a record of `collect`.
             split = Some(parsed.function.validation);
         } else if let Some(share) = self.settings.validation {
             let shapes = index.list(Kind::Shape, short(*shape))?;

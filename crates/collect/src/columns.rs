@@ -5,7 +5,7 @@ use records::Meta;
 use serde_json::Value;
 use tables::Columns;
 
-use super::{CollectSettings, ancestor};
+use super::{CollectSettings, ancestor, collected};
 
 /// The default name of a column, and its other names. They count if there is no column with the default name.
 const OTHER_NAMES: [(&str, &[&str]); 7] = [
@@ -104,6 +104,7 @@ impl CollectSettings {
         let mut columns = vec![self.content_column.as_str(), &self.id_column, &self.license_column, "import_code"];
         columns.extend(self.kept_columns().chain([LANGUAGE, VENDORED, BLOB_ID, BLOB_ENCODING]));
         columns.extend(ancestor::SAMPLE_COLUMNS.into_iter().filter(|_| self.derive > 0));
+        columns.extend(collected::COLUMNS.into_iter().filter(|_| collected::are_read(self)));
         let others: Vec<&str> = columns.iter().flat_map(|column| other_names(column)).copied().collect();
         columns.extend(others);
         columns.sort_unstable();

@@ -146,8 +146,7 @@ impl Source {
             content: self.code_for(function).to_owned(),
             import_code,
             meta,
-            ancestor: None,
-            is_subject: false,
+            ..RawCode::default()
         };
         Box::new(Rejection::new(&function.id, reason, detail, &record))
     }

@@ -60,6 +60,11 @@ pub(super) fn has_code(input: &Input, settings: &CollectSettings) -> bool {
 /// # Errors
 /// A table lacks the column with the source code, or no file has anything readable.
 pub(super) fn check(inputs: &Inputs, settings: &CollectSettings, skipped: &mut Skipped) -> Result<(), Failure> {
+    let mut named = named_columns(settings);
+    named.extend(Some(&settings.content_column).filter(|name| *name != "content"));
+    if !named.is_empty() && inputs.iter().all(|input| input.kind.is_source()) {
+        tracing::warn!("the columns {named:?} are not read, because the input has no table");
+    }
     let needs_no_probe = |input: &Input| input.is_stdin() || input.kind == InputKind::Subjects;
     let (mut is_readable, mut first_failure) = (inputs.iter().any(|input| needs_no_probe(&input)), None);
     let tables = inputs.iter().filter(|input| !input.kind.is_source() && !needs_no_probe(input));
@@ -106,7 +111,8 @@ pub(super) fn check(inputs: &Inputs, settings: &CollectSettings, skipped: &mut S
 }
 
 fn probe_table(input: &Input, settings: &CollectSettings) -> Result<Result<(), Problem>, Failure> {
-    let probed = match input.open_table(settings).inspect(|table| note_missing_columns(table, settings)) {
+    note_missing_columns(input, settings);
+    let probed = match input.open_table(settings) {
         // Its first rows would cost a download of several pages.
         Ok(table) if input.is_on_hub() && table.is_typed && has_content(&table, settings) => Ok(()),
         Ok(table) => check_table(table, settings),
@@ -116,19 +122,36 @@ fn probe_table(input: &Input, settings: &CollectSettings) -> Result<Result<(), P
     input.check().map(|()| probed)
 }
 
-/// Other files may have the columns that a flag names, so this is only a warning.
-fn note_missing_columns(table: &tables::Table, settings: &CollectSettings) {
-    static NOTED: Once = Once::new();
+/// The columns that flags name.
+fn named_columns(settings: &CollectSettings) -> Vec<&String> {
     let named = [(&settings.id_column, "id"), (&settings.license_column, "license")];
     let named = named.into_iter().filter(|(name, default)| name != default).map(|(name, _)| name);
-    let is_missing = |name: &&String| table.header.is_some() && !table.lists(name);
-    if let missing @ [_, ..] = &named.chain(&settings.keep_columns).filter(is_missing).collect::<Vec<_>>()[..] {
-        NOTED.call_once(|| {
-            tracing::warn!(
-                "a table lacks the columns {missing:?}; it has {:.300}",
-                table.header.iter().flatten().cloned().collect::<Vec<_>>().join(", ")
-            )
-        });
+    named.chain(&settings.keep_columns).collect()
+}
+
+/// Other files may have the columns that a flag names, so this is only a warning.
+fn note_missing_columns(input: &Input, settings: &CollectSettings) {
+    static NOTED: Once = Once::new();
+    let mut missing = named_columns(settings);
+    if missing.is_empty() || NOTED.is_completed() {
+        return;
+    }
+    let Ok(table) = input.open_table(settings) else { return };
+    let mut present = table.header.clone().unwrap_or_default();
+    if table.header.is_some() {
+        missing.retain(|name| !table.lists(name));
+    } else {
+        for row in table.take(PROBED_ROWS).flatten().filter_map(|row| row.columns.ok()) {
+            let is_in_meta = |name: &str| row.get("meta").is_some_and(|meta| meta.get(name).is_some());
+            missing.retain(|name| !row.contains_key(*name) && !is_in_meta(name));
+            if missing.is_empty() {
+                break;
+            }
+            present = row.keys().cloned().collect();
+        }
+    }
+    if !missing.is_empty() && !present.is_empty() {
+        NOTED.call_once(|| tracing::warn!("a table lacks the columns {missing:?}; it has {:.300}", present.join(", ")));
     }
 }
 

@@ -6,6 +6,7 @@ use super::{
     CollectSettings,
     ancestor::ancestor_in,
     cells::Notebook,
+    collected,
     columns::{LICENSE, other_origin, value_of},
     location::SourceLocation,
     origin::{Origin, names::is_satisfied, rows},
@@ -68,11 +69,16 @@ pub(super) fn parse(row: Result<Columns, RowError>, location: &SourceLocation, s
                 raw.meta.extend((!own.is_null()).then(|| ("license".to_owned(), own.clone())));
                 return with_license(raw, Some(&own), location, settings);
             }
-            let inherited = raw.ancestor.as_ref().and_then(|_| value_of(&raw.meta, "license")).cloned();
+            let inherited = value_of(&raw.meta, "license").filter(|_| is_from_us(&raw)).cloned();
             with_license(raw, column.or(inherited.as_ref()), location, settings)
         }
         Err(message) => Err(location.reject(Reason::Unreadable, message, &columns)),
     }
+}
+
+/// Whether the row is a sample or a record of `collect`, whose licence was found from its whole file.
+fn is_from_us(raw: &RawCode) -> bool {
+    raw.ancestor.is_some() || raw.collected.is_some()
 }
 
 fn names_in(license: Option<&Value>) -> Vec<&str> {
@@ -87,7 +93,7 @@ fn names_in(license: Option<&Value>) -> Vec<&str> {
 
 /// What takes the place of the `column`, if the code says something else about itself. Null is an unknown licence.
 fn own_license(raw: &RawCode, column: Option<&Value>, settings: &CollectSettings) -> Option<Value> {
-    if settings.is_older() || raw.ancestor.is_some() {
+    if settings.is_older() || is_from_us(raw) {
         return None;
     }
     let cells = Notebook::in_text(&raw.content).map(Notebook::into_source_with_prose);
@@ -155,6 +161,9 @@ fn raw_code(columns: &Columns, location: &SourceLocation, settings: &CollectSett
     {
         meta.entry("license").or_insert_with(|| license.clone());
     }
+    if collected::are_read(settings) && collected::is_record(columns) {
+        return collected::complete(RawCode { id, content, meta, ..RawCode::default() }, columns);
+    }
     let ancestor = if settings.derive > 0 { ancestor_in(columns, location, settings.item_rules) } else { None };
     if ancestor.is_some()
         && let Some(own) = columns.get("meta")
@@ -169,7 +178,7 @@ fn raw_code(columns: &Columns, location: &SourceLocation, settings: &CollectSett
     let ancestor = ancestor
         .map(|it| if switched.is_some() { records::derive::Ancestor { name: String::new(), ..it } } else { it });
     let content = python::standalone(&content, &settings.allowed_imports()).unwrap_or(content);
-    Ok(RawCode { id, content, import_code, meta, ancestor, is_subject: false })
+    Ok(RawCode { id, content, import_code, meta, ancestor, ..RawCode::default() })
 }
 
 /// In StarCoder data, the first line of a file may hold repository, path and stars, each after a tag.

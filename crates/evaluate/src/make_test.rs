@@ -46,6 +46,8 @@ pub async fn make_test(
         let training = Dataset::open(folder)?.files.into_iter().filter(|file| !file.is_for_validation);
         dataset.files.splice(0..0, training);
     }
+    let is_reference = dataset.identity.settings().get("profile").is_some_and(|profile| profile == "reference");
+    let mut nameless = 0;
     let (mut samples, mut has_examples, mut episodes_only) = (0, false, 0);
     // The suitable samples with the smallest random numbers, each with its position among the functions.
     let mut candidates: BTreeMap<(usize, usize), Sample> = BTreeMap::new();
@@ -56,7 +58,9 @@ pub async fn make_test(
     .enumerate()
     {
         let (sample, is_for_validation) = sample?;
-        let is_fair = !sample.shown.is_empty() && !sample.traits.episodes_only;
+        let lacks_names = is_reference && !shows_names(&sample);
+        nameless += usize::from(lacks_names);
+        let is_fair = !lacks_names && !sample.shown.is_empty() && !sample.traits.episodes_only;
         episodes_only += usize::from(sample.traits.episodes_only);
         if is_for_validation == is_from_validation && is_fair && count_held_out(&sample) >= held_out {
             candidates.insert((Random::new(seed, &sample.id).below(usize::MAX), position), sample);
@@ -68,6 +72,11 @@ pub async fn make_test(
     if !has_examples {
         let message = "holds no samples with examples: it needs the columns `examples`, `shown`, `code` and `function_name`, which --format parquet and jsonl have";
         return Err(Failure::Usage(format!("--from {} {message}", from.display())));
+    }
+    if nameless > 0 {
+        runtime::print_note!(
+            "{nameless} samples are left out, because their prompts do not name the function or its parameters"
+        );
     }
     if episodes_only > 0 {
         runtime::print_note!("{episodes_only} samples are left out, because they are fit only for episodes");
@@ -153,6 +162,14 @@ fn functions<'a>(
         };
         sample.task == "induction" && seen.insert(blake3::hash(key.as_bytes()))
     })
+}
+
+/// Whether a prompt has the names by which a test calls the answer. Those of the reference profile may lack them.
+fn shows_names(sample: &Sample) -> bool {
+    let example = sample.shown.first().and_then(|at| sample.examples.get(*at));
+    let parameter = example.and_then(|example| example.input.split_once('=')).map(|(name, _)| name);
+    let is_named = |name: &str| ['=', ':'].iter().any(|mark| sample.prompt.contains(&format!("{name}{mark}")));
+    sample.prompt.contains(&sample.function_name) && parameter.is_none_or(is_named)
 }
 
 /// Counts the distinct inputs that the prompt does not show.

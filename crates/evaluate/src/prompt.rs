@@ -7,7 +7,7 @@ use runtime::error::Failure;
 
 /// The name of the default template of `eval`.
 pub const DEFAULT: &str = "code-block";
-/// The name of the template with the published wording. Small models copy its `**input_dict` into their signature.
+/// The name of the template that names `**input_dict`, like the paper. Small models copy that into their signature.
 pub const PUBLISHED: &str = "evaluate";
 
 /// Evaluations store the hash of their template, so any change here keeps stopped ones from continuing.

@@ -33,6 +33,9 @@ pub struct RawCode {
     /// With `--derive`: whether `content` is a subject in words, and no code.
     #[serde(skip)]
     pub is_subject: bool,
+    /// If the row is a record of `collect`, its function without id and `meta`.
+    #[serde(skip)]
+    pub collected: Option<Box<Function>>,
 }
 
 /// One top-level function and the statements of its module that it needs.

@@ -188,8 +188,10 @@ pub fn advice_to_start_anew(place: &Path) -> String {
     let place = place.to_string_lossy();
     let place = place.strip_prefix("file://").unwrap_or(&place);
     match shlex::try_quote(place) {
-        Ok(word) if !place.contains("://") => format!("To start anew, run `rm -r {word}` and repeat the command"),
-        _ => format!("To start anew, delete all files in {place} and repeat the command"),
+        Ok(word) if !place.contains("://") => {
+            format!("To lose its results and start anew, run `rm -r {word}` and repeat the command")
+        }
+        _ => format!("To lose its results and start anew, delete all files in {place} and repeat the command"),
     }
 }
 

@@ -1,6 +1,9 @@
 //! The field `counts` of `run.json`.
 
-use std::{collections::HashSet, fmt};
+use std::{
+    collections::{BTreeMap, HashSet},
+    fmt,
+};
 
 use records::Sample;
 use serde::{Deserialize, Serialize};
@@ -25,6 +28,11 @@ pub struct Counts {
     pub renamed: u64,
     /// Those that a model has reviewed.
     pub reviewed: u64,
+    /// Their numbers by the model that has written their inputs.
+    pub by_model: BTreeMap<String, u64>,
+    /// Those whose file or model has an absolute path as its name.
+    #[serde(skip)]
+    pub with_local_path: u64,
     /// Those that are variants.
     pub variants: u64,
     /// The functions with switches that these belong to.
@@ -66,7 +74,7 @@ impl Step {
 
 impl Counts {
     /// Counts a sample that is kept under this id.
-    pub fn add(&mut self, sample: &Sample, id: &str, is_for_validation: bool) {
+    pub fn add(&mut self, sample: &Sample, id: &str, is_for_validation: bool, model_of_run: Option<&str>) {
         self.samples += 1;
         self.validation += u64::from(is_for_validation);
         self.renamed += u64::from(sample.id != id);
@@ -74,6 +82,10 @@ impl Counts {
             self.variants += 1;
             self.functions_with_switches += u64::from(self.switched.insert(crate::hashes::function_of(sample)));
         }
+        let model =
+            sample.provenance.get("model").and_then(|model| model.as_str()).or(model_of_run).unwrap_or("unknown");
+        *self.by_model.entry(crate::sources::model_name(model)).or_default() += 1;
+        self.with_local_path += u64::from(id.starts_with('/') || model.starts_with('/'));
         self.reviewed += u64::from(sample.traits.reviewed);
     }
 }

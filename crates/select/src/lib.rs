@@ -5,7 +5,7 @@
 //! 1. `screens` says whether a sample meets the conditions. `twins` recognises the samples of other datasets.
 //! 2. `ids` removes repeated samples, and renames those whose id is taken.
 //! 3. `output` writes the samples, and the answers that belong to them.
-//! 4. [`pages`] writes the report and the dataset card from the [`Counts`].
+//! 4. [`pages`] writes the report and the dataset card from the [`Counts`] and the [`sources`].
 
 mod copies;
 mod counts;
@@ -16,12 +16,16 @@ pub mod pages;
 mod pass_rates;
 mod screens;
 mod settings;
+pub mod sources;
 mod twins;
 
 use std::{collections::HashMap, path::Path};
 
 pub use counts::{Counts, Step};
-use dataset::{input::Dataset, output::Layout};
+use dataset::{
+    input::Dataset,
+    output::{Layout, credits::Credits},
+};
 use runtime::{
     error::Failure,
     manifest::Manifest,
@@ -44,18 +48,24 @@ pub fn select(inputs: &[Dataset], settings: &SelectSettings, out: &Path) -> Resu
     let pass_rates = PassRates::read(&settings.pass_rates)?;
     let folder = OutputFolder::open(out, Command::Select)?;
     let identity = identity.continuing(folder.saved_identity())?;
+    // Up to 0.8.0, a selection has stored the paths of its inputs, and had no --sample.
+    let is_older = folder.saved_identity().is_some_and(|saved| !saved.settings().contains_key(sources::KEY));
+    let identity = if is_older { identity } else { sources::publishable(&identity, inputs)? };
     let layout = layout.for_run(&identity);
-    let is_taken = |_| {
+    let is_taken = || {
         Failure::Usage(format!(
             "--out {}: it holds a selection from other inputs or with other settings; delete it, or choose another folder",
             out.display()
         ))
     };
-    folder.ensure_continues(&identity).map_err(is_taken)?;
+    if is_older && settings.sample.is_some() || folder.ensure_continues(&identity).is_err() {
+        return Err(is_taken());
+    }
     let Some(folder) = folder.resume(&identity)? else { return Ok(None) };
     folder.begin(&identity)?;
-    let run = Manifest::new(identity, copy(inputs, (&screens, pass_rates.as_ref()), settings, layout, out)?);
-    folder.finish(&run, &pages::report(&run, out)?, &pages::card(&run, inputs, layout, out)?)?;
+    let (counts, credits) = copy(inputs, (&screens, pass_rates.as_ref()), settings, layout, out)?;
+    let run = Manifest::new(identity, counts);
+    folder.finish(&run, &pages::report(&run, out)?, &pages::card(&run, inputs, &credits, layout, out)?)?;
     Ok(Some(run.counts))
 }
 
@@ -65,7 +75,8 @@ fn copy(
     settings: &SelectSettings,
     layout: Layout,
     out: &Path,
-) -> Result<Counts, Failure> {
+) -> Result<(Counts, Credits), Failure> {
+    let mut credits = Credits::default();
     let mut counts = Counts::default();
     counts.removed = screens.steps();
     let (mut repeated, mut limit) =
@@ -112,7 +123,8 @@ fn copy(
                             copies.keep(key, position, &sample);
                         }
                         ids.take(&id, &sample);
-                        counts.add(&sample, &id, is_for_validation);
+                        counts.add(&sample, &id, is_for_validation, input.identity.model.as_deref());
+                        credits.count(&sample);
                         output.add(sample, id, is_for_validation)?;
                     }
                 } else {
@@ -123,11 +135,11 @@ fn copy(
             },
         )?;
         output.add_answers(&mut counts)?;
-        counts.inputs.push((input.path.display().to_string(), counts.items - before));
+        counts.inputs.push((sources::public_name(&input.path), counts.items - before));
     }
     output.finish()?;
     counts
         .removed
         .extend([repeated, copies.step(), capped].into_iter().filter(|step| step.rows > 0).chain(limit.step()));
-    Ok(counts)
+    Ok((counts, credits))
 }

@@ -6,6 +6,7 @@ use dataset::input::Dataset;
 use dataset::output::{
     Layout, benchmarks, card,
     counts::{RunCounts, is_snapshot},
+    credits::Credits,
     pages,
     recipes::recipe,
     report::with_samples,
@@ -19,7 +20,13 @@ use crate::Counts;
 ///
 /// # Errors
 /// The folder cannot be read.
-pub fn card(run: &Manifest<Counts>, inputs: &[Dataset], layout: Layout, out: &Path) -> anyhow::Result<String> {
+pub fn card(
+    run: &Manifest<Counts>,
+    inputs: &[Dataset],
+    credits: &Credits,
+    layout: Layout,
+    out: &Path,
+) -> anyhow::Result<String> {
     let Counts { samples, reviewed, sft_rows, .. } = run.counts;
     let answers = match sft_rows {
         0 => String::new(),
@@ -28,13 +35,20 @@ pub fn card(run: &Manifest<Counts>, inputs: &[Dataset], layout: Layout, out: &Pa
             recipe("solved")
         ),
     };
+    let writers = run.counts.by_model.iter().map(|(model, count)| format!("`{model}` ({count} samples)"));
+    let training = match inputs.iter().any(Dataset::has_episodes) {
+        true => "`episodes.jsonl` has the rows for `case2code.episodes`.\n".to_owned(),
+        false => card::for_trl(layout),
+    };
     let text = format!(
         "\n# Case2Code samples\n\nEach sample shows what a Python function returns for some inputs and asks for the function. All \
          outputs were recorded by\nrunning the function in a sandbox. A model has reviewed {reviewed} of the {samples} \
-         samples. They were selected like this:\n\n```\n{}\n```\n\n## Training\n\nTRL takes the samples as they are:\n\n{}{answers}\n\
+         samples.\n\n## How they were made\n\nThe inputs are by {}.\n\n{}\nThey were selected like this:\n\n```\n{}\n```\n\n\
+         ## Training\n\n{training}{answers}\n\
          `PATH` is this folder. `run.json` contains the settings and counts, and `report.html` explains them.\n",
+        Vec::from_iter(writers).join(", "),
+        crate::sources::list(&run.identity),
         run.counts,
-        recipe("sft"),
     );
     let removed_by =
         |flag: &str| run.counts.removed.iter().filter(|step| step.condition == flag).map(|step| step.rows).sum();
@@ -54,7 +68,7 @@ pub fn card(run: &Manifest<Counts>, inputs: &[Dataset], layout: Layout, out: &Pa
         + &card::about_variants(run.counts.functions_with_switches, run.counts.variants)
         + "\n"
         + &benchmarks::section(&rows);
-    card::of_tables(run, layout, out, "Case2Code samples", &text)
+    card::of_tables(run, layout, out, credits, "Case2Code samples", &text)
 }
 
 /// Returns the page.

@@ -8,11 +8,12 @@ use dataset::{
     output::{Layout, rows::Row as _},
 };
 use records::Sample;
-use runtime::{error::Failure, output_folder::SampleFiles};
+use runtime::{error::Failure, output_folder::SampleFiles, random::Random};
 
 use crate::{
     SelectSettings,
     counts::Step,
+    sources::public_name,
     twins::{Keys, SampleSet},
 };
 
@@ -20,6 +21,7 @@ use crate::{
 pub(crate) struct Screens(Vec<Screen>);
 
 enum Screen {
+    Sample(f64),
     Where(Condition),
     /// It has two steps: the samples, and their twins.
     Exclude(String, SampleSet),
@@ -44,7 +46,7 @@ impl Screens {
         let own = Sample::columns(Layout { has_difficulty, ..Layout::default() }).into_iter().map(|it| it.name);
         let added = inputs.iter().flat_map(|input| &input.columns).map(String::as_str);
         let columns: Vec<&str> = own.chain(added).chain([SPLIT]).collect();
-        let mut screens = Vec::new();
+        let mut screens = Vec::from_iter(settings.sample.map(Screen::Sample));
         for text in &settings.conditions {
             screens.push(Screen::Where(Condition::new(text, &columns).map_err(|problem| invalid(text, &problem))?));
         }
@@ -53,7 +55,7 @@ impl Screens {
             if set.lacks_behaviours {
                 set.learn_behaviours(inputs.iter().flat_map(|input| &input.files))?;
             }
-            screens.push(Screen::Exclude(path.display().to_string(), set));
+            screens.push(Screen::Exclude(public_name(path), set));
         }
         if !settings.decontaminate.is_empty() {
             screens.push(Screen::Benchmarks(Benchmarks::read(&settings.decontaminate, &Default::default())?));
@@ -77,6 +79,7 @@ impl Screens {
     /// The steps of the summary, without counts.
     pub fn steps(&self) -> Vec<Step> {
         let names = self.0.iter().flat_map(|screen| match screen {
+            Screen::Sample(share) => vec![format!("--sample {share}")],
             Screen::Where(condition) => vec![format!("--where {}", condition.text)],
             Screen::Exclude(name, _) => vec![format!("--exclude {name}"), format!("--exclude {name}: twins")],
             Screen::Benchmarks(all) => all.names().iter().map(|name| format!("--decontaminate {name}")).collect(),
@@ -98,6 +101,11 @@ impl Screens {
         let mut verdicts = Vec::new();
         for screen in &self.0 {
             match screen {
+                Screen::Sample(share) => {
+                    // The choice must not follow that of `run --sample`, or that of the wording.
+                    let mut random = Random::of(&format!("select {}", Sample::function_id_of(&sample.id)));
+                    verdicts.push(failed_if(!random.with_probability(*share)));
+                }
                 Screen::Where(condition) => {
                     let at_sample = |problem| invalid(&condition.text, &format!("sample {}: {problem}", sample.id));
                     verdicts.push(condition.check(&row).map_err(at_sample)?);

@@ -15,7 +15,8 @@ use runtime::{error::Failure, manifest::Identity};
 use serde_json::{Map, json};
 
 /// What `solve` needs to word a changed prompt like the others. The first input that is an output folder gives them.
-const INHERITED: [&str; 5] = ["seed", "profile", "answer", "max_output_chars", "wording_file"];
+const INHERITED: [&str; 7] =
+    ["seed", "profile", "answer", "max_output_chars", "wording_file", "wording_text", "item_rules"];
 
 /// Which samples are kept, and how they are written.
 #[derive(Clone, Debug, clap::Args)]
@@ -24,6 +25,10 @@ pub struct SelectSettings {
     /// over the columns and `split`. Several must all be met
     #[arg(id = "where", long = "where", value_name = "CONDITION")]
     pub conditions: Vec<String>,
+    /// Keep only this fraction of the functions, from 0 to 1. The same ones are kept when the input grows. Its key in a
+    /// settings file is `select_sample`
+    #[arg(id = "select_sample", long = "sample", value_name = "FRACTION", value_parser = runtime::usage::share)]
+    pub sample: Option<f64>,
     /// Leave out the samples of these test sets or datasets, their twins, their families of derived functions, and functions that have one as a helper
     #[arg(long, value_delimiter = ',', value_name = "DATASET,…")]
     pub exclude: Vec<PathBuf>,
@@ -89,6 +94,7 @@ impl SelectSettings {
         let identity = Identity::new(json!({
             "command": "select",
             "inputs": InputIdentity { arguments, ..InputIdentity::of_files(&files.collect::<Vec<_>>())? },
+            "sample": self.sample,
             "where": self.conditions,
             "exclude": InputIdentity::of_benchmarks(&self.excluded_paths(), &Default::default())?,
             "decontaminate": InputIdentity::of_benchmarks(&self.decontaminate, &Default::default())?,

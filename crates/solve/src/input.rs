@@ -71,12 +71,13 @@ pub fn assembler(identity: &Identity) -> Result<Assembler, Failure> {
         answer: Option<AnswerForm>,
         max_output_chars: Option<usize>,
         wording_file: Option<PathBuf>,
+        wording_text: Option<String>,
     }
-    let Wording { profile, answer, max_output_chars, wording_file: wording } = identity.read_as()?;
-    let mut settings = AssembleSettings { profile, answer, wording, ..AssembleSettings::default() };
+    let Wording { profile, answer, max_output_chars, wording_file: wording, wording_text } = identity.read_as()?;
+    let mut settings = AssembleSettings { profile, answer, wording, wording_text, ..AssembleSettings::default() };
     settings.max_output_chars = max_output_chars.unwrap_or(settings.max_output_chars);
     if let Some(missing) = settings.wording.take_if(|file| !file.exists()) {
         tracing::warn!(file = %missing.display(), "the run's wording is missing; changed prompts get the built-in one");
     }
-    Ok(Assembler::new(&settings, identity.seed)?)
+    Ok(Assembler::new(&settings.for_run(&serde_json::json!(identity)), identity.seed)?)
 }

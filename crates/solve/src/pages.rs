@@ -35,7 +35,8 @@ RECIPE
 /// The folder cannot be read.
 pub fn card(run: &Manifest<Counts>, out: &Path) -> anyhow::Result<String> {
     let layout = Layout { chat: run.identity.chat, has_difficulty: true, ..Layout::default() }.for_run(&run.identity);
-    card::of_tables(run, layout, out, "Solved Case2Code samples", &CARD.replace("RECIPE", &recipe("solved")))
+    let credits = dataset::output::credits::Credits::in_folder(out)?;
+    card::of_tables(run, layout, out, &credits, "Solved Case2Code samples", &CARD.replace("RECIPE", &recipe("solved")))
 }
 
 /// Returns the page.

@@ -2,7 +2,7 @@
 
 use std::{collections::BTreeMap, path::Path};
 
-use dataset::output::{Layout, card, pages, recipes::recipe, report::with_samples};
+use dataset::output::{Layout, card, pages, report::with_samples};
 use runtime::manifest::Manifest;
 use serde_json::json;
 
@@ -19,12 +19,13 @@ pub fn card(run: &Manifest<Counts>, layout: Layout, out: &Path) -> anyhow::Resul
     let split = if out.join("data").exists() { "train" } else { "validation" };
     let text = format!(
         "\n# Case2Code samples\n\nEach sample shows what a Python function returns for some inputs and asks for the function. All \
-         outputs were recorded by\nrunning the function in a sandbox.{}\n\n## Training\n\nTRL takes the samples as they are:\n\n{}\n\
+         outputs were recorded by\nrunning the function in a sandbox.{}\n\n## Training\n\n{}\n\
          `PATH` is this folder. `run.json` contains the settings and counts, and `report.html` explains them.\n",
         card::about_variants(run.counts.functions_with_switches, run.counts.samples),
-        recipe("sft").replace("split=\"train\"", &format!("split=\"{split}\"")),
+        card::for_trl(layout).replace("split=\"train\"", &format!("split=\"{split}\"")),
     );
-    card::of_tables(run, layout, out, "Case2Code samples", &text)
+    let credits = dataset::output::credits::Credits::in_folder(out)?;
+    card::of_tables(run, layout, out, &credits, "Case2Code samples", &text)
 }
 
 /// Returns the page.

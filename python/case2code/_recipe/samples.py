@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import atexit
 import hashlib
 import heapq
 import json
@@ -50,9 +51,15 @@ def fingerprint(data: Path) -> str:
 
 
 def wording_of(data: Path) -> Path | None:
-    """The file of ``--wording`` that a run has recorded, if it is still there."""
+    """The file of ``--wording`` that a run has recorded, if it is still there. A selection has recorded its text."""
     try:
-        file = Path(json.loads((data / "run.json").read_text())["identity"]["wording_file"])
+        identity = json.loads((data / "run.json").read_text())["identity"]
+        if identity.get("wording_text"):
+            with tempfile.NamedTemporaryFile(suffix=".toml", delete=False) as copy:
+                copy.write(identity["wording_text"].encode())
+            atexit.register(Path(copy.name).unlink, missing_ok=True)
+            return Path(copy.name)
+        file = Path(identity["wording_file"])
     except (OSError, ValueError, KeyError, TypeError):
         return None
     return file if file.is_file() else None

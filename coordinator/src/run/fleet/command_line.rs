@@ -9,7 +9,7 @@ const ROLE_FLAGS: [&str; 2] = ["--reviewer", "--reader"];
 
 /// The command that continues this run, without passwords and keys.
 pub fn of_process() -> String {
-    let arguments = std::env::args_os().skip(1).map(|word| word.to_string_lossy().into_owned());
+    let arguments = runtime::settings::typed_arguments().map(|word| word.to_string_lossy().into_owned());
     let command = format!("case2code {}", public(arguments));
     match std::env::current_dir() {
         Ok(folder) => format!("cd {} && {command}", quoted(&folder.to_string_lossy())),

@@ -13,7 +13,7 @@ use self::{
 };
 use super::{candidate::Candidate, evidence::Evidence, examples::ExecutedExample, settings::ShownRange};
 
-/// How many examples a prompt of the reference profile shows.
+/// How many examples a prompt of the reference profile shows. Only the runs of older releases have the maximum.
 const REFERENCE: ShownRange = ShownRange { min: 3, max: 10 };
 
 /// The examples of a sample, by their indices. Others are left out.
@@ -64,8 +64,9 @@ fn prompt_size(pool: &Pool, range: ShownRange, random: &mut Random) -> Size {
 }
 
 /// The examples that a prompt of the reference profile shows: a random choice.
-pub(crate) fn reference(examples: &[ExecutedExample], random: &mut Random) -> Vec<usize> {
-    let count = random_count(REFERENCE.min.min(examples.len()), REFERENCE.max.min(examples.len()), random);
+pub(crate) fn reference(examples: &[ExecutedExample], has_maximum: bool, random: &mut Random) -> Vec<usize> {
+    let max = if has_maximum { REFERENCE.max.min(examples.len()) } else { examples.len() };
+    let count = random_count(REFERENCE.min.min(examples.len()), max, random);
     let mut order: Vec<usize> = (0..examples.len()).collect();
     random.shuffle(&mut order);
     order.truncate(count);

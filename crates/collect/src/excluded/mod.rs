@@ -18,7 +18,7 @@ use records::{Rejection, message::ItemKey};
 use runtime::{
     error::Failure,
     output_folder::{
-        SampleFiles, is_written_by_us, numbered_files,
+        SampleFiles, is_written_by_us, numbered_files, saved_identity,
         shard_manifest::{self, ShardManifest},
     },
     parallel,
@@ -100,7 +100,7 @@ impl Excluded {
         let mut excluded = Self::default();
         for (folder, path) in settings.exclude.iter().zip(settings.excluded_paths()) {
             excluded
-                .add(path, settings.item_rules)
+                .add(path, settings)
                 .map_err(|error| Failure::Usage(format!("--exclude {}: {error:#}", folder.display())))?;
         }
         if settings.is_older() {
@@ -110,7 +110,12 @@ impl Excluded {
         Ok(excluded)
     }
 
-    fn add(&mut self, folder: &Path, rules: ItemRules) -> anyhow::Result<()> {
+    fn add(&mut self, folder: &Path, settings: &CollectSettings) -> anyhow::Result<()> {
+        let rules = settings.item_rules;
+        // With further imports, the collector may accept what it has rejected.
+        let earlier = saved_identity(&remote::local_path(folder, remote::Needed::Tables)?).ok().flatten();
+        let has_new_imports =
+            earlier.is_some_and(|run| settings.imports.iter().any(|name| !run.imports.contains(name)));
         let mut rows = 0;
         let mut parts = parts_of(folder)?.into_iter();
         if let Some(first) = parts.as_slice().first().filter(|_| !folder.join("data").is_dir()) {
@@ -131,7 +136,7 @@ impl Excluded {
         let take = |hashes: anyhow::Result<TableHashes>| {
             let hashes = hashes?;
             rows += hashes.rows;
-            hashes.rejections.into_iter().for_each(|key| self.rejections.add(key));
+            hashes.rejections.into_iter().filter(|_| !has_new_imports).for_each(|key| self.rejections.add(key));
             for KnownFunction { ids, digests, keys } in hashes.functions {
                 self.functions.extend(keys);
                 ids.into_iter().for_each(|id| self.ids.entry(id).or_default().extend(&digests));

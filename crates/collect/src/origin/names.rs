@@ -164,6 +164,17 @@ fn licenses_in(expression: &str) -> BTreeSet<String> {
     ids.map(|id| without_later_versions(&id).to_owned()).collect()
 }
 
+/// For a value of `--licenses` that is no SPDX id, the end of a warning, which suggests one.
+pub fn unknown_license(name: &str) -> Option<String> {
+    let ids = || spdx::identifiers::LICENSES.iter().map(|license| license.name).chain(["unknown"]);
+    if ids().any(|id| id.eq_ignore_ascii_case(name.trim())) {
+        return None;
+    }
+    let claim = Claim::of_name(name);
+    // Among equally similar ids, the newest version wins.
+    Some(runtime::settings::suggestion(claim.exact().unwrap_or(name), ids().rev()))
+}
+
 /// Whether the `accepted` licences are enough to use code under an SPDX expression.
 pub(crate) fn is_satisfied(expression: &str, accepted: &[String]) -> bool {
     let is_accepted = |part: &LicenseReq| {

@@ -8,12 +8,13 @@ use runtime::{format::ITEM_RULES, manifest::Manifest, output_folder::numbered_fi
 use serde::Serialize;
 
 use super::{
-    Layout,
+    Format, Layout,
     answers::{Demonstration, Preference, ScoredAnswer, Transcript},
-    columns::{Column, REJECTIONS},
+    columns::{Column, DIFFICULTY, LEGACY, REJECTIONS},
     counts::{RunManifest, is_snapshot},
     credits::Credits,
     features,
+    recipes::recipe,
     rows::{REJECTED, Row, TRAINING, VALIDATION},
 };
 
@@ -27,6 +28,40 @@ A trained model has shown only the effect of the small built-in tasks. Unless yo
 
 /// The paragraph of a card whose samples were read before their run had ended.
 pub const ABOUT_SNAPSHOT: &str = "\n\nSamples were taken from an unfinished run, so its later ones are missing.";
+
+const CITATION: &str = "
+## Citation
+
+The method is from [Case2Code: Scalable Synthetic Data for Code Generation](https://arxiv.org/abs/2407.12504), by Yunfan Shao
+and others (2024). These samples were made with Case2Code Fleet, and are not the authors' dataset.
+";
+
+/// Says how TRL trains on samples with this layout.
+pub fn for_trl(layout: Layout) -> String {
+    let (how, change) = match layout {
+        Layout { format: Format::Reference, .. } => {
+            ("once `output` is renamed", r#".rename_column("output", "completion")"#)
+        }
+        Layout { legacy_columns: true, .. } => {
+            ("without the legacy columns", r#".select_columns(["prompt", "completion"])"#)
+        }
+        _ => ("as they are", ""),
+    };
+    let snippet = recipe("sft").replace("train_dataset=samples", &format!("train_dataset=samples{change}"));
+    format!("TRL takes the samples {how}:\n\n{snippet}")
+}
+
+/// The columns that the files of samples have.
+fn sample_columns(layout: Layout, format: &str) -> Vec<Column> {
+    let mut columns = Sample::columns(layout);
+    if format == Format::Reference.as_str() {
+        let [output, _] = LEGACY;
+        columns.retain(|column| ["id", "prompt"].contains(&column.name));
+        columns.push(Column { description: "the answer", ..output });
+        columns.extend(DIFFICULTY.into_iter().filter(|_| layout.has_difficulty));
+    }
+    columns
+}
 
 /// A paragraph that counts functions and variants apart. Empty without variants.
 pub fn about_variants(functions: u64, samples: u64) -> String {
@@ -72,22 +107,20 @@ pub fn render(run: Option<&RunManifest>, folders: &[&str], credits: &Credits) ->
     let (chat, legacy_columns) = run.map_or((false, false), |run| (run.identity.chat, run.identity.legacy_columns));
     let layout = Layout { chat, legacy_columns, ..Layout::default() };
     let layout = run.map_or(layout, |run| layout.for_run(&run.identity));
-    let mut trainers = format!(
-        "\n## Training\n\nTRL takes the samples as they are:\n\n{}\n`case2code export PATH --for verl --out VERL` writes the files for verl. This makes only the rows, which `case2code.verl_reward.compute_score` scores:\n\n{}",
-        super::recipes::recipe("sft"),
-        super::recipes::recipe("verl tasks")
-    );
-    if layout.legacy_columns {
-        trainers = trainers
-            .replace("as they are", "without the legacy columns")
-            .replace("train_dataset=samples", r#"train_dataset=samples.select_columns(["prompt", "completion"])"#);
-    }
+    let format = run.map(|run| run.identity.format.as_str());
+    let trainers = match format {
+        Some("reference") => for_trl(Format::Reference.into()),
+        _ => format!(
+            "{}\n`case2code export PATH --for verl --out VERL` writes the files for verl. This makes only the rows, which `case2code.verl_reward.compute_score` scores:\n\n{}",
+            for_trl(layout),
+            recipe("verl tasks")
+        ),
+    };
     let digest = run.map_or_else(|| blake3::hash(b"").to_hex()[..16].to_owned(), RunManifest::digest);
     let described = |config: &str, columns: &[Column], needs_features: bool| {
         let features = if needs_features { features::declaration(columns) } else { String::new() };
         config.replace("  data_files:", &format!("  description: run {digest}\n{features}  data_files:"))
     };
-    let format = run.map(|run| run.identity.format.as_str());
     let samples = described(samples, &Sample::columns(layout), format == Some("jsonl"));
     let rejected = described(rejected, &REJECTIONS, matches!(format, Some("jsonl" | "reference")));
     let mut review = run.map(|run| format!(" {}", run.counts.review)).unwrap_or_default();
@@ -114,9 +147,13 @@ rejected = load_dataset(\"PATH\", \"rejected\", split=\"train\")
 `PATH` is this folder. You can load it while the run is still writing, because files appear only when they are complete.
 `rejected` can be loaded as soon as an item was rejected. It also holds code that was rejected for its
 licence or as part of a benchmark. To publish only the samples, copy them with `case2code select`.
+
+## Training
+
 {trainers}"
     );
     card += &credits.section();
+    card += CITATION;
     // Older runs have a weaker check, and do not count by benchmark.
     if let Some(run) =
         run.filter(|run| run.identity.settings().get(ITEM_RULES).is_some_and(|rules| rules.as_u64() > Some(2)))
@@ -124,7 +161,11 @@ licence or as part of a benchmark. To publish only the samples, copy them with `
         let removed_by = |name: &str| run.counts.rejected_by_benchmark.get(name).copied().unwrap_or(0);
         card += &super::benchmarks::section(&super::benchmarks::rows(&run.identity, "the corpus", removed_by));
     }
-    add_columns(&mut card, "samples", TRAINING, &Sample::columns(layout))?;
+    add_columns(&mut card, "samples", TRAINING, &sample_columns(layout, format.unwrap_or_default()))?;
+    let has_flag = |name| run.is_some_and(|run| run.identity.settings().get(name).is_some_and(|value| *value == true));
+    if has_flag("keep_raw") || has_flag("for_eval") {
+        card.push_str("\nFurther columns, such as `code` and `example_outputs`, are as in the files of the paper.\n");
+    }
     add_columns(&mut card, "rejected", REJECTED, &REJECTIONS)?;
     card.push_str(
         "\nColumns of the type \"JSON in a string\" are strings only in Parquet files. JSON Lines files contain \
@@ -145,23 +186,25 @@ pub fn of_tables(
     run: &Manifest<impl Serialize>,
     layout: Layout,
     out: &Path,
+    credits: &Credits,
     title: &str,
     text: &str,
 ) -> anyhow::Result<String> {
     let tables = [
-        ("samples", Sample::FOLDERS, Sample::columns(layout)),
+        ("samples", Sample::FOLDERS, sample_columns(layout, &run.identity.format)),
         ("sft", Demonstration::FOLDERS, Demonstration::columns(layout)),
         ("dpo", Preference::FOLDERS, Preference::columns(layout)),
         ("transcripts", Transcript::FOLDERS, Transcript::columns(layout)),
         ("answers", ScoredAnswer::FOLDERS, ScoredAnswer::columns(layout)),
         ("rejected", Rejection::FOLDERS, Rejection::columns(layout)),
     ];
-    let mut header = format!("---\npretty_name: {title}\n{TAGS}configs:\n");
+    let mut header = format!("---\npretty_name: {title}\n{}{TAGS}configs:\n", credits.header());
     let mut text = text.to_owned();
     if run.identity.derive > 0 {
         text = [text.trim_end(), DERIVED, "\n"].concat();
     }
-    text += &Credits::in_folder(out)?.section();
+    text += &credits.section();
+    text += CITATION;
     for (name, folders, columns) in tables {
         let mut files = String::new();
         for (folder, split) in folders.iter().zip(["train", "validation"]) {

@@ -17,9 +17,33 @@ const MAX_ROWS: usize = 200;
 const HEAD: &str = "
 ## Licences and credits
 
-Each sample keeps the licence of its code. Its `meta` says what is known of that code's origin.
+Each sample keeps the licence of its code. The column `meta`, if the format has it, says what is known of that code's origin.
 Most licences require their text and copyright notice beside a copy. These are in the repositories, not in this dataset.
 ";
+
+/// Common licences of code among those that the Hub accepts in a card's header.
+const HUB_LICENSES: &[&str] = &[
+    "agpl-3.0",
+    "apache-2.0",
+    "bsd-2-clause",
+    "bsd-3-clause",
+    "bsl-1.0",
+    "cc-by-4.0",
+    "cc-by-sa-4.0",
+    "cc0-1.0",
+    "epl-2.0",
+    "gpl-2.0",
+    "gpl-3.0",
+    "isc",
+    "lgpl-2.1",
+    "lgpl-3.0",
+    "mit",
+    "mpl-2.0",
+    "unknown",
+    "unlicense",
+    "wtfpl",
+    "zlib",
+];
 
 /// A repository and its commit.
 type Repository = (String, String);
@@ -62,6 +86,11 @@ impl Credits {
         Ok(credits)
     }
 
+    /// Counts a sample that may be written without its `meta`.
+    pub fn count(&mut self, sample: &Sample) {
+        self.add(origin_in(&serde_json::json!(sample.meta)));
+    }
+
     fn add(&mut self, (license, repository): (String, Option<Repository>)) {
         let next_number = self.by_license.len() as u32;
         let (license, samples) = self.by_license.entry(license).or_insert((next_number, 0));
@@ -77,6 +106,21 @@ impl Credits {
         if self.largest.len() > MAX_ROWS {
             self.largest.pop_last();
         }
+    }
+
+    /// The entry `license` of a card's header.
+    pub(super) fn header(&self) -> String {
+        let mut ids = BTreeSet::new();
+        for license in self.by_license.keys().map(|license| license.to_lowercase()) {
+            let names = license.split([' ', ',', '(', ')']).filter(|word| !["", "or", "and"].contains(word));
+            for name in names.map(|name| name.trim_end_matches("-only").trim_end_matches("-or-later")) {
+                ids.insert(HUB_LICENSES.iter().copied().find(|id| *id == name).unwrap_or("other"));
+            }
+        }
+        if ids.is_empty() {
+            ids.insert("unknown");
+        }
+        format!("license:\n- {}\n", Vec::from_iter(ids).join("\n- "))
     }
 
     /// The section, or nothing without samples.

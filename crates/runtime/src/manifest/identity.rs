@@ -194,6 +194,8 @@ impl Identity {
         }
         // The user's templates may move, because their hashes are compared. So may a commit, because its files are.
         now.retain(|name, _| !["schema", "version", "wording_file", "prompts_dir", "commits"].contains(&name.as_str()));
+        // These describe the inputs, which are compared by their hashes.
+        now.retain(|name, _| !["sources", "wording_text"].contains(&name.as_str()));
         forget_same_environment(&mut now, &self.stored);
         for name in ["decontaminate", "exclude"] {
             let hash = |settings: &Map<String, Value>| settings.get(name)?.get("hash").cloned();

@@ -4,10 +4,14 @@
 //! Values from the environment and from the settings file are added to the command line as flags, so that clap checks
 //! all of them. The variable of a flag is named `CASE2CODE_…` after it, and so is its key in the settings file.
 
+mod python;
+mod unread;
+mod values;
+
 use std::{
-    any::TypeId,
     ffi::OsString,
     path::{Path, PathBuf},
+    sync::OnceLock,
     time::{Duration, Instant},
 };
 
@@ -20,13 +24,23 @@ use clap::{
 use config::{Config, File, FileFormat};
 use serde_json::{Map, Value};
 
+pub use self::unread::suggestion;
 use crate::{error::Failure, log_throttle::LogThrottle};
 
 /// Options that say what a single command does. They have no effect in a settings file.
 const ONLY_ON_THE_COMMAND_LINE: [&str; 4] = ["dry_run", "out", "raw", "until_eof"];
 
 /// The flags that this process has taken from the run that it continues.
-pub static INHERITED: std::sync::OnceLock<Vec<OsString>> = std::sync::OnceLock::new();
+pub static INHERITED: OnceLock<Vec<OsString>> = OnceLock::new();
+/// The command line, with the options of a call from Python.
+static TYPED: OnceLock<Vec<OsString>> = OnceLock::new();
+/// The flags that stand for variables and for keys of the settings file.
+static ADDED: OnceLock<Vec<OsString>> = OnceLock::new();
+
+/// The arguments of this process after the program's name, with the options of a call from Python.
+pub fn typed_arguments() -> impl Iterator<Item = OsString> {
+    TYPED.get().cloned().unwrap_or_else(|| std::env::args_os().collect()).into_iter().skip(1)
+}
 
 /// Reads the settings of this process. `command` may have subcommands, and a flag `--config` for the settings file.
 /// Ends the process after `--help` and after wrong flags.
@@ -42,6 +56,10 @@ pub fn read_with_saved(
 ) -> Result<ArgMatches, Failure> {
     let command = without_empty_variables(command);
     let mut arguments: Vec<OsString> = std::env::args_os().collect();
+    let switched_off = python::add_options(&command, &mut arguments)?;
+    let is_open = |flag: &&Arg| !switched_off.contains(flag.get_id());
+    TYPED.get_or_init(|| arguments.clone());
+    unread::warn_of_variables(&command);
     let matches = command.clone().get_matches_from(&arguments);
     let mut file = matches.get_one::<PathBuf>("config").map(|file| read_file(file)).transpose()?.unwrap_or_default();
     for key in ONLY_ON_THE_COMMAND_LINE.into_iter().filter(|key| file.remove(*key).is_some()) {
@@ -54,8 +72,15 @@ pub fn read_with_saved(
     let mut added = Vec::new();
     // A subcommand may have its own copy of a global flag.
     let own_flags = subcommand.into_iter().flat_map(Command::get_arguments).filter(|flag| !flag.is_global_set());
-    for flag in command.get_arguments().chain(own_flags) {
+    let flags: Vec<&Arg> = command.get_arguments().chain(own_flags).collect();
+    for flag in flags.iter().copied().filter(is_open) {
         added.extend(further_arguments(flag, matches, &file)?);
+    }
+    ADDED.get_or_init(|| added.clone());
+    // In the containers of a fleet, a variable names the file for every command.
+    if subcommand.is_none() || has_flag(typed_arguments(), "config") {
+        let read = flags.iter().filter(|flag| flag.get_long().is_some() && !flag.is_hide_set());
+        unread::note_keys(&file, &Vec::from_iter(read.map(|flag| flag.get_id().as_str())));
     }
     // After `--` come no more flags.
     let end = arguments.iter().position(|argument| argument == "--").unwrap_or(arguments.len());
@@ -68,7 +93,7 @@ pub fn read_with_saved(
     let mut saved = saved(name, given)?;
     saved.retain(|key, _| !file.contains_key(key));
     let mut inherited = Vec::new();
-    for flag in subcommand.get_arguments() {
+    for flag in subcommand.get_arguments().filter(is_open) {
         if saved.get(flag.get_id().as_str()).is_some_and(|value| !is_default(flag, value)) {
             inherited.extend(further_arguments(flag, given, &saved)?);
         }
@@ -86,7 +111,7 @@ fn is_default(flag: &Arg, value: &Value) -> bool {
     let defaults: Vec<_> = flag.get_default_values().iter().map(|text| text.to_string_lossy()).collect();
     match (defaults.as_slice(), value.as_f64()) {
         ([default], Some(number)) => default.parse() == Ok(number),
-        _ => texts(value) == defaults,
+        _ => values::texts(flag.get_id().as_str(), value) == defaults,
     }
 }
 
@@ -112,44 +137,18 @@ fn without_empty_variables(command: Command) -> Command {
 
 /// The arguments that set a flag to its value from the environment or the settings file, unless the user gave the flag.
 fn further_arguments(flag: &Arg, matches: &ArgMatches, file: &Map<String, Value>) -> Result<Vec<OsString>, Failure> {
-    let (id, Some(name)) = (flag.get_id().as_str(), flag.get_long()) else { return Ok(Vec::new()) };
+    let id = flag.get_id().as_str();
     let variable = format!("CASE2CODE_{}", id.to_uppercase());
     let source = matches.value_source(id);
-    let values = match std::env::var(&variable).ok().filter(|text| !text.is_empty()) {
-        _ if source == Some(ValueSource::CommandLine) => return Ok(Vec::new()),
-        Some(text) if matches!(flag.get_action(), ArgAction::Append) => {
-            text.split(',').map(|value| value.trim().to_owned()).collect()
-        }
-        Some(text) => vec![text],
+    let value = match std::env::var(&variable).ok().filter(|text| !text.is_empty()) {
+        _ if source == Some(ValueSource::CommandLine) || flag.get_long().is_none() => Value::Null,
+        Some(text) if matches!(flag.get_action(), ArgAction::Append) => text.split(',').map(str::trim).collect(),
+        Some(text) => text.into(),
         // clap reads some variables under other names, such as AMQP_URL.
-        None if source == Some(ValueSource::EnvVariable) => return Ok(Vec::new()),
-        None => file.get(id).map_or_else(Vec::new, texts),
+        None if source == Some(ValueSource::EnvVariable) => Value::Null,
+        None => file.get(id).cloned().unwrap_or_default(),
     };
-    let is_bool = flag.get_value_parser().type_id() == TypeId::of::<bool>();
-    let spelled = |value: String| match value.to_lowercase().as_str() {
-        "true" | "1" | "yes" | "on" if is_bool => "true".to_owned(),
-        "false" | "0" | "no" | "off" if is_bool => "false".to_owned(),
-        _ => value,
-    };
-    let values: Vec<String> = values.into_iter().map(spelled).collect();
-    if !matches!(flag.get_action(), ArgAction::SetTrue) {
-        return Ok(values.into_iter().map(|value| format!("--{name}={value}").into()).collect());
-    }
-    match values.first().map(String::as_str) {
-        Some("true" | "1") => Ok(vec![format!("--{name}").into()]),
-        Some("false" | "0") | None => Ok(Vec::new()),
-        Some(other) => Err(Failure::Usage(format!("settings: {id} must be true or false, not `{other}`"))),
-    }
-}
-
-/// The values of a setting as they would be written on the command line.
-fn texts(value: &Value) -> Vec<String> {
-    match value {
-        Value::Null => Vec::new(),
-        Value::String(text) => vec![text.clone()],
-        Value::Array(values) => values.iter().flat_map(texts).collect(),
-        other => vec![other.to_string()],
-    }
+    values::arguments(flag, &value)
 }
 
 /// The long names of the flags that a struct declares.
@@ -166,22 +165,34 @@ pub fn defaults<T: Args>() -> T {
 
 /// Warns of those flags that are on the command line. A settings file and the environment may serve other commands too.
 pub fn warn_of(flags: impl IntoIterator<Item = impl AsRef<str>>, circumstance: &str) {
-    let words = std::env::args_os().filter_map(|word| word.into_string().ok()).take_while(|word| word != "--");
-    let typed: Vec<String> =
-        words.filter_map(|word| Some(word.strip_prefix("--")?.split('=').next()?.into())).collect();
-    for flag in flags.into_iter().filter(|flag| typed.iter().any(|typed| typed == flag.as_ref())) {
+    for flag in flags.into_iter().filter(|flag| has_flag(typed_arguments(), flag.as_ref())) {
         tracing::warn!("--{} has no effect {circumstance}", flag.as_ref());
     }
 }
 
+/// Whether the user has set a flag: on the command line, by a variable or in the settings file.
+pub fn is_set(flag: &str) -> bool {
+    has_flag(ADDED.get().into_iter().flatten().cloned().chain(typed_arguments()), flag)
+}
+
+fn has_flag(arguments: impl Iterator<Item = OsString>, flag: &str) -> bool {
+    let mut words = arguments.filter_map(|word| word.into_string().ok()).take_while(|word| word != "--");
+    words.any(|word| word.strip_prefix("--").and_then(|rest| rest.split('=').next()) == Some(flag))
+}
+
 /// Fails if the file contains a key that is not in `known`. Otherwise a misspelt setting would silently have no effect.
 pub fn check_keys(file: &Path, known: &[String]) -> Result<(), Failure> {
-    let wrong = |what: &str, key: &str| Err(Failure::Usage(format!("--config {}: {what} `{key}`", file.display())));
-    match read_file(file)?.iter().find(|(key, value)| value.is_object() || !known.contains(key)) {
-        Some((key, Value::Object(_))) => wrong("settings cannot be in a section, but there is", key),
-        Some((key, _)) => wrong("unknown setting", key),
-        None => Ok(()),
+    for (key, value) in read_file(file)? {
+        let problem = if value.is_object() && !values::TABLES.contains(&key.as_str()) {
+            format!("settings cannot be in a section, but there is `{key}`")
+        } else if known.contains(&key) {
+            continue;
+        } else {
+            format!("unknown setting `{key}`{}", suggestion(&key, known.iter().map(String::as_str)))
+        };
+        return Err(Failure::Usage(format!("--config {}: {problem}", file.display())));
     }
+    Ok(())
 }
 
 fn read_file(path: &Path) -> Result<Map<String, Value>, Failure> {
