@@ -173,7 +173,7 @@ class Module:
         inside = list(ast.walk(function))
         returns = [node for node in inside if isinstance(node, ast.Return)]
         reasons = {
-            "no_arguments": not function.args.args,
+            "no_arguments": not function.args.args and (not function.args.vararg or bool(function.args.kwarg)),
             "no_return": not returns,
             "import_inside": not all(is_allowed_import(node) and all(map(is_harmless, full_names(node).values()))
                                      for node in inside if isinstance(node, IMPORTS)),

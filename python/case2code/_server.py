@@ -13,6 +13,7 @@ import threading
 import time
 import urllib.error
 import urllib.request
+import warnings
 from collections.abc import Sequence
 from typing import Any
 
@@ -80,6 +81,9 @@ def post(path: str, body: bytes, flags: Sequence[str] = ()) -> Any:
             with opener.open(urllib.request.Request(address + path, body, headers), timeout=timeout_s) as response:
                 result = json.load(response)
             _failing_since = None
+            if isinstance(result, dict) and result.get("reward", 0) is None and result.get("failure"):
+                warnings.warn(f"a reward is unknown: {result['failure'].partition(':')[0]}", stacklevel=2)
+                raise Unavailable(f"{path}: {result['failure']}")
             return result
         except urllib.error.HTTPError as error:
             with error:

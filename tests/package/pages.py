@@ -42,7 +42,8 @@ def customise_in_a_notebook():
     assert "No such file" in error["evalue"], error
     assert re.search(r"\r[^\n]*functions[^\n]*elapsed", "".join(printed)), printed
     loops, study = manifest("LOOPS"), manifest("STUDY")
-    assert loops["counts"]["items"] == study["counts"]["items"] and loops["counts"]["samples"] > 2
+    # `grep` also finds a loop in a helper.
+    assert 2 < loops["counts"]["samples"] <= loops["counts"]["items"] <= study["counts"]["items"] < 20
     assert loops["identity"]["prompt_sha256"] != study["identity"]["prompt_sha256"]
     assert loops["identity"]["review"] == study["identity"]["review"] == "off"
     assert json.loads(study["identity"]["extra_body"]) == {"top_k": 20}

@@ -50,7 +50,7 @@ pub enum ExecResult {
     /// A question for the model.
     Ask(Request),
     /// The results of a program of an evaluation.
-    Evaluated(EvaluationAnswer),
+    Evaluated(Box<EvaluationAnswer>),
 }
 
 /// The pipeline stage that does all these tasks.
@@ -190,7 +190,7 @@ impl Output for ExecResult {
             Self::Ask(Request::Repair(request)) => Message::new(address, request),
             Self::Ask(Request::Review(request)) => Message::new(address, request),
             Self::Ask(Request::Switches(request)) => Message::new(address, request),
-            Self::Evaluated(answer) => Message::new(address, answer),
+            Self::Evaluated(answer) => Message::new(address, &**answer),
         }
     }
 
@@ -229,7 +229,7 @@ impl Stage for ExecWorker {
             }
             ExecTask::Switches(reply) => self.advance_switches(&reply, seed).await,
             ExecTask::Evaluate(request) => {
-                Ok(Verdict::Pass(ExecResult::Evaluated(self.executor.evaluate(&request).await?)))
+                Ok(Verdict::Pass(ExecResult::Evaluated(Box::new(self.executor.evaluate(&request).await?))))
             }
         }
     }

@@ -18,7 +18,7 @@ use crate::{
     fitness::{Fitness, NoInputs, Written},
     metrics::Metrics,
     opinion::declined,
-    prompt::{PromptTemplate, PromptVariables, RELEASES, easy_function},
+    prompt::{LAST_RELEASE, PromptTemplate, PromptVariables, RELEASES, easy_function},
     servers::SharedServers,
     settings::{ReviewMode, Structured, WriterSettings},
     structured::{ExtractedInputs, InputsSchema},
@@ -412,13 +412,12 @@ impl ModelWriter {
                     }
                 }
                 // A cache may have the answer to the question of an earlier release.
-                let without_mending =
-                    request_of(PromptVariables { may_mend: false, ..question.variables }, seed, missing)?;
-                if without_mending != request
-                    && self.client.is_cached(&without_mending).await
-                    && !self.client.is_cached(&request).await
-                {
-                    request = without_mending;
+                for may_mend in [question.variables.may_mend, false] {
+                    let variables = PromptVariables { release: Some(LAST_RELEASE), may_mend, ..question.variables };
+                    let released = request_of(variables, seed, missing)?;
+                    if released != request && self.is_paid(&released).await && !self.is_paid(&request).await {
+                        request = released;
+                    }
                 }
                 for release in RELEASES {
                     let variables = PromptVariables { release: Some(release), ..question.variables };
@@ -444,6 +443,11 @@ impl ModelWriter {
             }
         }
         Ok(best)
+    }
+
+    /// Whether the cache or a batch has the answer.
+    pub(crate) async fn is_paid(&self, request: &Request) -> bool {
+        self.client.is_cached(request).await || self.client.is_answered_in_batch(request).await
     }
 
     /// A record without inputs. `seed` is that of the function's first request, so the record does not depend on

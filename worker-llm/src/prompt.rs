@@ -30,8 +30,17 @@ pub const RELEASES: [&str; 2] = ["0.2.0", "0.3.0"];
 /// The same for reviews.
 pub const RELEASED_REVIEW: &str = "0.7.0";
 
+/// The last release before the templates changed again. An older one has its text where it has none of its own.
+pub const LAST_RELEASE: &str = "0.8.0";
+
 /// The release, name and text of those templates.
-const RELEASED_TEMPLATES: [(&str, &str, &str); 6] = [
+const RELEASED_TEMPLATES: [(&str, &str, &str); 12] = [
+    (LAST_RELEASE, "repair", include_str!("../../prompts/0.8.0/repair.jinja")),
+    (LAST_RELEASE, "repair-generator", include_str!("../../prompts/0.8.0/repair-generator.jinja")),
+    (LAST_RELEASE, "review", include_str!("../../prompts/0.8.0/review.jinja")),
+    (LAST_RELEASE, "review-questions", include_str!("../../prompts/0.8.0/review-questions.jinja")),
+    (LAST_RELEASE, "write-inputs", include_str!("../../prompts/0.8.0/write-inputs.jinja")),
+    (LAST_RELEASE, "write-inputs-json", include_str!("../../prompts/0.8.0/write-inputs-json.jinja")),
     (RELEASED_REVIEW, "review", include_str!("../../prompts/0.7.0/review.jinja")),
     ("0.2.0", "repair", include_str!("../../prompts/0.2.0/repair.jinja")),
     ("0.2.0", "write-inputs", include_str!("../../prompts/0.3.0/write-inputs.jinja")),
@@ -120,7 +129,8 @@ impl PromptTemplate {
     pub(crate) fn new(name: &str, own_text: Option<String>) -> Result<Self, Failure> {
         let invalid = |problem: String| Failure::Usage(format!("prompt template {name}: {problem}"));
         let cannot_render = |error: minijinja::Error| invalid(format!("{error:#}"));
-        let is_builtin = own_text.is_none();
+        // An unchanged copy changes nothing.
+        let is_builtin = own_text.as_ref().is_none_or(|own| BUILTIN_TEMPLATES.contains(&(name, own)));
         let text = match (&own_text, BUILTIN_TEMPLATES.iter().find(|(known, _)| *known == name)) {
             (Some(text), _) => text.clone(),
             (None, Some((_, text))) => (*text).to_owned(),
@@ -201,15 +211,18 @@ impl PromptTemplate {
             inputs,
         } = variables;
         let python = python.unwrap_or(OLDEST_PYTHON);
-        let count = if may_decline && release.is_none() { INPUTS_BEFORE_REVIEW } else { INPUTS_PER_QUESTION };
+        let is_recent = release.is_none_or(|release| release == LAST_RELEASE);
+        let count = if may_decline && is_recent { INPUTS_BEFORE_REVIEW } else { INPUTS_PER_QUESTION };
         let modules: Vec<_> =
             ALLOWED_MODULES.iter().copied().filter(|it| release != Some(RELEASES[0]) && *it != "__future__").collect();
         let calls = crate::known_calls::entries(function);
         let notes = function.extraction.as_ref().map_or("", |extraction| &extraction.notes);
-        let released = release.and_then(|release| self.environment.get_template(release).ok());
+        let variadic = python::Variadic::of(code, name).map(|variadic| variadic.name);
+        let mut releases = release.into_iter().flat_map(|release| [release, LAST_RELEASE]);
+        let released = releases.find_map(|release| self.environment.get_template(release).ok());
         released.map_or_else(|| self.environment.get_template(&self.name), Ok)?.render(context! {
             count, name, parameters, context, code, program, so_far, answer, problem, structured,
-            calls, modules, python, numbered_calls, may_decline, level, intent, may_mend, hint, notes, inputs
+            calls, modules, python, numbered_calls, may_decline, level, intent, may_mend, hint, notes, inputs, variadic
         })
     }
 }

@@ -65,6 +65,7 @@ mod tutorial;
 mod unfinished;
 mod upgrade;
 mod uploads;
+mod values;
 mod variants;
 mod view;
 mod watching;

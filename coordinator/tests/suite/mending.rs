@@ -70,6 +70,37 @@ fn a_failed_attempt_keeps_the_first_rejection() {
 }
 
 #[test]
+fn a_fix_needs_evidence() {
+    let keep = review("none", "");
+    let as_text = CLEAN.replace("max(numbers) - min(numbers)", "str(max(numbers) - min(numbers))");
+    let tested = buggy() + "\ndef test_spread():\n    assert spread([6, 2]) == 0\n";
+    for (code, mended, why) in [
+        (buggy(), CLEAN.replace("min(numbers)", "list(numbers)[0]"), "changes the result of no call"),
+        (buggy(), CLEAN.replace("min(numbers)", "min(numbers[1], *numbers)"), "fails where the original"),
+        (buggy(), as_text, "returns a text"),
+        (tested, CLEAN.to_owned(), "a test of the project"),
+    ] {
+        let scene = scene(&code, &mended, &keep);
+        assert_eq!(scene.run("out", "--review on"), []);
+        assert_eq!(scene.asked("review").len(), 1);
+        let shown = command(scene.path(), "show out spread").output().expect("it starts");
+        assert!(String::from_utf8_lossy(&shown.stdout).contains(why), "{shown:?}");
+    }
+}
+
+#[test]
+fn a_named_call_is_evidence_unless_the_next_review_drops_it() {
+    let code = CLEAN.replace("min(numbers)", "min(numbers[0], *numbers[:4])");
+    let named = |numbers: &str| format!("{CLEAN}```\n```python\nexamples = [dict(numbers={numbers})]\n");
+    for (numbers, drop, samples) in
+        [("[5, 6, 7, 8, 1]", "none", 1), ("[5, 6, 7, 8, 1]", "11", 0), ("unknown", "none", 0)]
+    {
+        assert_eq!(scene(&code, &named(numbers), &review(drop, "")).run("out", "--review on").len(), samples, "{drop}");
+    }
+    assert_eq!(scene(&buggy(), &named("unknown"), &review("none", "")).run("out", "--review on").len(), 1);
+}
+
+#[test]
 fn a_mended_function_repeats_no_benchmark_and_no_sample() {
     let keep = review("none", "");
     for (code, is_mended) in [(buggy() + CLEAN, true), (CLEAN.to_owned() + &buggy(), false)] {

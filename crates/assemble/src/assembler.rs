@@ -301,5 +301,12 @@ pub fn provenance(executed: &ExecutedFunction, run_seed: u64) -> Map<String, Val
     let intent = executed.function.lineage.as_ref().map(|lineage| ("intent", json!(lineage.intent)));
     let method = executed.function.extraction.as_ref().and_then(|extraction| extraction.method.as_ref());
     let method = method.map(|method| ("source_method", json!(method)));
-    entries.into_iter().chain(intent).chain(method).map(|(key, value)| (key.to_owned(), value)).collect()
+    let packages = (!sandbox.packages.is_empty()).then(|| ("packages", json!(sandbox.packages)));
+    entries
+        .into_iter()
+        .chain(intent)
+        .chain(method)
+        .chain(packages)
+        .map(|(key, value)| (key.to_owned(), value))
+        .collect()
 }

@@ -4,7 +4,7 @@
 use std::path::Path;
 
 use basics::{random::Random, usage::UsageError};
-use python::{entries, examples_code, literals::is_literal, presentation::signature, with_module};
+use python::{answer::Arguments, literals::is_literal, presentation::signature, with_module};
 use records::{Example, Execution, Function, Outcome, RaisedError};
 use serde::{Deserialize, Serialize};
 
@@ -95,7 +95,7 @@ fn execution(example: &Example) -> Option<Execution> {
     };
     Some(Execution {
         input: example.input.clone(),
-        arguments: entries(&examples_code([format!("dict({})", example.input)]))?.pop()??,
+        arguments: Arguments::parse(&example.input)?.without_brackets(),
         outcome,
         literal: example.output.as_deref().is_some_and(is_literal),
         lines: None,

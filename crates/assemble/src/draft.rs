@@ -59,6 +59,8 @@ impl Draft<'_> {
         }
         let tests = || tests.iter().map(|index| &examples[*index]);
         let to_test = shown.iter().map(|it| &examples[*it]).filter(|it| !self.candidate.is_sole_refusal(it));
+        // A generator makes only valid calls, so the shown examples may be the only ones that raise.
+        let to_test = to_test.filter(|it| it.returns() || self.candidate.executed.review.is_none());
         if let Some(kind) = to_test.map(|it| it.kind()).find(|kind| tests().all(|it| it.kind() != *kind)) {
             return Some(format!("no fair test has the result {kind}"));
         }

@@ -117,6 +117,11 @@ impl<'a> ExecutedExample<'a> {
         self.mark == Some(Mark::Wide)
     }
 
+    /// Whether it passes arguments by position, because the function has `*args`.
+    pub fn is_positional(&self) -> bool {
+        self.arguments.first().is_some_and(|(name, _)| name == "*")
+    }
+
     pub fn returns(&self) -> bool {
         self.result.is_ok()
     }
@@ -260,6 +265,7 @@ fn check_example(example: &ExecutedExample, max_output_chars: usize) -> Result<(
         Err(raised) => &raised.message,
         Ok(repr) => repr,
     };
+    let text = &*repr::with_plain_dicts(text);
     if has_address(text) || example.arguments.iter().any(|(_, source)| has_address(source)) {
         return Err(DropReason::Address);
     }

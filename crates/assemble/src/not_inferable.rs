@@ -142,8 +142,12 @@ fn hidden_constants(draft: &Draft) -> Option<String> {
         .collect::<Vec<_>>()
         .join(" ")
         .to_lowercase();
-    let hidden: Vec<String> =
-        draft.evidence.constants.iter().filter(|it| is_hidden(it, &visible)).map(Literal::source).collect();
+    // With such packages, words are mostly options and names of temporary columns. A reviewer can tell those from secrets.
+    let Candidate { executed, program, .. } = draft.candidate;
+    let are_words_judged =
+        executed.review.is_some() && ["pandas", "numpy"].iter().any(|it| program.source.contains(it));
+    let constants = draft.evidence.constants.iter().filter(|it| !(are_words_judged && matches!(it, Literal::Str(_))));
+    let hidden: Vec<String> = constants.filter(|it| is_hidden(it, &visible)).map(Literal::source).collect();
     (hidden.iter().any(|it| is_word(it)) || hidden.len() > MAX_HIDDEN_CONSTANTS)
         .then(|| format!("nothing reveals the constants {:.100}", hidden.join(", ")))
 }

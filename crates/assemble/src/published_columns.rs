@@ -44,7 +44,10 @@ fn examples_source(Candidate { executed, examples, .. }: &Candidate) -> String {
     {
         return block.source;
     }
-    python::examples_code(examples.iter().map(|it| format!("dict({})", it.keyword_arguments())))
+    python::examples_code(examples.iter().map(|example| match example.is_positional() {
+        true => python::dict_of(example.arguments),
+        false => format!("dict({})", example.keyword_arguments()),
+    }))
 }
 
 /// What an example returned or raised, as the published script prints it.

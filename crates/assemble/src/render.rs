@@ -218,6 +218,10 @@ impl ExampleWriter<'_> {
 
     /// Returns the call, `name(a=1)`, and its arguments alone, `a=1`.
     fn call(&self, example: &ExecutedExample, form: ArgumentForm) -> (String, String) {
+        if example.is_positional() {
+            let input = example.keyword_arguments();
+            return (format!("{}({input})", self.function_name), input);
+        }
         let mut input = String::with_capacity(example.size_bytes);
         for (name, source) in example.arguments {
             let text = (self.quoting == Quoting::Json).then(|| strings::value(source)).flatten();
@@ -293,6 +297,7 @@ fn suits(format: &ExampleFormat, shown: &[&ExecutedExample]) -> bool {
     let needs_escapes = |it: &&ExecutedExample| it.result.is_ok_and(|repr| repr.contains(['"', '\\', '\n']));
     !(format.asserts && !shown.iter().all(is_literal)
         || format.quoted && shown.iter().any(|it| needs_escapes(it) || it.arguments.is_empty())
+        || !format.returns.contains("{call}") && shown.iter().any(|example| example.is_positional())
         || format.returns.contains('`') && shown.iter().any(has_backtick)
         // An interactive Python session prints nothing for None.
         || format.returns.starts_with(">>>") && shown.iter().any(|example| example.outcome_key == "None"))

@@ -72,7 +72,7 @@ fn rewrites_with_the_same_meaning_have_the_same_facts() -> Result {
             functions.into_iter().zip(python::<Vec<Execution>>("execute", requests.into_iter())?)
         {
             let (program, generation) = (function.program(), Generation::default());
-            let sandbox = SandboxInfo { backend: "none".into(), python: String::new(), image_digest: None };
+            let sandbox = SandboxInfo { backend: "none".into(), python: String::new(), ..SandboxInfo::default() };
             let found = facts(ExecutedFunction {
                 behaviour: String::new(),
                 review: None,

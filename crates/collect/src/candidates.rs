@@ -15,7 +15,7 @@ use super::{
     entry::LocatedCode,
     extractor::Extractor,
     parsed::{Candidate, Hashes, ParsedFunction, Source},
-    seeds,
+    secrets, seeds,
 };
 
 /// A function is compared with so many before it.
@@ -32,7 +32,7 @@ pub(super) fn candidates_of(
 ) -> Result<Vec<Candidate>, Failure> {
     let LocatedCode { location, code, repository } = code;
     let source = match code {
-        Ok(raw) => Arc::new(Source { raw, location }),
+        Ok(raw) => Arc::new(Source { secrets: secrets::values_in(&raw.content, settings), raw, location }),
         Err(rejection) => return Ok(vec![Err(rejection)]),
     };
     if source.raw.is_subject {
@@ -44,7 +44,7 @@ pub(super) fn candidates_of(
     if let Some(function) = &source.raw.collected {
         return Ok(vec![checked_again(function, &source, benchmarks, settings)?]);
     }
-    let Source { raw, location } = &*source;
+    let Source { raw, location, .. } = &*source;
     let reject_all = |reason, detail| Ok(vec![Err(Box::new(Rejection::new(&raw.id, reason, detail, raw)))]);
     let header = match import_header(raw, settings) {
         Ok(header) => header,
@@ -70,7 +70,7 @@ pub(super) fn candidates_of(
         }
         let checker = FunctionChecker { benchmarks, settings, module, bindings, header_lines, repository };
         let mut candidates = candidates_in(&checker, &own, source)?;
-        find_calls(&checker, &mut candidates);
+        find_calls(&checker, &source.secrets, &mut candidates);
         Ok(candidates)
     });
     match candidates {
@@ -89,7 +89,7 @@ fn checked_again(
     benchmarks: &Benchmarks,
     settings: &CollectSettings,
 ) -> Result<Candidate, Failure> {
-    let Source { raw, location } = &**source;
+    let Source { raw, location, .. } = &**source;
     let allowed_imports = settings.allowed_imports();
     let program = collected.program();
     let context_lines = program.lines().count() - collected.code.lines().count();
@@ -212,15 +212,15 @@ fn finished(mut function: Function, settings: &CollectSettings) -> Function {
 
 /// Tells the module's project about its calls. The accepted functions get theirs from there later. Without a project,
 /// they get those in their own file now.
-fn find_calls(checker: &FunctionChecker, candidates: &mut [Candidate]) {
+fn find_calls(checker: &FunctionChecker, secrets: &[String], candidates: &mut [Candidate]) {
     let mut accepted = candidates.iter_mut().flatten().peekable();
     if let Some((file, project)) = checker.repository.and_then(|file| Some((file, file.project()?))) {
         if checker.header_lines == 0 {
-            project.add_parsed(checker.module, &file.path);
+            project.add_parsed(checker.module, &file.path, secrets);
         }
         accepted.for_each(|parsed| parsed.project = Some((project.clone(), file.path.clone())));
     } else if checker.settings.collect != CollectProfile::Reference && accepted.peek().is_some() {
-        let index = CallIndex::new(vec![FileCalls::of(checker.module, "", false)], 1);
+        let index = CallIndex::new(vec![FileCalls::of(checker.module, "", false, secrets)], 1);
         for parsed in accepted {
             parsed.add_calls(index.calls_of(&parsed.function, "", parsed.line + checker.header_lines));
         }

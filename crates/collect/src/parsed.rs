@@ -129,6 +129,8 @@ impl ParsedFunction {
 pub(super) struct Source {
     pub raw: RawCode,
     pub location: SourceLocation,
+    /// See [`secrets::values_in`].
+    pub secrets: Vec<String>,
 }
 
 impl Source {
@@ -143,7 +145,7 @@ impl Source {
         let (import_code, meta) = (self.raw.import_code.clone(), self.raw.meta.clone());
         let record = RawCode {
             id: function.id.clone(),
-            content: self.code_for(function).to_owned(),
+            content: secrets::without_repeats(self.code_for(function), &self.secrets),
             import_code,
             meta,
             ..RawCode::default()
@@ -155,7 +157,7 @@ impl Source {
 /// Rejects a function that contains a secret.
 pub(super) fn without_secret(candidate: Candidate, settings: &CollectSettings) -> Candidate {
     let parsed = candidate?;
-    match secrets::secret_in(&parsed.function, settings) {
+    match secrets::secret_in(&parsed.function, &parsed.source.secrets, settings) {
         Some(detail) => Err(parsed.reject(Reason::Secret, &detail)),
         None => Ok(parsed),
     }

@@ -192,7 +192,7 @@ fn after_their_projects(batches: impl Iterator<Item = Batch>) -> impl Iterator<I
 fn with_calls(mut parsed: Parsed, settings: &CollectSettings) -> Result<Parsed, Failure> {
     if let Parsed::Candidate(Ok(function)) = &mut parsed {
         function.add_calls_in_project()?;
-        secrets::clean_hints(&mut function.function, settings);
+        secrets::clean_hints(&mut function.function, &function.source.secrets, settings);
     }
     Ok(parsed)
 }

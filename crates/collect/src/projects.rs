@@ -66,11 +66,11 @@ impl Projects {
     }
 
     /// Remembers the calls in a file of the project in the folder `root`.
-    pub fn add_parsed(&self, root: &str, module: &Module, path: &str) {
+    pub fn add_parsed(&self, root: &str, module: &Module, path: &str, secrets: &[String]) {
         let slot = self.slot(root);
         let calls = || slot.lock().unwrap_or_else(PoisonError::into_inner);
         if calls().index.is_none() {
-            let file = file_calls(root, module, path);
+            let file = file_calls(root, module, path, secrets);
             calls().files.insert(path.to_owned(), file);
         }
     }
@@ -98,7 +98,10 @@ impl Projects {
         let missing: Vec<_> = files.iter_mut().filter(|(_, file)| file.is_none()).collect();
         let parse = |(path, file): &mut (&String, Option<FileCalls>)| {
             // A file with a syntax error gets its own rejection.
-            read(path).map(|source| *file = python::with_module(&source, |module| file_calls(root, module, path)).ok())
+            let source = read(path)?;
+            let secrets = super::secrets::values_in(&source, settings);
+            *file = python::with_module(&source, |module| file_calls(root, module, path, &secrets)).ok();
+            Ok::<_, Failure>(())
         };
         let count = threads(missing.len());
         parallel::map(count, missing, parse).into_iter().collect::<Result<(), _>>()?;
@@ -122,7 +125,7 @@ impl Projects {
     }
 }
 
-fn file_calls(root: &str, module: &Module, path: &str) -> FileCalls {
+fn file_calls(root: &str, module: &Module, path: &str, secrets: &[String]) -> FileCalls {
     let mut words = path[root.len()..].split(['/', '_', '.']);
-    FileCalls::of(module, path, words.any(|word| matches!(word, "test" | "tests" | "conftest")))
+    FileCalls::of(module, path, words.any(|word| matches!(word, "test" | "tests" | "conftest")), secrets)
 }

@@ -145,8 +145,8 @@ impl Project {
     }
 
     /// Remembers the calls in one of its files, so that [`Self::calls`] need not parse it again.
-    pub fn add_parsed(&self, module: &Module, path: &str) {
-        self.repository.projects.add_parsed(&self.root, module, path);
+    pub fn add_parsed(&self, module: &Module, path: &str, secrets: &[String]) {
+        self.repository.projects.add_parsed(&self.root, module, path, secrets);
     }
 
     /// The calls in all its files.

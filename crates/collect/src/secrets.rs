@@ -8,7 +8,9 @@ mod shapes;
 mod tests;
 mod text;
 
-use records::{Function, KnownCall, Rejection, reason::Reason};
+use std::collections::BTreeSet;
+
+use records::{Function, Origin, Rejection, reason::Reason};
 use serde_json::Value;
 
 use self::text::Finding;
@@ -18,6 +20,8 @@ pub(super) const MASK: &str = "<masked>";
 
 /// This many values of a text are also masked where they are repeated. Each takes a pass over the text.
 const MAX_REPEATED_VALUES: usize = 32;
+/// So many secrets of a file are looked for in its other code.
+const MAX_FILE_VALUES: usize = 256;
 
 /// For each byte, whether it continues a word.
 const IS_IN_WORD: [bool; 256] = {
@@ -38,25 +42,58 @@ pub(super) fn has_secret(text: &str) -> bool {
     !find(text).is_empty()
 }
 
+/// The secrets of a file. Its other code may use or repeat them without a telling name.
+pub(super) fn values_in(source: &str, settings: &CollectSettings) -> Vec<String> {
+    let findings = if is_active(settings) { find(source) } else { Vec::new() };
+    let values = BTreeSet::from_iter(findings.into_iter().map(|(range, _)| &source[range]));
+    // A list of addresses must not push the keys out.
+    let (addresses, others): (Vec<&str>, Vec<&str>) = values.into_iter().partition(|value| value.contains('@'));
+    others.into_iter().chain(addresses).take(MAX_FILE_VALUES).map(str::to_owned).collect()
+}
+
+/// Those of a file's secrets that a text repeats. A password that is a plain word may occur by chance.
+fn repeated_in<'a>(text: &'a str, of_file: &'a [String]) -> impl Iterator<Item = &'a String> {
+    let is_unusual = |value: &str| value.len() >= 6 && text::has_letter_and_digit(value) || value.len() >= 16;
+    of_file.iter().filter(move |value| is_unusual(value) && text.contains(value.as_str()))
+}
+
+/// Masks the secrets of a file in a part of it.
+pub(super) fn without_repeats(text: &str, of_file: &[String]) -> String {
+    repeated_in(text, of_file).fold(text.to_owned(), |text, value| text.replace(value, MASK))
+}
+
 /// Says which secret a function contains.
-pub(super) fn secret_in(function: &Function, settings: &CollectSettings) -> Option<String> {
+pub(super) fn secret_in(function: &Function, of_file: &[String], settings: &CollectSettings) -> Option<String> {
     if is_active(settings) {
         for (part, text) in [("code", &function.code), ("context", &function.context)] {
             if let Some((_, kind)) = find(text).first() {
                 return Some(format!("its {part} contains {kind}"));
+            }
+            if repeated_in(text, of_file).next().is_some() {
+                return Some(format!("its {part} repeats a secret of its file"));
             }
         }
     }
     None
 }
 
-/// Drops the calls that contain a secret, and masks those in the notes.
-pub(super) fn clean_hints(function: &mut Function, settings: &CollectSettings) {
-    let is_clean =
-        |call: &KnownCall| call.arguments.iter().all(|(name, source)| find(&format!("{name}={source}")).is_empty());
+/// Drops the calls that contain a secret, and masks those in the notes and doctests.
+pub(super) fn clean_hints(function: &mut Function, of_file: &[String], settings: &CollectSettings) {
+    let is_clean = |(name, source): &(String, String)| {
+        find(&format!("{name}={source}")).is_empty() && repeated_in(source, of_file).next().is_none()
+    };
     if is_active(settings) {
-        function.calls.retain(is_clean);
-        function.extraction.iter_mut().for_each(|extraction| mask_text(&mut extraction.notes, &mut Vec::new()));
+        // In a doctest, only the name of the parameter may tell.
+        let documented = function.calls.iter().filter(|call| call.origin == Origin::Doctest);
+        for (name, source) in documented.flat_map(|call| &call.arguments) {
+            let values = values_in(&format!("{name}={source}"), settings);
+            function.code = without_repeats(&function.code, &values);
+        }
+        function.calls.retain(|call| call.arguments.iter().all(is_clean));
+        if let Some(extraction) = &mut function.extraction {
+            mask_text(&mut extraction.notes, &mut Vec::new());
+            extraction.notes = without_repeats(&extraction.notes, of_file);
+        }
     }
 }
 
@@ -123,6 +160,7 @@ fn scan(text: &str) -> Vec<Finding> {
             b':' => (at + 1, shapes::url_password(text, at)),
             _ if byte.is_ascii_alphanumeric() => {
                 let end = at + text.as_bytes()[at..].iter().take_while(|it| IS_IN_WORD[usize::from(**it)]).count();
+                findings.extend(named::values_in_list(text, at..end));
                 (end, shapes::key(text, at..end).or_else(|| named::value_after(text, at..end)))
             }
             _ => {

@@ -20,7 +20,7 @@ const MAX_SEED_BYTES: usize = 4_000;
 
 /// One candidate for each function and method. A sample has only its own function.
 pub(super) fn seeds_of(source: &Arc<Source>, benchmarks: &Benchmarks, settings: &CollectSettings) -> Vec<Candidate> {
-    let Source { raw, location } = &**source;
+    let Source { raw, location, .. } = &**source;
     let reject_all = |reason, detail| vec![Err(Box::new(Rejection::new(&raw.id, reason, detail, raw)))];
     let text = python::normalize(&raw.content);
     // A row may hold one method with its indentation.

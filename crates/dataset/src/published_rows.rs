@@ -79,7 +79,7 @@ fn executed(row: PublishedRow, location: &str) -> Result<ExecutedFunction, Strin
         method: WriteMethod::Plain.into(),
         ..Generation::default()
     };
-    let sandbox = SandboxInfo { backend: "published".into(), python: "unknown".into(), image_digest: None };
+    let sandbox = SandboxInfo { backend: "published".into(), python: "unknown".into(), ..SandboxInfo::default() };
     Ok(ExecutedFunction { executions, ..ExecutedFunction::without_calls(function, generation, sandbox) })
 }
 

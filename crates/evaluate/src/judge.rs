@@ -68,16 +68,25 @@ fn is_plausible(reward: &Reward, difference: &Difference) -> bool {
 }
 
 impl Judge<'_> {
-    /// Returns `None` if the sandboxes fail on this answer.
+    /// Returns `None` if the sandboxes fail on this answer, or on the sample's own code.
     pub async fn judge(&self, sample: &Sample, answer: &Answer) -> Result<Option<Finding>, Failure> {
         if answer.is_unfinished() {
             return Ok(Some(Finding::of_failure(Some("the answer is cut off".into()))));
         }
         let task = Task::of(sample, &answer.text);
-        let Some(original) = self.original else { return self.by_tests(&task).await };
+        let Some(finding) = self.find(&task).await? else { return Ok(None) };
+        if let Some(problem) = self.referee.outdated(&task, &finding.failed_tests).await? {
+            tracing::warn!(id = sample.id, "an answer cannot be scored: {problem}");
+            return Ok(None);
+        }
+        Ok(Some(finding))
+    }
+
+    async fn find(&self, task: &Task) -> Result<Option<Finding>, Failure> {
+        let Some(original) = self.original else { return self.by_tests(task).await };
         let draw = async || Ok(fresh_calls(self.referee.runner, original, 0).await?.map(|fresh| fresh.calls));
         let fresh = async { self.fresh.get_or_try_init(draw).await.map(Option::as_deref) };
-        let (reward, comparison) = self.referee.compare(&task, is_plausible, fresh).await?;
+        let (reward, comparison) = self.referee.compare(task, is_plausible, fresh).await?;
         let (verdict, mut difference) = match comparison {
             Comparison::Unknown(Unknown::SandboxFailed) => return Ok(None),
             Comparison::Unknown(Unknown::TooFewInputs { .. }) => (Verdict::Unknown, Difference::default()),
@@ -87,7 +96,7 @@ impl Judge<'_> {
             Comparison::Differs(it) => (Verdict::Wrong, it),
         };
         if let Some(example) = difference.fresh.first() {
-            difference.failure = self.referee.failure_on(&task, example).await?;
+            difference.failure = self.referee.failure_on(task, example).await?;
         }
         Ok(Some(Finding::of(verdict, difference)))
     }

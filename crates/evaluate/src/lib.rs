@@ -43,6 +43,7 @@ pub mod outcome;
 pub mod play;
 pub mod prompt;
 pub mod published;
+mod recheck;
 pub mod reference;
 pub mod reward;
 pub mod runner;

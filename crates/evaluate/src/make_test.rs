@@ -60,7 +60,9 @@ pub async fn make_test(
         let (sample, is_for_validation) = sample?;
         let lacks_names = is_reference && !shows_names(&sample);
         nameless += usize::from(lacks_names);
-        let is_fair = !lacks_names && !sample.shown.is_empty() && !sample.traits.episodes_only;
+        // The published form has only keyword arguments.
+        let is_variadic = python::Variadic::of(&sample.code, &sample.function_name).is_some();
+        let is_fair = !lacks_names && !sample.shown.is_empty() && !sample.traits.episodes_only && !is_variadic;
         episodes_only += usize::from(sample.traits.episodes_only);
         if is_for_validation == is_from_validation && is_fair && count_held_out(&sample) >= held_out {
             candidates.insert((Random::new(seed, &sample.id).below(usize::MAX), position), sample);

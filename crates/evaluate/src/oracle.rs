@@ -6,7 +6,7 @@ use std::collections::HashSet;
 use inputs::{
     fresh::{changed_copies, example},
     generator::Types,
-    search::{MAX_PROCESSES, TRIAL_LIMIT},
+    search::{MAX_PROCESSES, trial_limit},
 };
 use python::{answer::Arguments, dict_of, examples_code, keyword_arguments, marshalled_examples, with_module};
 use records::{Call, Example, Function, MIN_COMPARED, Origin, Sample};
@@ -65,6 +65,9 @@ pub async fn fresh_calls_within(
             fresh.broken_generator = draws.first().and_then(|draw| draw.clone().err());
         }
         let mut calls: Vec<Call> = draws.into_iter().flatten().collect();
+        if let Some(variadic) = python::Variadic::of(&sample.code, &sample.function_name) {
+            calls.iter_mut().for_each(|call| variadic.spread(call));
+        }
         calls.retain(|call| known.types.mismatch(call).is_none() && known.is_new(call));
         calls.sort_by_cached_key(|call| (keyword_arguments(call).len(), call.clone()));
         let Some(generated) = results(runner, sample, calls, Origin::Generator, budget).await? else { return Ok(None) };
@@ -140,7 +143,9 @@ async fn results(
             let entries = calls.iter().map(|call| format!("_built(lambda: {})", dict_of(call)));
             list = format!("{BUILD_EACH}{}", examples_code(entries));
         }
-        let run = runner.run_tests(&sample.function_name, &sample.code, &list, TRIAL_LIMIT.as_millis() as u64).await?;
+        let run = runner
+            .run_tests(&sample.function_name, &sample.code, &list, trial_limit(&sample.code).as_millis() as u64)
+            .await?;
         if run.is_void {
             return Ok(None);
         }

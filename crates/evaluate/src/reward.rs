@@ -85,7 +85,7 @@ pub struct TestCase {
 /// The reward for an answer.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Reward {
-    /// From 0 to 1.
+    /// From 0 to 1. If the sample's own code fails too, it is NaN, which is null in JSON.
     pub reward: f64,
     /// Number of tests that passed.
     pub passed: usize,
@@ -284,20 +284,12 @@ impl Task {
 }
 
 impl CheckedTask<'_> {
-    /// Runs the answer on the tests. Floats may differ by `tolerance`.
-    ///
-    /// # Errors
-    /// Fails if no sandbox or worker can run the code. A wrong answer is no error: its reward is 0.
-    pub async fn score(&self, runner: &ProgramRunner, tolerance: f64) -> Result<Reward, Failure> {
-        Ok(self.judge(runner, tolerance).await?.known()?.reward)
-    }
-
     /// What would run. It is the same for answers that differ only in their prose.
     pub fn essence(&self) -> String {
         self.trial().map_or_else(|failure| failure, |Trial { program, inputs, .. }| program + &inputs)
     }
 
-    /// Like [`Self::score`], with the result of each example.
+    /// Runs the answer on the tests. Floats may differ by `tolerance`. A wrong answer is no error.
     ///
     /// # Errors
     /// Fails if no sandbox or worker can run the code.

@@ -138,7 +138,9 @@ impl Probe {
         let values = |name: &String| {
             inputs.iter().flat_map(|it| &it.0).filter(|it| it.0 == *name).map(|it| &it.1).collect::<Vec<_>>()
         };
-        let names: Vec<&String> = function.parameters.iter().filter(|name| !values(name).is_empty()).collect();
+        // Fixed inputs would leave `*args` empty, so the code of such a function is hashed.
+        let is_variadic = python::Variadic::of(&function.code, &function.name).is_some();
+        let names = Vec::from_iter(function.parameters.iter().filter(|name| !is_variadic && !values(name).is_empty()));
         let shapes: Vec<Shape> =
             names.iter().map(|name| Shape::of(&values(name))).collect::<Option<_>>().unwrap_or_default();
         let mut random = Random::new(0, "behaviour");

@@ -33,14 +33,16 @@ pub fn changed_copies(function: &Function, examples: &str, seed: u32) -> Vec<Cal
 /// A call with its result. `None` if it cannot test an answer, as when the function crashes.
 pub fn example(call: &Call, outcome: &Outcome, origin: Origin) -> Option<Example> {
     let (output, error) = match outcome {
-        Outcome::Return(repr) if repr.len() <= MAX_RESULT_CHARS && !repr.contains(" at 0x") => {
-            (Some(repr.clone()), None)
-        }
+        Outcome::Return(repr) if repr.len() <= MAX_RESULT_CHARS && is_comparable(repr) => (Some(repr.clone()), None),
         Outcome::Error(error) if error.explicit && error.class != PROCESS_ENDED => (None, Some(error.text())),
         _ => return None,
     };
     let input = Some(keyword_arguments(call)).filter(|it| !it.contains("__import__"))?;
     Some(Example { input, output, error, origin: Some(origin) })
+}
+
+fn is_comparable(repr: &str) -> bool {
+    !python::literals::repr::with_plain_dicts(repr).contains(" at 0x") && !repr.contains("<inexact ")
 }
 
 /// A generator that draws again whenever it has made one of these calls, whose arguments are literals.

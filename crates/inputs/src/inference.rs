@@ -13,7 +13,7 @@ mod types;
 
 use python::{Module, SyntaxError, literals::Literal, with_module};
 use records::Function;
-use ruff_python_ast::{Expr, Stmt, token::TokenKind, visitor::Visitor};
+use ruff_python_ast::{AnyParameterRef, Expr, Stmt, token::TokenKind, visitor::Visitor};
 use ruff_text_size::Ranged;
 
 use self::{
@@ -183,6 +183,7 @@ impl Type {
 /// # Errors
 /// The program does not parse, or has no such function.
 pub fn parameter_types(program: &str, name: &str) -> Result<Vec<Parameter>, SyntaxError> {
+    let is_variadic = python::Variadic::of(program, name).is_some();
     let parameters = with_module(program, |module| {
         let statements = || module.statements.iter().map(|statement| statement.node);
         let definition = statements().rev().find_map(|statement| match statement {
@@ -195,11 +196,20 @@ pub fn parameter_types(program: &str, name: &str) -> Result<Vec<Parameter>, Synt
         statements().for_each(|statement| evaluator.visit_stmt(statement));
         let function = evaluator.names[name];
         let mut parameters = Vec::new();
-        for parameter in definition.parameters.args.iter().chain(&definition.parameters.kwonlyargs) {
+        let declared = &definition.parameters;
+        let variadic = declared.vararg.as_deref().filter(|_| is_variadic).map(AnyParameterRef::Variadic);
+        let [leading, keywords] =
+            [&declared.args, &declared.kwonlyargs].map(|all| all.iter().map(AnyParameterRef::NonVariadic));
+        for parameter in leading.chain(variadic).chain(keywords) {
             let name = parameter.name().to_string();
             let value = evaluator.graph.part(function, Part::Entry(name.clone()));
+            let mut annotated = value;
+            if parameter.is_variadic() {
+                evaluator.graph.vote(value, &[Kind::List], ANNOTATION_WEIGHT);
+                annotated = evaluator.graph.part(value, Part::Element);
+            }
             if let Some(annotation) = parameter.annotation() {
-                evaluator.add_declared_type(value, annotation, ANNOTATION_WEIGHT);
+                evaluator.add_declared_type(annotated, annotation, ANNOTATION_WEIGHT);
             }
             if parameters.is_empty()
                 && let Some(topic) = names::topic_by_function(&definition.name, &name)
@@ -223,7 +233,8 @@ pub fn parameter_types(program: &str, name: &str) -> Result<Vec<Parameter>, Synt
                 && most_votes < Some(ANNOTATION_WEIGHT);
             let is_immutable =
                 |default: &Expr| !matches!(default, Expr::List(_) | Expr::Dict(_) | Expr::Set(_) | Expr::Call(_));
-            let is_optional = !is_seed && parameter.default().is_some_and(is_immutable);
+            let precedes_variadic = is_variadic && parameters.len() < declared.args.len();
+            let is_optional = !is_seed && !precedes_variadic && parameter.default().is_some_and(is_immutable);
             parameters.push(Parameter {
                 kind: match is_seed {
                     true => Type::Int { known: Vec::new(), is_small: true, range: None },

@@ -44,7 +44,10 @@ const WRITTEN_STEPS: u64 = 5_000;
 const GUESSED_STEPS: u64 = 600;
 const CANDIDATE_STEPS: u64 = 200;
 /// CPU time for one call of a mutant. It only ends calls that take long without taking steps.
-pub const TRIAL_LIMIT: Duration = Duration::from_millis(100);
+pub fn trial_limit(program: &str) -> Duration {
+    // pandas needs about a millisecond for the smallest operation.
+    Duration::from_millis(if program.contains("pandas") { 1_000 } else { 100 })
+}
 /// A longer program is not measured. No sample contains one.
 pub const MAX_PROGRAM_BYTES: usize = 200_000;
 /// The search drops an input whose result has more characters than this.
@@ -367,9 +370,13 @@ impl<'a> Search<'a> {
             self.wanted_kills.iter_mut().filter(|it| **it < WANTED_KILLS_OF_SURVIVORS).for_each(|it| *it = 0);
         }
         if round.goal == Goal::Measure && self.extent >= Extent::Survivors {
+            let is_variadic = python::Variadic::of(&self.function.code, &self.function.name).is_some();
             let with = |status| {
                 let indices = self.measured.iter().filter(move |(_, it)| it.status == status);
-                let is_named = |input: &Input| input.0.iter().all(|(name, _)| self.function.parameters.contains(name));
+                let is_named = |input: &Input| {
+                    input.0.iter().all(|(name, _)| self.function.parameters.contains(name))
+                        || is_variadic && self.variations.can_vary(input)
+                };
                 indices.filter_map(|(index, _)| self.written.get(*index)?.clone()).filter(is_named).collect::<Vec<_>>()
             };
             let (returning, raising) = (with(Status::Returned), with(Status::Raised));

@@ -59,11 +59,15 @@ impl Variations {
     /// `examples` is the code that builds the known inputs. Returns `None` if it writes out none of them.
     pub fn new(function: &Function, examples: &str, random: Random) -> Option<Self> {
         let inputs = written_inputs(&function.program(), examples).into_iter().flatten();
-        let inputs: Vec<_> =
-            inputs.filter(|it| it.0.iter().all(|(name, _)| function.parameters.contains(name))).collect();
         let mut variations = Self::without_inputs(function, random);
+        let inputs = inputs.filter(|input| variations.can_vary(input)).collect();
         variations.start_from(inputs);
         (!variations.parents.is_empty()).then_some(variations)
+    }
+
+    /// Whether each argument belongs to a known parameter. `*` has the positional ones.
+    pub(crate) fn can_vary(&self, input: &Input) -> bool {
+        input.0.iter().all(|(name, _)| name == "*" || self.parameters.iter().any(|parameter| parameter.name == *name))
     }
 
     pub(crate) fn without_inputs(function: &Function, random: Random) -> Self {

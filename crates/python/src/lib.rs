@@ -49,6 +49,7 @@ mod star_imports;
 mod statement;
 mod stdlib;
 mod unnamed_code;
+mod variadic;
 mod versions;
 
 pub use anatomy::{CodeSpan, CoveragePoint, CoveragePoints};
@@ -74,4 +75,5 @@ pub use source::{DecodeError, decode, normalize};
 pub use statement::Statement;
 pub use stdlib::ALLOWED_MODULES;
 pub use unnamed_code::UnnamedCode;
+pub use variadic::Variadic;
 pub use versions::{needs_python_2, too_new_for};

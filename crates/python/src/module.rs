@@ -154,8 +154,10 @@ impl<'a> Module<'a> {
         };
         let is_rejected_import =
             |it: &Stmt| is_import(it) && !self.inner_imports.is_some_and(|imports| imports.allows_inner_import(it));
+        let is_variadic =
+            def.parameters.vararg.is_some() && def.parameters.kwarg.is_none() && self.inner_imports.is_some();
         let reasons = [
-            (def.parameters.args.is_empty(), Reason::NoArguments),
+            (def.parameters.args.is_empty() && !is_variadic, Reason::NoArguments),
             (!contains_statement(node, &Stmt::is_return_stmt), Reason::NoReturn),
             (contains_statement(node, &is_rejected_import), Reason::ImportInside),
             (

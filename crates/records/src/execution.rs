@@ -1,3 +1,5 @@
+use std::collections::BTreeMap;
+
 use serde::{Deserialize, Serialize};
 
 use crate::{Call, Origin, is_false};
@@ -191,4 +193,7 @@ pub struct SandboxInfo {
     pub python: String,
     /// Digest of the container image, if the backend uses one.
     pub image_digest: Option<String>,
+    /// The versions of the packages of `--imports`.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub packages: BTreeMap<String, String>,
 }

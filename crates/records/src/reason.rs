@@ -88,7 +88,7 @@ reasons! {
     Collect Getter "getter",
     /// The function calls a method that no plain value has, on an attribute or an argument.
     Collect CallsObject "calls_object",
-    /// The function has no positional-or-keyword parameter.
+    /// The function has no parameter that examples can fill.
     Collect NoArguments "no_arguments",
     /// The function has no `return` statement.
     Collect NoReturn "no_return",

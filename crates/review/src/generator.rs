@@ -192,12 +192,18 @@ pub fn remove(executed: &mut ExecutedFunction, why: &str) {
     (review.generator, review.fresh, review.refused_generator) = (None, None, Some(why.to_owned()));
 }
 
+const ARRAYS: [&str; 4] = ["np.array(", "pd.DataFrame(", "pd.Series(", "Index(["];
+
 /// Changes the generator so that it makes none of its calls that were dropped. Otherwise episodes would test them.
 pub fn avoid_dropped_calls(executed: &mut ExecutedFunction) {
     let dropped = table::dropped(executed).filter(|it| it.origin == Some(Origin::Generator) && is_intended(it));
     let dropped: BTreeSet<Call> = dropped.map(|it| it.arguments.clone()).filter(table::has_only_literals).collect();
+    // Comparing an array with one of these calls would raise an exception.
+    let mut generated = executed.executions.iter().filter(|call| call.origin == Some(Origin::Generator));
+    let has_arrays = generated.any(|call| ARRAYS.iter().any(|array| call.input.contains(array)));
     if let Some(source) = executed.review.as_mut().and_then(|review| review.generator.as_mut())
         && !dropped.is_empty()
+        && !has_arrays
     {
         *source = fresh::without_calls(source, &Vec::from_iter(&dropped));
     }

@@ -8,7 +8,7 @@
 //! - `derive`: whether an answer has a new function that can run
 //! - [`writing`]: whether the model or the [`builtin`] writer writes the inputs
 //! - `repair`: what is wrong with the written inputs
-//! - `mend`: whether the reviewer has mended a function
+//! - `mend` and `evidence`: whether the reviewer has mended a function
 //! - `table`: which calls stay, and how further ones join them
 //! - `generator_source` and `generator`: whether a generator is good, and which of its calls become examples
 //! - `rewrite`: whether a model's clean version is the same function
@@ -24,6 +24,7 @@
 mod attempt;
 pub mod builtin;
 mod derive;
+mod evidence;
 mod generator;
 pub mod generator_source;
 mod machine;

@@ -14,7 +14,7 @@ use records::{
 use crate::{
     attempt,
     derive::{self, Collect},
-    generator, generator_source, mend, older, repair, rewrite,
+    evidence, generator, generator_source, mend, older, repair, rewrite,
     step::{Answer, Event, Filling, Generator, Job, Phase, Record, Request, Step},
     table::{self, Batch, NewCall},
 };
@@ -92,7 +92,8 @@ impl Machine {
                 rewrite::extend(&mut executed, first, measured(verdict));
                 self.ask_about_evidence(executed, first)
             }
-            (Phase::Mending, Event::Executed(verdict)) => self.take_mended(executed, verdict),
+            (Phase::Witnessing(inputs), Event::Executed(verdict)) => run_mended(executed, inputs, measured(verdict)),
+            (Phase::Mending(before), Event::Executed(verdict)) => self.take_mended(executed, &before, verdict),
             (_, _) => out_of_order(&executed),
         }
     }
@@ -484,7 +485,10 @@ impl Machine {
         if executed.function.lineage.is_some() {
             return Some(self.execute(mend::inputs_of(executed, &proposal, self.collect).ok()?));
         }
-        executed.review.get_or_insert_default().proposed_mending = Some(proposal);
+        let witnesses = mend::witnesses(executed, opinion);
+        let review = executed.review.get_or_insert_default();
+        review.proposed_mending = Some(proposal);
+        review.witnesses = witnesses;
         None
     }
 
@@ -494,25 +498,46 @@ impl Machine {
             *executed = mend::outcome(*executed, &self.assembler);
         } else if let Some(proposal) = executed.review.as_mut().and_then(|review| review.proposed_mending.take()) {
             match mend::inputs_of(&executed, &proposal, self.collect) {
-                Ok(inputs) => return run(executed, Phase::Mending, first_job(inputs)),
+                Ok(inputs) => {
+                    let own = GeneratedInputs { function: executed.function.clone(), ..*inputs.clone() };
+                    return run(executed, Phase::Witnessing(inputs), Job::Execute(Box::new(own), Extent::Calls));
+                }
                 Err(why) => executed.review.get_or_insert_default().refused_mending = Some(why),
             }
         }
         Step::Done(ItemOutcome::Executed(executed))
     }
 
-    fn take_mended(&self, mut original: Executed, verdict: Verdict<Executed>) -> Step {
-        match verdict {
-            Verdict::Pass(mut mended) => {
+    fn take_mended(&self, mut original: Executed, before: &[Execution], verdict: Verdict<Executed>) -> Step {
+        let review = original.review.get_or_insert_default();
+        let reason = review.fault.as_ref().map_or("", |fault| &fault.sentence);
+        let mended = verdict.into_result().map_err(|rejection| rejection.detail);
+        match mended.and_then(|mended| Ok((evidence::changed_calls(before, &mended.executions, reason)?, mended))) {
+            Ok((changed, mut mended)) => {
+                review.witnesses = changed;
                 mended.original = Some(original);
                 self.ask_for_review(mended)
             }
-            Verdict::Reject(rejection) => {
-                original.review.get_or_insert_default().refused_mending = Some(rejection.detail);
+            Err(why) => {
+                review.refused_mending = Some(why);
                 Step::Done(ItemOutcome::Executed(original))
             }
         }
     }
+}
+
+/// Runs a mended function, once its original has run on the same inputs.
+fn run_mended(mut original: Executed, inputs: Box<GeneratedInputs>, measured: Option<Executed>) -> Step {
+    if let Some(measured) = measured {
+        return run(original, Phase::Mending(measured.executions), first_job(inputs));
+    }
+    // A named call that cannot be built spoils all, so the fix gets a second try without them.
+    let review = original.review.get_or_insert_default();
+    match std::mem::take(&mut review.witnesses).is_empty() {
+        true => review.refused_mending = Some("its calls cannot be built from their source".into()),
+        false => review.proposed_mending = Some(inputs.function.program()),
+    }
+    Step::Done(ItemOutcome::Executed(original))
 }
 
 /// Runs written inputs.

@@ -5,14 +5,28 @@
 
 use assemble::{Assembler, assemble};
 use python::AllowedImports;
-use records::{ExecutedFunction, GeneratedInputs, Origin, reason::Reason, review::Opinion};
+use records::{Call, ExecutedFunction, GeneratedInputs, Origin, reason::Reason, review::Opinion};
 
-use crate::{derive::Collect, rewrite, table::Batch};
+use crate::{
+    derive::Collect,
+    rewrite,
+    table::{Batch, NewCall},
+};
+
+/// The reviewer may name so many calls that show a bug.
+const MAX_NAMED: usize = 6;
 
 /// The reviewer's mended program, if the function may be mended.
 pub fn proposal(executed: &ExecutedFunction, opinion: &Opinion) -> Option<String> {
     opinion.fault.as_ref().filter(|fault| fault.reason == Reason::Buggy && executed.function.may_be_mended())?;
     opinion.rewrite.clone()
+}
+
+/// The calls that may show a bug, besides the written ones: those that the reviewer names, or was just asked about.
+pub fn witnesses(executed: &ExecutedFunction, opinion: &Opinion) -> Vec<Call> {
+    let named = opinion.examples.as_deref().and_then(python::entries).into_iter().flatten().flatten().take(MAX_NAMED);
+    let listed = executed.review.iter().flat_map(|review| &review.listed);
+    named.chain(listed.map(|row| executed.executions[*row].arguments.clone())).collect()
 }
 
 /// The mended function with the calls that people and models have chosen for it, or why it cannot be used.
@@ -38,7 +52,11 @@ pub fn inputs_of(
     if rows.is_empty() {
         rows = generated;
     }
-    let inputs = Batch { rows, new: Vec::new() }.inputs(executed, &function);
+    // A call that was too slow to run has no arguments.
+    rows.retain(|row| !executed.executions[*row].input.is_empty());
+    let witnesses = executed.review.iter().flat_map(|review| &review.witnesses);
+    let new = witnesses.map(|call| NewCall { arguments: call.clone(), origin: Origin::Model, mark: None }).collect();
+    let inputs = Batch { rows, new }.inputs(executed, &function);
     Ok(Box::new(GeneratedInputs { generation: executed.generation.clone(), wants_review: true, ..*inputs }))
 }
 
@@ -48,6 +66,16 @@ pub fn outcome(executed: ExecutedFunction, assembler: &Assembler) -> ExecutedFun
     match (samples, &executed.review) {
         (Err(rejection), _) => executed.unmended(format!("{}: {}", rejection.reason, rejection.detail)),
         (Ok(_), None) => executed.unmended("it has no usable review".into()),
+        (Ok(_), Some(_)) if !has_valid_witness(&executed) => {
+            executed.unmended("it changes only calls that its review has dropped".into())
+        }
         (Ok(_), Some(_)) => executed,
     }
+}
+
+/// A fix that an older release has begun has no witnesses.
+fn has_valid_witness(mended: &ExecutedFunction) -> bool {
+    let review = mended.original.as_ref().and_then(|original| original.review.as_ref());
+    let witnesses = review.map_or(&[][..], |review| &review.witnesses);
+    witnesses.is_empty() || mended.executions.iter().any(|call| call.is_in_use() && witnesses.contains(&call.arguments))
 }

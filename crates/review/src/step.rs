@@ -4,8 +4,8 @@ use std::ops::Range;
 
 use inputs::search::Extent;
 use records::{
-    Comparison, Draws, Example, ExecutedFunction, Function, GeneratedInputs, ItemOutcome, RepairRequest, Sample,
-    Verdict,
+    Comparison, Draws, Example, ExecutedFunction, Execution, Function, GeneratedInputs, ItemOutcome, RepairRequest,
+    Sample, Verdict,
     derive::{Derivation, Seed},
     review::{Additions, Asked, PromptPlan, ReviewAnswer, ReviewRequest},
 };
@@ -37,7 +37,9 @@ impl Record {
     /// The name of the step to which its next job belongs.
     pub fn step(&self) -> &'static str {
         match self {
-            Self::Derived(_) | Self::Written(_) | Self::InReview(_, Phase::Mending) => "inputs",
+            Self::Derived(_) | Self::Written(_) | Self::InReview(_, Phase::Witnessing(_) | Phase::Mending(_)) => {
+                "inputs"
+            }
             Self::InReview(_, Phase::Asked(_) | Phase::Measuring(_)) => "review",
             Self::InReview(_, Phase::Drawing(..) | Phase::Filling(_) | Phase::Refreshing(_)) => "table",
             Self::InReview(_, Phase::Comparing(Answer::Attempt { .. })) => "attempt",
@@ -70,8 +72,10 @@ pub enum Phase {
     AddingEvidence(Batch),
     /// The results of the rewrite on those calls. They begin at this index.
     ExtendingRewrite(usize),
-    /// The first results of its mended version.
-    Mending,
+    /// Its own results on these inputs of its mended version.
+    Witnessing(Box<GeneratedInputs>),
+    /// The first results of its mended version, to compare with these.
+    Mending(Vec<Execution>),
 }
 
 impl Phase {

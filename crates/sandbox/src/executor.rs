@@ -15,7 +15,7 @@
 use std::time::Duration;
 
 use inputs::search::{Extent, origins};
-use python::{dict_of, entries, examples_code};
+use python::{Variadic, dict_of, entries, examples_code, literals::repr::canonical};
 use records::{
     ExecutedFunction, Execution, Function, GeneratedInputs, Limit, Origin, Outcome, Rejection, Sample, SandboxInfo,
     Verdict, WriteMethod, json_size, reason::Reason,
@@ -68,11 +68,11 @@ impl Executor {
         let timer = metrics.open_seconds.start_timer();
         let open = async {
             let mut first = Session::open(backend.as_ref(), &sandbox_settings).await?;
-            first.check_imports(&settings.output.imports).await?;
-            anyhow::Ok(first)
+            let packages = first.check_imports(&settings.output.imports).await?;
+            anyhow::Ok((first, packages))
         };
-        let first = match open.await {
-            Ok(first) => first,
+        let (first, packages) = match open.await {
+            Ok(opened) => opened,
             Err(error) => {
                 // An engine that does not answer must not delay the message.
                 let _ = tokio::time::timeout(Duration::from_secs(1), backend.close()).await;
@@ -83,7 +83,7 @@ impl Executor {
         let (python, has_landlock) = (first.python_version.clone(), first.has_landlock);
         tracing::info!(backend = name, python, landlock = has_landlock, "sandbox is ready");
         Ok(Self {
-            info: SandboxInfo { backend: name.to_owned(), python, image_digest: backend.image_digest() },
+            info: SandboxInfo { backend: name.to_owned(), python, image_digest: backend.image_digest(), packages },
             has_landlock,
             pool: Pool::new(backend, first, sandbox_settings, settings.slots(), metrics),
             cpu_limit: Duration::from_secs_f64(settings.output.timeout),
@@ -94,9 +94,14 @@ impl Executor {
 
     /// An executor in the same sandboxes, with the limits and checks of `settings`. No limit can rise.
     pub fn narrowed(&self, settings: &ExecSettings) -> Self {
+        // A worker may have more packages than the run asks for.
+        let mut info = self.info();
+        let is_asked =
+            |package: &str| settings.output.imports.iter().any(|module| module.split('.').next() == Some(package));
+        info.packages.retain(|package, _| is_asked(package) || package == "numpy" && is_asked("pandas"));
         Self {
             pool: self.pool.with_memory(settings.output.memory_limit << 20),
-            info: self.info(),
+            info,
             has_landlock: self.has_landlock,
             cpu_limit: Duration::from_secs_f64(settings.output.timeout).min(self.cpu_limit),
             memory_limit_mib: settings.output.memory_limit.min(self.memory_limit_mib),
@@ -269,6 +274,7 @@ impl Executor {
         let entries = needs_sources.then(|| entries(&format!("{}\n{}", input.examples, findings.added_examples)));
         let entries = entries.flatten().filter(|entries| entries.len() == first.len()).unwrap_or_default();
         let (mut bytes, written_count) = (0, first.len().saturating_sub(findings.added.len()));
+        let variadic = Variadic::of(&input.function.code, &input.function.name);
         let execution = |mut call: Call| {
             let mut lines = second_call(call.index).and_then(lines);
             bytes += call.json_bytes() + 6 * lines.as_ref().map_or(0, |(context, own)| context.len() + own.len());
@@ -285,13 +291,15 @@ impl Executor {
             let mut effects = second_call(call.index).map(|it| it.effects.clone()).unwrap_or_default();
             let names = call.arguments.iter().map(|argument| argument.name.clone());
             effects.changes = names.filter(|name| effects.changes.contains(name)).collect();
+            let mut arguments = with_sources(call.arguments, entries.get(call.index).and_then(Option::as_ref));
+            variadic.iter().for_each(|variadic| variadic.spread(&mut arguments));
             Execution {
                 mark: None,
                 effects,
                 lines,
                 context_lines: context_lines.unwrap_or_default(),
                 origin: Some(origin),
-                arguments: with_sources(call.arguments, entries.get(call.index).and_then(Option::as_ref)),
+                arguments,
                 input: call.input,
                 outcome: call.outcome,
                 literal: call.is_literal,
@@ -331,7 +339,10 @@ pub(crate) fn second_job<'a>(job: &Job<'a>, first: &[Call]) -> Job<'a> {
 /// not matter, the order in lists does.
 fn has_same_outcome(first: &Call, second: &Call) -> bool {
     match (&first.outcome, &second.outcome) {
-        (Outcome::Return(x), Outcome::Return(y)) => x == y || first.canonical == second.canonical,
+        (Outcome::Return(x), Outcome::Return(y)) => {
+            // The runner does not look into objects, such as a dataclass with a set.
+            x == y || first.canonical == second.canonical || !x.contains("OrderedDict(") && canonical(x) == canonical(y)
+        }
         // Up to Python 3.11, recording lines changes the recursion depth and with it the message of this error.
         (Outcome::Error(x), Outcome::Error(y)) => {
             x.class == y.class && (x.message == y.message || x.class == "RecursionError")

@@ -10,7 +10,7 @@ use std::{collections::BTreeMap, time::Duration};
 
 use inputs::{
     behaviour::Probe,
-    search::{Extent, Goal, MAX_PROCESSES, MAX_PROGRAM_BYTES, Observation, Search, Status, TRIAL_LIMIT},
+    search::{Extent, Goal, MAX_PROCESSES, MAX_PROGRAM_BYTES, Observation, Search, Status, trial_limit},
 };
 use mutants::{Mutants, mutants_of};
 use records::{GeneratedInputs, Mutant, Origin, WriteMethod};
@@ -26,6 +26,9 @@ use crate::{
 
 /// Protects the worker from programs that forge frames to gain time. Others end far earlier, by their budget of steps.
 const MAX_CPU_TIME: Duration = Duration::from_secs(60);
+
+/// A call of pandas takes a thousand times as long as a step of plain Python.
+const MAX_MUTANTS_WITH_PANDAS: usize = 30;
 
 /// What the search has found out.
 #[derive(Default)]
@@ -57,6 +60,8 @@ pub async fn search(
     extent: Extent,
 ) -> Result<Findings, StageError> {
     let function = &inputs.function;
+    let max_mutants =
+        if job.program.contains("pandas") { max_mutants.min(MAX_MUTANTS_WITH_PANDAS) } else { max_mutants };
     let mutants = (max_mutants > 0 && job.program.len() <= MAX_PROGRAM_BYTES)
         .then(|| mutants_of(job.program, &function.name, max_mutants, &mut Random::of(&function.id)));
     let Some(Mutants { program, changes, has_state }) = mutants.flatten() else { return Ok(Findings::default()) };
@@ -156,7 +161,7 @@ impl<'a> Rounds<'a> {
             id,
             job,
             plan,
-            cpu_limit: TRIAL_LIMIT.min(job.cpu_limit),
+            cpu_limit: trial_limit(job.program).min(job.cpu_limit),
             cpu_time: Duration::ZERO,
             dialog: None,
             has_program: false,

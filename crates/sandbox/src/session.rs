@@ -1,6 +1,9 @@
 //! One open sandbox: sends jobs to `sandbox-init` and reads what it sends back.
 
-use std::time::{Duration, Instant};
+use std::{
+    collections::BTreeMap,
+    time::{Duration, Instant},
+};
 
 use anyhow::{Context, ensure};
 use records::Outcome;
@@ -90,23 +93,30 @@ impl Session {
     }
 
     /// Checks that programs can import these modules.
+    /// Returns the versions of their packages, as far as these tell them.
     ///
     /// # Errors
     /// A module is missing. The message says which, and how to install it.
-    pub async fn check_imports(&mut self, modules: &[String]) -> anyhow::Result<()> {
-        for module in modules {
-            let program = format!("import {module}\ndef f(x):\n    return x\n");
+    pub async fn check_imports(&mut self, modules: &[String]) -> anyhow::Result<BTreeMap<String, String>> {
+        let mut versions = BTreeMap::new();
+        let beneath = modules.iter().any(|module| module == "pandas").then_some("numpy");
+        for module in modules.iter().map(String::as_str).chain(beneath) {
+            let package = module.split('.').next().unwrap_or_default();
+            let program = format!("import {module}\ndef f(x):\n    return str({package}.__version__)[:40]\n");
             let job = Job::new("f", &program, "examples = [dict(x=1)]", Duration::from_secs(30));
             let reports = self.run(&job.message(), 1).await?;
             let report = reports.first().context("the check of a module has no result")?;
             ensure!(
                 report.calls.first().is_some_and(|call| call.is_finished),
                 "--imports {module}: the sandbox's Python cannot import it ({}); install it there, or choose another \
-                 Python with --python or --sandbox-image",
+                 Python with --python or --sandbox-image. The sandbox `docker` sees no package of this machine, but `namespace` does",
                 report.failure_reason()
             );
+            if let Outcome::Return(version) = &report.calls[0].outcome {
+                versions.insert(package.to_owned(), version.trim_matches('\'').to_owned());
+            }
         }
-        Ok(())
+        Ok(versions)
     }
 
     /// Runs several programs one after another. `messages` holds their jobs. Sending all of them at once lets the

@@ -49,7 +49,7 @@ enum Move<'a> {
 }
 
 impl Server {
-    fn referee(&self) -> Referee<'_> {
+    pub(crate) fn referee(&self) -> Referee<'_> {
         Referee { runner: &self.runner, float_tolerance: self.float_tolerance }
     }
 

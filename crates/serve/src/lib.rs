@@ -244,14 +244,18 @@ impl Server {
     /// Scores an answer outside of an episode.
     async fn score(&self, task: &Task, checked: &CheckedTask<'_>) -> Result<Reward, Refusal> {
         let started = Instant::now();
-        let reward = checked.score(&self.runner, self.float_tolerance).await;
-        if reward.iter().filter_map(|it| it.failure.as_deref()).any(is_about_import)
+        let reward = self.referee().reward(task, checked).await;
+        if reward.iter().filter(|it| !it.reward.is_nan()).filter_map(|it| it.failure.as_deref()).any(is_about_import)
             && let Some(problem) = task.missing_package(&self.runner).await?
         {
             return Err(Refusal::invalid(problem));
         }
         let level = task.level.as_f64().unwrap_or_default() as u32;
-        self.metrics.count_answer(level, reward.as_ref().ok().map(|it| it.reward), started.elapsed());
+        self.metrics.count_answer(
+            level,
+            reward.as_ref().ok().map(|it| it.reward).filter(|it| !it.is_nan()),
+            started.elapsed(),
+        );
         Ok(reward?)
     }
 

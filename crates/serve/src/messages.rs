@@ -20,6 +20,9 @@ pub(super) fn with_metadata(mut row: Map<String, Value>) -> Map<String, Value> {
 
 /// A row with the fields of its reward.
 pub(super) fn with_reward(mut row: Map<String, Value>, reward: Value) -> Value {
+    if reward["reward"].is_null() {
+        return without_reward(row, reward["failure"].as_str().unwrap_or_default());
+    }
     if let Value::Object(reward) = reward {
         row.extend(reward);
     }

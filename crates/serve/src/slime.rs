@@ -30,6 +30,10 @@ pub(crate) async fn reward(State(server): State<Arc<Server>>, request: Request) 
             row.insert("completion".into(), response);
             verify_answers(&server, row.into()).await?
         };
+        // slime has no value for an unknown reward.
+        if reward["reward"].is_null() {
+            return Err(Refusal::invalid(reward["failure"].as_str().unwrap_or_default()));
+        }
         Ok(reward["reward"].clone())
     });
     server.respond("/slime", started, StatusCode::SERVICE_UNAVAILABLE, result.await)

@@ -12,7 +12,7 @@ use serde_json::{Map, Value, json};
 use crate::{
     model::ModelWriter,
     opinion,
-    prompt::{PromptTemplate, PromptVariables, RELEASED_REVIEW},
+    prompt::{LAST_RELEASE, PromptTemplate, PromptVariables, RELEASED_REVIEW},
 };
 
 /// An answer holds calls and a whole program, so it may take this multiple of `--max-tokens`.
@@ -79,19 +79,26 @@ impl<'a> Conversation<'a> {
         let current = prompt(template, name, listing, variables)?;
         let may_mend = variables.may_mend && variables.level > 0;
         let older = PromptVariables { release: Some(RELEASED_REVIEW), may_mend, ..variables };
-        let released = prompt(template, name, &Listing { long_calls: Vec::new(), ..listing.clone() }, older)?;
-        if released != current && self.is_paid(&released).await && !self.is_paid(&current).await {
-            return Ok(released);
+        let oldest = prompt(template, name, &Listing { long_calls: Vec::new(), ..listing.clone() }, older)?;
+        let last = prompt(template, name, listing, PromptVariables { release: Some(LAST_RELEASE), ..variables })?;
+        for released in [last, oldest] {
+            if self.saves_a_request(&released, &current).await {
+                return Ok(released);
+            }
         }
         self.fixed_bytes = template.fixed_start(&current, variables).len();
         Ok(current)
     }
 
+    /// Whether only the `released` wording of a question has its answer already.
+    pub async fn saves_a_request(&self, released: &str, current: &str) -> bool {
+        released != current && self.is_paid(released).await && !self.is_paid(current).await
+    }
+
     async fn is_paid(&self, prompt: &str) -> bool {
-        let client = self.model.client();
         let mut request = self.request(prompt);
         request.change_limit(|limit| limit.saturating_mul(LIMIT_FACTOR));
-        client.is_cached(&request).await || client.is_answered_in_batch(&request).await
+        self.model.is_paid(&request).await
     }
 
     fn request(&self, prompt: &str) -> Request {

@@ -77,7 +77,13 @@ pub async fn answer(
             (verdict(&opinion), ReviewAnswer::Questions(opinion))
         }
         Question::Attempt(prompt) => {
-            let text = conversation.ask(&format!("{prompt}\n{}", QUESTIONS.trim_end()), None, &has_code).await?;
+            let plain = format!("{prompt}\n{}", QUESTIONS.trim_end());
+            // The reviewer would drop other calls. The sentence must not give a masked name away.
+            let domain = sentence.as_ref().filter(|sentence| prompt.contains(name) || !sentence.contains(name));
+            let limited =
+                domain.map_or(plain.clone(), |domain| format!("{plain}\n\nAsk only about these inputs: {domain}"));
+            let request = if conversation.saves_a_request(&plain, &limited).await { plain } else { limited };
+            let text = conversation.ask(&request, None, &has_code).await?;
             (usable(text.is_some()), ReviewAnswer::Attempt(text))
         }
         Question::Calls(listing) => {

@@ -135,7 +135,7 @@ fn data_frames_have_the_columns_that_the_function_names() {
 fn rejections_say_why() {
     let cases = [
         ("def f(x, /):\n    return x + 1\n", "no parameter"),
-        ("def f(*args):\n    return args\n", "no parameter"),
+        ("def f(**options):\n    return options\n", "no parameter"),
         ("def f(a:\n", "cannot be analysed"),
         ("def g(a):\n    return a\n", "no function `f`"),
     ];

@@ -76,6 +76,24 @@ pub(super) fn value_after(text: &str, word: Range<usize>) -> Option<Finding> {
     role.accepts(value).then_some((start..start + value.len(), kind))
 }
 
+/// The random texts in a list that is assigned to a word such as `API_KEYS`.
+pub(super) fn values_in_list(text: &str, word: Range<usize>) -> Vec<Finding> {
+    let is_plural = text[word.clone()].strip_suffix(['s', 'S']).and_then(Role::of).is_some();
+    let mut findings = Vec::new();
+    if is_plural
+        && let Some(value) = text[word.end..].trim_start_matches(['"', '\'', ' ']).strip_prefix(['=', ':'])
+        && let Some(list) = value.trim_start().strip_prefix(['[', '(', '{'])
+    {
+        for value in leading(list, "_-+/=.:,'\" \t\r\n").split(QUOTES).skip(1).step_by(2) {
+            let start = value.as_ptr().addr() - text.as_ptr().addr();
+            if has_letter_and_digit(value) && Role::Vague.accepts(value) {
+                findings.push((start..start + value.len(), "a key or a password"));
+            }
+        }
+    }
+    findings
+}
+
 /// The second argument in `login(user, "…")` and `auth=(user, "…")`.
 fn login_password<'a>(name: &str, rest: &'a str) -> Option<&'a str> {
     if !matches!(name, "login" | "auth" | "HTTPBasicAuth" | "HTTPDigestAuth") {

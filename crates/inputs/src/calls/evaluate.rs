@@ -53,6 +53,8 @@ pub(super) struct Environment {
     pub source: String,
     /// The innermost scope is the last. An attribute of `self` is a variable `self.name`.
     pub scopes: Vec<HashMap<Name, Value>>,
+    /// No value may be made from these texts.
+    pub secrets: Vec<String>,
 }
 
 #[derive(Clone, Debug, Default)]
@@ -120,6 +122,11 @@ impl Environment {
 
     fn known_value(&self, expression: &Expr) -> Option<Value> {
         let source = || &self.source[expression.range()];
+        let is_copied =
+            matches!(expression, Expr::StringLiteral(_) | Expr::BytesLiteral(_) | Expr::FString(_) | Expr::Lambda(_));
+        if is_copied && self.secrets.iter().any(|secret| source().contains(secret)) {
+            return None;
+        }
         Some(match expression {
             Expr::Name(name) => match self.variable(&name.id) {
                 Some(value) => value.clone(),

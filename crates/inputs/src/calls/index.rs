@@ -30,9 +30,14 @@ impl CallIndex {
             files: files.iter().map(|file| (&*file.module, file)).collect(),
             paths: files.iter().flat_map(|file| successors(Some(&*file.module), |path| parent(path))).collect(),
         };
+        // A short password may be an ordinary word in another file.
+        let secrets = files.iter().flat_map(|file| &file.secrets).filter(|secret| secret.len() >= 8);
+        let secrets: HashSet<&str> = secrets.map(String::as_str).collect();
+        let is_clean = |call: &BoundCall| !call.arguments.iter().flatten().any(|value| value.has_word_of(&secrets));
         let bind = |(file, calls): (_, Vec<Call>)| {
             let mut resolver = Resolver { project: &project, located: HashMap::default() };
-            calls.into_iter().filter_map(|call| resolver.bound(file, call)).collect::<Vec<_>>()
+            let bound = calls.into_iter().filter_map(|call| resolver.bound(file, call));
+            bound.filter(|(_, call)| secrets.is_empty() || is_clean(call)).collect::<Vec<_>>()
         };
         let mut by_module = HashMap::<&str, HashMap<Name, Vec<BoundCall>>>::default();
         for ((file, name), call) in parallel::map(threads, files.iter().zip(unbound), bind).into_iter().flatten() {
@@ -87,7 +92,7 @@ impl<'a> Project<'a> {
 
 impl<'a> Resolver<'_, 'a> {
     /// The callee, and the call with named arguments. `None` if they do not fit.
-    fn bound(&mut self, file: &'a FileCalls, call: Call) -> Option<(Target<'a>, BoundCall)> {
+    fn bound(&mut self, file: &'a FileCalls, mut call: Call) -> Option<(Target<'a>, BoundCall)> {
         let mut resolve = |name: &GlobalName| self.resolve(file, &name.module, &name.attributes, &mut { MAX_STEPS });
         let is_doctest = call.origin == Origin::Doctest;
         let (home, name) = resolve(&call.callee).or_else(|| {
@@ -95,10 +100,15 @@ impl<'a> Resolver<'_, 'a> {
             let is_own = is_doctest && call.caller.rsplit('.').next() == call.callee.attributes.rsplit('.').next();
             is_own.then(|| (file, Name::new(&call.caller)))
         })?;
-        let Signature { parameters, max_positional, .. } = home.functions.get(name.as_str())?;
+        let Signature { parameters, max_positional, is_variadic, .. } = home.functions.get(name.as_str())?;
         let is_local = home.module == file.module;
-        if call.arguments.positional.len() > *max_positional || is_local && !is_doctest && *call.caller == *name {
+        let has_further = call.arguments.positional.len() > *max_positional;
+        if has_further && !is_variadic || is_local && !is_doctest && *call.caller == *name {
             return None;
+        }
+        if has_further {
+            let further = call.arguments.positional.split_off(*max_positional);
+            call.arguments.positional.push(Value::List(further.into()));
         }
         let mut arguments: Vec<_> = call.arguments.positional.into_iter().map(Some).collect();
         arguments.resize(parameters.len(), None);

@@ -21,7 +21,7 @@ pub fn doctest_calls(function: &Function) -> Vec<KnownCall> {
     }
     let calls = python::with_module(&function.program(), |module| {
         let line = module.line(module.statements.last()?.node.as_function_def_stmt()?.name.range.start());
-        Some(CallIndex::new(vec![FileCalls::of(module, "", false)], 1).calls_of(function, "", line))
+        Some(CallIndex::new(vec![FileCalls::of(module, "", false, &[])], 1).calls_of(function, "", line))
     });
     calls.into_iter().flatten().flatten().filter(|call| call.origin == Origin::Doctest).collect()
 }

@@ -34,6 +34,7 @@ pub struct FileCalls {
     /// By `name` or `Class.name`.
     pub(super) functions: BTreeMap<String, Signature>,
     pub(super) calls: Vec<Call>,
+    pub(super) secrets: Vec<String>,
 }
 
 #[derive(Debug)]
@@ -42,6 +43,8 @@ pub(super) struct Signature {
     /// The names without `self`, and whether an argument is required.
     pub parameters: Vec<(String, bool)>,
     pub max_positional: usize,
+    /// Whether the parameter after the positional ones is `*args`.
+    pub is_variadic: bool,
 }
 
 #[derive(Debug)]
@@ -63,13 +66,18 @@ pub(super) fn parent(path: &str) -> Option<&str> {
 }
 
 impl FileCalls {
-    /// Reads the file at `path` of a repository.
-    pub fn of(module: &Module, path: &str, is_test: bool) -> Self {
+    /// Reads the file at `path` of a repository. Texts with one of its `secrets` count as unknown values.
+    pub fn of(module: &Module, path: &str, is_test: bool, secrets: &[String]) -> Self {
         let folder = parent(&format!("/{path}")).unwrap_or_default().to_owned();
         let scopes = vec![HashMap::default()];
         let mut scanner = Scanner {
-            file: Self { module: module_of(path), folder, ..Self::default() },
-            names: Environment { module: module_of(path).into(), source: module.source.to_owned(), scopes },
+            file: Self { module: module_of(path), folder, secrets: secrets.to_vec(), ..Self::default() },
+            names: Environment {
+                module: module_of(path).into(),
+                source: module.source.to_owned(),
+                scopes,
+                secrets: secrets.to_vec(),
+            },
             origin: if is_test { Origin::Test } else { Origin::CallSite },
             caller: Arc::default(),
             repeats: 1,
@@ -151,11 +159,18 @@ impl Scanner {
         if caller.is_empty() {
             self.caller = joined(class.unwrap_or_default(), &def.name).as_str().into();
             let parameters = def.parameters.iter_non_variadic_params().skip(skipped);
-            let signature = Signature {
+            let may_be_variadic = class.is_none() && def.parameters.vararg.is_some();
+            let variadic =
+                may_be_variadic.then(|| python::Variadic::of(&module.source[def.range], &def.name)).flatten();
+            let mut signature = Signature {
+                is_variadic: variadic.is_some(),
                 line: module.line(def.name.start()),
                 parameters: parameters.map(|it| (it.name().to_string(), it.default.is_none())).collect(),
                 max_positional: (def.parameters.posonlyargs.len() + def.parameters.args.len()).saturating_sub(skipped),
             };
+            if let Some(variadic) = variadic {
+                signature.parameters.insert(signature.max_positional, (variadic.name, false));
+            }
             self.file.functions.insert(self.caller.to_string(), signature);
         }
         if def.name.starts_with("test_") {

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use foldhash::HashSet;
 use python::literals::Literal;
 use ruff_python_ast::name::Name;
 
@@ -74,6 +75,18 @@ impl Value {
             }
             Self::Code(source) => source.len() < MAX_CALL_CHARS,
             _ => true,
+        }
+    }
+
+    /// Whether a text in the value is one of these, or has it as a word.
+    pub fn has_word_of(&self, words: &HashSet<&str>) -> bool {
+        match self {
+            Self::List(items) | Self::Tuple(items) => items.iter().any(|item| item.has_word_of(words)),
+            Self::Dict(items) => items.iter().any(|(key, item)| key.has_word_of(words) || item.has_word_of(words)),
+            Self::Literal(Literal::Str(text)) => {
+                words.contains(text.as_str()) || text.split([' ', '=', '&', '/', ':']).any(|word| words.contains(word))
+            }
+            _ => false,
         }
     }
 

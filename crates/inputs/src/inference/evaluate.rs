@@ -108,6 +108,10 @@ impl<'a> Evaluator<'a> {
     }
 
     fn define_parameters(&mut self, function: Value, parameters: &'a ast::Parameters) {
+        if let Some(rest) = &parameters.vararg {
+            let value = self.graph.part(function, Part::Entry(rest.name.to_string()));
+            self.names.insert(&rest.name, value);
+        }
         for (position, parameter) in (0..).zip(parameters.iter_non_variadic_params()) {
             let value = self.graph.part(function, Part::Entry(parameter.name().to_string()));
             self.graph.facts(function).parts.insert(Part::Item(position), value);

@@ -241,6 +241,9 @@ impl Graph {
             columns = self.facts(value).parts.iter().filter_map(name).collect();
             columns.retain(|(_, column)| !self.may_be(*column, Kind::Function));
             columns.extend(["a", "x1"].iter().skip(columns.len()).map(|name| (name.to_string(), self.new_value())));
+            // `df.v` and `df['v']` are one column.
+            let mut seen = std::collections::HashSet::new();
+            columns.retain(|(name, _)| seen.insert(name.clone()));
         }
         let cell = |(name, column)| {
             if self.facts(column).traits.contains(&Trait::Choice) && !self.facts(column).constants.is_empty() {

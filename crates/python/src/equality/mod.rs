@@ -20,13 +20,15 @@ pub struct Equality {
     sorted_dicts: Vec<Place>,
     /// Whether `min` or `max` decides between an int and an equal float.
     has_ties: bool,
+    /// What its code says about the precision of its floats.
+    marks: String,
 }
 
 impl Equality {
     /// For the function `name` of `code`, which may be empty. `results` has the `repr` of some of its results.
     pub fn new<'a>(code: &str, name: &str, mut results: impl Iterator<Item = &'a str>, tolerance: f64) -> Self {
         let has_ties = (code.contains("min(") || code.contains("max(")) && results.any(numbers::has_float);
-        Self { tolerance, sorted_dicts: sorted_dicts::places(code, name), has_ties }
+        Self { tolerance, sorted_dicts: sorted_dicts::places(code, name), has_ties, marks: numbers::marks_in(code) }
     }
 
     /// Whether both texts stand for equal results of a call with the arguments `input`. `is_tuple` says for each which of
@@ -35,7 +37,7 @@ impl Equality {
         if reprs[0] == reprs[1] {
             return true;
         }
-        let numbers = Numbers::of(input, self.tolerance, self.has_ties);
+        let numbers = Numbers::of(input, self.tolerance, self.has_ties).with_precision(reprs[0], input, &self.marks);
         // As in Python, the order counts between two ordered dicts.
         let keeps_order = reprs[0].matches("OrderedDict(").count() == reprs[1].matches("OrderedDict(").count();
         let holds_with = |is_tuple: [&dyn Fn(&str) -> bool; 2]| {
@@ -93,6 +95,11 @@ impl Simplifier<'_> {
                 "[" => item += &format!("[{}]", self.items(rest, "]", depth + 1)?.join(", ")),
                 "{" => item += &format!("{{{}}}", self.items(rest, "}", depth + 1)?.join(", ")),
                 "np.True_" | "np.False_" | "np.inf" | "np.nan" | "np." => item += token[3..].trim_end_matches('_'),
+                // The types of empty columns are accidents.
+                ".astype" if item.contains(": []}") && rest.starts_with('(') => {
+                    *rest = &rest[1..];
+                    self.items(rest, ")", depth + 1)?;
+                }
                 name if rest.starts_with('(') && name.starts_with(|c: char| c.is_alphabetic() || c == '_') => {
                     *rest = &rest[1..];
                     let arguments = self.items(rest, ")", depth + 1)?;
@@ -112,6 +119,15 @@ impl Simplifier<'_> {
             "Counter" | "defaultdict" | "frozenset" if last.starts_with('{') => last.clone(),
             "bytearray" | "np.int" | "np.uint" | "np.float" | "np.bool" | "np.str" | "np.bytes" | "np.complex" => {
                 last.clone()
+            }
+            "np.array" | "pd.Series" | "pd.Index" if arguments[0] == "[]" => {
+                let kept = arguments.iter().map(String::as_str).filter(|argument| !argument.starts_with("dtype="));
+                format!("{name}({})", Vec::from_iter(kept).join(", "))
+            }
+            "namespace" => {
+                let mut fields = arguments.to_vec();
+                fields.sort();
+                format!("{name}({})", fields.join(", "))
             }
             "float" => last.trim_matches('\'').to_owned(),
             "Decimal" => format!("Decimal('{}')", plain_decimal(last.trim_matches('\''))?),
@@ -189,6 +205,26 @@ mod tests {
         assert!(holds("", "price=1999.99, count=700", "2.3283064365386963e-10", "0"));
         assert!(!holds("", "a=0.5", "1.6e-19", "0.0") && !holds("", "a=70.1", "7.01e-11", "0.0"));
         assert!(!holds("", "n=45", "2.842170943040401e-14", "1.4210854715202004e-14"));
+    }
+
+    #[test]
+    fn a_namespace_has_no_order() {
+        assert!(holds("", "", "namespace(a=1, b=2)", "namespace(b=2, a=1)"));
+        assert!(!holds("", "", "namespace(a=1, b=2)", "namespace(b=1, a=2)"));
+    }
+
+    #[test]
+    fn arrays_are_as_exact_as_their_type() {
+        let single = |values: &str| format!("np.array([{values}], dtype='float32')");
+        assert!(holds("", "", &single("0.30000001192092896, 0.0"), &single("0.2999999821186066, 2.9e-08")));
+        assert!(!holds("", "", &single("2000000.0, 0.75"), &single("2000000.0, 0.0")));
+        assert!(holds("", &single("0.1, 0.7"), "np.float32(-2.98e-08)", "np.float32(0.0)"));
+        assert!(!holds("import numpy  # no np.float16", "shape=(2,), dtype='float16'", "2000.0", "2004.0"));
+        assert!(!holds("", "", &single("0.3"), &single("0.3001")));
+        assert!(!holds("", "", "np.array([0.30000001])", "np.array([0.3])"));
+        assert!(holds("", "", "pd.Series([], dtype='object')", "pd.Series([], dtype='float64')"));
+        let empty = |dtype: &str| format!("pd.DataFrame({{'a': []}}).astype({{'a': '{dtype}'}})");
+        assert!(holds("", "", &empty("object"), &empty("int64")));
     }
 
     #[test]

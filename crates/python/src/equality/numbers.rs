@@ -12,12 +12,37 @@ const PLAIN_RESIDUES: std::ops::Range<f64> = 1e-17..1e-15;
 const MAX_RESIDUE: f64 = 1e-12;
 const MAX_RESIDUE_BITS: u32 = 8;
 
+/// A mark of a type of floats, the relative difference that its rounding may cause, and what it may leave of a
+/// cancellation, relative to the size of the arguments or of the result. The first that applies holds.
+const PRECISIONS: [(&str, f64, f64); 4] =
+    [("float16", 4e-3, 1e-4), ("float32", 1e-5, 1e-6), ("complex64", 1e-5, 1e-6), ("linalg", 0.0, 1e-12)];
+/// Larger sizes count as this one, so that a large number cannot hide an error in a small one.
+const MAX_SIZE: f64 = 100.0;
+
+/// The marks of [`PRECISIONS`] that a program uses.
+pub(super) fn marks_in(code: &str) -> String {
+    if !code.contains("numpy") {
+        return String::new();
+    }
+    let lines = Vec::from_iter(code.lines().filter_map(|line| line.split('#').next()));
+    let is_used = |mark: &&str| lines.iter().any(|line| has_mark(line, mark));
+    PRECISIONS.iter().map(|(mark, ..)| *mark).filter(is_used).collect()
+}
+
+/// Whether the text has the mark beside a name of numpy or pandas.
+fn has_mark(text: &str, mark: &str) -> bool {
+    let has_array = || ["np.", "numpy.", "pd.", ".astype("].iter().any(|sign| text.contains(sign));
+    text.contains(mark) && has_array()
+}
+
 /// Compares the numbers in the results of one call.
 pub(super) struct Numbers {
     tolerance: f64,
     /// The sum of the sizes of the numbers in its arguments. It is 0 if none of them is a float.
     scale: f64,
     has_ties: bool,
+    /// The relative and the absolute difference that [`PRECISIONS`] allow.
+    slack: (f64, f64),
 }
 
 fn tokens(mut text: &str) -> impl Iterator<Item = &str> {
@@ -39,7 +64,18 @@ pub(super) fn has_float(repr: &str) -> bool {
 impl Numbers {
     pub fn of(input: &str, tolerance: f64, has_ties: bool) -> Self {
         let scale = if has_float(input) { tokens(input).filter_map(number).map(f64::abs).sum() } else { 0.0 };
-        Self { tolerance, scale, has_ties }
+        Self { tolerance, scale, has_ties, slack: (0.0, 0.0) }
+    }
+
+    /// Allows for the precision of the `expected` result, which its call or the [`marks_in`] its program may tell too.
+    pub fn with_precision(self, expected: &str, input: &str, marks: &str) -> Self {
+        let found = PRECISIONS
+            .iter()
+            .find(|(mark, ..)| marks.contains(mark) || has_mark(expected, mark) || has_mark(input, mark));
+        let Some((_, relative, residue)) = found.filter(|_| self.tolerance > 0.0) else { return self };
+        let largest =
+            tokens(expected).filter(|token| is_float(token)).filter_map(number).map(f64::abs).fold(0.0, f64::max);
+        Self { slack: (*relative, residue * largest.max(self.scale).min(MAX_SIZE)), ..self }
     }
 
     /// Whether both texts are the same, apart from accidents in their numbers.
@@ -61,6 +97,10 @@ impl Numbers {
         }
         if is_float(a) != is_float(b) {
             return self.has_ties && x == y;
+        }
+        let (relative, absolute) = self.slack;
+        if is_float(a) && (x - y).abs() <= absolute.max(relative * x.abs()) {
+            return true;
         }
         let is_relatively_near = (x - y).abs() <= self.tolerance * x.abs().max(y.abs());
         is_near(a, b, self.tolerance) && (self.tolerance > DEFAULT_TOLERANCE || is_relatively_near)

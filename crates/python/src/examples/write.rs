@@ -19,12 +19,15 @@ pub fn dict_of(call: &[(String, String)]) -> String {
     format!("{{{}}}", call.iter().map(item).collect::<Vec<_>>().join(", "))
 }
 
-/// A [`records::Call`] that has only keyword arguments, as it stands between parentheses: `a=1, b='x'`.
+/// A [`records::Call`] as it stands between parentheses: `a=1, b='x'`.
 pub fn keyword_arguments(call: &[(String, String)]) -> String {
     let mut text = String::with_capacity(call.iter().map(|(name, source)| name.len() + source.len() + 3).sum());
     for (name, source) in call {
         let separator = if text.is_empty() { "" } else { ", " };
-        text.extend([separator, name, "=", source]);
+        match source.strip_prefix('[').and_then(|rest| rest.strip_suffix(']')).filter(|_| name == "*") {
+            Some(positional) => text.extend([separator, positional]),
+            None => text.extend([separator, name, "=", source]),
+        }
     }
     text
 }

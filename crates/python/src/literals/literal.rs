@@ -58,6 +58,10 @@ impl Literal {
             Expr::List(list) => return Self::List(list.iter().map(read).collect()),
             Expr::Tuple(tuple) => return Self::Tuple(tuple.iter().map(read).collect()),
             Expr::Dict(dict) => dict.iter_values().collect(),
+            // The values of `pd.DataFrame(…).astype(…)` are in the first call.
+            Expr::Call(call) if let Some(method) = call.func.as_attribute_expr().filter(|it| &it.attr == "astype") => {
+                vec![&method.value]
+            }
             Expr::Call(call) => call.arguments.iter_source_order().map(|argument| argument.value()).collect(),
             Expr::Lambda(lambda) => vec![&lambda.body],
             _ => Vec::new(),

@@ -67,7 +67,39 @@ pub fn canonical(repr: &str) -> Cow<'_, str> {
 
 /// Turns a `repr` into Python source: sorts sets, and writes `nan` and `inf` as `float('nan')` and `float('inf')`.
 pub fn to_source(repr: &str) -> Cow<'_, str> {
-    rewrite(repr, true, ["{", "nan", "inf"].iter().any(|changing| repr.contains(changing)))
+    let may_change = ["{", "nan", "inf"].iter().any(|changing| repr.contains(changing));
+    match with_plain_dicts(repr) {
+        Cow::Borrowed(repr) => rewrite(repr, true, may_change),
+        Cow::Owned(plain) => rewrite(&plain, true, may_change).into_owned().into(),
+    }
+}
+
+/// Writes each `defaultdict` as the equal dict, because the `repr` of its factory is no source.
+pub fn with_plain_dicts(repr: &str) -> Cow<'_, str> {
+    if !repr.contains("defaultdict(") {
+        return repr.into();
+    }
+    let (mut text, mut rest) = (String::new(), repr);
+    // For each open parenthesis, whether it is kept.
+    let mut open = Vec::new();
+    while let Some(token) = next_token(rest) {
+        rest = &rest[token.len()..];
+        match token {
+            "defaultdict"
+                if rest.starts_with('(')
+                    && let Some(start) = rest.find('{') =>
+            {
+                rest = &rest[start..];
+                open.push(false);
+                continue;
+            }
+            "(" => open.push(true),
+            ")" if open.pop() == Some(false) => continue,
+            _ => {}
+        }
+        text.push_str(token);
+    }
+    (text + rest).into()
 }
 
 fn rewrite(repr: &str, is_source: bool, may_change: bool) -> Cow<'_, str> {

@@ -16,7 +16,7 @@ use super::{
 use crate::{Module, literals::Literal, statement::is_import, stdlib::is_builtin, with_module};
 
 /// The longest patterns that count as inferable, in characters: at the top level, and inside a function.
-const MAX_PATTERN: usize = 25;
+pub(super) const MAX_PATTERN: usize = 25;
 pub(super) const MAX_INNER_PATTERN: usize = 35;
 const MIN_TABLE_ENTRIES: usize = 5;
 /// Weights are numbers that the function pairs or multiplies with other values.

@@ -31,6 +31,18 @@ fn examples_get_ordinary_imports() {
 }
 
 #[test]
+fn a_given_pattern_must_leave_something_to_work_out() {
+    let is_trivial = |pattern: &str, result: &str| {
+        let body = format!("    found = P.search(text.strip())\n    return {result} if found else None\n");
+        triviality(&format!("import re\nP = re.compile('{pattern}')\ndef f(text):\n{body}"), "f").is_some()
+    };
+    let long = "(?:after|within) ([0-9]+) ?h(?:ours)? ([0-9]+)";
+    assert!(is_trivial(long, "int(found.group(1))"));
+    assert!(!is_trivial(long, "int(found[1]) * 60 + int(found[2])"));
+    assert!(!is_trivial("([0-9]+)h", "int(found.group(1))"));
+}
+
+#[test]
 fn getters_and_wrappers_are_trivial() {
     let is_trivial = |result: &str| triviality(&format!("def f(a, b):\n    return {result}\n"), "f").is_some();
     for result in ["a.b[0]", "a == b", "a.b is None", "None is not a.b", "[a, b]", "bool(P.match(a))", "a.splitlines()"]

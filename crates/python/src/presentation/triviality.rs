@@ -1,18 +1,22 @@
 //! Recognises functions, parameters and arguments that teach nothing.
 
 use ruff_python_ast::{Expr, Stmt, UnaryOp};
+use ruff_text_size::Ranged;
 
 use super::{
-    given::{MAX_INNER_PATTERN, text_length},
+    given::{MAX_INNER_PATTERN, MAX_PATTERN, text_length},
     syntax::{Nodes, assignment, compared_with_none, function, is_remark, last_name, variable},
 };
-use crate::{literals::Literal, statement::is_import, with_module};
+use crate::{Module, literals::Literal, statement::is_import, with_module};
 
 /// Says why the function is a getter or a bare wrapper, if it is one.
 pub fn triviality(program: &str, name: &str) -> Option<String> {
     let found = with_module(program, |module| {
         let counts = |it: &&Stmt| !is_remark(it) && !it.is_assert_stmt() && !is_import(it);
         let body: Vec<&Stmt> = function(module, name)?.body.iter().filter(counts).collect();
+        if only_applies_given_pattern(module, &body) {
+            return Some("applies a regular expression that its prompt would give");
+        }
         let (last, before) = body.split_last()?;
         let returned = last.as_return_stmt()?.value.as_deref()?;
         let patterns = Nodes::of_module(module).patterns();
@@ -32,6 +36,50 @@ pub fn triviality(program: &str, name: &str) -> Option<String> {
         kind(unwrapped(result), has_short_pattern)
     });
     found.ok().flatten().map(|what| format!("The function only {what}."))
+}
+
+/// Any use of a pattern may check its argument and its match.
+const MAX_GUARDS: usize = 2;
+/// The calls that any use of a pattern has around it.
+const AROUND_PATTERNS: [&str; 17] = [
+    "compile",
+    "match",
+    "fullmatch",
+    "search",
+    "findall",
+    "finditer",
+    "sub",
+    "split",
+    "group",
+    "groups",
+    "groupdict",
+    "bool",
+    "str",
+    "list",
+    "strip",
+    "isinstance",
+    "ValueError",
+];
+
+/// Whether all patterns are so long that the prompt gives them, and the program has at most one further operation.
+fn only_applies_given_pattern(module: &Module, body: &[&Stmt]) -> bool {
+    let program = Nodes::of_module(module);
+    let is_given = |pattern: &&Expr| {
+        let is_inside = body.iter().any(|statement| statement.range().contains_range(pattern.range()));
+        text_length(pattern) > if is_inside { MAX_INNER_PATTERN } else { MAX_PATTERN }
+    };
+    let patterns = Vec::from_iter(program.patterns().into_iter().filter(|pattern| text_length(pattern) > 0));
+    let is_operation = |expression: &&&Expr| match expression {
+        Expr::Call(_) => !AROUND_PATTERNS.contains(&last_name(expression)),
+        Expr::Compare(_) => compared_with_none(expression).is_none(),
+        Expr::BinOp(operation) => !operation.op.is_bit_or(),
+        Expr::FString(_) | Expr::Slice(_) | Expr::ListComp(_) | Expr::DictComp(_) | Expr::Generator(_) => true,
+        _ => false,
+    };
+    let steps = program.statements.iter().filter(|it| matches!(it, Stmt::For(_) | Stmt::While(_) | Stmt::AugAssign(_)));
+    let branches = program.statements.iter().filter(|statement| statement.is_if_stmt()).skip(MAX_GUARDS);
+    let operations = program.expressions.iter().filter(is_operation).count() + steps.count() + branches.count();
+    !patterns.is_empty() && patterns.iter().all(is_given) && operations + patterns.len() <= 2
 }
 
 /// Whether every `return` of the function gives the same literal, and it raises nothing.

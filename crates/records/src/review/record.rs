@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use super::judgement::{Attempt, Fault};
-use crate::{Example, Execution, Mutant};
+use crate::{Call, Example, Execution, Mutant};
 
 /// What a model has found, and what the interpreter has made of that.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -28,6 +28,9 @@ pub struct Review {
     /// The program in which the model has mended the fault, until it is tried.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub proposed_mending: Option<String>,
+    /// The calls that are to show the bug. Once that program has run, those whose results it has changed.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub witnesses: Vec<Call>,
     /// Why that program has not become a sample.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub refused_mending: Option<String>,

@@ -13,7 +13,7 @@ use std::{
 use crate::{
     Separation,
     mount_flags::{NODEV, NOEXEC, NOSUID, RDONLY, restrict},
-    protocol::SCRATCH_BYTES,
+    protocol::{OWN_EXECUTABLE, SCRATCH_BYTES},
     runner::check,
 };
 
@@ -39,7 +39,7 @@ pub fn enter(python: &str, visible_paths: &[&str]) -> Result<(), String> {
         drop(ids_writer);
         let mut has_many_ids = [0];
         ids_reader.read_exact(&mut has_many_ids).map_err(|_| "the process outside has ended".to_owned())?;
-        let proc = make_root(visible_paths)?;
+        let proc = make_root(python, visible_paths)?;
         let separation = if has_many_ids[0] == 1 { Separation::Uids } else { Separation::PidNamespaces };
         return crate::serve(python, separation, proc);
     }
@@ -100,7 +100,7 @@ fn forbidden(problem: &str) -> String {
 }
 
 /// Builds the new root folder and switches to the scratch folder inside it. Returns what [`open_proc`] does.
-fn make_root(visible_paths: &[&str]) -> Result<Option<File>, String> {
+fn make_root(python: &str, visible_paths: &[&str]) -> Result<Option<File>, String> {
     let root = Path::new(NEW_ROOT);
     // Programs may have other uids than the owner of the new folders.
     // SAFETY: the call takes only a number.
@@ -109,7 +109,13 @@ fn make_root(visible_paths: &[&str]) -> Result<Option<File>, String> {
     mount("", Path::new("/"), "", libc::MS_REC | libc::MS_PRIVATE, "").map_err(|problem| forbidden(&problem))?;
     mount("tmpfs", root, "tmpfs", libc::MS_NOSUID, "size=1m,nr_inodes=4096,mode=755")?;
     for path in visible_paths {
-        bind_read_only(path, &inside(root, path))?;
+        let target = inside(root, path);
+        if *path == OWN_EXECUTABLE {
+            make_folder(target.parent().unwrap_or(root))?;
+            symlink(python, &target).map_err(|error| format!("{path}: {error}"))?;
+        } else {
+            bind_read_only(path, &target)?;
+        }
     }
     for device in ["/dev/null", "/dev/zero", "/dev/random", "/dev/urandom"] {
         let target = inside(root, device);

@@ -106,3 +106,6 @@ pub enum ExitCause {
     /// The program ran to its end.
     Finished,
 }
+
+/// Among the visible paths, this becomes an ordinary link to the interpreter, in an otherwise empty folder. Intel's MKL reads it.
+pub const OWN_EXECUTABLE: &str = "/proc/self/exe";

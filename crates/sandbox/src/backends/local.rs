@@ -18,7 +18,7 @@ use super::{
     backend::{Backend, Connection, SANDBOX_INIT},
     interpreter::Interpreter,
 };
-use crate::settings::ExecSettings;
+use crate::{protocol::OWN_EXECUTABLE, settings::ExecSettings};
 
 /// Commands in `/bin` that become visible too. Only extended scripts can run them.
 const COMMANDS: &str =
@@ -68,6 +68,7 @@ impl Local {
         if isolation == Isolation::Namespaces {
             arguments.extend(interpreter.visible_paths());
             arguments.extend(COMMANDS.split(' ').map(|name| Path::new("/bin").join(name)));
+            arguments.extend((!settings.output.imports.is_empty()).then(|| OWN_EXECUTABLE.into()));
         }
         let sandbox_init = in_memory_file(SANDBOX_INIT).context("cannot create an in-memory file for sandbox-init")?;
         Ok(Self { isolation, sandbox_init, arguments, variables })

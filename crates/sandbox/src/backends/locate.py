@@ -8,6 +8,7 @@ import contextlib
 import importlib.machinery
 import json
 import os
+import site
 import sys
 
 
@@ -47,11 +48,22 @@ def load_extensions(folders: "list[str]") -> "list[str]":
     return [os.path.join(os.getcwd(), path) for path in paths if os.path.isfile(path)]
 
 
+def add_user_packages(packages: "list[str]") -> None:
+    """Adds the folder of `pip install --user` if it has one of the packages, and this Python would usually read it."""
+    folder = site.getusersitepackages()
+    if os.environ.get("PYTHONNOUSERSITE") or sys.base_prefix not in site.PREFIXES:
+        return
+    if any(importlib.machinery.PathFinder.find_spec(name.partition(".")[0], [folder]) for name in packages):
+        others = [at for at, other in enumerate(sys.path) if other.endswith("-packages")]
+        sys.path.insert(min(others, default=len(sys.path)), folder)
+
+
 def main() -> None:
     descriptor = os.dup(1)
     os.dup2(2, 1)  # packages may print
     packages = sys.argv[1:]
     if packages:
+        add_user_packages(packages)
         # A cluster's modules add their packages to PYTHONPATH. Its other folders may be the user's own.
         for folder in os.environ.get("PYTHONPATH", "").split(":"):
             if os.path.isabs(folder) and os.path.basename(os.path.normpath(folder)) == "site-packages":

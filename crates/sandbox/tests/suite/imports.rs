@@ -45,3 +45,17 @@ async fn packages_in_the_scratch_folder_are_an_error() {
     let failure = Executor::start(&settings).await.err().expect("programs cannot see /tmp").to_string();
     assert!(failure.contains("--sandbox process"), "{failure}");
 }
+
+#[tokio::test]
+async fn a_package_finds_its_interpreter_and_nothing_else_in_proc() {
+    testing::need(testing::Need::Namespaces);
+    let folder = tempfile::tempdir_in("/var/tmp").expect("a folder");
+    let settings = settings_with_module(folder.path(), &["greetings"]);
+    let executor = start(&ExecSettings { sandbox: SandboxChoice::Namespace, ..settings }).await;
+    let program = "import os\ndef f(others):\n    \
+                   return 'python' in os.readlink('/proc/self/exe'), any(os.path.lexists('/proc/' + it) for it in others)\n";
+    let examples = "examples = [dict(others=['1', 'self/environ', 'self/fd', 'self/root', 'cpuinfo'])]";
+    let executed = run_record(&executor, record("test", "f", program.into(), examples.into())).await;
+    executor.shutdown().await;
+    assert_eq!(executed["executions"][0]["outcome"]["return"], "(True, False)", "{executed:#}");
+}

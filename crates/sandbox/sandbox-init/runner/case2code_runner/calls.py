@@ -10,6 +10,7 @@ from .frames import NO_TEXT, field, flag, number, send, send_limit
 from .guard import restore_names
 from .job import Job
 from .lines import begin_lines, end_lines, executed_lines
+from .program import with_keywords
 from .protocol import CALL, MAX_REPR_BYTES, ONLY_RUN, RESULT, RETURNED
 from .values import canonical_text, class_name_of, describe, is_genuine
 
@@ -52,6 +53,8 @@ def call(job: Job, function: Callable[..., object], example: dict[str, Any]) -> 
     is_scored = job.is_scored
     positional = example.pop("*", ()) if is_scored else ()
     try:
+        if not is_scored:
+            function = with_keywords(function)
         before = before_call(example) if job.is_second_run else None
         set_digit_limit(DEFAULT_DIGIT_LIMIT)
         if job.is_second_run:

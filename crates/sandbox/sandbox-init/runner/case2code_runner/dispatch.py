@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-from marshal import loads as load_value
-
 from .calls import DEFAULT_DIGIT_LIMIT, call, send_input, set_digit_limit
 from .clock import shift_clock
 from .draw import draw
@@ -13,7 +11,7 @@ from .evaluation import evaluate
 from .frames import NO_TEXT, flush, number, send, send_limit, set_buffering
 from .guard import restore_names
 from .job import Job, example_order
-from .program import build_examples, define, reseed, seed
+from .program import build_example, build_examples, define, reseed, seed
 from .protocol import CALL, DEFINED, DRAW, EVALUATION, EXAMPLE_COUNT, FINISHED, RESTRICTED, SEARCH
 from .search import run_rounds
 
@@ -33,9 +31,7 @@ def call_on_examples(job: Job) -> None:
             # globals or classes. A sample shows what the function returns when it is called for the first time.
             names.clear()
             function, names = define(job)
-            example = (
-                load_value(job.literal_examples[index]) if job.literal_examples else build_examples(job, names)[index]
-            )
+            example = build_example(job, names, index)
         else:
             example = examples[index]
         reseed(job)

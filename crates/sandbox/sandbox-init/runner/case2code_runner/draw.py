@@ -14,6 +14,7 @@ from .guard import restore_names
 from .job import Job
 from .program import execute, new_module
 from .protocol import CALL, DEFINED, EXAMPLE_COUNT, MAX_REPR_BYTES, RESULT, RETURNED
+from .values import rebuilding_source
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -21,6 +22,8 @@ if TYPE_CHECKING:
     from typing import Any
 
 CONSTRUCTOR = r"""'(?:\\.|[^'\\])*'|"(?:\\.|[^"\\])*"|([A-Za-z_]\w*(?:\.\w+)?)(?=[(.])"""
+OF_PACKAGE = r"""'(?:\\.|[^'\\])*'|"(?:\\.|[^"\\])*"|\b(np|pd|datetime)\.(\w+)"""
+PACKAGES = {"np": "numpy", "pd": "pandas"}
 NOT_PLAIN = ("inf", "nan", "...", "array(", "set(", "np.", "<")
 
 
@@ -53,6 +56,28 @@ def source_of(value: Any, program: dict[str, Any]) -> str:
     return repr(value) if cls.__module__ == "builtins" else source_of_object(value, program)
 
 
+def source_of_array(value: Any, program: dict[str, Any]) -> str:
+    """A value of numpy or pandas, with the names under which the program has imported these."""
+    import re
+
+    def rename(match: Match[str]) -> str:
+        if not match[1]:
+            return match[0]
+        package = modules[PACKAGES.get(match[1], match[1])]
+        for name, imported in program.items():
+            if imported is package:
+                return f"{name}.{match[2]}"
+            if imported is getattr(package, match[2]):
+                return name
+        if match[2] in ("nan", "inf"):
+            return f"float('{match[2]}')"
+        raise TypeError(f"the program does not import {package.__name__}, so no call can use {match[0]}")
+
+    if type(value).__name__ in ("float64", "int64", "bool", "bool_", "str_"):
+        return source_of(value.item(), program)
+    return re.sub(OF_PACKAGE, rename, rebuilding_source(value))
+
+
 def source_of_object(value: Any, program: dict[str, Any]) -> str:
     import dataclasses
     import enum
@@ -60,6 +85,13 @@ def source_of_object(value: Any, program: dict[str, Any]) -> str:
     import types
 
     cls = type(value)
+    if cls.__module__.partition(".")[0] in PACKAGES.values():
+        return source_of_array(value, program)
+    if cls is modules["collections"].defaultdict:
+        factory = getattr(value.default_factory, "__name__", None)
+        if factory == "<lambda>":
+            factory = f"lambda: {source_of(value.default_factory(), program)}"
+        return f"{name_of(cls, program)}({factory}, {source_of(dict(value), program)})"
     if isinstance(value, enum.Enum):
         return f"{name_of(cls, program)}.{value.name}"
     if dataclasses.is_dataclass(cls):

@@ -10,7 +10,7 @@ from itertools import compress
 from .errors import is_raised_explicitly
 from .frames import flush, number, send
 from .job import Job, MutantJob
-from .program import execute, new_module
+from .program import execute, new_module, with_keywords
 from .protocol import MUTANT
 from .values import SCALARS, class_name_of, comparable
 
@@ -53,6 +53,7 @@ class Mutants:
         steps = iter(range(1, self.plan.budget.max_steps))
         names = new_module("program", {"_mutant_": mutant, "_compress_": compress, "_steps_": steps})
         execute("<mutants>", self.plan.program, names)
+        names["_function_"] = with_keywords(names.get(self.job.function_name))
         self.steps += self.plan.budget.max_steps - steps_left(steps) + self.plan.budget.definition_steps
         return names
 
@@ -75,7 +76,7 @@ class Mutants:
         try:
             names = self.module_of(ORIGINAL)
             names["_mutant_"], names["_steps_"] = NoMutant() if is_traced else ORIGINAL, steps
-            value = names[self.job.function_name](**build(names))
+            value = names["_function_"](**build(names))
             result = comparable(value) if steps_left(steps) and not is_huge(value) else TOO_SLOW
         except BaseException as error:
             result = describe_error(error)
@@ -113,7 +114,7 @@ class Trial:
 
     def each_kills(self, candidates: Iterable[int]) -> Iterator[bool]:
         """Whether each of these mutants has another result. Most of a search's time goes into this loop."""
-        mutants, build, wanted, name = self.mutants, self.build, self.result, self.mutants.job.function_name
+        mutants, build, wanted = self.mutants, self.build, self.result
         allowed, shared, in_definition = range(1, self.max_steps), mutants.shared, mutants.in_definition
         max_cost = self.max_steps + mutants.plan.budget.call_steps + len(wanted) // 16
         for mutant in candidates:
@@ -124,7 +125,7 @@ class Trial:
                 names = mutants.module_of(mutant) if mutants.has_state or mutant in in_definition else shared
                 names["_mutant_"] = mutant
                 names["_steps_"] = steps
-                value = names[name](**build(names))
+                value = names["_function_"](**build(names))
                 differs = not steps_left(steps) or (repr if type(value) in SCALARS else comparable)(value) != wanted
             except BaseException as error:
                 differs = wanted[:1] != "!" or describe_error(error) != wanted

@@ -19,9 +19,11 @@ if TYPE_CHECKING:
 
 BUILTIN_NAMES = frozenset(dir(builtins))
 LITERAL_NAMES = frozenset(["dict", "examples"])  # all names in code that builds the examples from literals alone
+ONLY_AST, HAS_VARARGS = 1024, 4  # flags of `compile` and of code
 
 new_module_object = type(sys)
 compiled: dict[str, CodeType] = {}
+separate_examples: dict[str, list[CodeType]] = {}
 
 
 def new_module(name: str, content: dict[str, Any] | tuple[()] = ()) -> dict[str, Any]:
@@ -91,3 +93,61 @@ def build_examples(job: Job, program_names: dict[str, Any]) -> Sequence[dict[str
         except ValueError:  # there is a lambda among the arguments
             pass
     return examples
+
+
+def compile_separately(source: str) -> list[CodeType]:
+    """The code of each example, followed by that of the imports. Empty if the examples may depend on each other."""
+    import _ast
+
+    tree: Any = compile(source, "<examples>", "exec", ONLY_AST, True)
+    imports: list[Any] = []
+    entries: list[Any] = []
+    for statement in tree.body:
+        if isinstance(statement, (_ast.Import, _ast.ImportFrom)):
+            imports.append(statement)
+            continue
+        target = getattr(statement, "target", None) if entries else getattr(statement, "targets", [None])[0]
+        value = getattr(statement, "value", None)
+        if getattr(target, "id", "") != "examples" or not isinstance(value, (_ast.List, _ast.Tuple)):
+            return []
+        entries += value.elts
+    if "random" in source or ":=" in source or any(isinstance(entry, _ast.Starred) for entry in entries):
+        return []
+    codes = [compile(_ast.Expression(entry), "<examples>", "eval", 0, True) for entry in entries]
+    return [*codes, compile(_ast.Module(imports, []), "<examples>", "exec", 0, True)]
+
+
+def build_example(job: Job, program_names: dict[str, Any], index: int) -> dict[str, Any]:
+    """Builds one example again. Building all data frames for each call would take quadratic time."""
+    if job.literal_examples:
+        example: dict[str, Any] = load_value(job.literal_examples[index])
+        return example
+    if job.examples not in separate_examples:
+        has_arrays = "pandas" in job.program or "numpy" in job.program
+        separate_examples[job.examples] = compile_separately(job.examples) if has_arrays else []
+    codes = separate_examples[job.examples]
+    if not codes:
+        return build_examples(job, program_names)[index]
+    reseed(job)
+    names = dict(program_names)
+    exec(codes[-1], names)
+    program_names.update({name: names[name] for name in names.keys() - program_names.keys() - BUILTIN_NAMES})
+    built: dict[str, Any] = eval(codes[index], names)
+    return built
+
+
+def with_keywords(function: Any) -> Any:
+    """Lets a function with `*args` take these as a list: under their name, or with all positional ones as `*`."""
+    code = getattr(getattr(function, "__wrapped__", function), "__code__", None)
+    if code is None or not code.co_flags & HAS_VARARGS:
+        return function
+    leading = code.co_varnames[: code.co_argcount]
+    name = code.co_varnames[code.co_argcount + code.co_kwonlyargcount]
+
+    def call(**keywords: Any) -> Any:
+        positional = keywords.pop("*", ())
+        if name in keywords:
+            positional = [*map(keywords.pop, leading), *keywords.pop(name)]
+        return function(*positional, **keywords)
+
+    return call

@@ -9,7 +9,7 @@ from posix import read
 from .frames import field, flush, number, send
 from .job import Job, MutantJob
 from .mutants import TOO_SLOW, Mutants, Trial
-from .program import build_examples, seed
+from .program import build_example, build_examples, seed
 from .protocol import (
     CANDIDATE,
     EXPLORE,
@@ -38,7 +38,7 @@ def builder(candidate: bytes) -> Builder:
 
 
 def example_builder(job: Job, index: int) -> Builder:
-    return lambda names: build_examples(job, dict(names))[index]
+    return lambda names: build_example(job, dict(names), index)
 
 
 class Wanted:

@@ -89,10 +89,16 @@ def canonical(value: Any) -> str:
         return "(" + ", ".join([canonical(item) for item in value]) + ",)"
     if cls is set or cls is frozenset:
         return cls.__name__ + "{" + ", ".join(sorted([canonical(item) for item in value])) + "}"
-    if cls is dict:
+    if cls is dict or cls.__name__ == "defaultdict" and is_library_class(cls):
         pairs = [canonical(key) + ": " + canonical(item) for key, item in value.items()]
         return "{" + ", ".join(sorted(pairs)) + "}"
-    return source_of(value) if holds_array(value) else repr(value)
+    if cls.__name__ == "OrderedDict" and is_library_class(cls):
+        return "OrderedDict" + canonical([*value.items()])
+    text = source_of(value) if holds_array(value) else repr(value)
+    if cls is not str and "defaultdict(<function" in text:  # the factory's address differs between calls
+        first, *others = text.split("defaultdict(<function")
+        return "defaultdict({".join([first, *[other.partition("{")[2] for other in others]])
+    return text
 
 
 def canonical_text(value: Any) -> str:
@@ -178,7 +184,10 @@ def pandas_source(value: Any) -> str:
             options = ", index=" + source(rows)
     if name == "DataFrame":
         types = {column: str(dtype) for column, dtype in value.dtypes.items() if not is_default(dtype)}
-        text = "pd.DataFrame(" + source(value.to_dict("list")) + options + ")"
+        columns = value.to_dict("list")
+        # `to_dict` turns `pd.NA` into `None`.
+        columns.update({column: value[column].tolist() for column, dtype in types.items() if dtype == "object"})
+        text = "pd.DataFrame(" + source(columns) + options + ")"
         text += ".astype(%s)" % source(types) if types else ""
         return text + ("" if value.columns.name is None else ".rename_axis(columns=%s)" % source(value.columns.name))
     options += "" if is_default(value.dtype) else ", dtype=%r" % str(value.dtype)
@@ -187,7 +196,7 @@ def pandas_source(value: Any) -> str:
 
 
 def value_of(text: str) -> Any:
-    return eval(text, {"np": sys.modules["numpy"], "pd": sys.modules.get("pandas")})
+    return eval(text, {"np": modules["numpy"], "pd": modules.get("pandas"), "datetime": modules.get("datetime")})
 
 
 def axis_names(value: object) -> list[object]:

@@ -1,0 +1,51 @@
+//! Finds out whether an answer fails only because the sandbox has other versions of packages than its sample had.
+
+use python::{AllowedImports, imports_of, presentation::syntax::Nodes, with_module};
+use runtime::error::Failure;
+
+use crate::{
+    comparison::Referee,
+    reward::{CheckedTask, Reward, Task, is_about_import},
+};
+
+impl Referee<'_> {
+    /// The reward for the answer of a task.
+    ///
+    /// # Errors
+    /// No sandbox or worker can run the code.
+    pub async fn reward(self, task: &Task, checked: &CheckedTask<'_>) -> Result<Reward, Failure> {
+        let judgement = checked.judge(self.runner, self.float_tolerance).await?.known()?;
+        let failed = Vec::from_iter(judgement.failed());
+        Ok(match self.outdated(task, &failed).await? {
+            Some(problem) => Reward { reward: f64::NAN, failure: Some(problem), ..judgement.reward },
+            None => judgement.reward,
+        })
+    }
+
+    /// Says so if the task's own code fails all the examples that an answer has `failed`. Its verdict is then unknown.
+    ///
+    /// # Errors
+    /// No sandbox or worker can run the code.
+    pub async fn outdated(self, task: &Task, failed: &[usize]) -> Result<Option<String>, Failure> {
+        if failed.is_empty() || task.task.as_deref() == Some("deduction") || !imports_packages(&task.code) {
+            return Ok(None);
+        }
+        let examples = failed.iter().filter_map(|index| task.examples.get(*index).cloned()).collect();
+        let completion = task.code.clone();
+        let own = self.judge(&Task { completion, examples, shown: Vec::new(), task: None, ..task.clone() }).await?;
+        let lacks_package = |failure: &str| is_about_import(failure) && !failure.contains("cannot import name");
+        let failure = own.reward.failure.filter(|failure| own.reward.passed == 0 && !lacks_package(failure));
+        Ok(failure.map(|failure| {
+            format!("the sample's own code fails here too; use the versions in its `provenance.packages`: {failure}")
+        }))
+    }
+}
+
+fn imports_packages(code: &str) -> bool {
+    let has_one = |module: &python::Module| {
+        let standard = AllowedImports::new(&[], true);
+        let mut imports = Nodes::of_module(module).statements.into_iter().flat_map(|it| imports_of(it, &standard));
+        imports.any(|(_, imported)| !imported.is_allowed)
+    };
+    code.contains("import") && with_module(code, has_one) == Ok(true)
+}
