@@ -51,7 +51,7 @@ class Messages:
 
     def finish(self) -> str:
         """Returns the last messages, without progress lines."""
-        # A process that the program has left behind may hold the descriptor open.
+        # A child of the program may outlive it and keep stderr open, so the wait has a limit.
         self._thread.join(timeout=10)
         return re.sub(r"(?m)^.*\r", "", CONTROL_SEQUENCE.sub("", self._text))
 

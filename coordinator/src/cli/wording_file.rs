@@ -1,4 +1,4 @@
-//! Warns of what has no effect in the file of `--wording`.
+//! Warns of unknown placeholders and unused keys in a `--wording` file.
 
 use std::{collections::BTreeSet, fs, path::Path};
 

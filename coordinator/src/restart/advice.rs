@@ -16,7 +16,7 @@ const PLACES: [&str; 3] = ["--out", "--work-dir", "--run"];
 /// The settings that let further functions in.
 const OF_SCOPE: [&str; 4] = ["max_functions", "sample", "licenses", "imports"];
 
-/// The commands for a run that differs from the `saved` one only in the form of its samples, or in its scope.
+/// Advises how to keep the `saved` run, if the new settings change only how samples look or which functions are taken.
 pub fn for_settings(
     saved: &Identity,
     now: &Identity,

@@ -90,7 +90,7 @@ pub(crate) struct ExampleFormat {
     pub between: String,
     #[serde(default)]
     pub after: String,
-    /// Each example gets one of these forms. Without any, all examples of a prompt have the same form.
+    /// Ways to write arguments. Each example draws one. If the list is empty, `order.positional` decides for the whole prompt.
     #[serde(default)]
     pub arguments: Vec<ArgumentForm>,
     /// Whether the text is a statement that can run. Then all its values must be literals.

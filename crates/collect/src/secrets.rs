@@ -57,7 +57,7 @@ fn repeated_in<'a>(text: &'a str, of_file: &'a [String]) -> impl Iterator<Item =
     of_file.iter().filter(move |value| is_unusual(value) && text.contains(value.as_str()))
 }
 
-/// Masks the secrets of a file in a part of it.
+/// Masks each of the file's secrets that `text` repeats.
 pub(super) fn without_repeats(text: &str, of_file: &[String]) -> String {
     repeated_in(text, of_file).fold(text.to_owned(), |text, value| text.replace(value, MASK))
 }

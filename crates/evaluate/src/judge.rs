@@ -68,7 +68,7 @@ fn is_plausible(reward: &Reward, difference: &Difference) -> bool {
 }
 
 impl Judge<'_> {
-    /// Returns `None` if the sandboxes fail on this answer, or on the sample's own code.
+    /// Returns `None` if the verdict is unknown: the sandboxes have failed, or the sample's own code fails too.
     pub async fn judge(&self, sample: &Sample, answer: &Answer) -> Result<Option<Finding>, Failure> {
         if answer.is_unfinished() {
             return Ok(Some(Finding::of_failure(Some("the answer is cut off".into()))));

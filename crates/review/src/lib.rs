@@ -8,7 +8,7 @@
 //! - `derive`: whether an answer has a new function that can run
 //! - [`writing`]: whether the model or the [`builtin`] writer writes the inputs
 //! - `repair`: what is wrong with the written inputs
-//! - `mend` and `evidence`: whether the reviewer has mended a function
+//! - `mend` and `evidence`: whether the reviewer's fix of a bug is accepted
 //! - `table`: which calls stay, and how further ones join them
 //! - `generator_source` and `generator`: whether a generator is good, and which of its calls become examples
 //! - `rewrite`: whether a model's clean version is the same function

@@ -78,7 +78,7 @@ impl Value {
         }
     }
 
-    /// Whether a text in the value is one of these, or has it as a word.
+    /// Whether any string in the value equals one of `words`, or contains one between separators.
     pub fn has_word_of(&self, words: &HashSet<&str>) -> bool {
         match self {
             Self::List(items) | Self::Tuple(items) => items.iter().any(|item| item.has_word_of(words)),

@@ -12,8 +12,8 @@ const PLAIN_RESIDUES: std::ops::Range<f64> = 1e-17..1e-15;
 const MAX_RESIDUE: f64 = 1e-12;
 const MAX_RESIDUE_BITS: u32 = 8;
 
-/// A mark of a type of floats, the relative difference that its rounding may cause, and what it may leave of a
-/// cancellation, relative to the size of the arguments or of the result. The first that applies holds.
+/// Tolerances for imprecise floats. Each row has a word to look for (its mark), a relative tolerance, and a factor.
+/// The absolute tolerance is that factor times the size of the arguments or the result. The first matching row is used.
 const PRECISIONS: [(&str, f64, f64); 4] =
     [("float16", 4e-3, 1e-4), ("float32", 1e-5, 1e-6), ("complex64", 1e-5, 1e-6), ("linalg", 0.0, 1e-12)];
 /// Larger sizes count as this one, so that a large number cannot hide an error in a small one.
@@ -41,7 +41,7 @@ pub(super) struct Numbers {
     /// The sum of the sizes of the numbers in its arguments. It is 0 if none of them is a float.
     scale: f64,
     has_ties: bool,
-    /// The relative and the absolute difference that [`PRECISIONS`] allow.
+    /// The relative and the absolute tolerance for this call, from [`PRECISIONS`].
     slack: (f64, f64),
 }
 
