@@ -57,7 +57,7 @@ struct Cli {
     list: bool,
     /// Run only cases whose names contain one of these texts
     names: Vec<String>,
-    /// Select from the long cases only, as cargo-nextest does
+    /// Run or list only the long cases
     #[arg(long, hide = true)]
     ignored: bool,
     /// Run only the cases with exactly these names
@@ -73,6 +73,7 @@ struct Cli {
 fn main() -> ExitCode {
     let cli = Cli::parse();
     let is_selected = |case: &Case| match &cli.names[..] {
+        [] if cli.ignored => !case.is_quick,
         [] => cli.all || case.is_quick,
         names if cli.exact => names.iter().any(|name| case.name == name),
         names => names.iter().any(|name| case.name.contains(name)),

@@ -131,20 +131,27 @@ fn consumer_timeout(context: &mut CaseContext) -> Result<CaseReport, String> {
 
 fn bindings_removed(context: &mut CaseContext) -> Result<CaseReport, String> {
     let evidence = [Evidence::BrokerSent(BrokerEvent::Returned)];
-    context.run_with_fault("3 bindings removed", &evidence, |context, _, _| {
-        for queue in ["functions", "inputs", "outcomes"] {
-            remove_binding(context, queue);
-        }
+    context.run_with_fault("3 bindings removed", &evidence, |context, fleet, work| {
+        // An idle coordinator could restore the bindings before any worker misses them.
+        fleet.signal("run", libc::SIGSTOP);
+        remove_bindings(context);
+        work.llm.release();
+        wait_until("a message is returned", DEADLINE, || {
+            context.proxy.broker_events().count(BrokerEvent::Returned) > 0
+        });
+        fleet.signal("run", libc::SIGCONT);
     })
 }
 
-fn remove_binding(context: &CaseContext, queue: &str) {
+fn remove_bindings(context: &CaseContext) {
     let run = context.name;
-    let call = format!(
-        "rabbit_binding:remove({{binding, rabbit_misc:r(<<\"/\">>, exchange, <<\"{run}\">>), <<\"{run}.{queue}\">>, \
-         rabbit_misc:r(<<\"/\">>, queue, <<\"{run}.{queue}\">>), []}}, <<\"guest\">>)."
-    );
-    context.broker.control(&["eval", &call]);
+    let calls = ["functions", "inputs", "outcomes"].map(|queue| {
+        format!(
+            "rabbit_binding:remove({{binding, rabbit_misc:r(<<\"/\">>, exchange, <<\"{run}\">>), <<\"{run}.{queue}\">>, \
+             rabbit_misc:r(<<\"/\">>, queue, <<\"{run}.{queue}\">>), []}}, <<\"guest\">>)"
+        )
+    });
+    context.broker.control(&["eval", &format!("{}.", calls.join(", "))]);
 }
 
 /// Deletes a queue whose only messages are those that workers hold. Nothing is lost.
