@@ -190,21 +190,22 @@ impl Corpus {
             0 => self.items_near(end.min(sharding.first_item(state.first_unwritten)))?,
             _ => (state.first_index(), self.items_after_sealed(shards)?),
         };
-        // That release has stored the mended code of a function as its key, so only the id can be compared.
+        // That release has stored the mended code of a function as its key, and has masked less in rejections. So only
+        // the id can be compared.
         let was_run_by_0_8 = state.versions.iter().any(|version| version == "0.8.0");
         shards.spool().clear()?;
         let mut spooler = Spooler::new(shards.spool().clone(), sharding.clone());
         let mut unfinished = Unfinished::new(&shards.folder().state_file(""))?;
         for shard in sharding.shard_of(start)..sharding.count(end) {
             let finished = shards.keys(shard)?;
-            let has_mended_keys = state.written.contains(&shard) && was_run_by_0_8;
+            let has_older_keys = state.written.contains(&shard) && was_run_by_0_8;
             for index in sharding.first_item(shard).max(start)..end.min(sharding.first_item(shard + 1)) {
                 let Some(item) = items.next().transpose()? else { return Ok(None) };
                 let collected = item_keys::of_item(&item);
                 match finished.get(&index) {
                     Some(key) if *key == collected => {}
                     Some(key)
-                        if has_mended_keys && key.is_function && collected.is_function && key.id == collected.id => {}
+                        if has_older_keys && key.is_function == collected.is_function && key.id == collected.id => {}
                     None if !state.written.contains(&shard) => {
                         spooler.add(item)?.map_or(Ok(()), |it| unfinished.add(it))?
                     }

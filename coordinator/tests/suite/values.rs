@@ -97,11 +97,19 @@ fn a_secret_reaches_no_function_and_no_call() {
     let documented =
         format!("def cut(api_key):\n    '''\n    >>> cut('Own{}')\n    '''\n    return api_key[1:] * 2\n", &key[4..]);
     fs::write(folder.path().join("shop/documented.py"), documented).expect("a file");
+    // Only another file, or only the name of a parameter, says that these texts are keys.
+    let signed = format!("def sign(text):\n    return text.upper() + '{key}'\n");
+    fs::write(folder.path().join("shop/a_signed.py"), signed).expect("a file");
+    let tested = format!("from documented import cut\ndef test_cut():\n    assert cut('Third{}')\n", &key[4..]);
+    fs::write(folder.path().join("shop/test_cut.py"), tested).expect("a file");
+    let client = format!(
+        "class Client:\n    def __init__(self, api_key):\n        pass\ndef main():\n    Client('Fourth{}')\n",
+        &key[4..]
+    );
+    fs::write(folder.path().join("shop/client.py"), client).expect("a file");
     for input in ["shop", "shop/lib.py --collect closure"] {
         let output = command(folder.path(), &format!("collect {input} --rejected /dev/stdout")).output();
         let records = String::from_utf8(output.expect("it starts").stdout).expect("a text");
-        // A limit: the source of a rejected file keeps a value that only another file names as a secret.
-        let records = records.replace(&format!("hide('{key}', 5)"), "");
         assert!(
             records.contains("\"'garden'\"") && records.contains("repeats a secret") && !records.contains(&key[4..]),
             "{records}"
@@ -131,7 +139,19 @@ fn a_sample_that_fails_with_another_version_of_a_package_has_no_verdict() {
         install(version);
         let mut serve = program("case2code");
         serve.env("HOME", home.path());
-        assert_eq!(rewards(&Server::start_as(serve, &flags), &sample, "% 4", "% 5"), expected);
+        let server = Server::start_as(serve, &flags);
+        assert_eq!(rewards(&server, &sample, "% 4", "% 5"), expected);
+
+        let is_unknown = expected[0].is_null();
+        let of_slime = json!({ "prompt": "", "response": sample.completion, "label": sample });
+        assert_eq!(server.post("/slime", &of_slime.to_string()).0, if is_unknown { 400 } else { 200 });
+        let message = json!({ "type": "message", "content": [{ "type": "output_text", "text": sample.completion }] });
+        let of_nemo_gym = json!({
+            "responses_create_params": { "input": sample.prompt },
+            "verifier_metadata": sample,
+            "response": { "output": [message] },
+        });
+        assert_eq!(server.verify(&of_nemo_gym)["mask_sample"] == true, is_unknown);
     }
 }
 
@@ -151,8 +171,25 @@ fn generators_pass_arrays_and_frames() {
     assert_eq!(rewards(&server, &sample, "(x) / x.sum()", "(x / x.sum())"), json!([1.0, 1.0]));
     assert_eq!(rewards(&server, &sample, "cumsum(x)", "cumsum(x[:5])"), json!([1.0, 0.0]));
 
+    let roots = "from numpy import sqrt\ndef roots(x):\n    return sqrt(x * x + 9) - x\n";
+    let sample = reviewed(roots, "x=np.array(LIST)", &flags);
+    assert_eq!(rewards(&server, &sample, "+ 9", "+ 8"), json!([1.0, 0.0]));
+
     let running = "import pandas as pd\ndef running(table: pd.DataFrame):\n    \
                    sold = pd.to_numeric(table['sold'], errors='coerce')\n    return table.assign(total=sold.cumsum() - sold.min())\n";
     let sample = reviewed(running, "table=pd.DataFrame({'sold': LIST, 'day': pd.Timestamp('2024-03-01')})", &flags);
     assert_eq!(rewards(&server, &sample, "sold.min()", "sold[:5].min()"), json!([1.0, 0.0]));
+
+    a_doctest_with_an_array_guards_its_function(&flags);
+}
+
+fn a_doctest_with_an_array_guards_its_function(flags: &str) {
+    let code = "import numpy as np\ndef gains(x):\n    '''\n    >>> gains(np.array([6, 2]))\n    '''\n    return np.cumsum(x) - x[0]\n";
+    let scene = Scene::new(code, move |step, _| match step {
+        "inputs" => fenced(&python::examples_code((2..9).map(|first| format!("dict(x=np.array([{first}, 1, 4]))")))),
+        _ => format!("verdict: buggy\nreason: It takes the first.\n{}", fenced(&code.replace("x[0]", "x.min()"))),
+    });
+    assert_eq!(scene.run("out", &format!("--writer openai --review on {flags}")), []);
+    let shown = command(scene.path(), "show out gains").output().expect("it starts");
+    assert!(String::from_utf8_lossy(&shown.stdout).contains("a test of the project"), "{shown:?}");
 }

@@ -144,8 +144,7 @@ fn hidden_constants(draft: &Draft) -> Option<String> {
         .to_lowercase();
     // With such packages, words are mostly options and names of temporary columns. A reviewer can tell those from secrets.
     let Candidate { executed, program, .. } = draft.candidate;
-    let are_words_judged =
-        executed.review.is_some() && ["pandas", "numpy"].iter().any(|it| program.source.contains(it));
+    let are_words_judged = executed.review.is_some() && python::imports_package(&program.source, &["pandas", "numpy"]);
     let constants = draft.evidence.constants.iter().filter(|it| !(are_words_judged && matches!(it, Literal::Str(_))));
     let hidden: Vec<String> = constants.filter(|it| is_hidden(it, &visible)).map(Literal::source).collect();
     (hidden.iter().any(|it| is_word(it)) || hidden.len() > MAX_HIDDEN_CONSTANTS)

@@ -111,7 +111,13 @@ fn checked_again(
             let function =
                 Function { id: raw.id.clone(), meta: raw.meta.clone(), calls, extraction, validation, ..function };
             let function = finished(function, settings);
-            Ok(Box::new(ParsedFunction { function, hashes, source: Arc::clone(source), line: 1, project: None }))
+            Ok(Box::new(ParsedFunction {
+                function,
+                hashes,
+                source: Arc::clone(source),
+                line: 1,
+                path_in_project: None,
+            }))
         }
         Err((reason, message)) => Err(Box::new(Rejection::new(&raw.id, reason, location.detail(message), raw))),
     })
@@ -171,7 +177,13 @@ fn candidates_in(
         candidates.push(match checked {
             Ok((function, hashes)) => {
                 let function = finished(Function { id, meta: raw.meta.clone(), ..function }, settings);
-                Ok(Box::new(ParsedFunction { function, hashes, source: Arc::clone(source), line, project: None }))
+                Ok(Box::new(ParsedFunction {
+                    function,
+                    hashes,
+                    source: Arc::clone(source),
+                    line,
+                    path_in_project: None,
+                }))
             }
             Err((reason, message)) => {
                 let code = definition.map_or_else(|| extractor.source_of(found), |definition| definition.code.clone());
@@ -218,7 +230,7 @@ fn find_calls(checker: &FunctionChecker, secrets: &[String], candidates: &mut [C
         if checker.header_lines == 0 {
             project.add_parsed(checker.module, &file.path, secrets);
         }
-        accepted.for_each(|parsed| parsed.project = Some((project.clone(), file.path.clone())));
+        accepted.for_each(|parsed| parsed.path_in_project = Some(file.path.clone()));
     } else if checker.settings.collect != CollectProfile::Reference && accepted.peek().is_some() {
         let index = CallIndex::new(vec![FileCalls::of(checker.module, "", false, secrets)], 1);
         for parsed in accepted {

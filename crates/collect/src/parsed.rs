@@ -4,14 +4,13 @@ use std::sync::Arc;
 
 use python::{Definition, Dependencies, Fingerprint, Module, UnnamedCode};
 use records::{Function, KnownCall, Origin, RawCode, Rejection, reason::Reason};
-use runtime::error::Failure;
 
 use super::{
     CollectProfile, CollectSettings,
     benchmarks::Benchmarks,
     location::SourceLocation,
     near_duplicates::{self, Signature},
-    repository::Project,
+    projects::ProjectIndex,
     secrets, splits,
 };
 
@@ -28,8 +27,8 @@ pub(super) struct ParsedFunction {
     pub source: Arc<Source>,
     /// Line of `def` in the row's source.
     pub line: u32,
-    /// The project whose calls it still lacks, and the path of its file.
-    pub project: Option<(Project, String)>,
+    /// The path of its file, while it lacks the calls in its project.
+    pub path_in_project: Option<String>,
 }
 
 /// By which duplicates are found.
@@ -98,18 +97,16 @@ pub(super) struct Similarity {
 }
 
 impl ParsedFunction {
-    /// The project whose calls the function still lacks.
-    pub fn project(&self) -> Option<&Project> {
-        self.project.as_ref().map(|(project, _)| project)
-    }
-
-    /// # Errors
-    /// A file of the project cannot be read.
-    pub fn add_calls_in_project(&mut self) -> Result<(), Failure> {
-        if let Some((project, path)) = self.project.take() {
-            self.add_calls(project.calls()?.calls_of(&self.function, &path, self.line));
+    /// Adds the calls in its project, and the project's secrets that it repeats.
+    pub fn add_project(&mut self, project: &ProjectIndex) {
+        if let Some(path) = self.path_in_project.take() {
+            self.add_calls(project.calls.calls_of(&self.function, &path, self.line));
         }
-        Ok(())
+        let mut repeated = project.secrets.in_function(&self.function, self.source.code_for(&self.function));
+        repeated.retain(|value| !self.source.secrets.contains(value));
+        if !repeated.is_empty() {
+            Arc::make_mut(&mut self.source).secrets.extend(repeated);
+        }
     }
 
     /// A call of a method says nothing about the attributes, so it is only a hint.
@@ -126,6 +123,7 @@ impl ParsedFunction {
 }
 
 /// A piece of raw code, and where it is in the input.
+#[derive(Clone)]
 pub(super) struct Source {
     pub raw: RawCode,
     pub location: SourceLocation,

@@ -1,7 +1,8 @@
 //! Parses raw code on all cores, in input order.
 //!
 //! There are two passes. The first parses each file once, for its functions and for its calls. The second gives the
-//! accepted functions the calls in their project. In between, they wait until the first pass has left that project.
+//! accepted functions the calls in their project, and looks for that project's secrets. In between, the candidates wait
+//! until the first pass has left their project.
 
 use std::{
     collections::VecDeque,
@@ -55,9 +56,10 @@ type Rows = Vec<Result<(Row, Position), Failure>>;
 
 /// Some rows after the first pass.
 struct Batch {
-    parsed: Vec<Result<Parsed, Failure>>,
+    /// Each with the project of its file.
+    parsed: Vec<(Result<Parsed, Failure>, Option<Project>)>,
     bytes: usize,
-    /// The projects whose calls its functions need.
+    /// The projects of its files.
     projects: Vec<Project>,
     /// If it has any code, the file of the last code. The inner `None` is a row without a repository.
     last_file: Option<Option<RepositoryPath>>,
@@ -71,15 +73,16 @@ pub(super) fn parse_all(
     settings: &CollectSettings,
 ) -> Box<dyn Iterator<Item = Result<Parsed, Failure>> + Send> {
     let (settings, threads) = (Arc::new(settings.clone()), settings.threads());
-    let own = Arc::clone(&settings);
+    let excluded = Arc::new(excluded);
+    let (own, known) = (Arc::clone(&settings), Arc::clone(&excluded));
     // Sending fails if the collector has stopped early.
     let first_pass = on_thread(move |sender| {
-        let (mut batches, parse) = (batches_of(rows, threads), |rows| parse(rows, &benchmarks, &excluded, &own));
+        let (mut batches, parse) = (batches_of(rows, threads), |rows| parse(rows, &benchmarks, &known, &own));
         _ = parallel::for_each_in_order_on(Some(threads), || batches.next(), parse, |batch| sender.send(batch));
     });
     let second_pass = on_thread(move |sender| {
         let mut batches = after_their_projects(first_pass.map(|batch| batch.unwrap_or_else(Batch::of_failure)));
-        let finish = |batch: Batch| batch.parsed.into_iter().map(|it| with_calls(it?, &settings)).collect::<Vec<_>>();
+        let finish = |batch: Batch| finish(batch, &excluded, &settings);
         _ = parallel::for_each_in_order_on(Some(threads), || batches.next(), finish, |parsed| sender.send(parsed));
     });
     let mut has_failed = false;
@@ -134,38 +137,39 @@ fn parse(rows: Rows, benchmarks: &Benchmarks, excluded: &Excluded, settings: &Co
             let located = match entry {
                 Entry::Code(located) => *located,
                 Entry::Skipped(rows) => {
-                    batch.parsed.push(Ok(Parsed::Skipped(rows)));
+                    batch.parsed.push((Ok(Parsed::Skipped(rows)), None));
                     continue;
                 }
             };
             if located.code.is_ok() {
                 batch.last_file = Some(located.repository.clone());
             }
+            let project =
+                located.repository.as_ref().filter(|_| located.code.is_ok()).and_then(RepositoryPath::project);
+            batch.projects.extend(project.clone().filter(|project| batch.projects.last() != Some(project)));
             let found = candidates_of(located, benchmarks, settings)?.into_iter();
             let found = found.filter_map(|candidate| excluded.without_known(candidate));
             let found = found.map(|candidate| without_secret(candidate, settings));
             let variants = found.flat_map(|candidate| seeds::variants(candidate, settings.derive));
             for candidate in variants.filter(|candidate| !excluded.has_derived(candidate)) {
-                let candidate =
-                    candidate.map_err(|rejection| shortened_rejection(secrets::masked(rejection, settings)));
+                // The second pass asks again, because masking may change a rejection.
                 if candidate.as_ref().is_err_and(|rejection| excluded.has_rejection(rejection)) {
                     continue;
                 }
-                let project = candidate.as_ref().ok().and_then(|parsed| parsed.project());
-                batch.projects.extend(project.filter(|it| batch.projects.last() != Some(it)).cloned());
-                batch.parsed.push(Ok(Parsed::Candidate(candidate)));
+                batch.parsed.push((Ok(Parsed::Candidate(candidate)), project.clone()));
             }
         }
         Ok(())
     };
     let result: Result<(), Failure> = rows.into_iter().try_for_each(parse_row);
-    batch.parsed.extend(result.map(|()| end.map(Parsed::Reached)).transpose());
+    let last = result.map(|()| end.map(Parsed::Reached)).transpose();
+    batch.parsed.extend(last.map(|last| (last, None)));
     batch
 }
 
 impl Batch {
     fn of_failure(failure: Failure) -> Self {
-        Self { parsed: vec![Err(failure)], bytes: 0, projects: Vec::new(), last_file: None }
+        Self { parsed: vec![(Err(failure), None)], bytes: 0, projects: Vec::new(), last_file: None }
     }
 }
 
@@ -189,10 +193,42 @@ fn after_their_projects(batches: impl Iterator<Item = Batch>) -> impl Iterator<I
 }
 
 /// The second pass.
-fn with_calls(mut parsed: Parsed, settings: &CollectSettings) -> Result<Parsed, Failure> {
-    if let Parsed::Candidate(Ok(function)) = &mut parsed {
-        function.add_calls_in_project()?;
-        secrets::clean_hints(&mut function.function, &function.source.secrets, settings);
+fn finish(batch: Batch, excluded: &Excluded, settings: &CollectSettings) -> Vec<Result<Parsed, Failure>> {
+    let mut finished = Vec::new();
+    for (parsed, project) in batch.parsed {
+        let Ok(Parsed::Candidate(candidate)) = parsed else {
+            finished.push(parsed);
+            continue;
+        };
+        match with_project(candidate, project, settings) {
+            Ok(Err(rejection)) if excluded.has_rejection(&rejection) => {}
+            result => finished.push(result.map(Parsed::Candidate)),
+        }
     }
-    Ok(parsed)
+    finished
+}
+
+/// Adds the calls in its project to a candidate, and keeps all secrets out of it.
+fn with_project(
+    mut candidate: Candidate,
+    project: Option<Project>,
+    settings: &CollectSettings,
+) -> Result<Candidate, Failure> {
+    let index = project.map(|project| project.index()).transpose()?;
+    if let Ok(parsed) = &mut candidate {
+        let of_file = parsed.source.secrets.len();
+        if let Some(index) = &index {
+            parsed.add_project(index);
+        }
+        secrets::clean_hints(&mut parsed.function, &parsed.source.secrets, settings);
+        if parsed.source.secrets.len() > of_file {
+            candidate = without_secret(candidate, settings);
+        }
+    }
+    Ok(candidate.map_err(|mut rejection| {
+        if let Some(index) = &index {
+            index.secrets.mask(&mut rejection);
+        }
+        shortened_rejection(secrets::masked(rejection, settings))
+    }))
 }

@@ -1,4 +1,4 @@
-//! Divides files into projects, in which calls of a function are searched for.
+//! Divides files into projects, in which calls and secrets are searched for.
 
 use std::{
     collections::{HashMap, VecDeque},
@@ -12,6 +12,7 @@ use runtime::{error::Failure, parallel};
 use super::{
     CollectSettings,
     file_set::{FileSet, folders_of},
+    secrets::{self, ProjectSecrets},
 };
 
 /// A larger folder is divided into its subfolders.
@@ -22,12 +23,21 @@ const MAX_INDEXED_BYTES: u64 = 2 * MAX_PROJECT_BYTES;
 /// Starting a thread pays off for this many files.
 const FILES_PER_THREAD: usize = 32;
 
+/// What all files of a project contain.
+#[derive(Debug)]
+pub(super) struct ProjectIndex {
+    pub calls: CallIndex,
+    pub secrets: ProjectSecrets,
+}
+
 /// What is known about the calls in a project.
 #[derive(Debug, Default)]
 struct Calls {
     /// The files that have been parsed so far. Empty once there is an index.
     files: HashMap<String, FileCalls>,
-    index: Option<Arc<CallIndex>>,
+    /// The secrets of these files.
+    secrets: Vec<String>,
+    index: Option<Arc<ProjectIndex>>,
 }
 
 /// One thread makes the index while the others wait.
@@ -71,20 +81,22 @@ impl Projects {
         let calls = || slot.lock().unwrap_or_else(PoisonError::into_inner);
         if calls().index.is_none() {
             let file = file_calls(root, module, path, secrets);
-            calls().files.insert(path.to_owned(), file);
+            let mut calls = calls();
+            calls.files.insert(path.to_owned(), file);
+            calls.secrets.extend_from_slice(secrets);
         }
     }
 
-    /// The calls in the project in the folder `root`.
+    /// The index of the project in the folder `root`.
     ///
     /// # Errors
     /// Those of `read`, which returns the source of a file.
-    pub fn calls(
+    pub fn index(
         &self,
         root: &str,
         settings: &CollectSettings,
         read: impl Fn(&str) -> Result<String, Failure> + Sync,
-    ) -> Result<Arc<CallIndex>, Failure> {
+    ) -> Result<Arc<ProjectIndex>, Failure> {
         let slot = self.slot(root);
         let calls = &mut *slot.lock().unwrap_or_else(PoisonError::into_inner);
         if let Some(index) = &calls.index {
@@ -99,15 +111,20 @@ impl Projects {
         let parse = |(path, file): &mut (&String, Option<FileCalls>)| {
             // A file with a syntax error gets its own rejection.
             let source = read(path)?;
-            let secrets = super::secrets::values_in(&source, settings);
+            let secrets = secrets::values_in(&source, settings);
             *file = python::with_module(&source, |module| file_calls(root, module, path, &secrets)).ok();
-            Ok::<_, Failure>(())
+            Ok::<_, Failure>(secrets)
         };
         let count = threads(missing.len());
-        parallel::map(count, missing, parse).into_iter().collect::<Result<(), _>>()?;
+        let mut values = std::mem::take(&mut calls.secrets);
+        for of_file in parallel::map(count, missing, parse) {
+            values.extend(of_file?);
+        }
         let count = threads(files.len());
         let index = CallIndex::new(files.into_iter().filter_map(|(_, file)| file).collect(), count);
-        Ok(Arc::clone(calls.index.insert(Arc::new(index))))
+        let secrets =
+            if secrets::is_active(settings) { ProjectSecrets::new(&values, &index) } else { ProjectSecrets::default() };
+        Ok(Arc::clone(calls.index.insert(Arc::new(ProjectIndex { calls: index, secrets }))))
     }
 
     fn slot(&self, root: &str) -> IndexSlot {

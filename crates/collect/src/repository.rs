@@ -5,7 +5,6 @@ use std::{
     sync::{Arc, Mutex, PoisonError},
 };
 
-use inputs::calls::CallIndex;
 use python::{AllowedImports, Definition, Module, RepositoryFile};
 use runtime::error::Failure;
 
@@ -13,7 +12,7 @@ use super::{
     CollectSettings, Inputs,
     file_set::{FileSet, Files},
     origin::{Origin, names::without_later_versions},
-    projects::Projects,
+    projects::{ProjectIndex, Projects},
     source_file::read_python_file,
 };
 
@@ -144,18 +143,18 @@ impl Project {
         Arc::ptr_eq(&self.repository, &file.repository) && file.path.starts_with(&self.root)
     }
 
-    /// Remembers the calls in one of its files, so that [`Self::calls`] need not parse it again.
+    /// Remembers the calls in one of its files, so that [`Self::index`] need not parse it again.
     pub fn add_parsed(&self, module: &Module, path: &str, secrets: &[String]) {
         self.repository.projects.add_parsed(&self.root, module, path, secrets);
     }
 
-    /// The calls in all its files.
+    /// The calls and secrets in all its files.
     ///
     /// # Errors
     /// A file cannot be read.
-    pub fn calls(&self) -> Result<Arc<CallIndex>, Failure> {
+    pub fn index(&self) -> Result<Arc<ProjectIndex>, Failure> {
         let Self { repository, root } = self;
-        repository.projects.calls(root, &repository.settings, |path| repository.source_of(path))
+        repository.projects.index(root, &repository.settings, |path| repository.source_of(path))
     }
 }
 

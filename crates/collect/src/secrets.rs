@@ -3,6 +3,7 @@
 //! The search reads plain text, so that it also covers comments and sources that do not parse.
 
 mod named;
+mod project;
 mod shapes;
 #[cfg(test)]
 mod tests;
@@ -13,6 +14,7 @@ use std::collections::BTreeSet;
 use records::{Function, Origin, Rejection, reason::Reason};
 use serde_json::Value;
 
+pub(super) use self::project::ProjectSecrets;
 use self::text::Finding;
 use super::{CollectProfile, CollectSettings};
 
@@ -33,7 +35,7 @@ const IS_IN_WORD: [bool; 256] = {
     table
 };
 
-fn is_active(settings: &CollectSettings) -> bool {
+pub(super) fn is_active(settings: &CollectSettings) -> bool {
     settings.collect != CollectProfile::Reference
         && !settings.without_screens.iter().any(|off| off == "all" || off == Reason::Secret.as_str())
 }
@@ -70,7 +72,7 @@ pub(super) fn secret_in(function: &Function, of_file: &[String], settings: &Coll
                 return Some(format!("its {part} contains {kind}"));
             }
             if repeated_in(text, of_file).next().is_some() {
-                return Some(format!("its {part} repeats a secret of its file"));
+                return Some(format!("its {part} repeats a secret of its project"));
             }
         }
     }

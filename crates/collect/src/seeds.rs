@@ -50,9 +50,13 @@ pub(super) fn seeds_of(source: &Arc<Source>, benchmarks: &Benchmarks, settings: 
         let function = function_of(id, seed, source);
         match checked {
             Err((reason, message)) => Err(source.reject_function(&function, line, reason, &message)),
-            Ok(hashes) => {
-                Ok(Box::new(ParsedFunction { function, hashes, source: Arc::clone(source), line, project: None }))
-            }
+            Ok(hashes) => Ok(Box::new(ParsedFunction {
+                function,
+                hashes,
+                source: Arc::clone(source),
+                line,
+                path_in_project: None,
+            })),
         }
     };
     seeds.into_iter().map(candidate).collect()
@@ -112,7 +116,7 @@ pub(super) fn variants(candidate: Candidate, count: u32) -> Vec<Candidate> {
             shape: *shape,
         });
         let (hashes, source) = (Hashes { fingerprint, similarity, unnamed: None }, Arc::clone(&seed.source));
-        Ok(Box::new(ParsedFunction { function, hashes, source, line: seed.line, project: None }))
+        Ok(Box::new(ParsedFunction { function, hashes, source, line: seed.line, path_in_project: None }))
     };
     (1..=count).map(variant).collect()
 }

@@ -77,5 +77,5 @@ pub(super) fn seed_of(source: &Arc<Source>) -> Candidate {
         ..Function::default()
     };
     let hashes = Hashes { fingerprint, similarity: Some(similarity), unnamed: None };
-    Ok(Box::new(ParsedFunction { function, hashes, source: Arc::clone(source), line: 1, project: None }))
+    Ok(Box::new(ParsedFunction { function, hashes, source: Arc::clone(source), line: 1, path_in_project: None }))
 }

@@ -262,7 +262,7 @@ impl Assembled {
             program: function.program(),
             is_accepted: self.rows.is_ok(),
             is_reviewed: self.counts.review.reviewed > 0,
-            is_mended: self.counts.review.mended > 0,
+            is_mended: self.counts.review.mended > 0 && function.lineage.is_none(),
         };
         if let Some((reason, detail)) = screen.objection(screened)?
             && let ItemOutcome::Executed(executed) = ItemOutcome::read(&self.record)?
@@ -354,7 +354,7 @@ fn assemble_item(outcome: ItemOutcome, assembler: &Assembler) -> (ShardSummary, 
     };
     if let Ok(samples) = &result {
         (summary.items, summary.accepted, summary.samples) = (1, 1, samples.len() as u64);
-        summary.review.mended = samples.iter().any(|sample| sample.traits.original_code.is_some()).into();
+        summary.review.mended = samples.iter().any(|sample| sample.traits.mended).into();
         summary.review.accepted_unreviewed = 1 - summary.review.reviewed;
     }
     (summary, result)

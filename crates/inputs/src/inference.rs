@@ -133,9 +133,23 @@ pub fn imports_for_inputs(function: &Function, packages: &[String]) -> String {
     let mut imports: Vec<_> = [("numpy", "np"), ("pandas", "pd")].into_iter().filter(is_free).collect();
     if !imports.is_empty() {
         let parameters = parameter_types(&(lines(&imports) + &function.program()), &function.name).unwrap_or_default();
-        imports.retain(|(_, alias)| parameters.iter().any(|parameter| parameter.kind.package() == Some(alias)));
+        imports.retain(|(package, alias)| {
+            parameters.iter().any(|parameter| parameter.kind.package() == Some(alias))
+                || imports_only_parts(function, package)
+        });
     }
     lines(&imports)
+}
+
+/// After `from numpy import sqrt`, a function may take arrays, but no input could build one.
+fn imports_only_parts(function: &Function, package: &str) -> bool {
+    let imports_whole = |module: &Module| {
+        let allowed = python::AllowedImports::all();
+        let mut imports = module.statements.iter().flat_map(|statement| python::imports_of(statement.node, &allowed));
+        imports.any(|(_, import)| import.full_name() == package)
+    };
+    let users: &[&str] = if package == "numpy" { &["numpy", "scipy"] } else { &[package] };
+    python::imports_package(&function.program(), users) && with_module(&function.context, imports_whole) == Ok(false)
 }
 
 impl Parameter {

@@ -46,7 +46,7 @@ const CANDIDATE_STEPS: u64 = 200;
 /// CPU time for one call of a mutant. It only ends calls that take long without taking steps.
 pub fn trial_limit(program: &str) -> Duration {
     // pandas needs about a millisecond for the smallest operation.
-    Duration::from_millis(if program.contains("pandas") { 1_000 } else { 100 })
+    Duration::from_millis(if python::imports_package(program, &["pandas"]) { 1_000 } else { 100 })
 }
 /// A longer program is not measured. No sample contains one.
 pub const MAX_PROGRAM_BYTES: usize = 200_000;

@@ -199,9 +199,7 @@ impl Machine {
     fn take_review(&self, mut executed: Executed, opinion: Option<Opinion>) -> Step {
         let Some(opinion) = opinion else { return self.measure(executed, Extent::Survivors) };
         executed.review = Some(Box::new(Review { fault: opinion.fault.clone(), ..Review::default() }));
-        if let Some(step) = self.take_proposal(&mut executed, &opinion) {
-            return step;
-        }
+        mend::note_proposal(&mut executed, &opinion);
         if opinion.fault.is_some() {
             return self.measure(executed, Extent::Fingerprint);
         }
@@ -443,8 +441,8 @@ impl Machine {
     }
 
     fn take_second_review(&self, mut executed: Executed, opinion: Option<Opinion>) -> Step {
-        if let Some(step) = opinion.as_ref().and_then(|it| self.take_proposal(&mut executed, it)) {
-            return step;
+        if let Some(opinion) = &opinion {
+            mend::note_proposal(&mut executed, opinion);
         }
         let fault = opinion.as_ref().and_then(|it| it.fault.clone());
         // A user may keep the function in spite of its fault, and then gets it without these calls.
@@ -478,19 +476,6 @@ impl Machine {
     }
 
     // 6. A function with an accident may be mended once, and then starts again.
-
-    /// A derived function starts again at once. The record of a collected one is finished first, because it stays.
-    fn take_proposal(&self, executed: &mut Executed, opinion: &Opinion) -> Option<Step> {
-        let proposal = mend::proposal(executed, opinion)?;
-        if executed.function.lineage.is_some() {
-            return Some(self.execute(mend::inputs_of(executed, &proposal, self.collect).ok()?));
-        }
-        let witnesses = mend::witnesses(executed, opinion);
-        let review = executed.review.get_or_insert_default();
-        review.proposed_mending = Some(proposal);
-        review.witnesses = witnesses;
-        None
-    }
 
     fn conclude(&self, mut executed: Executed) -> Step {
         executed.function.is_mendable = false;

@@ -1,7 +1,7 @@
 //! Takes a function in which the reviewer has mended an accident.
 //!
-//! Nobody needs the original of a derived function, so it is replaced. That of a collected one stays in the record, and
-//! returns if the mended function gives no sample.
+//! The original returns if the mended function gives no sample. Otherwise that of a collected function stays in the
+//! record. Nobody needs that of a derived one.
 
 use assemble::{Assembler, assemble};
 use python::AllowedImports;
@@ -16,14 +16,19 @@ use crate::{
 /// The reviewer may name so many calls that show a bug.
 const MAX_NAMED: usize = 6;
 
-/// The reviewer's mended program, if the function may be mended.
-pub fn proposal(executed: &ExecutedFunction, opinion: &Opinion) -> Option<String> {
-    opinion.fault.as_ref().filter(|fault| fault.reason == Reason::Buggy && executed.function.may_be_mended())?;
-    opinion.rewrite.clone()
+/// Stores the reviewer's fix, if the function may be mended. It is tried when the original's record is finished.
+pub fn note_proposal(executed: &mut ExecutedFunction, opinion: &Opinion) {
+    let is_buggy = opinion.fault.as_ref().is_some_and(|fault| fault.reason == Reason::Buggy);
+    if is_buggy && opinion.rewrite.is_some() && executed.function.may_be_mended() {
+        let witnesses = witnesses(executed, opinion);
+        let review = executed.review.get_or_insert_default();
+        review.proposed_mending.clone_from(&opinion.rewrite);
+        review.witnesses = witnesses;
+    }
 }
 
 /// The calls that may show a bug, besides the written ones: those that the reviewer names, or was just asked about.
-pub fn witnesses(executed: &ExecutedFunction, opinion: &Opinion) -> Vec<Call> {
+fn witnesses(executed: &ExecutedFunction, opinion: &Opinion) -> Vec<Call> {
     let named = opinion.examples.as_deref().and_then(python::entries).into_iter().flatten().flatten().take(MAX_NAMED);
     let listed = executed.review.iter().flat_map(|review| &review.listed);
     named.chain(listed.map(|row| executed.executions[*row].arguments.clone())).collect()
@@ -69,6 +74,7 @@ pub fn outcome(executed: ExecutedFunction, assembler: &Assembler) -> ExecutedFun
         (Ok(_), Some(_)) if !has_valid_witness(&executed) => {
             executed.unmended("it changes only calls that its review has dropped".into())
         }
+        (Ok(_), Some(_)) if executed.function.lineage.is_some() => ExecutedFunction { original: None, ..executed },
         (Ok(_), Some(_)) => executed,
     }
 }

@@ -98,6 +98,9 @@ impl Script {
 
     fn answer(&self, question: &Question) -> ReviewAnswer {
         match question {
+            Question::Review(listing) if listing.program.contains("3 * x") => {
+                ReviewAnswer::Review(Some(Self::default().opinion))
+            }
             Question::Review(_) => ReviewAnswer::Review(Some(self.opinion.clone())),
             Question::Generator { .. } => ReviewAnswer::Generator(Some(GENERATOR.into())),
             Question::Attempt(_) => ReviewAnswer::Attempt(Some(format!("```python\n{CODE}{}\n```", self.questions))),
@@ -390,15 +393,20 @@ fn a_dropped_call_never_comes_back() {
 }
 
 #[test]
-fn a_derived_function_is_mended_once_and_one_of_an_older_run_never() {
-    for (is_derived, expected_steps, code) in
-        [(true, "execute REVIEW execute REVIEW execute", REWRITE), (false, "execute REVIEW execute", CODE)]
-    {
-        let mut script = Script { is_derived, ..Script::default() }.with_rewrite();
+fn a_derived_function_is_mended_once_with_evidence_and_one_of_an_older_run_never() {
+    for (is_derived, changed_call, reviews, code) in [
+        (true, Some(5), 2, REWRITE),
+        // The second review drops the first call.
+        (true, Some(1), 2, CODE),
+        (true, None, 1, CODE),
+        (false, Some(5), 1, CODE),
+    ] {
+        let mut script = Script { is_derived, rewrite_is_wrong_for: changed_call, ..Script::default() }.with_rewrite();
         script.opinion.fault = Some(Fault { reason: Reason::Buggy, sentence: "It is off by one.".into() });
         let (executed, steps) = script.run();
-        assert_eq!((&*steps, &*executed.function.code), (expected_steps, code));
-        assert!(review_of(&executed).fault.is_some());
+        assert_eq!((steps.matches("REVIEW").count(), &*executed.function.code), (reviews, code), "{steps}");
+        assert_eq!(review_of(&executed).fault.is_some(), code == CODE);
+        assert!(executed.original.is_none());
     }
 }
 

@@ -60,8 +60,11 @@ pub async fn search(
     extent: Extent,
 ) -> Result<Findings, StageError> {
     let function = &inputs.function;
-    let max_mutants =
-        if job.program.contains("pandas") { max_mutants.min(MAX_MUTANTS_WITH_PANDAS) } else { max_mutants };
+    let max_mutants = if python::imports_package(job.program, &["pandas"]) {
+        max_mutants.min(MAX_MUTANTS_WITH_PANDAS)
+    } else {
+        max_mutants
+    };
     let mutants = (max_mutants > 0 && job.program.len() <= MAX_PROGRAM_BYTES)
         .then(|| mutants_of(job.program, &function.name, max_mutants, &mut Random::of(&function.id)));
     let Some(Mutants { program, changes, has_state }) = mutants.flatten() else { return Ok(Findings::default()) };

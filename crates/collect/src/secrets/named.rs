@@ -125,7 +125,7 @@ fn assigned<'a>(before: &str, after: &'a str) -> Option<&'a str> {
     }
     let value = ["==", "!=", ":=", "=", ":", "or ", "in "].iter().find_map(|operator| rest.strip_prefix(operator))?;
     let fallback = || value.trim_start()[leading(value.trim_start(), "_.").len()..].strip_prefix(" or ");
-    if let Some(content) = literal(value).or_else(|| literal(fallback()?)) {
+    if let Some(content) = literal(value).or_else(|| literal(fallback()?)).or_else(|| default_of_variable(value)) {
         // In `input("Password: ").strip()`, the quote ends a string.
         return Some(content).filter(|it| !it.starts_with([')', ',', '+', '.', ']', ':', ';', '}']));
     }
@@ -142,6 +142,15 @@ fn assigned<'a>(before: &str, after: &'a str) -> Option<&'a str> {
     let bare = leading(value, "_-+/!@#$%*");
     let is_code = after.starts_with(QUOTES) || value[bare.len()..].starts_with(['(', '[']);
     ((is_in_text || has_colon) && !is_code && bare.len() >= 7 && has_letter_and_digit(bare)).then_some(bare)
+}
+
+/// The second text in `os.getenv("NAME", "…")`, or the one after `os.getenv("NAME") or`.
+fn default_of_variable(value: &str) -> Option<&str> {
+    let call = value.trim_start().trim_start_matches("os.");
+    let arguments = ["getenv(", "environ.get("].iter().find_map(|name| call.strip_prefix(name))?;
+    let rest = &arguments[leading(arguments, "_'\" \r\n").len()..];
+    let default = rest.strip_prefix(',').or_else(|| rest.strip_prefix(") or "))?;
+    literal(default.trim_start().trim_start_matches("default="))
 }
 
 /// The content of the string literal at the start of `text`. It may be cut off.

@@ -11,6 +11,8 @@ fn secrets_are_masked_in_code_and_in_broken_json() {
         "if pwd == b'§': ...",
         "{\"apiKey\": \"§\"}",
         "config['token'] = (\n    '§')",
+        "API_KEY = os.environ.get('MAPS', '§')",
+        "API_KEY = getenv('MAPS') or '§'",
         "os.getenv(\"API_KEY\", \"§\")",
         "if '§' == password: ...",
         "if password in ('§',): ...",

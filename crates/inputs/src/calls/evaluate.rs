@@ -7,7 +7,10 @@ use python::literals::Literal;
 use ruff_python_ast::{self as ast, Expr, Operator, UnaryOp, helpers::any_over_expr, name::Name};
 use ruff_text_size::Ranged;
 
-use super::value::{GlobalName, MAX_CALL_CHARS, Value};
+use super::{
+    arrays,
+    value::{Arguments, GlobalName, MAX_CALL_CHARS, Value},
+};
 
 /// The builtins that an argument may name.
 pub(super) const BUILTINS: [&str; 30] = [
@@ -55,12 +58,6 @@ pub(super) struct Environment {
     pub scopes: Vec<HashMap<Name, Value>>,
     /// No value may be made from these texts.
     pub secrets: Vec<String>,
-}
-
-#[derive(Clone, Debug, Default)]
-pub(super) struct Arguments {
-    pub positional: Vec<Value>,
-    pub keywords: Vec<(Name, Value)>,
 }
 
 impl Environment {
@@ -135,6 +132,7 @@ impl Environment {
             },
             Expr::Attribute(attribute) => match (self.variable(source()), self.value(&attribute.value)) {
                 (Some(value), _) => value.clone(),
+                (_, Value::Global(name)) if let Some(constant) = arrays::constant(&name, &attribute.attr) => constant,
                 (_, Value::Global(name) | Value::Instance(name)) => Value::Global(name.child(&attribute.attr)),
                 _ => return None,
             },
@@ -191,14 +189,15 @@ impl Environment {
             Value::Code(name) => builtin_result(&name, &self.arguments(call)?),
             Value::Global(name) if name.module.starts_with('/') => Some(Value::Instance(name)),
             Value::Global(name) => {
-                let (dotted, arguments) = (name.dotted(), self.arguments(call)?);
+                let (dotted, mut arguments) = (name.dotted(), self.arguments(call)?);
                 if dotted == "pytest.param" {
                     return Some(match &arguments.positional[..] {
                         [only] => only.clone(),
                         row => Value::Tuple(row.into()),
                     });
                 }
-                if !is_valid_object(&dotted, &arguments) {
+                arrays::spell_dtype(&mut arguments);
+                if !is_valid_object(&dotted, &arguments) && !arrays::is_valid(&dotted, &arguments) {
                     return Some(Value::Instance(name));
                 }
                 call_source(&format!("__import__('{}').{}", name.module, name.attributes), &arguments)

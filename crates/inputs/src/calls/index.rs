@@ -58,6 +58,11 @@ impl CallIndex {
         Self { modules }
     }
 
+    /// The strings that are arguments of calls, each after the name of its parameter. They have no order.
+    pub fn passed_texts(&self) -> impl Iterator<Item = (&str, &str)> {
+        self.modules.values().flat_map(ModuleCalls::passed_texts)
+    }
+
     /// The value of [`Function::calls`] for the function whose `def` is at this line of the file.
     pub fn calls_of(&self, function: &Function, path: &str, line: u32) -> Vec<KnownCall> {
         self.modules.get(&module_of(path)).and_then(|module| module.select(function, line)).unwrap_or_default()
@@ -100,6 +105,8 @@ impl<'a> Resolver<'_, 'a> {
             let is_own = is_doctest && call.caller.rsplit('.').next() == call.callee.attributes.rsplit('.').next();
             is_own.then(|| (file, Name::new(&call.caller)))
         })?;
+        // The name of a constructor's parameter may reveal a secret.
+        let name = if home.functions.contains_key(name.as_str()) { name } else { joined(&name, "__init__") };
         let Signature { parameters, max_positional, is_variadic, .. } = home.functions.get(name.as_str())?;
         let is_local = home.module == file.module;
         let has_further = call.arguments.positional.len() > *max_positional;

@@ -1,9 +1,10 @@
 //! Finds the calls of a function that people wrote.
 //!
-//! 1. `scan` lists the calls in a file and its docstrings. `evaluate` finds the `value` of each argument.
+//! 1. `scan` lists the calls in a file and its docstrings. `evaluate` and `arrays` find the `value` of each argument.
 //! 2. `index` follows imports to the function that each call means.
 //! 3. `select` chooses the calls and hints for one function.
 
+mod arrays;
 mod evaluate;
 mod index;
 mod scan;

@@ -14,8 +14,8 @@ use ruff_python_ast::{
 use ruff_text_size::Ranged;
 
 use super::{
-    evaluate::{Arguments, Environment},
-    value::{GlobalName, MAX_CALL_CHARS, Value, joined, spread},
+    evaluate::Environment,
+    value::{Arguments, GlobalName, MAX_CALL_CHARS, Value, joined, spread},
 };
 
 /// How often a statement is read, for the rows of all tables around it.
@@ -278,7 +278,20 @@ impl Scanner {
                 elts.iter().for_each(|target| self.assign(target, items.next().unwrap_or(Value::Unknown)));
             }
             Expr::Subscript(it) => self.assign(&it.value, Value::Unknown),
+            Expr::Attribute(it) => self.forget_object(&it.value),
             Expr::Starred(it) => self.assign(&it.value, Value::Unknown),
+            _ => {}
+        }
+    }
+
+    /// Forgets an array or another object that a statement may change.
+    fn forget_object(&mut self, expression: &Expr) {
+        match expression {
+            _ if matches!(self.names.value(expression), Value::Code(source) if source.starts_with("__import__")) => {
+                self.assign(expression, Value::Unknown);
+            }
+            Expr::Attribute(it) => self.forget_object(&it.value),
+            Expr::Subscript(it) => self.forget_object(&it.value),
             _ => {}
         }
     }
@@ -346,6 +359,14 @@ impl<'a> Visitor<'a> for Scanner {
             Stmt::For(each) => {
                 self.read_loop(&each.target, &each.iter, |it| it.visit_body(&each.body));
                 self.visit_body(&each.orelse);
+            }
+            Stmt::Expr(ast::StmtExpr { value, .. }) if let Expr::Call(call) = &**value => {
+                self.visit_expr(value);
+                // A call whose result is not used may change its object.
+                match (last_name(&call.func), call.arguments.args.first()) {
+                    ("fill_diagonal" | "shuffle" | "copyto", Some(array)) => self.forget_object(array),
+                    _ => self.forget_object(&call.func),
+                }
             }
             _ => visitor::walk_stmt(self, statement),
         }

@@ -6,6 +6,7 @@ use foldhash::{HashMap, HashSet};
 use records::{Function, KnownCall, Origin};
 
 use super::{
+    arrays::Aliases,
     evaluate::BUILTINS,
     scan::Signature,
     value::{MAX_CALL_CHARS, Value, spread},
@@ -38,7 +39,7 @@ pub(super) struct CalledFunction {
 pub(super) struct ModuleCalls {
     functions: BTreeMap<String, CalledFunction>,
     by_line: HashMap<u32, String>,
-    /// Only functions that are called.
+    /// Only functions that are called, and no constructors.
     by_parameter: HashMap<String, Vec<String>>,
 }
 
@@ -47,7 +48,9 @@ impl ModuleCalls {
         let mut module = Self { functions, ..Self::default() };
         for (name, CalledFunction { signature, calls }) in &module.functions {
             module.by_line.insert(signature.line, name.clone());
-            for (parameter, _) in signature.parameters.iter().filter(|_| !calls.is_empty()) {
+            for (parameter, _) in
+                signature.parameters.iter().filter(|_| !calls.is_empty() && !name.ends_with(".__init__"))
+            {
                 module.by_parameter.entry(parameter.clone()).or_default().push(name.clone());
             }
         }
@@ -93,6 +96,13 @@ impl ModuleCalls {
         Some(complete)
     }
 
+    pub fn passed_texts(&self) -> impl Iterator<Item = (&str, &str)> {
+        self.functions.values().flat_map(|CalledFunction { signature, calls }| {
+            let arguments = calls.iter().flat_map(|call| signature.parameters.iter().zip(&call.arguments));
+            arguments.filter_map(|((name, _), value)| Some((name.as_str(), value.as_ref()?.text()?)))
+        })
+    }
+
     /// The values that a parameter gets, each with its call.
     fn passed(&self, function: &str, parameter: &str) -> Vec<(&BoundCall, &Value)> {
         let Some(CalledFunction { signature, calls }) = self.functions.get(function) else { return Vec::new() };
@@ -101,7 +111,7 @@ impl ModuleCalls {
     }
 
     /// What people pass to functions that hand it on to this parameter, or else to parameters of the same name.
-    fn related(&self, function: &str, parameter: &str, globals: &HashSet<String>) -> Vec<String> {
+    fn related(&self, function: &str, parameter: &str, globals: &Globals) -> Vec<String> {
         let sources = |parameters: &[(&str, &str)]| {
             let mut seen = HashSet::default();
             let values = parameters.iter().flat_map(|(function, parameter)| self.passed(function, parameter));
@@ -128,23 +138,34 @@ impl ModuleCalls {
     }
 }
 
-/// The names that the function's program is certain to define.
-fn globals_of(function: &Function) -> HashSet<String> {
-    let names = python::with_module(&function.context, |module| {
+/// The names that a function's program is certain to define.
+#[derive(Default)]
+struct Globals {
+    names: HashSet<String>,
+    aliases: Aliases,
+}
+
+fn globals_of(function: &Function) -> Globals {
+    let globals = python::with_module(&function.context, |module| {
         let plain = module.statements.iter().filter(|it| !it.node.is_if_stmt() && !it.node.is_try_stmt());
-        plain.flat_map(|it| it.bound_names(module.source)).map(str::to_owned).collect::<Vec<_>>()
+        let names = plain.flat_map(|it| it.bound_names(module.source)).map(str::to_owned).collect();
+        Globals { names, aliases: Aliases::of(module, &function.code) }
     });
-    names.into_iter().flatten().chain([function.name.clone()]).collect()
+    let mut globals = globals.unwrap_or_default();
+    globals.names.insert(function.name.clone());
+    globals
 }
 
 /// The source of a value, if it means the same in a program with these globals.
-fn source(value: &Value, globals: &HashSet<String>) -> Option<String> {
+fn source(value: &Value, globals: &Globals) -> Option<String> {
     if let Value::Global(name) = value {
-        return globals.get(name.attributes.as_str()).cloned();
+        return globals.names.get(name.attributes.as_str()).cloned();
     }
     let literal = value.literal()?;
     let source = literal.source();
-    let is_shadowed =
-        literal.has_code() && BUILTINS.iter().any(|name| globals.contains(*name) && source.contains(name));
-    (!is_shadowed).then_some(source)
+    if !literal.has_code() {
+        return Some(source);
+    }
+    let is_shadowed = BUILTINS.iter().any(|name| globals.names.contains(*name) && source.contains(name));
+    globals.aliases.applied_to(source).filter(|_| !is_shadowed)
 }

@@ -28,6 +28,12 @@ pub(super) enum Value {
     Parameter(Name),
 }
 
+#[derive(Clone, Debug, Default)]
+pub(super) struct Arguments {
+    pub positional: Vec<Value>,
+    pub keywords: Vec<(Name, Value)>,
+}
+
 /// Names are copied very often, so a copy of a short one allocates nothing.
 #[derive(Clone, Debug, PartialEq)]
 pub(super) struct GlobalName {

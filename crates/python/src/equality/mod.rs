@@ -220,6 +220,8 @@ mod tests {
         assert!(!holds("", "", &single("2000000.0, 0.75"), &single("2000000.0, 0.0")));
         assert!(holds("", &single("0.1, 0.7"), "np.float32(-2.98e-08)", "np.float32(0.0)"));
         assert!(!holds("import numpy  # no np.float16", "shape=(2,), dtype='float16'", "2000.0", "2004.0"));
+        assert!(holds("", "", "np.float16(0.2998)", "np.float16(0.3)"));
+        assert!(!holds("", "", "np.float16(0.29)", "np.float16(0.3)"));
         assert!(!holds("", "", &single("0.3"), &single("0.3001")));
         assert!(!holds("", "", "np.array([0.30000001])", "np.array([0.3])"));
         assert!(holds("", "", "pd.Series([], dtype='object')", "pd.Series([], dtype='float64')"));

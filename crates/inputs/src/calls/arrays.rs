@@ -1,0 +1,220 @@
+//! The arrays and data frames that a recorded call may pass: those that are certain to be built without an error.
+
+use python::{AllowedImports, Module, imports_of, literals::Literal};
+
+use super::value::{Arguments, GlobalName, Value};
+
+const PACKAGES: [&str; 2] = ["numpy", "pandas"];
+/// A larger array would give a result that is too long for a prompt.
+const MAX_ENTRIES: i64 = 36;
+
+/// The value of `np.nan` or `np.inf`.
+pub(super) fn constant(owner: &GlobalName, attribute: &str) -> Option<Value> {
+    let is_constant = matches!(attribute, "nan" | "inf") && &*owner.module == "numpy" && owner.attributes.is_empty();
+    is_constant.then(|| Value::Code(format!("float('{attribute}')")))
+}
+
+/// Turns `dtype=np.float32` into `dtype='float32'`, and `dtype=float` into `dtype='float'`.
+pub(super) fn spell_dtype(arguments: &mut Arguments) {
+    for (_, dtype) in arguments.keywords.iter_mut().filter(|(name, _)| name == "dtype") {
+        match dtype {
+            Value::Global(name) if &*name.module == "numpy" => *dtype = Value::of_text(name.attributes.as_str()),
+            Value::Code(name) => *dtype = Value::of_text(name.as_str()),
+            _ => {}
+        }
+    }
+}
+
+/// Whether a function of numpy or pandas is certain to accept the arguments.
+pub(super) fn is_valid(function: &str, Arguments { positional, keywords }: &Arguments) -> bool {
+    let known: &[&str] = match function {
+        "pandas.DataFrame" => &["dtype", "index", "columns"],
+        "pandas.Series" => &["dtype", "index", "name"],
+        _ => &["dtype"],
+    };
+    if keywords.iter().any(|(name, _)| !known.contains(&name.as_str())) {
+        return false;
+    }
+    let keyword = |wanted: &str| keywords.iter().find(|(name, _)| name == wanted).map(|(_, value)| value);
+    let fits: fn(&Value) -> bool = match keyword("dtype") {
+        None => is_scalar,
+        Some(dtype) => match dtype.text() {
+            Some("float" | "float32" | "float64") => is_number,
+            Some("int" | "int32" | "int64") => {
+                |value| value.integer().is_some_and(|number| i32::try_from(number).is_ok())
+            }
+            Some("uint8") => |value| value.integer().is_some_and(|number| u8::try_from(number).is_ok()),
+            _ => return false,
+        },
+    };
+    let labels_fit =
+        |axis: &str, count: usize| keyword(axis).is_none_or(|labels| length(labels, is_scalar) == Some(count));
+    match (function, &positional[..]) {
+        ("numpy.array" | "numpy.asarray", [values]) => shape(values, fits).is_some(),
+        ("numpy.zeros" | "numpy.ones", [Value::Tuple(lengths)]) => is_small(lengths),
+        ("numpy.eye", [length]) => is_small(&[length.clone(), length.clone()]),
+        ("numpy.zeros" | "numpy.ones" | "numpy.arange", [length]) => is_length(length),
+        ("numpy.arange", [start, stop]) => is_length(start) && is_length(stop),
+        ("numpy.linspace", [start, stop, length]) => is_number(start) && is_number(stop) && is_length(length),
+        ("pandas.Series", [values]) => {
+            length(values, fits).is_some_and(|rows| labels_fit("index", rows)) && keyword("name").is_none_or(is_scalar)
+        }
+        ("pandas.DataFrame", [table]) => match shape(table, fits).as_deref() {
+            Some(&[columns, rows]) => labels_fit("columns", columns) && labels_fit("index", rows),
+            _ => keyword("columns").is_none() && named_rows(table, fits).is_some_and(|rows| labels_fit("index", rows)),
+        },
+        _ => false,
+    }
+}
+
+/// The number of rows in a dict of columns, or in a list of records with the same fields.
+fn named_rows(table: &Value, fits: fn(&Value) -> bool) -> Option<usize> {
+    match table {
+        Value::Dict(columns) => {
+            let rows = length(&columns.first()?.1, fits)?;
+            let is_column =
+                |(name, values): &(Value, Value)| name.text().is_some() && length(values, fits) == Some(rows);
+            columns.iter().all(is_column).then_some(rows)
+        }
+        Value::List(records) => {
+            let names = records.first()?.items();
+            let is_record = |record: &Value| {
+                let Value::Dict(fields) = record else { return false };
+                record.items() == names && fields.iter().all(|(name, value)| name.text().is_some() && fits(value))
+            };
+            records.iter().all(is_record).then_some(records.len())
+        }
+        _ => None,
+    }
+}
+
+/// The length of a flat list whose entries fit.
+fn length(value: &Value, fits: fn(&Value) -> bool) -> Option<usize> {
+    let [length] = shape(value, fits)?[..] else { return None };
+    Some(length)
+}
+
+/// The lengths of nested lists, from the inside out. `None` if the rows differ, or an entry does not fit.
+fn shape(value: &Value, fits: fn(&Value) -> bool) -> Option<Vec<usize>> {
+    let (Value::List(rows) | Value::Tuple(rows)) = value else { return fits(value).then(Vec::new) };
+    let Some((first, others)) = rows.split_first() else { return Some(vec![0]) };
+    let mut lengths = shape(first, fits)?;
+    if others.iter().any(|row| shape(row, fits).as_ref() != Some(&lengths)) {
+        return None;
+    }
+    lengths.push(rows.len());
+    Some(lengths)
+}
+
+fn is_length(value: &Value) -> bool {
+    value.integer().is_some_and(|length| (0..=MAX_ENTRIES).contains(&length))
+}
+
+fn is_small(lengths: &[Value]) -> bool {
+    let entries = || lengths.iter().filter_map(Value::integer).product::<i64>();
+    lengths.len() <= 3 && lengths.iter().all(is_length) && entries() <= MAX_ENTRIES
+}
+
+fn is_number(value: &Value) -> bool {
+    match value {
+        Value::Code(source) => source.trim_start_matches('-').starts_with("float("),
+        _ => matches!(value, Value::Literal(Literal::Int(_) | Literal::Float(_))),
+    }
+}
+
+fn is_scalar(value: &Value) -> bool {
+    is_number(value) || matches!(value, Value::Literal(Literal::Str(_) | Literal::Bool(_) | Literal::None))
+}
+
+/// The names under which a program imports the [`PACKAGES`].
+#[derive(Default)]
+pub(super) struct Aliases([Option<String>; 2]);
+
+impl Aliases {
+    /// `module` is the context of the function with this `code`.
+    pub fn of(module: &Module, code: &str) -> Self {
+        let allowed = AllowedImports::all();
+        let imports: Vec<_> =
+            module.statements.iter().flat_map(|statement| imports_of(statement.node, &allowed)).collect();
+        Self(PACKAGES.map(|package| match imports.iter().find(|(_, import)| import.full_name() == package) {
+            Some((alias, _)) => Some((*alias).to_owned()),
+            None => python::imports_package(code, &[package]).then(|| format!("__import__('{package}')")),
+        }))
+    }
+
+    /// Writes an argument with these names. `None` if the program lacks a package, because the sandbox may lack it too.
+    pub fn applied_to(&self, mut source: String) -> Option<String> {
+        for (package, alias) in PACKAGES.iter().zip(&self.0) {
+            let import = format!("__import__('{package}')");
+            if source.contains(&import) {
+                source = source.replace(&import, alias.as_ref()?);
+            }
+        }
+        Some(source)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use records::Function;
+
+    use crate::calls::doctest_calls;
+
+    /// What is recorded of an argument in a doctest.
+    fn recorded(context: &str, argument: &str) -> Option<String> {
+        let doctest = format!("    >>> import numpy, pandas\n    >>> f({argument})\n");
+        let code = format!("def f(x):\n    '''\n{doctest}    '''\n    return x\n");
+        let function = Function { name: "f".into(), context: context.into(), code, ..Function::default() };
+        doctest_calls(&function).pop().map(|mut call| call.arguments.remove(0).1)
+    }
+
+    const IMPORTS: &str = "import numpy as np\nimport pandas as pd\n";
+
+    #[test]
+    fn arrays_and_frames_get_the_names_of_the_program() {
+        for (argument, expected) in [
+            ("numpy.array([[1, 2], [3, 4]])", "np.array([[1, 2], [3, 4]])"),
+            ("np.array([1.5, np.nan], dtype=np.float32)", "np.array([1.5, float('nan')], dtype='float32')"),
+            ("[np.zeros((2, 3)), numpy.arange(4)]", "[np.zeros((2, 3)), np.arange(4)]"),
+            ("pandas.DataFrame({'a': [1, 2], 'b': ['x', None]})", "pd.DataFrame({'a': [1, 2], 'b': ['x', None]})"),
+        ] {
+            assert_eq!(recorded(IMPORTS, argument).as_deref(), Some(expected));
+        }
+    }
+
+    #[test]
+    fn frames_may_have_rows_and_labels() {
+        for argument in [
+            "pd.DataFrame([['x', 2]], columns=['k', 'v'])",
+            "pd.DataFrame([{'k': 'a'}, {'k': 'b'}], index=[3, 4])",
+            "pd.Series([1, 2], index=['a', 'b'], name='sold')",
+        ] {
+            assert_eq!(recorded(IMPORTS, argument).as_deref(), Some(argument));
+        }
+    }
+
+    #[test]
+    fn an_array_that_was_changed_is_not_recorded() {
+        let after = |statement: &str| recorded(&format!("{IMPORTS}a = np.eye(2)\n{statement}\n"), "a");
+        assert_eq!(after("print(a.sum())").as_deref(), Some("np.eye(2)"));
+        for change in ["a.flat[0] = 3", "a.shape = 4", "a[0].fill(3)", "np.fill_diagonal(a, 2)", "a *= 2"] {
+            assert_ne!(after(change).as_deref(), Some("np.eye(2)"), "{change}");
+        }
+    }
+
+    #[test]
+    fn what_might_fail_is_not_recorded() {
+        for argument in [
+            "np.array([[1, 2], [3]])",
+            "np.array([300], dtype=np.uint8)",
+            "np.array(['a'], dtype=float)",
+            "np.zeros(10**12)",
+            "pd.DataFrame([['x', 2]], columns=['k'])",
+            "pd.Series([1, 2], index=['a'])",
+            "pd.DataFrame({'a': [1, 2], 'b': [3]})",
+        ] {
+            assert_eq!(recorded(IMPORTS, argument), None, "{argument}");
+        }
+        assert_eq!(recorded("", "numpy.array([1])"), None);
+    }
+}
