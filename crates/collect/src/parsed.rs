@@ -27,7 +27,7 @@ pub(super) struct ParsedFunction {
     pub source: Arc<Source>,
     /// Line of `def` in the row's source.
     pub line: u32,
-    /// The path of its file, while it lacks the calls in its project.
+    /// The path of the function's file. `None` without a project, or once the project's calls have been added.
     pub path_in_project: Option<String>,
 }
 

@@ -16,7 +16,7 @@ use crate::{
 /// The reviewer may name so many calls that show a bug.
 const MAX_NAMED: usize = 6;
 
-/// Stores the reviewer's fix, if the function may be mended. It is tried when the original's record is finished.
+/// Stores the reviewer's fix, if the function may be mended. The fix runs after the original's last step.
 pub fn note_proposal(executed: &mut ExecutedFunction, opinion: &Opinion) {
     let is_buggy = opinion.fault.as_ref().is_some_and(|fault| fault.reason == Reason::Buggy);
     if is_buggy && opinion.rewrite.is_some() && executed.function.may_be_mended() {

@@ -37,7 +37,7 @@ impl ProjectSecrets {
         Self { search }
     }
 
-    /// Those in a function, in its hints, or in the `source` that its rejection would show.
+    /// The project's secrets in a function, in its hints, or in the `source` that its rejection would show.
     pub fn in_function(&self, function: &Function, source: &str) -> Vec<String> {
         let mut texts = vec![&*function.code, &*function.context, source];
         texts.extend(function.extraction.iter().map(|extraction| &*extraction.notes));
@@ -45,7 +45,7 @@ impl ProjectSecrets {
         texts.into_iter().flat_map(|text| self.in_text(text)).collect()
     }
 
-    /// Masks them in the source and the detail of a rejection.
+    /// Masks the project's secrets in the source and the detail of a rejection.
     pub fn mask(&self, rejection: &mut Rejection) {
         rejection.detail = without_repeats(&rejection.detail, &self.in_text(&rejection.detail));
         if let Some(Value::String(source)) = rejection.record.get_mut("content") {
