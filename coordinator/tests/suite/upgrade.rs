@@ -4,6 +4,7 @@ use std::{collections::BTreeSet, fs, path::Path, process::Command, time::Duratio
 
 use dataset::output::{read_rejections, read_samples};
 use parquet::arrow::arrow_reader::ParquetRecordBatchReaderBuilder;
+use runtime::output_folder::shard_manifest::{self, ShardManifest};
 use serde_json::{Value, json};
 use tempfile::TempDir;
 
@@ -117,6 +118,32 @@ fn a_run_in_which_a_release_has_mended_functions_goes_on_without_sealing() {
         assert!(!said.contains("other items"), "{said}");
         let out = folder.path().join(out);
         assert_eq!(json!([ids(&out).len(), counts(&out)["review"]["mended"]]), json!([3, 3]));
+    }
+}
+
+/// 0.8.0 has masked fewer secrets, so a rejection may have had another source there.
+#[test]
+fn a_rejection_with_another_source_seals_no_run_of_0_8() {
+    for (version, is_sealed) in [("0.8.0", false), (env!("CARGO_PKG_VERSION"), true)] {
+        let folder = tempfile::tempdir().expect("a folder");
+        let (folder, out) = (folder.path(), folder.path().join("out"));
+        let expected = corpus_with_methods(folder, 12, "broad");
+        let run = "run rows.jsonl --writer builtin --collect broad --shard-size 8 --slots 1 --out out";
+        crash(folder, run, "shard.done=2");
+
+        let path = out.join(".state/manifest-00000.bin");
+        let manifest = ShardManifest::<Value>::open(&path).expect("a manifest").expect("the shard is written");
+        let (head, functions, mut items) = manifest.body::<Value>().expect("its items");
+        let rejection = items.iter_mut().find(|item| !item.key.is_function).expect("a rejection");
+        rejection.key.code ^= 1;
+        fs::write(path, shard_manifest::encode(&head, &functions, &items).expect("JSON")).expect("a file");
+        let state = out.join(".state/run.jsonl");
+        let events = fs::read_to_string(&state).expect("a state");
+        fs::write(state, format!("{events}{}\n", json!({ "version": version }))).expect("a file");
+
+        let said = expect_exit(0, folder, run);
+        assert_eq!(said.contains("other items"), is_sealed, "{version}: {said}");
+        assert_eq!(ids(&out), expected);
     }
 }
 

@@ -132,6 +132,7 @@ fn each_function_ends_as_its_name_says() {
     assert_eq!(Functions::Derived.rejections(), rejected.map(|(name, reason)| (name.to_owned(), reason)).into());
     let derived = read_samples(&Functions::Derived.undisturbed()).expect("samples");
     assert_eq!(Vec::from_iter(derived.iter().map(|sample| sample.traits.mended)), [true, false]);
+    assert_eq!(counts(&Functions::Derived.undisturbed())["review"]["mended"], 1);
 }
 
 #[test]

@@ -183,6 +183,14 @@ mod tests {
     }
 
     #[test]
+    fn an_array_imports_its_package_if_only_the_body_does() {
+        let doctest = "    >>> import numpy\n    >>> f(numpy.array([1, 2]))\n";
+        let code = format!("def f(x):\n    '''\n{doctest}    '''\n    import numpy as np\n    return np.cumsum(x)\n");
+        let calls = doctest_calls(&Function { name: "f".into(), code, ..Function::default() });
+        assert_eq!(calls[0].arguments[0].1, "__import__('numpy').array([1, 2])");
+    }
+
+    #[test]
     fn frames_may_have_rows_and_labels() {
         for argument in [
             "pd.DataFrame([['x', 2]], columns=['k', 'v'])",
