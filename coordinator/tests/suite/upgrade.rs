@@ -121,7 +121,7 @@ fn a_run_in_which_a_release_has_mended_functions_goes_on_without_sealing() {
     }
 }
 
-/// 0.8.0 has masked fewer secrets, so a rejection may have had another source there.
+/// 0.8.0 masked fewer secrets, so the code that it stored for a rejection may differ from what is collected now.
 #[test]
 fn a_rejection_with_another_source_seals_no_run_of_0_8() {
     for (version, is_sealed) in [("0.8.0", false), (env!("CARGO_PKG_VERSION"), true)] {

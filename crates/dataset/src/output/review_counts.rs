@@ -23,9 +23,9 @@ pub struct ReviewCounts {
     pub rewritten: u64,
     /// With a rewrite that was not taken.
     pub refused_rewrites: u64,
-    /// Those that became samples after the model had mended a bug.
+    /// Functions that became samples after the reviewer fixed a bug.
     pub mended: u64,
-    /// Those that it has tried to mend in vain.
+    /// Functions whose fix was refused.
     pub refused_mendings: u64,
     /// With a generator that has passed its checks.
     pub generators: u64,
