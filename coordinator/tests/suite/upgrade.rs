@@ -129,7 +129,8 @@ fn a_rejection_with_another_source_seals_no_run_of_0_8() {
         let (folder, out) = (folder.path(), folder.path().join("out"));
         let expected = corpus_with_methods(folder, 12, "broad");
         let run = "run rows.jsonl --writer builtin --collect broad --shard-size 8 --slots 1 --out out";
-        crash(folder, run, "shard.done=2");
+        // All three shards are written, so their order does not matter.
+        crash(folder, run, "shard.done=3");
 
         let path = out.join(".state/manifest-00000.bin");
         let manifest = ShardManifest::<Value>::open(&path).expect("a manifest").expect("the shard is written");
