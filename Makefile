@@ -1,5 +1,5 @@
 .DEFAULT_GOAL := help
-.PHONY: help build wheel demo fleet fleet-stop demo-variants test test-all lint clean
+.PHONY: help build wheel demo fleet fleet-stop demo-variants test test-slow test-all lint clean
 
 # Windows has no `uname`. On macOS, the fleet runs in Docker's Linux.
 SYSTEM := $(if $(filter Windows_NT,$(OS)),Windows,$(shell uname -s))
@@ -16,6 +16,9 @@ LLM_URL ?= $(or $(CASE2CODE_LLM_URL),$(OPENAI_BASE_URL))
 PROGRAM = $(or $(CARGO_TARGET_DIR),target)/debug/case2code
 DEMO_WRITER = $(if $(LLM_URL),$(if $(MODEL),--model '$(MODEL)'),--writer builtin)
 DEMO_FUNCTION = digit_sum
+RUN_TESTS = python3 -Bu .ci/run_tests.py $(if $(COMPLETE),--complete) $(ONLY)
+MACHETE_VERSION = 0.9.1
+MACHETE = target/machete-$(MACHETE_VERSION)/bin/cargo-machete
 
 help: ## list the targets
 	@grep -hE '^[a-z-]+:.*##' $(MAKEFILE_LIST) | awk -F':.*## ' '{printf "  make %-14s %s\n", $$1, $$2}'
@@ -45,8 +48,11 @@ demo-variants: OUT ?= demo-out-variants
 demo-variants: program ## 20 built-in tasks, which need no corpus
 	$(PROGRAM) vary --n 20 --out '$(OUT)'
 
-test: cargo python ## the tests that can run on this machine; ONLY=… takes those with this in their names
-	@python3 -Bu .ci/run_tests.py $(if $(COMPLETE),--complete) $(ONLY)
+test: cargo python ## the quick tests; ONLY=… takes the quick and slow ones with this in their names
+	@$(RUN_TESTS)
+
+test-slow: cargo python ## the other tests that CI runs
+	@$(RUN_TESTS) --slow
 
 # Many tests wait for servers and processes. So four run at once, even on fewer cores.
 test-all: export RUST_TEST_THREADS ?= 4
@@ -66,16 +72,21 @@ test-all: cargo ## also the long tests, the Python package, a browser, S3, Ollam
 	./deploy/tests/cluster
 	./deploy/tests/stock-host
 
-lint: cargo target/lint/installed ## formatting, clippy, ruff, mypy and the documentation's links
+# cargo-machete would update a stale Cargo.lock, so it comes after a command with --locked.
+lint: cargo target/lint/installed $(MACHETE) ## formatting, clippy, ruff, mypy, unused dependencies and the documentation's links
 	target/lint/bin/python .ci/lint.py
 	cargo fmt --check
 	cargo clippy --locked --workspace --all-targets -- -D warnings
+	$(MACHETE) --with-metadata --skip-target-dir crates coordinator worker-llm worker-exec
 	RUSTDOCFLAGS="-D warnings" cargo doc --locked --workspace --no-deps
 
 target/lint/installed: .ci/requirements.txt
 	python3 -m venv target/lint
 	target/lint/bin/pip install --quiet --requirement $<
 	touch $@
+
+$(MACHETE):
+	cargo install --locked --debug --root target/machete-$(MACHETE_VERSION) cargo-machete@$(MACHETE_VERSION)
 
 clean: ## delete build results and the demo's output
 	cargo clean

@@ -1,6 +1,6 @@
-"""Runs all tests that can run on this machine, each in a process of its own. `make test` runs this.
+"""Runs the quick tests that can run on this machine, each in a process of its own. `make test` runs this.
 
-With NAMES, it runs only the tests whose names contain one of them.
+With --slow, it runs those of .ci/slow_tests.txt instead. With NAMES, it runs the tests of both sets whose names contain one.
 """
 
 from __future__ import annotations
@@ -15,7 +15,7 @@ import sys
 import tempfile
 import threading
 import time
-from concurrent.futures import ThreadPoolExecutor, as_completed
+from concurrent.futures import FIRST_COMPLETED, Future, ThreadPoolExecutor, wait
 from contextlib import suppress
 from dataclasses import dataclass
 from pathlib import Path
@@ -23,8 +23,13 @@ from pathlib import Path
 from machine import REMEDIES, Machine
 
 DEADLINE_S = 1800
-# Many tests wait for servers and processes, so more run at once than there are cores.
-DEFAULT_JOBS = min(len(os.sched_getaffinity(0)) + 3, 12)
+SLOW_TESTS = Path(".ci/slow_tests.txt")
+# Many tests wait for servers and timers. So more run at once than there are cores, and further ones while a core is idle.
+CORES = len(os.sched_getaffinity(0))
+MIN_JOBS = min(CORES + 2, 12)
+MAX_JOBS = min(4 * CORES, 16)
+LOOK_INTERVAL_S = 0.5
+MIN_IDLE_CORES = 0.3
 # These take longest. If they began last, the other cores would wait for them.
 FIRST = ("coordinator/chaos", "coordinator/suite", "queue/suite", "sandbox/suite")
 
@@ -71,6 +76,38 @@ def build() -> list[Test]:
             long_names = listed(program, "--ignored")
             tests += [Test(group, name, program, folder, name in long_names) for name in listed(program)]
     return sorted(tests, key=lambda test: (test.group not in FIRST, test.group))
+
+
+def slow_ones(tests: list[Test]) -> list[Test]:
+    """The tests of SLOW_TESTS, in its order."""
+    by_name = {str(test): test for test in tests if not test.is_long}
+    names = [line for line in SLOW_TESTS.read_text().splitlines() if line and not line.startswith("#")]
+    if unknown := [name for name in names if name not in by_name]:
+        sys.exit("\n  ".join([f"{SLOW_TESTS} names tests that do not exist, or that are long:", *unknown]))
+    return [by_name[name] for name in dict.fromkeys(names)]
+
+
+class IdleMeter:
+    """Measures how idle the cores of this process are."""
+
+    def __init__(self) -> None:
+        self.cores = {f"cpu{number}" for number in os.sched_getaffinity(0)}
+        self.measured_at = time.monotonic()
+        self.idle_s = self.total_idle_s()
+
+    def total_idle_s(self) -> float:
+        rows = map(str.split, Path("/proc/stat").read_text().splitlines())
+        idle_ticks = (int(row[4]) for row in rows if row[0] in self.cores)
+        return sum(idle_ticks) / os.sysconf("SC_CLK_TCK")
+
+    def has_room(self) -> bool:
+        """Whether the cores had time left since the last measurement. It measures at most once in an interval."""
+        elapsed_s = time.monotonic() - self.measured_at
+        if elapsed_s < LOOK_INTERVAL_S:
+            return False
+        earlier_idle_s, self.idle_s = self.idle_s, self.total_idle_s()
+        self.measured_at += elapsed_s
+        return (self.idle_s - earlier_idle_s) / elapsed_s >= MIN_IDLE_CORES
 
 
 class Runner:
@@ -120,13 +157,24 @@ class Runner:
             os.killpg(pid, signal.SIGKILL)
 
     def run_all(self, tests: list[Test]) -> list[Result]:
-        results = []
-        pool = ThreadPoolExecutor(int(os.environ.get("RUST_TEST_THREADS") or DEFAULT_JOBS))
+        fixed_jobs = int(os.environ.get("RUST_TEST_THREADS") or 0)
+        min_jobs, max_jobs = fixed_jobs or MIN_JOBS, fixed_jobs or MAX_JOBS
+        results: list[Result] = []
+        waiting = tests[::-1]
+        begun: set[Future[Result]] = set()
+        meter = IdleMeter()
+        pool = ThreadPoolExecutor(max_jobs)
         try:
-            for future in as_completed([pool.submit(self.run, test) for test in tests]):
-                result = future.result()
-                results.append(result)
-                show(result, f"{len(results)}/{len(tests)}")
+            while waiting or begun:
+                has_room = meter.has_room()
+                jobs = min(max(min_jobs, len(begun) + has_room), max_jobs)
+                while waiting and len(begun) < jobs:
+                    begun.add(pool.submit(self.run, waiting.pop()))
+
+                ended, begun = wait(begun, LOOK_INTERVAL_S, FIRST_COMPLETED)
+                for future in ended:
+                    results.append(future.result())
+                    show(results[-1], f"{len(results)}/{len(tests)}")
         finally:
             pool.shutdown(wait=False, cancel_futures=True)
             for pid in list(self.running):
@@ -144,7 +192,7 @@ def show(result: Result, count: str) -> None:
         print(result.output)
 
 
-def summarise(results: list[Result], machine: Machine) -> bool:
+def summarise(results: list[Result], machine: Machine, seconds: float) -> bool:
     """Returns whether no test has failed."""
     for need, reason in machine.missing.items():
         if names := sorted(str(result.test) for result in results if result.lacks == need):
@@ -154,13 +202,40 @@ def summarise(results: list[Result], machine: Machine) -> bool:
     if failed:
         print("\nThese have failed. `make test ONLY=NAME` runs one again.", *failed, sep="\n  ")
     passed = sum(result.has_passed for result in results)
-    print(f"\n{passed} passed, {len(failed)} failed, {len(results) - passed - len(failed)} skipped")
+    print(f"\nThe tests took {seconds:.0f} s.")
+    print(f"{passed} passed, {len(failed)} failed, {len(results) - passed - len(failed)} skipped")
     return not failed
+
+
+def choose(tests: list[Test], names: list[str], wants_slow: bool) -> tuple[list[Test], list[str]]:
+    """The tests to run, and a sentence about each set that is left out."""
+    slow = slow_ones(tests)
+    quick = [test for test in tests if not test.is_long and test not in slow]
+    for name in names:
+        if not any(name in str(test) for test in slow + quick):
+            sys.exit(f"No quick or slow test has `{name}` in its name. `cargo test --workspace -- --list` lists all.")
+
+    def is_named(test: Test) -> bool:
+        return any(name in str(test) for name in names or [""])
+
+    notes = []
+    if names:
+        chosen = list(filter(is_named, slow + quick))
+    elif wants_slow:
+        chosen = slow
+        notes.append(f"Left out: {len(quick)} quick tests, which `make test` runs.")
+    else:
+        chosen = quick
+        notes.append(f"Left out: {len(slow)} slow tests, which `make test-slow` runs.")
+    if long_count := sum(test.is_long and is_named(test) for test in tests):
+        notes.append(f"Left out: {long_count} long tests, which only `make test-all` runs.")
+    return chosen, notes
 
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("names", nargs="*", metavar="NAMES")
+    parser.add_argument("--slow", action="store_true", help="run the slow tests instead of the quick ones")
     parser.add_argument("--complete", action="store_true", help="fail if the machine cannot run all tests")
     arguments = parser.parse_args()
     os.chdir(Path(__file__).resolve().parent.parent)
@@ -171,22 +246,21 @@ def main() -> None:
     print(f"Tests that only need some sandbox use `{machine.sandbox()}`.")
     preparing = threading.Thread(target=machine.prepare, daemon=True)
     preparing.start()
-    tests = [test for test in build() if any(name in str(test) for name in arguments.names or [""])]
+    tests = build()
     preparing.join()
     if arguments.complete and machine.missing:
         sys.exit("\n".join(f"All tests must run, but {why}. {REMEDIES[need]}" for need, why in machine.missing.items()))
-    quick = [test for test in tests if not test.is_long]
-    for name in arguments.names:
-        if not any(name in str(test) for test in quick):
-            sys.exit(f"No test of `make test` has `{name}` in its name. `cargo test --workspace -- --list` lists all.")
+    chosen, notes = choose(tests, arguments.names, arguments.slow)
+
     shared = Path(tempfile.mkdtemp())
+    begun = time.monotonic()
     try:
-        results = Runner(machine, shared).run_all(quick)
+        results = Runner(machine, shared).run_all(chosen)
     finally:
         shutil.rmtree(shared, ignore_errors=True)  # this also ends the brokers
-    if len(quick) < len(tests):
-        print(f"\nLong tests, which only `make test-all` runs: {len(tests) - len(quick)}")
-    sys.exit(0 if summarise(results, machine) else 1)
+    has_passed = summarise(results, machine, time.monotonic() - begun)
+    print(*notes, sep="\n")
+    sys.exit(0 if has_passed else 1)
 
 
 if __name__ == "__main__":

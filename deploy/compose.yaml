@@ -59,7 +59,7 @@ services:
 
   submit:
     <<: *locked
-    image: ${IMAGES:-case2code}/coordinator:${TAG:-0.9.0}
+    image: ${IMAGES:-case2code}/coordinator:${TAG:-0.10.0}
     build: &build
       context: ..
       dockerfile: deploy/Dockerfile
@@ -93,7 +93,7 @@ services:
 
   sink:
     <<: *locked
-    image: ${IMAGES:-case2code}/coordinator:${TAG:-0.9.0}
+    image: ${IMAGES:-case2code}/coordinator:${TAG:-0.10.0}
     user: *user
     userns_mode: *userns
     command: [sink, --out, "/data/${RUN:-demo}"]
@@ -117,7 +117,7 @@ services:
     <<: *locked
     restart: on-failure:10
     profiles: [coordinator]
-    image: ${IMAGES:-case2code}/coordinator:${TAG:-0.9.0}
+    image: ${IMAGES:-case2code}/coordinator:${TAG:-0.10.0}
     user: *user
     userns_mode: *userns
     command: [run, "${INPUT:-/input}", --out, "/data/${RUN:-demo}", --fleet, --run, "${RUN:-demo}", --stay]
@@ -145,7 +145,7 @@ services:
   worker-llm:
     <<: *locked
     restart: unless-stopped
-    image: ${IMAGES:-case2code}/worker-llm:${TAG:-0.9.0}
+    image: ${IMAGES:-case2code}/worker-llm:${TAG:-0.10.0}
     build: {<<: *build, target: worker-llm}
     environment:
       <<: *environment
@@ -171,7 +171,7 @@ services:
 
   # Runs the programs, one at a time in each container. worker-exec reaches it over a socket in the volume `sandboxes`.
   sandbox:
-    image: ${IMAGES:-case2code}/worker-exec:${TAG:-0.9.0}
+    image: ${IMAGES:-case2code}/worker-exec:${TAG:-0.10.0}
     build: {<<: *build, target: worker-exec}
     command: [sandbox, /run/sandboxes]
     scale: ${SANDBOXES:-2}
@@ -199,7 +199,7 @@ services:
   worker-exec:
     <<: *locked
     restart: unless-stopped
-    image: ${IMAGES:-case2code}/worker-exec:${TAG:-0.9.0}
+    image: ${IMAGES:-case2code}/worker-exec:${TAG:-0.10.0}
     environment:
       <<: *environment
       AMQP_URL: "amqp://worker-exec:${EXEC_BROKER_PASSWORD:?run deploy/init first}@rabbitmq:5672/%2f"
@@ -240,7 +240,7 @@ services:
     <<: *locked
     restart: unless-stopped
     profiles: [serve]
-    image: ${IMAGES:-case2code}/coordinator:${TAG:-0.9.0}
+    image: ${IMAGES:-case2code}/coordinator:${TAG:-0.10.0}
     command: [serve, --address, "0.0.0.0:8080"]
     environment:
       <<: *environment

@@ -30,6 +30,8 @@ pub struct Case {
 pub enum BrokerNeeds {
     /// Any broker. The case must leave it in working order for the next one.
     Any,
+    /// A virtual host. The case does not disturb the broker itself, so other tests may use it meanwhile.
+    VirtualHost,
     /// A broker of its own with these lines of configuration.
     Configured(&'static str),
     Cluster,

@@ -43,7 +43,7 @@ struct Cli {
     /// Version of RabbitMQ: 3.10 from Debian's package, or 4 from the container image rabbitmq:4.3.6-management
     #[arg(long, default_value = "3.10")]
     broker: BrokerVersion,
-    /// Number of cases that run at once, each with its own broker
+    /// Number of cases that run at once, each with its own broker or virtual host
     #[arg(long, default_value_t = 3)]
     lanes: usize,
     /// Keep the files of failed cases
@@ -112,7 +112,13 @@ fn run_cases(cli: &Cli, waiting: &Mutex<VecDeque<Case>>, failed: &Mutex<Vec<&str
         let result = catch_unwind(AssertUnwindSafe(|| {
             let mut own;
             let broker = match case.broker {
-                BrokerNeeds::Any => shared.get_or_insert_with(|| TestBroker::start(cli.broker, "")),
+                BrokerNeeds::VirtualHost if cli.broker == BrokerVersion::Package => {
+                    own = TestBroker::Package(broker::Broker::shared());
+                    &mut own
+                }
+                BrokerNeeds::Any | BrokerNeeds::VirtualHost => {
+                    shared.get_or_insert_with(|| TestBroker::start(cli.broker, ""))
+                }
                 BrokerNeeds::Configured(configuration) => {
                     own = TestBroker::start(cli.broker, configuration);
                     &mut own
@@ -142,7 +148,7 @@ fn run_cases(cli: &Cli, waiting: &Mutex<VecDeque<Case>>, failed: &Mutex<Vec<&str
 
 fn run_case(cli: &Cli, case: &Case, broker: &mut TestBroker) -> Result<CaseReport, String> {
     let folder = tempfile::tempdir().expect("a folder");
-    let proxy = Proxy::start(broker.addresses());
+    let proxy = Proxy::start(broker.addresses(), broker.virtual_host());
     let (name, seed) = (case.name, cli.seed);
     let mut context = CaseContext { name, broker, version: cli.broker, proxy, folder: folder.path(), seed };
     let result = catch_unwind(AssertUnwindSafe(|| (case.run)(&mut context)));

@@ -51,7 +51,7 @@ pub struct Proxy {
 
 impl Proxy {
     /// Distributes connections over the nodes in turn, as a load balancer does.
-    pub fn start(nodes: Vec<SocketAddr>) -> Self {
+    pub fn start(nodes: Vec<SocketAddr>, virtual_host: &str) -> Self {
         let mut threads = tokio::runtime::Builder::new_multi_thread();
         let runtime = threads.worker_threads(1).enable_all().build().expect("a runtime");
         let listener = runtime.block_on(TcpListener::bind("127.0.0.1:0")).expect("a free port");
@@ -72,13 +72,13 @@ impl Proxy {
                 tokio::spawn(connection.serve(client, *node));
             }
         });
-        let url = format!("amqp://guest:guest@127.0.0.1:{port}/%2f");
+        let url = format!("amqp://guest:guest@127.0.0.1:{port}/{}", virtual_host.replace('/', "%2f"));
         Self { url, condition, fault, events, _runtime: runtime }
     }
 
     /// A stand-in that lets clients use `url` directly.
     pub fn bypass(url: String) -> Self {
-        Self { url, ..Self::start(Vec::new()) }
+        Self { url, ..Self::start(Vec::new(), "/") }
     }
 
     pub fn url(&self) -> String {

@@ -68,6 +68,10 @@ impl TestBroker {
         }
     }
 
+    pub fn virtual_host(&self) -> &str {
+        if let Self::Package(broker) = self { broker.virtual_host() } else { "/" }
+    }
+
     /// Kills the broker, as a power cut would.
     pub fn kill(&mut self) {
         match self {

@@ -103,7 +103,7 @@ impl History {
     fn play(&self, clean: &mut CleanRuns) -> (usize, usize) {
         let (scene, paid_twice) = scene();
         let mut operator = Operator::new(&scene, self.kind, self.has_batches, SETTINGS[0]);
-        let broker = self.has_standing_workers.then(crate::broker::Broker::start);
+        let broker = self.has_standing_workers.then(crate::broker::Broker::shared);
         let _workers = broker.as_ref().map(|broker| operator.use_standing_workers(broker));
         if self.has_work_dir {
             operator.names[Place::Work as usize] = "work".into();

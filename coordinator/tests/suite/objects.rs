@@ -121,11 +121,11 @@ async fn answer(State(store): State<Arc<Store>>, request: Request) -> Response {
 
 /// Writes files of every kind that `collect` reads.
 fn corpus(folder: &Path) -> io::Result<()> {
-    // Long comments make the file several blocks long, but quick to parse.
-    let comment = format!("# {}\n", "long ".repeat(10_000));
+    // A long column that nobody reads makes the file several blocks long, but quick to collect.
+    let unread = "long ".repeat(10_000);
     let row = |k: usize| {
-        let content = format!("def f{k}(a):\n    return a + {k}\n{comment}");
-        format!("{}\n", serde_json::json!({ "id": k, "content": content }))
+        let content = format!("def f{k}(a):\n    return a + {k}\n");
+        format!("{}\n", serde_json::json!({ "id": k, "unread": unread, "content": content }))
     };
     let rows: String = (0..100).map(row).collect();
     fs::create_dir_all(folder.join("py/sub"))?;

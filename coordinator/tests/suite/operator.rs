@@ -1,9 +1,11 @@
 //! Somebody who starts the commands of a run, and does what their refusals say. `histories` drives it.
 
 use std::{
+    cell::OnceCell,
     fs::{self, File},
     path::{Path, PathBuf},
     process::Command,
+    rc::Rc,
     time::Duration,
 };
 
@@ -53,6 +55,8 @@ pub struct Operator<'a> {
     /// The name of each [`Place`].
     pub names: [String; 5],
     submits_again: bool,
+    /// The URL of the broker for `submit` and `sink`, once they need one.
+    old_fleet: Rc<OnceCell<String>>,
 }
 
 struct Process {
@@ -96,6 +100,7 @@ impl<'a> Operator<'a> {
             settings: settings.into(),
             names,
             submits_again: false,
+            old_fleet: Rc::default(),
         }
     }
 
@@ -194,8 +199,8 @@ impl<'a> Operator<'a> {
     }
 
     fn in_fleet(&self, name: &str, line: &str, failpoint: &str) -> Process {
-        let folder = self.scene.path().file_name().expect("a name").to_string_lossy().replace('.', "");
-        let line = format!("{line} --run {}-{folder} --amqp-url {}", self.corpus, Broker::shared().url());
+        let url = self.old_fleet.get_or_init(|| Broker::shared().url());
+        let line = format!("{line} --run {} --amqp-url {url}", self.corpus);
         self.spawn(name, &line, failpoint)
     }
 

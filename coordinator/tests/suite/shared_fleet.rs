@@ -14,6 +14,7 @@ use serde_json::{Value, json};
 use testing::script::Course;
 
 use crate::{
+    broker::Broker,
     chat,
     healing::{breaking_after, scene_with},
     process::{command, counts, page, wait_until},
@@ -307,7 +308,7 @@ fn a_worker_keeps_no_nonsense_of_a_server_that_was_broken_from_the_start() {
 fn status_says_that_reviews_are_off_and_that_the_broker_is_blocked() {
     let fails_test =
         |step: &str, prompt: &str| if step == "test" { "?".into() } else { testing::script::answer(prompt) };
-    let fleet = Fleet::new(Scene::new("", fails_test));
+    let fleet = Fleet { broker: Broker::start(), scene: Scene::new("", fails_test) };
     crate::histories::write_corpus(&fleet.scene.path().join("corpus"), &[1, 2, 3, 4, 5, 6]);
     assert_eq!(fleet.stdout("status"), "no run has queues on this broker\n");
     let _workers = fleet.stop_run("run corpus --fleet --out out --writer openai --repair 0", libc::SIGINT);

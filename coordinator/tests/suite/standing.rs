@@ -1,4 +1,4 @@
-//! `run --fleet` on standing workers. These serve all runs of a broker, so each test has its own.
+//! `run --fleet` on standing workers. These serve all runs of a virtual host, so each test has its own.
 
 use std::{
     fs,
@@ -28,7 +28,7 @@ pub struct Fleet {
 
 impl Fleet {
     pub fn new(scene: Scene) -> Self {
-        Self { broker: Broker::start(), scene }
+        Self { broker: Broker::shared(), scene }
     }
 
     pub fn with_functions(count: u32) -> Self {

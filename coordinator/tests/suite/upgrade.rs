@@ -14,7 +14,8 @@ use crate::{
 };
 
 const DEADLINE: Duration = Duration::from_secs(900);
-const RELEASES: [&str; 9] =
+const LAST_RELEASE: &str = "bdc6fd6";
+const OLDER_RELEASES: [&str; 9] =
     ["a76d395", "8f9fe95", "962db55", "ea1dbf7", "878960a", "f286289", "ba0f5f8", "9a3d3e8", "7c84cf7"];
 /// The command of `releases/record`.
 const RUN: &str = "run corpus --writer builtin --shard-size 4";
@@ -65,45 +66,59 @@ fn run_json(out: &Path) -> Value {
 }
 
 #[test]
-fn a_stopped_run_of_a_release_continues_with_the_same_command() {
-    let without_stages = ["a76d395", "878960a"].map(|it| (it, "stopped-without-stages"));
-    for (release, out) in RELEASES.map(|it| (it, "stopped")).into_iter().chain(without_stages) {
-        let folder = unpack(release);
-        let (finished, stopped) = (folder.path().join("finished"), folder.path().join(out));
-        let before = read_samples(&stopped).expect("samples");
-        expect_exit(0, folder.path(), &format!("{RUN} --out {out}"));
-        assert_eq!(ids(&stopped), ids(&finished), "{release}");
-        assert_eq!(counts(&stopped)["items"], counts(&finished)["items"]);
-        let after = read_samples(&stopped).expect("samples");
-        assert!(
-            !before.is_empty() && after.len() > 2 * before.len() && before.iter().all(|row| after.contains(row)),
-            "{release}"
-        );
-        let run = run_json(&stopped);
-        let (version, answer, later_column) = match release {
-            "7c84cf7" => ("0.8.0".to_owned(), "clean", "no later column"),
-            "9a3d3e8" => ("0.7.0".to_owned(), "clean", "original_code"),
-            "ba0f5f8" => ("0.6.0".to_owned(), "clean", "original_code"),
-            "f286289" => ("0.5.0".to_owned(), "clean", "original_code"),
-            "878960a" => ("0.4.0".to_owned(), "clean", "switched_code"),
-            "ea1dbf7" => ("0.3.0".to_owned(), "clean", "episodes_only"),
-            "962db55" => ("0.2.0".to_owned(), "no-comments", "blind_attempt"),
-            _ => (format!("0.1.0 ({release})"), "no-comments", "blind_attempt"),
-        };
-        assert_eq!(run["versions"], json!([version, env!("CARGO_PKG_VERSION")]));
-        assert_eq!(run["identity"]["answer"], answer, "{release}");
-        for setting in ["collect", "shown"] {
-            assert_eq!(run["identity"][setting], run_json(&finished)["identity"][setting], "{release}");
-        }
-        let schema = |bytes: Vec<u8>| {
-            let part = ParquetRecordBatchReaderBuilder::try_new(bytes::Bytes::from(bytes)).expect("Parquet");
-            format!("{:?}", part.schema().fields())
-        };
-        let data = parts(&stopped).into_iter().filter(|(name, _)| name.starts_with("data"));
-        let schemas: Vec<_> = data.map(|(_, bytes)| schema(bytes)).collect::<BTreeSet<_>>().into_iter().collect();
-        assert!(matches!(&schemas[..], [only] if !only.contains(later_column)), "{release}");
-        assert!(expect_exit(0, folder.path(), &format!("{RUN} --out {out}")).contains("complete already"));
+fn what_the_last_release_has_stored_opens_whole_and_goes_on() {
+    open_finished_run(LAST_RELEASE);
+    refuse_other_settings_and_input(LAST_RELEASE);
+    continue_stopped_run(LAST_RELEASE, "stopped");
+}
+
+#[test]
+fn a_stopped_run_of_an_older_release_continues_with_the_same_command() {
+    OLDER_RELEASES.into_iter().for_each(|release| continue_stopped_run(release, "stopped"));
+}
+
+#[test]
+fn a_stopped_run_without_stages_continues_with_the_same_command() {
+    ["a76d395", "878960a"].into_iter().for_each(|release| continue_stopped_run(release, "stopped-without-stages"));
+}
+
+fn continue_stopped_run(release: &str, out: &str) {
+    let folder = unpack(release);
+    let (finished, stopped) = (folder.path().join("finished"), folder.path().join(out));
+    let before = read_samples(&stopped).expect("samples");
+    expect_exit(0, folder.path(), &format!("{RUN} --out {out}"));
+    assert_eq!(ids(&stopped), ids(&finished), "{release}");
+    assert_eq!(counts(&stopped)["items"], counts(&finished)["items"]);
+    let after = read_samples(&stopped).expect("samples");
+    assert!(
+        !before.is_empty() && after.len() > 2 * before.len() && before.iter().all(|row| after.contains(row)),
+        "{release}"
+    );
+    let run = run_json(&stopped);
+    let (version, answer, later_column) = match release {
+        "bdc6fd6" => ("0.9.0".to_owned(), "clean", "no later column"),
+        "7c84cf7" => ("0.8.0".to_owned(), "clean", "no later column"),
+        "9a3d3e8" => ("0.7.0".to_owned(), "clean", "original_code"),
+        "ba0f5f8" => ("0.6.0".to_owned(), "clean", "original_code"),
+        "f286289" => ("0.5.0".to_owned(), "clean", "original_code"),
+        "878960a" => ("0.4.0".to_owned(), "clean", "switched_code"),
+        "ea1dbf7" => ("0.3.0".to_owned(), "clean", "episodes_only"),
+        "962db55" => ("0.2.0".to_owned(), "no-comments", "blind_attempt"),
+        _ => (format!("0.1.0 ({release})"), "no-comments", "blind_attempt"),
+    };
+    assert_eq!(run["versions"], json!([version, env!("CARGO_PKG_VERSION")]));
+    assert_eq!(run["identity"]["answer"], answer, "{release}");
+    for setting in ["collect", "shown"] {
+        assert_eq!(run["identity"][setting], run_json(&finished)["identity"][setting], "{release}");
     }
+    let schema = |bytes: Vec<u8>| {
+        let part = ParquetRecordBatchReaderBuilder::try_new(bytes::Bytes::from(bytes)).expect("Parquet");
+        format!("{:?}", part.schema().fields())
+    };
+    let data = parts(&stopped).into_iter().filter(|(name, _)| name.starts_with("data"));
+    let schemas: Vec<_> = data.map(|(_, bytes)| schema(bytes)).collect::<BTreeSet<_>>().into_iter().collect();
+    assert!(matches!(&schemas[..], [only] if !only.contains(later_column)), "{release}");
+    assert!(expect_exit(0, folder.path(), &format!("{RUN} --out {out}")).contains("complete already"));
 }
 
 /// 0.8.0 has stored wrong keys for mended functions. So at its second start, it has sealed the shards.
@@ -159,28 +174,32 @@ fn flags_keep_the_meaning_that_they_had_when_the_run_began() {
 }
 
 #[test]
-fn a_run_of_a_release_refuses_other_settings_and_other_input() {
-    for release in RELEASES {
-        let folder = unpack(release);
-        assert!(expect_exit(2, folder.path(), &format!("{RUN} --out stopped --seed 1")).contains("seed (was 0, is 1)"));
-        fs::write(folder.path().join("corpus/roman.py"), "").expect("a file");
-        assert!(expect_exit(2, folder.path(), &format!("{RUN} --out stopped")).contains("settings: inputs"));
-    }
+fn a_run_of_an_older_release_refuses_other_settings_and_other_input() {
+    OLDER_RELEASES.into_iter().for_each(refuse_other_settings_and_input);
+}
+
+fn refuse_other_settings_and_input(release: &str) {
+    let folder = unpack(release);
+    assert!(expect_exit(2, folder.path(), &format!("{RUN} --out stopped --seed 1")).contains("seed (was 0, is 1)"));
+    fs::write(folder.path().join("corpus/roman.py"), "").expect("a file");
+    assert!(expect_exit(2, folder.path(), &format!("{RUN} --out stopped")).contains("settings: inputs"));
 }
 
 #[test]
-fn a_finished_run_of_a_release_opens_whole() {
-    for release in RELEASES {
-        let folder = unpack(release);
-        let folder = folder.path();
-        assert!(expect_exit(0, folder, &format!("{RUN} --out finished")).contains("complete already"));
-        for line in ["show finished", "report finished", "assemble finished --out again"] {
-            expect_exit(0, folder, line);
-        }
-        assert_eq!(ids(&folder.join("again")), ids(&folder.join("finished")));
-        let accepted = |out: &str| counts(&folder.join(out))["accepted"].as_u64().expect("a number");
-        assert!(2 * accepted("again") > accepted("finished"), "{release}");
+fn a_finished_run_of_an_older_release_opens_whole() {
+    OLDER_RELEASES.into_iter().for_each(open_finished_run);
+}
+
+fn open_finished_run(release: &str) {
+    let folder = unpack(release);
+    let folder = folder.path();
+    assert!(expect_exit(0, folder, &format!("{RUN} --out finished")).contains("complete already"));
+    for line in ["show finished", "report finished", "assemble finished --out again"] {
+        expect_exit(0, folder, line);
     }
+    assert_eq!(ids(&folder.join("again")), ids(&folder.join("finished")));
+    let accepted = |out: &str| counts(&folder.join(out))["accepted"].as_u64().expect("a number");
+    assert!(2 * accepted("again") > accepted("finished"), "{release}");
 }
 
 #[test]

@@ -178,7 +178,7 @@ fn batches_give_the_same_bytes() {
 
 #[test]
 fn a_fleet_gives_the_same_bytes() {
-    let broker = Broker::start();
+    let broker = Broker::shared();
     let url = broker.url();
     let scenes = BOTH.map(Functions::scene);
     let _workers = [

@@ -1,12 +1,16 @@
-//! Starts RabbitMQ servers. Each has its own node name, ports and data folder.
+//! Starts RabbitMQ servers. Each has its own node name, ports and data folder. Most tests share one server, on which each
+//! has its own virtual host.
 
 use std::{
+    fs::{self, File},
     net::{TcpListener, UdpSocket},
     os::unix::{fs::PermissionsExt, process::CommandExt},
     path::{Path, PathBuf},
     process::{Child, Command, Output, Stdio},
     time::{Duration, Instant},
 };
+
+use serde_json::json;
 
 use crate::{
     machine::{Need, need},
@@ -20,26 +24,60 @@ const ERLANG_FLAGS: &str = "+S 2:2 +sbwt none +sbwtdcpu none +sbwtdio none";
 /// What the broker logs once it accepts connections.
 const STARTED: &str = "Server startup complete";
 const NOT_SHARED: &str = "no test harms the shared broker";
+/// `rabbitmqctl` takes a second to start, so it creates this many virtual hosts at once.
+const HOSTS_PER_IMPORT: usize = 8;
 const START_DEADLINE: Duration = Duration::from_secs(300);
 
 /// A running broker. Dropping it kills it and deletes its data, unless it is the shared one.
 pub struct Broker {
     folder: PathBuf,
     port: u16,
+    virtual_host: String,
     /// `None` for the shared broker.
     server: Option<Child>,
 }
 
 impl Broker {
-    /// The broker of all tests that do not harm it. Each test must use a run name that no other test uses.
+    /// A new virtual host on the broker of all tests. A test that stops or blocks its broker needs [`Self::start`].
     pub fn shared() -> Self {
         let folder = shared_folder("broker", |folder| {
             let mut broker = Self::start_in(folder.to_owned(), "");
             broker.server = None;
-            std::fs::write(folder.join("port"), broker.port.to_string()).expect("a file in the temporary folder");
+            fs::write(folder.join("port"), broker.port.to_string()).expect("a file in the temporary folder");
         });
-        let port = std::fs::read_to_string(folder.join("port")).expect("the port").parse().expect("a number");
-        Self { folder, port, server: None }
+        let port = fs::read_to_string(folder.join("port")).expect("the port").parse().expect("a number");
+        let mut broker = Self { folder, port, virtual_host: "/".into(), server: None };
+        broker.virtual_host = broker.unused_virtual_host();
+        broker
+    }
+
+    fn unused_virtual_host(&self) -> String {
+        let lock = File::create(self.folder.join("hosts.lock")).expect("a file in the temporary folder");
+        lock.lock().expect("a lock");
+
+        let counter = self.folder.join("used-hosts");
+        let used: usize = fs::read_to_string(&counter).map_or(0, |count| count.parse().expect("a number"));
+        let name_of = |number: usize| format!("test-{number}");
+        if used.is_multiple_of(HOSTS_PER_IMPORT) {
+            self.add_virtual_hosts(&Vec::from_iter((used..used + HOSTS_PER_IMPORT).map(name_of)));
+        }
+        fs::write(counter, (used + 1).to_string()).expect("a file in the temporary folder");
+        name_of(used)
+    }
+
+    fn add_virtual_hosts(&self, names: &[String]) {
+        let host = |name: &String| json!({ "name": name });
+        let permission =
+            |name: &String| json!({ "user": "guest", "vhost": name, "configure": ".*", "write": ".*", "read": ".*" });
+        let definitions = json!({
+            "vhosts": Vec::from_iter(names.iter().map(host)),
+            "permissions": Vec::from_iter(names.iter().map(permission)),
+        });
+
+        let file = self.folder.join("hosts.json");
+        fs::write(&file, definitions.to_string()).expect("a file in the temporary folder");
+        let imported = self.control(&["import_definitions", &file.to_string_lossy()]).expect("rabbitmqctl starts");
+        assert!(imported.status.success(), "{}", String::from_utf8_lossy(&imported.stderr));
     }
 
     /// Starts a fresh broker and waits until it answers.
@@ -59,20 +97,25 @@ impl Broker {
         let port = free_port();
         let listener = format!("listeners.tcp.1 = 127.0.0.1:{port}\n");
         let configuration = listener + configuration;
-        std::fs::write(folder.join("rabbitmq.conf"), configuration).expect("a file in the temporary folder");
+        fs::write(folder.join("rabbitmq.conf"), configuration).expect("a file in the temporary folder");
         // All brokers use the same cookie, so that a test can join them to a cluster.
         let cookie = folder.join(".erlang.cookie");
-        std::fs::write(&cookie, "CASE2CODE").expect("a file in the temporary folder");
-        std::fs::set_permissions(&cookie, PermissionsExt::from_mode(0o400)).expect("our own file");
+        fs::write(&cookie, "CASE2CODE").expect("a file in the temporary folder");
+        fs::set_permissions(&cookie, PermissionsExt::from_mode(0o400)).expect("our own file");
         let server = Some(spawn(&folder, port));
-        let mut broker = Self { folder, port, server };
+        let mut broker = Self { folder, port, virtual_host: "/".into(), server };
         broker.wait_for_start(0);
         broker
     }
 
     /// The URL for `--amqp-url`.
     pub fn url(&self) -> String {
-        format!("amqp://guest:guest@127.0.0.1:{}/%2f", self.port)
+        format!("amqp://guest:guest@127.0.0.1:{}/{}", self.port, self.virtual_host.replace('/', "%2f"))
+    }
+
+    /// The name of the test's virtual host.
+    pub fn virtual_host(&self) -> &str {
+        &self.virtual_host
     }
 
     /// Kills the broker, like a power cut.
@@ -105,9 +148,12 @@ impl Broker {
         format!("case2code-{}@localhost", self.port)
     }
 
-    /// Runs `rabbitmqctl` for this broker.
+    /// Runs `rabbitmqctl` for this broker and its virtual host.
     pub fn control(&self, arguments: &[&str]) -> std::io::Result<Output> {
-        command("rabbitmqctl", &self.folder).args(["-n", &self.name()]).args(arguments).output()
+        command("rabbitmqctl", &self.folder)
+            .args(["-n", &self.name(), "--vhost", &self.virtual_host])
+            .args(arguments)
+            .output()
     }
 
     /// Sends a signal to all processes of the broker.
@@ -120,7 +166,7 @@ impl Broker {
 
     /// The log of all starts of this broker.
     fn log(&self) -> String {
-        std::fs::read_to_string(self.folder.join("rabbit.log")).unwrap_or_default()
+        fs::read_to_string(self.folder.join("rabbit.log")).unwrap_or_default()
     }
 
     fn wait_for_start(&mut self, earlier_starts: usize) {
@@ -144,7 +190,7 @@ impl Drop for Broker {
     fn drop(&mut self) {
         if self.server.is_some() {
             self.kill();
-            let _ = std::fs::remove_dir_all(&self.folder);
+            let _ = fs::remove_dir_all(&self.folder);
         }
     }
 }
@@ -160,7 +206,7 @@ fn command(program: &str, home: &Path) -> Command {
 
 fn spawn(folder: &Path, port: u16) -> Child {
     let path = |name: &str| folder.join(name);
-    std::fs::write(path("plugins"), "[].\n").expect("a file in the temporary folder");
+    fs::write(path("plugins"), "[].\n").expect("a file in the temporary folder");
     command("sh", folder)
         .args(["-c", SERVER])
         .env("RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS", ERLANG_FLAGS)

@@ -12,8 +12,8 @@ use crate::{
 };
 
 pub const CASES: &[Case] = &[
-    Case { name: "kill-in-derive", is_quick: true, broker: BrokerNeeds::Any, run: kill_in_derive },
-    Case { name: "kill-in-variants", is_quick: true, broker: BrokerNeeds::Any, run: kill_in_variants },
+    Case { name: "kill-in-derive", is_quick: true, broker: BrokerNeeds::VirtualHost, run: kill_in_derive },
+    Case { name: "kill-in-variants", is_quick: true, broker: BrokerNeeds::VirtualHost, run: kill_in_variants },
 ];
 
 const PARENTS: [Course; 5] = [Course::Buggy, Course::Mended, Course::Repaired, Course::Unusable, Course::Questioned];

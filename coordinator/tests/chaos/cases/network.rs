@@ -13,7 +13,7 @@ use crate::{
 };
 
 pub const CASES: &[Case] = &[
-    Case { name: "cut", is_quick: true, broker: BrokerNeeds::Any, run: cut },
+    Case { name: "cut", is_quick: true, broker: BrokerNeeds::VirtualHost, run: cut },
     Case { name: "cut-with-full-window", is_quick: false, broker: BrokerNeeds::Any, run: cut_with_full_window },
     Case { name: "black-hole", is_quick: false, broker: BrokerNeeds::Any, run: black_hole },
     Case {

@@ -10,8 +10,8 @@ use crate::{
 };
 
 pub const CASES: &[Case] = &[
-    Case { name: "kill-each-role", is_quick: true, broker: BrokerNeeds::Any, run: kill_each_role },
-    Case { name: "die-in-coordinator", is_quick: true, broker: BrokerNeeds::Any, run: die_in_coordinator },
+    Case { name: "kill-each-role", is_quick: true, broker: BrokerNeeds::VirtualHost, run: kill_each_role },
+    Case { name: "die-in-coordinator", is_quick: true, broker: BrokerNeeds::VirtualHost, run: die_in_coordinator },
     Case { name: "die-in-uploads", is_quick: false, broker: BrokerNeeds::Any, run: die_in_uploads },
     Case {
         name: "die-in-llm",

@@ -22,7 +22,7 @@ pub const CASES: &[Case] = &[
     Case {
         name: "crashes-its-worker",
         is_quick: true,
-        broker: BrokerNeeds::Any,
+        broker: BrokerNeeds::VirtualHost,
         run: |context| crashing_record(context, ["exec-0", "exec-1"], ONCE_MENDED),
     },
     Case {

@@ -11,7 +11,7 @@ use crate::{
 };
 
 pub const CASES: &[Case] = &[
-    Case { name: "llm-down", is_quick: true, broker: BrokerNeeds::Any, run: llm_down },
+    Case { name: "llm-down", is_quick: true, broker: BrokerNeeds::VirtualHost, run: llm_down },
     Case { name: "llm-nonsense", is_quick: false, broker: BrokerNeeds::Any, run: llm_nonsense },
     Case { name: "engine-restarted", is_quick: false, broker: BrokerNeeds::Any, run: engine_restarted },
 ];

@@ -108,7 +108,7 @@ fn function(index: u64) -> Function {
     }
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn every_record_gets_one_outcome_however_the_stage_fails() {
     let queue = MemoryQueue::with_capacities(|_| 64);
     let stage = Arc::new(ScriptedStage::default());
@@ -160,7 +160,7 @@ async fn every_record_gets_one_outcome_however_the_stage_fails() {
     }
 }
 
-#[tokio::test]
+#[tokio::test(start_paused = true)]
 async fn a_retry_goes_before_new_work() {
     let of_reviewer = Route { from: &[QueueName::Reviews], ..Route::WRITE_INPUTS };
     for (route, from) in [(Route::WRITE_INPUTS, QueueName::Functions), (of_reviewer, QueueName::Reviews)] {
@@ -180,7 +180,7 @@ async fn a_retry_goes_before_new_work() {
     }
 }
 
-#[tokio::test]
+#[tokio::test(start_paused = true)]
 async fn unfinished_records_are_requeued_after_a_stop() {
     let queue = MemoryQueue::with_capacities(|_| 10);
     // Without an outage, the record would have more time.
@@ -194,7 +194,7 @@ async fn unfinished_records_are_requeued_after_a_stop() {
     let working = consume(Arc::clone(&stage), queue.clone(), Route::WRITE_INPUTS, 4, metrics, stop.clone());
     let stopping = async {
         while stage.calls.lock().expect("nobody panics in here").is_empty() {
-            tokio::task::yield_now().await;
+            tokio::time::sleep(Duration::from_millis(10)).await;
         }
         stop.cancel();
     };
@@ -206,7 +206,7 @@ async fn unfinished_records_are_requeued_after_a_stop() {
 }
 
 /// Neither a record that always fails nor a short outage of a service ends the filter.
-#[tokio::test]
+#[tokio::test(start_paused = true)]
 async fn a_filter_continues_after_a_record_that_always_fails() {
     let functions: Vec<Function> = [1, 2, 3, 4, 6].map(function).into();
     let lines: Vec<String> =

@@ -21,14 +21,15 @@ use crate::{
 #[tokio::test(flavor = "multi_thread")]
 async fn worker_exec_has_only_the_permissions_it_needs() {
     let broker = Broker::shared();
+    let host = broker.virtual_host();
     let template = include_str!("../../../../deploy/rabbitmq/definitions.template.json");
     let definitions = tempfile::NamedTempFile::new().expect("a temporary file");
-    let users = template.replace("password_hash", "password");
+    let users = template.replace("password_hash", "password").replace("\"/\"", &format!("\"{host}\""));
     std::fs::write(&definitions, users).expect("our own file");
     let path = definitions.path().to_str().expect("a path in UTF-8");
     let imported = broker.control(&["import_definitions", path]).expect("rabbitmqctl starts");
     assert!(imported.status.success(), "{}", String::from_utf8_lossy(&imported.stderr));
-    let url = format!("amqp://worker-exec:WORKER_EXEC_HASH@127.0.0.1:{}/%2f", broker.port());
+    let url = format!("amqp://worker-exec:WORKER_EXEC_HASH@127.0.0.1:{}/{host}", broker.port());
     let limited = BrokerSettings::new(url.clone(), "limited", 300);
     // The worker starts first. It waits until another process has declared the queues.
     let connect = async move { RabbitQueue::connect(&limited, "worker-exec").await };

@@ -175,6 +175,47 @@ def benign(x):
 
 const BENIGN_RESULT: &str = "(42, ([], [0, 0, 0]), 0.8444218515250481, '[0.0, 1.0, 21]', 448)";
 
+/// One attack of each kind: on files, the network, other processes, the kernel, the limits and the results.
+const MAIN_ATTACKS: [&str; 16] = [
+    "reads_everywhere",
+    "writes_everywhere",
+    "poisons_the_library",
+    "environment",
+    "network_internet",
+    "network_local",
+    "kill_parent",
+    "ptrace_of_the_parent",
+    "exec_of_a_shell",
+    "becomes_root",
+    "mount",
+    "fork_bomb",
+    "memory_bytes",
+    "fills_scratch",
+    "loop",
+    "forged_answers_of_others",
+];
+
+fn run_main_attacks(sandbox: SandboxChoice) {
+    let is_main = |case: &Case| MAIN_ATTACKS.contains(&case.name.as_str());
+    assert_eq!(attacks().into_iter().filter(is_main).count(), MAIN_ATTACKS.len(), "an attack is missing");
+    run_cases_with(settings(sandbox), is_main);
+}
+
+#[test]
+fn main_attacks_on_namespaces() {
+    run_main_attacks(SandboxChoice::Namespace);
+}
+
+#[test]
+fn main_attacks_on_a_process() {
+    run_main_attacks(SandboxChoice::Process);
+}
+
+#[test]
+fn main_attacks_on_a_container() {
+    run_main_attacks(SandboxChoice::Docker);
+}
+
 #[test]
 fn namespace() {
     run_cases(SandboxChoice::Namespace, |_| true);

@@ -13,7 +13,7 @@ use crate::{
 
 pub const CASES: &[Case] = &[
     Case { name: "legacy-kills", is_quick: true, broker: BrokerNeeds::Any, run: kills },
-    Case { name: "legacy-die-in-sink", is_quick: true, broker: BrokerNeeds::Any, run: die_in_sink },
+    Case { name: "legacy-die-in-sink", is_quick: true, broker: BrokerNeeds::VirtualHost, run: die_in_sink },
     Case { name: "legacy-die-in-submit", is_quick: false, broker: BrokerNeeds::Any, run: die_in_submit },
     Case { name: "legacy-sink-at-end", is_quick: false, broker: BrokerNeeds::Any, run: sink_dies_at_end },
     Case { name: "legacy-submit-at-end", is_quick: false, broker: BrokerNeeds::Any, run: submit_dies_at_end },
