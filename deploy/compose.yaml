@@ -145,6 +145,7 @@ services:
   worker-llm:
     <<: *locked
     restart: unless-stopped
+    stop_grace_period: 19m # it waits for the answers that are paid for, and a request may take 18 minutes
     image: ${IMAGES:-case2code}/worker-llm:${TAG:-0.10.0}
     build: {<<: *build, target: worker-llm}
     environment:

@@ -125,6 +125,17 @@ pub fn of_excluded(settings: &mut collect::CollectSettings) -> Result<Vec<TempDi
     Ok(snapshots)
 }
 
+/// How many functions have failed in the runs of `--exclude`. A table without a `run.json` counts as none.
+pub fn failed_in_excluded(settings: &collect::CollectSettings) -> u64 {
+    let failed_in = |out: &PathBuf| {
+        let out = settings.snapshots.get(out).unwrap_or(out);
+        let copy = tokio::task::block_in_place(|| remote::local_path(out, remote::Needed::Tables)).ok()?;
+        let run: RunManifest = read_manifest(&copy).ok()?;
+        Some(run.counts.failed())
+    };
+    settings.exclude.iter().filter_map(failed_in).sum()
+}
+
 /// The number of a finished run's rejections, if their folder is gone.
 fn missing_rejections(out: &Path) -> Option<u64> {
     let RunManifest { identity, counts, .. } = read_manifest(out).ok()?;

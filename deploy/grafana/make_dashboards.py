@@ -122,6 +122,8 @@ LLM = [
     ("Calls and retries", "ops", "timeseries", "Retries that go on: look at that server's log.",
      [(per_second("case2code_llm_calls_total", "endpoint"), "{{endpoint}}"),
       (per_second("case2code_llm_retries_total", "endpoint"), "{{endpoint}} again")]),
+    ("Refused requests", "ops", "timeseries", "429 is a rate limit. More workers do not help then, but --requests-per-minute avoids the refusals.",
+     [(per_second("case2code_llm_refusals_total", "endpoint, status"), "{{endpoint}}: {{status}}")]),
     ("Servers that are down", "short", "timeseries", "How many workers send no requests to this server because it has failed.",
      [(f"sum by (endpoint) (case2code_llm_resting{{{I}}})", "{{endpoint}}")]),
     ("Asked again, by reason", "ops", "timeseries", "Many `salvaged`: raise --max-tokens.",

@@ -21,6 +21,7 @@ COUNTERS = {
     "llm_waiting_seconds model=m": 5,
     "llm_calls endpoint=gpu": 6,
     "llm_retries endpoint=gpu": 7,
+    "llm_refusals endpoint=gpu status=429": 13,
     "llm_step_tokens step=review kind=prompt": 400,
     "llm_step_tokens step=review kind=cached": 100,
     "writer_asked_again reason=salvaged": 8,

@@ -23,6 +23,7 @@ RATES = {
     "Tokens a second, by step": {"review": 400},
     "Requests that wait for a server": {"m": 5},
     "Calls and retries": {"gpu": 6, "gpu again": 7},
+    "Refused requests": {"gpu: 429": 13},
     "Asked again, by reason": {"salvaged": 8},
     "Functions that got inputs, by method": {"plain": 9},
     "Repairs": {"answer: inputs": 10},

@@ -1,11 +1,10 @@
 //! Asks the model to derive a function from a seed. `worker-exec` checks the answer.
 
-use llm::{CallError, Request, request_seed};
-use queue::stage::{StageError, Verdict};
+use llm::{Request, request_seed};
+use queue::stage::StageError;
 use records::{
-    Function, Generation, Rejection,
+    Function, Generation,
     derive::{Derivation, Seed},
-    reason::Reason,
 };
 
 use crate::{
@@ -41,7 +40,7 @@ pub fn fixed_start<'p>(template: &PromptTemplate, seed: &Function, prompt: &'p s
     template.fixed_start(prompt, PromptVariables { level, ..PromptVariables::default() })
 }
 
-/// The model's answer, whatever it is. Only a refused request is a rejection.
+/// The model's answer, whatever it is.
 ///
 /// # Errors
 /// A server fails.
@@ -50,7 +49,7 @@ pub async fn derive(
     seed: Seed,
     run_seed: u64,
     wants_review: bool,
-) -> Result<Verdict<Derivation>, StageError> {
+) -> Result<Derivation, StageError> {
     let (client, template) = (model.client(), &model.prompts().derive);
     let problem = seed.failed.as_ref().map(|failed| failed.problem.as_str());
     let prompt = prompt(template, &seed.function, PromptVariables { problem, ..PromptVariables::default() }, run_seed)
@@ -58,13 +57,7 @@ pub async fn derive(
     let own_seed = request_seed(run_seed, &seed.function.id);
     let fixed_bytes = Some(fixed_start(template, &seed.function, &prompt).len());
     let plain = Request { step: Some("derive"), fixed_bytes, ..client.request(&prompt, own_seed) };
-    let reply = match model.ask_at_length(&plain, None, LIMIT_FACTOR, &has_code).await {
-        Ok(reply) => reply,
-        Err(CallError::Refused(detail)) => {
-            return Ok(Rejection::of(&seed.function, Reason::RequestRefused, detail).into());
-        }
-        Err(CallError::Service(error)) => return Err(error),
-    };
+    let reply = model.ask_at_length(&plain, None, LIMIT_FACTOR, &has_code).await?;
     let [prompt_tokens, completion_tokens] = seed.failed.as_ref().map(|failed| failed.tokens).unwrap_or_default();
     let generation = Generation {
         prompt: template.name.clone(),
@@ -75,5 +68,5 @@ pub async fn derive(
         completion: reply.text,
         ..model.empty_generation(own_seed)
     };
-    Ok(Verdict::Pass(Derivation { seed, generation, repairs_left: model.repairs(), wants_review }))
+    Ok(Derivation { seed, generation, repairs_left: model.repairs(), wants_review })
 }

@@ -17,6 +17,8 @@ pub(crate) struct NoInputs {
     pub rejection: Rejection,
     /// Whether its answer has reached the limit of tokens.
     pub is_cut_off: bool,
+    /// Whether the servers have refused the request, so that the model was never asked.
+    pub is_refused: bool,
 }
 
 #[derive(Debug, Default)]
@@ -44,7 +46,7 @@ impl Fitness {
             return Ok(None);
         }
         let find_out = || async {
-            let Err(NoInputs { rejection, is_cut_off }) = try_easy().await? else { return Ok(None) };
+            let Err(NoInputs { rejection, is_cut_off, .. }) = try_easy().await? else { return Ok(None) };
             let advice = match is_cut_off {
                 true => {
                     "It may be thinking: start a new run with a higher --max-tokens, or with less thinking (--extra-body)"

@@ -155,7 +155,11 @@ impl ModelWriter {
             self.client.budget().halt(&cause);
             return Err(StageError::Unavailable(cause));
         }
-        Ok(written.map_or_else(|it| it.rejection.into(), Verdict::Pass))
+        match written {
+            Ok(inputs) => Ok(Verdict::Pass(inputs)),
+            Err(NoInputs { rejection, is_refused: true, .. }) => Err(StageError::Refused(rejection.detail)),
+            Err(NoInputs { rejection, .. }) => Ok(rejection.into()),
+        }
     }
 
     async fn write_or_reject(&self, function: Function, seed: u64, may_decline: bool) -> Result<Written, StageError> {
@@ -194,12 +198,13 @@ impl ModelWriter {
                     }
                 }
                 // The inputs of the earlier rounds are enough.
-                Err(CallError::Refused(_)) if !record.examples.is_empty() => break,
-                Err(CallError::Refused(detail)) => {
+                Err(CallError::OnlyThoughts(_)) if !record.examples.is_empty() => break,
+                Err(ref error @ (CallError::Refused(ref detail) | CallError::OnlyThoughts(ref detail))) => {
                     let rejection = Rejection::of(&record.function, Reason::RequestRefused, detail);
-                    return Ok(Err(NoInputs { rejection, is_cut_off: false }));
+                    let is_refused = matches!(error, CallError::Refused(_));
+                    return Ok(Err(NoInputs { rejection, is_cut_off: false, is_refused }));
                 }
-                Err(CallError::Service(error)) => return Err(error),
+                Err(error) => return Err(error.into()),
             }
         }
         record.repairs_left = self.settings.output.repair;
@@ -210,7 +215,7 @@ impl ModelWriter {
             };
             if record.repairs_left == 0 {
                 let rejection = Rejection::of(&record.function, *reason, problem);
-                return Ok(Err(NoInputs { rejection, is_cut_off: reply.finish_reason == "length" }));
+                return Ok(Err(NoInputs { rejection, is_cut_off: reply.finish_reason == "length", is_refused: false }));
             }
             let seed = seed + SEEDS_PER_PHASE + u64::from(record.repairs_left);
             let failed = without_reasoning(&reply.text);
@@ -280,8 +285,8 @@ impl ModelWriter {
                 let inputs = ExtractedInputs { method: WriteMethod::Repaired, ..inputs };
                 Some(Answer { inputs: Ok(inputs), reply, template })
             }
-            Ok(_) | Err(CallError::Refused(_)) => None,
-            Err(CallError::Service(error)) => return Err(error),
+            Ok(_) | Err(CallError::OnlyThoughts(_)) => None,
+            Err(error) => return Err(error.into()),
         };
         let outcome = if answer.is_some() { "mended" } else { "useless" };
         self.metrics.repairs.with_label_values(&[cause, outcome]).inc();
@@ -298,10 +303,7 @@ impl ModelWriter {
     async fn ask<'t>(&self, question: &Question<'t, '_>) -> Result<Vec<Answer<'t>>, CallError> {
         if question.schema.is_some() && self.accepts_schemas.get() != Some(&false) {
             match self.ask_until_complete(question, question.schema).await {
-                // It may refuse all schemas, only this one, or the function.
-                Err(CallError::Refused(reason) | CallError::Service(StageError::Failed(reason))) => {
-                    self.find_out_about_schemas(&reason, question.deadline).await.map_err(CallError::Service)?;
-                }
+                Err(error) => self.allow_request_without_schema(error).await?,
                 answer => return answer,
             }
         }
@@ -321,7 +323,15 @@ impl ModelWriter {
         request.change_limit(|limit| limit.saturating_mul(factor));
         match self.ask_under_schema(&request, schema, Some(&check), deadline).await {
             // The higher limit may be more than the model's context holds.
-            Err(CallError::Refused(_)) => self.client.reply_to(plain, Some(&check), deadline).await,
+            Err(refusal @ CallError::Refused(_)) => {
+                let reply = self.client.reply_to(plain, Some(&check), deadline).await?;
+                // A server with a larger context would not have cut the answer off.
+                if reply.finish_reason == "length" && self.client.has_other_workers() {
+                    Err(refusal)
+                } else {
+                    Ok(reply)
+                }
+            }
             reply => reply,
         }
     }
@@ -340,26 +350,33 @@ impl ModelWriter {
             let mut request = request.clone();
             request.set_schema(schema);
             match self.client.reply_to(&request, check, deadline).await {
-                Err(CallError::Refused(reason) | CallError::Service(StageError::Failed(reason))) => {
-                    self.find_out_about_schemas(&reason, deadline).await.map_err(CallError::Service)?;
-                }
+                Err(error) => self.allow_request_without_schema(error).await?,
                 reply => return reply,
             }
         }
         self.client.reply_to(request, check, deadline).await
     }
 
-    /// After a question with a schema was refused: finds out once whether the server accepts any.
-    async fn find_out_about_schemas(&self, reason: &str, deadline: Instant) -> Result<(), StageError> {
-        self.metrics.schemas_refused.inc();
+    /// After a request with a schema got no answer: returns the error, unless the request may be sent without its schema.
+    /// The server may refuse all schemas, only this one, or the function. The first call finds out whether it accepts any.
+    async fn allow_request_without_schema(&self, error: CallError) -> Result<(), CallError> {
+        let (reason, is_timeout) = match &error {
+            CallError::Refused(reason) | CallError::OnlyThoughts(reason) => (reason, false),
+            CallError::Failed { reason, is_timeout } => (reason, *is_timeout),
+            CallError::Service(_) => return Err(error),
+        };
+        self.metrics.schemas_refused.inc_by((!is_timeout).into());
+
         let find_out = async || {
-            let accepts_schemas = self.client.accepts_schemas(deadline).await?;
+            let accepts_schemas = self.client.accepts_schemas(self.client.deadline()).await?;
             if !accepts_schemas {
                 tracing::warn!(reason, "the LLM server accepts no JSON schema; asking without one");
             }
             Ok(accepts_schemas)
         };
-        self.accepts_schemas.get_or_try_init(find_out).await.map(drop)
+        let accepts_schemas = *self.accepts_schemas.get_or_try_init(find_out).await.map_err(CallError::Service)?;
+        // A quicker server can answer the request as it is, and another request would give another sample.
+        if is_timeout && accepts_schemas { Err(error) } else { Ok(()) }
     }
 
     /// Repeats a question until an answer is complete. If none is, it returns those of the attempt that came closest.

@@ -144,7 +144,7 @@ impl Resources for Servers {
             }
         }
         Ok(Follower {
-            stage: Arc::new(LlmWorker::planned(writer, plan.grade)),
+            stage: Arc::new(LlmWorker::planned(writer, plan.grade, job.servers.clone())),
             route: settings.only_role.map_or(Route::WRITE_INPUTS, Role::route),
             // The next request is at hand when a server has answered one.
             concurrency: 2 * settings.concurrency(),
@@ -152,9 +152,14 @@ impl Resources for Servers {
         })
     }
 
+    fn has_paid_requests(account: &Account) -> bool {
+        account.budget().as_ref().is_some_and(Budget::has_requests_under_way)
+    }
+
     fn complete(account: &Account, stage: Option<&LlmWorker>, report: &mut Report) {
         let adaptations = stage.map(|stage| stage.writer.adaptations()).unwrap_or_default();
         report.usage = json!(WorkerUsage { usage: account.total(), adaptations });
+        report.server_groups = stage.map(LlmWorker::server_groups).unwrap_or_default();
         if let Some(reason) = stage.and_then(|stage| stage.writer.budget().why()) {
             report.state = WorkerState::Halted(reason);
         }

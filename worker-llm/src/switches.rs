@@ -1,10 +1,9 @@
 //! Asks the model about a function with switches. `worker-exec` says what to ask, and checks the answers.
 
-use llm::{CallError, request_seed};
-use queue::stage::{StageError, Verdict};
+use llm::request_seed;
+use queue::stage::StageError;
 use records::{
-    Function, Generation, Rejection,
-    reason::Reason,
+    Function, Generation,
     review::Listing,
     variants::{SwitchQuestion, SwitchReply, SwitchRequest},
 };
@@ -20,7 +19,18 @@ use crate::{
 /// Follows the prompt of a blind attempt.
 const OPEN_POINTS: &str = include_str!("../../prompts/open-points.txt");
 
-/// The name of the step, under which its tokens are counted, and the text of the question.
+/// The name under which the tokens of a question are counted.
+pub fn step_of(question: &SwitchQuestion) -> &'static str {
+    match question {
+        SwitchQuestion::Write => "derive",
+        SwitchQuestion::Repair { .. } => "repair",
+        SwitchQuestion::Review { .. } => "review",
+        SwitchQuestion::Attempt { .. } => "attempt",
+        SwitchQuestion::Clarify { .. } => "questions",
+    }
+}
+
+/// The name of the step, and the text of the question.
 pub fn question(
     prompts: &Prompts,
     seed: &Function,
@@ -29,22 +39,23 @@ pub fn question(
 ) -> Result<(&'static str, String), minijinja::Error> {
     let (plain, of_code) =
         (PromptVariables::default(), |code: &str| Function { code: code.into(), ..Function::default() });
-    Ok(match question {
-        SwitchQuestion::Write => ("derive", derive::prompt(&prompts.switches, seed, plain, run_seed)?),
+    let text = match question {
+        SwitchQuestion::Write => derive::prompt(&prompts.switches, seed, plain, run_seed)?,
         SwitchQuestion::Repair { answer, problem } => {
             let variables = PromptVariables { answer: Some(answer), problem: Some(problem), ..plain };
-            ("repair", derive::prompt(&prompts.switches, seed, variables, run_seed)?)
+            derive::prompt(&prompts.switches, seed, variables, run_seed)?
         }
         SwitchQuestion::Review { draft, evidence } => {
             let variables = PromptVariables { numbered_calls: evidence, may_mend: !draft.is_mended, ..plain };
-            ("review", prompts.review_switches.render(&of_code(&draft.switched_code), variables)?)
+            prompts.review_switches.render(&of_code(&draft.switched_code), variables)?
         }
-        SwitchQuestion::Attempt { prompt, .. } => ("attempt", format!("{prompt}\n{}", OPEN_POINTS.trim_end())),
+        SwitchQuestion::Attempt { prompt, .. } => format!("{prompt}\n{}", OPEN_POINTS.trim_end()),
         SwitchQuestion::Clarify { draft, evidence } => {
             let variables = PromptVariables { numbered_calls: evidence, ..plain };
-            ("questions", prompts.clarify_switches.render(&of_code(&draft.switched_code), variables)?)
+            prompts.clarify_switches.render(&of_code(&draft.switched_code), variables)?
         }
-    })
+    };
+    Ok((step_of(question), text))
 }
 
 /// The model's answer, whatever it is.
@@ -56,7 +67,7 @@ pub async fn answer(
     mut request: SwitchRequest,
     run_seed: u64,
     wants_review: bool,
-) -> Result<Verdict<SwitchReply>, StageError> {
+) -> Result<SwitchReply, StageError> {
     let (step, prompt) = question(model.prompts(), &request.function, &request.question, run_seed)
         .map_err(|error| StageError::Failed(format!("a prompt template for switches: {error:#}")))?;
     let seed = request_seed(run_seed, &format!("{}/{step}", request.function.id));
@@ -75,14 +86,6 @@ pub async fn answer(
     };
     let Generation { prompt_tokens, completion_tokens, .. } = request.generation;
     if matches!(request.question, SwitchQuestion::Write | SwitchQuestion::Repair { .. }) {
-        // The model is not to blame for these, so they cost no repair.
-        match conversation.failure {
-            Some(CallError::Refused(detail)) => {
-                return Ok(Rejection::of(&request.function, Reason::RequestRefused, detail).into());
-            }
-            Some(CallError::Service(error)) => return Err(error),
-            None => {}
-        }
         let template = &model.prompts().switches;
         request.generation = Generation {
             prompt: template.name.clone(),
@@ -105,5 +108,5 @@ pub async fn answer(
     }
     request.generation.prompt_tokens = prompt_tokens + conversation.tokens[0];
     request.generation.completion_tokens = completion_tokens + conversation.tokens[1];
-    Ok(Verdict::Pass(SwitchReply { request, answer, opinion, wants_review }))
+    Ok(SwitchReply { request, answer, opinion, wants_review })
 }

@@ -2,17 +2,21 @@
 
 use std::{
     path::{Path, PathBuf},
-    sync::{Arc, OnceLock},
+    sync::{
+        Arc, OnceLock,
+        atomic::{AtomicBool, Ordering},
+    },
 };
 
 use llm::Client;
 use queue::{
     BoxFuture, QueueName,
-    stage::{Input, Output, Stage, StageError, Verdict},
+    stage::{Input, Output, ServerChoice, Stage, StageError, Verdict},
 };
 use records::{
     Function, GeneratedInputs, RecordType,
     derive::{Derivation, Seed},
+    fleet::{ServerGroup, ServerLoad, ServersByRole},
     message::{Address, Message},
     reason::StageName,
     review::{Question, ReviewReply, ReviewRequest, Submitted},
@@ -20,7 +24,7 @@ use records::{
 };
 use runtime::{error::Failure, saved_state};
 use serde_json::Value;
-use tokio::sync::OnceCell;
+use tokio::sync::{OnceCell, watch};
 
 use crate::{
     derive::derive,
@@ -83,11 +87,22 @@ pub struct LlmWorker {
     grade: OnceCell<Grade>,
     /// Why it has not taken a seed.
     refusal: OnceLock<String>,
+    has_begun_test: AtomicBool,
+    /// The servers of all workers. Only a standing worker has it.
+    fleet_servers: Option<watch::Receiver<Option<ServersByRole>>>,
 }
 
 impl LlmWorker {
     /// A worker that follows a plan, which has the `grade` once it is fixed.
-    pub(crate) fn planned(writer: Arc<Writer>, grade: Option<Grade>) -> Self {
+    pub(crate) fn planned(
+        writer: Arc<Writer>,
+        grade: Option<Grade>,
+        fleet_servers: watch::Receiver<Option<ServersByRole>>,
+    ) -> Self {
+        Self { fleet_servers: Some(fleet_servers), ..Self::new(writer, grade) }
+    }
+
+    fn new(writer: Arc<Writer>, grade: Option<Grade>) -> Self {
         Self {
             writer,
             state: None,
@@ -95,12 +110,14 @@ impl LlmWorker {
             shared_test: None,
             grade: OnceCell::new_with(grade),
             refusal: OnceLock::new(),
+            has_begun_test: false.into(),
+            fleet_servers: None,
         }
     }
 
     /// A worker that shares its review test with others.
     pub(crate) fn sharing(writer: Arc<Writer>, test: SharedTest) -> Self {
-        Self { shared_test: Some(test), ..Self::planned(writer, None) }
+        Self { shared_test: Some(test), ..Self::new(writer, None) }
     }
 
     /// A worker that goes on with what an earlier one has left in the folder `state`.
@@ -113,12 +130,30 @@ impl LlmWorker {
         }
         let grade = saved_state::read_json(&state.join(GRADE_FILE))?;
         let proofs = Some(Proofs::resume(state, &writer)?);
-        Ok(Self { state: Some(state.to_owned()), proofs, ..Self::planned(writer, grade) })
+        Ok(Self { state: Some(state.to_owned()), proofs, ..Self::new(writer, grade) })
     }
 
     /// Whether `--review auto` can go on without a further batch. Otherwise its requests are deferred now.
     pub async fn is_tested(&self) -> bool {
         !matches!(self.reviews().await, Err(StageError::Deferred))
+    }
+
+    /// Whether the functions wait for the test of `--review auto`.
+    pub fn is_testing(&self) -> bool {
+        self.has_begun_test.load(Ordering::Relaxed) && !self.grade.initialized()
+    }
+
+    /// The servers of each role that has a model here.
+    pub(crate) fn server_groups(&self) -> Vec<ServerGroup> {
+        let group = |role: Role| {
+            let client = self.writer.model(role)?.client();
+            Some(ServerGroup {
+                role: role.name().into(),
+                id: client.server_group(),
+                is_working: client.has_working_server(),
+            })
+        };
+        Role::ALL.into_iter().filter_map(group).collect()
     }
 
     /// Says why if `--review auto` has switched reviews off.
@@ -143,6 +178,11 @@ impl LlmWorker {
         model.map(drop).map_err(Failure::Usage)
     }
 
+    /// Why a standing worker leaves the run to others for good. It has no limits, so only a fault halts its budget.
+    fn halt(&self) -> Option<String> {
+        self.fleet_servers.as_ref().and_then(|_| self.writer.budget().why())
+    }
+
     /// The model that has this role, or why no functions may be derived.
     fn deriver(&self, role: Role) -> Result<&ModelWriter, String> {
         let model = self.writer.model(role).ok_or(NEEDS_MODEL)?;
@@ -164,12 +204,12 @@ impl LlmWorker {
             LlmTask::Switches(request) => {
                 let model = self.deriver(role).map_err(refuse)?;
                 let reply = switches::answer(model, *request, seed, reviews).await?;
-                reply.map(|reply| LlmResult::Switches(Box::new(reply)))
+                Verdict::Pass(LlmResult::Switches(Box::new(reply)))
             }
             LlmTask::Derive(request) => {
                 let model = self.deriver(role).map_err(refuse)?;
-                let verdict = derive(model, *request, seed, reviews).await?;
-                verdict.map(|derivation| LlmResult::Derivation(Box::new(derivation)))
+                let derivation = derive(model, *request, seed, reviews).await?;
+                Verdict::Pass(LlmResult::Derivation(Box::new(derivation)))
             }
             LlmTask::Write(task, _) => {
                 let verdict = self.writer.write(*task, seed, reviews).await?;
@@ -199,6 +239,7 @@ impl LlmWorker {
     }
 
     async fn test(&self, model: &ModelWriter) -> Result<Grade, StageError> {
+        self.has_begun_test.store(true, Ordering::Relaxed);
         let grade = match self.shared_test.as_ref().zip(self.writer.test_identity()) {
             Some((shared, key)) => shared(key, Box::pin(exam::take(model))).await?,
             None => exam::take(model).await?,
@@ -213,6 +254,22 @@ impl LlmWorker {
 }
 
 impl LlmTask {
+    /// The step of its first request.
+    fn step(&self) -> &'static str {
+        match self {
+            Self::Derive(_) => "derive",
+            Self::Switches(request) => switches::step_of(&request.question),
+            Self::Write(task, _) if matches!(**task, WriteTask::Write(_)) => "inputs",
+            Self::Write(..) => "repair",
+            Self::Review(request) => questions::step_of(&request.question),
+        }
+    }
+
+    /// Whether it matters to the task if the run has reviews.
+    fn may_be_reviewed(&self) -> bool {
+        !matches!(self, Self::Write(_, false))
+    }
+
     fn role(&self) -> Role {
         match self {
             Self::Derive(_) | Self::Write(..) => Role::Writer,
@@ -277,17 +334,36 @@ impl Stage for LlmWorker {
     const OUTCOMES: &[&str] = &["pass", "repair", "review"];
 
     async fn process(&self, task: LlmTask, seed: u64) -> Result<Verdict<LlmResult>, StageError> {
-        let reviews = if matches!(task, LlmTask::Write(_, false)) { Ok(false) } else { self.reviews().await };
+        let reviews = if task.may_be_reviewed() { self.reviews().await } else { Ok(false) };
         if matches!(reviews, Err(StageError::Deferred)) && self.asks_ahead() {
             // This only defers the task's request, as if the model had passed its test.
             let _ = self.work(task, seed, true).await;
             return Err(StageError::Deferred);
+        }
+        if let Some((model, servers)) = self.writer.model(task.role()).zip(self.servers_for(&task)) {
+            model.client().note_other_workers(servers.has_others(&Default::default()));
         }
         let result = self.work(task, seed, reviews?).await;
         if let Some(proofs) = &self.proofs {
             proofs.update(&self.writer);
         }
         result
+    }
+
+    /// On a slow server, the review test takes longer than an attempt may.
+    async fn prepare(&self, task: &LlmTask) -> Result<(), StageError> {
+        if task.may_be_reviewed() && !self.writer.clients().any(Client::sends_batches) {
+            self.reviews().await?;
+        }
+        Ok(())
+    }
+
+    fn servers_for(&self, task: &LlmTask) -> Option<ServerChoice> {
+        let role = task.role();
+        let client = self.writer.model(role)?.client();
+        let by_role = self.fleet_servers.as_ref()?.borrow();
+        let of_fleet = by_role.as_ref().map(|by_role| by_role.get(role.name()).cloned().unwrap_or_default());
+        Some(ServerChoice { own: client.server_group(), is_too_slow: client.is_too_slow_for(task.step()), of_fleet })
     }
 
     fn belongs_in(&self, task: &LlmTask) -> Option<QueueName> {
@@ -302,11 +378,23 @@ impl Stage for LlmWorker {
         self.writer.clients().flat_map(Client::failing_servers).collect()
     }
 
+    fn server_loads(&self) -> Vec<ServerLoad> {
+        let mut loads = Vec::from_iter(self.writer.clients().flat_map(Client::server_loads));
+        // Several roles may share a server.
+        loads.sort_by(|one, other| one.url.cmp(&other.url));
+        loads.dedup_by(|one, other| one.url == other.url);
+        loads
+    }
+
+    fn roles(&self) -> Vec<String> {
+        self.server_groups().into_iter().map(|group| group.role).collect()
+    }
+
     fn is_down(&self) -> bool {
-        self.writer.clients().any(Client::is_down)
+        self.halt().is_some() || self.writer.clients().any(Client::is_down)
     }
 
     fn outage(&self) -> Option<String> {
-        self.writer.outage().or_else(|| self.refusal.get().cloned())
+        self.halt().or_else(|| self.writer.outage()).or_else(|| self.refusal.get().cloned())
     }
 }

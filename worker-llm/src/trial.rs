@@ -65,6 +65,7 @@ pub async fn try_server(settings: &WriterSettings, llm: &LlmSettings, url: &str)
             _ => (false, "written as Python code: the server refuses or ignores JSON schemas".to_owned()),
         },
         Ok(Verdict::Reject(rejection)) => (false, format!("none for a small function: {}", rejection.detail)),
+        Err(StageError::Refused(why)) => (false, format!("none for a small function: {why}")),
         Err(error) => return Err(Failure::Unavailable(error.to_string())),
     };
     let grade = while_answered(&budget, || exam::take(&writer))

@@ -125,7 +125,7 @@ impl SinkArgs {
             failure = comparison::refusal(&watch) => return Err(failure),
             never = watch.keep_comparing() => match never {},
             never = comparison::keep_telling(&watch, &monitor) => match never {},
-            never = monitor.watch(out, None, || false) => match never {},
+            never = monitor.watch(out, None, || None) => match never {},
             failure = destination.keep_uploading() => return Err(failure),
             failure = comparison::wait_for_other_run(&queue, &monitor, &self.out) => return Err(failure),
             never = monitor.keep_publishing(&queue) => match never {},

@@ -2,6 +2,7 @@
 
 pub mod found;
 pub mod metrics;
+pub mod review_test;
 pub mod run_metrics;
 pub mod run_status;
 pub mod usage;

@@ -45,6 +45,9 @@ pub struct RunStatus {
     /// Number of samples in the written shards.
     #[serde(default)]
     pub samples: u64,
+    /// Number of functions in the written shards that have failed.
+    #[serde(default)]
+    pub failed: u64,
     /// Only `run` knows which outcomes are those of functions.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub functions: Option<FunctionProgress>,
@@ -60,6 +63,9 @@ pub struct RunStatus {
     /// Says why if `--review auto` has switched reviews off.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub reviews_off: Option<String>,
+    /// Says so if several models have answered under one name.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub changed_models: Option<String>,
 }
 
 /// Functions take nearly all the time of a run, so its progress leaves out what the collector rejects.
@@ -98,6 +104,34 @@ pub struct FleetRun {
     pub host: String,
     /// The command that continues it, without secrets.
     pub command: String,
+    /// Why no further function begins now. `None` before the first one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub admission: Option<AdmissionState>,
+    /// The function that has been under way longest.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub oldest: Option<OldestFunction>,
+}
+
+/// Why a coordinator begins no further function.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum AdmissionState {
+    /// The workers have all that they can use.
+    WorkersFull,
+    /// The rest of the budget pays for no more.
+    NearBudget,
+    /// The collector has not found the next one yet.
+    Collecting,
+    /// There is no further function.
+    AllBegun,
+}
+
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct OldestFunction {
+    pub id: String,
+    pub name: String,
+    /// How long it has been under way since this coordinator started.
+    pub seconds: u64,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -184,8 +218,8 @@ impl RunStatus {
     pub fn after(self, previous: &Self) -> Self {
         let submitted_at = self.items.map(|_| previous.submitted_at.unwrap_or((unix_time(), self.outcomes)));
         let lost_run = previous.lost_run.clone().filter(|_| self.run_id.is_none());
-        let Self { functions, usage, output, fleet, reviews_off, .. } = previous.clone();
-        Self { submitted_at, lost_run, functions, usage, output, fleet, reviews_off, ..self }
+        let Self { functions, usage, output, fleet, reviews_off, changed_models, .. } = previous.clone();
+        Self { submitted_at, lost_run, functions, usage, output, fleet, reviews_off, changed_models, ..self }
     }
 
     /// Whether all samples are written.

@@ -96,6 +96,24 @@ fn for_other_samples(samples: &AssembleSettings, seed: Option<u64>, out: &Path) 
 
 /// The commands that make the new functions of this process's run, and merge them with those in `out`.
 pub fn for_new_functions(out: &Path, excluded: &[PathBuf]) -> String {
+    format!(
+        "\nTo pay only for the new functions, and to merge them with the finished ones:\n{}\n\
+         There, --max-functions counts only new functions. The merge keeps all finished samples, unless you add --where.\n\
+         The finished samples keep the licence that they had. If one has changed, start anew.",
+        run_and_merge(out, excluded, None)
+    )
+}
+
+/// The commands that try the `failed` functions of this process's run again. `None` if there are none.
+pub fn for_failed(failed: u64, parts: u64, out: &Path, excluded: &[PathBuf]) -> Option<String> {
+    // A part knows only its own failures, and all parts need the same --max-functions.
+    let (when, limit) = if parts > 1 { (" once all parts are finished", None) } else { ("", Some(failed)) };
+    let commands = run_and_merge(out, excluded, limit);
+    (failed > 0).then(|| format!("To try the failed functions again{when}, and to merge the samples:\n{commands}"))
+}
+
+/// This process's command for what `out` lacks, and the merge of both outputs. `limit` replaces a `--max-functions`.
+fn run_and_merge(out: &Path, excluded: &[PathBuf], limit: Option<u64>) -> String {
     let old = out.to_string_lossy();
     let old = old.trim_end_matches('/');
     let is_free =
@@ -111,6 +129,8 @@ pub fn for_new_functions(out: &Path, excluded: &[PathBuf]) -> String {
             format!("{start}AS_BEFORE")
         } else if PLACES.contains(&flag) {
             format!("{start}{}-new{number}", value.trim_end_matches('/'))
+        } else if let Some(limit) = limit.filter(|_| flag == "--max-functions") {
+            format!("{start}{limit}")
         } else {
             word.to_string()
         });
@@ -128,11 +148,7 @@ pub fn for_new_functions(out: &Path, excluded: &[PathBuf]) -> String {
     ];
     let [run, merge] =
         [&words[..], &merge].map(|words| shlex::try_join(words.iter().map(String::as_str)).unwrap_or_default());
-    format!(
-        "\nTo pay only for the new functions, and to merge them with the finished ones:\n  case2code {run}\n  case2code {merge}\n\
-         There, --max-functions counts only new functions. The merge keeps all finished samples, unless you add --where.\n\
-         The finished samples keep the licence that they had. If one has changed, start anew."
-    )
+    format!("  case2code {run}\n  case2code {merge}")
 }
 
 /// `select` and `assemble` write to a folder.

@@ -11,6 +11,8 @@ use llm::budget::{Budget, Usage};
 use runtime::error::Failure;
 use tokio::{sync::Notify, time::timeout};
 
+use crate::progress::run_status::AdmissionState;
+
 /// What the first function is taken to use. A reviewed one needs about half of it.
 const ASSUMED_PROMPT_TOKENS: u64 = 8_500;
 const ASSUMED_COMPLETION_TOKENS: u64 = 1_500;
@@ -21,6 +23,11 @@ const MAX_SHARE: f64 = 1.1;
 /// The run then stops once nothing has happened for so long. Functions that need no further request finish meanwhile.
 const SETTLING_TIME: Duration = Duration::from_secs(5);
 const CHECK_INTERVAL: Duration = Duration::from_millis(50);
+/// A function leaves the window once this many windows of later ones have finished. Stuck ones would fill it otherwise.
+const OVERTAKING_WINDOWS: usize = 4;
+/// With those, the functions under way are at most this many windows, or else [`MIN_BACKLOG`].
+const BACKLOG_WINDOWS: usize = 5;
+const MIN_BACKLOG: usize = 1_000;
 
 /// How many further tokens may be used before no request begins any more. `None` without a limit.
 pub fn headroom(budget: &Budget, total: &Usage) -> Option<u64> {
@@ -52,16 +59,35 @@ struct State {
     next: u64,
     /// Items from `next` on whose outcomes have come, because an earlier process had begun them.
     finished_early: BTreeSet<u64>,
-    /// The most functions under way.
+    /// The most functions under way, apart from those that many later ones have overtaken.
     window: Option<usize>,
+    has_all_begun: bool,
 }
 
 impl State {
+    /// The functions under way that began before more than `count` finished ones.
+    fn overtaken_by(&self, count: usize) -> impl Iterator<Item = u64> {
+        let with_later_ones = self.under_way.iter().zip((0..self.under_way.len()).rev());
+        let overtaken = with_later_ones.take_while(move |((_, earlier), later)| self.begun - **earlier - later > count);
+        overtaken.map(|((item, _), _)| *item)
+    }
+
+    /// How many functions may be under way, as far as the window goes.
+    fn allowed(&self) -> Option<usize> {
+        let window = self.window?;
+        let overtaken = if window == 0 { 0 } else { self.overtaken_by(OVERTAKING_WINDOWS * window).count() };
+        Some((window + overtaken).min(max_backlog(window)))
+    }
+
     /// Cheap functions finish first. So only those count that began before nine tenths of the ones under way.
     fn finished_in_order(&self) -> usize {
         let stragglers = self.under_way.len() / 10;
         self.under_way.values().nth(stragglers).map_or(self.begun, |earlier| earlier - stragglers)
     }
+}
+
+fn max_backlog(window: usize) -> usize {
+    (BACKLOG_WINDOWS * window).max(MIN_BACKLOG)
 }
 
 impl Admission {
@@ -95,21 +121,58 @@ impl Admission {
         self.state().under_way.contains_key(&item)
     }
 
+    /// How many functions had begun before one that is under way.
+    pub fn position_of(&self, item: u64) -> Option<usize> {
+        self.state().under_way.get(&item).copied()
+    }
+
+    /// How many functions this process has begun.
+    pub fn begun(&self) -> usize {
+        self.state().begun
+    }
+
+    /// How many of them are finished.
+    pub fn finished(&self) -> usize {
+        let state = self.state();
+        state.begun - state.under_way.len()
+    }
+
+    /// Notes that the input has no further function.
+    pub fn close(&self) {
+        self.state().has_all_begun = true;
+    }
+
+    /// Whether all functions have begun, and are finished.
+    pub fn is_done(&self) -> bool {
+        let state = self.state();
+        state.has_all_begun && state.under_way.is_empty()
+    }
+
+    /// Why no further function begins.
+    pub fn why_waiting(&self) -> AdmissionState {
+        let state = self.state();
+        let under_way = state.under_way.len();
+        match (self.affordable(&state), state.allowed()) {
+            _ if state.has_all_begun => AdmissionState::AllBegun,
+            (Some(affordable), _) if affordable <= under_way => AdmissionState::NearBudget,
+            // A few places are always free for a moment.
+            (_, Some(allowed)) if 2 * under_way >= allowed => AdmissionState::WorkersFull,
+            _ => AdmissionState::Collecting,
+        }
+    }
+
     /// The number of the first item that may still lack its outcome.
     pub fn first_unfinished(&self) -> u64 {
         let state = self.state();
         state.under_way.keys().next().copied().unwrap_or(state.next)
     }
 
-    /// The functions under way that began before so many windows of finished ones. After a restart, more than a window may
-    /// be under way, and that number counts instead.
-    pub fn overtaken_by(&self, windows: usize) -> Vec<u64> {
+    /// The functions under way that began before so many backlogs of finished ones. A backlog is the most functions that
+    /// may be under way. After a restart, more may be, and that number counts instead.
+    pub fn overtaken_by(&self, backlogs: usize) -> Vec<u64> {
         let state = self.state();
         let Some(window) = state.window.filter(|window| *window > 0) else { return Vec::new() };
-        let enough = windows * window.max(state.under_way.len());
-        let with_later_ones = state.under_way.iter().zip((0..state.under_way.len()).rev());
-        let overtaken = with_later_ones.take_while(|((_, earlier), later)| state.begun - **earlier - later > enough);
-        overtaken.map(|((item, _), _)| *item).collect()
+        state.overtaken_by(backlogs * max_backlog(window).max(state.under_way.len())).collect()
     }
 
     /// See [`headroom`].
@@ -154,7 +217,7 @@ impl Admission {
     }
 
     fn room(&self, state: &State) -> usize {
-        let most = state.window.into_iter().chain(self.affordable(state)).min().unwrap_or(usize::MAX);
+        let most = state.allowed().into_iter().chain(self.affordable(state)).min().unwrap_or(usize::MAX);
         most.saturating_sub(state.under_way.len())
     }
 
@@ -263,11 +326,27 @@ mod tests {
     #[test]
     fn only_finished_functions_overtake() {
         let admission = with_limit(1 << 30, 5_000);
-        admission.set_window(1_000);
+        admission.set_window(200);
         assert_eq!(admission.try_admit(functions(0)), 5_000);
         assert!(admission.overtaken_by(3).is_empty());
         (1..4_500).for_each(|item| admission.finish(item));
         assert_eq!(admission.overtaken_by(3), [0]);
+    }
+
+    #[test]
+    fn stuck_functions_do_not_fill_the_window() {
+        let admission = with_limit(1 << 40, 0);
+        admission.set_window(10);
+        let mut next = admission.try_admit(functions(0)) as u64;
+        assert_eq!((next, admission.why_waiting()), (10, AdmissionState::WorkersFull));
+        // Only the last one ever finishes.
+        while admission.finished() < 10 * OVERTAKING_WINDOWS - 1 {
+            admission.finish(next - 1);
+            assert_eq!(admission.try_admit(functions(next)), 1);
+            next += 1;
+        }
+        admission.finish(next - 1);
+        assert_eq!(admission.try_admit(functions(next)), 10);
     }
 
     #[test]

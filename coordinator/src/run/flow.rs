@@ -10,7 +10,12 @@ use runtime::{
     shutdown::{CancellationToken, unless_stopped},
 };
 
-use super::admission::Admission;
+use tokio::sync::SetOnce;
+
+use super::{
+    admission::Admission,
+    failures::{self, FailureGuard, FailureRules},
+};
 use crate::{
     items::{
         feed, item_keys,
@@ -38,6 +43,9 @@ pub struct ItemFlow<'a, Q> {
     pub run: &'a RunOpen,
     pub admission: &'a Arc<Admission>,
     pub monitor: &'a RunMonitor,
+    pub failure_rules: FailureRules,
+    /// Gets the reason if the flow stops because most functions fail.
+    pub alarm: Arc<SetOnce<String>>,
     /// Gets the numbers and keys of the items that were just published.
     pub on_published: Option<OnPublished<'a>>,
     /// Ends the queue of outcomes. It is cancelled when the flow ends.
@@ -65,6 +73,7 @@ impl<Q: Queue> ItemFlow<'_, Q> {
         let failure = tokio::select! {
             Err(failure) = feed => failure,
             failure = self.admission.overrun() => failure,
+            failure = failures::alarm_of(&self.alarm) => failure,
             () = self.stop.cancelled() => Failure::Interrupted,
             shards = &mut sink => return finished_or(shards??, Failure::Interrupted),
         };
@@ -77,8 +86,11 @@ impl<Q: Queue> ItemFlow<'_, Q> {
         let monitor = self.monitor.clone();
         let admission = Arc::clone(self.admission);
         let give_up = self.stop.clone();
+        let rules = self.failure_rules;
+        let alarm = Arc::clone(&self.alarm);
         async move {
-            let mut outcomes = queue.consume(QueueName::Outcomes, 2 * BATCH_SIZE as u16);
+            let outcomes = queue.consume(QueueName::Outcomes, 2 * BATCH_SIZE as u16);
+            let mut outcomes = FailureGuard::new(outcomes, Arc::clone(&admission), rules, &shards, alarm)?;
             let drained = drain(shards, &queue, &mut outcomes, &monitor, |item| admission.finish(item), &give_up).await;
             outcomes.retire().await;
             drained
@@ -106,6 +118,7 @@ impl<Q: Queue> ItemFlow<'_, Q> {
             feed::close_shards(queue, run, end..chunk_end, stop).await?;
             end = end.max(chunk_end);
         }
+        self.admission.close();
         feed::close_run(queue, run, end, stop).await
     }
 }

@@ -2,6 +2,7 @@
 
 mod admission;
 mod dry_run;
+mod failures;
 pub mod fleet;
 mod flow;
 mod forecast;
@@ -22,6 +23,7 @@ use runtime::{
     error::Failure,
     manifest::Identity,
     output_folder::{Command, read_manifest},
+    print_note,
     shutdown::CancellationToken,
 };
 use sandbox::settings::{CheckArgs, ExecSettings};
@@ -34,6 +36,7 @@ use worker_llm::{
 };
 
 use self::{
+    failures::FailureRules,
     fleet::{Coordinator, args::FleetArgs, ledger::Ledger, name::RunName},
     forecast::Forecast,
     models::Models,
@@ -202,6 +205,10 @@ impl RunArgs {
         let mut shards = Shards::open(folder, self.assemble.clone(), self.stages)?;
         changed_input::remember(&places.destination.folder, &setup.listing)?;
         usage::note_limits(&places.destination.folder, &self.writer.llm)?;
+        let failure_rules = FailureRules {
+            expected: snapshot::failed_in_excluded(&self.collect),
+            needs_verdicts: Assembler::new(&self.assemble, self.shared.seed)?.needs_verdicts(),
+        };
         if self.fleet.fleet {
             let writer = &self.writer;
             let draft = fleet::draft(writer, ExecutionPlan::draft(&self.exec, &self.assemble)?)?;
@@ -215,6 +222,7 @@ impl RunArgs {
                 job,
                 corpus: &corpus,
                 context,
+                failure_rules,
                 has_queued: false.into(),
             };
             let (shards, identity, usage) = coordinator.run(draft, shards, monitor).await?;
@@ -228,7 +236,7 @@ impl RunArgs {
             Pipeline::start(&models, &self.exec, &self.assemble, monitor, &places.destination.folder, context).await?;
         let (run, identity) = job.open_run(&setup, pipeline.identity()?, places, &mut shards).await?;
         job.follow(pipeline.progress(&shards));
-        let shards = pipeline.process(&run, &corpus, shards, &places.destination).await?;
+        let shards = pipeline.process(&run, &corpus, shards, &places.destination, failure_rules).await?;
         let usage = models.usage(identity.model.clone().unwrap_or_default(), shards.total().accepted);
         self.finish(&setup, identity, &corpus, usage, shards)
     }
@@ -283,6 +291,7 @@ impl RunArgs {
     ) -> Result<(), Failure> {
         setup.listing.skipped.print();
         let total = shards.total();
+        let retry = advice::for_failed(total.failed(), identity.parts, &self.out, &self.collect.exclude);
         let finished = FinishedRun {
             usage: json!(usage),
             identity,
@@ -293,6 +302,8 @@ impl RunArgs {
             status: shards.run_status(),
         };
         corpus.index.remove()?;
-        finished.write(shards.into_folder()?, &self.out)
+        finished.write(shards.into_folder()?, &self.out)?;
+        retry.iter().for_each(|commands| print_note!("{commands}"));
+        Ok(())
     }
 }

@@ -21,7 +21,10 @@ use super::rounds::Rounds;
 use crate::{
     destination::Destination,
     identity::derive_run_id,
-    progress::usage::{self, RunUsage},
+    progress::{
+        review_test,
+        usage::{self, RunUsage},
+    },
     sink::shards::Shards,
 };
 
@@ -81,10 +84,19 @@ impl Models {
     async fn prepare(&self, stop: &CancellationToken) -> Result<(), Failure> {
         unless_stopped(stop, self.rounds().prepare()).await?;
         if self.derives && self.has_budget {
-            let tested = unless_stopped(&self.budget.stops(stop), self.worker.ensure_derives()).await;
+            let test = review_test::shown(&self.budget, self.worker.ensure_derives());
+            let tested = unless_stopped(&self.budget.stops(stop), test).await;
             tested.map_err(|failure| self.budget.failure().unwrap_or(failure))?;
         }
         Ok(())
+    }
+
+    /// What the functions wait for, if it is a model.
+    pub fn waits_for(&self) -> Option<&'static str> {
+        if self.worker.is_testing() {
+            return Some("the review test");
+        }
+        self.writer.metrics().client.is_waiting().then_some("the model")
     }
 
     pub fn rounds(&self) -> Rounds<'_> {
@@ -104,7 +116,7 @@ async fn share_test(writer: &Writer, destination: &Destination, file: &Path) -> 
     let name = format!("review-{}.json", derive_run_id(reviewer));
     let grade: Grade = match destination.read_note(&name).await? {
         Some(grade) => grade,
-        None => destination.first_note(&name, writer.take_test().await?).await?,
+        None => destination.first_note(&name, review_test::shown(writer.budget(), writer.take_test()).await?).await?,
     };
     grade.log();
     Ok(saved_state::replace(file, &serde_json::to_vec(&grade)?)?)

@@ -18,6 +18,7 @@ use worker_exec::{metrics::CheckMetrics, samples::SampleSettings, task::ExecWork
 
 use super::{
     admission::Admission,
+    failures::FailureRules,
     flow::{self, ItemFlow},
     models::Models,
 };
@@ -80,6 +81,7 @@ impl<'a> Pipeline<'a> {
         corpus: &Corpus,
         shards: Shards,
         destination: &Destination,
+        failure_rules: FailureRules,
     ) -> Result<Shards, Failure> {
         let Self { models, monitor, context, .. } = self;
         let Models { budget, has_budget, .. } = models;
@@ -90,7 +92,16 @@ impl<'a> Pipeline<'a> {
         let rounds = models.rounds();
         let out = &destination.folder;
         let admission = &Arc::new(Admission::new(models.admitted.clone(), 0).finishing_last());
-        let flow = ItemFlow { queue: &queue, run, admission, monitor, on_published: None, stop: &stop_or_limit };
+        let flow = ItemFlow {
+            queue: &queue,
+            run,
+            admission,
+            monitor,
+            failure_rules,
+            alarm: Arc::default(),
+            on_published: None,
+            stop: &stop_or_limit,
+        };
         let work = async {
             let (remaining, shards) = flow::remaining(corpus, shards, &stop_or_limit).await?;
             flow.process(remaining, shards, rounds.play(&queue, run)).await
@@ -101,7 +112,7 @@ impl<'a> Pipeline<'a> {
             result = work => result,
             Err(error) = rounds.keep_deferred(&queue) => Err(error.context("saving a record for the next batch").into()),
             failure = destination.keep_uploading() => Err(failure),
-            never = monitor.watch(out, Some(budget), || models.writer.metrics().client.is_waiting()) => match never {},
+            never = monitor.watch(out, Some(budget), || models.waits_for()) => match never {},
             never = corpus.keep_estimating(&monitor.metrics.expected_items) => match never {},
         };
         self.executor.shutdown().await;

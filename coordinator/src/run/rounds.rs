@@ -73,7 +73,7 @@ impl<'a> Rounds<'a> {
         std::future::pending().await
     }
 
-    fn keep(&self, Message { record_type, address, attempt, body }: &Message) -> anyhow::Result<()> {
+    fn keep(&self, Message { record_type, address, attempt, body, .. }: &Message) -> anyhow::Result<()> {
         let envelope: Envelope = (*record_type, address.shard, address.index, *attempt);
         let mut deferred = self.deferred.lock().unwrap_or_else(PoisonError::into_inner);
         let file = match &mut *deferred {
@@ -122,7 +122,12 @@ async fn publish_again(mut file: File, queue: &MemoryQueue, run: &RunOpen) -> an
         let (record_type, shard, index, attempt): Envelope = serde_json::from_slice(&envelope?)?;
         let (run_id, seed) = (run.run_id.clone(), run.seed);
         let address = Address { run_id, seed, shard, index, reply_to: None, workers: Vec::new() };
-        queue.publish(QueueName::Functions, &Message { record_type, address, attempt, body: body? }).await?;
+        queue
+            .publish(
+                QueueName::Functions,
+                &Message { record_type, address, attempt, history: Default::default(), body: body? },
+            )
+            .await?;
     }
     Ok(())
 }

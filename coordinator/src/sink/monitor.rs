@@ -5,7 +5,7 @@ use std::{
     path::Path,
     sync::{
         Arc,
-        atomic::{AtomicBool, Ordering},
+        atomic::{AtomicBool, AtomicUsize, Ordering},
     },
     time::Duration,
 };
@@ -43,6 +43,8 @@ pub struct RunMonitor {
     pub run: watch::Sender<Option<(RunOpen, Vec<String>)>>,
     pub found: watch::Sender<Found>,
     shows_state: Arc<AtomicBool>,
+    /// How many further names of models the log has mentioned.
+    logged_names: Arc<AtomicUsize>,
 }
 
 impl RunMonitor {
@@ -53,6 +55,7 @@ impl RunMonitor {
             run: watch::Sender::default(),
             found: watch::Sender::default(),
             shows_state: Arc::default(),
+            logged_names: Arc::default(),
         })
     }
 
@@ -167,7 +170,16 @@ impl RunMonitor {
         let total = budget.total();
         let usage = UsageStatus::new(&total, budget.cost(), budget.share_of(&total));
         self.metrics.run.show_usage(usage, self.status.borrow().usage);
-        self.status.send_modify(|status| status.usage = Some(usage));
+
+        let changed_models = total.answered_by.changes();
+        let further_names = total.answered_by.further_names();
+        if self.logged_names.fetch_max(further_names, Ordering::Relaxed) < further_names {
+            changed_models.iter().for_each(|changes| tracing::warn!("{changes}"));
+        }
+        self.status.send_modify(|status| {
+            status.usage = Some(usage);
+            status.changed_models = changed_models;
+        });
     }
 
     /// Publishes the status for `case2code status`.
@@ -187,13 +199,18 @@ impl RunMonitor {
 
     /// Shows the progress of the run in the folder `out`, and measures the free space there. If the run uses a model,
     /// also saves what it has cost, so that limits apply to all processes of a run together.
-    pub async fn watch(&self, out: &Path, budget: Option<&Budget>, waits_for_model: impl Fn() -> bool) -> Infallible {
+    pub async fn watch(
+        &self,
+        out: &Path,
+        budget: Option<&Budget>,
+        waits_for: impl Fn() -> Option<&'static str>,
+    ) -> Infallible {
         let mut progress = Progress::start(if self.counts_functions() { "functions" } else { "outcomes" });
         loop {
             tokio::time::sleep(REDRAW_INTERVAL).await;
             self.metrics.measure_disk(out);
             if let Some(budget) = budget {
-                progress.waits_for(waits_for_model().then_some("the model"));
+                progress.waits_for(waits_for());
                 usage::save(out, budget);
                 self.show_usage(budget);
             }

@@ -258,6 +258,7 @@ impl Shards {
             written: self.state.written.len() as u64,
             open: self.open.len() as u64,
             samples: self.state.total.samples,
+            failed: self.state.total.failed(),
             started_unix_s: self.started_unix_s,
             ..RunStatus::default()
         }

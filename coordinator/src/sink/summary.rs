@@ -2,7 +2,10 @@
 
 use std::{collections::BTreeSet, path::Path};
 
-use dataset::output::counts::{RunCounts, RunManifest};
+use dataset::output::{
+    card::changed_models,
+    counts::{RunCounts, RunManifest},
+};
 use runtime::manifest::WorkerCount;
 use serde::Deserialize as _;
 use serde_json::Value;
@@ -19,6 +22,8 @@ pub fn lines(run: &RunManifest, seconds: f64, notes: impl Iterator<Item = String
         format!("{items} items = {accepted} accepted ({samples} samples) + {rejected} rejected, in {seconds:.1} s"),
     ];
     lines.extend(commonest_reasons(&run.counts));
+    lines.extend(failures(&run.counts));
+    lines.extend(changed_models(&run.usage));
     lines.extend(notes);
     lines.extend(mixed_workers(&run.workers));
     match review.accepted_unreviewed {
@@ -43,7 +48,8 @@ fn cost(run: &RunManifest) -> String {
 }
 
 fn commonest_reasons(counts: &RunCounts) -> Vec<String> {
-    let reasons = counts.reasons();
+    let mut reasons = counts.reasons();
+    reasons.retain(|(reason, _)| !reason.is_failure());
     let (named, others) = reasons.split_at(reasons.len().min(NAMED_REASONS));
     let mut lines = Vec::new();
     for (reason, count) in named {
@@ -54,6 +60,12 @@ fn commonest_reasons(counts: &RunCounts) -> Vec<String> {
         lines.push(format!("  {count:>8}  for rarer reasons, which the report lists"));
     }
     lines
+}
+
+fn failures(counts: &RunCounts) -> Option<String> {
+    let failures = counts.reasons().into_iter().filter(|(reason, _)| reason.is_failure());
+    let by_reason = Vec::from_iter(failures.map(|(reason, count)| format!("{count} {reason}"))).join(", ");
+    (counts.failed() > 0).then(|| format!("  {:>8}  failed, and may be good functions: {by_reason}", counts.failed()))
 }
 
 fn mixed_workers(workers: &[WorkerCount]) -> Vec<String> {

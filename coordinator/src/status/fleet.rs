@@ -12,7 +12,11 @@ use queue::{
 };
 use serde::Serialize;
 
-use crate::progress::run_status::{RunPhase, RunStatus};
+use super::{
+    bottleneck::{self, Backlogs, Bottleneck},
+    workers,
+};
+use crate::progress::run_status::{OldestFunction, RunPhase, RunStatus};
 
 /// `status` reads at most this many dead letters.
 const MAX_DEAD_LETTERS: usize = 1000;
@@ -32,6 +36,8 @@ pub struct FleetStatus {
     /// The shards of an unfinished run that have an item among the dead letters.
     shards_waiting_on_dead: BTreeSet<u64>,
     processes: Vec<ProcessStatus>,
+    /// Only a `run --fleet` that is running has one.
+    bottleneck: Option<Bottleneck>,
     /// What keeps the run from going on, in full sentences.
     pub problems: Vec<String>,
 }
@@ -56,6 +62,7 @@ impl FleetStatus {
             told_unix_s: None,
             shards_waiting_on_dead: BTreeSet::new(),
             processes: Vec::new(),
+            bottleneck: None,
             problems: vec!["some of its queues are deleted".into()],
         }
     }
@@ -90,8 +97,18 @@ impl FleetStatus {
         };
         let purge_command = queue.listed().purge_command();
         let problems = Vec::new();
-        let mut status =
-            Self { state, purge_command, queues, sink, told_unix_s, shards_waiting_on_dead, processes, problems };
+        let mut status = Self {
+            state,
+            purge_command,
+            queues,
+            sink,
+            told_unix_s,
+            shards_waiting_on_dead,
+            processes,
+            bottleneck: None,
+            problems,
+        };
+        status.bottleneck = status.find_bottleneck();
         // `eval`, `solve` and `serve` need no `submit` and no sink.
         let is_of_guest = has_guest && status.sink.is_none();
         status.problems = status.find_problems(has_submit || is_of_guest, has_sink || is_of_guest);
@@ -101,6 +118,22 @@ impl FleetStatus {
             status.problems.insert(0, problem.into());
         }
         Ok(status)
+    }
+
+    fn find_bottleneck(&self) -> Option<Bottleneck> {
+        let admission = self.sink.as_ref()?.fleet.as_ref()?.admission.filter(|_| self.is_running())?;
+
+        let mut backlogs = Backlogs::default();
+        for (name, queue) in QueueName::ALL.into_iter().filter(|name| name.holds_work()).zip(&self.queues) {
+            let backlog = match name {
+                QueueName::Dead => continue,
+                QueueName::Outcomes => &mut backlogs.sink,
+                QueueName::Inputs | QueueName::InputsRetry | QueueName::InputsIsolated => &mut backlogs.exec,
+                _ => &mut backlogs.llm,
+            };
+            *backlog += u64::from(queue.depth.ready) + queue.unacknowledged;
+        }
+        bottleneck::find(admission, backlogs, &self.processes)
     }
 
     fn find_problems(&self, has_submit: bool, has_sink: bool) -> Vec<String> {
@@ -191,12 +224,28 @@ impl FleetStatus {
         text + &self.summary()
     }
 
+    /// What limits the run, the function that has waited longest, and a line for each worker.
+    fn pace(&self) -> String {
+        let mut text = String::from_iter(self.bottleneck.as_ref().map(|found| line("limited by", &found.explanation)));
+        let oldest = self.sink.as_ref().and_then(|sink| sink.fleet.as_ref()?.oldest.as_ref());
+        if let Some(OldestFunction { id, name, seconds }) = oldest.filter(|_| self.is_running()) {
+            text += &line("longest wait", format_args!("`{name}` ({id}), for {seconds} s"));
+        }
+
+        let workers = String::from_iter(workers::lines(&self.processes).map(|(program, text)| line(program, text)));
+        if workers.is_empty() { text } else { format!("{text}\n{workers}") }
+    }
+
     /// The usage, the state, and the commands for a run that is not running.
     fn summary(&self) -> String {
         let mut text = String::new();
         if let Some(sink) = &self.sink {
             text.extend(sink.usage.map(|usage| line("usage", usage)));
             text.extend(sink.reviews_off.as_ref().map(|reason| line("reviews", reason)));
+            text.extend(sink.changed_models.as_ref().map(|changes| line("models", changes)));
+            if sink.failed > 0 {
+                text += &line("failed", format_args!("{} functions, which a later run can try again", sink.failed));
+            }
         }
         text += &line("state", self.state);
         if self.is_running() {
@@ -230,6 +279,7 @@ impl Display for FleetStatus {
             None => f.write_str("\nthe sink has not published a status yet\n")?,
         }
         f.write_str(&self.summary())?;
+        f.write_str(&self.pace())?;
         for problem in &self.problems {
             // An LLM server may have written a part of it, and control codes must not reach the terminal.
             write!(f, "\nPROBLEM: {}\n", problem.replace(char::is_control, " "))?;

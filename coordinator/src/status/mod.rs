@@ -1,9 +1,12 @@
 //! `case2code status`. It reads a run from the broker (`fleet`), all its runs (`list`), or a run in parts from its output (`folder`).
+//! For a running run, it also shows its `workers` and its `bottleneck`.
 
+mod bottleneck;
 mod fleet;
 mod folder;
 mod list;
 pub mod queues;
+mod workers;
 
 use std::{io::IsTerminal, path::PathBuf, time::Duration};
 

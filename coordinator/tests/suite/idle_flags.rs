@@ -16,7 +16,8 @@ use crate::{
 /// Each command that opens a sandbox, connects to a model, or connects to a broker reads these.
 const OF_SERVICES: &str = "sandbox python sandbox-image runtime slots sandbox-programs timeout memory-limit \
     llm-url llm-header model temperature top-p max-tokens concurrency api stop extra-body llm-connect-timeout \
-    llm-first-byte-timeout llm-timeout cache price max-tokens-total max-cost amqp-url run parts part startup-wait";
+    llm-first-byte-timeout llm-timeout requests-per-minute tokens-per-minute cache price max-tokens-total max-cost \
+    amqp-url run parts part startup-wait";
 
 /// The commands that run the whole stage to which a group belongs. The tests of that stage show its flags.
 const WHOLE_STAGES: [(&str, &str); 4] = [

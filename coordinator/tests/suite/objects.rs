@@ -42,6 +42,20 @@ fn serve(store: Arc<Store>) -> String {
     serve_app(Router::new().fallback(answer).with_state(store))
 }
 
+/// Starts a store with one object, `rows.jsonl`. It begins with these rows, and its rest never comes.
+pub fn stalling_after(rows: String) -> String {
+    let rest = format!("{}\n", serde_json::json!({ "content": "#".repeat(1 << 20) })).repeat(4);
+    let objects = [("rows.jsonl".to_owned(), (rows + &rest).into())].into();
+    let store = Arc::new(Store { objects, requests: Mutex::default() });
+    serve_app(Router::new().fallback(move |request: Request| async move {
+        let range = request.headers().get("range").and_then(|range| range.to_str().ok());
+        if range.is_some_and(|range| !range.starts_with("bytes=0-")) {
+            std::future::pending::<()>().await;
+        }
+        answer(State(store), request).await
+    }))
+}
+
 fn plain(status: u16, body: impl Into<Body>) -> Response {
     Response::builder().status(status).body(body.into()).expect("all parts are valid")
 }
@@ -161,7 +175,7 @@ fn corpus(folder: &Path) -> io::Result<()> {
 }
 
 /// The environment variables that make `case2code` use the simulated store.
-fn environment(store: &str) -> [(&str, &str); 6] {
+pub fn environment(store: &str) -> [(&str, &str); 6] {
     [
         ("AWS_ENDPOINT_URL", store),
         ("AWS_ACCESS_KEY_ID", "key"),

@@ -9,6 +9,7 @@ use std::{
 
 use dataset::output::{read_rejections, read_samples};
 use records::{Origin, Sample, reason::Reason, review::Attempt};
+use runtime::format::FORMAT;
 use serde_json::{Value, json};
 use testing::script::{self, step_of};
 
@@ -163,7 +164,7 @@ fn a_rewrite_that_is_not_the_same_function_is_refused() {
 }
 
 #[test]
-fn a_fault_rejects_the_function_and_an_unusable_review_does_not() {
+fn a_fault_rejects_the_function_and_an_unusable_review_is_asked_for_twice() {
     let scene = Scene::new(CLEAN, |_, _| "verdict: buggy\nreason: It ignores the order.".into());
     assert_eq!(scene.run("out", "--review on"), []);
     let rejection = read_rejections(&scene.path().join("out")).expect("rejections").remove(0);
@@ -173,7 +174,7 @@ fn a_fault_rejects_the_function_and_an_unusable_review_does_not() {
 
     let scene =
         Scene::new("def spread(numbers):\n    return max(numbers) - min(numbers)\n", |_, _| "Looks fine to me.".into());
-    assert!(!scene.run("out", "--review on")[0].traits.reviewed);
+    assert!(!scene.run("out", "--review on --skip-filters unreviewed")[0].traits.reviewed);
     assert_eq!((scene.asked("review").len(), scene.asked("attempt").len()), (2, 0));
     assert_eq!(counts(&scene.path().join("out"))["review"]["accepted_unreviewed"], 1);
 }
@@ -252,13 +253,13 @@ fn a_run_that_an_older_release_began_gets_no_reviews() {
     expect_exit(5, scene.path(), &scene.line("out", flags));
     let state = scene.path().join("out/.state/run.jsonl");
     let events = fs::read_to_string(&state).expect("a state");
-    assert!(events.contains(r#""review":"off","#) && events.contains(r#""schema":10"#), "{events}");
+    assert!(events.contains(r#""review":"off","#) && events.contains(&format!(r#""schema":{FORMAT}"#)), "{events}");
     fs::write(
         &state,
         events
             .replace(r#""review":"off","#, "")
             .replace(r#""first_format":9,"#, "")
-            .replace(r#""schema":10"#, r#""schema":3"#),
+            .replace(&format!(r#""schema":{FORMAT}"#), r#""schema":3"#),
     )
     .expect("a file");
     let log = expect_exit(0, scene.path(), &scene.line("out", ""));

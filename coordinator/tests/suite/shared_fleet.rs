@@ -47,7 +47,7 @@ impl Gate {
 }
 
 impl Fleet {
-    fn stdout(&self, line: &str) -> String {
+    pub fn stdout(&self, line: &str) -> String {
         let output = command(self.scene.path(), &self.line(line)).output().expect("it starts");
         String::from_utf8_lossy(&output.stdout).into_owned()
     }

@@ -24,7 +24,10 @@ const SEED: &str = "def gap(numbers):
 const SWITCHES: [&str; 6] = ["PARTIAL", "ONCE", "MERGE", "RESTOCK", "FROM_END", "KEEP_ONE"];
 
 pub fn scene() -> Scene {
-    Scene::new(SEED, |_, _| fenced(SWITCHED))
+    Scene::new(SEED, |step, _| match step {
+        "sentences" => format!("verdict: keep\n{}", fenced(SWITCHED)),
+        _ => fenced(SWITCHED),
+    })
 }
 
 fn samples(scene: &Scene, out: &str) -> Vec<Sample> {

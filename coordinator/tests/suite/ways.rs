@@ -104,6 +104,7 @@ fn each_function_ends_as_its_name_says() {
         ("mended_11", Reason::Buggy),
         ("declined_13", Reason::Trivial),
         ("unusable_15", Reason::UnparsableCompletion),
+        ("unreviewed_16", Reason::Unreviewed),
         ("buggy_17", Reason::Buggy),
         ("badly_mended_18", Reason::Buggy),
     ];
@@ -116,8 +117,8 @@ fn each_function_ends_as_its_name_says() {
     };
     assert_eq!(names(|sample| sample.traits.mended), ["mended_10", "mended_late_19"]);
     assert_eq!(names(|sample| sample.traits.rewritten), ["rewritten_20", "questioned_25"]);
-    assert_eq!(names(|sample| !sample.traits.reviewed), ["unreviewed_16"]);
-    assert_eq!(names(|sample| sample.traits.generator.is_none()), ["unreviewed_16", "rewritten_20", "searched_21"]);
+    assert_eq!(names(|sample| !sample.traits.reviewed), [""; 0]);
+    assert_eq!(names(|sample| sample.traits.generator.is_none()), ["rewritten_20", "searched_21"]);
     assert_eq!(names(|sample| sample.traits.blind_attempt == Attempt::Failed), ["unsolved_22"]);
     assert_eq!(names(|sample| sample.traits.blind_attempt == Attempt::Differed), ["misread_23"]);
     let questioned = names(|sample| sample.examples.iter().any(|call| call.origin == Some(Origin::Question)));

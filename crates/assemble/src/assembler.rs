@@ -74,6 +74,11 @@ impl Assembler {
         self.skipped_rules.contains(&reason)
     }
 
+    /// Whether a function has failed if its review gives no usable verdict.
+    pub fn needs_verdicts(&self) -> bool {
+        self.settings.profile == Profile::Strict && !self.skips(Reason::Unreviewed)
+    }
+
     /// Whether a mended function may take the place of a collected one.
     pub fn mends(&self) -> bool {
         let is_as_written = self.settings.answer_form() == AnswerForm::Source;
@@ -105,6 +110,7 @@ fn parse_rule(name: &str) -> Result<Reason, UsageError> {
             Reason::NotInferable,
             Reason::WeakTests,
             Reason::PromptTooLong,
+            Reason::Unreviewed,
         ])
         .collect();
     all.iter().copied().find(|reason| reason.as_str() == name).ok_or_else(|| {

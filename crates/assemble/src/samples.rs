@@ -13,6 +13,10 @@ use super::{
 
 /// Makes samples from an executed function, or rejects it. The result depends only on the arguments.
 pub fn assemble(mut executed: ExecutedFunction, assembler: &Assembler) -> Result<Vec<Sample>, Box<Rejection>> {
+    if executed.lacks_verdict && executed.original.is_none() && assembler.needs_verdicts() {
+        let detail = format!("the review gave no usable verdict{}--skip-filters unreviewed", Rejection::FLAG_HINT);
+        return Err(Box::new(Rejection::of(&executed, Reason::Unreviewed, detail)));
+    }
     if executed.variants.is_some() {
         let unknown = || Box::new(Rejection::of(&executed, Reason::BadSwitches, "this command makes no variants"));
         return assembler.of_variants.ok_or_else(unknown)?(&executed, assembler);

@@ -76,6 +76,7 @@ fn rewrites_with_the_same_meaning_have_the_same_facts() -> Result {
             let found = facts(ExecutedFunction {
                 behaviour: String::new(),
                 review: None,
+                lacks_verdict: false,
                 variants: None,
                 original: None,
                 function,

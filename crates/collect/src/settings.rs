@@ -160,9 +160,11 @@ pub enum ItemRules {
     V2,
     /// 0.8.0: as a parent, a mended sample is not known by its original, and `--exclude` parses rejected code.
     V3,
+    /// 0.9.0: `--exclude` skips failed functions too.
+    V4,
     /// The current ones.
     #[default]
-    V4,
+    V5,
 }
 
 fn module_name(text: &str) -> Result<String, &'static str> {
@@ -181,7 +183,8 @@ impl CollectSettings {
             Some(None) => ItemRules::V1,
             Some(Some(number)) if number == 2 => ItemRules::V2,
             Some(Some(number)) if number == 3 => ItemRules::V3,
-            _ => ItemRules::V4,
+            Some(Some(number)) if number == 4 => ItemRules::V4,
+            _ => ItemRules::V5,
         };
         let saved = saved.and_then(|identity| Commits::deserialize(identity.settings().get("commits")?).ok());
         let arguments = inputs.iter().chain(&self.decontaminate).filter_map(|argument| argument.to_str());

@@ -19,7 +19,7 @@ use serde::{Deserialize, Serialize};
 use crate::{
     output::{
         Layout, PartWriter,
-        counts::{RunCounts, add_counts},
+        counts::{RunCounts, add_counts, failures_among},
         parts::ClosedFile,
         review_counts::ReviewCounts,
         rows::{REJECTED, TRAINING, VALIDATION},
@@ -78,6 +78,11 @@ impl ShardSummary {
         let mut total = Self::default();
         shards.into_iter().for_each(|summary| total.add(summary));
         total
+    }
+
+    /// See [`RunCounts::failed`].
+    pub fn failed(&self) -> u64 {
+        failures_among(&self.rejected)
     }
 
     /// The counts in `run.json`.

@@ -2,14 +2,21 @@
 
 use std::{
     collections::BTreeMap,
-    sync::{Arc, Mutex, OnceLock, PoisonError},
+    sync::{
+        Arc, Mutex, OnceLock, PoisonError,
+        atomic::{AtomicUsize, Ordering},
+    },
     time::Duration,
 };
 
+use records::answering_models::AnsweringModels;
 use runtime::{error::Failure, permit::Permit, shutdown::CancellationToken};
 use serde::{Deserialize, Serialize};
 
-use crate::price::{Price, Prices, Tokens};
+use crate::{
+    price::{Price, Prices, Tokens},
+    servers::Counted,
+};
 
 /// Estimates the tokens of a text, with a rule of thumb for English and Python.
 pub fn estimated_tokens(text: &str) -> u64 {
@@ -42,6 +49,9 @@ pub struct Usage {
     /// The parts of the tokens that have their own price: one for each role with its own model, and one for each batch.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub accounts: BTreeMap<String, Account>,
+    /// The names of the models that have answered the requests of steps.
+    #[serde(skip_serializing_if = "AnsweringModels::is_empty")]
+    pub answered_by: AnsweringModels,
 }
 
 /// Tokens that have one price.
@@ -114,6 +124,7 @@ impl Usage {
         self.cached_tokens += other.cached_tokens;
         self.cache_write_tokens += other.cache_write_tokens;
         self.waiting_ms += other.waiting_ms;
+        self.answered_by.add(&other.answered_by);
         for (name, other) in &other.accounts {
             let before = self.accounts.get(name).map(|own| own.tokens).unwrap_or_default();
             let tokens = before.combine(other.tokens, u64::saturating_add);
@@ -159,14 +170,15 @@ pub struct Budget {
     exhausted: CancellationToken,
     halted: Arc<OnceLock<String>>,
     permit: Permit,
+    requests_under_way: Arc<AtomicUsize>,
 }
 
 impl Budget {
     /// A budget that starts with the usage of earlier processes. `max_cost` has an effect only with a price.
     pub fn new(prices: Prices, max_tokens_total: Option<u64>, max_cost: Option<f64>, before: Usage) -> Self {
         let (usage, exhausted) = (Arc::default(), CancellationToken::new());
-        let (halted, permit) = Default::default();
-        let budget = Self { prices, max_tokens_total, max_cost, usage, exhausted, halted, permit };
+        let (halted, permit, requests_under_way) = Default::default();
+        let budget = Self { prices, max_tokens_total, max_cost, usage, exhausted, halted, permit, requests_under_way };
         budget.spend(&before);
         if budget.why().is_some() {
             budget.exhausted.cancel(); // a limit of 0 is reached without any usage
@@ -205,6 +217,16 @@ impl Budget {
     /// Whether the permit allows a request now.
     pub(crate) fn is_permitted(&self) -> bool {
         self.permit.allows(self.usage.lock().unwrap_or_else(PoisonError::into_inner).tokens())
+    }
+
+    /// Counts a request as under way, until the result is dropped.
+    pub(crate) fn begin_request(&self) -> Counted<'_> {
+        Counted::new(&self.requests_under_way)
+    }
+
+    /// Whether a server is answering a request that this budget pays for.
+    pub fn has_requests_under_way(&self) -> bool {
+        self.requests_under_way.load(Ordering::SeqCst) > 0
     }
 
     /// The budget of one of `parts` equal parts.

@@ -37,11 +37,29 @@ const TOO_LONG: &str = "says that the prompt and --max-tokens exceed the model's
 /// Why a request got no answer.
 #[derive(Debug)]
 pub enum CallError {
-    /// The server works, but refuses this request. The text says how, without times or addresses.
+    /// The servers work, but refuse this request. The text says how, without times or addresses.
     Refused(String),
-    /// No server works ([`StageError::Unavailable`]), or a server works but fails on this request
-    /// ([`StageError::Failed`]).
+    /// The servers work, but time out or fail on this request.
+    Failed {
+        /// It has no times or addresses either.
+        reason: String,
+        /// Whether the last try has timed out. A simpler request would then be no quicker.
+        is_timeout: bool,
+    },
+    /// The model has used all its tokens for thinking. It would do so on any server.
+    OnlyThoughts(String),
+    /// No server works, or the request waits for a batch.
     Service(StageError),
+}
+
+impl From<CallError> for StageError {
+    fn from(error: CallError) -> Self {
+        match error {
+            CallError::Refused(reason) | CallError::OnlyThoughts(reason) => Self::Refused(reason),
+            CallError::Failed { reason, .. } => Self::Unanswered(reason),
+            CallError::Service(error) => error,
+        }
+    }
 }
 
 /// Why one attempt got no answer.
@@ -63,6 +81,8 @@ pub(crate) struct RequestError {
     pub retry_after: Option<Duration>,
     /// Whether the account has no money or quota left, so that waiting does not help.
     pub is_out_of_quota: bool,
+    /// Whether no answer has come in time.
+    pub is_timeout: bool,
     /// Whether no connection was made.
     pub is_unreachable: bool,
     /// Whether the host refused or reset the connection, as it does while its server is not listening.
@@ -97,7 +117,7 @@ impl RequestError {
         let error = error_in(body);
         // A quota that returns within minutes is a rate limit.
         let is_out_of_quota = (status == 402 || reports_used_up_quota(&error))
-            && retry_after.is_none_or(|pause| pause == MAX_RETRY_AFTER);
+            && retry_after.is_none_or(|pause| pause >= MAX_RETRY_AFTER);
         let is_too_long = matches!(status, 400 | 413 | 422) && reports_small_context(&error);
         let what = match status {
             _ if is_too_long => TOO_LONG,
@@ -115,6 +135,11 @@ impl RequestError {
     /// The error for a request that does not fit into the model's context.
     pub fn too_long(status: u16) -> Self {
         Self { status, is_too_long: true, ..Self::new(format!("the LLM server {TOO_LONG} (HTTP {status})")) }
+    }
+
+    /// Whether the status is 4xx.
+    pub fn has_client_status(&self) -> bool {
+        (400..500).contains(&self.status)
     }
 
     /// Whether the client sends too many requests.
@@ -156,18 +181,21 @@ impl RequestError {
 
     /// Whether the server refuses the request. Otherwise it failed, did not answer in time, or sent no valid answer.
     pub fn is_refusal(&self) -> bool {
-        matches!(self.status, 400..500) && !matches!(self.status, 408 | 409 | 425 | 429) && !self.is_out_of_quota
+        self.has_client_status() && !matches!(self.status, 408 | 409 | 425 | 429) && !self.is_out_of_quota
     }
 
-    /// The error for a request that failed `times` times, while the server answered other requests.
-    pub fn blamed_on_request(self, times: u32) -> CallError {
+    /// The error for a request that is given up, because the server answers only other requests.
+    pub fn blamed_on_request(&self) -> CallError {
         if self.is_refusal() {
-            return CallError::Refused(self.description);
+            return CallError::Refused(self.description.clone());
         }
-        CallError::Service(StageError::Failed(format!(
-            "the LLM server answers other requests, but failed {times} times on this one: {}",
-            self.description
-        )))
+        if self.is_rate_limit() {
+            return CallError::Refused(
+                "the LLM server answers other requests, but always refuses this one (HTTP 429)".into(),
+            );
+        }
+        let reason = format!("the LLM server answers other requests, but not this one: {}", self.description);
+        CallError::Failed { reason, is_timeout: self.is_timeout }
     }
 }
 
@@ -217,6 +245,7 @@ impl From<reqwest::Error> for RequestError {
         let server_message = Vec::from_iter(details.map(ToString::to_string)).join(": ");
         Self {
             server_message,
+            is_timeout: error.is_timeout(),
             is_unreachable: error.is_connect(),
             is_port_closed,
             is_untrusted: is_about_certificate(&error),

@@ -1,7 +1,7 @@
 //! Sends one request to one server.
 
 use std::{
-    sync::{Mutex, PoisonError, atomic::AtomicBool},
+    sync::{Arc, Mutex, MutexGuard, PoisonError, atomic::AtomicBool},
     time::{Duration, Instant, SystemTime},
 };
 
@@ -20,7 +20,10 @@ use crate::{
     error::{MAX_RETRY_AFTER, RequestError},
     protocol::{Reply, Request},
     proxy,
+    rate_limiter::RateLimiter,
+    servers::lock,
     settings::{KEY_VARIABLE, LlmSettings, MAX_WAIT},
+    traffic::Traffic,
 };
 
 /// Timeout for the list of models and for the server's metrics.
@@ -73,6 +76,9 @@ pub(crate) struct Endpoint {
     /// Whether the last response said so.
     pub is_out_of_quota: AtomicBool,
     pub has_limited_rate: AtomicBool,
+    /// All clients of the server share it.
+    traffic: Arc<Mutex<Traffic>>,
+    pub rate_limiter: Arc<RateLimiter>,
     api_key: Option<String>,
     /// The environment variable that the key comes from.
     key_variable: &'static str,
@@ -103,7 +109,12 @@ impl Endpoint {
         let headers = settings.headers()?;
         let has_server = !matches!(settings.batch, Some(BatchMode::Files(_)));
         let urls = settings.servers.llm_url.iter().filter(|_| has_server);
-        urls.map(|url| Ok(Self { key_variable, ..Self::new(url, key.clone(), headers.clone(), timeouts)? })).collect()
+        let rate_limiter = RateLimiter::of(&settings.servers);
+        let endpoint = |url: &String| {
+            let endpoint = Self::new(url, key.clone(), headers.clone(), timeouts)?;
+            Ok(Self { key_variable, rate_limiter: Arc::clone(&rate_limiter), ..endpoint })
+        };
+        urls.map(endpoint).collect()
     }
 
     /// The same server and connections, without what one client has learnt about it.
@@ -118,6 +129,8 @@ impl Endpoint {
             is_dialect_known: false.into(),
             is_out_of_quota: false.into(),
             has_limited_rate: false.into(),
+            traffic: Arc::clone(&self.traffic),
+            rate_limiter: Arc::clone(&self.rate_limiter),
             api_key: self.api_key.clone(),
             key_variable: self.key_variable,
             proxy: self.proxy.clone(),
@@ -171,12 +184,18 @@ impl Endpoint {
             is_dialect_known: false.into(),
             is_out_of_quota: false.into(),
             has_limited_rate: false.into(),
+            traffic: Arc::new(Traffic::new(Instant::now()).into()),
+            rate_limiter: Arc::default(),
             api_key,
             key_variable: KEY_VARIABLE,
             proxy: proxy::address_for(&parsed),
             http: http.default_headers(headers).build().map_err(anyhow::Error::from)?,
             timeouts,
         })
+    }
+
+    pub fn traffic(&self) -> MutexGuard<'_, Traffic> {
+        lock(&self.traffic)
     }
 
     pub fn dialect(&self) -> Dialect {
@@ -202,7 +221,7 @@ impl Endpoint {
     /// Begins a pause, or makes it longer.
     pub(crate) fn pause(&self, time: Duration) {
         let mut until = self.paused_until.lock().unwrap_or_else(PoisonError::into_inner);
-        *until = (Instant::now() + time).max(*until);
+        *until = (Instant::now() + time.min(MAX_RETRY_AFTER)).max(*until);
     }
 
     /// The server's models, or `None` if it has no list of them.
@@ -246,6 +265,22 @@ impl Endpoint {
         request: &Request,
         stretch: impl Fn(Duration) -> Duration,
     ) -> Result<(Reply, Duration), RequestError> {
+        let result = self.exchange(request, stretch).await;
+
+        let used = |(reply, _): &(Reply, Duration)| reply.usage(None, || request.estimated_tokens()).tokens();
+        self.rate_limiter.record(request, || result.as_ref().map_or(0, used));
+        match &result {
+            Ok(_) => self.traffic().record_answer(Instant::now()),
+            Err(error) => self.traffic().record_error(Instant::now(), error),
+        }
+        result
+    }
+
+    async fn exchange(
+        &self,
+        request: &Request,
+        stretch: impl Fn(Duration) -> Duration,
+    ) -> Result<(Reply, Duration), RequestError> {
         let sent = Instant::now();
         let response = self
             .request(Method::POST, request.path())
@@ -254,7 +289,8 @@ impl Endpoint {
             .send();
         let response = tokio::time::timeout(stretch(self.timeouts.first_byte), response).await;
         let first_byte = sent.elapsed();
-        let response = response.map_err(|_| self.explained(RequestError::new("timed out")))?;
+        let response = response
+            .map_err(|_| self.explained(RequestError { is_timeout: true, ..RequestError::new("timed out") }))?;
         let body = self.read_json(response.map_err(|error| self.explained(error.into()))?).await?;
         Ok((Reply::read(&body).ok_or_else(|| self.invalid_answer(&body.to_string()))?, first_byte))
     }
@@ -390,8 +426,7 @@ fn retry_after(response: &Response) -> Option<Duration> {
     let number =
         |name, per_second: f64| Duration::try_from_secs_f64(header(name)?.parse::<f64>().ok()? / per_second).ok();
     let date = || httpdate::parse_http_date(header("retry-after")?).ok()?.duration_since(SystemTime::now()).ok();
-    let pause = number("retry-after-ms", 1000.0).or_else(|| number("retry-after", 1.0)).or_else(date)?;
-    Some(pause.min(MAX_RETRY_AFTER))
+    number("retry-after-ms", 1000.0).or_else(|| number("retry-after", 1.0)).or_else(date)
 }
 
 #[cfg(test)]
@@ -416,7 +451,7 @@ mod tests {
         assert_eq!(endpoint.models().await.expect_err("a rate limit").retry_after, Some(Duration::from_millis(1500)));
 
         let proxy = Endpoint::new(&url.replace("/v1", "/proxy"), None, HeaderMap::new(), timeouts).expect("a URL");
-        assert_eq!(proxy.models().await.expect_err("an outage").retry_after, Some(MAX_RETRY_AFTER));
-        assert!(!proxy.pause_left().is_zero());
+        assert!(proxy.models().await.expect_err("an outage").retry_after > Some(MAX_RETRY_AFTER));
+        assert!(!proxy.pause_left().is_zero() && proxy.pause_left() <= MAX_RETRY_AFTER);
     }
 }

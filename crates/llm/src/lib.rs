@@ -3,6 +3,7 @@
 //! - [`Client`] decides whether the request or the server is at fault when a request fails, and retries.
 //! - `pool` chooses the server for a request. [`Servers`] has the slots that all clients share, and `concurrency` decides
 //!   how many there are.
+//! - `rate_limiter` keeps the limits that the user has set, and `traffic` follows what a server refuses.
 //! - `health` tests servers that fail, hang or answer with nonsense.
 //! - `http` and `protocol` send one request to one server. `dialect` and `schema` adapt it to that server, and `error`
 //!   says why it has failed.
@@ -29,12 +30,14 @@ mod pool;
 pub mod price;
 mod protocol;
 mod proxy;
+mod rate_limiter;
 mod recent;
 pub mod salvage;
 mod schema;
 mod servers;
 pub mod settings;
 pub mod store;
+mod traffic;
 
 pub use answer::Answer;
 pub use client::{Check, Client};

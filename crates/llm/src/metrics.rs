@@ -13,6 +13,7 @@ const BUCKETS: [f64; 8] = [0.1, 0.3, 1.0, 3.0, 10.0, 30.0, 100.0, 300.0];
 pub struct Metrics {
     calls: IntCounterVec,
     retries: IntCounterVec,
+    pub(crate) refusals: IntCounterVec,
     prompt_tokens: IntCounterVec,
     cached_tokens: IntCounterVec,
     completion_tokens: IntCounterVec,
@@ -49,6 +50,12 @@ impl Metrics {
                 "Requests that failed and were sent again. If the rate stays above 0, look at the log of that \
                  server.",
                 &per_server,
+            )?,
+            refusals: counter(
+                "case2code_llm_refusals_total",
+                "Requests that a server has refused, by HTTP status. 429 is a rate limit: more workers do not help \
+                 then, but --requests-per-minute and --tokens-per-minute avoid the refusals.",
+                &["endpoint", "status"],
             )?,
             prompt_tokens: counter(
                 "case2code_llm_prompt_tokens_total",
@@ -155,6 +162,7 @@ impl Metrics {
         vec![
             Box::new(self.calls.clone()),
             Box::new(self.retries.clone()),
+            Box::new(self.refusals.clone()),
             Box::new(self.prompt_tokens.clone()),
             Box::new(self.cached_tokens.clone()),
             Box::new(self.completion_tokens.clone()),
@@ -175,6 +183,7 @@ impl Metrics {
     /// event.
     pub(crate) fn initialize(&self, model: &str, endpoint: &str, price: Option<Price>) {
         self.record(model, endpoint, &Usage::default());
+        self.refusals.with_label_values(&[endpoint, "429"]);
         self.answer_s.with_label_values(&[endpoint]);
         self.first_byte_s.with_label_values(&[endpoint]);
         self.cache.with_label_values(&["hit"]);

@@ -1,17 +1,24 @@
 //! Chooses the server for each request of one client: the least loaded one that works for it.
 //!
 //! A server whose circuit is open gets no request. If a server works, but not with this client's settings, only this
-//! client is *set back*: it pauses, and then tries one request.
+//! client is *set back*: it pauses, and then tries one request. A server that times out on all requests of a step gets
+//! those only if no other server is left.
 
 use std::{
-    sync::{Arc, Mutex, atomic::Ordering},
+    collections::HashMap,
+    sync::{Arc, Mutex, OnceLock, atomic::Ordering},
     time::{Duration, Instant},
 };
+
+use records::fleet::ServerLoad;
+use tokio::sync::OnceCell;
 
 use crate::{
     health::{Breaker, Circuit, Model},
     http::Endpoint,
-    servers::{ADJUST_INTERVAL, Claim, Server, Servers, Waiting, lock},
+    protocol::Request,
+    rate_limiter::Reservation,
+    servers::{ADJUST_INTERVAL, Claim, Counted, Server, Servers, Waiting, lock},
 };
 
 /// The pause of a client that is set back doubles from the first to the last.
@@ -21,7 +28,16 @@ const MAX_PAUSE: Duration = Duration::from_secs(15);
 /// Settings that a working server refuses so many times in a row are wrong.
 const MAX_REFUSALS: u32 = 3;
 
+/// A server is too slow for a step once it has failed on this many of its requests in a row.
+const MAX_STEP_FAILURES: u32 = 2;
+/// It then gets other steps for this long, and tries again.
+const SLOW_STEP_PAUSE: Duration = Duration::from_secs(10 * 60);
+
+/// A request that the other servers cannot answer waits this long for one that is down.
+const MAX_WAIT_FOR_RETURN: Duration = Duration::from_secs(5 * 60);
+
 const RATE_LIMITED: &str = "it limits the rate of requests";
+const REFUSES_ALL: &str = "it has refused every request for two minutes";
 
 /// All servers that have the model, as one client sees them.
 #[derive(Debug)]
@@ -40,6 +56,10 @@ pub(crate) struct Peer {
     server: Arc<Server>,
     claim: Arc<Claim>,
     state: Mutex<PeerState>,
+    /// Why `--max-tokens` leaves no room for any prompt. Known once a request was too long.
+    pub limit_problem: OnceCell<Option<String>>,
+    /// Set if the server has no room for this client's `--max-tokens`. It then gets no request.
+    pub misfit: OnceLock<(Instant, String)>,
 }
 
 #[derive(Debug, Default)]
@@ -49,6 +69,8 @@ struct PeerState {
     /// Whether the server has answered since it last limited the rate.
     is_served: bool,
     setback: Option<Setback>,
+    /// For each step, how many of its requests the server has failed on in a row, and when it last did.
+    step_failures: HashMap<&'static str, (u32, Instant)>,
 }
 
 #[derive(Debug)]
@@ -66,7 +88,7 @@ impl Peer {
     fn failure(&self) -> Option<(Duration, String)> {
         let of_server = self.circuit.with(|breaker| breaker.ejection().map(|it| (it.since, it.problem.clone())));
         let of_client = || lock(&self.state).setback.as_ref().map(|it| (it.since, it.problem.clone()));
-        let (since, problem) = of_server.or_else(of_client)?;
+        let (since, problem) = self.misfit.get().cloned().or(of_server).or_else(of_client)?;
         Some((since.elapsed(), format!("{}: {problem}", self.endpoint.url)))
     }
 
@@ -76,7 +98,35 @@ impl Peer {
 
     /// Whether the server gets no request of this client now, because it has failed.
     pub fn is_resting(&self) -> bool {
-        self.circuit.is_open() || lock(&self.state).setback.as_ref().is_some_and(|it| Instant::now() < it.until)
+        let is_set_back = lock(&self.state).setback.as_ref().is_some_and(|it| Instant::now() < it.until);
+        is_set_back || self.circuit.is_open() || self.misfit.get().is_some()
+    }
+
+    /// Whether the server works, or has worked lately and may be back soon.
+    pub fn is_worth_waiting_for(&self) -> bool {
+        let Some((downtime, _)) = self.failure() else { return true };
+        let has_worked = self.circuit.with(|breaker| breaker.has_worked());
+        self.misfit.get().is_none() && has_worked && downtime < MAX_WAIT_FOR_RETURN
+    }
+
+    /// Records whether the server has answered a request of a step, or has timed out or failed on it for good.
+    pub fn record_step(&self, step: Option<&'static str>, is_answered: bool) {
+        let Some(step) = step else { return };
+        let mut state = lock(&self.state);
+        let earlier = state.step_failures.remove(step).map_or(0, |(failures, _)| failures);
+        if !is_answered {
+            state.step_failures.insert(step, (earlier + 1, Instant::now()));
+        }
+    }
+
+    fn is_too_slow_for(&self, step: Option<&str>) -> bool {
+        let failures = step.and_then(|step| lock(&self.state).step_failures.get(step).copied());
+        failures.is_some_and(|(count, last)| count >= MAX_STEP_FAILURES && last.elapsed() < SLOW_STEP_PAUSE)
+    }
+
+    /// Waits until the limits that the user has set allow a request.
+    pub async fn wait_for_rate_limiter(&self, request: &Request) -> Reservation<'_> {
+        self.endpoint.rate_limiter.reserve(request, &self.server.throttled).await
     }
 
     fn own_requests(&self) -> usize {
@@ -157,6 +207,8 @@ impl Peer {
     /// Whether the server will not work for this client until a person mends something.
     fn is_lost(&self) -> bool {
         self.circuit.with(|breaker| breaker.ejection().is_some_and(|ejection| ejection.needs_new_account()))
+            || self.misfit.get().is_some()
+            || self.endpoint.traffic().lasting_refusal().is_some()
             || lock(&self.state).setback.as_ref().is_some_and(|setback| setback.refusals >= MAX_REFUSALS)
     }
 }
@@ -169,7 +221,8 @@ impl Pool {
         for ((server, endpoint), circuit) in servers.all.iter().zip(endpoints).zip(circuits) {
             circuit.with(|breaker| breaker.hurry(Instant::now()));
             let claim = server.add_client(&waiting);
-            peers.push(Peer { endpoint, circuit, server: Arc::clone(server), claim, state: Mutex::default() });
+            let (state, limit_problem, misfit) = Default::default();
+            peers.push(Peer { endpoint, circuit, server: Arc::clone(server), claim, state, limit_problem, misfit });
         }
         Self { servers, peers, waiting }
     }
@@ -193,6 +246,20 @@ impl Pool {
         self.peers().filter_map(Peer::failure).map(|(_, problem)| problem).collect()
     }
 
+    pub fn has_working_server(&self) -> bool {
+        self.peers().any(|peer| peer.failure().is_none())
+    }
+
+    /// Whether all servers that work are too slow for a step.
+    pub fn is_too_slow_for(&self, step: &str) -> bool {
+        let mut working = self.peers().filter(|peer| peer.failure().is_none()).peekable();
+        working.peek().is_some() && working.all(|peer| peer.is_too_slow_for(Some(step)))
+    }
+
+    pub fn loads(&self) -> Vec<ServerLoad> {
+        self.peers().map(|peer| peer.server.load()).collect()
+    }
+
     /// How long all servers have been failing. `None` if one of them works, or may be tried again.
     pub fn downtime(&self) -> Option<Duration> {
         let downtime = |peer: &Peer| peer.failure().filter(|_| peer.is_resting()).map(|(time, _)| time);
@@ -203,7 +270,11 @@ impl Pool {
     pub fn outage(&self) -> Option<String> {
         let problem = |peer: &Peer| match peer.failure() {
             Some((_, problem)) => Some(problem),
-            None => peer.is_paused().then(|| format!("{}: {RATE_LIMITED}", peer.endpoint.url)),
+            None => {
+                let refusal = peer.endpoint.traffic().lasting_refusal().map(|error| format!("{REFUSES_ALL}: {error}"));
+                let problem = refusal.or_else(|| peer.is_paused().then(|| RATE_LIMITED.into()))?;
+                Some(format!("{}: {problem}", peer.endpoint.url))
+            }
         };
         let problems: Vec<String> = self.peers().map(problem).collect::<Option<_>>()?;
         Some(format!("no LLM server works ({})", problems.join("; ")))
@@ -223,12 +294,15 @@ impl Pool {
         self.peers().map(limit).sum()
     }
 
-    /// Waits until a server can take a request, and returns the least loaded one.
-    pub async fn lease(&self) -> Lease<'_> {
-        let _waiter = Waiter::new(&self.waiting);
+    /// Waits until one of the allowed servers can take a request of this step. Returns the least loaded one.
+    pub async fn lease(&self, step: Option<&str>, is_allowed: impl Fn(&Peer) -> bool) -> Lease<'_> {
+        let _waiter = Counted::new(&self.waiting.count);
         let mut notified = std::pin::pin!(self.waiting.slot_freed.notified());
         loop {
-            let loads = self.peers().filter_map(|peer| Some((peer, peer.load()?)));
+            let is_quick = |peer: &Peer| !peer.is_too_slow_for(step);
+            let has_quick = self.peers().any(|peer| is_allowed(peer) && is_quick(peer) && !peer.is_resting());
+            let candidates = self.peers().filter(|peer| is_allowed(peer) && (is_quick(peer) || !has_quick));
+            let loads = candidates.filter_map(|peer| Some((peer, peer.load()?)));
             if let Some(lease) = loads.min_by(|(_, a), (_, b)| a.total_cmp(b)).and_then(|(peer, _)| peer.try_lease()) {
                 return lease;
             }
@@ -238,22 +312,6 @@ impl Pool {
                 notified.set(self.waiting.slot_freed.notified());
             }
         }
-    }
-}
-
-/// A guard that counts one request as waiting, until the guard is dropped.
-struct Waiter<'a>(&'a Waiting);
-
-impl<'a> Waiter<'a> {
-    fn new(waiting: &'a Waiting) -> Self {
-        waiting.count.fetch_add(1, Ordering::SeqCst);
-        Self(waiting)
-    }
-}
-
-impl Drop for Waiter<'_> {
-    fn drop(&mut self) {
-        self.0.count.fetch_sub(1, Ordering::SeqCst);
     }
 }
 

@@ -184,6 +184,8 @@ impl Request {
 /// Finish reasons of answers that the server broke off: of several providers, of DeepSeek, and of vLLM.
 const SERVER_FAILURES: [&str; 3] = ["error", "insufficient_system_resource", "abort"];
 
+const MAX_NAME_CHARS: usize = 200;
+
 /// The model's answer to one request. Token counts are 0 if the server does not report them.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Reply {
@@ -215,6 +217,9 @@ pub struct Reply {
     /// The tools that the first answer calls, as the server has sent them.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub tool_calls: Vec<Value>,
+    /// The name that the server has given its model in this reply, if any.
+    #[serde(skip)]
+    pub model: Option<String>,
     /// Whether the server has named itself as Ollama.
     #[serde(skip)]
     pub is_from_ollama: bool,
@@ -249,6 +254,11 @@ impl Choice {
         };
         Some(Self { text, finish_reason: finish_reason.to_owned() })
     }
+}
+
+/// A name that a server has sent, made fit for logs and for the dataset card.
+fn printable_name(name: &str) -> String {
+    name.chars().filter(|letter| !letter.is_control() && *letter != '`').take(MAX_NAME_CHARS).collect()
 }
 
 /// The thoughts that a message has besides its text.
@@ -345,6 +355,7 @@ impl Reply {
             cache_write_tokens: tokens("/usage/prompt_tokens_details/cache_write_tokens")
                 .max(tokens("/usage/cache_creation_input_tokens")),
             completion_tokens,
+            model: body["model"].as_str().filter(|name| !name.is_empty()).map(printable_name),
             is_from_ollama: body["system_fingerprint"] == "fp_ollama",
             ..Self::of(choices.into_iter().filter_map(Choice::read))?
         })

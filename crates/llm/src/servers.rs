@@ -12,6 +12,7 @@ use std::{
 };
 
 use prometheus::IntGauge;
+use records::fleet::ServerLoad;
 use runtime::error::Failure;
 use tokio::{sync::Notify, task::JoinSet};
 
@@ -37,6 +38,8 @@ pub struct Servers {
     pub(crate) recent: RecentReplies,
     /// Whether another server or worker could take the requests of one that hangs.
     has_alternative: bool,
+    /// Equal in all workers that have the same servers and timeouts.
+    pub(crate) id: blake3::Hash,
     metrics: Metrics,
     /// Locked while circuits are added, so that two clients of one model get the same ones.
     adding: Mutex<()>,
@@ -48,6 +51,8 @@ pub struct Servers {
 pub(crate) struct Server {
     endpoint: Endpoint,
     slots: Mutex<Slots>,
+    /// The requests that have a slot, and wait for the rate limiter.
+    pub throttled: AtomicUsize,
     claims: Mutex<Vec<Weak<Claim>>>,
     /// One for each model that a client has asked for, with the task that sends its probes.
     circuits: Mutex<Vec<(Arc<Circuit>, JoinSet<Infallible>)>>,
@@ -122,6 +127,15 @@ impl Server {
         result
     }
 
+    /// What `status` shows of the server.
+    pub fn load(&self) -> ServerLoad {
+        let (taken, limit) = self.with_slots(|slots| (slots.in_flight, slots.limit.current));
+        let throttled = self.throttled.load(Ordering::SeqCst);
+        let recent = self.endpoint.traffic().recent(Instant::now());
+        let url = self.endpoint.url.clone();
+        ServerLoad { url, in_flight: taken.saturating_sub(throttled), limit, is_throttled: throttled > 0, ..recent }
+    }
+
     fn has_open_circuit(&self) -> bool {
         lock(&self.circuits).iter().any(|(circuit, _)| circuit.is_open())
     }
@@ -169,7 +183,9 @@ impl Server {
             }
             // A server that has reported its queue before may be busy or restarting.
             if queue_length.is_some() || !has_reported {
-                self.with_slots(|slots| slots.limit.adjust(slots.in_flight, queue_length));
+                // More slots would not help the requests that wait for the rate limiter.
+                let throttled = self.throttled.load(Ordering::SeqCst);
+                self.with_slots(|slots| slots.limit.adjust(slots.in_flight.saturating_sub(throttled), queue_length));
             }
         }
     }
@@ -189,7 +205,8 @@ impl Servers {
             let gauges = gauges.map(|gauge| gauge.with_label_values(&[&endpoint.url]));
             let slots = Slots { limit: ConcurrencyLimit::new(fixed_limit), in_flight: 0, paused_until: Instant::now() };
             let (claims, circuits) = Default::default();
-            let server = Arc::new(Server { endpoint, slots: slots.into(), claims, circuits, gauges });
+            let server =
+                Arc::new(Server { endpoint, slots: slots.into(), throttled: 0.into(), claims, circuits, gauges });
             server.with_slots(|_| ()); // shows them in the metrics before the first request
             let shown = Arc::clone(&server);
             tasks.spawn(async move { shown.keep_showing_health().await });
@@ -202,6 +219,7 @@ impl Servers {
         let has_alternative = settings.is_in_fleet || all.len() > 1;
         let recent = RecentReplies::default();
         Ok(Arc::new(Self {
+            id: id_of(&all, settings),
             all,
             recent,
             has_alternative,
@@ -242,6 +260,33 @@ impl Servers {
         for circuit in self.circuits(settings.model.as_deref().unwrap_or_default(), settings.sampling.api) {
             circuit.with(|breaker| breaker.doubt(Instant::now()));
         }
+    }
+}
+
+/// `localhost` is another server on each machine.
+fn id_of(servers: &[Arc<Server>], settings: &LlmSettings) -> blake3::Hash {
+    let mut urls = Vec::from_iter(servers.iter().map(|server| &server.endpoint.url));
+    urls.sort();
+
+    let is_local = |url: &&String| reqwest::Url::parse(url).is_ok_and(|url| crate::proxy::is_local(&url));
+    let host = urls.iter().any(is_local).then(|| std::fs::read_to_string("/proc/sys/kernel/hostname").ok());
+    let timeouts = (settings.servers.llm_timeout, settings.servers.llm_first_byte_timeout);
+    blake3::hash(format!("{urls:?} {host:?} {timeouts:?}").as_bytes())
+}
+
+/// Adds one to a counter, until it is dropped.
+pub(crate) struct Counted<'a>(&'a AtomicUsize);
+
+impl<'a> Counted<'a> {
+    pub fn new(counter: &'a AtomicUsize) -> Self {
+        counter.fetch_add(1, Ordering::SeqCst);
+        Self(counter)
+    }
+}
+
+impl Drop for Counted<'_> {
+    fn drop(&mut self) {
+        self.0.fetch_sub(1, Ordering::SeqCst);
     }
 }
 

@@ -25,6 +25,9 @@ pub const MAX_CONCURRENCY: usize = 512;
 /// end before the worker's own deadline, which would count as a failure of the function.
 pub const MAX_WAIT: Duration = Duration::from_secs(ATTEMPT_DEADLINE.as_secs() / 2 - 60);
 
+/// The highest limit on requests or tokens. No provider allows more.
+const MAX_PER_MINUTE: u64 = 100_000_000_000;
+
 /// The hosts and names of providers that answer single requests as OpenAI does, but not batches.
 const OTHER_BATCH_APIS: [(&str, &str); 6] = [
     ("api.anthropic.com", "Anthropic"),
@@ -166,6 +169,12 @@ pub struct ServerSettings {
     /// handle
     #[arg(long, value_name = "N", default_value = "auto", allow_negative_numbers = true)]
     pub concurrency: String,
+    /// Most requests that this process sends in a minute, to all servers of --llm-url together [default: no limit]
+    #[arg(long, value_name = "N", value_parser = value_parser!(u64).range(1..=MAX_PER_MINUTE))]
+    pub requests_per_minute: Option<u64>,
+    /// The same for prompt and completion tokens, as the servers report them [default: no limit]
+    #[arg(long, value_name = "N", value_parser = value_parser!(u64).range(1..=MAX_PER_MINUTE))]
+    pub tokens_per_minute: Option<u64>,
     /// Timeout for connecting to a server, in seconds
     #[arg(long, value_name = "SECONDS", default_value_t = 5, value_parser = value_parser!(u64).range(1..))]
     pub llm_connect_timeout: u64,

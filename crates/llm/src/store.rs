@@ -124,11 +124,9 @@ impl Model {
                 Err(CallError::Service(StageError::Unavailable(reason))) => {
                     return Err(self.budget.failure().unwrap_or(Failure::Unavailable(reason)));
                 }
-                Err(CallError::Service(deferred @ StageError::Deferred)) => {
-                    return Err(anyhow::anyhow!(deferred).into());
-                }
-                Err(CallError::Service(StageError::Failed(_))) if attempt < MAX_ATTEMPTS => attempt += 1,
-                Err(CallError::Refused(reason)) => {
+                Err(CallError::Service(error)) => return Err(anyhow::anyhow!(error).into()),
+                Err(CallError::Failed { .. }) if attempt < MAX_ATTEMPTS => attempt += 1,
+                Err(CallError::Refused(reason) | CallError::OnlyThoughts(reason)) => {
                     if self.refusals.allows(&reason) {
                         tracing::warn!(reason, "the server refuses a request");
                     }
@@ -139,7 +137,7 @@ impl Model {
                         ..Answer::default()
                     }));
                 }
-                Err(CallError::Service(StageError::Failed(reason))) => {
+                Err(CallError::Failed { reason, .. }) => {
                     tracing::warn!(reason, "got no answer from the model; it counts as unanswered");
                     return Ok(None);
                 }

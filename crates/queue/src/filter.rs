@@ -1,12 +1,6 @@
 //! Runs a stage as a filter over JSON Lines. The output is in the order of the input.
 
-use std::{
-    io::Write,
-    path::Path,
-    pin::pin,
-    sync::Arc,
-    time::{Duration, Instant},
-};
+use std::{io::Write, path::Path, pin::pin, sync::Arc, time::Duration};
 
 use futures_util::{StreamExt, stream};
 use records::{Counts, Record, Rejection, line};
@@ -14,12 +8,13 @@ use runtime::{attempt::MAX_ATTEMPTS, error::Failure, log_throttle::LogThrottle, 
 use tokio::{
     io::{AsyncBufRead, AsyncBufReadExt, AsyncWrite, AsyncWriteExt, BufReader},
     sync::Semaphore,
+    time::Instant,
 };
 use tokio_util::task::AbortOnDropHandle;
 
 use crate::{
     RETRY_PAUSE,
-    consume::{attempt, poison},
+    consume::{attempt, poison, unanswered},
     stage::{Input, Stage, StageError, Verdict},
 };
 
@@ -149,7 +144,11 @@ async fn process_with_retries<S: Stage>(
     let (mut failed_attempts, mut down_since) = (0, None);
     while failed_attempts < MAX_ATTEMPTS {
         match attempt(stage, record.clone(), seed).await {
-            Err(StageError::Failed(reason)) => {
+            Err(error @ StageError::Refused(_)) => return Ok(unanswered(record.function(), &error).into()),
+            Err(error @ StageError::Unanswered(_)) if failed_attempts + 1 == MAX_ATTEMPTS => {
+                return Ok(unanswered(record.function(), &error).into());
+            }
+            Err(StageError::Failed(reason) | StageError::Unanswered(reason)) => {
                 tracing::warn!(stage = %S::NAME, reason, "an attempt failed");
                 (failed_attempts, down_since) = (failed_attempts + 1, None);
             }

@@ -1,8 +1,11 @@
 //! Defines stages. A stage takes a record and returns a new record or a rejection. It knows neither queues nor files.
 
+use std::collections::BTreeSet;
+
 pub use records::Verdict;
 use records::{
     Function, Record,
+    fleet::ServerLoad,
     message::{Address, Message},
     reason::StageName,
 };
@@ -51,6 +54,25 @@ impl<T: Record> Output for T {
     }
 }
 
+/// The LLM servers that could answer a record. Each id stands for a [`records::fleet::ServerGroup`].
+#[derive(Clone, Debug, Default)]
+pub struct ServerChoice {
+    /// The servers of this worker.
+    pub own: String,
+    /// Whether they have lately timed out on all records of this kind.
+    pub is_too_slow: bool,
+    /// The servers of all workers. `None` while they are not known yet.
+    pub of_fleet: Option<BTreeSet<String>>,
+}
+
+impl ServerChoice {
+    /// Whether another worker may have servers that are not among the `tried` ones.
+    pub fn has_others(&self, tried: &BTreeSet<String>) -> bool {
+        let is_untried = |id: &String| *id != self.own && !tried.contains(id);
+        self.of_fleet.as_ref().is_none_or(|ids| ids.iter().any(is_untried))
+    }
+}
+
 /// A stage of the pipeline. [`crate::consume`] runs it on messages, [`crate::filter`] on lines.
 pub trait Stage: Send + Sync + 'static {
     /// The record that the stage takes.
@@ -72,6 +94,16 @@ pub trait Stage: Send + Sync + 'static {
         seed: u64,
     ) -> impl Future<Output = Result<Verdict<Self::Output>, StageError>> + Send;
 
+    /// Waits for what the record needs before its attempt begins. This time does not count towards the attempt's deadline.
+    fn prepare(&self, _input: &Self::Input) -> impl Future<Output = Result<(), StageError>> + Send {
+        async { Ok(()) }
+    }
+
+    /// The servers that could answer a record. `None` if it can go to no other servers than those of this process.
+    fn servers_for(&self, _input: &Self::Input) -> Option<ServerChoice> {
+        None
+    }
+
     /// The queue for a record that this worker must leave to others. `None` if it processes the record.
     fn belongs_in(&self, _input: &Self::Input) -> Option<QueueName> {
         None
@@ -90,6 +122,16 @@ pub trait Stage: Send + Sync + 'static {
 
     /// The LLM servers that fail, each with the reason. Others may still work.
     fn failing_servers(&self) -> Vec<String> {
+        Vec::new()
+    }
+
+    /// The load of each LLM server.
+    fn server_loads(&self) -> Vec<ServerLoad> {
+        Vec::new()
+    }
+
+    /// The names of the roles that the worker serves with a model.
+    fn roles(&self) -> Vec<String> {
         Vec::new()
     }
 

@@ -30,6 +30,9 @@ pub struct ExecutedFunction {
     /// Null if no model has reviewed the function.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub review: Option<Box<Review>>,
+    /// Whether a reviewer was asked, but has given no usable verdict.
+    #[serde(default, skip_serializing_if = "crate::is_false")]
+    pub lacks_verdict: bool,
     /// Only for a function with switches. Its variants have the calls, so it has no executions.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub variants: Option<Box<crate::variants::Variants>>,
@@ -50,6 +53,7 @@ impl ExecutedFunction {
             sandbox,
             behaviour: String::new(),
             review: None,
+            lacks_verdict: false,
             variants: None,
             original: None,
         }

@@ -6,6 +6,7 @@
 //! sandbox and its Python version, nothing in the records of the pipeline depends on time, machine, number of attempts
 //! or load.
 
+pub mod answering_models;
 mod comparison;
 pub mod derive;
 mod evaluation;

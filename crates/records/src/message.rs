@@ -1,6 +1,6 @@
 //! Messages between stages. A [`Message`] contains a record and everything about its delivery.
 
-use std::fmt;
+use std::{collections::BTreeSet, fmt};
 
 use serde::{Deserialize, Serialize};
 
@@ -70,6 +70,20 @@ pub struct Address {
     pub workers: Vec<String>,
 }
 
+/// What has gone wrong with a record at its current step. It is in the envelope, so no sample depends on it.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[serde(default)]
+pub struct RetryHistory {
+    /// The ids of the [server groups](crate::fleet::ServerGroup) that could not answer it.
+    pub failed_on: BTreeSet<String>,
+    /// How often servers have timed out or failed on it. Refusals do not count, because they take no time.
+    pub server_failures: u32,
+    /// How often a worker has passed it on without trying it.
+    pub passes: u32,
+    /// How many workers have died on it while it was isolated. The broker counts those since it was last published.
+    pub crashes: u32,
+}
+
 /// A record on its way to the next stage.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Message {
@@ -79,6 +93,8 @@ pub struct Message {
     pub address: Address,
     /// Number of failed attempts at the current stage.
     pub attempt: u32,
+    /// What else has gone wrong at this stage.
+    pub history: RetryHistory,
     /// The record as JSON.
     pub body: Vec<u8>,
 }
@@ -87,7 +103,7 @@ impl Message {
     /// Creates a message with this body.
     pub fn new<T: MessageBody>(address: Address, body: &T) -> Self {
         let body = body.to_json().expect("plain data with string keys can be written as JSON");
-        Self { record_type: T::TYPE, address, attempt: 0, body }
+        Self { record_type: T::TYPE, address, attempt: 0, history: RetryHistory::default(), body }
     }
 
     /// Reads the body.

@@ -137,8 +137,10 @@ reasons! {
     WriteInputs UnparsableCompletion "unparsable_completion",
     /// The Python code of the model's answer builds no list `examples`, or an empty one.
     WriteInputs NoExamples "no_examples",
-    /// The LLM server refused the request with a 4xx status, usually because it is too long.
+    /// Every LLM server refused a request with a 4xx status, usually because it is too long.
     WriteInputs RequestRefused "request_refused",
+    /// Every LLM server timed out or failed on a request, while it answered others.
+    WriteInputs RequestFailed "request_failed",
     /// The builtin writer, which uses no model, found no parameter that can be passed by name.
     WriteInputs NoInputsInferred "no_inputs_inferred",
     /// With `--derive`: neither of two answers had a new function with calls that can run alone.
@@ -154,6 +156,8 @@ reasons! {
     /// Every attempt to process the record failed, timed out or crashed the worker.
     Execute Poison "poison",
 
+    /// The reviewer's answer had no usable verdict.
+    Assemble Unreviewed "unreviewed",
     /// No example returned a value.
     Assemble NothingReturned "nothing_returned",
     /// For some input, the function's own code used an undefined name or failed to import a module.
@@ -200,6 +204,11 @@ reasons! {
 }
 
 impl Reason {
+    /// Whether the reason says nothing about the function. Such a function has *failed*, and a later run may try it again.
+    pub fn is_failure(self) -> bool {
+        matches!(self, Self::RequestRefused | Self::RequestFailed | Self::Poison | Self::Unreviewed)
+    }
+
     /// The first clause of the explanation.
     pub fn in_brief(self) -> &'static str {
         let text = self.describe().trim_end_matches('.');

@@ -197,7 +197,10 @@ impl Machine {
     // 2. The review.
 
     fn take_review(&self, mut executed: Executed, opinion: Option<Opinion>) -> Step {
-        let Some(opinion) = opinion else { return self.measure(executed, Extent::Survivors) };
+        let Some(opinion) = opinion else {
+            executed.lacks_verdict = true;
+            return self.measure(executed, Extent::Survivors);
+        };
         executed.review = Some(Box::new(Review { fault: opinion.fault.clone(), ..Review::default() }));
         mend::note_proposal(&mut executed, &opinion);
         if opinion.fault.is_some() {

@@ -67,7 +67,7 @@ pub fn inputs_of(
 
 /// The outcome of a mended function: itself if it has passed its review and gives samples, and otherwise its original.
 pub fn outcome(executed: ExecutedFunction, assembler: &Assembler) -> ExecutedFunction {
-    let samples = assemble(ExecutedFunction { original: None, ..executed.clone() }, assembler);
+    let samples = assemble(ExecutedFunction { original: None, lacks_verdict: false, ..executed.clone() }, assembler);
     match (samples, &executed.review) {
         (Err(rejection), _) => executed.unmended(format!("{}: {}", rejection.reason, rejection.detail)),
         (Ok(_), None) => executed.unmended("it has no usable review".into()),

@@ -1,6 +1,6 @@
 //! An attempt to process a record: how it can fail, how long it may take, and how often it is repeated.
 
-use std::time::Duration;
+use std::{cell::Cell, time::Duration};
 
 /// A record is rejected as `poison` after this many failed attempts.
 ///
@@ -12,6 +12,34 @@ pub const MAX_ATTEMPTS: u32 = 3;
 /// stage that waits for a service has to give up earlier, so that the record is not blamed.
 pub const ATTEMPT_DEADLINE: Duration = Duration::from_secs(20 * 60);
 
+/// An attempt that has waited this long for a service is not to blame if it passes its deadline.
+const EXCUSING_WAIT: Duration = Duration::from_secs(30);
+
+tokio::task_local! {
+    /// How long the current attempt has waited for a service.
+    static WAITED: Cell<Duration>;
+}
+
+/// Notes that the current attempt has waited for a service, such as for a free slot of a server.
+pub fn note_waiting(time: Duration) {
+    let _ = WAITED.try_with(|waited| waited.set(waited.get() + time)); // commands such as `eval` make no attempts
+}
+
+/// Runs an attempt until [`ATTEMPT_DEADLINE`].
+///
+/// # Errors
+/// [`StageError::Failed`] if its own work takes longer, and [`StageError::Unavailable`] if it had to wait.
+pub async fn within_deadline<T>(attempt: impl Future<Output = T>) -> Result<T, StageError> {
+    let timed = async {
+        let result = tokio::time::timeout(ATTEMPT_DEADLINE, attempt).await;
+        result.map_err(|_| match WAITED.with(Cell::get) < EXCUSING_WAIT {
+            true => StageError::Failed(format!("timed out after {} s", ATTEMPT_DEADLINE.as_secs())),
+            false => StageError::Unavailable("a record has waited too long for a free slot".into()),
+        })
+    };
+    WAITED.scope(Cell::default(), timed).await
+}
+
 /// Why an attempt to process a record failed.
 #[derive(Clone, Debug, thiserror::Error)]
 pub enum StageError {
@@ -22,6 +50,12 @@ pub enum StageError {
     /// [`MAX_ATTEMPTS`] of these it is rejected as `poison`.
     #[error("{0}")]
     Failed(String),
+    /// The servers of this process refuse a request for the record, but answer others. Another server may accept it.
+    #[error("{0}")]
+    Refused(String),
+    /// The same, but they time out or fail on the request.
+    #[error("{0}")]
+    Unanswered(String),
     /// The record needs an answer from the next batch. This happens only in `run` with batches.
     #[error("the request waits for a batch")]
     Deferred,

@@ -317,6 +317,7 @@ impl Executor {
             sandbox: self.info(),
             behaviour: findings.behaviour,
             review: None,
+            lacks_verdict: false,
             variants: None,
             original: None,
         }

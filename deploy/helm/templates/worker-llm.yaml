@@ -23,7 +23,7 @@ spec:
       annotations: {{ toJson . }}
       {{- end }}
     spec:
-      terminationGracePeriodSeconds: 60 # a worker requeues what it cannot finish within 25 s
+      terminationGracePeriodSeconds: 1140 # it waits for the answers that are paid for, and a request may take 18 minutes
       {{- include "case2code.pod" (list . $own) | nindent 6 }}
       securityContext:
         {{- include "case2code.user" . | nindent 8 }}

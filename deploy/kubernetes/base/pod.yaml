@@ -5,7 +5,7 @@ metadata: {name: any}
 spec:
   template:
     spec:
-      terminationGracePeriodSeconds: 60
+      terminationGracePeriodSeconds: 1140
       automountServiceAccountToken: false
       enableServiceLinks: false
       securityContext:

@@ -15,7 +15,7 @@ spec:
     metadata:
       labels: {app: worker-llm}
     spec:
-      terminationGracePeriodSeconds: 60
+      terminationGracePeriodSeconds: 1140
       automountServiceAccountToken: false
       enableServiceLinks: false
       securityContext:

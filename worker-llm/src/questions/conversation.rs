@@ -1,6 +1,6 @@
 //! Asks a model about one function, and asks once more if its decision is unclear.
 
-use llm::{CallError, Reply, Request};
+use llm::Request;
 use python::{answer::functions_in, without_reasoning};
 use queue::stage::StageError;
 use records::{
@@ -59,13 +59,11 @@ pub struct Conversation<'a> {
     pub tokens: [u64; 2],
     /// Whether the token limit has cut an answer off.
     pub is_cut_off: bool,
-    /// Why the server has given no answer to the last request that had none.
-    pub failure: Option<CallError>,
 }
 
 impl<'a> Conversation<'a> {
     pub fn new(model: &'a ModelWriter, step: &'static str, seed: u64) -> Self {
-        Self { model, step, seed, fixed_bytes: 0, tokens: [0, 0], is_cut_off: false, failure: None }
+        Self { model, step, seed, fixed_bytes: 0, tokens: [0, 0], is_cut_off: false }
     }
 
     /// The question about a listing. It has the words of an earlier release if the answer to those is paid for.
@@ -109,23 +107,15 @@ impl<'a> Conversation<'a> {
         }
     }
 
-    /// The text of a complete answer. A request that the server refuses or always fails on has none.
+    /// The text of the answer, unless it is cut off.
     pub async fn ask(
         &mut self,
         prompt: &str,
         schema: Option<&Value>,
         is_usable: &(dyn Fn(&str) -> bool + Sync),
     ) -> Result<Option<String>, StageError> {
-        let reply = self.model.ask_at_length(&self.request(prompt), schema, LIMIT_FACTOR, is_usable).await;
+        let reply = self.model.ask_at_length(&self.request(prompt), schema, LIMIT_FACTOR, is_usable).await?;
         self.seed = (self.seed + 1) & 0x7fff_ffff;
-        let reply: Reply = match reply {
-            Ok(reply) => reply,
-            Err(failure @ (CallError::Refused(_) | CallError::Service(StageError::Failed(_)))) => {
-                self.failure = Some(failure);
-                return Ok(None);
-            }
-            Err(CallError::Service(error)) => return Err(error),
-        };
         self.tokens = [self.tokens[0] + reply.prompt_tokens, self.tokens[1] + reply.completion_tokens];
         self.is_cut_off |= reply.finish_reason == "length";
         Ok(reply.is_complete().then(|| without_reasoning(&reply.text)))

@@ -1,8 +1,9 @@
 //! The test of `--review auto`: the model reviews functions whose faults are known. A weak model would reject good
 //! functions and keep bad ones, and so make a dataset worse.
 
-use futures_util::future::join_all;
-use llm::CallError;
+use std::time::Duration;
+
+use futures_util::{StreamExt as _, future::join_all, stream::FuturesUnordered};
 use queue::stage::StageError;
 use records::review::{Listing, Opinion};
 use serde::{Deserialize, Serialize};
@@ -15,6 +16,9 @@ const MAX_MISSES: usize = 1;
 
 /// The seeds of the two chances. A conversation adds 1 for each further request.
 const SEEDS: [u64; 2] = [1, 101];
+
+/// Once the result is certain, the other answers have this long to come. They are paid for, and should be counted.
+const LAST_ANSWERS_TIME: Duration = Duration::from_secs(10);
 
 struct Case {
     name: &'static str,
@@ -71,12 +75,31 @@ const CASES: [Case; 6] = [
 ];
 
 impl Case {
+    /// Like [`Self::mistake`]. On a slow server with one slot, a request may wait for all the others.
+    async fn patient_mistake(&self, model: &ModelWriter, seed: u64) -> Result<Option<Mistake>, StageError> {
+        let budget = model.client().budget();
+        let is_only_busy = || model.outage().is_none() && budget.why().is_none() && !budget.permit().is_revoked();
+        for _ in 1..CASES.len() {
+            match self.mistake(model, seed).await {
+                Err(StageError::Unavailable(_)) if is_only_busy() => {}
+                result => return result,
+            }
+        }
+        self.mistake(model, seed).await
+    }
+
     /// What is wrong with the model's review, if anything.
     async fn mistake(&self, model: &ModelWriter, seed: u64) -> Result<Option<Mistake>, StageError> {
         let calls = self.calls.lines().map(|call| call.trim_start_matches('!').to_owned()).enumerate().collect();
         let (name, listing) = (self.name, Listing { long_calls: Vec::new(), program: self.program.to_owned(), calls });
         let mut conversation = Conversation::new(model, llm::batch::TEST_STEP, seed);
-        let opinion = conversation.opinion(name, &listing, PromptVariables::default()).await?;
+        let opinion = match conversation.opinion(name, &listing, PromptVariables::default()).await {
+            Err(StageError::Refused(why) | StageError::Unanswered(why)) => {
+                let phrase = format!("its review of `{name}` is missing, because {why}");
+                return Ok(Some(Mistake { cause: Cause::Refused, phrase }));
+            }
+            opinion => opinion?,
+        };
         let is_misjudged = |kept: &[usize]| {
             let wrong = self.calls.lines().enumerate().filter(|(at, call)| kept.contains(at) == call.starts_with('!'));
             wrong.count() > MAX_MISSES
@@ -84,9 +107,6 @@ impl Case {
         let (cause, phrase) = match opinion {
             None if conversation.is_cut_off => {
                 (Cause::CutOff, format!("its review of `{name}` was cut off at the token limit"))
-            }
-            None if let Some(CallError::Refused(why)) = conversation.failure => {
-                (Cause::Refused, format!("its review of `{name}` is missing, because {why}"))
             }
             None => (Cause::Judgement, format!("its review of `{name}` is unusable")),
             Some(Opinion { fault: Some(_), .. }) if self.is_good => {
@@ -144,6 +164,11 @@ impl Grade {
         }
     }
 
+    /// Whether the model has failed because a server gave no answer. It may pass on another one.
+    pub fn is_fault_of_server(&self) -> bool {
+        !self.has_passed && self.cause == Some(Cause::Refused)
+    }
+
     /// A sentence for `run.json` if the model has failed.
     pub fn failure(&self) -> Option<String> {
         let explanation = &self.explanation;
@@ -197,13 +222,84 @@ async fn take_once(model: &ModelWriter, seed: u64) -> Result<Grade, StageError> 
     if let Some(Mistake { cause, phrase }) = mistake? {
         return Ok(Grade { has_passed: false, explanation: phrase, cause: Some(cause) });
     }
-    let found = join_all(others.iter().map(|case| case.mistake(model, seed))).await;
-    let found = found.into_iter().collect::<Result<Vec<_>, _>>()?;
-    let harms_good = others.iter().zip(&found).any(|(case, mistake)| case.is_good && mistake.is_some());
-    let cause = found.iter().flatten().map(|mistake| mistake.cause).max();
-    let mistakes: Vec<String> = found.into_iter().flatten().map(|mistake| mistake.phrase).collect();
-    let right =
-        format!("it judges {} of {} functions with known faults rightly", CASES.len() - mistakes.len(), CASES.len());
-    let has_passed = !harms_good && mistakes.len() <= MAX_MISSES;
-    Ok(Grade { has_passed, explanation: [vec![right], mistakes].concat().join("; "), cause })
+
+    let mut marks = Marks::default();
+    let review = async |(position, case): (usize, &Case)| (position, case.patient_mistake(model, seed).await);
+    let mut reviews: FuturesUnordered<_> = others.iter().enumerate().map(review).collect();
+    let mut error = None;
+    while marks.result().is_none()
+        && let Some((position, found)) = reviews.next().await
+    {
+        match found {
+            Ok(found) => marks.0[position] = Some(found),
+            Err(problem) => error = Some(problem), // the other requests may be paid for, so they go on
+        }
+    }
+    if let Some(error) = error.filter(|_| marks.result().is_none()) {
+        return Err(error);
+    }
+
+    let last_answers = async {
+        while let Some((position, found)) = reviews.next().await {
+            marks.0[position] = found.ok();
+        }
+    };
+    let _ = tokio::time::timeout(LAST_ANSWERS_TIME, last_answers).await;
+    Ok(marks.into_grade())
+}
+
+/// For each function after the first: `None` until it is reviewed, and then its mistake if there is one.
+#[derive(Default)]
+struct Marks([Option<Option<Mistake>>; CASES.len() - 1]);
+
+impl Marks {
+    /// Whether the model has passed. `None` while the missing reviews could change that.
+    fn result(&self) -> Option<bool> {
+        let passes_if = |are_missing_right: bool| {
+            let is_wrong = |mark: &Option<Option<Mistake>>| mark.as_ref().map_or(!are_missing_right, Option::is_some);
+            let wrong = Vec::from_iter(CASES[1..].iter().zip(&self.0).filter(|(_, mark)| is_wrong(mark)));
+            wrong.len() <= MAX_MISSES && wrong.iter().all(|(case, _)| !case.is_good)
+        };
+        Some(passes_if(true)).filter(|at_best| *at_best == passes_if(false))
+    }
+
+    fn into_grade(self) -> Grade {
+        let has_passed = self.result() == Some(true);
+        let reviewed = 1 + self.0.iter().flatten().count();
+        let mistakes = Vec::from_iter(self.0.into_iter().flatten().flatten());
+        let cause = mistakes.iter().map(|mistake| mistake.cause).max();
+
+        let right =
+            format!("it judges {} of {reviewed} functions with known faults rightly", reviewed - mistakes.len());
+        let phrases = Vec::from_iter([right].into_iter().chain(mistakes.into_iter().map(|mistake| mistake.phrase)));
+        Grade { has_passed, explanation: phrases.join("; "), cause }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_result_is_known_once_no_missing_review_can_change_it() {
+        // Each letter is a review: right, wrong or missing. Only the third is of a good function.
+        let cases = [
+            ("?????", None),
+            ("??w??", Some(false)),
+            ("?w?w?", Some(false)),
+            ("rwrr?", None),
+            ("rr?rr", None),
+            ("rrr?r", Some(true)),
+            ("rrrwr", Some(true)),
+        ];
+        assert_eq!(CASES.map(|case| case.is_good), [true, false, false, true, false, false]);
+        for (letters, expected) in cases {
+            let mut marks = Marks::default();
+            for (mark, letter) in marks.0.iter_mut().zip(letters.chars()) {
+                let mistake = (letter == 'w').then(|| Mistake { cause: Cause::Judgement, phrase: String::new() });
+                *mark = (letter != '?').then_some(mistake);
+            }
+            assert_eq!(marks.result(), expected, "{letters}");
+        }
+    }
 }

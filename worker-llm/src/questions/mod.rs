@@ -29,6 +29,17 @@ pub fn unanswered(ReviewRequest { executed, question, phase }: ReviewRequest) ->
     ReviewReply { executed, answer, phase }
 }
 
+/// The name under which the tokens of a question are counted.
+pub fn step_of(question: &Question) -> &'static str {
+    match question {
+        Question::Review(_) => "review",
+        Question::Generator { .. } => "generator",
+        Question::Attempt(_) => "attempt",
+        Question::Questions(_) => "questions",
+        Question::Calls(_) => "calls",
+    }
+}
+
 /// Asks the model one question of a review.
 pub async fn answer(
     model: &ModelWriter,
@@ -37,13 +48,7 @@ pub async fn answer(
     seed: u64,
 ) -> Result<ReviewReply, StageError> {
     let Function { id, name, lineage, .. } = &executed.function;
-    let step = match question {
-        Question::Review(_) => "review",
-        Question::Generator { .. } => "generator",
-        Question::Attempt(_) => "attempt",
-        Question::Questions(_) => "questions",
-        Question::Calls(_) => "calls",
-    };
+    let step = step_of(&question);
     let mut conversation = Conversation::new(model, step, request_seed(seed, &format!("{id}/review")));
     let python = executed.sandbox.python.rsplit_once('.').map(|(minor, _)| minor);
     let usable = |is_usable: bool| if is_usable { "usable" } else { "unusable" };
@@ -108,7 +113,7 @@ pub async fn answer(
                 "an answer in a review was cut off, so it is not used; a higher --max-tokens avoids that"
             );
         }
-        ("unusable", 0) => tracing::warn!(step, id, "an answer in a review was refused or unclear, so it is not used"),
+        ("unusable", 0) => tracing::warn!(step, id, "an answer in a review was unclear, so it is not used"),
         _ => {}
     }
     metrics.review_answers.with_label_values(&[step, outcome]).inc();

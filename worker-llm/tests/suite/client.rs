@@ -210,11 +210,10 @@ async fn fail_half(reply: Reply, refused: Option<u16>) {
     for (n, result) in futures_util::future::join_all(work).await {
         match (result, refused) {
             (Ok(Verdict::Pass(_)), _) if n >= 8 => {}
-            (Ok(Verdict::Reject(rejection)), Some(status)) if n < 8 => {
-                assert_eq!(rejection.reason, Reason::RequestRefused);
-                assert_eq!(rejection.detail, format!("the LLM server refused the request (HTTP {status})"));
+            (Err(StageError::Refused(reason)), Some(status)) if n < 8 => {
+                assert_eq!(reason, format!("the LLM server refused the request (HTTP {status})"));
             }
-            (Err(StageError::Failed(_)), None) if n < 8 => {}
+            (Err(StageError::Unanswered(_)), None) if n < 8 => {}
             (result, _) => panic!("{n}, {reply:?}: {result:?}"),
         }
     }
@@ -235,7 +234,7 @@ async fn a_request_that_fails_on_a_busy_server_counts_as_failed() {
     };
     tokio::select! {
         result = writer.process(WriteTask::Write(poisoned), 7) => {
-            assert!(matches!(result, Err(StageError::Failed(_))), "{result:?}");
+            assert!(matches!(result, Err(StageError::Unanswered(_))), "{result:?}");
         }
         () = others => {}
     }
@@ -331,7 +330,8 @@ async fn schemas_are_switched_off_only_if_the_server_refuses_all() {
         let writer = start_writer(&url, &["--structured", "json"]).await.expect("the server runs");
         let mut first = function("x");
         first.code.push_str("# POISONED\n");
-        let _ = writer.process(WriteTask::Write(first), 7).await.expect("the server works");
+        let result = writer.process(WriteTask::Write(first), 7).await;
+        assert!(matches!(result, Ok(_) | Err(StageError::Refused(_))), "{result:?}");
         let before = request_count(&script);
         let record = record_of(writer.process(task("y"), 7).await);
         assert_eq!(record.generation.prompt, next_prompt, "{refused_text}");

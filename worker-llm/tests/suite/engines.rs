@@ -7,7 +7,7 @@ use std::sync::{
 
 use axum::{http::StatusCode, routing::get};
 use queue::stage::{Stage, StageError, Verdict};
-use records::{GeneratedInputs, reason::Reason};
+use records::GeneratedInputs;
 use serde_json::{Value, json};
 
 use crate::{
@@ -54,7 +54,7 @@ fn vllm(tokens: u64, limit: u64) -> (StatusCode, Value) {
 
 fn refusal_of(result: Result<Verdict<GeneratedInputs>, StageError>) -> String {
     match result {
-        Ok(Verdict::Reject(rejection)) if rejection.reason == Reason::RequestRefused => rejection.detail,
+        Err(StageError::Refused(reason)) => reason,
         other => panic!("no refusal: {other:?}"),
     }
 }
@@ -83,7 +83,8 @@ async fn a_prompt_that_is_too_long_costs_one_call() {
     assert_eq!(calls.load(Ordering::SeqCst), 2 + 4, "four requests test the server");
     assert!(writer.budget().failure().is_none());
 
-    assert!(writer.process(task("z"), 7).await.is_err(), "not even the prompt for an easy function fits");
+    let result = writer.process(task("z"), 7).await;
+    assert!(matches!(result, Err(StageError::Unavailable(_))), "not even the prompt for an easy function fits");
     assert!(writer.budget().failure().expect("the run stops").to_string().contains("maximum context length"));
 }
 

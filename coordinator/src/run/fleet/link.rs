@@ -22,7 +22,7 @@ use queue::{
 };
 use records::{
     RecordType,
-    fleet::{Announcement, Plan, Report},
+    fleet::{Announcement, Plan, Report, ServersByRole},
 };
 use runtime::{error::Failure, failpoint, log_throttle::LogThrottle};
 use tokio::{
@@ -30,7 +30,11 @@ use tokio::{
     time::{sleep, timeout},
 };
 
-use super::{ledger::Ledger, owner::Owner, roster::Roster};
+use super::{
+    ledger::Ledger,
+    owner::Owner,
+    roster::{Roster, SERVER_MEMORY},
+};
 use crate::{destination::Destination, run::admission::headroom};
 
 /// An object store takes about one write to a file in a second.
@@ -153,7 +157,9 @@ impl<'a> Link<'a> {
         let mut changes = self.announcement.subscribe();
         loop {
             self.ownership.held().await;
-            let announcement = Announcement { allowances: self.allowances(), ..changes.borrow_and_update().clone() };
+            let servers = self.servers();
+            let announcement =
+                Announcement { allowances: self.allowances(), servers, ..changes.borrow_and_update().clone() };
             if announcement.plan.is_some() {
                 self.stream.announce(&announcement).await;
             }
@@ -168,6 +174,13 @@ impl<'a> Link<'a> {
                 () = outdated => {}
             }
         }
+    }
+
+    /// `None` while the first workers may have yet to name their servers.
+    fn servers(&self) -> Option<ServersByRole> {
+        let roster = self.roster();
+        let time_to_answer = if roster.has_starting() { SERVER_MEMORY } else { ANSWER_TIME };
+        (self.announced_at.get().elapsed() >= time_to_answer).then(|| roster.servers())
     }
 
     /// Each worker-llm gets an equal share of what may still be spent. So they stop without having to be told.
@@ -198,9 +211,6 @@ impl<'a> Link<'a> {
             if failing.len() > earlier.len() {
                 failing.difference(&earlier).for_each(|server| tracing::warn!("an LLM server fails: {server}"));
             }
-            if let Some(reason) = self.roster().halt() {
-                return Failure::Unavailable(reason);
-            }
             let Some(missing) = self.missing() else {
                 self.last_served.set(Instant::now());
                 was_served |= self.announcement.borrow().is_fixed;
@@ -209,6 +219,9 @@ impl<'a> Link<'a> {
             let waited = self.last_served.get().elapsed();
             if waited.min(self.announced_at.get().elapsed()) < ANSWER_TIME {
                 continue;
+            }
+            if let Some(reason) = self.roster().halt(&self.roles.borrow()) {
+                return Failure::Unavailable(reason);
             }
             if !was_served && waited > self.startup_wait && !self.roster().has_starting() {
                 return Failure::Unavailable(format!("{missing}. To wait longer, raise --startup-wait"));
@@ -322,7 +335,7 @@ impl<'a> Link<'a> {
     /// A worker whose queue is deleted would log an outage.
     async fn wait_until_unused(&self) {
         let waiting = async {
-            for name in [QueueName::FunctionsIsolated, QueueName::InputsIsolated, QueueName::Reports] {
+            for name in QueueName::ALL.into_iter().filter(|name| name.holds_work() || *name == QueueName::Reports) {
                 while self.queue.depth(name).await.is_ok_and(|depth| depth.consumers > 0) {
                     sleep(CHECK_INTERVAL).await;
                 }

@@ -5,6 +5,7 @@
 //! - `link`: announces the run and reads the reports. `roster` has the workers, and [`ledger`] their usage
 //! - `planning`: fixes the plan
 //! - `transport`: carries functions and outcomes. `cursor` remembers which are published
+//! - `window`: keeps as many functions under way as the workers can use
 //!
 //! The output holds the plan and the usage, so the broker may lose both. A report has all that its worker has used for
 //! the run so far, so a lost or repeated one changes no total. The coordinator keeps each begun function until its
@@ -20,12 +21,11 @@ mod owner;
 mod planning;
 mod roster;
 mod transport;
+mod window;
 
 use std::{
     cell::{Cell, RefCell},
-    convert::Infallible,
     sync::Arc,
-    time::Duration,
 };
 
 use queue::rabbitmq::{BrokerSettings, processes::host};
@@ -39,6 +39,7 @@ pub use self::planning::RunPlan;
 use self::{cursor::Cursor, ledger::Ledger, link::Link, name::RunName, owner::Owner, transport::Transport};
 use super::{
     admission::Admission,
+    failures::FailureRules,
     flow::{self, ItemFlow},
     part_job::PartJob,
     setup::Setup,
@@ -53,10 +54,6 @@ use crate::{
     restart::Places,
     sink::{monitor::RunMonitor, shards::Shards},
 };
-
-/// The functions under way are at most this multiple of what the workers can use at once, or else [`MIN_WINDOW`].
-const WINDOW_FACTOR: usize = 8;
-const MIN_WINDOW: usize = 1_000;
 
 /// The plan as far as the flags give it.
 pub fn draft(writer: &WriterSettings, execution: ExecutionPlan) -> Result<RunPlan, Failure> {
@@ -75,6 +72,7 @@ pub struct Coordinator<'a> {
     pub job: &'a PartJob,
     pub corpus: &'a Corpus,
     pub context: &'a Context,
+    pub failure_rules: FailureRules,
     /// Whether the queues may hold begun functions.
     pub has_queued: Cell<bool>,
 }
@@ -150,6 +148,8 @@ impl Coordinator<'_> {
             state: RunPhase::Running,
             host: host(),
             command: command_line::of_process(),
+            admission: None,
+            oldest: None,
         }
     }
 
@@ -217,29 +217,34 @@ impl Coordinator<'_> {
         let queue = &Transport::new(link, run.run_id.clone(), &cursor, Arc::clone(admission), stop.clone());
         let cursor = RefCell::new(cursor);
         let advance = |published: &[_]| cursor.borrow_mut().advance(published, admission.first_unfinished());
-        let flow = ItemFlow { queue, run, admission, monitor, on_published: Some(&advance), stop };
+        let failure_rules = self.failure_rules;
+        let flow = ItemFlow {
+            queue,
+            run,
+            admission,
+            monitor,
+            failure_rules,
+            alarm: Arc::default(),
+            on_published: Some(&advance),
+            stop,
+        };
         let destination = link.destination;
         let result = tokio::select! {
             result = flow.process(remaining, shards, async { Ok(()) }) => result,
             failure = queue.intrusion() => Err(failure),
             failure = destination.keep_uploading() => Err(failure),
             never = queue.keep_replacing_lost(link) => match never {},
-            never = keep_sizing_window(link, admission, monitor) => match never {},
-            never = monitor.watch(&destination.folder, Some(link.budget), || false) => match never {},
+            never = window::keep_sizing(link, admission, queue, monitor) => match never {},
+            never = monitor.watch(&destination.folder, Some(link.budget), || None) => match never {},
             never = self.corpus.keep_estimating(&monitor.metrics.expected_items) => match never {},
         };
         let has_stopped_idle = matches!(result, Err(Failure::Limit(_))) && admission.is_idle();
-        self.has_queued.set(result.is_err() && !has_stopped_idle);
+        // The failed functions are in no queue any more. So the next start publishes all open ones again.
+        let have_most_failed = flow.alarm.initialized();
+        if have_most_failed {
+            self.context.stop.run_until_cancelled(link.wait_for_last_requests()).await;
+        }
+        self.has_queued.set(result.is_err() && !has_stopped_idle && !have_most_failed);
         result
-    }
-}
-
-/// No function begins while a kind of worker is missing, because it could not be finished.
-async fn keep_sizing_window(link: &Link<'_>, admission: &Admission, monitor: &RunMonitor) -> Infallible {
-    loop {
-        let window = (WINDOW_FACTOR * link.roster().capacity()).max(MIN_WINDOW);
-        admission.set_window(if link.missing().is_some() { 0 } else { window });
-        monitor.metrics.window_full.set(admission.is_full().into());
-        tokio::time::sleep(Duration::from_millis(100)).await;
     }
 }

@@ -4,7 +4,10 @@
 //! The first part that stores a complete plan fixes it for all. Messages carry the plan's id, so no result of another
 //! plan counts.
 
-use std::time::{Duration, Instant};
+use std::{
+    collections::BTreeSet,
+    time::{Duration, Instant},
+};
 
 use queue::standing::REPORT_INTERVAL;
 use records::fleet::{Plan, WorkerState};
@@ -15,7 +18,7 @@ use worker_exec::plan::ExecutionPlan;
 use worker_llm::{Grade, plan::WritingPlan, roles::Role, task::GRADE_FILE};
 
 use super::{link::Link, name::PLAN_FILE};
-use crate::run::admission::headroom;
+use crate::{progress::review_test, run::admission::headroom};
 
 const CHECK_INTERVAL: Duration = Duration::from_millis(50);
 /// After the first offers, slower workers have this long for theirs.
@@ -53,8 +56,9 @@ pub async fn fix(
     {
         adopt(&mut plan, &stored);
     }
+    let mut exam = Exam::default();
     while !plan.writing.has_models() || plan.execution.python().is_none() || plan.writing.needs_test() {
-        ask_workers(link, &mut plan).await;
+        ask_workers(link, &mut plan, &mut exam).await?;
         if plan.writing.needs_test() && is_overrun(link) {
             link.wait_for_last_requests().await;
             return Err(link.budget.failure().unwrap_or(Failure::Interrupted));
@@ -103,13 +107,24 @@ fn adopt(draft: &mut RunPlan, fixed: &RunPlan) {
     }
 }
 
+/// The review tests whose result was the fault of a server. The test is taken again on other servers, if there are any.
+#[derive(Default)]
+struct Exam {
+    failed_servers: BTreeSet<String>,
+    /// The last of those results.
+    grade: Option<Grade>,
+    /// Why the last examiner that has halted cannot follow the plan.
+    halt: Option<String>,
+}
+
 /// One round of offers and of the test. It leaves gaps if a worker fails meanwhile.
-async fn ask_workers(link: &Link<'_>, plan: &mut RunPlan) {
+async fn ask_workers(link: &Link<'_>, plan: &mut RunPlan, exam: &mut Exam) -> Result<(), Failure> {
     announce(link, plan, None, None);
     while link.missing().is_some() {
         sleep(CHECK_INTERVAL).await;
     }
-    sleep(OFFER_TIME).await;
+    // A slow worker with other servers must not be overlooked.
+    sleep(if exam.failed_servers.is_empty() { OFFER_TIME } else { REPORT_INTERVAL }).await;
     plan.execution.adopt_python(link.roster().python().as_deref());
     plan.writing.name_models(|role| link.roster().model(role));
     let asked = Instant::now();
@@ -120,20 +135,48 @@ async fn ask_workers(link: &Link<'_>, plan: &mut RunPlan) {
         }
         sleep(CHECK_INTERVAL).await;
     }
-    let examiner = examiner_for(link, plan);
-    if let Some(examiner) = examiner.filter(|_| plan.writing.needs_test()) {
-        announce(link, plan, None, Some(examiner.clone()));
-        plan.writing.grade = wait_for_grade(link, &examiner).await;
+    if !plan.writing.needs_test() {
+        return Ok(());
     }
+
+    let Some((examiner, servers)) = examiner_for(link, plan, exam) else {
+        if link.roster().has_starting() {
+            return Ok(());
+        }
+        plan.writing.grade = exam.grade.take();
+        return exam
+            .halt
+            .take()
+            .filter(|_| plan.writing.needs_test())
+            .map_or(Ok(()), |why| Err(Failure::Unavailable(why)));
+    };
+    announce(link, plan, None, Some(examiner.clone()));
+    match review_test::shown(link.budget, wait_for_grade(link, &examiner)).await {
+        Ok(Some(grade)) if grade.is_fault_of_server() => exam.grade = Some(grade),
+        Err(reason) => exam.halt = Some(reason),
+        Ok(grade) => {
+            plan.writing.grade = grade;
+            return Ok(());
+        }
+    }
+    exam.failed_servers.insert(servers);
+    Ok(())
 }
 
-/// A worker with the reviewer's model, if possible one that has solved the easy task.
-fn examiner_for(link: &Link<'_>, plan: &RunPlan) -> Option<String> {
+/// A worker with the reviewer's model, if possible one that has solved the easy task. Also returns the id of its servers.
+fn examiner_for(link: &Link<'_>, plan: &RunPlan, exam: &Exam) -> Option<(String, String)> {
     let reviewer = plan.writing.model_of(Role::Reviewer)?;
     let roster = link.roster();
-    let able =
-        roster.llm_offers().filter(|(_, offer)| offer.models.get(&Role::Reviewer).is_some_and(|it| it == reviewer));
-    able.max_by_key(|(_, offer)| offer.proven_models.contains(reviewer)).map(|(worker, _)| worker.clone())
+
+    let mut candidates = Vec::new();
+    for (worker, offer) in roster.llm_offers() {
+        let has_model = offer.models.get(&Role::Reviewer).is_some_and(|model| model == reviewer);
+        let servers = roster.servers_of(worker, Role::Reviewer).unwrap_or_default();
+        if has_model && !exam.failed_servers.contains(&servers) {
+            candidates.push((offer.proven_models.contains(reviewer), worker.clone(), servers));
+        }
+    }
+    candidates.into_iter().max().map(|(_, worker, servers)| (worker, servers))
 }
 
 /// Whether the workers begin no further request.
@@ -141,16 +184,18 @@ fn is_overrun(link: &Link<'_>) -> bool {
     headroom(link.budget, &link.budget.total()) == Some(0)
 }
 
-async fn wait_for_grade(link: &Link<'_>, examiner: &str) -> Option<Grade> {
+/// `None` if the examiner has gone, or the budget is spent. The error says why the examiner has halted.
+async fn wait_for_grade(link: &Link<'_>, examiner: &str) -> Result<Option<Grade>, String> {
     let asked = Instant::now();
     loop {
         sleep(CHECK_INTERVAL).await;
         let roster = link.roster();
         match roster.state_of(examiner) {
-            Some(WorkerState::Starting) if is_overrun(link) => return None,
-            Some(WorkerState::Starting | WorkerState::Halted(_)) => {}
+            Some(WorkerState::Starting) if is_overrun(link) => return Ok(None),
+            Some(WorkerState::Starting) => {}
+            Some(WorkerState::Halted(reason)) => return Err(reason.clone()),
             None if asked.elapsed() < 2 * REPORT_INTERVAL => {}
-            _ => return roster.llm_offers().find_map(|(_, offer)| offer.grade),
+            _ => return Ok(roster.llm_offers().find_map(|(_, offer)| offer.grade)),
         }
     }
 }

@@ -7,7 +7,7 @@ use std::{
 
 use records::{
     RecordType,
-    fleet::{Report, WorkerState},
+    fleet::{MAX_TRIED_GROUPS, Report, ServersByRole, WorkerState},
 };
 use serde::Deserialize as _;
 use worker_llm::{plan::Offer, roles::Role};
@@ -15,26 +15,72 @@ use worker_llm::{plan::Offer, roles::Role};
 /// A worker that has not reported for so long is gone. The broker has requeued its messages by then.
 const MAX_SILENCE: Duration = Duration::from_secs(45);
 
+/// Servers that were working this recently may be back soon, as after a restart of their worker. So a request that no
+/// other server can answer waits for them.
+pub const SERVER_MEMORY: Duration = Duration::from_secs(5 * 60);
+
 #[derive(Default)]
 pub struct Roster {
     plan_id: String,
     /// By whether it is a worker-llm, and by its assignment.
     latest: BTreeMap<(bool, String), (Report, Instant)>,
+    /// When each server group last worked, by its role and its id.
+    server_groups: BTreeMap<(String, String), Instant>,
 }
 
 impl Roster {
     pub fn new(plan_id: String) -> Self {
-        Self { plan_id, latest: BTreeMap::new() }
+        Self { plan_id, ..Self::default() }
     }
 
     pub fn enter(&mut self, record_type: RecordType, report: Report) {
         if report.plan_id == self.plan_id {
+            self.note_servers(&report);
             let key = (record_type == RecordType::LlmReport, report.assignment.clone());
             if self.latest.insert(key, (report, Instant::now())).is_none() {
                 // Workers come and go for weeks.
                 self.latest.retain(|_, (_, heard_at)| heard_at.elapsed() < MAX_SILENCE);
+                self.forget_gone_servers();
             }
         }
+    }
+
+    fn forget_gone_servers(&mut self) {
+        let present = BTreeSet::from_iter(
+            self.latest.values().flat_map(|(report, _)| &report.server_groups).map(|group| &group.id),
+        );
+        self.server_groups.retain(|(_, id), worked_at| present.contains(id) || worked_at.elapsed() < SERVER_MEMORY);
+    }
+
+    fn note_servers(&mut self, report: &Report) {
+        for group in &report.server_groups {
+            let key = (group.role.clone(), group.id.clone());
+            match report.state {
+                WorkerState::Halted(_) => _ = self.server_groups.remove(&key),
+                WorkerState::Offers(_) if group.is_working => _ = self.server_groups.insert(key, Instant::now()),
+                // The coordinator may have started during an outage of these servers.
+                _ => _ = self.server_groups.entry(key).or_insert_with(Instant::now),
+            }
+        }
+    }
+
+    /// The server groups that work, or may be back soon.
+    pub fn servers(&self) -> ServersByRole {
+        let mut by_role = ServersByRole::new();
+        let recent = self.server_groups.iter().filter(|(_, worked_at)| worked_at.elapsed() < SERVER_MEMORY);
+        for ((role, id), _) in recent {
+            let ids = by_role.entry(role.clone()).or_default();
+            if ids.len() < MAX_TRIED_GROUPS {
+                ids.insert(id.clone());
+            }
+        }
+        by_role
+    }
+
+    /// The id of the servers that a worker-llm has for a role.
+    pub fn servers_of(&self, worker: &str, role: Role) -> Option<String> {
+        let report = self.live(true).find(|report| report.worker == worker)?;
+        report.server_groups.iter().find(|group| group.role == role.name()).map(|group| group.id.clone())
     }
 
     fn live(&self, is_llm: bool) -> impl Iterator<Item = &Report> {
@@ -94,11 +140,22 @@ impl Roster {
 
     /// How many records all workers can use at once.
     pub fn capacity(&self) -> usize {
-        self.all().map(|report| report.capacity.min(u16::MAX.into())).sum()
+        let able = self.all().filter(|report| matches!(report.state, WorkerState::Offers(_)));
+        able.map(|report| report.capacity.min(u16::MAX.into())).sum()
     }
 
-    /// Why further requests would be useless, if a worker-llm has found that.
-    pub fn halt(&self) -> Option<String> {
+    /// Why further requests would be useless, if a worker-llm has found that, and no other servers are left for a role.
+    pub fn halt(&self, roles: &[Role]) -> Option<String> {
+        let servers = self.servers();
+        // An outage of the other servers is waited for, however long it takes.
+        let others = || self.live(true).filter(|report| !matches!(report.state, WorkerState::Halted(_)));
+        let has_servers = |role: &str| {
+            servers.contains_key(role)
+                || others().flat_map(|report| &report.server_groups).any(|group| group.role == role)
+        };
+        if self.has_starting() || roles.iter().all(|role| has_servers(role.name())) {
+            return None;
+        }
         self.live(true).find_map(|report| match &report.state {
             WorkerState::Halted(reason) => Some(reason.clone()),
             _ => None,
@@ -117,7 +174,9 @@ impl Roster {
 
     fn explain(&self, is_llm: bool, worker: &str) -> String {
         let reason = most_common(self.live(is_llm).filter_map(|report| match &report.state {
-            WorkerState::Refuses(reason) => Some(format!("one says: {}", printable(reason))),
+            WorkerState::Refuses(reason) | WorkerState::Halted(reason) => {
+                Some(format!("one says: {}", printable(reason)))
+            }
             WorkerState::Starting => Some("one is still starting".into()),
             _ => None,
         }));

@@ -19,20 +19,21 @@ use records::message::{Message, RunId};
 use runtime::{error::Failure, shutdown::CancellationToken};
 
 use super::{cursor::Cursor, link::Link};
-use crate::{run::admission::Admission, sink::BATCH_SIZE};
+use crate::{progress::run_status::OldestFunction, run::admission::Admission, sink::BATCH_SIZE};
 
 /// Functions are lost if no queue and no worker has had any for so long.
 const MIN_IDLE_TIME: Duration = REPORT_INTERVAL.saturating_mul(3);
-/// In a busy run, a function is lost if it has been under way for so long, while so many windows of later ones have
+/// In a busy run, a function is lost if it has been under way for so long, while so many backlogs of later ones have
 /// finished. All later shards with reviews would wait for it. Each further attempt gets twice the time.
 const MIN_STRAGGLER_TIME: Duration = Duration::from_secs(30 * 60);
-const STRAGGLER_WINDOWS: usize = 3;
+const STRAGGLER_BACKLOGS: usize = 3;
 /// A run in which nothing finishes declares its queues again at least this often.
 const MAX_DECLARE_INTERVAL: Duration = Duration::from_secs(120);
 
 /// A function under way.
 struct Begun {
     message: Message,
+    since: Instant,
     /// From when on it may count as a straggler.
     due: Instant,
     next_wait: Duration,
@@ -79,6 +80,14 @@ impl Transport {
 
     fn copies(&self) -> MutexGuard<'_, BTreeMap<u64, Begun>> {
         self.copies.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// The function that has been under way longest.
+    pub fn oldest(&self) -> Option<OldestFunction> {
+        let copies = self.copies();
+        let copy = copies.get(&self.admission.first_unfinished())?;
+        let function = copy.message.function()?;
+        Some(OldestFunction { id: function.id, name: function.name, seconds: copy.since.elapsed().as_secs() })
     }
 
     /// Waits until a worker with `--run` has taken work. Its settings may be other than the plan's.
@@ -128,7 +137,7 @@ impl Transport {
 
     fn stragglers(&self) -> Vec<Message> {
         let (mut copies, mut stragglers) = (self.copies(), Vec::new());
-        for item in self.admission.overtaken_by(STRAGGLER_WINDOWS) {
+        for item in self.admission.overtaken_by(STRAGGLER_BACKLOGS) {
             if let Some(copy) = copies.get_mut(&item).filter(|copy| copy.due <= Instant::now()) {
                 copy.due = Instant::now() + copy.next_wait;
                 copy.next_wait *= 2;
@@ -180,7 +189,8 @@ impl Queue for Transport {
         }
         // The outcome of an earlier process's function may have gone with its work folder.
         let wait = if item < self.published_below { Duration::ZERO } else { MIN_STRAGGLER_TIME };
-        self.copies().insert(item, Begun { message, due: Instant::now() + wait, next_wait: 2 * MIN_STRAGGLER_TIME });
+        let since = Instant::now();
+        self.copies().insert(item, Begun { message, since, due: since + wait, next_wait: 2 * MIN_STRAGGLER_TIME });
         Ok(())
     }
 

@@ -43,13 +43,13 @@ fn cut(context: &mut CaseContext) -> Result<CaseReport, String> {
     })
 }
 
-/// A coordinator has 1,000 functions under way, so this one still has some to publish.
+/// The corpus is much larger than the window, so the coordinator still has functions to publish.
 fn cut_with_full_window(context: &mut CaseContext) -> Result<CaseReport, String> {
     let declined = (1_000..2_400).map(|number| Course::Declined.numbered(number).source());
     let job = Job { shard_size: 200, ..Job::of(declined.chain(script::corpus(0)).collect()) };
     let work = Work { job, ..Work::usual() };
     let mut fleet = context.start_fleet(&work, &[]);
-    wait_until("the window is full", DEADLINE, || context.queue_status("functions", "ready") > Some(800));
+    wait_until("functions wait for the workers", DEADLINE, || context.queue_status("functions", "ready") > Some(0));
     context.proxy.cause(ConnectionFault::Cut);
     wait_until("the coordinator has connected again", DEADLINE, || fleet.log("run").contains("broker again"));
     fleet.kill_and_wait("run");

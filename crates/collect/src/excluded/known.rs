@@ -2,7 +2,7 @@
 
 use anyhow::Context as _;
 use python::CanonicalFunction;
-use records::{Rejection, Sample};
+use records::{Rejection, Sample, reason::Reason};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
@@ -17,10 +17,13 @@ pub struct KnownFunction {
     pub(super) digests: Vec<u64>,
     /// See [`keys_of`].
     pub(super) keys: Vec<u64>,
+    /// Whether it has failed. Manifests of 0.9.0 do not say so.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(super) has_failed: bool,
 }
 
 impl KnownFunction {
-    /// The version of the rules by which the constructors work.
+    /// The first version of the rules whose hashes are those of the constructors.
     pub const RULES: u8 = ItemRules::V4 as u8;
 
     /// The hashes of a sample's function.
@@ -39,7 +42,8 @@ impl KnownFunction {
         let id = Sample::function_id_of(row["id"].as_str().context("no column `id`")?);
         let (digests, keys) = hashes_of_code(row, id, rules);
         let base = (id.contains('@') && !digests.is_empty()).then(|| hash(&base_of(id)));
-        Ok(Self { ids: base.into_iter().chain([hash(id)]).collect(), digests, keys })
+        let has_failed = Reason::deserialize(&row["reason"]).is_ok_and(Reason::is_failure);
+        Ok(Self { ids: base.into_iter().chain([hash(id)]).collect(), digests, keys, has_failed })
     }
 }
 

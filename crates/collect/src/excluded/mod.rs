@@ -1,4 +1,4 @@
-//! Recognises what earlier runs accepted or rejected (`--exclude`).
+//! Recognises what earlier runs accepted or rejected (`--exclude`). Functions that have failed get another chance.
 //!
 //! Different corpora may use the same ids, such as `train.jsonl:1`. So the code must agree too.
 //!
@@ -14,7 +14,7 @@ use std::{
 };
 
 use anyhow::{Context, anyhow, ensure};
-use records::{Rejection, message::ItemKey};
+use records::{Rejection, message::ItemKey, reason::Reason};
 use runtime::{
     error::Failure,
     output_folder::{
@@ -23,7 +23,7 @@ use runtime::{
     },
     parallel,
 };
-use serde::{Deserialize, Serialize, de::IgnoredAny};
+use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 pub use self::known::KnownFunction;
@@ -42,6 +42,19 @@ impl Default for KnownFunctions {
     fn default() -> Self {
         Self { rules: KnownFunction::RULES, by_folder: BTreeMap::new() }
     }
+}
+
+/// What `--exclude` reads of the notes in a manifest.
+#[derive(Default, Deserialize)]
+#[serde(default)]
+struct Notes {
+    of_functions: FunctionCounts,
+}
+
+#[derive(Default, Deserialize)]
+#[serde(default)]
+struct FunctionCounts {
+    rejected: BTreeMap<Reason, u64>,
 }
 
 #[derive(Default)]
@@ -137,7 +150,8 @@ impl Excluded {
             let hashes = hashes?;
             rows += hashes.rows;
             hashes.rejections.into_iter().filter(|_| !has_new_imports).for_each(|key| self.rejections.add(key));
-            for KnownFunction { ids, digests, keys } in hashes.functions {
+            let finished = hashes.functions.into_iter().filter(|known| !known.has_failed || rules <= ItemRules::V4);
+            for KnownFunction { ids, digests, keys, .. } in finished {
                 self.functions.extend(keys);
                 ids.into_iter().for_each(|id| self.ids.entry(id).or_default().extend(&digests));
             }
@@ -206,19 +220,28 @@ impl Excluded {
 impl TableHashes {
     /// `None` if the manifest of the table's shard cannot stand for it.
     fn in_manifest(table: &Path, rules: ItemRules) -> anyhow::Result<Option<Self>> {
-        let Some(out) = table.ancestors().nth(2).filter(|_| rules as u8 == KnownFunction::RULES) else {
+        let Some(out) = table.ancestors().nth(2).filter(|_| rules as u8 >= KnownFunction::RULES) else {
             return Ok(None);
         };
         let name = table.strip_prefix(out)?.to_string_lossy();
         let Some((folder, rest)) = name.split_once("/part-") else { return Ok(None) };
         let Some(shard) = rest.split('.').next().and_then(|number| number.parse().ok()) else { return Ok(None) };
-        let manifest = ShardManifest::<IgnoredAny>::open(&shard_manifest::path(out, shard))?;
+        let manifest = ShardManifest::<Notes>::open(&shard_manifest::path(out, shard))?;
         let Some(manifest) = manifest.filter(|it| it.head.has_unchanged(out, &name)) else { return Ok(None) };
-        let (_, mut known, items) = manifest.body::<KnownFunctions>()?;
+        let (head, mut known, items) = manifest.body::<KnownFunctions>()?;
         let rejected = items.iter().filter(|it| folder == "rejected" && !it.key.is_function && !it.is_unlicensed);
         let rejections = rejected.map(|it| it.key).map(|ItemKey { id, code, .. }| rejection_key(id, code)).collect();
         let functions = known.by_folder.remove(folder).unwrap_or_default();
-        Ok((known.rules == KnownFunction::RULES).then_some(Self { rows: items.len(), functions, rejections }))
+
+        // A manifest of 0.9.0 counts the failed functions, but only the table says which they are.
+        let has_failures =
+            folder == "rejected" && head.notes.of_functions.rejected.keys().any(|reason| reason.is_failure());
+        let hides_failures = has_failures && !functions.iter().any(|function| function.has_failed);
+        Ok((known.rules == KnownFunction::RULES && !hides_failures).then_some(Self {
+            rows: items.len(),
+            functions,
+            rejections,
+        }))
     }
 
     fn of_rows(table: &Path, rules: ItemRules) -> anyhow::Result<Self> {

@@ -3,9 +3,9 @@
 
 use std::{fmt::Write, path::Path};
 
-use records::{Rejection, Sample};
+use records::{Rejection, Sample, answering_models::AnsweringModels};
 use runtime::{format::ITEM_RULES, manifest::Manifest, output_folder::numbered_files};
-use serde::Serialize;
+use serde::{Deserialize as _, Serialize};
 
 use super::{
     Format, Layout,
@@ -49,6 +49,11 @@ pub fn for_trl(layout: Layout) -> String {
     };
     let snippet = recipe("sft").replace("train_dataset=samples", &format!("train_dataset=samples{change}"));
     format!("TRL takes the samples {how}:\n\n{snippet}")
+}
+
+/// Says so if several models have answered under one name. `usage` is the field of `run.json`.
+pub fn changed_models(usage: &serde_json::Value) -> Option<String> {
+    AnsweringModels::deserialize(&usage["answered_by"]).ok()?.changes()
 }
 
 /// The columns that the files of samples have.
@@ -124,6 +129,7 @@ pub fn render(run: Option<&RunManifest>, folders: &[&str], credits: &Credits) ->
     let samples = described(samples, &Sample::columns(layout), format == Some("jsonl"));
     let rejected = described(rejected, &REJECTIONS, matches!(format, Some("jsonl" | "reference")));
     let mut review = run.map(|run| format!(" {}", run.counts.review)).unwrap_or_default();
+    review.extend(run.and_then(|run| changed_models(&run.usage)).map(|changes| format!("\n\n{changes}")));
     review.extend(run.filter(|run| is_snapshot(&run.identity)).map(|_| ABOUT_SNAPSHOT));
     review.extend(run.filter(|run| run.identity.derive > 0).map(|_| DERIVED));
     review.extend(

@@ -67,12 +67,21 @@ impl RunCounts {
         self.items.saturating_sub(self.rejected_by_stage.get(&StageName::Collect).copied().unwrap_or(0))
     }
 
+    /// The part of `rejected` that says nothing about the functions. See [`Reason::is_failure`].
+    pub fn failed(&self) -> u64 {
+        failures_among(&self.rejected_by_reason)
+    }
+
     /// The reasons for rejections with their counts, the most frequent first.
     pub fn reasons(&self) -> Vec<(Reason, u64)> {
         let mut reasons: Vec<_> = self.rejected_by_reason.clone().into_iter().filter(|(_, count)| *count > 0).collect();
         reasons.sort_by_key(|(_, count)| std::cmp::Reverse(*count));
         reasons
     }
+}
+
+pub(crate) fn failures_among(rejected: &BTreeMap<Reason, u64>) -> u64 {
+    rejected.iter().filter(|(reason, _)| reason.is_failure()).map(|(_, count)| count).sum()
 }
 
 pub(crate) fn add_counts<K: Clone + Ord>(total: &mut BTreeMap<K, u64>, counts: &BTreeMap<K, u64>) {

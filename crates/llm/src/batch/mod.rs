@@ -161,11 +161,11 @@ impl Batches {
         }
         let (times, status) = *self.state().failures.get(hash.to_hex().as_str())?;
         if self.state().too_long.contains(hash.to_hex().as_str()) {
-            return Some(Err(RequestError::too_long(status).blamed_on_request(times)));
+            return Some(Err(RequestError::too_long(status).blamed_on_request()));
         }
         let error = RequestError::of_response(status, "", None);
         let max_times = if error.is_refusal() { MAX_REFUSALS } else { MAX_FAILURES };
-        (times >= max_times).then(|| Err(error.blamed_on_request(times)))
+        (times >= max_times).then(|| Err(error.blamed_on_request()))
     }
 
     /// The fields that the provider has refused in a batch.

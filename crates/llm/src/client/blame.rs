@@ -1,8 +1,9 @@
-//! Finds out who is to blame for a failed request, or for an unusable answer.
+//! Finds out who is to blame for a failed request, or for an unusable answer. [`blame`] decides, and the rest of this
+//! module gathers its evidence.
 //!
 //! | the *canary*, with the run's settings | a ping, without them | to blame | what follows |
 //! | --- | --- | --- | --- |
-//! | is answered | | the request | it is given up after several failures |
+//! | is answered | | the request | after several failures, it goes to other servers |
 //! | fails | is answered | the run | only this client pauses |
 //! | fails | fails | the server | its circuit opens for all clients |
 //!
@@ -11,23 +12,145 @@
 
 use std::{
     hash::{BuildHasher as _, RandomState},
+    sync::atomic::Ordering,
     time::{Duration, Instant},
 };
 
 use futures_util::future::join_all;
 use tokio::time::{sleep, timeout, timeout_at};
 
-use super::{CANARY_TIMEOUT, Check, Client, MAX_PAUSE, Reply, Request};
+use super::{CANARY_TIMEOUT, CallError, Check, Client, MAX_PAUSE, Reply, Request, unavailable};
 use crate::{
     error::RequestError,
     health::{Breaker, EasyTask},
     pool::Peer,
+    traffic::StreakFinding,
 };
 
 /// The first requests wait so long for the easy task. A slower server gets them meanwhile.
 const BASELINE_PATIENCE: Duration = Duration::from_secs(30);
 
+/// How often a request can fail on a server that works, until it is given up there.
+pub(super) const MAX_FAILURES: u32 = 6;
+
+/// How often a request can be refused if a simpler one can replace it: without its schema, or with a lower limit.
+const MAX_REFUSALS_WITH_FALLBACK: u32 = 2;
+
+/// A try that fails after this time is not repeated if the next one would end after the deadline.
+const SLOW_FAILURE: Duration = Duration::from_secs(60);
+
+/// One try of a request that has got no answer.
+pub(super) struct FailedTry<'a> {
+    pub peer: &'a Peer,
+    pub request: &'a Request,
+    pub error: &'a RequestError,
+    pub sent: Instant,
+    /// How often this server has failed on the request before, while it answered others.
+    pub earlier_failures: u32,
+    pub deadline: Instant,
+}
+
+/// What is known about such a try.
+#[derive(Clone, Copy, Debug, Default)]
+struct Evidence {
+    /// Whether the server answers other requests with the same settings. For a rate limit: that it answers all but this one.
+    answers_others: bool,
+    earlier_failures: u32,
+    /// Whether the caller has a simpler request.
+    has_fallback: bool,
+    took: Duration,
+    time_left: Duration,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Blame {
+    /// The request waits, and nothing counts against it.
+    ServerOrRun,
+    /// The request is sent again, and this try counts.
+    Undecided,
+    /// The request goes to other servers.
+    RequestOnThisServer,
+}
+
+fn blame(error: &RequestError, evidence: Evidence) -> Blame {
+    if !evidence.answers_others {
+        return Blame::ServerOrRun;
+    }
+
+    let failures = evidence.earlier_failures + 1;
+    let is_certain = error.is_too_long || error.is_rate_limit();
+    let falls_back = evidence.has_fallback && error.is_about_body() && failures >= MAX_REFUSALS_WITH_FALLBACK;
+    // A quick failure after a long wait for a free server says nothing about the request.
+    let is_too_slow = !error.is_refusal() && evidence.took >= SLOW_FAILURE.max(evidence.time_left);
+    if is_certain || falls_back || is_too_slow || failures >= MAX_FAILURES {
+        return Blame::RequestOnThisServer;
+    }
+    Blame::Undecided
+}
+
 impl Client {
+    /// Gathers the evidence about a failed try, and decides.
+    ///
+    /// # Errors
+    /// No server will answer any request of this run.
+    pub(super) async fn find_blame(&self, failed: FailedTry<'_>) -> Result<Blame, CallError> {
+        let FailedTry { peer, request, error, sent, earlier_failures, deadline } = failed;
+        let answers_others = if error.is_too_long {
+            self.has_room_for_others(peer, request, error).await?
+        } else if error.is_out_of_quota {
+            self.take_used_up_quota(peer, error).await?;
+            false
+        } else if error.is_rate_limit() {
+            self.is_singled_out(peer, request, error).await
+        } else {
+            self.answers_others(peer, request, sent, deadline).await
+        };
+
+        let evidence = Evidence {
+            answers_others,
+            earlier_failures,
+            has_fallback: request.body.contains_key("response_format") || request.limit() > self.canary.limit(),
+            took: sent.elapsed(),
+            time_left: deadline.saturating_duration_since(Instant::now()),
+        };
+        let blame = blame(error, evidence);
+        // The record has only our own words, because those of a server may change.
+        let is_expected = error.is_too_long || evidence.has_fallback && error.is_about_body();
+        if blame == Blame::RequestOnThisServer && !is_expected && self.refusals.allows("request") {
+            let endpoint = &peer.endpoint.url;
+            tracing::warn!(endpoint, %error, "the LLM server answers other requests, but not this one");
+        }
+        Ok(blame)
+    }
+
+    async fn take_used_up_quota(&self, peer: &Peer, error: &RequestError) -> Result<(), CallError> {
+        if self.is_out_of_quota() && !self.is_in_fleet {
+            self.budget.halt(&error.to_string());
+            return Err(unavailable(error.to_string()));
+        }
+        self.blame_server_or_run(peer, error).await;
+        Ok(())
+    }
+
+    /// Takes a rate limit, and finds out whether it holds for this request alone.
+    async fn is_singled_out(&self, peer: &Peer, request: &Request, error: &RequestError) -> bool {
+        // Some providers report a used-up quota only in words.
+        if !peer.endpoint.has_limited_rate.swap(true, Ordering::Relaxed) {
+            tracing::warn!(endpoint = peer.endpoint.url, %error, "waiting and sending fewer requests");
+        }
+        peer.record_rate_limit();
+
+        let finding = peer.endpoint.traffic().extend_streak(Instant::now(), request.hash());
+        if finding == StreakFinding::NeedsCanary {
+            peer.endpoint.wait_out_pause().await;
+            if self.budget.is_permitted() {
+                // The traffic counts its answer.
+                let _ = timeout(CANARY_TIMEOUT, self.send(&peer.endpoint, &self.canary_for(request))).await;
+            }
+        }
+        finding == StreakFinding::SingledOut
+    }
+
     /// Lets the servers be tested with this task when their answers are unusable.
     pub fn with_easy_task(self, task: EasyTask) -> Self {
         if let Some(model) = self.pool.model() {
@@ -96,7 +219,7 @@ impl Client {
 
     /// Finds out whether a server that failed on a request, which was sent at `failed`, works with this run's settings. It
     /// does if it answers the canary or a later request.
-    pub(super) async fn is_request_to_blame(
+    pub(super) async fn answers_others(
         &self,
         peer: &Peer,
         request: &Request,
@@ -141,7 +264,7 @@ impl Client {
     }
 
     /// Lets a ping decide whose fault an error is that no single request has caused.
-    pub(super) async fn blame_server_or_run(&self, peer: &Peer, error: &RequestError) {
+    async fn blame_server_or_run(&self, peer: &Peer, error: &RequestError) {
         let doubted_at = Instant::now();
         peer.circuit.prober.charge_to(&self.meter);
         peer.circuit.with(|breaker| breaker.doubt(doubted_at));
@@ -162,5 +285,37 @@ impl Client {
             canary.body.insert("tools".into(), tools.clone());
         }
         canary
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{Blame::*, *};
+
+    #[test]
+    fn a_request_is_blamed_only_on_a_server_that_answers_others() {
+        let status = |status| RequestError::of_response(status, "", None);
+        let timeout = || RequestError::new("timed out");
+        let first = Evidence { answers_others: true, time_left: Duration::from_secs(240), ..Evidence::default() };
+        let last = Evidence { earlier_failures: MAX_FAILURES - 1, ..first };
+        let after = |seconds| Evidence { took: Duration::from_secs(seconds), ..first };
+        let cases = [
+            (status(500), Evidence { answers_others: false, ..last }, ServerOrRun),
+            (timeout(), Evidence { answers_others: false, ..after(300) }, ServerOrRun),
+            (status(429), Evidence { answers_others: false, ..last }, ServerOrRun),
+            (RequestError::too_long(400), Evidence { answers_others: false, ..first }, ServerOrRun),
+            (status(500), first, Undecided),
+            (status(500), last, RequestOnThisServer),
+            (status(400), Evidence { earlier_failures: 1, ..first }, Undecided),
+            (status(400), Evidence { earlier_failures: 1, has_fallback: true, ..first }, RequestOnThisServer),
+            (status(429), first, RequestOnThisServer),
+            (RequestError::too_long(400), first, RequestOnThisServer),
+            (timeout(), after(100), Undecided),
+            (timeout(), after(300), RequestOnThisServer),
+            (timeout(), Evidence { time_left: Duration::ZERO, ..after(3) }, Undecided),
+        ];
+        for (error, evidence, expected) in cases {
+            assert_eq!(blame(&error, evidence), expected, "{error}: {evidence:?}");
+        }
     }
 }

@@ -8,12 +8,11 @@ use std::{
         Mutex, MutexGuard, PoisonError,
         atomic::{AtomicBool, Ordering},
     },
+    time::Instant,
 };
 
-use tokio::sync::OnceCell;
-
 use super::{CANARY_TIMEOUT, CallError, Client, Reply, Request, unavailable};
-use crate::{error::RequestError, http::Endpoint};
+use crate::{error::RequestError, http::Endpoint, pool::Peer};
 
 /// The usual sizes of a context are multiples of this.
 const USUAL_STEP: u64 = 256;
@@ -25,8 +24,6 @@ const ADVICE: &str = "start the server with a larger context (vLLM: --max-model-
 #[derive(Debug, Default)]
 pub(super) struct Context {
     counts: Mutex<Counts>,
-    /// Why `--max-tokens` leaves no room for any prompt. Known once a request was too long.
-    limit_problem: OnceCell<Option<String>>,
     has_warned: AtomicBool,
 }
 
@@ -73,13 +70,8 @@ pub(super) fn limit_too_high(limit: u64, context: u64) -> String {
 }
 
 impl Client {
-    /// Returns the reply, unless the model has not seen the whole prompt.
-    pub(super) async fn unless_cut(
-        &self,
-        endpoint: &Endpoint,
-        request: &Request,
-        reply: Reply,
-    ) -> Result<Reply, CallError> {
+    /// Says so if the model has not seen the whole prompt.
+    pub(super) async fn cut_prompt(&self, endpoint: &Endpoint, request: &Request, reply: &Reply) -> Option<String> {
         let context = if reply.is_from_ollama { endpoint.context_of_ollama(&self.model).await } else { None };
         let is_cut = match context {
             // It also forgets a part of the prompt when the answer fills the context.
@@ -90,20 +82,20 @@ impl Client {
                 // Since 0.30.11, it cuts a single prompt to about half of the context.
                 let is_about_half = reply.prompt_tokens.abs_diff(context / 2) <= context / 32;
                 let may_be_cut = may_be_full || is_about_half || request.estimated_tokens() > context;
-                may_be_cut && self.ignores_start(endpoint, request, &reply).await
+                may_be_cut && self.ignores_start(endpoint, request, reply).await
             }
             None => {
                 self.context.is_suspect(request, reply.prompt_tokens)
-                    && self.ignores_start(endpoint, request, &reply).await
+                    && self.ignores_start(endpoint, request, reply).await
             }
         };
         if !is_cut {
-            return Ok(reply);
+            return None;
         }
         let size = context.map(|tokens| format!(" of {tokens} tokens")).unwrap_or_default();
         let problem = format!("the LLM server has cut the prompt to fit the model's maximum context length{size}");
         self.warn_of_context(&problem);
-        Err(CallError::Refused(problem))
+        Some(problem)
     }
 
     /// Sends the request with further words at its start. A server that counts no further tokens has cut the prompt.
@@ -117,39 +109,61 @@ impl Client {
         is_cut
     }
 
-    /// The result of a request that a server has refused as too long. Another attempt would not help. The run stops if
-    /// not even the canary fits.
-    pub(super) async fn refuse_too_long(
+    /// After a server has refused a request as too long: whether it has room for the canary at least.
+    ///
+    /// # Errors
+    /// No server has.
+    pub(super) async fn has_room_for_others(
         &self,
-        endpoint: &Endpoint,
+        peer: &Peer,
         request: &Request,
-        error: RequestError,
-    ) -> CallError {
+        error: &RequestError,
+    ) -> Result<bool, CallError> {
         // The caller goes on with the usual limit.
         if request.limit() > self.canary.limit() {
-            return error.blamed_on_request(1);
+            return Ok(true);
         }
+
         let ask_canary = async || {
-            let answer = tokio::time::timeout(CANARY_TIMEOUT, self.send(endpoint, &self.canary)).await;
+            let answer = tokio::time::timeout(CANARY_TIMEOUT, self.send(&peer.endpoint, &self.canary)).await;
             answer.ok()?.err().filter(|error| error.is_too_long).map(|error| error.to_string())
         };
-        if let Some(problem) = self.context.limit_problem.get_or_init(ask_canary).await {
-            return self.halt_for_limit(problem);
+        match peer.limit_problem.get_or_init(ask_canary).await {
+            Some(problem) => self.leave_out(peer, problem).map(|()| false),
+            None => {
+                self.warn_of_context(&error.to_string());
+                Ok(true)
+            }
         }
-        self.warn_of_context(&error.to_string());
-        error.blamed_on_request(1)
     }
 
-    /// Stops the run, because the server refuses its `--max-tokens` with any prompt.
-    pub(super) fn halt_for_limit(&self, problem: &str) -> CallError {
-        let reason = format!("{problem}. Start a new run with a lower --max-tokens, or {ADVICE}");
+    /// Sends no further request to a server that refuses `--max-tokens` with any prompt.
+    ///
+    /// # Errors
+    /// It was the last server. This process then does no more for the run.
+    pub(super) fn leave_out(&self, peer: &Peer, problem: &str) -> Result<(), CallError> {
+        let endpoint = &peer.endpoint.url;
+        if peer.misfit.set((Instant::now(), problem.to_owned())).is_ok() {
+            tracing::warn!(
+                endpoint,
+                problem,
+                "an LLM server has no room for --max-tokens; it gets no work of this run"
+            );
+        }
+        if self.pool.peers().any(|peer| peer.misfit.get().is_none()) {
+            return Ok(());
+        }
+
+        let reason = format!("{endpoint}: {problem}. Start a new run with a lower --max-tokens, or {ADVICE}");
         self.budget.halt(&reason);
-        unavailable(reason)
+        Err(unavailable(reason))
     }
 
     fn warn_of_context(&self, problem: &str) {
         if !self.context.has_warned.swap(true, Ordering::Relaxed) {
-            tracing::warn!("{problem}. Such a request counts as refused. To get answers, {ADVICE}");
+            tracing::warn!(
+                "{problem}. Such a request goes to other servers, if there are any. To get answers here, {ADVICE}"
+            );
         }
     }
 }

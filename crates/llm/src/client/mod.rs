@@ -1,14 +1,15 @@
 //! Sends requests to the servers, with a concurrency limit and retries.
 //!
-//! A pause that a server asks for holds for all requests to it. A prompt that does not fit into the model's `context` is
-//! refused at once, also if the server cuts it silently. `blame` finds the cause of any other failure, and of an unusable
-//! answer.
+//! `retries` sends a request until it is answered, or until every server has failed on it. A pause that a server asks for
+//! holds for all requests to it. A prompt that does not fit into a server's `context` is not sent there again, also if the
+//! server cuts it silently. `blame` finds the cause of any other failure, and of an unusable answer.
 
 mod batched;
 mod blame;
 mod context;
 mod loading;
 mod negotiation;
+mod retries;
 mod thinking;
 mod untagged;
 
@@ -20,8 +21,9 @@ use std::{
     time::{Duration, Instant},
 };
 
-use backon::{BackoffBuilder, ExponentialBuilder};
+use backon::ExponentialBuilder;
 use futures_util::future::join_all;
+use records::{answering_models::AnsweringModels, fleet::ServerLoad};
 use runtime::{attempt::StageError, error::Failure, log_throttle::LogThrottle};
 use serde_json::{Value, json};
 use tokio::sync::OnceCell;
@@ -36,7 +38,7 @@ use crate::{
     http::{Endpoint, ListedModel},
     meter::Meter,
     metrics::Metrics,
-    pool::{Lease, Peer, Pool},
+    pool::Pool,
     protocol::{Reply, Request},
     recent::RecentReplies,
     servers::Servers,
@@ -49,20 +51,8 @@ pub type Check<'a> = Option<&'a (dyn Fn(&Reply) -> bool + Sync)>;
 /// A worker keeps its work through a shorter outage.
 const MAX_DOWNTIME: Duration = Duration::from_secs(5);
 
-/// How often a waiting request looks whether it should give up.
-const LOOK_INTERVAL: Duration = Duration::from_millis(200);
-
-/// How often a request can fail on a server that works, until the client gives up.
-const MAX_FAILURES: u32 = 6;
-
-/// How often a request can be refused if a simpler one can replace it: without its schema, or with a lower limit.
-const MAX_REFUSALS_WITH_FALLBACK: u32 = 2;
-
-/// An attempt that fails after this time is not repeated if the next one would end after the deadline.
-const SLOW_FAILURE: Duration = Duration::from_secs(60);
-
-/// The pauses between retries, which double.
-const PAUSES: ExponentialBuilder = ExponentialBuilder::new().with_min_delay(Duration::from_millis(200));
+/// The pauses between retries, which double. The jitter keeps requests that failed together from coming back together.
+const PAUSES: ExponentialBuilder = ExponentialBuilder::new().with_min_delay(Duration::from_millis(150)).with_jitter();
 const MAX_PAUSE: Duration = Duration::from_secs(5);
 
 const CANARY_TIMEOUT: Duration = Duration::from_secs(30);
@@ -94,6 +84,8 @@ pub struct Client {
     /// The number of answers that had room, and the tokens of their thoughts.
     thoughts: [AtomicU64; 2],
     is_in_fleet: bool,
+    /// Whether a worker with other servers could take a request.
+    has_other_workers: AtomicBool,
     context: context::Context,
     /// Whether the provider answers only batches, as Azure's deployments for them do.
     takes_only_batches: AtomicBool,
@@ -179,6 +171,7 @@ impl Client {
             opens_thoughts: OnceCell::new(),
             thoughts: Default::default(),
             is_in_fleet: settings.is_in_fleet,
+            has_other_workers: false.into(),
             context: context::Context::default(),
             takes_only_batches: false.into(),
             pool: Pool::new(servers, endpoints, circuits),
@@ -267,6 +260,38 @@ impl Client {
         self.pool.failing()
     }
 
+    /// Notes whether a worker with other servers could take a request. If so, a small context counts as a refusal even
+    /// where it only cuts an answer off.
+    pub fn note_other_workers(&self, has_other_workers: bool) {
+        self.has_other_workers.store(has_other_workers, Ordering::Relaxed);
+    }
+
+    /// See [`Self::note_other_workers`].
+    pub fn has_other_workers(&self) -> bool {
+        self.has_other_workers.load(Ordering::Relaxed)
+    }
+
+    /// Whether at least one server works for this client.
+    pub fn has_working_server(&self) -> bool {
+        self.pool.has_working_server()
+    }
+
+    /// Whether the servers have lately timed out or failed on all requests of this step.
+    pub fn is_too_slow_for(&self, step: &str) -> bool {
+        self.pool.is_too_slow_for(step)
+    }
+
+    /// The load of each server.
+    pub fn server_loads(&self) -> Vec<ServerLoad> {
+        self.pool.loads()
+    }
+
+    /// Equal in all workers of a run that have the same servers. It does not show their addresses.
+    pub fn server_group(&self) -> String {
+        let account = self.account.as_deref().unwrap_or_default();
+        blake3::keyed_hash(self.pool.servers.id.as_bytes(), account.as_bytes()).to_hex()[..10].to_owned()
+    }
+
     /// Whether this is a worker of a fleet that should leave its work to others, because none of its servers works.
     pub fn is_down(&self) -> bool {
         self.is_in_fleet && self.pool.downtime() > Some(MAX_DOWNTIME)
@@ -297,7 +322,7 @@ impl Client {
         match self.ask(&canary, None, deadline).await {
             Ok(_) => Ok(true),
             // Some servers fail on a schema instead of refusing it.
-            Err(CallError::Refused(_) | CallError::Service(StageError::Failed(_))) => Ok(false),
+            Err(CallError::Refused(_) | CallError::Failed { .. } | CallError::OnlyThoughts(_)) => Ok(false),
             Err(CallError::Service(error)) => Err(error),
         }
     }
@@ -327,14 +352,18 @@ impl Client {
         }
     }
 
-    /// Returns the answer to a request, from the cache, from memory or from a server. With a rising limit, a request that
-    /// gets nothing but thoughts counts as refused.
+    /// Returns the answer to a request, from the cache, from memory or from a server. With a rising limit, a reply with
+    /// nothing but thoughts is an error.
     ///
     /// # Errors
     /// See [`CallError`].
     pub async fn ask(&self, request: &Request, check: Check<'_>, deadline: Instant) -> Result<Reply, CallError> {
         let reply = self.reply_to(request, check, deadline).await?;
-        if self.is_only_thoughts(&reply) { Err(CallError::Refused(thinking::only_thoughts("its"))) } else { Ok(reply) }
+        if self.is_only_thoughts(&reply) {
+            Err(CallError::OnlyThoughts(thinking::only_thoughts("its")))
+        } else {
+            Ok(reply)
+        }
     }
 
     fn is_only_thoughts(&self, reply: &Reply) -> bool {
@@ -377,159 +406,6 @@ impl Client {
         Ok(reply)
     }
 
-    /// Sends a request until it is answered, or has failed several times on a server that works. Rate limits never count
-    /// against the request.
-    async fn ask_servers(&self, request: &Request, check: Check<'_>, deadline: Instant) -> Result<Reply, CallError> {
-        if let Some(result) = self.ask_batches(request).await {
-            return result;
-        }
-        let check = check.filter(|_| !self.sends_batches());
-        if check.is_some() && self.budget.why().is_none() && !self.budget.permit().is_revoked() {
-            let _ = tokio::time::timeout_at(deadline.into(), self.solves_easy_task()).await;
-        }
-        let (mut failures, mut pauses) = (0, PAUSES.with_max_delay(MAX_PAUSE).without_max_times().build());
-        let mut last_error = None;
-        let mut waiting_since = Instant::now();
-        loop {
-            // Without a server, the function starts again later. Its answers so far are known then.
-            let lease = self.lease(deadline, last_error.as_deref()).await?;
-            let peer = lease.0;
-            self.record(&peer.endpoint, &Usage::waited(waiting_since.elapsed()));
-            let (sent, dialect) = (Instant::now(), peer.endpoint.dialect());
-            let Some(result) = self.send_unless_hung(&dialect, peer, request).await else {
-                waiting_since = Instant::now();
-                continue;
-            };
-            let error = match result {
-                Ok(reply)
-                    if !reply.is_empty(request) || self.is_request_to_blame(peer, request, sent, deadline).await =>
-                {
-                    peer.record_answer(sent);
-                    let reply = self.unless_cut(&peer.endpoint, request, reply).await?;
-                    drop(lease);
-                    if self.is_final(peer, &reply, check, sent, deadline).await {
-                        return Ok(reply);
-                    }
-                    self.record(&peer.endpoint, &Usage { retries: 1, ..Usage::default() });
-                    waiting_since = Instant::now();
-                    continue;
-                }
-                Ok(_) => RequestError::new("the LLM server gives empty answers"),
-                Err(error) if error.is_too_long => {
-                    return Err(self.refuse_too_long(&peer.endpoint, request, error).await);
-                }
-                Err(error) => error,
-            };
-            waiting_since = Instant::now();
-            // The test request at the start may have been left out, or the server was not ready for it.
-            if error.is_about_body() && !peer.is_resting() {
-                match tokio::time::timeout_at(deadline.into(), self.negotiate(&peer.endpoint)).await {
-                    Ok(Ok(())) if peer.endpoint.dialect() != dialect => continue,
-                    Ok(Err(error)) if error.is_too_long => return Err(self.halt_for_limit(&error.to_string())),
-                    _ => {}
-                }
-            }
-            if error.is_out_of_quota {
-                if self.is_out_of_quota() && !self.is_in_fleet {
-                    self.budget.halt(&error.to_string());
-                    return Err(unavailable(error.to_string()));
-                }
-                self.blame_server_or_run(peer, &error).await;
-            } else if error.is_rate_limit() {
-                // Some providers report a used-up quota only in words.
-                if !peer.endpoint.has_limited_rate.swap(true, Ordering::Relaxed) {
-                    tracing::warn!(endpoint = peer.endpoint.url, %error, "waiting and sending fewer requests");
-                }
-                peer.record_rate_limit();
-            } else if self.is_request_to_blame(peer, request, sent, deadline).await {
-                failures += 1;
-                // A quick failure after a long wait for a free server says nothing about the request.
-                let is_slow = !error.is_refusal() && sent.elapsed() >= SLOW_FAILURE;
-                let is_too_slow = is_slow && Instant::now() + sent.elapsed() >= deadline;
-                let has_fallback =
-                    request.body.contains_key("response_format") || request.limit() > self.canary.limit();
-                let falls_back = has_fallback && error.is_about_body() && failures >= MAX_REFUSALS_WITH_FALLBACK;
-                if failures == MAX_FAILURES || falls_back || is_too_slow {
-                    // The record has only our own words, because those of a server may change.
-                    if !falls_back && self.refusals.allows("request") {
-                        tracing::warn!(%error, "the LLM server answers other requests, but not this one");
-                    }
-                    return Err(error.blamed_on_request(failures));
-                }
-            }
-            self.record(&peer.endpoint, &Usage { retries: 1, ..Usage::default() });
-            drop(lease);
-            last_error = Some(error.to_string());
-            let pause = pauses.next().unwrap_or(MAX_PAUSE);
-            tokio::time::sleep_until((Instant::now() + pause).min(deadline).into()).await;
-        }
-    }
-
-    /// Waits for a free server, and for the permit to send a request.
-    async fn lease(&self, deadline: Instant, last_error: Option<&str>) -> Result<Lease<'_>, CallError> {
-        let permitted = async {
-            loop {
-                while !self.budget.is_permitted() {
-                    tokio::time::sleep(LOOK_INTERVAL).await;
-                }
-                let lease = self.pool.lease().await;
-                if self.budget.is_permitted() {
-                    return lease;
-                }
-            }
-        };
-        let given_up = async {
-            loop {
-                if let Some(reason) = self.reason_to_give_up(deadline, last_error) {
-                    return reason;
-                }
-                tokio::time::sleep(LOOK_INTERVAL).await;
-            }
-        };
-        tokio::select! {
-            biased;
-            reason = given_up => Err(unavailable(reason)),
-            // The budget may have been used up a moment ago.
-            lease = permitted => self.budget.why().map_or(Ok(lease), |reason| Err(unavailable(reason))),
-        }
-    }
-
-    fn reason_to_give_up(&self, deadline: Instant, last_error: Option<&str>) -> Option<String> {
-        // A worker waits instead, because its servers may get a new key or model, and others may serve the run.
-        if let Some(outage) = self.pool.lasting_outage().filter(|_| !self.is_in_fleet) {
-            self.budget.halt(&outage);
-        }
-        if self.budget.permit().is_revoked() {
-            return Some(self.budget.why().unwrap_or_else(|| "the run is stopped".into()));
-        }
-        let has_waited_enough = self.is_down() || Instant::now() >= deadline;
-        let problem = || {
-            let last_error = last_error.map(str::to_owned).or_else(|| self.pool.outage());
-            last_error.unwrap_or_else(|| "every LLM server is busy or fails".into())
-        };
-        self.budget.why().or_else(|| has_waited_enough.then(problem))
-    }
-
-    /// Sends a request once, and gives it up if its server hangs while another one could answer it.
-    async fn send_unless_hung(
-        &self,
-        dialect: &Dialect,
-        peer: &Peer,
-        request: &Request,
-    ) -> Option<Result<Reply, RequestError>> {
-        let sent = Instant::now();
-        let hung = async {
-            while !peer.circuit.with(|breaker| breaker.has_hung_since(sent)) {
-                tokio::time::sleep(MAX_DOWNTIME / 5).await;
-            }
-        };
-        peer.circuit.prober.charge_to(&self.meter);
-        tokio::select! {
-            result = self.send_in(dialect, &peer.endpoint, request) => Some(result),
-            () = hung => None,
-        }
-    }
-
     /// Sends a request once.
     async fn send(&self, endpoint: &Endpoint, request: &Request) -> Result<Reply, RequestError> {
         self.send_in(&endpoint.dialect(), endpoint, request).await
@@ -539,9 +415,14 @@ impl Client {
         let adapted = dialect.apply(request, &self.removed_fields);
         endpoint.wait_out_pause().await;
         self.record(endpoint, &Usage { calls: 1, ..Usage::default() });
+        let _under_way = self.budget.begin_request();
         let sent = Instant::now();
         let result = endpoint.send(&adapted, |timeout| self.with_time_to_think(request, timeout)).await;
         endpoint.is_out_of_quota.store(result.as_ref().is_err_and(|error| error.is_out_of_quota), Ordering::Relaxed);
+        if let Some(refusal) = result.as_ref().err().filter(|error| error.has_client_status()) {
+            self.metrics.refusals.with_label_values(&[&endpoint.url, &refusal.status.to_string()]).inc();
+        }
+
         let (mut reply, first_byte) = result?;
         reply.sent = Some(adapted.sampling());
         self.context.note(&reply);
@@ -549,6 +430,14 @@ impl Client {
         self.metrics.answer_s.with_label_values(&[&endpoint.url]).observe(sent.elapsed().as_secs_f64());
         self.record(endpoint, &reply.usage(request.step, || request.estimated_tokens()));
         Ok(reply)
+    }
+
+    /// Counts an answer that is used, under the name that the server has given its model.
+    fn record_name(&self, request: &Request, reply: &Reply) {
+        if let Some(name) = reply.model.as_deref().filter(|_| request.step.is_some()) {
+            self.budget
+                .spend(&Usage { answered_by: AnsweringModels::of_answer(&self.model, name), ..Usage::default() });
+        }
     }
 
     fn record(&self, endpoint: &Endpoint, usage: &Usage) {

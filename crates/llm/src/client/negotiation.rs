@@ -4,11 +4,11 @@ use std::time::Duration;
 
 use backon::Retryable;
 
-use super::{Client, MAX_FAILURES, PAUSES};
+use super::{Client, PAUSES, blame::MAX_FAILURES};
 use crate::{
     breakpoints,
     dialect::{Dialect, OPTIONAL_FIELDS},
-    error::RequestError,
+    error::{MAX_RETRY_AFTER, RequestError},
     http::Endpoint,
 };
 
@@ -86,7 +86,7 @@ impl Client {
         };
         send.retry(PAUSES.with_factor(3.0).with_max_times(MAX_FAILURES as usize))
             .when(RequestError::is_rate_limit)
-            .adjust(|error, pause| pause.map(|usual| error.retry_after.unwrap_or(usual)))
+            .adjust(|error, pause| pause.map(|usual| error.retry_after.unwrap_or(usual).min(MAX_RETRY_AFTER)))
             .await
     }
 }

@@ -19,6 +19,15 @@ pub(super) fn only_thoughts(limit: &str) -> String {
     )
 }
 
+/// The reply to the highest limit that was tried.
+struct RaisedReply {
+    reply: Reply,
+    /// The highest multiple of the limit that was too low.
+    factor: u64,
+    /// Set if the reply is cut off, and the servers have refused a higher limit.
+    refusal: Option<String>,
+}
+
 impl Client {
     /// The tokens that the model has used for thinking before an answer, on average.
     pub fn usual_thoughts(&self) -> u64 {
@@ -44,15 +53,18 @@ impl Client {
         check: Check<'_>,
         deadline: Instant,
     ) -> Result<Reply, CallError> {
-        let (reply, factor) = self.raise_limit(request, check, deadline).await?;
+        let RaisedReply { reply, factor, refusal } = self.raise_limit(request, check, deadline).await?;
+        // A server with a larger context may have room for the whole answer.
+        let refusal = refusal.filter(|_| self.has_other_workers());
+        let unless_refused = |reply| refusal.map_or(Ok(reply), |reason| Err(CallError::Refused(reason)));
         if !reply.has_only_thoughts() {
-            return Ok(reply);
+            return unless_refused(reply);
         }
         // This process may have seen no answer only because the others were stored or cached.
-        let ask_easy = async || Ok(!self.raise_limit(easy, None, deadline).await?.0.has_only_thoughts());
+        let ask_easy = async || Ok(!self.raise_limit(easy, None, deadline).await?.reply.has_only_thoughts());
         if self.limit_factor.load(Ordering::Relaxed) > 0 || *self.answers_easy_request.get_or_try_init(ask_easy).await?
         {
-            return Ok(reply);
+            return unless_refused(reply);
         }
         let limit = request.limit().map_or("its".to_owned(), |limit| limit.saturating_mul(factor).to_string());
         let reason = only_thoughts(&limit);
@@ -61,7 +73,7 @@ impl Client {
     }
 
     /// Sends a request, and again with a higher limit while thinking leaves no room for the answer. Later requests start
-    /// with the limit that was enough. Also returns the highest multiple of the limit that was too low.
+    /// with the limit that was enough.
     ///
     /// A function that passes its deadline starts again. It does not pay again for the limits that were too low then.
     async fn raise_limit(
@@ -69,10 +81,11 @@ impl Client {
         request: &Request,
         check: Check<'_>,
         deadline: Instant,
-    ) -> Result<(Reply, u64), CallError> {
+    ) -> Result<RaisedReply, CallError> {
         let mut factor = self.first_factor(request).await;
         let mut max_factor = if request.limit().is_some() { MAX_FACTOR } else { 1 };
         let (mut too_low, mut last) = (0, Reply::default());
+        let mut refusal = None;
         while factor > too_low {
             let raised = raised(request, factor);
             let known = self.cut_by_thinking.get(&raised.hash());
@@ -94,6 +107,7 @@ impl Client {
                     reply.completion_tokens += last.completion_tokens;
                     last = reply;
                     if !is_cut {
+                        refusal = None;
                         if self.limit_factor.fetch_max(factor, Ordering::Relaxed).max(1) < factor {
                             let limit = raised.limit().unwrap_or_default();
                             tracing::warn!("the model uses up --max-tokens for thinking; the limit is now {limit}");
@@ -103,12 +117,15 @@ impl Client {
                     too_low = factor;
                 }
                 // The limit may be more than the model's context holds.
-                Err(CallError::Refused(_)) if factor > 1 => max_factor = factor / 2,
+                Err(CallError::Refused(reason)) if factor > 1 => {
+                    max_factor = factor / 2;
+                    refusal = Some(reason);
+                }
                 Err(error) => return Err(error),
             }
             factor = (factor * STEP).min(max_factor);
         }
-        Ok((last, too_low))
+        Ok(RaisedReply { reply: last, factor: too_low, refusal })
     }
 
     /// The multiple of the limit to begin with. It may have risen since a batch has answered this request with a lower one.

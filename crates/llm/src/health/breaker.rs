@@ -33,6 +33,8 @@ pub(crate) enum Ping {
     Silent,
     /// The server refuses the key, or the quota is used up.
     NoAccount(String),
+    /// The server answers, but has stopped listing the model.
+    OtherModel(String),
     Failed(String),
 }
 
@@ -55,6 +57,7 @@ enum Fault {
     Outage,
     Account,
     Nonsense,
+    OtherModel,
 }
 
 /// Why a circuit is open. The server gets only probes meanwhile.
@@ -84,6 +87,7 @@ pub(crate) struct Breaker {
     last_ping: Option<(Instant, bool)>,
 
     watches_silence: bool,
+    has_worked: bool,
     in_flight: usize,
     /// When the server last showed that it works, or got work after a pause.
     silent_since: Instant,
@@ -110,6 +114,7 @@ impl Breaker {
             doubted_at: None,
             last_ping: None,
             watches_silence,
+            has_worked: false,
             in_flight: 0,
             silent_since: now,
             max_silence: MIN_SILENCE,
@@ -132,6 +137,11 @@ impl Breaker {
     /// Whether the server has given usable answers, and does not fail now.
     pub fn is_serving(&self) -> bool {
         self.ejection.is_none() && self.cleared_at.is_some()
+    }
+
+    /// Whether the server has ever answered.
+    pub fn has_worked(&self) -> bool {
+        self.has_worked || self.cleared_at.is_some()
     }
 
     fn fault(&self) -> Option<Fault> {
@@ -165,15 +175,16 @@ impl Breaker {
         self.in_flight -= 1;
     }
 
-    /// Records a sign of life. It ends an outage, but says nothing about nonsense.
+    /// Records a sign of life. It ends an outage, but says nothing about nonsense or about the model.
     pub fn record_life(&mut self, now: Instant) {
         self.silent_since = now;
-        self.ejection.take_if(|ejection| ejection.fault != Fault::Nonsense);
+        self.ejection.take_if(|ejection| matches!(ejection.fault, Fault::Outage | Fault::Account));
     }
 
     /// The allowed silence is twice as long as a slow answer, and shrinks again with each quicker one.
     pub fn record_answer(&mut self, now: Instant, latency: Duration) {
         self.record_life(now);
+        self.has_worked = true;
         self.max_silence = (self.max_silence * 15 / 16).max(2 * latency).clamp(MIN_SILENCE, MAX_SILENCE);
     }
 
@@ -213,6 +224,9 @@ impl Breaker {
 
     pub fn record_ping(&mut self, sent: Instant, now: Instant, ping: Ping) {
         self.last_ping = Some((sent, ping == Ping::Answered));
+        if matches!(ping, Ping::Answered | Ping::Alive) {
+            self.ejection.take_if(|ejection| ejection.fault == Fault::OtherModel);
+        }
         let (fault, problem) = match ping {
             Ping::Answered | Ping::Alive => return self.record_life(now),
             // Another request was answered meanwhile.
@@ -220,6 +234,7 @@ impl Breaker {
             Ping::Silent => (Fault::Outage, HANGS.to_owned()),
             Ping::NoAccount(problem) => (Fault::Account, problem),
             Ping::Failed(problem) => (Fault::Outage, problem),
+            Ping::OtherModel(problem) => (Fault::OtherModel, problem),
         };
         if self.is_too_silent(now) {
             self.hung_at = Some(now);

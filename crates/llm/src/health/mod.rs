@@ -9,6 +9,7 @@ mod breaker;
 mod probes;
 
 use std::{
+    collections::BTreeSet,
     convert::Infallible,
     sync::{
         Arc, Mutex, OnceLock, PoisonError,
@@ -18,14 +19,16 @@ use std::{
 };
 
 use futures_util::{StreamExt as _, stream::FuturesUnordered};
+use records::answering_models::MAX_NAMES;
 use tokio::time::{sleep, timeout};
 
 pub use self::probes::EasyTask;
+use self::probes::Listing;
 pub(crate) use self::{
     breaker::{Breaker, Ping},
     probes::Prober,
 };
-use crate::settings::Api;
+use crate::{servers::lock, settings::Api};
 
 /// How often a circuit looks whether a probe is due, and a request whether its probe has decided.
 const LOOK_INTERVAL: Duration = Duration::from_millis(50);
@@ -61,12 +64,42 @@ pub(crate) struct Circuit {
     pub model: Arc<Model>,
     pub prober: Prober,
     breaker: Mutex<Breaker>,
+    /// The names in the server's replies, from times when it had the model.
+    known_names: Mutex<BTreeSet<String>>,
 }
 
 impl Circuit {
     /// Silence is suspicious only if another server or worker could take the requests.
     pub fn new(model: Arc<Model>, prober: Prober, has_alternative: bool) -> Self {
-        Self { model, prober, breaker: Mutex::new(Breaker::new(Instant::now(), has_alternative)) }
+        let breaker = Mutex::new(Breaker::new(Instant::now(), has_alternative));
+        Self { model, prober, breaker, known_names: Mutex::default() }
+    }
+
+    /// Whether a reply with this name in it counts. After a new name, the server must still list the model.
+    pub async fn accepts_name(&self, name: &str) -> bool {
+        let is_known = |names: &BTreeSet<String>| names.contains(name) || names.len() >= MAX_NAMES;
+        if is_known(&lock(&self.known_names)) {
+            return true;
+        }
+
+        let asked = Instant::now();
+        let listing =
+            if name == self.model.name { Listing::Unchanged } else { self.prober.listing_of(&self.model).await };
+        match listing {
+            Listing::Unchanged => {}
+            Listing::Unknown => return true, // the next reply asks again
+            Listing::Replaced(_) => {
+                self.with(|breaker| breaker.doubt(asked));
+                self.wait_for(|breaker| breaker.has_answered_since(asked)).await;
+                return false;
+            }
+        }
+
+        let mut names = lock(&self.known_names);
+        if names.insert(name.to_owned()) && names.len() > 1 {
+            tracing::warn!(endpoint = self.prober.url(), name, "the replies of an LLM server name another model now");
+        }
+        true
     }
 
     /// Reads or changes the breaker, and logs when it opens or closes.
@@ -103,7 +136,12 @@ impl Circuit {
 
     /// Sends the probes that are due. A slow answer to the easy task must not hold up the pings.
     pub async fn keep_probing(self: Arc<Self>) -> Infallible {
+        let read_list = async {
+            self.prober.listing_of(&self.model).await;
+            std::future::pending().await
+        };
         tokio::select! {
+            never = read_list => never,
             never = self.keep_pinging() => never,
             never = self.keep_testing() => never,
         }

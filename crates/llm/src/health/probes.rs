@@ -4,7 +4,7 @@ use std::{
     hash::{BuildHasher as _, RandomState},
     sync::{
         Arc, Mutex, PoisonError, Weak,
-        atomic::{AtomicU64, Ordering},
+        atomic::{AtomicBool, AtomicU64, Ordering},
     },
     time::Duration,
 };
@@ -48,12 +48,25 @@ pub struct EasyTask {
     pub is_solved: fn(Api, &Reply) -> bool,
 }
 
+/// What a server's list says about a model.
+#[derive(Debug, PartialEq, Eq)]
+pub(super) enum Listing {
+    /// It has the model, or has never had it.
+    Unchanged,
+    /// It had the model, and now has these.
+    Replaced(String),
+    /// It had the model, and cannot be read now.
+    Unknown,
+}
+
 /// Sends the probes of one circuit.
 #[derive(Debug)]
 pub(crate) struct Prober {
     endpoint: Endpoint,
     /// The position in [`TEST_TOKENS`].
     test_size: AtomicU64,
+    /// Whether the server has ever listed the model. Some answer under names that they never list.
+    has_listed_model: AtomicBool,
     /// The client that has last needed a probe. Its run pays.
     payer: Mutex<Weak<Meter>>,
     /// Counts the probes that no run pays for.
@@ -62,7 +75,13 @@ pub(crate) struct Prober {
 
 impl Prober {
     pub fn new(endpoint: Endpoint, metrics: Metrics) -> Self {
-        Self { endpoint, test_size: USUAL_TEST.into(), payer: Mutex::default(), metrics }
+        Self {
+            endpoint,
+            test_size: USUAL_TEST.into(),
+            has_listed_model: false.into(),
+            payer: Mutex::default(),
+            metrics,
+        }
     }
 
     pub fn url(&self) -> &str {
@@ -77,6 +96,18 @@ impl Prober {
         self.endpoint.written_tokens().await
     }
 
+    /// Finds out whether the server has stopped listing the model.
+    pub(super) async fn listing_of(&self, model: &Model) -> Listing {
+        let listed = self.endpoint.models().await.ok().flatten().unwrap_or_default();
+        let names = Vec::from_iter(listed.into_iter().map(|listed| listed.name));
+        let is_listed = names.contains(&model.name);
+        match self.has_listed_model.fetch_or(is_listed, Ordering::Relaxed) {
+            true if names.is_empty() => Listing::Unknown,
+            true if !is_listed => Listing::Replaced(self.endpoint.printable(&names.join(", "))),
+            _ => Listing::Unchanged,
+        }
+    }
+
     pub(super) async fn ping(&self, model: &Model) -> Ping {
         let request = Request::plain(model.api, &model.name, &format!("Say yes. ({})", random_number()), PING_TOKENS);
         let Ok(result) = timeout(MAX_PING_TIME, self.send(model, &request, MAX_PING_TIME)).await else {
@@ -85,6 +116,10 @@ impl Prober {
         let has_clients = self.payer.lock().unwrap_or_else(PoisonError::into_inner).strong_count() > 0;
         match result {
             Ok(reply) if reply.is_empty(&request) => Ping::Failed("it gives empty answers".into()),
+            // llama.cpp answers under any name.
+            Ok(_) if has_clients && let Listing::Replaced(listed) = self.listing_of(model).await => {
+                Ping::OtherModel(format!("it no longer lists the model {}, but {listed}", model.name))
+            }
             Ok(_) => Ping::Answered,
             Err(error) if error.is_about_body() || error.is_rate_limit() => Ping::Alive,
             // The server may have another model for good. The next run that needs this one finds out.

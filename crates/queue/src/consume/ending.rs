@@ -17,9 +17,9 @@ impl Ending {
         Self { finish: stop.clone(), hurry: stop }
     }
 
-    /// Both follow `stop`, and each can also be cancelled by itself.
-    pub fn below(stop: &CancellationToken) -> Self {
-        let hurry = stop.child_token();
+    /// Each can be cancelled by itself.
+    pub fn separate() -> Self {
+        let hurry = CancellationToken::new();
         Self { finish: hurry.child_token(), hurry }
     }
 }

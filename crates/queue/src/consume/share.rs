@@ -6,13 +6,18 @@ use std::{
         Arc, Mutex, MutexGuard, PoisonError, Weak,
         atomic::{AtomicUsize, Ordering},
     },
+    time::Duration,
 };
 
-use tokio::sync::{Mutex as AsyncMutex, Notify, OwnedMutexGuard, RwLock};
+use tokio::{
+    sync::{Mutex as AsyncMutex, Notify, OwnedMutexGuard, RwLock},
+    time::Instant,
+};
 
 /// What the loops of a worker have in common. Clones share it.
-#[derive(Clone, Default)]
+#[derive(Clone)]
 pub struct Shares {
+    started: Instant,
     loads: Arc<Mutex<Vec<Weak<Load>>>>,
     /// Locked by the loop that has an isolated record.
     isolation: Arc<AsyncMutex<()>>,
@@ -45,7 +50,18 @@ impl Drop for Turn {
     }
 }
 
+impl Default for Shares {
+    fn default() -> Self {
+        Self::started_at(Instant::now())
+    }
+}
+
 impl Shares {
+    /// The shares of a worker that has been running since this time.
+    pub fn started_at(started: Instant) -> Self {
+        Self { started, loads: Arc::default(), isolation: Arc::default(), process: Arc::default() }
+    }
+
     /// The share of a further loop. The parts of one `run` together get as much as any other run.
     pub fn add(&self, run: &str) -> Share {
         let own = Arc::new(Load { run: run.to_owned(), in_work: AtomicUsize::new(0), finished: Notify::new() });
@@ -64,6 +80,11 @@ impl Share {
     fn others(&self) -> Vec<Arc<Load>> {
         let loads = self.all.loads();
         loads.iter().filter_map(Weak::upgrade).filter(|load| !Arc::ptr_eq(load, &self.own)).collect()
+    }
+
+    /// How long the worker has been running.
+    pub(super) fn uptime(&self) -> Duration {
+        self.all.started.elapsed()
     }
 
     pub(super) fn has_others(&self) -> bool {

@@ -10,22 +10,22 @@ use std::{
 
 use futures_util::FutureExt;
 use records::{
-    Rejection,
-    message::Message,
+    Function, Rejection,
+    message::{Message, RetryHistory},
     reason::{Reason, StageName},
 };
 use runtime::{
-    attempt::{ATTEMPT_DEADLINE, MAX_ATTEMPTS},
+    attempt::{ATTEMPT_DEADLINE, MAX_ATTEMPTS, within_deadline},
     failpoint,
     log_throttle::LogThrottle,
 };
 use tokio::sync::Mutex;
 use tokio_util::sync::CancellationToken;
 
-use super::{ending::Ending, metrics::StageMetrics, route::Route};
+use super::{ending::Ending, failover, intake::crashes_of, metrics::StageMetrics, route::Route};
 use crate::{
-    Delivery, Queue, QueueName,
-    stage::{Input, Output, Stage, StageError, Verdict},
+    Delivery, Queue, QueueName, RETRY_PAUSE,
+    stage::{Input, Output, ServerChoice, Stage, StageError, Verdict},
 };
 
 /// A message that could not be acknowledged is expected again within this time. Later it may be another one: `submit
@@ -67,6 +67,7 @@ impl<S: Stage, Q: Queue> Worker<S, Q> {
     /// Processes a message, publishes what follows from it, and then acknowledges it.
     pub async fn handle(&self, delivery: Delivery, is_isolated: bool) {
         let stage = S::NAME.as_str();
+        let crashes = if is_isolated { crashes_of(&delivery).into() } else { delivery.delivery_count };
         let Delivery { message, delivery_count, published, receipt } = delivery;
         let _in_flight = self.metrics.receive(S::NAME, published);
         let hash = self.hasher.hash_one(&message);
@@ -77,7 +78,7 @@ impl<S: Stage, Q: Queue> Worker<S, Q> {
         // If it was not delivered before, somebody has published it again because the result got lost.
         if !is_published || delivery_count == 0 {
             let (to, next) = tokio::select! {
-                next = self.process_with_retries(&message, delivery_count, is_isolated) => next,
+                next = self.process_with_retries(&message, crashes, is_isolated) => next,
                 () = self.requeue_unfinished.cancelled() => (self.route.retry, message.clone()),
             };
             if let Err(error) = self.queue.publish_with_retry(to, &next, &self.ending.hurry).await {
@@ -98,24 +99,28 @@ impl<S: Stage, Q: Queue> Worker<S, Q> {
         }
     }
 
+    /// Leaves an isolated record to other workers. The new message remembers how many have died on it.
+    pub async fn requeue_suspect(&self, delivery: Delivery) {
+        let history = RetryHistory { crashes: crashes_of(&delivery), ..delivery.message.history };
+        let message = Message { history, ..delivery.message };
+        if self.queue.publish_with_retry(self.route.isolated, &message, &self.ending.finish).await.is_ok() {
+            let _ = delivery.receipt.ack().await; // otherwise it is processed twice, which changes no result
+        }
+    }
+
     /// Repeats failed attempts at once if the route asks for that. All of them share one deadline, because the broker
     /// waits for the acknowledgement.
-    async fn process_with_retries(
-        &self,
-        message: &Message,
-        delivery_count: u64,
-        is_isolated: bool,
-    ) -> (QueueName, Message) {
+    async fn process_with_retries(&self, message: &Message, crashes: u64, is_isolated: bool) -> (QueueName, Message) {
         let deadline = tokio::time::Instant::now() + ATTEMPT_DEADLINE;
         let mut attempt = message.attempt;
-        let (mut to, mut next) = self.process(message, delivery_count, is_isolated).await;
+        let (mut to, mut next) = self.process(message, crashes, is_isolated).await;
         while self.route.retries_in_worker() && !self.ending.finish.is_cancelled() {
             let has_failed = to == self.route.retry && next.attempt > attempt;
             if !has_failed {
                 break;
             }
             attempt = next.attempt;
-            let retried = tokio::time::timeout_at(deadline, self.process(&next, delivery_count, is_isolated)).await;
+            let retried = tokio::time::timeout_at(deadline, self.process(&next, crashes, is_isolated)).await;
             let Ok(retried) = retried else { break };
             (to, next) = retried;
         }
@@ -123,9 +128,9 @@ impl<S: Stage, Q: Queue> Worker<S, Q> {
     }
 
     /// Processes a record. Returns the message that follows from it, and the queue for that message.
-    async fn process(&self, message: &Message, delivery_count: u64, is_isolated: bool) -> (QueueName, Message) {
+    async fn process(&self, message: &Message, crashes: u64, is_isolated: bool) -> (QueueName, Message) {
         let stage = S::NAME.as_str();
-        if delivery_count >= u64::from(MAX_ATTEMPTS) {
+        if crashes >= u64::from(MAX_ATTEMPTS) {
             return if is_isolated { self.reject(message) } else { (self.route.isolated, message.clone()) };
         }
         let input = match S::Input::read(message) {
@@ -144,6 +149,10 @@ impl<S: Stage, Q: Queue> Worker<S, Q> {
                 (queue, Message { attempt, ..message.clone() })
             };
         }
+        if self.stage.servers_for(&input).is_some_and(|servers| failover::passes_on(&message.history, &servers)) {
+            return self.pass_on(message.clone()).await;
+        }
+
         failpoint::deliver(&message.body);
         let started = Instant::now();
         let result = attempt(&*self.stage, input, message.address.seed).await;
@@ -171,6 +180,7 @@ impl<S: Stage, Q: Queue> Worker<S, Q> {
                 }
                 self.retry(message.clone()).await
             }
+            Err(error @ (StageError::Refused(_) | StageError::Unanswered(_))) => self.fail_over(message, &error),
             Err(StageError::Failed(reason)) => {
                 self.metrics.failed.with_label_values(&[stage, "failed"]).inc();
                 tracing::warn!(stage, reason, index = address.index, "an attempt failed");
@@ -181,6 +191,31 @@ impl<S: Stage, Q: Queue> Worker<S, Q> {
                 self.retry(Message { attempt, ..message.clone() }).await
             }
         }
+    }
+
+    /// Sends a record that the servers of this worker cannot answer to others, or else lets its function fail.
+    fn fail_over(&self, message: &Message, error: &StageError) -> (QueueName, Message) {
+        let stage = S::NAME.as_str();
+        self.metrics.failed.with_label_values(&[stage, "failed"]).inc();
+        let Ok(input) = S::Input::read(message) else { return self.reject(message) };
+
+        // Workers may have come and gone during the attempt.
+        let servers: Option<ServerChoice> = self.stage.servers_for(&input);
+        let is_refusal = matches!(error, StageError::Refused(_));
+        if let Some(history) = failover::after_failure(&message.history, servers.as_ref(), is_refusal) {
+            return (self.route.retry, Message { history, ..message.clone() });
+        }
+
+        let rejection = unanswered(input.function(), error);
+        self.metrics.done.with_label_values(&[stage, rejection.reason.as_str()]).inc();
+        (QueueName::Outcomes, Message::new(message.address.clone(), &rejection))
+    }
+
+    /// The pause keeps the record from coming back at once while the other workers are busy.
+    async fn pass_on(&self, mut message: Message) -> (QueueName, Message) {
+        self.ending.finish.run_until_cancelled(tokio::time::sleep(RETRY_PAUSE)).await;
+        message.history.passes = message.history.passes.saturating_add(1);
+        (self.route.retry, message)
     }
 
     async fn retry(&self, message: Message) -> (QueueName, Message) {
@@ -205,12 +240,18 @@ impl<S: Stage, Q: Queue> Worker<S, Q> {
 
 /// Runs a stage once. A panic or a timeout counts as a failed attempt.
 pub async fn attempt<S: Stage>(stage: &S, input: S::Input, seed: u64) -> Result<Verdict<S::Output>, StageError> {
-    let work = AssertUnwindSafe(stage.process(input, seed)).catch_unwind();
-    match tokio::time::timeout(ATTEMPT_DEADLINE, work).await {
-        Ok(Ok(verdict)) => verdict,
-        Ok(Err(_)) => Err(StageError::Failed("the stage panicked".into())),
-        Err(_) => Err(StageError::Failed(format!("timed out after {} s", ATTEMPT_DEADLINE.as_secs()))),
-    }
+    let work = async {
+        stage.prepare(&input).await?;
+        within_deadline(stage.process(input, seed)).await?
+    };
+    let result = AssertUnwindSafe(work).catch_unwind().await;
+    result.unwrap_or_else(|_| Err(StageError::Failed("the stage panicked".into())))
+}
+
+/// Creates the rejection of a function whose request no server has answered.
+pub fn unanswered(function: &Function, error: &StageError) -> Rejection {
+    let reason = if matches!(error, StageError::Refused(_)) { Reason::RequestRefused } else { Reason::RequestFailed };
+    Rejection::of(function, reason, error.to_string())
 }
 
 /// Creates the rejection of a record for which no attempts are left.

@@ -83,8 +83,9 @@ impl<'a> SingleRunWorker<'a> {
         failing_servers: impl Fn() -> Vec<String>,
     ) -> Result<Infallible, Failure> {
         let parts = self.parts().await?.iter();
-        let reports =
-            parts.map(|part| Box::pin(part.keep_reporting_servers(&self.process.name, &problem, &failing_servers)));
+        let reports = parts.map(|part| {
+            Box::pin(part.keep_reporting_servers(&self.process.name, &problem, &failing_servers, Default::default))
+        });
         Ok(select_all(reports).await.0)
     }
 

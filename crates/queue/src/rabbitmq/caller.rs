@@ -179,6 +179,10 @@ async fn read_from_new_queue(
                 if is_waiting && consumers == 0 && no_worker.allows("no worker") {
                     tracing::warn!(queue = %to, waiting = ready, "no worker takes requests of this run; waiting for one");
                 }
+                // The suspect of a crash waits until a worker has lasted a while. A copy of it would crash that worker first.
+                if to == QueueName::Inputs && queue.depth(QueueName::InputsIsolated).await?.ready > 0 {
+                    last_reply = Instant::now();
+                }
                 if is_waiting && ready == 0 && last_reply.elapsed() >= SILENCE {
                     tracing::info!("publishing requests without a reply again");
                     names.send_replace(name.to_string());

@@ -65,8 +65,10 @@ impl Guest {
         stream.announce(&Announcement { has_ended: true, ..invitation_to(&self.queue) }).await;
         stream.close().await;
         let unused = async {
-            while self.queue.depth(QueueName::InputsIsolated).await?.consumers > 0 {
-                sleep(CHECK_INTERVAL).await;
+            for name in [QueueName::Inputs, QueueName::InputsIsolated] {
+                while self.queue.depth(name).await?.consumers > 0 {
+                    sleep(CHECK_INTERVAL).await;
+                }
             }
             Ok::<_, QueueError>(())
         };

@@ -6,6 +6,7 @@
 use std::{collections::BTreeMap, convert::Infallible, time::Duration};
 
 use lapin::BasicProperties;
+use records::fleet::ServerLoad;
 use serde::{Deserialize, Serialize};
 
 use super::RabbitQueue;
@@ -36,9 +37,24 @@ pub struct ProcessStatus {
     /// The LLM servers that fail, each with the reason.
     #[serde(default)]
     pub failing_servers: Vec<String>,
+    /// What a standing worker has for the run.
+    #[serde(flatten)]
+    pub resources: WorkerResources,
     /// Set in the last status of a process.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     has_ended: bool,
+}
+
+/// What a standing worker has for one run. All is empty while it does not serve that run.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct WorkerResources {
+    /// How many records it can use at once.
+    pub capacity: usize,
+    /// The roles that it serves with a model.
+    pub roles: Vec<String>,
+    /// Its LLM servers.
+    pub servers: Vec<ServerLoad>,
 }
 
 /// The name of this machine or container.
@@ -51,7 +67,7 @@ pub fn host() -> String {
 impl RabbitQueue {
     /// Publishes the status of this process again and again.
     pub async fn keep_reporting(&self, program: &str, problem: impl Fn() -> Option<String>) -> Infallible {
-        self.keep_reporting_servers(program, problem, Vec::new).await
+        self.keep_reporting_servers(program, problem, Vec::new, WorkerResources::default).await
     }
 
     /// The same for a process that asks LLM servers.
@@ -60,10 +76,15 @@ impl RabbitQueue {
         program: &str,
         problem: impl Fn() -> Option<String>,
         failing_servers: impl Fn() -> Vec<String>,
+        resources: impl Fn() -> WorkerResources,
     ) -> Infallible {
         loop {
-            let status =
-                ProcessStatus { problem: problem(), failing_servers: failing_servers(), ..self.status(program) };
+            let status = ProcessStatus {
+                problem: problem(),
+                failing_servers: failing_servers(),
+                resources: resources(),
+                ..self.status(program)
+            };
             if let Err(error) = self.publish_status(&status).await {
                 tracing::debug!(%error, "could not publish the status of this process");
             }
@@ -85,6 +106,7 @@ impl RabbitQueue {
             problem: None,
             failing_servers: Vec::new(),
             errors: runtime::repeated_errors::current(),
+            resources: WorkerResources::default(),
             has_ended: false,
         }
     }

@@ -15,7 +15,7 @@ use lapin::{
 };
 use records::{
     RecordType,
-    message::{Address, Message, RunId, SCHEMA},
+    message::{Address, Message, RetryHistory, RunId, SCHEMA},
 };
 
 /// The header that says why a message became a dead letter.
@@ -27,6 +27,9 @@ const PUBLISHED: &str = "published_ms";
 /// The header with the settings of the workers, one on each line. All headers together must fit into a frame.
 const WORKERS: &str = "workers";
 const MAX_WORKERS: usize = 8;
+
+/// The header with the [`RetryHistory`] as JSON. Most messages have none.
+const HISTORY: &str = "history";
 
 /// The delivery mode of messages that survive a restart of the broker.
 pub const PERSISTENT: u8 = 2;
@@ -77,6 +80,9 @@ fn properties(message: &Message, schema: u32) -> BasicProperties {
     text("seed", &message.address.seed.to_string()); // as text, because AMQP has no unsigned 64-bit number
     if !message.address.workers.is_empty() {
         text(WORKERS, &message.address.workers.join("\n"));
+    }
+    if message.history != RetryHistory::default() {
+        text(HISTORY, &serde_json::json!(message.history).to_string());
     }
     let properties = BasicProperties::default()
         .with_type(message.record_type.to_string().into())
@@ -149,6 +155,7 @@ pub fn message(properties: &BasicProperties, body: Vec<u8>) -> Result<Message, S
         record_type: RecordType::from_name(kind).ok_or_else(|| format!("unknown record type `{kind}`"))?,
         address,
         attempt: u32::try_from(number("attempt")?).unwrap_or(u32::MAX),
+        history: text(HISTORY).ok().and_then(|json| serde_json::from_str(&json).ok()).unwrap_or_default(),
         body,
     })
 }
@@ -183,7 +190,8 @@ mod tests {
 
     fn with_body(bytes: usize, reply_to: Option<String>) -> Message {
         let address = Address { run_id: RunId("r".into()), seed: 1, shard: 2, index: 3, reply_to, workers: Vec::new() };
-        Message { record_type: RecordType::ReviewRequest, address, attempt: 0, body: vec![b'a'; bytes] }
+        let history = RetryHistory { failed_on: ["a1".into()].into(), server_failures: 1, passes: 2, crashes: 3 };
+        Message { record_type: RecordType::ReviewRequest, address, attempt: 0, history, body: vec![b'a'; bytes] }
     }
 
     #[test]

@@ -9,7 +9,7 @@ use std::{
 use prometheus::Registry;
 use records::{
     RecordType,
-    fleet::{Announcement, Report, WorkerState},
+    fleet::{Announcement, Report, ServersByRole, WorkerState},
 };
 use runtime::{
     error::Failure,
@@ -32,6 +32,7 @@ use crate::{
         BrokerSettings, RabbitQueue,
         announcements::{LiveRun, MAX_SILENCE},
         metrics::BrokerMetrics,
+        processes::WorkerResources,
         topology::Topology,
     },
     stage::Stage,
@@ -42,6 +43,9 @@ use crate::{
 pub const REPORT_INTERVAL: Duration = Duration::from_secs(5);
 /// A refused plan is tried again after this time, because a server may have another model by then.
 const REFUSAL_PAUSE: Duration = Duration::from_secs(30);
+
+/// How often a worker that is stopping looks whether its paid requests are answered.
+const DRAIN_INTERVAL: Duration = Duration::from_millis(100);
 
 /// The servers or sandboxes of a standing worker.
 pub trait Resources: Send + Sync + 'static {
@@ -74,6 +78,11 @@ pub trait Resources: Send + Sync + 'static {
         account: &Self::Account,
     ) -> impl Future<Output = Result<Follower<Self::Stage>, Failure>> + Send;
 
+    /// Whether a server is answering a request that the run pays for.
+    fn has_paid_requests(_account: &Self::Account) -> bool {
+        false
+    }
+
     /// Adds what only this kind of worker knows to a report.
     fn complete(_account: &Self::Account, _stage: Option<&Self::Stage>, _report: &mut Report) {}
 }
@@ -86,6 +95,8 @@ pub struct Job<'a> {
     pub is_examiner: bool,
     /// Says when the worker may begin a paid request.
     pub permit: &'a Permit,
+    /// See [`Announcement::servers`].
+    pub servers: watch::Receiver<Option<ServersByRole>>,
 }
 
 /// One worker's part in one announcement.
@@ -93,15 +104,19 @@ pub(super) struct Assignment {
     pub run: Announcement,
     id: String,
     permit: Permit,
+    servers: watch::Sender<Option<ServersByRole>>,
     ending: Ending,
 }
 
 impl Assignment {
-    /// `stop` is that of the process.
-    pub fn new(run: &LiveRun, stop: &CancellationToken) -> Self {
-        let announcement = run.announcement.clone();
-        let assignment =
-            Self { run: announcement, id: unique_id(), permit: Permit::default(), ending: Ending::below(stop) };
+    pub fn new(run: &LiveRun) -> Self {
+        let assignment = Self {
+            run: run.announcement.clone(),
+            id: unique_id(),
+            permit: Permit::default(),
+            servers: watch::Sender::default(),
+            ending: Ending::separate(),
+        };
         assignment.renew(run);
         assignment
     }
@@ -109,6 +124,7 @@ impl Assignment {
     pub fn renew(&self, LiveRun { announcement, heard_at }: &LiveRun) {
         let max_tokens = announcement.allowances.as_ref().map(|all| all.get(&self.id).copied().unwrap_or(0));
         self.permit.renew(Grant { until: Some(*heard_at + MAX_SILENCE), max_tokens });
+        self.servers.send_replace(announcement.servers.clone());
     }
 
     pub fn end(&self) {
@@ -137,6 +153,8 @@ pub(super) struct Worker<R> {
     pub id: String,
     pub amqp_url: String,
     pub shares: Shares,
+    /// Cancelled when the process is told to stop.
+    pub stop: CancellationToken,
     pub broker_metrics: BrokerMetrics,
 }
 
@@ -175,6 +193,15 @@ impl<R: Resources> Progress<R> {
         self.follower.get().map(|follower| follower.stage.failing_servers()).unwrap_or_default()
     }
 
+    fn resources(&self) -> WorkerResources {
+        let Some(Follower { stage, concurrency, .. }) = self.follower.get() else { return WorkerResources::default() };
+        WorkerResources {
+            capacity: stage.capacity().min(*concurrency),
+            roles: stage.roles(),
+            servers: stage.server_loads(),
+        }
+    }
+
     async fn keep_reporting(&self, queue: &RunQueue, ending: &Ending) -> Infallible {
         let mut states = self.state.subscribe();
         loop {
@@ -203,10 +230,17 @@ impl<R: Resources> Worker<R> {
         let progress = Arc::new(Progress::<R> { head, state, follower: OnceLock::new(), metrics, account });
         let reported = Arc::clone(&progress);
         let run_queue = RunQueue::new(queue.clone(), run, R::REPORT, move || reported.report());
+        let showing = queue.keep_reporting_servers(
+            R::PROGRAM,
+            || progress.problem(),
+            || progress.failing_servers(),
+            || progress.resources(),
+        );
         tokio::select! {
             () = self.work(&assignment, &progress, &run_queue) => {}
             never = progress.keep_reporting(&run_queue, ending) => match never {},
-            never = queue.keep_reporting_servers(R::PROGRAM, || progress.problem(), || progress.failing_servers()) => match never {},
+            never = showing => match never {},
+            never = self.hurry_after_stop(&assignment, &progress.account) => match never {},
         }
         progress.state.send_replace(WorkerState::Gone);
         let _ = timeout(REPORT_INTERVAL, run_queue.report()).await;
@@ -214,9 +248,22 @@ impl<R: Resources> Worker<R> {
         tokio::spawn(Arc::clone(&progress.metrics).linger());
     }
 
+    /// After a signal, the work has only a short time left. That time begins once all paid requests are answered.
+    async fn hurry_after_stop(&self, assignment: &Assignment, account: &R::Account) -> Infallible {
+        self.stop.cancelled().await;
+        assignment.end();
+        while R::has_paid_requests(account) {
+            sleep(DRAIN_INTERVAL).await;
+        }
+
+        assignment.ending.hurry.cancel();
+        std::future::pending().await
+    }
+
     async fn work(&self, assignment: &Assignment, progress: &Progress<R>, queue: &RunQueue) {
-        let Assignment { run, permit, ending, .. } = assignment;
-        let job = Job { run, is_examiner: run.examiner.as_ref() == Some(&self.id), permit };
+        let Assignment { run, permit, servers, ending, .. } = assignment;
+        let is_examiner = run.examiner.as_ref() == Some(&self.id);
+        let job = Job { run, is_examiner, permit, servers: servers.subscribe() };
         // The requests of the review test are finished and counted like all others.
         let end = if job.is_examiner { &ending.hurry } else { &ending.finish };
         let Some(Some(follower)) = end.run_until_cancelled(self.wait_until_able(&job, progress)).await else { return };

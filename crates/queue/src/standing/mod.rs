@@ -9,6 +9,7 @@
 //!
 //! An announcement also permits requests to a model, for those 30 seconds and up to the run's limit. When a run stops or
 //! falls silent, a worker begins no further request. It finishes the begun ones, and publishes their results and their usage.
+//! So does a worker that is told to stop.
 
 mod assignment;
 mod run_metrics;
@@ -56,6 +57,7 @@ pub(crate) async fn serve<R: Resources>(
         id: unique_id(),
         amqp_url: broker.amqp_url.clone(),
         shares: Shares::default(),
+        stop: stop.clone(),
         broker_metrics: BrokerMetrics::unregistered()?,
     });
     register(&telemetry.registry, worker.broker_metrics.collectors())?;
@@ -79,7 +81,7 @@ pub(crate) async fn serve<R: Resources>(
             for (name, run) in runs {
                 let metrics = by_run.get(&run.announcement.run, |registry| worker.resources.run_metrics(registry))?;
                 let assignment = assigned.entry(name).or_insert_with(|| {
-                    let assignment = Arc::new(Assignment::new(&run, stop));
+                    let assignment = Arc::new(Assignment::new(&run));
                     tasks.spawn(Arc::clone(&worker).serve(Arc::clone(&assignment), metrics));
                     assignment
                 });

@@ -50,6 +50,12 @@ impl Stage for ScriptedStage {
             "fails_once" if calls == 1 => Err(StageError::Failed("once".into())),
             "fails_always" => Err(StageError::Failed("always".into())),
             "never_ends" => std::future::pending().await,
+            "waits_long" if calls <= MAX_ATTEMPTS => {
+                runtime::attempt::note_waiting(Duration::from_secs(600));
+                std::future::pending().await
+            }
+            "refused" => Err(StageError::Refused("too long".into())),
+            "unanswered" => Err(StageError::Unanswered("timed out".into())),
             "panics_always" => panic!("as a bug in a stage would"),
             _ => Ok(Verdict::Pass(GeneratedInputs {
                 function,
@@ -91,6 +97,10 @@ fn function(index: u64) -> Function {
         3 => "fails_once",
         4 => "fails_always",
         5 => "panics_always",
+        7 => "refused",
+        8 => "unanswered",
+        9 if index < 50 => "waits_long",
+        10 if index < 50 => "never_ends",
         _ => "works",
     };
     Function {
@@ -108,7 +118,7 @@ fn function(index: u64) -> Function {
     }
 }
 
-#[tokio::test(start_paused = true)]
+#[tokio::test(flavor = "multi_thread")]
 async fn every_record_gets_one_outcome_however_the_stage_fails() {
     let queue = MemoryQueue::with_capacities(|_| 64);
     let stage = Arc::new(ScriptedStage::default());
@@ -129,7 +139,7 @@ async fn every_record_gets_one_outcome_however_the_stage_fails() {
     let mut rejected = queue.consume(QueueName::Outcomes, 1);
     let mut outcomes: BTreeMap<u64, String> = BTreeMap::new();
     while outcomes.len() < ITEMS as usize {
-        let delivery = tokio::time::timeout(Duration::from_secs(300), async {
+        let delivery = tokio::time::timeout(Duration::from_secs(2 * 3600), async {
             tokio::select! { d = passed.next() => d, d = rejected.next() => d }
         });
         let delivery = delivery.await.expect("an outcome in time").expect("open");
@@ -153,7 +163,10 @@ async fn every_record_gets_one_outcome_however_the_stage_fails() {
             "down_twice" => ("pass", 3),
             "fails_once" => ("pass", 2),
             "fails_always" => ("poison", MAX_ATTEMPTS),
-            "panics_always" => ("poison", MAX_ATTEMPTS),
+            "panics_always" | "never_ends" => ("poison", MAX_ATTEMPTS),
+            "refused" => ("request_refused", 1),
+            "unanswered" => ("request_failed", MAX_ATTEMPTS),
+            "waits_long" => ("pass", MAX_ATTEMPTS + 1),
             _ => ("pass", 1),
         };
         assert_eq!((outcomes[&index].as_str(), calls), (outcome, expected_calls), "{id} {name}");

@@ -12,7 +12,7 @@ use std::{
 
 use queue::{
     Consumer, Queue, QueueName,
-    consume::{Route, StageMetrics, consume},
+    consume::{Ending, Route, Shares, StageMetrics, consume_share},
     rabbitmq::{BrokerSettings, RabbitQueue},
     stage::{Stage, StageError, Verdict},
 };
@@ -108,8 +108,10 @@ async fn no_record_is_rejected_because_others_are_processed_alone() {
     let mut workers = Vec::new();
     for stage in &stages {
         let metrics = StageMetrics::register(&prometheus::Registry::new()).expect("a fresh registry");
-        let worked =
-            consume(Arc::clone(stage), connect().await, Route::WRITE_INPUTS, CONCURRENCY, metrics, stop.clone());
+        // A worker that has just started takes no suspects.
+        let share = Shares::started_at(tokio::time::Instant::now() - Duration::from_secs(60)).add("");
+        let (route, ending) = (Route::WRITE_INPUTS, Ending::at(stop.clone()));
+        let worked = consume_share(Arc::clone(stage), connect().await, route, CONCURRENCY, metrics, share, ending);
         workers.push(tokio::spawn(worked));
     }
     let mut passed = queue.consume(QueueName::Inputs, 100);

@@ -32,7 +32,13 @@ fn settings(broker: &Broker, run: &str) -> BrokerSettings {
 pub fn message(index: u64) -> Message {
     let address =
         Address { run_id: RunId("r".into()), seed: u64::MAX, shard: 0, index, reply_to: None, workers: Vec::new() };
-    Message { record_type: RecordType::Function, address, attempt: 1, body: b"{}".to_vec() }
+    Message {
+        record_type: RecordType::Function,
+        address,
+        attempt: 1,
+        history: Default::default(),
+        body: b"{}".to_vec(),
+    }
 }
 
 pub async fn queue(broker: &Broker, run: &str) -> RabbitQueue {

@@ -29,6 +29,9 @@ const REVIEW_TEST: [(&str, &str); 6] = [
     ("`rate`", "verdict: not_inferable\nreason: Its constants are arbitrary."),
 ];
 
+/// Inputs for the functions with which a server and its model are tested.
+const EASY_EXAMPLES: &str = "examples = [dict(x=4), dict(x=5), dict(x=6)]\n";
+
 /// The step that a prompt belongs to.
 pub fn step_of(prompt: &str) -> &'static str {
     match prompt {
@@ -52,7 +55,8 @@ pub fn step_of(prompt: &str) -> &'static str {
 pub fn answer(prompt: &str) -> String {
     match (step_of(prompt), Subject::named_in(prompt)) {
         ("check", _) => "yes".into(),
-        ("probe", _) => fenced("examples = [dict(x=4), dict(x=5), dict(x=6)]\n"),
+        ("probe", _) => fenced(EASY_EXAMPLES),
+        ("inputs", None) if prompt.contains("def double(x: int)") => fenced(EASY_EXAMPLES),
         ("test", _) => review_test(prompt).unwrap_or_default().into(),
         ("sentences", _) => "verdict: keep".into(),
         ("clarify", _) => fenced("RULES = {'ONCE': 'Each customer is served once.'}\n"),

@@ -1,0 +1,258 @@
+//! Servers and workers that half work, beside sound ones. They change no byte of the output.
+
+use std::{
+    fs,
+    sync::{
+        Arc,
+        atomic::{AtomicBool, AtomicUsize, Ordering},
+    },
+    time::Duration,
+};
+
+use axum::{http::StatusCode, routing::get};
+use serde_json::{Value, json};
+use testing::script::{Course, step_of};
+
+use crate::{
+    chat,
+    healing::scene_with,
+    process::{Running, command, counts, expect_exit, parts, wait_until},
+    review::Scene,
+    standing::{DEADLINE, Fleet, ONE_REQUEST_EACH, json},
+};
+
+const REVIEWED: &str = "--writer openai --mutants 0";
+
+/// What a server does in place of an answer.
+#[derive(Clone, Copy)]
+pub enum Fault {
+    Hang,
+    TooLong,
+    RateLimit,
+}
+
+/// A server with the scene's model, and how many requests have met its fault. `fault_of` gets the step and the request.
+pub fn faulty(
+    scene: &Scene,
+    fault_of: impl Fn(&str, &Value) -> Option<Fault> + Clone + Send + Sync + 'static,
+) -> (String, Arc<AtomicUsize>) {
+    let (complete, faults) = (Arc::clone(&scene.complete), Arc::new(AtomicUsize::new(0)));
+    let counted = Arc::clone(&faults);
+    let url = chat::serve(async move |body: String| {
+        let request: Value = serde_json::from_str(&body).expect("JSON");
+        let step = step_of(request["messages"][0]["content"].as_str().expect("a prompt"));
+        let Some(fault) = fault_of(step, &request) else { return Ok(complete(body)) };
+
+        counted.fetch_add(1, Ordering::SeqCst);
+        match fault {
+            Fault::Hang => std::future::pending().await,
+            Fault::TooLong => Err((StatusCode::BAD_REQUEST, r#"{"error": {"code": "context_length_exceeded"}}"#)),
+            Fault::RateLimit => Err((StatusCode::TOO_MANY_REQUESTS, "Too many tokens for your tier.")),
+        }
+    });
+    (url, faults)
+}
+
+fn mixed_scene() -> Scene {
+    let courses = [Course::Buggy, Course::Kept, Course::Repaired, Course::Buggy, Course::Buggy, Course::Buggy];
+    Scene::scripted(courses.iter().zip(1..).map(|(course, number)| course.numbered(number).source()).collect())
+}
+
+fn assert_same_as_undisturbed(scene: &Scene, flags: &str) {
+    expect_exit(0, scene.path(), &format!("run corpus --out undisturbed --model any --llm-url {} {flags}", scene.url));
+    assert!(parts(&scene.path().join("out")) == parts(&scene.path().join("undisturbed")), "the bytes differ");
+}
+
+/// The faulty worker is alone until it has met its fault. The server of the sound one answers only from then on.
+fn run_beside_faulty_worker(fault_of: fn(&str, &Value) -> Option<Fault>, run_flags: &str) {
+    let fleet = Fleet::new(mixed_scene());
+    let (url, faults) = faulty(&fleet.scene, fault_of);
+    let complete = Arc::clone(&fleet.scene.complete);
+    let sound = chat::serve(async move |body: String| {
+        while body.contains("def ") && !body.contains("three example") && faults.load(Ordering::SeqCst) == 0 {
+            tokio::time::sleep(Duration::from_millis(20)).await;
+        }
+        complete(body)
+    });
+    let _workers = [
+        fleet.worker("worker-llm", &format!("--model any --llm-url {url} --llm-timeout 2")),
+        fleet.worker("worker-llm", &format!("--model any --llm-url {sound} --concurrency 1")),
+        fleet.worker("worker-exec", ""),
+    ];
+    // Both workers must be there before the run begins.
+    let mut waiting = fleet.start("run corpus --fleet --run waiting --out waiting --model other");
+    wait_until("both have answered", DEADLINE, || fleet.stdout("status").contains("2 processes of worker-llm"));
+    waiting.terminate();
+    waiting.wait(DEADLINE);
+
+    fleet.expect_exit(0, &format!("run corpus --fleet --out out {REVIEWED} {run_flags}"));
+    assert_same_as_undisturbed(&fleet.scene, &format!("{REVIEWED} {run_flags}"));
+}
+
+#[test]
+fn reviews_that_time_out_on_one_worker_go_to_another() {
+    run_beside_faulty_worker(|step, _| (step == "review").then_some(Fault::Hang), "--review on");
+}
+
+#[test]
+fn a_worker_without_room_for_the_token_limit_leaves_the_run_to_others() {
+    run_beside_faulty_worker(
+        |_, request| (request["max_tokens"].as_u64() > Some(2000)).then_some(Fault::TooLong),
+        "--review on --max-tokens 4096",
+    );
+}
+
+#[test]
+fn a_review_test_that_one_server_refuses_is_taken_on_another() {
+    let fleet = Fleet::new(scene_with(2));
+    // Whichever server is asked first refuses the test from then on.
+    let refusing = Arc::new(std::sync::OnceLock::new());
+    let _llm_workers = [0, 1].map(|server| {
+        let refusing = Arc::clone(&refusing);
+        let refuses = move |step: &str| step == "test" && *refusing.get_or_init(|| server) == server;
+        let (url, _) = faulty(&fleet.scene, move |step, _| refuses(step).then_some(Fault::TooLong));
+        fleet.worker("worker-llm", &format!("--model any --llm-url {url}"))
+    });
+    let _exec = fleet.worker("worker-exec", "");
+    fleet.expect_exit(0, &format!("run corpus --fleet --out out {REVIEWED}"));
+    assert_eq!(counts(&fleet.scene.path().join("out"))["review"]["reviewed"], 2);
+}
+
+#[test]
+fn what_one_server_of_a_process_refuses_goes_to_the_other() {
+    let faults: [fn(&str, &Value) -> Option<Fault>; 2] = [
+        |step, _| matches!(step, "review" | "test").then_some(Fault::TooLong),
+        |_, request| (request["max_tokens"].as_u64() > Some(1000)).then_some(Fault::TooLong),
+    ];
+    for fault_of in faults {
+        let scene = Scene::scripted(vec![Course::Buggy.numbered(1).source()]);
+        let (small, faults) = faulty(&scene, fault_of);
+        expect_exit(
+            0,
+            scene.path(),
+            &format!("run corpus --out out --model any --llm-url {small},{} {REVIEWED}", scene.url),
+        );
+        assert!(faults.load(Ordering::SeqCst) > 0);
+        assert_eq!(counts(&scene.path().join("out"))["rejected_by_reason"], json!({ "buggy": 1 }));
+    }
+}
+
+#[test]
+fn a_worker_that_dies_after_each_start_makes_no_function_poison() {
+    let fleet = Fleet::new(scene_with(3));
+    let (url, requests) = faulty(&fleet.scene, |step, _| (step == "inputs").then_some(Fault::Hang));
+    let _exec = fleet.worker("worker-exec", "");
+    let mut run = fleet.start(&format!("run corpus --fleet --out out {ONE_REQUEST_EACH}"));
+    // Six kills used to be enough. From the fourth on, the worker gets a function only once it has lasted a while.
+    for _ in 0..5 {
+        let before = requests.load(Ordering::SeqCst);
+        let _doomed = fleet.worker("worker-llm", &format!("--model any --llm-url {url}"));
+        wait_until("it has begun a request", DEADLINE, || requests.load(Ordering::SeqCst) > before);
+    }
+    for _ in 0..3 {
+        let _doomed = fleet.worker("worker-llm", &format!("--model any --llm-url {url}"));
+        std::thread::sleep(Duration::from_secs(3));
+    }
+
+    let _sound = fleet.llm_worker("");
+    assert_eq!(run.wait(DEADLINE), Some(0));
+    assert_eq!(counts(&fleet.scene.path().join("out"))["accepted"], 3);
+}
+
+#[test]
+fn a_worker_that_is_told_to_stop_waits_for_its_paid_answers() {
+    let fleet = Fleet::new(scene_with(6));
+    let (complete, begun) = (Arc::clone(&fleet.scene.complete), Arc::new(AtomicUsize::new(0)));
+    let counted = Arc::clone(&begun);
+    let url = chat::serve(async move |body: String| {
+        let reply = complete(body.clone());
+        if body.contains("kept_") {
+            counted.fetch_add(1, Ordering::SeqCst);
+            tokio::time::sleep(Duration::from_secs(40)).await; // other work has 25 seconds
+        }
+        reply
+    });
+    let mut old = fleet.worker("worker-llm", &format!("--model any --concurrency 2 --llm-url {url}"));
+    let _exec = fleet.worker("worker-exec", "");
+    let mut run = fleet.start(&format!("run corpus --fleet --out out {ONE_REQUEST_EACH}"));
+    wait_until("both slots are taken", DEADLINE, || begun.load(Ordering::SeqCst) == 2);
+
+    old.terminate();
+    let _new = fleet.llm_worker("");
+    assert_eq!((old.wait(DEADLINE), run.wait(DEADLINE)), (Some(0), Some(0)));
+    assert_eq!((begun.load(Ordering::SeqCst), fleet.scene.asked("inputs").len()), (2, 6));
+    assert_eq!(json(&fleet.scene.path().join("out/run.json"))["usage"]["steps"]["inputs"]["answers"], 6);
+}
+
+/// Like llama.cpp, it answers under any name. From its third function on, it has the model `other`, until it `is_back`.
+fn swapping(scene: &Scene, lists_other: bool, is_back: &Arc<AtomicBool>) -> String {
+    let (asked, is_back) = (Arc::new(AtomicUsize::new(0)), Arc::clone(is_back));
+    let counted = Arc::clone(&asked);
+    let loaded =
+        move || if asked.load(Ordering::SeqCst) > 2 && !is_back.load(Ordering::SeqCst) { "other" } else { "coder" };
+
+    let (complete, listed) = (Arc::clone(&scene.complete), loaded.clone());
+    let answer = async move |body: String| {
+        counted.fetch_add(body.contains("kept_").into(), Ordering::SeqCst);
+        let mut reply: Value = serde_json::from_str(&complete(body)).expect("JSON");
+        reply["model"] = loaded().into();
+        reply.to_string()
+    };
+    let list = async move || json!({ "data": [{ "id": if lists_other { listed() } else { "coder" } }] }).to_string();
+    chat::serve_app(chat::routes(answer).route("/v1/models", get(list))) + "/v1"
+}
+
+#[test]
+fn the_dataset_names_each_model_that_has_answered() {
+    let scene = scene_with(5);
+    let url = swapping(&scene, false, &Arc::default());
+    let said = expect_exit(
+        0,
+        scene.path(),
+        &format!("run corpus --out out --llm-url {url} --concurrency 1 {ONE_REQUEST_EACH}"),
+    );
+
+    let usage = json(&scene.path().join("out/run.json"))["usage"].take();
+    assert_eq!(usage["answered_by"], json!({ "coder": { "coder": 2, "other": 3 } }));
+    let card = fs::read_to_string(scene.path().join("out/README.md")).expect("a card");
+    assert!([said, card].iter().all(|text| text.contains("2 from `coder`, 3 from `other`")));
+}
+
+#[test]
+fn a_server_that_lists_another_model_gets_no_work() {
+    let scene = scene_with(5);
+    let is_back = Arc::default();
+    let url = swapping(&scene, true, &is_back);
+    let log = scene.path().join("log");
+    let mut run =
+        command(scene.path(), &format!("run corpus --out out --llm-url {url} --concurrency 1 {ONE_REQUEST_EACH}"));
+    let mut run = Running(run.stderr(fs::File::create(&log).expect("a file")).spawn().expect("it starts"));
+    let has_noticed =
+        || fs::read_to_string(&log).is_ok_and(|said| said.contains("no longer lists the model coder, but other"));
+    wait_until("it notices", DEADLINE, has_noticed);
+
+    is_back.store(true, Ordering::SeqCst);
+    assert_eq!(run.wait(DEADLINE), Some(0));
+    let usage = json(&scene.path().join("out/run.json"))["usage"].take();
+    assert_eq!(usage["answered_by"], json!({ "coder": { "coder": 5 } }));
+}
+
+#[test]
+fn the_review_test_ends_once_its_result_is_certain() {
+    // The model keeps every function, and never answers about the last one.
+    let keeps_all = |step: &str, prompt: &str| match step {
+        "test" if !prompt.contains("`count_runs`") && !prompt.contains("`split_evenly`") => {
+            "verdict: keep\ndrop: none".into()
+        }
+        _ => testing::script::answer(prompt),
+    };
+    let scene = Scene::new(&Course::Kept.numbered(1).source(), keeps_all);
+    let (url, _) = faulty(&scene, |step, request| {
+        (step == "test" && request.to_string().contains("`rate`")).then_some(Fault::Hang)
+    });
+    let line = format!("run code.py --out out --model any --llm-url {url} --llm-timeout 540 {REVIEWED}");
+    let mut run = Running(command(scene.path(), &line).spawn().expect("it starts"));
+    assert_eq!(run.wait(Duration::from_secs(500)), Some(0));
+    let adaptations = json(&scene.path().join("out/run.json"))["usage"]["adaptations"].to_string();
+    assert!(adaptations.contains("--review auto is off") && adaptations.contains("2 of 5"), "{adaptations}");
+}

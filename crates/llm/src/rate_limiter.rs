@@ -1,0 +1,180 @@
+//! Keeps a process below `--requests-per-minute` and `--tokens-per-minute`.
+//!
+//! The tokens of a request are known only after its answer. So a request waits for an estimate, and the next one makes up
+//! for the difference. Requests that test a server do not wait, and are made up for in the same way.
+
+use std::{
+    collections::BTreeMap,
+    sync::{
+        Arc, Mutex, Weak,
+        atomic::{AtomicI64, AtomicU64, AtomicUsize, Ordering},
+    },
+    time::Duration,
+};
+
+use crate::{protocol::Request, servers::lock, settings::ServerSettings};
+
+/// The share of a limit that is used. The rest covers bursts and wrong estimates.
+const USED_SHARE: f64 = 0.96;
+/// A bucket is refilled at most this often.
+const REFILLS_PER_MINUTE: f64 = 600.0;
+
+/// The URLs of some servers, and their limits on requests and tokens.
+type Key = (Vec<String>, Option<u64>, Option<u64>);
+
+/// The limits for one `--llm-url`. Without any, no request waits.
+#[derive(Debug, Default)]
+pub(crate) struct RateLimiter {
+    requests: Option<Bucket>,
+    tokens: Option<Bucket>,
+    /// How many tokens a request has lately used beyond the estimate for its prompt. 0 before the first answer.
+    usual_extra_tokens: AtomicU64,
+}
+
+#[derive(Debug)]
+struct Bucket {
+    limiter: leaky_bucket::RateLimiter,
+    /// What was used but not waited for. It is negative if estimates were too high.
+    debt: AtomicI64,
+}
+
+/// What a request has waited for. Dropping it leaves only what the request has really used.
+pub(crate) struct Reservation<'a> {
+    limiter: &'a RateLimiter,
+    tokens: u64,
+}
+
+impl Bucket {
+    fn per_minute(limit: u64) -> Self {
+        let rate = USED_SHARE * limit as f64;
+        let refill = (rate / REFILLS_PER_MINUTE).ceil();
+        // The library counts in whole milliseconds.
+        let interval = Duration::from_millis((60_000.0 * refill / rate).ceil() as u64);
+        let burst = (rate / 60.0).max(refill) as usize;
+
+        let mut builder = leaky_bucket::RateLimiter::builder();
+        let limiter = builder.refill(refill as usize).interval(interval).max(burst).initial(burst).build();
+        Self { limiter, debt: 0.into() }
+    }
+
+    async fn take(&self, estimate: u64) {
+        let due = self.debt.swap(0, Ordering::SeqCst) + estimate as i64;
+        match usize::try_from(due) {
+            Ok(due) => self.limiter.acquire(due).await,
+            Err(_) => self.add_debt(due),
+        }
+    }
+
+    fn add_debt(&self, amount: i64) {
+        self.debt.fetch_add(amount, Ordering::SeqCst);
+    }
+}
+
+impl RateLimiter {
+    /// The limiter for these settings. Roles that have the same servers and limits get the same one.
+    pub fn of(settings: &ServerSettings) -> Arc<Self> {
+        static IN_USE: Mutex<BTreeMap<Key, Weak<RateLimiter>>> = Mutex::new(BTreeMap::new());
+        let (requests, tokens) = (settings.requests_per_minute, settings.tokens_per_minute);
+
+        let mut in_use = lock(&IN_USE);
+        let known = in_use.entry((settings.llm_url.clone(), requests, tokens)).or_default();
+        known.upgrade().unwrap_or_else(|| {
+            let limiter = Arc::new(Self::new(requests, tokens));
+            *known = Arc::downgrade(&limiter);
+            limiter
+        })
+    }
+
+    fn new(requests: Option<u64>, tokens: Option<u64>) -> Self {
+        Self { requests: requests.map(Bucket::per_minute), tokens: tokens.map(Bucket::per_minute), ..Self::default() }
+    }
+
+    /// Waits until a request may be sent. Requests go in the order of their calls. `waiting` counts this one meanwhile.
+    pub async fn reserve(&self, request: &Request, waiting: &AtomicUsize) -> Reservation<'_> {
+        let _counted = crate::servers::Counted::new(waiting);
+        let mut tokens = 0;
+        if let Some(bucket) = &self.tokens {
+            tokens = self.estimate(request);
+            bucket.take(tokens).await;
+        }
+        if let Some(bucket) = &self.requests {
+            bucket.take(1).await;
+        }
+        Reservation { limiter: self, tokens }
+    }
+
+    fn estimate(&self, request: &Request) -> u64 {
+        let extra = match self.usual_extra_tokens.load(Ordering::Relaxed) {
+            0 => request.limit().unwrap_or_default().min(u32::MAX.into()),
+            usual => usual,
+        };
+        request.estimated_tokens() + extra
+    }
+
+    /// Counts a request that was sent. `tokens` is 0 if it got no answer.
+    pub fn record(&self, request: &Request, tokens: impl FnOnce() -> u64) {
+        if let Some(bucket) = &self.requests {
+            bucket.add_debt(1);
+        }
+
+        let Some(bucket) = &self.tokens else { return };
+        let tokens = tokens();
+        bucket.add_debt(tokens as i64);
+        if tokens > 0 && request.step.is_some() {
+            let extra = tokens.saturating_sub(request.estimated_tokens()).max(1);
+            let usual = self.usual_extra_tokens.load(Ordering::Relaxed);
+            let mean = if usual == 0 { extra } else { (7 * usual + extra) / 8 };
+            self.usual_extra_tokens.store(mean, Ordering::Relaxed);
+        }
+    }
+}
+
+impl Drop for Reservation<'_> {
+    fn drop(&mut self) {
+        self.limiter.requests.iter().for_each(|bucket| bucket.add_debt(-1));
+        self.limiter.tokens.iter().for_each(|bucket| bucket.add_debt(-(self.tokens as i64)));
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use futures_util::future::join_all;
+    use tokio::time::{Instant, sleep};
+
+    use super::*;
+    use crate::settings::Api;
+
+    /// Eight callers send requests for ten minutes. Returns when each was sent, in seconds, with its tokens.
+    async fn traffic(limiter: &RateLimiter) -> Vec<(f64, u64)> {
+        let request = Request { step: Some("inputs"), ..Request::plain(Api::Chat, "m", &"word ".repeat(300), 1024) };
+        let (start, waiting, sent) = (Instant::now(), AtomicUsize::new(0), Mutex::new(Vec::new()));
+        let call = async |caller: u64| {
+            for turn in (0..).take_while(|_| start.elapsed() < Duration::from_secs(600)) {
+                let _reservation = limiter.reserve(&request, &waiting).await;
+                let tokens = 450 + (caller * 131 + turn * 337) % 600;
+                lock(&sent).push((start.elapsed().as_secs_f64(), tokens));
+                sleep(Duration::from_millis(400)).await;
+                limiter.record(&request, || tokens);
+            }
+        };
+        join_all((0..8).map(call)).await;
+        lock(&sent).clone()
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn no_minute_exceeds_a_limit_and_nine_tenths_of_it_are_used() {
+        let cases = [(Some(60), None), (Some(700), None), (None, Some(200_000)), (Some(9_000), Some(90_000))];
+        for (requests, tokens) in cases {
+            let sent = traffic(&RateLimiter::new(requests, tokens)).await;
+            let limit = tokens.or(requests).unwrap_or_default();
+            let used_in = |period: std::ops::Range<f64>| -> u64 {
+                let in_period = sent.iter().filter(|(time, _)| period.contains(time));
+                in_period.map(|(_, used)| if tokens.is_some() { *used } else { 1 }).sum()
+            };
+
+            let most = sent.iter().map(|(time, _)| used_in(*time..time + 60.0)).max().unwrap_or_default();
+            let mean = used_in(0.0..600.0) / 10;
+            assert!(most <= limit && 10 * mean >= 9 * limit, "limit {limit}: at most {most}, on average {mean}");
+        }
+    }
+}

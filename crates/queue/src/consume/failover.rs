@@ -1,0 +1,92 @@
+//! Decides where a record goes that some LLM servers cannot answer. A function fails only if no server is left to try.
+
+use records::{fleet::MAX_TRIED_GROUPS, message::RetryHistory};
+use runtime::attempt::MAX_ATTEMPTS;
+
+use crate::stage::ServerChoice;
+
+/// Each timeout takes minutes, and later shards wait for the function. So a large fleet does not try all its servers.
+const MAX_SERVER_FAILURES: u32 = 8;
+
+/// After this many passes, a record is tried even on slow servers. All others may be just as slow.
+const MAX_PASSES_OF_SLOW_SERVERS: u32 = 120;
+
+/// Whether a worker should leave the record to others, without trying it.
+pub(super) fn passes_on(history: &RetryHistory, servers: &ServerChoice) -> bool {
+    let has_failed_here = history.failed_on.contains(&servers.own);
+    let is_too_slow = servers.is_too_slow && history.passes < MAX_PASSES_OF_SLOW_SERVERS;
+    (has_failed_here || is_too_slow) && servers.has_others(&history.failed_on)
+}
+
+/// The history of a record on which this worker's servers have just failed. `None` if the function has failed.
+pub(super) fn after_failure(
+    history: &RetryHistory,
+    servers: Option<&ServerChoice>,
+    is_refusal: bool,
+) -> Option<RetryHistory> {
+    let mut history = history.clone();
+    history.failed_on.extend(servers.map(|servers| servers.own.clone()));
+    history.server_failures = history.server_failures.saturating_add((!is_refusal).into());
+
+    let is_hopeless = history.server_failures >= MAX_SERVER_FAILURES || history.failed_on.len() >= MAX_TRIED_GROUPS;
+    let has_other_servers = servers.is_some_and(|servers| servers.has_others(&history.failed_on));
+    // A timeout or a crash may not happen again. A refusal will.
+    let may_be_chance = !is_refusal && history.server_failures < MAX_ATTEMPTS;
+    (!is_hopeless && (has_other_servers || may_be_chance)).then_some(history)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Each letter is a server group. This worker has `a`.
+    fn servers(of_fleet: Option<&str>, is_too_slow: bool) -> ServerChoice {
+        let of_fleet = of_fleet.map(|ids| ids.chars().map(String::from).collect());
+        ServerChoice { own: "a".into(), is_too_slow, of_fleet }
+    }
+
+    fn failed_on(ids: &str) -> RetryHistory {
+        RetryHistory { failed_on: ids.chars().map(String::from).collect(), ..RetryHistory::default() }
+    }
+
+    #[test]
+    fn a_record_is_passed_on_only_while_other_servers_may_do_better() {
+        let cases = [
+            // failed on, the fleet, whether `a` is too slow, passes, whether it is passed on
+            ("", Some("ab"), false, 0, false),
+            ("b", Some("ab"), false, 0, false),
+            ("a", Some("ab"), false, 9_999, true),
+            ("a", None, false, 0, true),
+            ("a", Some("a"), false, 0, false),
+            ("ab", Some("ab"), false, 0, false),
+            ("", Some("ab"), true, 0, true),
+            ("", Some("ab"), true, MAX_PASSES_OF_SLOW_SERVERS, false),
+            ("", Some("a"), true, 0, false),
+            ("b", Some("ab"), true, 0, false),
+        ];
+        for case @ (ids, fleet, is_too_slow, passes, expected) in cases {
+            let history = RetryHistory { passes, ..failed_on(ids) };
+            assert_eq!(passes_on(&history, &servers(fleet, is_too_slow)), expected, "{case:?}");
+        }
+    }
+
+    #[test]
+    fn a_function_fails_only_if_no_server_is_left() {
+        let cases = [
+            // failed on, the fleet, earlier timeouts, whether it is a refusal, whether the function goes on
+            ("", Some("a"), 0, true, false),
+            ("", Some("ab"), 0, true, true),
+            ("", None, 0, true, true),
+            ("b", Some("ab"), 0, true, false),
+            ("", Some("a"), 0, false, true),
+            ("a", Some("a"), MAX_ATTEMPTS - 1, false, false),
+            ("b", Some("abc"), MAX_ATTEMPTS, false, true),
+            ("b", Some("abc"), MAX_SERVER_FAILURES - 1, false, false),
+        ];
+        for case @ (ids, fleet, server_failures, is_refusal, expected) in cases {
+            let history = RetryHistory { server_failures, ..failed_on(ids) };
+            let next = after_failure(&history, Some(&servers(fleet, false)), is_refusal);
+            assert_eq!(next.is_some_and(|next| next.failed_on.contains("a")), expected, "{case:?}");
+        }
+    }
+}
