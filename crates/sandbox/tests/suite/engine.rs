@@ -97,7 +97,7 @@ async fn run_case(name: &str, case: &Value) -> Vec<String> {
     wrong
 }
 
-/// The cases that find the most errors. `make test` runs only these.
+/// The cases that find the most errors. CI runs only these.
 const SHORT_LIST: [&str; 3] = ["engine_cut", "kill_one", "terminated"];
 
 #[tokio::test(flavor = "multi_thread")]
