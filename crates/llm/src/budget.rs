@@ -15,7 +15,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::{
     price::{Price, Prices, Tokens},
-    servers::Counted,
+    sync::Counted,
 };
 
 /// Estimates the tokens of a text, with a rule of thumb for English and Python.

@@ -21,8 +21,8 @@ use crate::{
     protocol::{Reply, Request},
     proxy,
     rate_limiter::RateLimiter,
-    servers::lock,
     settings::{KEY_VARIABLE, LlmSettings, MAX_WAIT},
+    sync::lock,
     traffic::Traffic,
 };
 

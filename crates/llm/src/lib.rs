@@ -37,6 +37,7 @@ mod schema;
 mod servers;
 pub mod settings;
 pub mod store;
+mod sync;
 mod traffic;
 
 pub use answer::Answer;

@@ -18,7 +18,8 @@ use crate::{
     http::Endpoint,
     protocol::Request,
     rate_limiter::Reservation,
-    servers::{ADJUST_INTERVAL, Claim, Counted, Server, Servers, Waiting, lock},
+    servers::{ADJUST_INTERVAL, Claim, Server, Servers, Waiting},
+    sync::{Counted, lock},
 };
 
 /// The pause of a client that is set back doubles from the first to the last.
@@ -126,7 +127,8 @@ impl Peer {
 
     /// Waits until the limits that the user has set allow a request.
     pub async fn wait_for_rate_limiter(&self, request: &Request) -> Reservation<'_> {
-        self.endpoint.rate_limiter.reserve(request, &self.server.throttled).await
+        let _counted = Counted::new(&self.server.throttled);
+        self.endpoint.rate_limiter.reserve(request).await
     }
 
     fn own_requests(&self) -> usize {

@@ -7,12 +7,12 @@ use std::{
     collections::BTreeMap,
     sync::{
         Arc, Mutex, Weak,
-        atomic::{AtomicI64, AtomicU64, AtomicUsize, Ordering},
+        atomic::{AtomicI64, AtomicU64, Ordering},
     },
     time::Duration,
 };
 
-use crate::{protocol::Request, servers::lock, settings::ServerSettings};
+use crate::{protocol::Request, settings::ServerSettings, sync::lock};
 
 /// The share of a limit that is used. The rest covers bursts and wrong estimates.
 const USED_SHARE: f64 = 0.96;
@@ -89,9 +89,8 @@ impl RateLimiter {
         Self { requests: requests.map(Bucket::per_minute), tokens: tokens.map(Bucket::per_minute), ..Self::default() }
     }
 
-    /// Waits until a request may be sent. Requests go in the order of their calls. `waiting` counts this one meanwhile.
-    pub async fn reserve(&self, request: &Request, waiting: &AtomicUsize) -> Reservation<'_> {
-        let _counted = crate::servers::Counted::new(waiting);
+    /// Waits until a request may be sent. Requests go in the order of their calls.
+    pub async fn reserve(&self, request: &Request) -> Reservation<'_> {
         let mut tokens = 0;
         if let Some(bucket) = &self.tokens {
             tokens = self.estimate(request);
@@ -147,10 +146,10 @@ mod tests {
     /// Eight callers send requests for ten minutes. Returns when each was sent, in seconds, with its tokens.
     async fn traffic(limiter: &RateLimiter) -> Vec<(f64, u64)> {
         let request = Request { step: Some("inputs"), ..Request::plain(Api::Chat, "m", &"word ".repeat(300), 1024) };
-        let (start, waiting, sent) = (Instant::now(), AtomicUsize::new(0), Mutex::new(Vec::new()));
+        let (start, sent) = (Instant::now(), Mutex::new(Vec::new()));
         let call = async |caller: u64| {
             for turn in (0..).take_while(|_| start.elapsed() < Duration::from_secs(600)) {
-                let _reservation = limiter.reserve(&request, &waiting).await;
+                let _reservation = limiter.reserve(&request).await;
                 let tokens = 450 + (caller * 131 + turn * 337) % 600;
                 lock(&sent).push((start.elapsed().as_secs_f64(), tokens));
                 sleep(Duration::from_millis(400)).await;

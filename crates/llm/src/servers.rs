@@ -5,7 +5,7 @@
 use std::{
     convert::Infallible,
     sync::{
-        Arc, Mutex, MutexGuard, PoisonError, Weak,
+        Arc, Mutex, Weak,
         atomic::{AtomicBool, AtomicUsize, Ordering},
     },
     time::{Duration, Instant},
@@ -23,6 +23,7 @@ use crate::{
     metrics::Metrics,
     recent::RecentReplies,
     settings::{Api, LlmSettings},
+    sync::lock,
 };
 
 pub(crate) const ADJUST_INTERVAL: Duration = Duration::from_millis(500);
@@ -272,25 +273,4 @@ fn id_of(servers: &[Arc<Server>], settings: &LlmSettings) -> blake3::Hash {
     let host = urls.iter().any(is_local).then(|| std::fs::read_to_string("/proc/sys/kernel/hostname").ok());
     let timeouts = (settings.servers.llm_timeout, settings.servers.llm_first_byte_timeout);
     blake3::hash(format!("{urls:?} {host:?} {timeouts:?}").as_bytes())
-}
-
-/// Adds one to a counter, until it is dropped.
-pub(crate) struct Counted<'a>(&'a AtomicUsize);
-
-impl<'a> Counted<'a> {
-    pub fn new(counter: &'a AtomicUsize) -> Self {
-        counter.fetch_add(1, Ordering::SeqCst);
-        Self(counter)
-    }
-}
-
-impl Drop for Counted<'_> {
-    fn drop(&mut self) {
-        self.0.fetch_sub(1, Ordering::SeqCst);
-    }
-}
-
-/// A panic cannot leave these states half changed, so a poisoned lock is still usable.
-pub(crate) fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }

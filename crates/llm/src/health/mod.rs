@@ -28,7 +28,7 @@ pub(crate) use self::{
     breaker::{Breaker, Ping},
     probes::Prober,
 };
-use crate::{servers::lock, settings::Api};
+use crate::{settings::Api, sync::lock};
 
 /// How often a circuit looks whether a probe is due, and a request whether its probe has decided.
 const LOOK_INTERVAL: Duration = Duration::from_millis(50);
