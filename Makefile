@@ -48,10 +48,10 @@ demo-variants: OUT ?= demo-out-variants
 demo-variants: program ## 20 built-in tasks, which need no corpus
 	$(PROGRAM) vary --n 20 --out '$(OUT)'
 
-test: cargo python ## the quick tests; ONLY=… takes the quick and slow ones with this in their names
+test: cargo python ## the quick tests; ONLY=… selects quick and slow tests by name
 	@$(RUN_TESTS)
 
-test-slow: cargo python ## the other tests that CI runs
+test-slow: cargo python ## the slow tests, which CI also runs
 	@$(RUN_TESTS) --slow
 
 # Many tests wait for servers and processes. So four run at once, even on fewer cores.

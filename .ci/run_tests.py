@@ -1,6 +1,7 @@
 """Runs the quick tests that can run on this machine, each in a process of its own. `make test` runs this.
 
-With --slow, it runs those of .ci/slow_tests.txt instead. With NAMES, it runs the tests of both sets whose names contain one.
+With --slow, it runs those of .ci/slow_tests.txt instead.
+With NAMES, it runs the tests of both sets whose names contain one.
 """
 
 from __future__ import annotations
@@ -24,8 +25,8 @@ from machine import REMEDIES, Machine
 
 DEADLINE_S = 1800
 SLOW_TESTS = Path(".ci/slow_tests.txt")
-# Many tests wait for servers and timers. So more run at once than there are cores, and further ones while a core is idle.
 CORES = len(os.sched_getaffinity(0))
+# Many tests wait for servers and timers. So more run at once than there are cores, and further ones if a core is idle.
 MIN_JOBS = min(CORES + 2, 12)
 MAX_JOBS = min(4 * CORES, 16)
 LOOK_INTERVAL_S = 0.5
@@ -200,11 +201,32 @@ def summarise(results: list[Result], machine: Machine, seconds: float) -> bool:
             print(REMEDIES[need])
     failed = [result.test for result in results if not result.has_passed and not result.lacks]
     if failed:
-        print("\nThese have failed. `make test ONLY=NAME` runs one again.", *failed, sep="\n  ")
+        print("\nThese have failed. `make test ONLY='NAME'` runs one again.", *failed, sep="\n  ")
     passed = sum(result.has_passed for result in results)
     print(f"\nThe tests took {seconds:.0f} s.")
     print(f"{passed} passed, {len(failed)} failed, {len(results) - passed - len(failed)} skipped")
     return not failed
+
+
+def joined(words: list[str], tests: list[Test]) -> list[str]:
+    """The names in `words`. A printed name has two words, which must not select a test each."""
+    printed = set(map(str, tests))
+    names: list[str] = []
+    for word in words:
+        if names and f"{names[-1]} {word}" in printed:
+            names[-1] += f" {word}"
+        else:
+            names.append(word)
+    return names
+
+
+def refuse_unknown(name: str, tests: list[Test]) -> None:
+    """Exits unless a quick or slow test has this in its name."""
+    named = [test for test in tests if name in str(test)]
+    if not named:
+        sys.exit(f"No test has `{name}` in its name. `cargo test --workspace -- --list` lists all.")
+    if all(test.is_long for test in named):
+        sys.exit(f"`{named[0]}` is a long test. `cargo test --workspace -- --include-ignored {named[0].name}` runs it.")
 
 
 def choose(tests: list[Test], names: list[str], wants_slow: bool) -> tuple[list[Test], list[str]]:
@@ -212,8 +234,7 @@ def choose(tests: list[Test], names: list[str], wants_slow: bool) -> tuple[list[
     slow = slow_ones(tests)
     quick = [test for test in tests if not test.is_long and test not in slow]
     for name in names:
-        if not any(name in str(test) for test in slow + quick):
-            sys.exit(f"No quick or slow test has `{name}` in its name. `cargo test --workspace -- --list` lists all.")
+        refuse_unknown(name, tests)
 
     def is_named(test: Test) -> bool:
         return any(name in str(test) for name in names or [""])
@@ -250,7 +271,7 @@ def main() -> None:
     preparing.join()
     if arguments.complete and machine.missing:
         sys.exit("\n".join(f"All tests must run, but {why}. {REMEDIES[need]}" for need, why in machine.missing.items()))
-    chosen, notes = choose(tests, arguments.names, arguments.slow)
+    chosen, notes = choose(tests, joined(arguments.names, tests), arguments.slow)
 
     shared = Path(tempfile.mkdtemp())
     begun = time.monotonic()
@@ -259,7 +280,8 @@ def main() -> None:
     finally:
         shutil.rmtree(shared, ignore_errors=True)  # this also ends the brokers
     has_passed = summarise(results, machine, time.monotonic() - begun)
-    print(*notes, sep="\n")
+    for note in notes:
+        print(note)
     sys.exit(0 if has_passed else 1)
 
 
