@@ -118,8 +118,18 @@ fn function(index: u64) -> Function {
     }
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn every_record_gets_one_outcome_however_the_stage_fails() {
+    assert_one_outcome_each(0).await;
+}
+
+/// Threads need the real clock, so this leaves out the first functions, which wait for minutes.
+#[tokio::test(flavor = "multi_thread")]
+async fn every_record_gets_one_outcome_on_several_threads() {
+    assert_one_outcome_each(50).await;
+}
+
+async fn assert_one_outcome_each(first: u64) {
     let queue = MemoryQueue::with_capacities(|_| 64);
     let stage = Arc::new(ScriptedStage::default());
     let metrics = StageMetrics::register(&prometheus::Registry::new()).expect("a fresh registry");
@@ -128,7 +138,7 @@ async fn every_record_gets_one_outcome_however_the_stage_fails() {
         tokio::spawn(consume(Arc::clone(&stage), queue.clone(), Route::WRITE_INPUTS, 8, metrics, stop.clone()));
     let feeder = queue.clone();
     tokio::spawn(async move {
-        for index in 0..ITEMS {
+        for index in first..first + ITEMS {
             let address =
                 Address { run_id: RunId("r".into()), seed: 0, shard: 0, index, reply_to: None, workers: Vec::new() };
             feeder.publish(QueueName::Functions, &Message::new(address, &function(index))).await.expect("open");
@@ -155,7 +165,7 @@ async fn every_record_gets_one_outcome_however_the_stage_fails() {
     stop.cancel();
     worker.await.expect("no panic");
 
-    for index in 0..ITEMS {
+    for index in first..first + ITEMS {
         let Function { id, name, .. } = function(index);
         let calls = stage.calls.lock().expect("nobody panics in here")[&id];
         let (outcome, expected_calls) = match name.as_str() {
