@@ -63,6 +63,13 @@ impl FleetPlan {
         }
         plan
     }
+
+    /// Further standing workers. Each has a role, a program and its flags.
+    pub fn of_roles(roles: Vec<(&'static str, &'static str, String)>, amqp_url: &str, folder: &Path) -> Self {
+        let common = format!("--amqp-url {amqp_url} --startup-wait 600");
+        let commands = roles.into_iter().map(|(role, program, flags)| (role, (program, format!("{flags} {common}"))));
+        Self { commands: commands.collect(), folder: folder.to_owned() }
+    }
 }
 
 /// A running fleet. It is killed when dropped.

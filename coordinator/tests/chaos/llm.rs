@@ -6,7 +6,7 @@ use std::{
     time::Duration,
 };
 
-use axum::{Router, extract::State, http::StatusCode, routing::post};
+use axum::{Router, extract::State, http::StatusCode, response::ErrorResponse, routing::post};
 use serde_json::{Value, json};
 use testing::script::{self, Course, Subject};
 use tokio::runtime::{Builder, Runtime};
@@ -25,6 +25,14 @@ pub enum Condition {
     /// No request is answered until this ends.
     Hanging,
     Nonsense,
+    /// It never answers a review.
+    Slow,
+    /// Its context holds no review.
+    Small,
+    /// It refuses four of five requests for their rate.
+    Limited,
+    /// It finishes the requests that it has begun, and refuses new ones.
+    Draining,
 }
 
 /// A server. It is killed when dropped.
@@ -44,6 +52,27 @@ struct Behaviour {
     condition: Condition,
     /// The body of each request about a function.
     requests: Vec<String>,
+    arrivals: usize,
+    /// Number of requests that it has not answered because it only half works.
+    unanswered: usize,
+}
+
+impl Behaviour {
+    /// The status and the words with which a server that half works fails on the next request, if it does.
+    fn failure(&mut self, prompt: &str) -> Option<(StatusCode, &'static str)> {
+        self.arrivals += 1;
+        let is_review = script::step_of(prompt) == "review";
+
+        let failure = match self.condition {
+            Condition::Slow if is_review => (StatusCode::GATEWAY_TIMEOUT, "too slow"),
+            Condition::Small if is_review => (StatusCode::BAD_REQUEST, "the maximum context length is 2048 tokens"),
+            Condition::Limited if !self.arrivals.is_multiple_of(5) => (StatusCode::TOO_MANY_REQUESTS, "slow down"),
+            Condition::Draining => (StatusCode::SERVICE_UNAVAILABLE, "shutting down"),
+            _ => return None,
+        };
+        self.unanswered += 1;
+        Some(failure)
+    }
 }
 
 impl Llm {
@@ -82,6 +111,11 @@ impl Llm {
         requests.len() - requests.iter().collect::<HashSet<_>>().len()
     }
 
+    /// Number of requests that it has not answered because it only half works.
+    pub fn unanswered(&self) -> usize {
+        self.behaviour().unanswered
+    }
+
     /// The flags that make a program use this server.
     pub fn flags(&self) -> String {
         format!("--llm-url http://127.0.0.1:{}/v1 --model scripted --concurrency 6", self.port)
@@ -102,7 +136,7 @@ impl Llm {
     }
 }
 
-async fn answer(State(behaviour): State<Arc<Mutex<Behaviour>>>, body: String) -> Result<String, StatusCode> {
+async fn answer(State(behaviour): State<Arc<Mutex<Behaviour>>>, body: String) -> Result<String, ErrorResponse> {
     let behaviour = || behaviour.lock().expect("no panic");
     let request: Value = serde_json::from_str(&body).expect("JSON");
     let prompt = request["messages"][0]["content"].as_str().expect("a prompt");
@@ -110,11 +144,19 @@ async fn answer(State(behaviour): State<Arc<Mutex<Behaviour>>>, body: String) ->
         tokio::time::sleep(Duration::from_millis(20)).await;
     }
     if behaviour().condition == Condition::Failing || request.get(CRASHING_FIELD).is_some() {
-        return Err(StatusCode::INTERNAL_SERVER_ERROR);
+        return Err(StatusCode::INTERNAL_SERVER_ERROR.into());
     }
     if request.get(REFUSED_FIELD).is_some() {
-        return Err(StatusCode::BAD_REQUEST);
+        return Err(StatusCode::BAD_REQUEST.into());
     }
+
+    let failure = behaviour().failure(prompt);
+    match failure {
+        Some((StatusCode::GATEWAY_TIMEOUT, _)) => std::future::pending().await,
+        Some((status, words)) => return Err((status, json!({ "error": { "message": words } }).to_string()).into()),
+        None => {}
+    }
+
     if let Some(subject) = Subject::named_in(prompt) {
         // Answers overtake each other.
         let latency = behaviour().latency * u32::from(blake3::hash(body.as_bytes()).as_bytes()[0]) / 128;

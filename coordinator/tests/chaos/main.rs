@@ -12,6 +12,7 @@ mod amqp_frames;
 mod cases;
 mod context;
 mod fleet;
+mod half_working;
 mod llm;
 mod oracle;
 #[path = "../process/mod.rs"]

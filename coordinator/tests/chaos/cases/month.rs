@@ -1,4 +1,5 @@
 //! The same workers serve many overlapping runs, while faults come and go. Only a kill restarts a worker.
+//! Further workers only half work all the time.
 
 use std::{
     fs::{self, OpenOptions},
@@ -13,6 +14,7 @@ use testing::script::Course;
 use crate::{
     context::{BrokerNeeds, Case, CaseContext, CaseReport, DEADLINE, tail},
     fleet::{Fleet, FleetPlan, WORKERS},
+    half_working::HalfWorking,
     llm::{CRASHING_FIELD, Condition, Llm, REFUSED_FIELD},
     oracle::expected_output,
     process::{Running, command, wait_until},
@@ -84,11 +86,20 @@ fn many_runs(context: &mut CaseContext) -> Result<CaseReport, String> {
         has_failed: false.into(),
     };
     month.jobs.iter().for_each(|job| _ = expected_output(&work, job));
+
+    let half_working = HalfWorking::start(&work, &context.proxy.url(), context.folder);
     let (faults, kills) = std::thread::scope(|scope| {
         let users: Vec<_> = (0..RUNS_AT_ONCE).map(|_| scope.spawn(|| month.keep_running())).collect();
-        let counts = cause_faults(context, &fleet, servers, || users.iter().all(|user| user.is_finished()));
+        let is_over = || users.iter().all(|user| user.is_finished());
+        let counts = std::thread::scope(|scope| {
+            scope.spawn(|| half_working.keep_restarting(month.seed, is_over));
+            cause_faults(context, &fleet, servers, is_over)
+        });
         users.into_iter().try_for_each(|user| user.join().expect("no panic")).map(|()| counts)
     })?;
+    half_working.check()?;
+    drop(half_working);
+
     let listed = month.command("status --json").output().expect("it starts").stdout;
     if listed.trim_ascii() != b"[]" {
         return Err(format!("runs have left queues: {}", String::from_utf8_lossy(&listed)));
