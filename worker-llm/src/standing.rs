@@ -4,6 +4,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use llm::{
     budget::{Budget, Usage},
+    other_model,
     settings::{AnswersPerRequest, Sampling, SpendingLimits},
 };
 use prometheus::Registry;
@@ -58,6 +59,25 @@ impl Servers {
     fn roles(&self) -> impl Iterator<Item = Role> {
         Role::ALL.into_iter().filter(|role| self.settings.serves(*role))
     }
+
+    /// The settings with which it follows a plan. Fails if its own flags name another model.
+    fn settings_for(&self, plan: &WritingPlan) -> Result<WriterSettings, Failure> {
+        let mut settings = plan.on(&self.settings);
+        for role in self.roles() {
+            let Some(wanted) = plan.model_of(role) else { continue };
+            let of_role = settings.own_models.iter_mut().rfind(|(first_role, _)| *first_role <= role);
+            let llm = of_role.map_or(&mut settings.llm, |(_, llm)| llm);
+            if let Some(own) = llm.model.as_deref().filter(|own| *own != wanted) {
+                return Err(other_model(own, wanted, role.name()));
+            }
+
+            let is_named = self.settings.models().iter().any(|own| own.model.as_deref() == Some(wanted));
+            if !is_named {
+                llm.planned_for.get_or_insert(role.name());
+            }
+        }
+        Ok(settings)
+    }
 }
 
 /// The budget of the latest attempt to follow a plan. It begins with the usage of the attempts before.
@@ -72,10 +92,6 @@ impl Account {
     fn total(&self) -> Usage {
         self.budget().as_ref().map(Budget::total).unwrap_or_default()
     }
-}
-
-fn other_model(own: &str, wanted: &str, role: Role) -> Failure {
-    Failure::Usage(format!("it has the model {own}, but the run needs {wanted} as its {}", role.name()))
 }
 
 impl Resources for Servers {
@@ -105,14 +121,7 @@ impl Resources for Servers {
     ) -> Result<Follower<LlmWorker>, Failure> {
         let plan = job.run.plan.as_ref().ok_or_else(|| Failure::Usage("the run has no plan".into()))?;
         let plan = WritingPlan::deserialize(&plan.writing)?;
-        let settings = plan.on(&self.settings);
-        for role in self.roles() {
-            if let (Some(own), Some(wanted)) = (&settings.llm_of(role).model, plan.model_of(role))
-                && own != wanted
-            {
-                return Err(other_model(own, wanted, role));
-            }
-        }
+        let settings = self.settings_for(&plan)?;
         let budget = settings.budget(account.total())?.with_permit(job.permit.clone());
         *account.budget() = Some(budget.clone());
         let servers = self.servers.for_run(&job.run.account);
@@ -120,13 +129,6 @@ impl Resources for Servers {
         let mut offer = Offer::default();
         for role in self.roles() {
             let name = writer.model(role).map_or("builtin", ModelWriter::model);
-            // Some servers answer under any name. So the server or the worker's own flags must have this one.
-            let is_named = self.settings.models().iter().any(|own| own.model.as_deref() == Some(name));
-            if let Some(listed) = writer.model(role).and_then(|model| model.client().other_models.as_ref())
-                && !is_named
-            {
-                return Err(other_model(listed, name, role));
-            }
             offer.models.insert(role, name.to_owned());
         }
         for client in writer.clients() {

@@ -220,7 +220,9 @@ impl Stage for Writer {
 /// Says which role's model has failed.
 fn of_role(role: Option<&str>, failure: Failure) -> Failure {
     match (role, failure) {
-        (Some(role), Failure::Usage(problem)) => Failure::Usage(format!("--{role}: {problem}")),
+        (Some(role), Failure::Usage(problem)) if !problem.starts_with(llm::OTHER_MODEL) => {
+            Failure::Usage(format!("--{role}: {problem}"))
+        }
         (Some(role), Failure::Unavailable(problem)) => Failure::Unavailable(format!("--{role}: {problem}")),
         (_, failure) => failure,
     }

@@ -53,6 +53,9 @@ pub enum Stage {
 pub struct PartStatus {
     pub stage: Stage,
     pub outcomes: u64,
+    /// How many of its functions have failed.
+    #[serde(default)]
+    pub failed: u64,
     /// `None` until all items are collected.
     pub items: Option<u64>,
     #[serde(default)]
@@ -145,7 +148,7 @@ impl Writer {
         change(status);
         if let Some(progress) = self.progress.get() {
             let progress = progress.borrow();
-            (status.outcomes, status.items) = (progress.outcomes, progress.items);
+            (status.outcomes, status.failed, status.items) = (progress.outcomes, progress.failed, progress.items);
             status.usage = progress.usage.or(status.usage);
             status.reviews_off.clone_from(&progress.reviews_off);
         }
@@ -182,12 +185,13 @@ impl Board {
     pub async fn join(&self, identity: &Identity, stage: Stage) -> Result<(), Failure> {
         let mut all = read_all(&self.out).await?;
         let own = all.remove(&self.writer.part.number);
-        let (outcomes, items) = own.as_ref().map_or((0, None), |own| (own.outcomes, own.items));
+        let (outcomes, failed, items) = own.as_ref().map_or((0, 0, None), |own| (own.outcomes, own.failed, own.items));
         let (identity, shared_index) = (identity.clone(), self.shared_index.clone());
         let (usage, reviews_off) = own.map_or((None, None), |own| (own.usage, own.reviews_off));
         let status = PartStatus {
             stage,
             outcomes,
+            failed,
             items,
             usage,
             problem: None,
@@ -255,6 +259,7 @@ impl Board {
         let status = PartStatus {
             stage,
             outcomes,
+            failed: counts.failed(),
             items,
             usage,
             problem: None,

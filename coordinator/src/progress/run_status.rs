@@ -45,7 +45,7 @@ pub struct RunStatus {
     /// Number of samples in the written shards.
     #[serde(default)]
     pub samples: u64,
-    /// Number of functions in the written shards that have failed.
+    /// Number of functions that have failed. Those of an earlier process count once their shard is written.
     #[serde(default)]
     pub failed: u64,
     /// Only `run` knows which outcomes are those of functions.
@@ -219,7 +219,8 @@ impl RunStatus {
         let submitted_at = self.items.map(|_| previous.submitted_at.unwrap_or((unix_time(), self.outcomes)));
         let lost_run = previous.lost_run.clone().filter(|_| self.run_id.is_none());
         let Self { functions, usage, output, fleet, reviews_off, changed_models, .. } = previous.clone();
-        Self { submitted_at, lost_run, functions, usage, output, fleet, reviews_off, changed_models, ..self }
+        let failed = self.failed.max(previous.failed);
+        Self { failed, submitted_at, lost_run, functions, usage, output, fleet, reviews_off, changed_models, ..self }
     }
 
     /// Whether all samples are written.

@@ -17,7 +17,7 @@ use serde::Deserialize;
 use tokio::sync::SetOnce;
 
 use super::admission::Admission;
-use crate::sink::shards::Shards;
+use crate::sink::{monitor::RunMonitor, shards::Shards};
 
 /// The file with the number of failures that a run has held when it last stopped for them.
 const FILE: &str = "failures.json";
@@ -111,6 +111,7 @@ struct FailureFields {
 pub struct FailureGuard<C> {
     outcomes: C,
     admission: Arc<Admission>,
+    monitor: RunMonitor,
     rules: FailureRules,
     /// Each outcome with why its function has failed.
     tally: Tally<(Message, String)>,
@@ -123,6 +124,7 @@ impl<C: Consumer> FailureGuard<C> {
     pub fn new(
         outcomes: C,
         admission: Arc<Admission>,
+        monitor: RunMonitor,
         rules: FailureRules,
         shards: &Shards,
         alarm: Arc<SetOnce<String>>,
@@ -130,7 +132,7 @@ impl<C: Consumer> FailureGuard<C> {
         let file = shards.folder().state_file(FILE);
         let held_before: usize = saved_state::read_json(&file)?.unwrap_or_default();
         let tally = Tally::new(2 * held_before, shards.functions().0);
-        Ok(Self { outcomes, admission, rules, tally, file, alarm })
+        Ok(Self { outcomes, admission, monitor, rules, tally, file, alarm })
     }
 
     /// Why the function of an outcome has failed, if it has.
@@ -159,6 +161,10 @@ impl<C: Consumer> FailureGuard<C> {
             tokio::spawn(delivery.receipt.ack());
             return None;
         }
+        if position.is_some() {
+            self.monitor.count_failure();
+        }
+
         // A function that is not under way was begun by an earlier process. Nothing would publish it again soon.
         let Some(position) = position.filter(|_| self.rules.expected == 0) else {
             self.rules.expected = self.rules.expected.saturating_sub(1);

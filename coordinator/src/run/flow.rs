@@ -90,7 +90,8 @@ impl<Q: Queue> ItemFlow<'_, Q> {
         let alarm = Arc::clone(&self.alarm);
         async move {
             let outcomes = queue.consume(QueueName::Outcomes, 2 * BATCH_SIZE as u16);
-            let mut outcomes = FailureGuard::new(outcomes, Arc::clone(&admission), rules, &shards, alarm)?;
+            let mut outcomes =
+                FailureGuard::new(outcomes, Arc::clone(&admission), monitor.clone(), rules, &shards, alarm)?;
             let drained = drain(shards, &queue, &mut outcomes, &monitor, |item| admission.finish(item), &give_up).await;
             outcomes.retire().await;
             drained

@@ -166,6 +166,11 @@ impl RunMonitor {
         }
     }
 
+    /// Counts a failed function at once. Its shard may be written much later.
+    pub fn count_failure(&self) {
+        self.status.send_modify(|status| status.failed += 1);
+    }
+
     pub fn show_usage(&self, budget: &Budget) {
         let total = budget.total();
         let usage = UsageStatus::new(&total, budget.cost(), budget.share_of(&total));

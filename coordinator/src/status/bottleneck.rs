@@ -70,6 +70,11 @@ pub fn find(admission: AdmissionState, backlogs: Backlogs, processes: &[ProcessS
         _ if !waits_for_llm => found(Limit::Sandboxes, "the sandboxes. More worker-exec, or more --slots, would help"),
         _ if let Some(explanation) = rate_limit => found(Limit::Rate, &explanation),
         _ if servers.is_empty() => found(Limit::Servers, "the built-in writer. More worker-llm would help"),
+        _ if has_room => found(
+            Limit::Servers,
+            "the LLM servers' answers to a few functions, which are slow or are being retried. More servers would not help, \
+             but faster ones or a shorter --llm-timeout would",
+        ),
         _ => found(
             Limit::Servers,
             "the LLM servers. More or faster ones would help, or a higher --concurrency if they have room",
@@ -87,7 +92,7 @@ fn rate_limit(servers: &[&ServerLoad]) -> Option<String> {
     if refused > 0 && REFUSAL_RATIO * refused >= all {
         return Some(format!(
             "a rate limit: {refused} of {all} recent requests were refused, most by {}: {}. A higher limit at the provider \
-             would help, and more workers would not",
+             would help, and more workers would not. With --requests-per-minute, workers keep below it",
             worst.url,
             worst.rate_limit.as_deref().unwrap_or_default()
         ));

@@ -137,10 +137,16 @@ impl FleetStatus {
     }
 
     fn find_problems(&self, has_submit: bool, has_sink: bool) -> Vec<String> {
+        // A worker for other runs is no problem while this run has a writer of its own.
+        let has_writer =
+            self.processes.iter().any(|process| process.resources.roles.iter().any(|role| role == "writer"));
+        let is_for_others =
+            |problem: &str| has_writer && problem.starts_with(llm::OTHER_MODEL) && problem.ends_with("writer");
+
         // Many workers may wait for the same service.
         let mut waiting: BTreeMap<(&str, &str), usize> = BTreeMap::new();
         for process in &self.processes {
-            if let Some(problem) = &process.problem {
+            if let Some(problem) = process.problem.as_ref().filter(|problem| !is_for_others(problem)) {
                 *waiting.entry((&process.program, problem)).or_default() += 1;
             }
         }
@@ -168,7 +174,7 @@ impl FleetStatus {
         problems.extend(servers.into_iter().map(|server| format!("an LLM server fails: {server}")));
         // Only `run --fleet` knows the usage. It names missing workers itself.
         if self.sink.as_ref().is_some_and(|sink| sink.usage.is_some()) {
-            if !has_sink {
+            if !has_sink && !is_finished {
                 problems.push("the run is stopped: continue it, or remove its queues".into());
             }
             return problems;
@@ -244,7 +250,7 @@ impl FleetStatus {
             text.extend(sink.reviews_off.as_ref().map(|reason| line("reviews", reason)));
             text.extend(sink.changed_models.as_ref().map(|changes| line("models", changes)));
             if sink.failed > 0 {
-                text += &line("failed", format_args!("{} functions, which a later run can try again", sink.failed));
+                text += &line("failed functions", format_args!("{}, which a later run can try again", sink.failed));
             }
         }
         text += &line("state", self.state);

@@ -21,6 +21,8 @@ pub struct FolderStatus {
     parts: Vec<PartLine>,
     /// The parts that are neither finished nor running.
     missing: Vec<u64>,
+    /// How many functions have failed in all parts.
+    failed: u64,
     /// The sum of the usage that the parts have reported.
     usage: Option<UsageStatus>,
     /// Says why if `--review auto` has switched reviews off.
@@ -47,6 +49,7 @@ impl FolderStatus {
             return Err(Failure::Unavailable(format!("{}: {problem}", out.display())));
         }
         let usage = UsageStatus::sum(begun.values().filter_map(|status| status.usage));
+        let failed = begun.values().map(|status| status.failed).sum();
         let reviews_off = begun.values().find_map(|status| status.reviews_off.clone());
         let line = |part| match begun.remove(&part) {
             Some(PartStatus { stage, outcomes, items, problem, .. }) if !complete => {
@@ -60,7 +63,7 @@ impl FolderStatus {
         let parts: Vec<PartLine> = (0..count).map(line).collect();
         let is_missing = |line: &&PartLine| matches!(line.stage, None | Some(Stage::Collected | Stage::Stopped));
         let missing = parts.iter().filter(is_missing).map(|line| line.part).collect();
-        Ok(Self { complete, parts, missing, usage, reviews_off })
+        Ok(Self { complete, parts, missing, failed, usage, reviews_off })
     }
 }
 
@@ -76,6 +79,9 @@ impl fmt::Display for FolderStatus {
             // An LLM server may have written a part of it, and control codes must not reach the terminal.
             let problem = problem.as_deref().unwrap_or_default().replace(char::is_control, " ");
             writeln!(f, "{}", format!("part {part:<5}{stage:<12}{progress:<26}{problem}").trim_end())?;
+        }
+        if self.failed > 0 {
+            writeln!(f, "failed functions: {}, which a later run can try again", self.failed)?;
         }
         if let Some(usage) = self.usage.filter(|usage| usage.tokens > 0) {
             writeln!(f, "usage: {usage}")?;

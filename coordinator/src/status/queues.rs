@@ -82,7 +82,9 @@ impl PurgeArgs {
             }
         }
         if users > 0 && !self.force {
-            let message = format!("processes still work on run {run}; stop them first, or use --force");
+            let message = format!(
+                "processes still work on run {run}; stop its coordinator and wait for the requests under way, or use --force"
+            );
             return Err(Failure::Usage(message));
         }
         if !self.yes {

@@ -153,3 +153,22 @@ fn a_server_that_refuses_everything_ends_the_run_in_its_own_words() {
         }
     });
 }
+
+#[test]
+fn status_counts_a_failure_while_its_shard_is_open() {
+    let fleet = Fleet::new(scene_with(3));
+    let fault_of =
+        |_: &str, request: &serde_json::Value| match Subject::named_in(request["messages"][0]["content"].as_str()?)?
+            .number
+        {
+            1 => Some(Fault::Hang),
+            2 => Some(Fault::TooLong),
+            _ => None,
+        };
+    let (url, _) = faulty(&fleet.scene, fault_of);
+    let _workers =
+        [fleet.worker("worker-llm", &format!("--llm-url {url} --model any")), fleet.worker("worker-exec", "")];
+    let _run = fleet.start(&format!("run corpus --fleet --out out {ONE_REQUEST_EACH}"));
+    fleet.wait_for_status("", "failed functions  1, which");
+    fleet.wait_for_status("", "More servers would not help");
+}

@@ -42,6 +42,7 @@ mod traffic;
 
 pub use answer::Answer;
 pub use client::{Check, Client};
+pub use client::{OTHER_MODEL, other_model};
 pub use error::CallError;
 pub use health::EasyTask;
 pub use metrics::Metrics;

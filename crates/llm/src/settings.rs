@@ -112,6 +112,10 @@ pub struct LlmSettings {
     #[arg(skip)]
     #[serde(skip)]
     pub is_in_fleet: bool,
+    /// Set if only the plan of a run names the model, for this role. Some servers answer under any name, so it must be listed.
+    #[arg(skip)]
+    #[serde(skip)]
+    pub planned_for: Option<&'static str>,
     /// Set in a worker of a fleet, whose runs share its servers. Settings with the same number have the same servers.
     #[arg(skip)]
     #[serde(skip)]

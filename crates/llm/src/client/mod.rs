@@ -65,8 +65,6 @@ const STARTUP_TIMEOUT: Duration = Duration::from_secs(3);
 pub struct Client {
     /// Name of the model.
     pub model: String,
-    /// The names that the server lists, if that of the model is not among them.
-    pub other_models: Option<String>,
     /// A request with a harmless prompt, to find out whether a server works.
     canary: Request,
     /// The canary with all optional fields, to find out which of them a server accepts.
@@ -106,6 +104,14 @@ pub struct Client {
     meter: Arc<Meter>,
 }
 
+/// Why a worker that has the model `own` refuses a run.
+pub fn other_model(own: &str, wanted: &str, role: &str) -> Failure {
+    Failure::Usage(format!("{OTHER_MODEL}{own}, but the run needs {wanted} as its {role}"))
+}
+
+/// How the message of [`other_model`] begins.
+pub const OTHER_MODEL: &str = "it has the model ";
+
 impl Client {
     /// Connects to the servers and finds the model: `--model`, or the only one that the first server has.
     ///
@@ -141,6 +147,12 @@ impl Client {
             Some(model) => (model, None),
             None => return Err(Failure::Usage("--batch-dir needs --model, because no server is asked".into())),
         };
+        if let (Some(role), Some(listed)) =
+            (settings.planned_for, other_models.as_ref().filter(|names| !names.is_empty()))
+        {
+            return Err(other_model(listed, &model, role));
+        }
+
         let price = settings.price()?;
         let main_price = price.filter(|_| settings.role.is_none());
         endpoints.iter().for_each(|endpoint| metrics.initialize(&model, &endpoint.url, main_price));
@@ -161,7 +173,6 @@ impl Client {
             metrics: metrics.clone(),
         };
         let client = Self {
-            other_models: other_models.clone().filter(|listed| !listed.is_empty()),
             canary,
             probe,
             removed_fields: removed_fields.map(|(name, _)| name).collect(),

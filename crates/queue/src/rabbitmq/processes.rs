@@ -93,7 +93,7 @@ impl RabbitQueue {
     }
 
     /// Takes this process off the list at once.
-    pub(super) async fn report_end(&self, program: &str) -> Result<(), QueueError> {
+    pub(crate) async fn report_end(&self, program: &str) -> Result<(), QueueError> {
         self.publish_status(&ProcessStatus { has_ended: true, ..self.status(program) }).await
     }
 

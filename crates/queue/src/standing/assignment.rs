@@ -244,6 +244,9 @@ impl<R: Resources> Worker<R> {
         }
         progress.state.send_replace(WorkerState::Gone);
         let _ = timeout(REPORT_INTERVAL, run_queue.report()).await;
+        if self.stop.is_cancelled() {
+            let _ = timeout(REPORT_INTERVAL, queue.report_end(R::PROGRAM)).await;
+        }
         queue.close().await;
         tokio::spawn(Arc::clone(&progress.metrics).linger());
     }
