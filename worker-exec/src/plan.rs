@@ -98,7 +98,7 @@ impl Resources for Sandboxes {
         if let Some(objection) = plan.objection(&self.settings.output, &python) {
             return Err(Failure::Usage(objection));
         }
-        let settings = ExecSettings { output: plan.output, ..self.settings.clone() };
+        let settings = ExecSettings { output: plan.output, ..self.settings.clone() }.under(plan.samples.profile);
         settings.check()?;
         let executor = Arc::new(self.executor.narrowed(&settings));
         // A plan must not name a file of this machine.

@@ -9,7 +9,7 @@ use evaluate::{
 use queue::stage::{Input, Output, Stage, StageError, Verdict};
 use records::{
     Comparison, EvaluationAnswer, EvaluationRequest, ExecutedFunction, Function, GeneratedInputs, ItemOutcome,
-    RecordType, Unknown,
+    RecordType, Sample, Unknown,
     derive::Derivation,
     message::{Address, Message},
     reason::StageName,
@@ -152,11 +152,25 @@ impl ExecWorker {
                 if task.check().is_err() {
                     return Ok(Event::Compared(Comparison::Unknown(Unknown::TooFewInputs { compared: 0 })));
                 }
-                let referee = Referee { runner: &self.runner, float_tolerance: DEFAULT_TOLERANCE };
-                let compared = referee.compare(&task, |_, _| true, async { Ok(Some(&fresh[..])) }).await;
+                let compared = self.referee().compare(&task, |_, _| true, async { Ok(Some(&fresh[..])) }).await;
                 Event::Compared(compared.map_err(stage_error)?.1)
             }
+            Job::Score(samples) => Event::Scored(self.first_mismatch(&samples).await?),
         })
+    }
+
+    async fn first_mismatch(&self, samples: &[Sample]) -> Result<Option<String>, StageError> {
+        for sample in samples {
+            if let Some(mismatch) = known(self.referee().mismatch(sample).await)? {
+                tracing::warn!(id = sample.id, mismatch, "a sample's own answer fails its examples, so it is rejected");
+                return Ok(Some(mismatch));
+            }
+        }
+        Ok(None)
+    }
+
+    fn referee(&self) -> Referee<'_> {
+        Referee { runner: &self.runner, float_tolerance: DEFAULT_TOLERANCE }
     }
 }
 

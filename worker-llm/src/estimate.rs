@@ -180,6 +180,7 @@ impl Estimate {
             release: self.settings.output.ignores_calls.then_some(RELEASES[0]),
             may_decline: self.settings.output.review != ReviewMode::Off,
             may_mend: true,
+            packages: &self.settings.output.packages,
             ..PromptVariables::default()
         };
         let prompt = template.render(function, variables).map_err(|error| {

@@ -178,6 +178,7 @@ impl ModelWriter {
                     so_far: (!so_far.is_empty()).then_some(&*so_far),
                     may_decline,
                     may_mend: record.function.is_mendable,
+                    packages: &self.settings.output.packages,
                     ..PromptVariables::default()
                 },
                 schema: schema.as_ref(),
@@ -273,7 +274,12 @@ impl ModelWriter {
             function: &record.function,
             python_template: &self.prompts.repair,
             json_template: &self.prompts.repair,
-            variables: PromptVariables { answer: Some(failed), problem: Some(problem), ..PromptVariables::default() },
+            variables: PromptVariables {
+                answer: Some(failed),
+                problem: Some(problem),
+                packages: &self.settings.output.packages,
+                ..PromptVariables::default()
+            },
             schema: schema.as_ref(),
             seed,
             max_attempts: 1,
@@ -429,8 +435,9 @@ impl ModelWriter {
                     }
                 }
                 // A cache may have the answer to the question of an earlier release.
-                for may_mend in [question.variables.may_mend, false] {
-                    let variables = PromptVariables { release: Some(LAST_RELEASE), may_mend, ..question.variables };
+                let without_packages = PromptVariables { packages: &[], ..question.variables };
+                let older = PromptVariables { release: Some(LAST_RELEASE), ..question.variables };
+                for variables in [without_packages, older, PromptVariables { may_mend: false, ..older }] {
                     let released = request_of(variables, seed, missing)?;
                     if released != request && self.is_paid(&released).await && !self.is_paid(&request).await {
                         request = released;

@@ -30,11 +30,18 @@ pub const RELEASES: [&str; 2] = ["0.2.0", "0.3.0"];
 /// The same for reviews.
 pub const RELEASED_REVIEW: &str = "0.7.0";
 
-/// The last release before the templates changed again. An older one has its text where it has none of its own.
+/// The last release before the templates for inputs changed again.
 pub const LAST_RELEASE: &str = "0.8.0";
 
+/// The last release whose reviewer saw no docstrings, and judged no names.
+pub const REVIEW_WITHOUT_NAMES: &str = "0.9.0";
+
+/// All these releases, the oldest first. Where one has no text of its own, it has that of the next.
+const ALL_RELEASES: [&str; 5] = [RELEASES[0], RELEASES[1], RELEASED_REVIEW, LAST_RELEASE, REVIEW_WITHOUT_NAMES];
+
 /// The release, name and text of those templates.
-const RELEASED_TEMPLATES: [(&str, &str, &str); 12] = [
+const RELEASED_TEMPLATES: [(&str, &str, &str); 13] = [
+    (REVIEW_WITHOUT_NAMES, "review", include_str!("../../prompts/0.9.0/review.jinja")),
     (LAST_RELEASE, "repair", include_str!("../../prompts/0.8.0/repair.jinja")),
     (LAST_RELEASE, "repair-generator", include_str!("../../prompts/0.8.0/repair-generator.jinja")),
     (LAST_RELEASE, "review", include_str!("../../prompts/0.8.0/review.jinja")),
@@ -97,6 +104,8 @@ pub struct PromptVariables<'a> {
     pub hint: Option<&'a str>,
     /// For a judgement of calls: the generator's sentence that says which inputs count.
     pub inputs: Option<&'a str>,
+    /// The modules of `--imports`, which inputs may use.
+    pub packages: &'a [String],
 }
 
 /// A template that was checked to render and to show the function.
@@ -177,9 +186,17 @@ impl PromptTemplate {
 
     /// The first lines of a prompt from this template, as far as they are the same for all functions.
     pub fn fixed_start<'p>(&self, prompt: &'p str, variables: PromptVariables) -> &'p str {
-        let PromptVariables { structured, may_decline, release, python, level, may_mend, .. } = variables;
-        let shared =
-            PromptVariables { structured, may_decline, release, python, level, may_mend, ..PromptVariables::default() };
+        let PromptVariables { structured, may_decline, release, python, level, may_mend, packages, .. } = variables;
+        let shared = PromptVariables {
+            structured,
+            may_decline,
+            release,
+            python,
+            level,
+            may_mend,
+            packages,
+            ..PromptVariables::default()
+        };
         let other =
             Function { name: "\0".into(), code: "\0".into(), parameters: vec!["\0".into()], ..Function::default() };
         let other = self.render(&other, shared).unwrap_or_default();
@@ -209,6 +226,7 @@ impl PromptTemplate {
             may_mend,
             hint,
             inputs,
+            packages,
         } = variables;
         let python = python.unwrap_or(OLDEST_PYTHON);
         let is_recent = release.is_none_or(|release| release == LAST_RELEASE);
@@ -218,11 +236,12 @@ impl PromptTemplate {
         let calls = crate::known_calls::entries(function);
         let notes = function.extraction.as_ref().map_or("", |extraction| &extraction.notes);
         let variadic = python::Variadic::of(code, name).map(|variadic| variadic.name);
-        let mut releases = release.into_iter().flat_map(|release| [release, LAST_RELEASE]);
+        let mut releases = ALL_RELEASES.into_iter().skip_while(|known| Some(*known) != release);
         let released = releases.find_map(|release| self.environment.get_template(release).ok());
         released.map_or_else(|| self.environment.get_template(&self.name), Ok)?.render(context! {
             count, name, parameters, context, code, program, so_far, answer, problem, structured,
-            calls, modules, python, numbered_calls, may_decline, level, intent, may_mend, hint, notes, inputs, variadic
+            calls, modules, python, numbered_calls, may_decline, level, intent, may_mend, hint, notes, inputs, variadic,
+            packages => packages.to_vec()
         })
     }
 }

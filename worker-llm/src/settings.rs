@@ -94,6 +94,10 @@ pub struct WriterOutput {
     /// reference profile sets it.
     #[arg(skip)]
     pub ignores_calls: bool,
+    /// The modules of `--imports`, which prompts offer for inputs.
+    #[arg(skip)]
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub packages: Vec<String>,
     /// Name of the prompt template
     #[arg(long, value_name = "NAME", default_value = "write-inputs")]
     pub prompt: String,
@@ -210,8 +214,8 @@ impl WriterSettings {
         }
         let mut identity = json!(self.output);
         if let Some(fields) = identity.as_object_mut() {
-            // In an identity, `inputs` names the input files. The profile and the templates' hashes stand for the other two.
-            fields.retain(|name, _| !["inputs", "ignores_calls", "templates"].contains(&name.as_str()));
+            // In an identity, `inputs` names the input files. Other settings stand for the rest.
+            fields.retain(|name, _| !["inputs", "ignores_calls", "templates", "packages"].contains(&name.as_str()));
         }
         identity["added_inputs"] = json!(self.output.inputs);
         identity["answers"] = json!(self.llm.n);

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use llm::{Client, budget::Budget, request_seed};
-use python::presentation::split_records;
+use python::presentation::{split_records, without_clashing_imports};
 use queue::stage::{Input, Stage, StageError, Verdict};
 use records::{Function, GeneratedInputs, RecordType, RepairRequest, WriteMethod, message::Message, reason::StageName};
 use review::writing::{self, WriteStep};
@@ -181,6 +181,9 @@ impl Writer {
             Verdict::Pass(written) if written.declined.is_none() => written,
             other => return Ok(other),
         };
+        if !self.settings.output.ignores_calls {
+            written.examples = without_clashing_imports(&written.examples, &written.function.program());
+        }
         if !self.settings.output.ignores_calls
             && let Some((records, rest)) =
                 split_records(&written.examples, &written.examples, &written.function.program())

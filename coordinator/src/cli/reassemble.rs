@@ -51,6 +51,7 @@ pub fn reassemble(named: &Path, out: &Path, settings: &AssembleSettings, seed: O
         return Err(without_stages(named));
     }
     let run: RunManifest = read_manifest(from)?;
+    let settings = &settings.with_names_of_run(&json!(run.identity));
     let seed = seed.unwrap_or(run.identity.seed);
     let assembler = || anyhow::Ok(Assembler::new(settings, seed)?.with_variants(variants::samples::of_record));
     assembler()?; // reports invalid settings before anything is written

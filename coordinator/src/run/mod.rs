@@ -124,6 +124,7 @@ impl RunArgs {
         }
         self.writer.llm.batch = self.batch.mode();
         self.writer = self.writer.under(self.assemble.profile).with_roles(&self.roles)?;
+        self.writer.output.packages.clone_from(&self.collect.imports);
         self.exec = self.exec.with_checks(self.checks).under(self.assemble.profile).with_imports(&self.collect.imports);
         if self.shared.derive > 0 && self.writer.output.writer == WriterKind::Builtin {
             return Err(Failure::Usage(NEEDS_MODEL.into()));
@@ -209,9 +210,10 @@ impl RunArgs {
             expected: snapshot::failed_in_excluded(&self.collect),
             needs_verdicts: Assembler::new(&self.assemble, self.shared.seed)?.needs_verdicts(),
         };
+        let samples = self.assemble.with_names_of_run(&json!(setup.identity));
         if self.fleet.fleet {
             let writer = &self.writer;
-            let draft = fleet::draft(writer, ExecutionPlan::draft(&self.exec, &self.assemble)?)?;
+            let draft = fleet::draft(writer, ExecutionPlan::draft(&self.exec, &samples)?)?;
             let name = RunName::open(self.fleet.name.as_deref(), &self.out, &places.destination).await?;
             let coordinator = Coordinator {
                 broker: &self.fleet.broker(&name.name, places.destination.part),
@@ -233,7 +235,7 @@ impl RunArgs {
         let models =
             Models::start(self.writer.clone(), derives, !self.no_wait, &shards, &places.destination, stop).await?;
         let pipeline =
-            Pipeline::start(&models, &self.exec, &self.assemble, monitor, &places.destination.folder, context).await?;
+            Pipeline::start(&models, &self.exec, &samples, monitor, &places.destination.folder, context).await?;
         let (run, identity) = job.open_run(&setup, pipeline.identity()?, places, &mut shards).await?;
         job.follow(pipeline.progress(&shards));
         let shards = pipeline.process(&run, &corpus, shards, &places.destination, failure_rules).await?;
@@ -264,14 +266,17 @@ impl RunArgs {
         let saved = places.saved_identity()?;
         let earlier = saved.clone().or_else(|| job.earlier_identity());
         let mut collect = self.collect.clone();
-        let (listing, collected) = identity::list_inputs(paths, &mut collect, &self.shared, earlier, stop).await?;
+        let (listing, collected) =
+            identity::list_inputs(paths, &mut collect, &self.shared, earlier.clone(), stop).await?;
         let collected = job.identity(collected)?;
+        // All parts need the same columns. One that is still collecting has not fixed them yet.
+        let begun = earlier.filter(|run| saved.is_some() || run.settings().contains_key("first_format"));
         let mut identity = collected
             .with(self.writer.identity())?
             .with(&self.exec.output)?
             .with(json!({ "prompts_dir": self.writer.output.prompts_dir }))?
             .with(identity::of_samples(&self.assemble)?)?
-            .continuing(saved.as_ref())?;
+            .continuing(begun.as_ref())?;
         if saved.is_none() && collect.is_older() {
             // The other parts are of 0.6.0 or 0.7.0, and all need the same columns.
             identity = identity.with(json!({ "first_format": 7 }))?;

@@ -1,7 +1,7 @@
 //! Words records for the terminal.
 
 use dataset::output::distributions::origin_name;
-use records::{ExecutedFunction, Execution, Mutant, Outcome, Rejection, Sample, Traits, derive::Lineage};
+use records::{ExecutedFunction, Execution, Measures, Mutant, Outcome, Rejection, Sample, Traits, derive::Lineage};
 
 pub fn describe_executed(executed: &ExecutedFunction) -> String {
     let ExecutedFunction { function, generation, executions, stable, sandbox, mutants, review, .. } = executed;
@@ -85,6 +85,9 @@ pub fn describe_sample(sample: &Sample) -> String {
     let rate = rate.map(|(rate, attempts, model)| format!(", pass rate {rate:.2} in {attempts} attempts of {model}"));
     let rate = rate.unwrap_or_default();
     let counts = if examples > 0 { format!(": {examples} examples, {shown} shown") } else { String::new() };
+    let Measures { mutants, killed, .. } = sample.measures;
+    let kills =
+        if mutants > 0 { format!(", {killed} of {mutants} mutants of the answer killed") } else { String::new() };
     let Traits { parent, level, episodes_only, .. } = &sample.traits;
     let mut lineage = parent.as_ref().map(|it| format!(", level {level}, derived from {it}")).unwrap_or_default();
     if let Some(switches) = &sample.traits.switches {
@@ -92,9 +95,10 @@ pub fn describe_sample(sample: &Sample) -> String {
         lineage += &format!(", the variant with {}", on.collect::<Vec<_>>().join(", "));
     }
     lineage += if sample.traits.mended { ", mended by its review" } else { "" };
+    lineage += if sample.traits.masked { ", with a masked name" } else { "" };
     lineage += if *episodes_only { ", fit only for episodes" } else { "" };
     format!(
-        "{id}{counts}{lineage}{rate}\n\n{origins}--- prompt\n{}\n--- completion\n{}\n",
+        "{id}{counts}{kills}{lineage}{rate}\n\n{origins}--- prompt\n{}\n--- completion\n{}\n",
         prompt.trim_end(),
         completion.trim_end()
     )

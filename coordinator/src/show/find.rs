@@ -55,7 +55,7 @@ pub fn find(dataset: &Dataset, query: &str) -> Result<Vec<Found>, Failure> {
     if !found.is_empty() {
         return Ok(found);
     }
-    found = scan(&samples, |file| in_columns(file, &["id", "function_name", "meta"], query))?;
+    found = scan(&samples, |file| in_columns(file, &["id", "function_name", "meta", "provenance"], query))?;
     let rejected = read_manifest::<RunCounts>(&dataset.path).map_or(0, |run| run.counts.rejected);
     if !found.is_empty() && rejected > MAX_UNASKED_REJECTIONS {
         print_note!(
@@ -119,6 +119,7 @@ fn compare(row: &Columns, query: &str, file: &Path) -> Option<Found> {
         (row.get("id").map(|id| id.as_str().map_or_else(|| id.to_string(), str::to_owned))?, object("record"));
     let name = Rejection::function_name_in(&record, &text(row.get("detail")))
         .map_or_else(|| text(row.get("function_name")), str::to_owned);
+    let masked_name = || text(object("provenance").get("source_name"));
     let meta = record.get("meta").cloned().unwrap_or_else(|| object("meta"));
     let function = Sample::function_id_of(&id);
     let paths = [&['#', '@'][..], &[':', '#', '@']].map(|marks| function.split(marks).next().unwrap_or_default());
@@ -128,7 +129,10 @@ fn compare(row: &Columns, query: &str, file: &Path) -> Option<Found> {
     };
     let kind = if id == query || function == query {
         Match::Id
-    } else if name == query || function.strip_prefix(query).is_some_and(|rest| rest.starts_with('~')) {
+    } else if name == query
+        || masked_name() == query
+        || function.strip_prefix(query).is_some_and(|rest| rest.starts_with('~'))
+    {
         Match::Name
     } else if paths.into_iter().any(is_file)
         || ["path", "max_stars_repo_path"].iter().any(|it| is_file(&text(meta.get(it))))

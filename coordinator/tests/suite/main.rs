@@ -64,6 +64,7 @@ mod starter;
 mod stores;
 mod studies;
 mod trainers;
+mod truth;
 mod tutorial;
 mod unfinished;
 mod upgrade;

@@ -89,6 +89,25 @@ fn a_fix_needs_evidence() {
 }
 
 #[test]
+fn a_fix_is_held_to_what_the_tests_expect() {
+    let passing = "def test_sorted():\n    assert spread([2, 6]) == 4\n";
+    let many: String = (10..50).map(|number| format!("    assert spread([1, {number}]) == {}\n", number - 1)).collect();
+    let cases = [
+        ("def test_it():\n    assert spread([6, 2]) == 4\n".to_owned(), 1),
+        ("def test_it(self):\n    result = spread([6, 2])\n    self.assertEqual(4.0, result)\n".to_owned(), 1),
+        ("'''\n>>> spread([6, 2])\n4\n'''\n".to_owned(), 1),
+        ("def test_it():\n    assert spread([6, 2]) == 3\n".to_owned(), 0),
+        ("def test_it():\n    assert spread([6, 2]) < 1\n".to_owned(), 0),
+        (passing.to_owned(), 1),
+        (format!("{passing}{many}"), 0),
+    ];
+    for (tests, samples) in cases {
+        let scene = scene(&format!("{}\n{tests}", buggy()), CLEAN, &review("none", ""));
+        assert_eq!(scene.run("out", "--review on").len(), samples, "{tests}");
+    }
+}
+
+#[test]
 fn a_named_call_is_evidence_unless_the_next_review_drops_it() {
     let code = CLEAN.replace("min(numbers)", "min(numbers[0], *numbers[:4])");
     let named = |numbers: &str| format!("{CLEAN}```\n```python\nexamples = [dict(numbers={numbers})]\n");

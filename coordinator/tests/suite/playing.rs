@@ -38,6 +38,7 @@ fn next_turn(request: &Value) -> Option<Value> {
     let (content, calls) = match (player, turn) {
         _ if player.starts_with("Say yes.") => ("yes", vec![]),
         ("long", 1) => return None,
+        ("thinker", 1..) if messages[1]["reasoning_content"] != "Hm." => return None,
         ("talkative", _) => ("Let me", vec![]),
         ("garbled", _) | ("clumsy", 0) => ("", vec![garbled]),
         ("greedy", _) => ("", vec![call.clone(), call]),
@@ -52,7 +53,10 @@ fn next_turn(request: &Value) -> Option<Value> {
     } else {
         "tool_calls"
     };
-    let message = json!({ "content": Some(content).filter(|it| !it.is_empty()), "tool_calls": calls });
+    let mut message = json!({ "content": Some(content).filter(|it| !it.is_empty()), "tool_calls": calls });
+    if player == "thinker" {
+        message["reasoning_content"] = "Hm.".into();
+    }
     Some(json!({ "choices": [{ "message": message, "finish_reason": reason }], "usage": { "prompt_tokens": 100 } }))
 }
 
@@ -100,7 +104,6 @@ fn solve_names_each_ending_and_keeps_the_clean_wins() {
         ["stop", "right"],
         ["garbled_calls", "wrong"],
         ["too_many_calls", "wrong"],
-        ["context_full", "wrong"],
         ["length", "wrong"],
     ]);
     assert_eq!(ends.collect::<Value>(), expected);
@@ -156,4 +159,18 @@ fn eval_gives_the_share_of_the_episodes_that_are_won() {
     let (model, table) = (&summary["players"][0], &summary["players"][1]);
     assert_eq!(json!([model["all"]["score"], model["all"]["functions"], table["all"]["score"]]), json!([0.5, 4, 0.0]));
     assert_eq!(model["finish_reasons"], json!({ "garbled_calls": 2, "stop": 6 }));
+}
+
+#[test]
+fn thoughts_go_back_to_a_server_that_wants_them_and_a_refusal_is_no_loss() {
+    let (folder, model, _) = scene();
+    let all = fs::read_to_string(folder.path().join("rows.jsonl")).expect("a file");
+    let row = all.lines().next().expect("a row");
+    let chosen = ["thinker", "long"].map(|player| row.replace("right", player) + "\n");
+    fs::write(folder.path().join("two.jsonl"), chosen.concat()).expect("a file");
+
+    expect_exit(0, folder.path(), &format!("eval --data two.jsonl {model} --out out"));
+    let verdicts = rows(folder.path().join("out/verdicts.jsonl"));
+    let of_model = verdicts.iter().filter(|row| row["player"] == "m").map(|row| json!([row["outcome"], row["reward"]]));
+    assert_eq!(of_model.collect::<Value>(), json!([["right", 1.0], ["refused", null]]));
 }

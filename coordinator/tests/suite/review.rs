@@ -120,7 +120,8 @@ fn a_review_cleans_the_answer_and_chooses_the_calls() {
     assert!(sample.examples.iter().all(|it| it.origin == Some(Origin::Model) && it.input != "numbers=[3, 9, 4]"));
     assert!(sample.examples.iter().any(|it| ADDED.contains(&it.input["numbers=".len()..])));
     assert!(matches!(&scene.asked("attempt")[..], [asked] if asked.starts_with(&sample.prompt)));
-    assert!(!scene.asked("review")[0].to_lowercase().contains("reviewer"), "comments reach the reviewer");
+    let asked = scene.asked("review").remove(0);
+    assert!(asked.contains("Dear reviewer") && !asked.contains("Reviewer"), "only docstrings reach the reviewer");
     assert!(!scene.asked("inputs")[0].contains("Python 3.9"));
     let counts = counts(&scene.path().join("out"));
     assert_eq!(json!([counts["review"]["rewritten"], counts["completion_tokens"]]), json!([1, 2700]));

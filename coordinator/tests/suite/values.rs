@@ -181,6 +181,32 @@ fn generators_pass_arrays_and_frames() {
     assert_eq!(rewards(&server, &sample, "sold.min()", "sold[:5].min()"), json!([1.0, 0.0]));
 
     a_doctest_with_an_array_guards_its_function(&flags);
+    inputs_bring_their_own_imports(&server, &flags);
+    inputs_bring_their_own_imports(&server, &flags.replace("numpy,pandas", "pandas"));
+}
+
+fn inputs_bring_their_own_imports(server: &Server, flags: &str) {
+    let cases = [
+        (
+            "def adults(x):\n    return x[x['age'] > 17].sort_values('age')\n",
+            "pandas as tables",
+            "tables.DataFrame({'age': LIST})",
+        ),
+        ("def above(x):\n    return (x - x.min()).cumsum()\n", "numpy", "numpy.array(LIST)"),
+    ];
+    for (code, module, value) in cases {
+        let call =
+            move |at: u32| format!("dict(x={})", value.replace("LIST", &format!("[{}, 20, {}]", at * 3, 40 - at)));
+        let scene = Scene::new(code, move |_, _| {
+            fenced(&format!("import {module}\n{}", python::examples_code((1..13).map(call))))
+        });
+
+        let [sample] = &scene.run("out", &format!("--writer openai --review off {flags}"))[..] else {
+            panic!("{code}")
+        };
+        assert!(sample.given.contains(module) && scene.asked("inputs")[0].contains("pandas and "), "{sample:?}");
+        assert_eq!(server.verify(&json!(sample))["reward"], 1.0);
+    }
 }
 
 fn a_doctest_with_an_array_guards_its_function(flags: &str) {

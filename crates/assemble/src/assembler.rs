@@ -79,6 +79,12 @@ impl Assembler {
         self.settings.profile == Profile::Strict && !self.skips(Reason::Unreviewed)
     }
 
+    /// Whether a sample's own answer must pass its examples. It need not if the user keeps functions whose results vary.
+    pub fn checks_answers(&self) -> bool {
+        let excuses = [Reason::AnswerMismatch, Reason::Unstable, Reason::GlobalState, Reason::UndefinedName];
+        self.settings.profile == Profile::Strict && !excuses.into_iter().any(|reason| self.skips(reason))
+    }
+
     /// Whether a mended function may take the place of a collected one.
     pub fn mends(&self) -> bool {
         let is_as_written = self.settings.answer_form() == AnswerForm::Source;
@@ -111,6 +117,7 @@ fn parse_rule(name: &str) -> Result<Reason, UsageError> {
             Reason::WeakTests,
             Reason::PromptTooLong,
             Reason::Unreviewed,
+            Reason::AnswerMismatch,
         ])
         .collect();
     all.iter().copied().find(|reason| reason.as_str() == name).ok_or_else(|| {

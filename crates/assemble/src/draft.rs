@@ -66,7 +66,7 @@ impl Draft<'_> {
         }
         // Such an answer has a table of the shown examples, and a default for all other inputs.
         let is_enough = |passed: usize| tests().count() - passed >= MIN_FAILED_TESTS;
-        let outputs: Vec<Value> = tests().filter_map(|it| it.result.ok()).map(comparable).collect();
+        let outputs: Vec<Value> = tests().filter_map(|it| it.result.ok()).map(Value::parse_as_number).collect();
         let most_equal = outputs.iter().map(|a| outputs.iter().filter(|b| a.equals(b, TOLERANCE)).count()).max();
         if outputs.len() < MIN_FAILED_TESTS || !is_enough(most_equal.unwrap_or(0)) {
             return Some("nearly all fair tests have the same result".into());
@@ -74,9 +74,9 @@ impl Draft<'_> {
         self.candidate.executed.function.parameters.iter().find_map(|parameter| {
             let unchanged = tests().filter(|test| {
                 let argument = test.arguments.iter().find(|(name, _)| name == parameter);
-                argument
-                    .zip(test.result.ok())
-                    .is_some_and(|((_, it), output)| comparable(it).equals(&comparable(output), TOLERANCE))
+                argument.zip(test.result.ok()).is_some_and(|((_, it), output)| {
+                    Value::parse_as_number(it).equals(&Value::parse_as_number(output), TOLERANCE)
+                })
             });
             (!is_enough(unchanged.count())).then(|| format!("nearly all fair tests return `{parameter}` unchanged"))
         })
@@ -85,8 +85,3 @@ impl Draft<'_> {
 
 /// Rewards may allow floats to differ by this much.
 const TOLERANCE: f64 = 1e-6;
-
-/// A value that is equal for 1 and 1.0.
-fn comparable(source: &str) -> Value {
-    source.parse::<i32>().map_or_else(|_| Value::parse(source), |number| Value::parse(&format!("{number}.0")))
-}

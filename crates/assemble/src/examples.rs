@@ -8,10 +8,12 @@ use std::{
 use python::{
     AllowedImports,
     literals::{is_literal, repr},
-    presentation::{allowed_imports_in, readable_imports, with_imports},
+    presentation::{imports_of_inputs, readable_imports, with_imports},
     with_module,
 };
-use records::{Example, ExecutedFunction, Execution, Mark, Origin, Outcome, PROCESS_ENDED, RaisedError};
+use records::{
+    Example, ExecutedFunction, Execution, Generation, Mark, Origin, Outcome, PROCESS_ENDED, RaisedError, SandboxInfo,
+};
 
 use super::inputs::Inputs;
 
@@ -78,6 +80,19 @@ impl DropReason {
             Self::Inexact => "no code rebuilds the output exactly",
             Self::TooLong => "output too long",
             Self::Repeated => "repeated input",
+        }
+    }
+
+    /// What a model must change so that its inputs are not dropped. `None` if other inputs would not help.
+    pub fn remedy(self) -> Option<&'static str> {
+        match self {
+            Self::UndefinedInput => Some(
+                "They use variables, helpers or modules that the program lacks. Write each value out, with literals, \
+                 the program's names and the allowed modules.",
+            ),
+            Self::TooLong => Some("Their results are too long to show. Write smaller inputs."),
+            Self::Unmeasured => Some("The function takes too many steps on them. Write smaller inputs."),
+            _ => None,
         }
     }
 }
@@ -201,11 +216,16 @@ pub(crate) fn make_readable(executed: &mut ExecutedFunction) -> String {
         return String::new();
     }
     let mut sources: Vec<String> = with_code.iter().map(|source| (*source).clone()).collect();
-    // A model imports what its inputs need.
-    let of_model = allowed_imports_in(&executed.generation.completion);
-    let imports = readable_imports(&with_imports(&executed.function.program(), &of_model), &mut sources);
+    let program = executed.function.program();
+    let of_model = imports_of_model(&executed.generation, &program, &executed.sandbox);
+    let imports = readable_imports(&with_imports(&program, &of_model), &mut sources);
     with_code.into_iter().zip(sources).for_each(|(old, new)| *old = new);
     imports
+}
+
+/// The imports that a model has written for the inputs of `program`, as far as they are allowed.
+pub fn imports_of_model(generation: &Generation, program: &str, sandbox: &SandboxInfo) -> String {
+    imports_of_inputs(&generation.completion, program, sandbox.packages.keys().map(String::as_str))
 }
 
 /// All examples except those that hit a limit.

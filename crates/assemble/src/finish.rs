@@ -1,7 +1,9 @@
 //! Finishes a sample: the columns that depend on its examples. Users select samples by the measurements among them.
 
+use basics::profile::Profile;
 use foldhash::HashMap;
-use records::{Measures, Sample, reason::Reason};
+use python::presentation::{imports_of_results, with_imports};
+use records::{Example, Measures, Sample, reason::Reason};
 
 use super::{
     candidate::Candidate, examples::ExecutedExample, published_columns::published_columns, select::Selection,
@@ -49,6 +51,16 @@ pub(crate) fn finish(
     let examples: Vec<ExecutedExample> = kept.iter().map(|index| candidate.examples[*index].clone()).collect();
     let candidate = Candidate::new(candidate.executed, candidate.program, &examples);
     sample.examples.extend(examples.iter().skip(sample.examples.len()).map(ExecutedExample::to_record));
+
+    let own_name = &candidate.executed.function.name;
+    if sample.function_name != *own_name {
+        sample.traits.masked = true;
+        sample.provenance.insert("source_name".to_owned(), own_name.as_str().into());
+    }
+    if settings.profile == Profile::Strict {
+        sample.code = with_imports_of_results(&sample.code, &sample.examples);
+    }
+
     Ok(Sample {
         given,
         published: published_columns(settings, &candidate, &shown),
@@ -56,6 +68,12 @@ pub(crate) fn finish(
         measures: Measures { mutants, killed, killed_by_shown, ..measure(&candidate) },
         ..sample
     })
+}
+
+/// The program with the imports under which the results of its examples are code.
+pub(crate) fn with_imports_of_results(program: &str, examples: &[Example]) -> String {
+    let imports = imports_of_results(examples.iter().filter_map(|example| example.output.as_deref()), program);
+    if imports.is_empty() { program.to_owned() } else { with_imports(program, &imports) }
 }
 
 fn measure(candidate: &Candidate) -> Measures {

@@ -3,7 +3,7 @@
 //! A plan that fails a check is mended first, with other examples and by giving the helpers.
 
 use basics::random::Random;
-use python::presentation::{Given, given, readable_imports, with_imports};
+use python::presentation::{Given, given, imports_of_results, readable_imports, with_imports};
 use records::reason::Reason;
 
 use super::{
@@ -83,8 +83,10 @@ pub(crate) fn given_code(candidate: &Candidate, with_helpers: bool) -> Given {
     let (texts, with_code) = (code_in(examples), examples.iter().filter(|it| !it.has_literal_arguments));
     let mut arguments: Vec<String> = with_code.flat_map(|it| it.arguments).map(|(_, source)| source.clone()).collect();
     let source = given(&program.answer, &program.function_name, &texts, with_helpers).source;
+    let imports = readable_imports(&program.source, &mut arguments)
+        + &imports_of_results(examples.iter().filter_map(|example| example.result.ok()), &program.source);
     Given {
-        source: with_imports(&source, &readable_imports(&program.source, &mut arguments)),
+        source: with_imports(&source, &imports),
         ..given(&executed.function.program(), &executed.function.name, &texts, with_helpers)
     }
 }

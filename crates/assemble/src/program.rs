@@ -49,10 +49,16 @@ impl Program {
             .ok()
             .flatten()
             .unwrap_or_default();
-        let masked = (settings.names == Names::Mask
-            && !examples.iter().any(|example| example.mentions(&function.name)))
-        .then(|| mask_name(&program, &function.name))
-        .flatten();
+        let wants_mask = match settings.names {
+            Names::Auto => {
+                settings.profile == Profile::Strict && executed.review.as_ref().is_some_and(|it| it.masks_name)
+            }
+            Names::Keep => false,
+            Names::Mask => true,
+        };
+        let masked = (wants_mask && !examples.iter().any(|example| example.mentions(&function.name)))
+            .then(|| mask_name(&program, &function.name))
+            .flatten();
         let (source, function_name) = masked.unwrap_or_else(|| (program, function.name.clone()));
         let form = settings.answer_form();
         let removed = RemovedParts {

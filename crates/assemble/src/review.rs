@@ -2,11 +2,8 @@
 
 use basics::profile::Profile;
 use python::{
-    RemovedParts, needs_python_2,
-    presentation::{
-        has_one_result, interpreter_detail, scrambling_module, tidy, triviality, with_imports, without_loose_texts,
-        without_needless_pass,
-    },
+    needs_python_2,
+    presentation::{for_reviewer, has_one_result, interpreter_detail, scrambling_module, triviality, with_imports},
     with_module,
 };
 use records::{
@@ -15,7 +12,7 @@ use records::{
     review::{Listing, PromptPlan},
 };
 
-pub use super::examples::returns_input;
+pub use super::examples::{imports_of_model, returns_input};
 use super::{
     assembler::Assembler,
     candidate::Candidate,
@@ -71,8 +68,8 @@ pub fn is_worth_reviewing(executed: &ExecutedFunction, assembler: &Assembler) ->
             || candidate.coverage.statement_count <= 2 * MAX_STATEMENTS && scrambling_module(&program.answer).is_none())
 }
 
-/// Lists the calls with the `wanted` indices that a sample may have, and some that crash. The program has no comments
-/// and docstrings, so nothing in them can address the reviewer.
+/// Lists the calls with the `wanted` indices that a sample may have, and some that crash. The program has no comments.
+/// It keeps its docstrings, which say what the author meant.
 pub fn listing(executed: &ExecutedFunction, wanted: impl Fn(usize) -> bool, assembler: &Assembler) -> Listing {
     let (indices, mut executed) = (executed.used_indices(), executed.clone().in_use());
     let imports = make_readable(&mut executed);
@@ -110,11 +107,7 @@ pub fn listing(executed: &ExecutedFunction, wanted: impl Fn(usize) -> bool, asse
     }
     chosen.extend(crashes.into_iter().take(MAX_CRASHES));
     chosen.sort_by_key(|(index, ..)| *index);
-    let (program, removed) =
-        (executed.function.program(), RemovedParts { comments: true, docstrings: true, annotations: false });
-    let program =
-        with_module(&program, |module| tidy(&without_needless_pass(&without_loose_texts(&module.without(removed)))))
-            .unwrap_or_default();
+    let program = for_reviewer(&executed.function.program(), true);
     Listing { program, calls: chosen.into_iter().map(|(index, _, line)| (index, line)).collect(), long_calls }
 }
 
@@ -156,6 +149,19 @@ pub fn reference(executed: &ExecutedFunction, assembler: &Assembler) -> Sample {
 pub fn special_cases(call: &Execution) -> impl Iterator<Item = (String, &'static str)> {
     let cases = call.arguments.iter().flat_map(|(name, source)| forms(source).map(|form| (name.clone(), form)));
     cases.filter(|(_, form)| *form != "long")
+}
+
+/// What a model must change, if no sample could show any of the inputs for which the function returns.
+pub fn remedy_for_inputs(executed: &ExecutedFunction, assembler: &Assembler) -> Option<&'static str> {
+    if assembler.settings.profile != Profile::Strict {
+        return None;
+    }
+    let mut executed = executed.clone();
+    let imports = make_readable(&mut executed);
+    let (examples, dropped) = useful_examples(&executed, &imports, assembler.settings.max_output_chars);
+
+    let is_needed = !examples.iter().any(ExecutedExample::returns) && !is_hopeless(&executed.function);
+    dropped.into_keys().find_map(|reason| reason.remedy()).filter(|_| is_needed)
 }
 
 /// The indices of the calls in use that a sample may have.

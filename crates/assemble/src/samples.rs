@@ -7,6 +7,7 @@ use records::{ExecutedFunction, Mark, Rejection, Sample, Traits, reason::Reason,
 use super::{
     assembler::{Assembled, Assembler, samples_of},
     examples::make_readable,
+    finish::with_imports_of_results,
     program::mask_name,
     settings::{AnswerForm, Task},
 };
@@ -31,6 +32,9 @@ pub fn assemble(mut executed: ExecutedFunction, assembler: &Assembler) -> Result
         }
         return Ok(samples);
     }
+    if let Some(mismatch) = executed.mismatch.as_ref().filter(|_| assembler.checks_answers()) {
+        return Err(Box::new(Rejection::of(&executed, Reason::AnswerMismatch, mismatch)));
+    }
     Ok(assemble_calls(executed.in_use(), assembler)?.into_iter().map(|(sample, _)| sample).collect())
 }
 
@@ -46,8 +50,11 @@ pub(crate) fn assemble_calls(
     }
     settle_format_4(&mut original);
     let rewritten = original.rewritten().filter(|_| assembler.settings.answer_form() == AnswerForm::Clean);
-    // An empty review stays, which tells the rules that there was one.
-    let review = original.review.as_mut().map(std::mem::take);
+    // The rules need to know only that there was a review, and what it says about the name.
+    let review = original.review.as_mut().map(|review| {
+        let for_rules = Box::new(Review { masks_name: review.masks_name, ..Review::default() });
+        std::mem::replace(review, for_rules)
+    });
     let lineage = original.function.lineage.as_ref();
     let traits = Traits {
         parent: lineage.map(|it| it.parent.clone()),
@@ -83,7 +90,7 @@ pub(crate) fn assemble_calls(
                     true => code.clone(),
                     false => mask_name(&code, &original.function.name).filter(|it| it.1 == sample.function_name)?.0,
                 };
-                Some((Sample { code, ..sample }, executions))
+                Some((Sample { code: with_imports_of_results(&code, &sample.examples), ..sample }, executions))
             };
             // Both programs must have the name that the prompt asks for.
             let Some(samples) = samples.into_iter().map(with_code).collect() else {
@@ -96,7 +103,10 @@ pub(crate) fn assemble_calls(
     let with_traits = |(sample, executions): Assembled| {
         let episodes_only =
             sample.traits.episodes_only || traits.episodes_only && sample.task == Task::Induction.as_str();
-        (Sample { traits: Traits { episodes_only, ..traits.clone() }, ..sample }, executions)
+        (
+            Sample { traits: Traits { episodes_only, masked: sample.traits.masked, ..traits.clone() }, ..sample },
+            executions,
+        )
     };
     Ok(samples.into_iter().map(with_traits).collect())
 }

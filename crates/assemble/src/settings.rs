@@ -79,8 +79,10 @@ pub enum AnswerForm {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, clap::ValueEnum)]
 #[serde(rename_all = "lowercase")]
 pub enum Names {
-    /// The function's own name
+    /// Like mask if the reviewer says that the name gives the answer away or misleads, and otherwise like keep
     #[default]
+    Auto,
+    /// The function's own name
     Keep,
     /// A name without meaning, such as `func`. A function keeps its own name if replacing it could change what the
     /// program does
@@ -193,7 +195,7 @@ pub struct AssembleSettings {
     #[arg(long)]
     pub docstrings: bool,
     /// Which name a function has in its samples
-    #[arg(long, value_enum, default_value_t = Names::Keep)]
+    #[arg(long, value_enum, default_value_t = Names::Auto)]
     pub names: Names,
     /// Take the wording of prompts from this file. prompts/samples.toml is the default and explains the format
     #[arg(long, value_name = "FILE")]
@@ -224,7 +226,14 @@ impl AssembleSettings {
     /// The same for the run with this identity. If 0.8.0 or an older release has begun it, the reference profile keeps
     /// the wording of the test set, and shows at most ten examples.
     pub fn for_run(&self, identity: &Value) -> Self {
-        Self { is_of_older_run: identity["item_rules"].as_u64() < Some(4), ..self.clone() }
+        Self { is_of_older_run: identity["item_rules"].as_u64() < Some(4), ..self.with_names_of_run(identity) }
+    }
+
+    /// The same for the run with this identity. If 0.9.0 or an older release has begun it, no column could mark the names
+    /// that a reviewer masks, so they stay.
+    pub fn with_names_of_run(&self, identity: &Value) -> Self {
+        let keeps_names = self.names == Names::Auto && identity["first_format"].as_u64() < Some(11);
+        Self { names: if keeps_names { Names::Keep } else { self.names }, ..self.clone() }
     }
 
     pub(crate) fn base_wording(&self) -> BaseWording {

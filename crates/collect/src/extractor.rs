@@ -8,7 +8,7 @@ use python::{
     Annotations, ContextSearch, RepositoryFile,
     extract::{Extract, FoundFunction, Outline},
 };
-use records::{Extraction, Function, KnownCall, Origin, reason::Reason};
+use records::{Extraction, Function, KnownCall, reason::Reason};
 use runtime::error::Failure;
 
 use super::{
@@ -137,9 +137,7 @@ impl<'m, 'a> Extractor<'m, 'a> {
             Some(Ok((mut function, hashes))) => {
                 let (extraction, arguments) = extract.describe(&written);
                 function.extraction = (extraction != Extraction::default()).then(|| Box::new(extraction));
-                function
-                    .calls
-                    .extend((!arguments.is_empty()).then_some(KnownCall { origin: Origin::Rules, arguments }));
+                function.calls.extend((!arguments.is_empty()).then_some(KnownCall::hint(arguments)));
                 Ok((function, hashes))
             }
             Some(rejected) => rejected,

@@ -56,7 +56,8 @@ fn size_bytes(function: &Function) -> usize {
         is_mendable: _,
     } = function;
     let arguments = calls.iter().flat_map(|call| &call.arguments).flat_map(|(name, source)| [name, source]);
-    let texts = [id, name, code, context].into_iter().chain(parameters).chain(arguments);
+    let results = calls.iter().flat_map(|call| &call.expected);
+    let texts = [id, name, code, context].into_iter().chain(parameters).chain(arguments).chain(results);
     texts.map(|text| json_size::text_bytes(text)).sum::<usize>() + json_size::of_table(meta)
 }
 

@@ -41,8 +41,6 @@ pub enum Ending {
     GarbledCalls,
     /// They have gone beyond its budget.
     TooManyCalls,
-    /// The server has refused a later turn.
-    ContextFull,
 }
 
 impl Ending {
@@ -57,7 +55,6 @@ impl Ending {
             Self::CutOff => "length",
             Self::GarbledCalls => "garbled_calls",
             Self::TooManyCalls => "too_many_calls",
-            Self::ContextFull => "context_full",
         }
     }
 
@@ -67,7 +64,6 @@ impl Ending {
             Self::CutOff => "the answer is cut off",
             Self::GarbledCalls => "its tool calls cannot be read",
             Self::TooManyCalls => "it went on calling tools when none was left",
-            Self::ContextFull => "the server refused a later turn, so the context is probably full",
         }
     }
 }

@@ -2,7 +2,7 @@
 //!
 //! The answer runs in processes of its own, and never sees what the function returns.
 
-use records::{Comparison, Difference, Example, MIN_COMPARED, Unknown};
+use records::{Comparison, Difference, Example, MIN_COMPARED, Sample, Unknown};
 use runtime::error::Failure;
 
 use crate::{
@@ -81,6 +81,19 @@ impl Referee<'_> {
             None if compared < MIN_COMPARED => Comparison::Unknown(Unknown::TooFewInputs { compared }),
             None => Comparison::Equal { compared },
         })
+    }
+
+    /// Where a sample's own completion fails its examples, if it does. Hitting a limit is no failure, because that depends on
+    /// the machine. `None` if the sandboxes fail on this sample.
+    pub async fn mismatch(self, sample: &Sample) -> Result<Option<Option<String>>, Failure> {
+        let task = Task::of(sample, &sample.completion);
+        let judgement = match task.check() {
+            Ok(task) => task.judge(self.runner, self.float_tolerance).await?,
+            Err(problem) => return Ok(Some(Some(problem))),
+        };
+
+        let is_certain = !judgement.wrong.is_empty() || !judgement.hit_limit;
+        Ok((!judgement.is_void).then(|| judgement.reward.failure.filter(|_| is_certain)))
     }
 
     /// What the answer of `task` does on one input, in words for its author.

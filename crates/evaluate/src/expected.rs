@@ -49,11 +49,7 @@ impl Expected {
 
     /// Whether a call of an answer has this outcome on the arguments `input`. `code` is the reference solution, which may declare named tuples.
     pub fn matches(&self, call: &ExampleCall, input: &str, code: &str, equality: &Equality) -> bool {
-        let is_tuple = |class: &str| {
-            let starts = [format!("class {class}("), format!("{class} = "), format!("{class}=")];
-            let mut lines = code.lines().filter(|line| starts.iter().any(|it| line.trim_start().starts_with(it)));
-            lines.any(|line| line.to_ascii_lowercase().contains("namedtuple"))
-        };
+        let is_tuple = |class: &str| python::defines_named_tuple(code, class);
         match (self, &call.outcome) {
             (Self::Value { repr, is_builtin }, Outcome::Return(got)) => {
                 // An object of the program gets no allowance for its type.
@@ -78,5 +74,5 @@ pub(super) fn without_module(class: &str) -> &str {
 
 /// Whether the reference solution may have written the `repr` of its results itself.
 pub(super) fn has_own_classes(code: &str) -> bool {
-    code.lines().any(|line| line.trim_start().starts_with("class "))
+    python::defines_class(code)
 }

@@ -29,7 +29,7 @@ pub async fn generate(
     items: &mut Vec<Item>,
     data_hash: &str,
     n: u32,
-    Model { model, template, identity, max_in_flight }: &Model,
+    Model { model, template, identity, max_in_flight, .. }: &Model,
     out: &Path,
     stop: &CancellationToken,
 ) -> Result<(Vec<Completion>, BTreeSet<String>), Failure> {

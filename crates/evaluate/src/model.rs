@@ -1,5 +1,7 @@
 //! Asks a model about the items of a test set, samples and episodes.
 
+use std::cell::Cell;
+
 use llm::{
     Answer, Metrics, Request,
     budget::Budget,
@@ -25,6 +27,8 @@ pub struct Model {
     pub identity: Value,
     /// The highest number of requests that its servers get at once.
     pub max_in_flight: usize,
+    /// Whether a server has refused a conversation until it got the thoughts of the earlier turns back.
+    wants_thoughts: Cell<bool>,
 }
 
 impl Model {
@@ -43,6 +47,7 @@ impl Model {
             template,
             identity: settings.with_sampling(identity),
             max_in_flight: settings.max_in_flight(),
+            wants_thoughts: Cell::new(false),
         })
     }
 
@@ -59,6 +64,29 @@ impl Model {
     /// The inner error says why the server has given no answer to this request.
     pub async fn ask(&self, request: &Request, store: &AnswerStore) -> Result<Result<Answer, Outcome>, Failure> {
         self.model.ask(request, &request.hash().to_string(), store).await.map(answered)
+    }
+
+    /// The same for a turn of a conversation. Some servers refuse it without the thoughts of the earlier turns, and others with them.
+    pub async fn ask_in_conversation(
+        &self,
+        plain: &Request,
+        with_thoughts: &Request,
+        store: &AnswerStore,
+    ) -> Result<Result<Answer, Outcome>, Failure> {
+        let key = plain.hash().to_string();
+        let ask = async |request| self.model.ask(request, &key, store).await.map(answered);
+        if self.wants_thoughts.get() {
+            return ask(with_thoughts).await;
+        }
+
+        let answer = ask(plain).await?;
+        if answer != Err(Outcome::Refused) || with_thoughts == plain {
+            return Ok(answer);
+        }
+
+        let answer = ask(with_thoughts).await?;
+        self.wants_thoughts.update(|is_known| is_known || answer.is_ok());
+        Ok(answer)
     }
 }
 

@@ -15,7 +15,6 @@ use crate::{
     judge::Finding,
     make_episodes::chat_tools,
     model::Model,
-    outcome::Outcome,
 };
 
 /// An episode ends after so many tool calls that cannot be read, or after so many beyond its budget.
@@ -59,13 +58,11 @@ impl<'a> Game<'a> {
         let (mut episode, mut mistakes) = (Episode::numbered(Arc::clone(&self.row), attempt), Mistakes::default());
         let mut request = model.request(self.sample, &format!("episode/{attempt}"))?;
         request.set_tools(&self.tools);
+        let mut with_thoughts = request.clone();
         let mut messages = vec![json!({ "role": "user", "content": model.question(self.sample)?.trim_end() })];
         loop {
-            let answer = match model.ask(&request, store).await? {
+            let answer = match model.ask_in_conversation(&request, &with_thoughts, store).await? {
                 Ok(answer) => answer,
-                Err(Outcome::Refused) if messages.len() > 1 => {
-                    return self.end(episode, Ending::ContextFull, Answer::default(), messages).await.map(Ok);
-                }
                 Err(outcome) => return Ok(Err(outcome)),
             };
             let mut said = json!({ "role": "assistant", "content": answer.with_reasoning() });
@@ -79,11 +76,15 @@ impl<'a> Game<'a> {
             said["tool_calls"] = calls.iter().map(ToolCall::for_template).collect();
             messages.push(said);
             let sent = Vec::from_iter(calls.iter().map(ToolCall::for_server));
-            request
-                .add_message(json!({ "role": "assistant", "content": answer.without_reasoning(), "tool_calls": sent }));
+            let mut turn = json!({ "role": "assistant", "content": answer.without_reasoning(), "tool_calls": sent });
+            request.add_message(turn.clone());
+            turn["reasoning_content"] = answer.reasoning.as_str().into();
+            with_thoughts.add_message(turn);
             for call in calls {
                 let content = self.use_tool(&mut episode, &call, &mut mistakes).await?.to_string();
-                request.add_message(json!({ "role": "tool", "tool_call_id": call.sent["id"], "content": content }));
+                let result = json!({ "role": "tool", "tool_call_id": call.sent["id"], "content": content });
+                request.add_message(result.clone());
+                with_thoughts.add_message(result);
                 messages.push(json!({ "role": "tool", "name": call.name, "content": content }));
                 if let Some(ending) = mistakes.ending() {
                     return self.end(episode, ending, answer, messages).await.map(Ok);

@@ -106,6 +106,8 @@ pub struct Judgement {
     pub unfinished: Vec<usize>,
     /// What goes wrong on a shown example, if anything. It gives away no test.
     pub shown_failure: Option<String>,
+    /// Whether the answer hit a limit on time, memory or output.
+    pub hit_limit: bool,
     /// Whether the sandboxes failed, so that nothing is known about the answer.
     pub is_void: bool,
 }
@@ -298,7 +300,14 @@ impl CheckedTask<'_> {
             Ok(trial) => trial,
             Err(failure) => {
                 let (reward, unfinished) = (self.without_result(failure), self.indices.clone());
-                return Ok(Judgement { reward, wrong: Vec::new(), unfinished, shown_failure: None, is_void: false });
+                return Ok(Judgement {
+                    reward,
+                    wrong: Vec::new(),
+                    unfinished,
+                    shown_failure: None,
+                    hit_limit: false,
+                    is_void: false,
+                });
             }
         };
         let cpu_limit_ms = self.task.cpu_limit_ms();
@@ -323,7 +332,8 @@ impl CheckedTask<'_> {
         let has_result = |at: &usize| run.call(*at).is_some_and(|call| !matches!(call.outcome, Outcome::Limit(_)));
         let (wrong, unfinished): (Vec<usize>, Vec<usize>) = failed.into_iter().partition(has_result);
         let [wrong, unfinished] = [wrong, unfinished].map(|all| all.iter().map(|at| self.indices[*at]).collect());
-        Ok(Judgement { reward, wrong, unfinished, shown_failure, is_void: run.is_void })
+        let hit_limit = run.hit_limit || run.calls.iter().any(|call| matches!(call.outcome, Outcome::Limit(_)));
+        Ok(Judgement { reward, wrong, unfinished, shown_failure, hit_limit, is_void: run.is_void })
     }
 
     /// Reads the answer. The error says why there is nothing to run.

@@ -26,6 +26,7 @@ type Result<T = ()> = std::result::Result<T, Box<dyn std::error::Error>>;
 
 fn exec(slots: usize) -> ExecSettings {
     ExecSettings {
+        has_only_keywords: false,
         sandbox_programs: 20_000,
         sandbox: testing::sandbox().parse().expect("the name of a sandbox"),
         python: None,

@@ -45,17 +45,24 @@ fn is_comparable(repr: &str) -> bool {
     !python::literals::repr::with_plain_dicts(repr).contains(" at 0x") && !repr.contains("<inexact ")
 }
 
-/// A generator that draws again whenever it has made one of these calls, whose arguments are literals.
-pub fn without_calls(generator: &str, calls: &[&Call]) -> String {
+/// A generator that draws again whenever it has made one of these calls.
+pub fn without_calls(generator: &str, calls: &[Call]) -> String {
     let calls: Vec<String> = calls.iter().map(|call| dict_of(call)).collect();
     format!(
         "{}
 
 
 def generate(rng, draw=generate):
+    def equals(call, other):
+        try:
+            return call == other
+        except (TypeError, ValueError):  # arrays and data frames have no truth value
+            return repr(sorted(call.items())) == repr(sorted(other.items()))
+
+    dropped = [{}]
     for _ in range(100):
         call = draw(rng)
-        if call not in [{}]:
+        if not any(equals(call, other) for other in dropped):
             return call
     raise ValueError('the reviewer has dropped these calls')
 ",

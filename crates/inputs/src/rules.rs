@@ -112,7 +112,7 @@ mod tests {
 
     /// The values that `first_inputs` gives to `parameter`. `code` defines `f`, which takes `rows` and that parameter.
     fn values(parameter: &str, code: &str, hint: Option<&str>) -> Vec<String> {
-        let call = |hint: &str| KnownCall { origin: Origin::Rules, arguments: vec![(parameter.into(), hint.into())] };
+        let call = |hint: &str| KnownCall::hint(vec![(parameter.into(), hint.into())]);
         let function = Function {
             id: "f".into(),
             name: "f".into(),

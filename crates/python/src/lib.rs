@@ -17,6 +17,7 @@
 mod anatomy;
 pub mod answer;
 mod changes;
+mod classes;
 mod code_blocks;
 mod dependencies;
 mod depth;
@@ -55,6 +56,7 @@ mod versions;
 
 pub use anatomy::{CodeSpan, CoveragePoint, CoveragePoints};
 pub use answer::without_reasoning;
+pub use classes::{defines_class, defines_named_tuple};
 pub use code_blocks::closed_python_blocks;
 pub use dependencies::{Bindings, Dependencies};
 pub use examples::{

@@ -69,7 +69,7 @@ fn plain_source(def: &ast::StmtFunctionDef) -> String {
     def.decorator_list.clear();
     let source = Generator::new(&Indentation::default(), LineEnding::Lf).stmt(&Stmt::FunctionDef(def)) + "\n";
     let removed = RemovedParts { docstrings: true, ..RemovedParts::default() };
-    with_module(&source, |module| without_loose_texts(&module.without(removed))).unwrap_or(source)
+    with_module(&source, |module| without_loose_texts(&module.without(removed), false)).unwrap_or(source)
 }
 
 fn logic_in(body: &[Stmt]) -> usize {

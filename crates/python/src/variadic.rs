@@ -1,5 +1,5 @@
 //! Calls of a function with `*args`. Writers and generators give these as a list under their name. Records and samples
-//! have them by position, as Python takes them.
+//! have them by position, as Python takes them. Only this module decides which list that is; the sandbox's runner is told.
 
 use records::Call;
 
@@ -14,7 +14,7 @@ pub struct Variadic {
     /// Its name, without the star.
     pub name: String,
     /// The parameters before it.
-    leading: Vec<String>,
+    pub leading: Vec<String>,
 }
 
 impl Variadic {
@@ -46,5 +46,21 @@ impl Variadic {
         }
         call.retain(|(name, _)| *name != self.name && !self.leading.contains(name));
         call.insert(0, ("*".to_owned(), format!("[{}]", positional.join(", "))));
+    }
+
+    /// The opposite of [`Self::spread`]: the same call with keywords, once with a list and once with a tuple.
+    pub fn gathered(&self, call: &Call) -> Vec<Call> {
+        let positional = call.first().filter(|(name, _)| name == "*");
+        let Some(Literal::List(mut values)) = positional.and_then(|(_, source)| Literal::parse_with_code(source))
+        else {
+            return vec![call.clone()];
+        };
+        let rest = values.split_off(self.leading.len().min(values.len()));
+
+        let with_rest = |rest: Literal| {
+            let leading = self.leading.iter().cloned().zip(values.iter().map(Literal::source));
+            leading.chain([(self.name.clone(), rest.source())]).chain(call[1..].iter().cloned()).collect()
+        };
+        vec![with_rest(Literal::List(rest.clone())), with_rest(Literal::Tuple(rest))]
     }
 }

@@ -135,6 +135,9 @@ pub struct SingleRun {
     pub printed: Option<String>,
     /// Why the process did not finish.
     pub problem: Option<String>,
+    /// Whether that problem is a limit on time, memory or output.
+    #[serde(default, skip_serializing_if = "crate::is_false")]
+    pub hit_limit: bool,
     /// Whether the sandboxes failed, so that nothing is known about the program. No worker sends this.
     #[serde(skip)]
     pub is_void: bool,

@@ -33,6 +33,9 @@ pub struct ExecutedFunction {
     /// Whether a reviewer was asked, but has given no usable verdict.
     #[serde(default, skip_serializing_if = "crate::is_false")]
     pub lacks_verdict: bool,
+    /// Where the answer of its finished sample has failed on that sample's examples.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub mismatch: Option<String>,
     /// Only for a function with switches. Its variants have the calls, so it has no executions.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub variants: Option<Box<crate::variants::Variants>>,
@@ -54,6 +57,7 @@ impl ExecutedFunction {
             behaviour: String::new(),
             review: None,
             lacks_verdict: false,
+            mismatch: None,
             variants: None,
             original: None,
         }

@@ -94,6 +94,16 @@ pub struct KnownCall {
     pub origin: Origin,
     /// `[name, source]` of each argument, in the order of the parameters.
     pub arguments: Call,
+    /// The source of the result that a test or a doctest expects, if that is a literal.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub expected: Option<String>,
+}
+
+impl KnownCall {
+    /// Some arguments that only hint at real ones.
+    pub fn hint(arguments: Call) -> Self {
+        Self { origin: Origin::Rules, arguments, expected: None }
+    }
 }
 
 /// Where an input comes from. The most natural inputs come first.
@@ -116,6 +126,13 @@ pub enum Origin {
     Rules,
     /// It is a changed copy of another input.
     Search,
+}
+
+impl Origin {
+    /// Whether the project checks the result of such a call.
+    pub fn is_test(self) -> bool {
+        matches!(self, Self::Doctest | Self::Test)
+    }
 }
 
 impl Function {

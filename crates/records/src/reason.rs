@@ -197,6 +197,8 @@ reasons! {
     Assemble NotInferable "not_inferable",
     /// The rendered prompt is longer than 32,768 characters.
     Assemble PromptTooLong "prompt_too_long",
+    /// The sample's own answer fails its examples. That is a bug in case2code, so please report it.
+    Assemble AnswerMismatch "answer_mismatch",
     /// `solve` cannot score answers to the sample.
     Assemble Unscorable "unscorable",
     /// The sample has no pass rate in the range of `solve --pass-rate`.

@@ -196,6 +196,8 @@ pub struct Traits {
     pub mended: bool,
     /// For a collected function that was mended, the program with the bug.
     pub original_code: Option<String>,
+    /// Whether the function has a name without meaning in place of its own.
+    pub masked: bool,
 }
 
 /// One input and its result. Exactly one of `output` and `error` is set.

@@ -7,7 +7,7 @@ use std::{
 
 use assemble::review::{returns_input, special_cases};
 use inputs::{fresh, generator::Types, wide};
-use python::keyword_arguments;
+use python::{Variadic, keyword_arguments};
 use records::{Call, Draws, ExecutedFunction, Execution, Limit, MIN_COMPARED, Mark, Origin, Outcome};
 
 use crate::table::{self, NewCall, is_intended};
@@ -192,20 +192,20 @@ pub fn remove(executed: &mut ExecutedFunction, why: &str) {
     (review.generator, review.fresh, review.refused_generator) = (None, None, Some(why.to_owned()));
 }
 
-const ARRAYS: [&str; 4] = ["np.array(", "pd.DataFrame(", "pd.Series(", "Index(["];
-
 /// Changes the generator so that it makes none of its calls that were dropped. Otherwise episodes would test them.
 pub fn avoid_dropped_calls(executed: &mut ExecutedFunction) {
-    let dropped = table::dropped(executed).filter(|it| it.origin == Some(Origin::Generator) && is_intended(it));
-    let dropped: BTreeSet<Call> = dropped.map(|it| it.arguments.clone()).filter(table::has_only_literals).collect();
-    // Comparing an array with one of these calls would raise an exception.
-    let mut generated = executed.executions.iter().filter(|call| call.origin == Some(Origin::Generator));
-    let has_arrays = generated.any(|call| ARRAYS.iter().any(|array| call.input.contains(array)));
-    if let Some(source) = executed.review.as_mut().and_then(|review| review.generator.as_mut())
-        && !dropped.is_empty()
-        && !has_arrays
-    {
-        *source = fresh::without_calls(source, &Vec::from_iter(&dropped));
+    let dropped = table::dropped(executed).filter(|call| call.origin == Some(Origin::Generator) && is_intended(call));
+    let dropped: BTreeSet<&Call> = dropped.map(|call| &call.arguments).collect();
+    if dropped.is_empty() {
+        return;
+    }
+
+    let as_generated: Vec<Call> = match Variadic::of(&executed.function.code, &executed.function.name) {
+        Some(variadic) => dropped.into_iter().flat_map(|call| variadic.gathered(call)).collect(),
+        None => dropped.into_iter().cloned().collect(),
+    };
+    if let Some(source) = executed.review.as_mut().and_then(|review| review.generator.as_mut()) {
+        *source = fresh::without_calls(source, &as_generated);
     }
 }
 

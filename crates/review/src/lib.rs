@@ -13,6 +13,7 @@
 //! - `generator_source` and `generator`: whether a generator is good, and which of its calls become examples
 //! - `rewrite`: whether a model's clean version is the same function
 //! - `attempt`: what a blind reader shows about the prompt, and which calls the prompt gains
+//! - `proof`: which answers are scored on the examples of the finished samples
 //! - `older`: in which phase a message of an older release is
 //!
 //! A function with switches takes other steps, which the crate `variants` has.
@@ -30,6 +31,7 @@ pub mod generator_source;
 mod machine;
 mod mend;
 mod older;
+mod proof;
 mod repair;
 mod rewrite;
 mod step;

@@ -14,7 +14,7 @@ use records::{
 use crate::{
     attempt,
     derive::{self, Collect},
-    evidence, generator, generator_source, mend, older, repair, rewrite,
+    evidence, generator, generator_source, mend, older, proof, repair, rewrite,
     step::{Answer, Event, Filling, Generator, Job, Phase, Record, Request, Step},
     table::{self, Batch, NewCall},
 };
@@ -24,6 +24,9 @@ const MAX_RECORD_BYTES: usize = json_size::MAX_BYTES / 4;
 
 /// So many calls show the model which types a generator should pass.
 const CALLS_FOR_REPAIR: usize = 6;
+
+/// A prompt usually stays the same from its second draft on.
+const MAX_DRAFTS: usize = 4;
 
 type Executed = Box<ExecutedFunction>;
 
@@ -42,8 +45,9 @@ impl Machine {
 
     /// The step that follows an event.
     pub fn next(&self, record: Record, event: Event) -> Step {
+        let is_proved = matches!(record, Record::InReview(_, Phase::Proving));
         match self.take_event(record, event) {
-            Step::Done(ItemOutcome::Executed(executed)) => self.conclude(executed),
+            Step::Done(ItemOutcome::Executed(executed)) if !is_proved => self.conclude(executed),
             step => step,
         }
     }
@@ -94,6 +98,10 @@ impl Machine {
             }
             (Phase::Witnessing(inputs), Event::Executed(verdict)) => run_mended(executed, inputs, measured(verdict)),
             (Phase::Mending(before), Event::Executed(verdict)) => self.take_mended(executed, &before, verdict),
+            (Phase::Proving, Event::Scored(mismatch)) => {
+                executed.mismatch = mismatch;
+                Step::Done(ItemOutcome::Executed(executed))
+            }
             (_, _) => out_of_order(&executed),
         }
     }
@@ -155,7 +163,7 @@ impl Machine {
     /// Asks for a repair if the inputs are no good. Otherwise asks for a review, unless the rules reject the function in
     /// any case.
     fn take_execution(&self, inputs: &GeneratedInputs, verdict: Verdict<Executed>) -> Step {
-        if let Some(request) = repair::request_for(inputs, &verdict) {
+        if let Some(request) = repair::request_for(inputs, &verdict, &self.assembler) {
             return Step::Ask(Request::Repair(Box::new(request)));
         }
         let executed = match verdict {
@@ -201,7 +209,11 @@ impl Machine {
             executed.lacks_verdict = true;
             return self.measure(executed, Extent::Survivors);
         };
-        executed.review = Some(Box::new(Review { fault: opinion.fault.clone(), ..Review::default() }));
+        executed.review = Some(Box::new(Review {
+            fault: opinion.fault.clone(),
+            masks_name: opinion.masks_name,
+            ..Review::default()
+        }));
         mend::note_proposal(&mut executed, &opinion);
         if opinion.fault.is_some() {
             return self.measure(executed, Extent::Fingerprint);
@@ -385,8 +397,17 @@ impl Machine {
         }
     }
 
-    fn show(&self, mut executed: Executed, (prompt, plan): (String, PromptPlan)) -> Step {
-        attempt::mark_shown(&mut executed, &plan, self.assembler.settings().shown.into());
+    /// Marking the shown examples can change which ones a prompt shows. The reader must get the prompt that stays.
+    fn show(&self, mut executed: Executed, mut draft: (String, PromptPlan)) -> Step {
+        for _ in 0..MAX_DRAFTS {
+            attempt::mark_shown(&mut executed, &draft.1, self.assembler.settings().shown.into());
+            match review::draft(&executed, &self.assembler) {
+                Some(marked) if marked != draft => draft = marked,
+                _ => break,
+            }
+        }
+
+        let (prompt, plan) = draft;
         ask(executed, Asked::Attempt(Box::new(plan)), Question::Attempt(prompt))
     }
 
@@ -459,6 +480,7 @@ impl Machine {
         let listed = std::mem::take(&mut executed.review.get_or_insert_default().listed);
         let before: Vec<_> = executed.executions.iter().map(|it| it.mark).collect();
         attempt::take_judgement(&mut executed, &listed, kept);
+        rewrite::check_kept_calls(&mut executed);
         let asks_again = attempt::settle(&mut executed, kept.is_some());
         if kept.is_some_and(|kept| attempt::refuses_generator(&executed, &listed, kept)) {
             generator::remove(&mut executed, "the reviewer has dropped most of its calls");
@@ -493,14 +515,14 @@ impl Machine {
                 Err(why) => executed.review.get_or_insert_default().refused_mending = Some(why),
             }
         }
-        Step::Done(ItemOutcome::Executed(executed))
+        self.prove(executed)
     }
 
     fn take_mended(&self, mut original: Executed, before: &[Execution], verdict: Verdict<Executed>) -> Step {
         let review = original.review.get_or_insert_default();
         let reason = review.fault.as_ref().map_or("", |fault| &fault.sentence);
         let mended = verdict.into_result().map_err(|rejection| rejection.detail);
-        match mended.and_then(|mended| Ok((evidence::changed_calls(before, &mended.executions, reason)?, mended))) {
+        match mended.and_then(|mended| Ok((evidence::changed_calls(before, &mended, reason)?, mended))) {
             Ok((changed, mut mended)) => {
                 review.witnesses = changed;
                 mended.original = Some(original);
@@ -511,6 +533,16 @@ impl Machine {
                 Step::Done(ItemOutcome::Executed(original))
             }
         }
+    }
+
+    // 7. The finished samples must pass their own examples.
+
+    fn prove(&self, executed: Executed) -> Step {
+        let samples = proof::samples_to_score(&executed, &self.assembler);
+        if samples.is_empty() {
+            return Step::Done(ItemOutcome::Executed(executed));
+        }
+        run(executed, Phase::Proving, Job::Score(samples))
     }
 }
 

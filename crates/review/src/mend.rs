@@ -5,7 +5,7 @@
 
 use assemble::{Assembler, assemble};
 use python::AllowedImports;
-use records::{Call, ExecutedFunction, GeneratedInputs, Origin, reason::Reason, review::Opinion};
+use records::{Call, ExecutedFunction, Execution, GeneratedInputs, Origin, reason::Reason, review::Opinion};
 
 use crate::{
     derive::Collect,
@@ -40,6 +40,12 @@ pub fn inputs_of(
     proposal: &str,
     collect: Collect,
 ) -> Result<Box<GeneratedInputs>, String> {
+    if inputs::calls::may_lack_tests(&executed.function) {
+        return Err(
+            "the project has more tests of the function than its record holds, and the fix may break one".into()
+        );
+    }
+
     let with_helpers = |_| rewrite::function_of(&format!("{}\n{proposal}", executed.function.context), executed);
     let mut function = rewrite::function_of(proposal, executed).or_else(with_helpers)?;
     let program = function.program();
@@ -57,6 +63,9 @@ pub fn inputs_of(
     if rows.is_empty() {
         rows = generated;
     }
+    // The project's tests count even if the reviewer has dropped their calls.
+    let is_dropped_test = |call: &Execution| !call.is_in_use() && call.origin.is_some_and(Origin::is_test);
+    rows.extend((0..executed.executions.len()).filter(|row| is_dropped_test(&executed.executions[*row])));
     // A call that was too slow to run has no arguments.
     rows.retain(|row| !executed.executions[*row].input.is_empty());
     let witnesses = executed.review.iter().flat_map(|review| &review.witnesses);

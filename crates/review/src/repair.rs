@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use assemble::{Assembler, review::remedy_for_inputs};
 use python::presentation::unreachable_code;
 use records::{
     ExecutedFunction, Execution, GeneratedInputs, Limit, Mutant, Outcome, RepairRequest, Verdict, reason::Reason,
@@ -22,9 +23,20 @@ const MAX_ALIVE_PERCENT: usize = 30;
 const MAX_MUTANTS_SHOWN: usize = 3;
 
 /// A request if the inputs failed or show too little, and if `input` has repairs left.
-pub fn request_for(input: &GeneratedInputs, verdict: &Verdict<Box<ExecutedFunction>>) -> Option<RepairRequest> {
+pub fn request_for(
+    input: &GeneratedInputs,
+    verdict: &Verdict<Box<ExecutedFunction>>,
+    assembler: &Assembler,
+) -> Option<RepairRequest> {
+    if input.repairs_left == 0 {
+        return None;
+    }
+
     let has_returned = |execution: &Execution| matches!(execution.outcome, Outcome::Return(_));
     let (problem, keep) = match verdict {
+        Verdict::Pass(executed) if let Some(remedy) = remedy_for_inputs(executed, assembler) => {
+            (Some(format!("No sample can show these inputs. {remedy}")), false)
+        }
         Verdict::Pass(executed) => {
             (problem_of(executed, input.wants_review), executed.executions.iter().any(has_returned))
         }
@@ -33,7 +45,7 @@ pub fn request_for(input: &GeneratedInputs, verdict: &Verdict<Box<ExecutedFuncti
         }
         _ => (None, false),
     };
-    problem.filter(|_| input.repairs_left > 0).map(|problem| RepairRequest { inputs: input.clone(), problem, keep })
+    problem.map(|problem| RepairRequest { inputs: input.clone(), problem, keep })
 }
 
 /// The request for the calls of a derived function whose answer had none. It does not count as one of its repairs.
@@ -164,7 +176,24 @@ mod tests {
     /// The problem that the model is asked to repair, if any.
     fn requested_repair(repairs_left: u32, outcomes: &[Value]) -> Option<String> {
         let (input, executed) = records(repairs_left, outcomes);
-        request_for(&input, &Verdict::Pass(Box::new(executed))).map(|request| request.problem)
+        problem_for(&input, executed)
+    }
+
+    fn problem_for(input: &GeneratedInputs, executed: ExecutedFunction) -> Option<String> {
+        let assembler = Assembler::new(&Default::default(), 0).unwrap_or_else(|error| panic!("{error}"));
+        request_for(input, &Verdict::Pass(Box::new(executed)), &assembler).map(|request| request.problem)
+    }
+
+    #[test]
+    fn inputs_that_no_sample_can_show_are_sent_back() {
+        let (input, mut executed) = records(1, &[1, 2, 3].map(|output| json!({ "return": output.to_string() })));
+        executed.function.code = "def f(a):\n    return a.size * 3 if a.size > 4 else -a.size\n".into();
+        for (size, execution) in executed.executions.iter_mut().enumerate() {
+            execution.arguments = vec![("a".into(), format!("Mock({size})"))];
+        }
+
+        let problem = problem_for(&input, executed).unwrap_or_default();
+        assert!(problem.contains("variables, helpers or modules that the program lacks"), "{problem}");
     }
 
     fn error(class: &str, message: &str) -> Value {

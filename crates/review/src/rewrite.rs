@@ -1,4 +1,4 @@
-//! Checks that a model's rewrite is the same function as the original.
+//! Checks that a model's rewrite agrees with the original on the calls in use and on fresh inputs. On other inputs it is free.
 
 use python::{
     AllowedImports, dict_of, examples_code, imports_of,
@@ -43,7 +43,8 @@ pub fn measured(
     measured: Option<Box<ExecutedFunction>>,
 ) -> Result<Rewrite, String> {
     let rewrite = Rewrite { context, code, executions: Vec::new(), mutants: None };
-    with_tested_numbers(with_results(original, rewrite, measured)?, &original.function)
+    let rewrite = with_results(original, rewrite, measured)?;
+    disagreement(original, &rewrite).map_or_else(|| with_tested_numbers(rewrite, &original.function), Err)
 }
 
 /// A number that the original lacks may be a limit that no fresh input reaches, as in `items[:12]`.
@@ -59,8 +60,8 @@ fn with_tested_numbers(rewrite: Rewrite, original: &Function) -> Result<Rewrite,
     }
 }
 
-/// Takes the results of the stored rewrite on the calls from the index `first` on. They may show what the comparison has
-/// missed.
+/// Takes the results of the stored rewrite on the calls from the index `first` on. They count only if the reviewer keeps
+/// these calls, so [`check_kept_calls`] compares them later.
 pub fn extend(executed: &mut ExecutedFunction, first: usize, measured: Option<Box<ExecutedFunction>>) {
     if let Some(mut old) = executed.review.as_mut().and_then(|review| review.rewrite.take()) {
         old.executions.resize(first, None);
@@ -69,37 +70,53 @@ pub fn extend(executed: &mut ExecutedFunction, first: usize, measured: Option<Bo
     }
 }
 
-/// Adds a rewrite's results on the calls that it lacks. It must have exactly the outcomes of the original, and no further
-/// effects.
+/// Refuses the stored rewrite if a call in use shows what the comparison has missed.
+pub fn check_kept_calls(executed: &mut ExecutedFunction) {
+    let rewrite = executed.review.as_ref().and_then(|review| review.rewrite.as_ref());
+    if let Some(problem) = rewrite.and_then(|rewrite| disagreement(executed, rewrite)) {
+        store(executed, Err(problem));
+    }
+}
+
+/// Adds a rewrite's results on the calls that it lacks.
 fn with_results(
     original: &ExecutedFunction,
     mut rewrite: Rewrite,
     measured: Option<Box<ExecutedFunction>>,
 ) -> Result<Rewrite, String> {
     let originals = &original.executions[rewrite.executions.len()..];
-    let in_use = || originals.iter().filter(|it| it.is_in_use());
-    let mut measured = measured.filter(|it| it.executions.len() == in_use().count()).ok_or("it cannot be called")?;
+    let count_in_use = originals.iter().filter(|call| call.is_in_use()).count();
+    let mut measured = measured.filter(|it| it.executions.len() == count_in_use).ok_or("it cannot be called")?;
+    if measured.stable == Some(false) {
+        return Err("it is unstable".into());
+    }
+
     table::renumber_kills(&mut measured, &mut rewrite.mutants);
+    let mut own = measured.executions.into_iter();
+    let result_for =
+        |call: &Execution| Some(Execution { origin: call.origin, ..call.is_in_use().then(|| own.next())?? });
+    rewrite.executions.extend(originals.iter().map(result_for));
+    Ok(rewrite)
+}
+
+/// On the calls in use, a rewrite must have exactly the outcomes of the original, and no further effects.
+fn disagreement(original: &ExecutedFunction, rewrite: &Rewrite) -> Option<String> {
+    let pairs = original.executions.iter().zip(&rewrite.executions);
+    let mut pairs = pairs.filter(|(old, _)| old.is_in_use()).filter_map(|(old, new)| Some((old, new.as_ref()?)));
+
     let differs = |(old, new): &(&Execution, &Execution)| match (&old.outcome, &new.outcome) {
         (Outcome::Return(old), Outcome::Return(new)) => canonical(old) != canonical(new),
         (old, new) => old != new,
     };
+    if let Some((old, _)) = pairs.clone().find(differs) {
+        return Some(format!("it has another result for {:.200}", old.input));
+    }
+
     let has_further_effects = |(old, new): (&Execution, &Execution)| {
         new.effects.prints && !old.effects.prints
-            || new.effects.changes.iter().any(|it| !old.effects.changes.contains(it))
+            || new.effects.changes.iter().any(|parameter| !old.effects.changes.contains(parameter))
     };
-    let pairs = || in_use().zip(&measured.executions);
-    match pairs().find(differs) {
-        Some((old, _)) => Err(format!("it has another result for {:.200}", old.input)),
-        None if pairs().any(has_further_effects) => Err("it prints or changes an argument, unlike the original".into()),
-        None if measured.stable == Some(false) => Err("it is unstable".into()),
-        None => {
-            let mut own = measured.executions.into_iter();
-            let of = |it: &Execution| Some(Execution { origin: it.origin, ..it.is_in_use().then(|| own.next())?? });
-            rewrite.executions.extend(originals.iter().map(of));
-            Ok(rewrite)
-        }
-    }
+    pairs.any(has_further_effects).then(|| "it prints or changes an argument, unlike the original".into())
 }
 
 /// The function in a program, with what it needs of that program. It must meet the rules of `collect`.

@@ -47,6 +47,7 @@ impl Record {
                 "rewrite"
             }
             Self::InReview(_, Phase::AddingEvidence(_)) => "questions",
+            Self::InReview(_, Phase::Proving) => "proof",
         }
     }
 }
@@ -76,6 +77,8 @@ pub enum Phase {
     Witnessing(Box<GeneratedInputs>),
     /// The first results of its mended version, to compare with these.
     Mending(Vec<Execution>),
+    /// The score of its samples' own answers. Functions without a review have this phase too.
+    Proving,
 }
 
 impl Phase {
@@ -156,6 +159,8 @@ pub enum Event {
     Fresh(Vec<Example>),
     /// The result of [`Job::Compare`].
     Compared(Comparison),
+    /// The result of [`Job::Score`]: where an answer fails, if one does. A timeout is no failure.
+    Scored(Option<String>),
 }
 
 /// What to do next.
@@ -207,4 +212,6 @@ pub enum Job {
         /// The further calls.
         fresh: Vec<Example>,
     },
+    /// Score the completion of each of these samples, as `serve` would.
+    Score(Vec<Sample>),
 }

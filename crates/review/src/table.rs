@@ -7,8 +7,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use assemble::review::imports_of_model;
 use python::{
-    dict_of, entries, examples_code, keyword_arguments, literals::is_literal, presentation::allowed_imports_in,
+    dict_of, entries, examples_code, keyword_arguments, literals::is_literal, presentation::without_clashing_imports,
 };
 use records::{
     Call, Example, ExecutedFunction, Execution, Function, GeneratedInputs, Generation, Mark, Mutant, Origin, Outcome,
@@ -51,7 +52,8 @@ impl Batch {
         let calls: Vec<&Call> = known.chain(self.new.iter().map(|it| &it.arguments)).collect();
         let mut examples = examples_code(calls.iter().map(|call| dict_of(call)));
         if !calls.iter().all(|call| has_only_literals(call)) {
-            examples = format!("{}\n{examples}", allowed_imports_in(&executed.generation.completion));
+            let imports = imports_of_model(&executed.generation, &executed.function.program(), &executed.sandbox);
+            examples = format!("{imports}\n{examples}");
         }
         Box::new(GeneratedInputs {
             function: function.clone(),
@@ -104,10 +106,11 @@ pub fn has_only_literals(call: &Call) -> bool {
 /// Drops the calls that the reviewer has not kept. Returns what it adds.
 pub fn apply(executed: &mut ExecutedFunction, opinion: &Opinion) -> Additions {
     drop_where(executed, |index, execution| !opinion.kept.contains(&index) || !is_intended(execution));
-    let examples = opinion.examples.as_deref().unwrap_or_default();
+    let examples =
+        without_clashing_imports(opinion.examples.as_deref().unwrap_or_default(), &executed.function.program());
     // The model's imports are those of the inputs.
     executed.generation.completion += &format!("\n{examples}");
-    let calls = entries(examples).into_iter().flatten().flatten().take(MAX_ADDED).collect();
+    let calls = entries(&examples).into_iter().flatten().flatten().take(MAX_ADDED).collect();
     Additions { calls, invalid: opinion.invalid.clone(), narrow_generator: None }
 }
 

@@ -45,6 +45,11 @@ struct Script {
     is_derived: bool,
     /// Its messages have no phase and no fresh calls.
     is_of_0_4: bool,
+    /// The samples that the last step has scored, and what it finds.
+    scored: Rc<RefCell<Vec<Sample>>>,
+    mismatch: Option<String>,
+    /// What the blind reader has got.
+    prompts: Rc<RefCell<Vec<String>>>,
 }
 
 impl Default for Script {
@@ -61,6 +66,9 @@ impl Default for Script {
             unwanted: "x=-",
             is_derived: false,
             is_of_0_4: false,
+            scored: Rc::default(),
+            mismatch: None,
+            prompts: Rc::default(),
         }
     }
 }
@@ -103,7 +111,10 @@ impl Script {
             }
             Question::Review(_) => ReviewAnswer::Review(Some(self.opinion.clone())),
             Question::Generator { .. } => ReviewAnswer::Generator(Some(GENERATOR.into())),
-            Question::Attempt(_) => ReviewAnswer::Attempt(Some(format!("```python\n{CODE}{}\n```", self.questions))),
+            Question::Attempt(prompt) => {
+                self.prompts.borrow_mut().push(prompt.clone());
+                ReviewAnswer::Attempt(Some(format!("```python\n{CODE}{}\n```", self.questions)))
+            }
             Question::Questions(listing) => {
                 let kept = listing.calls.iter().filter(|(_, call)| !call.contains(self.unwanted)).map(|it| it.0);
                 ReviewAnswer::Questions(Some(Opinion { kept: kept.collect(), ..Opinion::default() }))
@@ -158,6 +169,11 @@ impl Script {
                 Step::Run(record, Job::Compare { fresh, .. }) => {
                     self.jobs.borrow_mut().push(fresh.iter().map(|it| it.input["x=".len()..].to_owned()).collect());
                     ("compare", record, Event::Compared(self.comparisons.remove(0)))
+                }
+                Step::Run(record, Job::Score(samples)) => {
+                    self.scored.borrow_mut().extend(samples);
+                    step = machine.next(record, Event::Scored(self.mismatch.clone()));
+                    continue;
                 }
                 Step::Ask(Request::Repair(request)) => {
                     let inputs = GeneratedInputs { repairs_left: 0, ..request.inputs };
@@ -249,17 +265,71 @@ fn a_message_of_format_4_is_taken() {
     let ReviewReply { executed, answer, phase } = serde_json::from_value(message).expect("a reply");
     let record = Record::InReview(Box::new(executed), Phase::Asked(phase));
     let step = machine(&AssembleSettings::default()).next(record, Event::Answered(answer));
-    let Step::Done(ItemOutcome::Executed(executed)) = step else { panic!("{step:?}") };
+    let (Step::Done(ItemOutcome::Executed(executed)) | Step::Run(Record::InReview(executed, Phase::Proving), _)) = step
+    else {
+        panic!("{step:?}")
+    };
     let marks: Vec<_> = executed.executions.iter().map(|it| it.mark).collect();
     assert_eq!(marks, [None, Some(Mark::Needed), Some(Mark::Dropped), Some(Mark::Test)]);
 }
 
 #[test]
-fn a_rewrite_that_a_later_call_refutes_is_refused() {
-    let comparisons = vec![EQUAL, differs_for(&[666])];
-    let (executed, _) =
-        Script { comparisons, rewrite_is_wrong_for: Some(666), ..Script::default() }.with_rewrite().run();
-    assert_eq!(review_of(&executed).refused_rewrite.as_deref(), Some("it has another result for {'x': 666}"));
+fn a_rewrite_must_agree_on_a_later_call_only_if_the_reviewer_keeps_it() {
+    for (keeps, expected) in [(true, Some("it has another result for {'x': 60}")), (false, None)] {
+        let script = Script {
+            comparisons: vec![EQUAL, differs_for(&[60]), EQUAL],
+            rewrite_is_wrong_for: Some(60),
+            keeps_further_calls: Some(keeps),
+            ..Script::default()
+        };
+        let (executed, _) = script.with_rewrite().run();
+        assert_eq!(review_of(&executed).refused_rewrite.as_deref(), expected);
+        assert_eq!(sample_of(executed).traits.rewritten, !keeps);
+    }
+}
+
+#[test]
+fn the_last_step_scores_the_very_sample_once() {
+    let script = Script::default().with_rewrite().with_generators(&[varied]);
+    let scored = Rc::clone(&script.scored);
+    let sample = sample_of(script.run().0);
+    assert_eq!(*scored.borrow(), [sample]);
+}
+
+#[test]
+fn a_mismatch_rejects_the_function_unless_the_profile_is_the_reference() {
+    let (executed, _) = Script { mismatch: Some("f(x=2) returned 7, not 6".into()), ..Script::default() }.run();
+    let assembled = |settings: &AssembleSettings| assemble::assemble(executed.clone(), machine(settings).assembler());
+
+    let rejection = assembled(&AssembleSettings::default()).expect_err("a rejection");
+    assert_eq!((rejection.reason, &*rejection.detail), (Reason::AnswerMismatch, "f(x=2) returned 7, not 6"));
+
+    let settings = settings_with("profile", "reference");
+    assert!(assembled(&settings).is_ok());
+    let script = Script { settings, ..Script::default() };
+    let scored = Rc::clone(&script.scored);
+    script.run();
+    assert!(scored.borrow().is_empty());
+}
+
+fn settings_with(name: &str, value: &str) -> AssembleSettings {
+    let identity = json!({ name: value });
+    AssembleSettings::from_identity(identity.as_object().expect("a table")).expect("valid settings")
+}
+
+#[test]
+fn a_name_that_the_reviewer_masks_is_masked_before_the_reader_sees_it() {
+    for (names, masks_name, expected) in [("auto", true, "func"), ("auto", false, "f"), ("keep", true, "f")] {
+        let mut script = Script { settings: settings_with("names", names), ..Script::default() }.with_rewrite();
+        script.opinion.masks_name = masks_name;
+        let (prompts, machine) = (Rc::clone(&script.prompts), machine(&script.settings));
+
+        let sample = assemble::assemble(script.run().0, machine.assembler()).expect("a sample").remove(0);
+        assert_eq!((&*sample.function_name, sample.traits.masked), (expected, expected == "func"));
+        assert_eq!(sample.provenance.get("source_name").is_some(), sample.traits.masked);
+        assert!(sample.traits.rewritten && sample.code.contains(&format!("def {expected}(")), "{sample:?}");
+        assert_eq!(*prompts.borrow(), [sample.prompt]);
+    }
 }
 
 #[test]
@@ -389,7 +459,7 @@ fn a_dropped_call_never_comes_back() {
     let sample = sample_of(script.run().0);
     assert_eq!(shows(&sample, 1), None);
     assert!(!jobs.borrow()[2].contains(&"1".to_owned()), "it tests the attempt");
-    assert!(sample.traits.generator.is_some_and(|it| it.contains("if call not in [{'x': 1}]")));
+    assert!(sample.traits.generator.is_some_and(|it| it.contains("dropped = [{'x': 1}]")));
 }
 
 #[test]

@@ -8,7 +8,7 @@ use crate::error::Failure;
 pub const FORMAT: u64 = 11;
 
 /// The last format that has changed the columns of samples.
-pub const COLUMN_FORMAT: u64 = 9;
+pub const COLUMN_FORMAT: u64 = 11;
 
 /// The key of an identity that has the version of the rules for items. Runs of 0.6.0 and older lack it, and have version 1.
 /// All parts of a run need the same rules, because they take its items by their numbers.

@@ -4,7 +4,7 @@
 use std::time::Duration;
 
 use records::{
-    CallStyle, Calls, EvaluationAnswer, EvaluationRequest, ExampleCall, ExecutionEnvironment, GeneratedInputs,
+    CallStyle, Calls, EvaluationAnswer, EvaluationRequest, ExampleCall, ExecutionEnvironment, GeneratedInputs, Outcome,
     RepeatedRun, RunResult, SingleRun, Work, json_size,
 };
 use runtime::attempt::StageError;
@@ -93,7 +93,7 @@ impl Executor {
             Vec::new()
         });
         let text = |index: usize| match &calls.get(index)?.outcome {
-            records::Outcome::Return(repr) => python::literals::strings::value(repr),
+            Outcome::Return(repr) => python::literals::strings::value(repr),
             outcome => {
                 tracing::debug!(id, ?outcome, "a step has failed");
                 None
@@ -154,14 +154,15 @@ fn single_run(report: ProcessReport, style: CallStyle) -> SingleRun {
     let printed = if has_printed_text { String::from_utf8(report.printed).ok() } else { None };
     let calls_bytes: usize = report.calls.iter().map(Call::json_bytes).sum();
     let printed_bytes = printed.as_deref().map_or(0, json_size::text_bytes);
+    let hit_limit = problem.is_some() && report.failure.is_none() && matches!(report.exit.outcome(), Outcome::Limit(_));
     let calls = report.calls.into_iter().map(example_call).collect();
-    let run = SingleRun { examples: report.example_count, calls, printed, problem, is_void: false };
+    let run = SingleRun { examples: report.example_count, calls, printed, problem, hit_limit, is_void: false };
     if calls_bytes + printed_bytes <= MAX_ANSWER_BYTES {
         return run;
     }
     let problem = Some(format!("output limit: its answer is longer than {MAX_ANSWER_BYTES} bytes"));
     let calls = if calls_bytes <= MAX_ANSWER_BYTES { run.calls } else { Vec::new() };
-    SingleRun { calls, printed: None, problem, ..run }
+    SingleRun { calls, printed: None, problem, hit_limit: true, ..run }
 }
 
 fn example_call(call: Call) -> ExampleCall {

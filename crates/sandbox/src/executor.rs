@@ -49,6 +49,7 @@ pub struct Executor {
     pub(crate) cpu_limit: Duration,
     pub(crate) memory_limit_mib: u64,
     checks: CheckArgs,
+    has_only_keywords: bool,
 }
 
 impl Executor {
@@ -68,7 +69,7 @@ impl Executor {
         let timer = metrics.open_seconds.start_timer();
         let open = async {
             let mut first = Session::open(backend.as_ref(), &sandbox_settings).await?;
-            let packages = first.check_imports(&settings.output.imports).await?;
+            let packages = first.check_imports(&settings.loaded_modules()).await?;
             anyhow::Ok((first, packages))
         };
         let (first, packages) = match open.await {
@@ -89,6 +90,7 @@ impl Executor {
             cpu_limit: Duration::from_secs_f64(settings.output.timeout),
             memory_limit_mib: settings.output.memory_limit,
             checks: settings.output.checks,
+            has_only_keywords: settings.has_only_keywords,
         })
     }
 
@@ -96,9 +98,8 @@ impl Executor {
     pub fn narrowed(&self, settings: &ExecSettings) -> Self {
         // A worker may have more packages than the run asks for.
         let mut info = self.info();
-        let is_asked =
-            |package: &str| settings.output.imports.iter().any(|module| module.split('.').next() == Some(package));
-        info.packages.retain(|package, _| is_asked(package) || package == "numpy" && is_asked("pandas"));
+        let modules = settings.loaded_modules();
+        info.packages.retain(|package, _| modules.iter().any(|module| module.split('.').next() == Some(package)));
         Self {
             pool: self.pool.with_memory(settings.output.memory_limit << 20),
             info,
@@ -106,6 +107,7 @@ impl Executor {
             cpu_limit: Duration::from_secs_f64(settings.output.timeout).min(self.cpu_limit),
             memory_limit_mib: settings.output.memory_limit.min(self.memory_limit_mib),
             checks: settings.output.checks,
+            has_only_keywords: settings.has_only_keywords,
         }
     }
 
@@ -167,6 +169,7 @@ impl Executor {
         let mut job = Job {
             meter: Some(&meter),
             run: if self.checks.stability { Run::First } else { Run::Only },
+            has_only_keywords: self.has_only_keywords,
             ..Job::new(&input.function.name, &program, &input.examples, self.cpu_limit)
         };
         let id = &input.function.id;
@@ -214,7 +217,7 @@ impl Executor {
                     false => None,
                 };
                 meter.log(id, "stability");
-                let mut executed = self.executed_function(input, first, second, findings, origin_of);
+                let mut executed = self.executed_function(input, job.variadic(), first, second, findings, origin_of);
                 executed.mutants.take_if(|_| max_mutants == 0);
                 self.metrics().count_outcomes(&executed);
                 Verdict::Pass(executed)
@@ -252,6 +255,7 @@ impl Executor {
     fn executed_function(
         &self,
         input: &GeneratedInputs,
+        variadic: Option<Variadic>,
         first: Vec<Call>,
         second: Option<Calls>,
         findings: Findings,
@@ -274,7 +278,6 @@ impl Executor {
         let entries = needs_sources.then(|| entries(&format!("{}\n{}", input.examples, findings.added_examples)));
         let entries = entries.flatten().filter(|entries| entries.len() == first.len()).unwrap_or_default();
         let (mut bytes, written_count) = (0, first.len().saturating_sub(findings.added.len()));
-        let variadic = Variadic::of(&input.function.code, &input.function.name);
         let execution = |mut call: Call| {
             let mut lines = second_call(call.index).and_then(lines);
             bytes += call.json_bytes() + 6 * lines.as_ref().map_or(0, |(context, own)| context.len() + own.len());
@@ -318,6 +321,7 @@ impl Executor {
             behaviour: findings.behaviour,
             review: None,
             lacks_verdict: false,
+            mismatch: None,
             variants: None,
             original: None,
         }

@@ -6,7 +6,7 @@
 use std::time::Duration;
 
 use inputs::search::{BUDGET, Candidate, Round, VARIETY};
-use python::{literals::Literal, marshalled_examples, sees_identity};
+use python::{Variadic, literals::Literal, marshalled_examples, sees_identity};
 use records::ScriptOptions;
 
 use crate::{
@@ -93,6 +93,8 @@ pub struct Job<'a> {
     pub is_timed: bool,
     /// See [`records::Calls::is_scored`].
     pub is_scored: bool,
+    /// Whether every key of an example is passed as a keyword, even the name of `*args`.
+    pub has_only_keywords: bool,
     /// Whether the process stays after this job, to run rounds of a search.
     pub is_dialog: bool,
     /// The work of a job of the kind `Search`.
@@ -146,6 +148,7 @@ impl<'a> Job<'a> {
             is_urgent: false,
             is_timed: false,
             is_scored: false,
+            has_only_keywords: false,
             is_dialog: false,
             mutants: None,
             cpu_limit,
@@ -156,6 +159,13 @@ impl<'a> Job<'a> {
     /// The rest of the job, if it is a script.
     pub fn script(&self) -> Option<ScriptJob<'a>> {
         if let JobKind::Script(script) = self.kind { Some(script) } else { None }
+    }
+
+    /// The parameter `*args`, if its list in an example is passed by position.
+    pub fn variadic(&self) -> Option<Variadic> {
+        let spreads =
+            matches!(self.kind, JobKind::Calls | JobKind::Search) && !self.has_only_keywords && !self.is_scored;
+        spreads.then(|| Variadic::of(self.program, self.function_name)).flatten()
     }
 
     /// The examples as data, which saves compiling them. Equal constants in source are one object, so a program that can
@@ -184,6 +194,9 @@ impl<'a> Job<'a> {
         let literal_examples = self.literal_examples();
         let (generator, seeds) =
             if let JobKind::Draw { generator, seeds } = self.kind { (generator, seeds) } else { ("", &[][..]) };
+        let variadic = self.variadic().map_or(Literal::None, |Variadic { name, leading }| {
+            Literal::Tuple(vec![Literal::Str(name), Literal::List(leading.into_iter().map(Literal::Str).collect())])
+        });
         let attributes = [
             ("function_name", text(self.function_name)),
             ("program", text(self.program)),
@@ -193,6 +206,7 @@ impl<'a> Job<'a> {
             ("example_indices", self.example_indices.as_deref().map_or(Literal::None, list)),
             ("kind", Literal::Int(self.kind.number().into())),
             ("is_scored", Literal::Bool(self.is_scored)),
+            ("variadic", variadic),
             ("run", Literal::Int(if self.run == Run::OtherSeed { Run::Only } else { self.run } as i64)),
             ("is_unbuffered", Literal::Bool(self.is_unbuffered)),
             ("mutants", mutants),

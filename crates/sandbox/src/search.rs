@@ -60,11 +60,8 @@ pub async fn search(
     extent: Extent,
 ) -> Result<Findings, StageError> {
     let function = &inputs.function;
-    let max_mutants = if python::imports_package(job.program, &["pandas"]) {
-        max_mutants.min(MAX_MUTANTS_WITH_PANDAS)
-    } else {
-        max_mutants
-    };
+    let uses_pandas = [job.program, job.examples].iter().any(|code| python::imports_package(code, &["pandas"]));
+    let max_mutants = if uses_pandas { max_mutants.min(MAX_MUTANTS_WITH_PANDAS) } else { max_mutants };
     let mutants = (max_mutants > 0 && job.program.len() <= MAX_PROGRAM_BYTES)
         .then(|| mutants_of(job.program, &function.name, max_mutants, &mut Random::of(&function.id)));
     let Some(Mutants { program, changes, has_state }) = mutants.flatten() else { return Ok(Findings::default()) };
@@ -164,7 +161,7 @@ impl<'a> Rounds<'a> {
             id,
             job,
             plan,
-            cpu_limit: trial_limit(job.program).min(job.cpu_limit),
+            cpu_limit: trial_limit(job.program).max(trial_limit(job.examples)).min(job.cpu_limit),
             cpu_time: Duration::ZERO,
             dialog: None,
             has_program: false,

@@ -99,8 +99,7 @@ impl Session {
     /// A module is missing. The message says which, and how to install it.
     pub async fn check_imports(&mut self, modules: &[String]) -> anyhow::Result<BTreeMap<String, String>> {
         let mut versions = BTreeMap::new();
-        let beneath = modules.iter().any(|module| module == "pandas").then_some("numpy");
-        for module in modules.iter().map(String::as_str).chain(beneath) {
+        for module in modules {
             let package = module.split('.').next().unwrap_or_default();
             let program = format!("import {module}\ndef f(x):\n    return str({package}.__version__)[:40]\n");
             let job = Job::new("f", &program, "examples = [dict(x=1)]", Duration::from_secs(30));

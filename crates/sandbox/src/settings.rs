@@ -84,6 +84,9 @@ pub struct ExecSettings {
     /// What changes the results.
     #[command(flatten)]
     pub output: ExecOutput,
+    /// Whether every key of an input is passed as a keyword, as the paper's scripts do. See [`Self::under`].
+    #[arg(skip)]
+    pub has_only_keywords: bool,
 }
 
 /// The settings that change the results. Each field is part of a run's identity and of its plan.
@@ -173,7 +176,18 @@ impl ExecSettings {
         if profile == Profile::Reference {
             self.output.checks.mutants = 0;
         }
+        self.has_only_keywords = profile == Profile::Reference;
         self
+    }
+
+    /// The modules of `--imports`. numpy goes first if another one is built on it, because their values are its arrays.
+    pub(crate) fn loaded_modules(&self) -> Vec<String> {
+        let mut modules = self.output.imports.clone();
+        let has_package = |name: &str| modules.iter().any(|module| module.split('.').next() == Some(name));
+        if (has_package("pandas") || has_package("scipy")) && !has_package("numpy") {
+            modules.insert(0, "numpy".to_owned());
+        }
+        modules
     }
 
     /// What the programs in a sandbox get.
@@ -181,7 +195,7 @@ impl ExecSettings {
         SandboxSettings {
             memory_bytes: self.output.memory_limit << 20,
             max_programs: NonZeroUsize::new(self.sandbox_programs),
-            imports: self.output.imports.clone(),
+            imports: self.loaded_modules(),
         }
     }
 

@@ -1,7 +1,7 @@
 //! Finds the labelled values in a model's answer, such as `drop: 1, 4`. Markdown, JSON, tables and tags around a label
 //! are decoration.
 
-const LABELS: [&str; 5] = ["skip", "verdict", "reason", "drop", "invalid"];
+const LABELS: [&str; 6] = ["skip", "verdict", "reason", "mask", "drop", "invalid"];
 /// So many words may stand before a label, as in `My final verdict:`.
 const MAX_LEADING_WORDS: usize = 2;
 

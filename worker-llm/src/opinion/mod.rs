@@ -54,9 +54,15 @@ pub fn read(text: &str, listing: &Listing) -> Option<Opinion> {
             Opinion { kept: others(&dropped, listing), invalid, ..Opinion::default() }
         }
     };
-    let reasons = all[last..].iter().filter(|field| field.label == "reason");
+    let reasons = all[last..].iter().filter(|field| matches!(field.label, "reason" | "mask"));
     prose.extend(reasons.filter_map(|field| Some(field.text.trim().split_once("\n\n")?.1)));
     (!is_contradicted(fault, &words(&prose))).then_some(opinion)
+}
+
+/// Whether a review says that the function's name is to be masked.
+pub fn masks_name(text: &str) -> bool {
+    let said = fields(text).into_iter().rfind(|field| field.label == "mask").map(|field| words(&field.text));
+    said.is_some_and(|words| matches!(words[0].as_str(), "yes" | "true"))
 }
 
 /// Why a function is of no use, if the answer to the request for its inputs says so.
@@ -265,6 +271,23 @@ mod tests {
             "verdict: buggy\ndrop: 1\n\nFinal verdict: keep",
         ] {
             assert_eq!(fault(unclear), None, "{unclear}");
+        }
+    }
+
+    #[test]
+    fn a_name_is_masked_only_on_a_clear_yes() {
+        let cases = [
+            ("mask: yes", true),
+            ("**Mask:** Yes, it says all.", true),
+            ("mask: no", false),
+            ("mask:", false),
+            ("", false),
+        ];
+        for (line, expected) in cases {
+            for text in [format!("verdict: keep\n{line}\ndrop: 1"), format!("verdict: keep\ndrop: 1\n{line}")] {
+                assert_eq!(read(&text, &listing()).map(|opinion| opinion.kept), Some(vec![20, 30, 40]), "{text}");
+                assert_eq!(masks_name(&text), expected, "{text}");
+            }
         }
     }
 

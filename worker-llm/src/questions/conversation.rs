@@ -1,7 +1,7 @@
 //! Asks a model about one function, and asks once more if its decision is unclear.
 
 use llm::Request;
-use python::{answer::functions_in, without_reasoning};
+use python::{answer::functions_in, presentation::for_reviewer, without_reasoning};
 use queue::stage::StageError;
 use records::{
     Function,
@@ -12,7 +12,7 @@ use serde_json::{Map, Value, json};
 use crate::{
     model::ModelWriter,
     opinion,
-    prompt::{LAST_RELEASE, PromptTemplate, PromptVariables, RELEASED_REVIEW},
+    prompt::{LAST_RELEASE, PromptTemplate, PromptVariables, RELEASED_REVIEW, REVIEW_WITHOUT_NAMES},
 };
 
 /// An answer holds calls and a whole program, so it may take this multiple of `--max-tokens`.
@@ -75,11 +75,15 @@ impl<'a> Conversation<'a> {
         variables: PromptVariables<'_>,
     ) -> Result<String, StageError> {
         let current = prompt(template, name, listing, variables)?;
+
+        let bare = Listing { program: for_reviewer(&listing.program, false), ..listing.clone() };
+        let worded_by =
+            |release| prompt(template, name, &bare, PromptVariables { release: Some(release), ..variables });
         let may_mend = variables.may_mend && variables.level > 0;
         let older = PromptVariables { release: Some(RELEASED_REVIEW), may_mend, ..variables };
-        let oldest = prompt(template, name, &Listing { long_calls: Vec::new(), ..listing.clone() }, older)?;
-        let last = prompt(template, name, listing, PromptVariables { release: Some(LAST_RELEASE), ..variables })?;
-        for released in [last, oldest] {
+        let oldest = prompt(template, name, &Listing { long_calls: Vec::new(), ..bare.clone() }, older)?;
+
+        for released in [worded_by(REVIEW_WITHOUT_NAMES)?, worded_by(LAST_RELEASE)?, oldest] {
             if self.saves_a_request(&released, &current).await {
                 return Ok(released);
             }
@@ -150,7 +154,9 @@ impl<'a> Conversation<'a> {
         let prompt = self.question(&self.model.prompts().review, name, listing, variables).await?;
         let keys = ["verdict", "reason", "drop", "invalid"];
         let decided = self.decide(&prompt, &keys, |text| opinion::read(text, listing)).await?;
-        Ok(decided.map(|(opinion, answer)| opinion::with_code(opinion, &answer, name)))
+        Ok(decided.map(|(opinion, answer)| {
+            opinion::with_code(Opinion { masks_name: opinion::masks_name(&answer), ..opinion }, &answer, name)
+        }))
     }
 }
 

@@ -65,10 +65,10 @@ pub const fn column(name: &'static str, column_type: ColumnType, description: &'
 }
 
 /// The columns of `data/`. They are the fields of [`records::Sample`].
-pub const SAMPLES: [Column; 37] = samples(ColumnType::Text, ColumnType::Text);
+pub const SAMPLES: [Column; 38] = samples(ColumnType::Text, ColumnType::Text);
 
 /// The columns of `data/` with `--chat`.
-pub const CHAT_SAMPLES: [Column; 37] = samples(ColumnType::Message("user"), ColumnType::Message("assistant"));
+pub const CHAT_SAMPLES: [Column; 38] = samples(ColumnType::Message("user"), ColumnType::Message("assistant"));
 
 /// The oldest format version whose samples have all the columns of today's that `has` accepts.
 pub fn format_of(has: impl Fn(&str) -> bool) -> u64 {
@@ -88,7 +88,7 @@ pub const DIFFICULTY: [Column; 3] = [
     column("model", ColumnType::Text, "name of the model that answered"),
 ];
 
-const fn samples(prompt: ColumnType, completion: ColumnType) -> [Column; 37] {
+const fn samples(prompt: ColumnType, completion: ColumnType) -> [Column; 38] {
     [
         column(
             "id",
@@ -190,6 +190,7 @@ const fn samples(prompt: ColumnType, completion: ColumnType) -> [Column; 37] {
         column("rules", ColumnType::OptionalCount, "for a variant, the number of rules that are on; else null").since(6),
         column("mended", ColumnType::Flag, "whether the reviewer has mended a bug in the function; `code` is then the mended one").since(9),
         column("original_code", ColumnType::OptionalText, "for a collected function that was mended, the program with the bug; else null").since(9),
+        column("masked", ColumnType::Flag, "whether the function has a name without meaning; `provenance` then has its own as `source_name`").since(11),
         column(
             "meta",
             ColumnType::Json,

@@ -33,7 +33,9 @@ impl CallIndex {
         // A short password may be an ordinary word in another file.
         let secrets = files.iter().flat_map(|file| &file.secrets).filter(|secret| secret.len() >= 8);
         let secrets: HashSet<&str> = secrets.map(String::as_str).collect();
-        let is_clean = |call: &BoundCall| !call.arguments.iter().flatten().any(|value| value.has_word_of(&secrets));
+        let is_clean = |call: &BoundCall| {
+            !call.arguments.iter().flatten().chain([&call.expected]).any(|value| value.has_word_of(&secrets))
+        };
         let bind = |(file, calls): (_, Vec<Call>)| {
             let mut resolver = Resolver { project: &project, located: HashMap::default() };
             let bound = calls.into_iter().filter_map(|call| resolver.bound(file, call));
@@ -131,7 +133,8 @@ impl<'a> Resolver<'_, 'a> {
                     .map_or(Value::Unknown, |(_, name)| Value::Global(GlobalName::new(Arc::<str>::default(), &name)));
             }
         }
-        Some(((home, name), BoundCall { origin: call.origin, caller: is_local.then_some(call.caller), arguments }))
+        let caller = is_local.then_some(call.caller);
+        Some(((home, name), BoundCall { origin: call.origin, caller, arguments, expected: call.expected }))
     }
 
     fn locate(&mut self, from: &'a FileCalls, module: &str) -> Option<&'a str> {

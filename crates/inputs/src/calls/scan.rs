@@ -3,7 +3,7 @@
 use std::{collections::BTreeMap, mem, sync::Arc};
 
 use foldhash::HashMap;
-use python::{Module, with_module};
+use python::{Module, literals::Literal, with_module};
 use records::Origin;
 use ruff_python_ast::{
     self as ast, Expr, Stmt,
@@ -11,10 +11,11 @@ use ruff_python_ast::{
     statement_visitor::{self, StatementVisitor},
     visitor::{self, Visitor},
 };
-use ruff_text_size::Ranged;
+use ruff_text_size::{Ranged, TextRange};
 
 use super::{
     evaluate::Environment,
+    expectation::{self, Expected},
     value::{Arguments, GlobalName, MAX_CALL_CHARS, Value, joined, spread},
 };
 
@@ -54,6 +55,8 @@ pub(super) struct Call {
     pub caller: Arc<str>,
     pub origin: Origin,
     pub arguments: Arguments,
+    /// The result that a test expects.
+    pub expected: Value,
 }
 
 /// The [`GlobalName::module`] of a file.
@@ -82,6 +85,8 @@ impl FileCalls {
             caller: Arc::default(),
             repeats: 1,
             max_calls: 256 + module.source.len() / 32,
+            tested_calls: HashMap::default(),
+            tested_results: HashMap::default(),
         };
         let body = || module.statements.iter().map(|statement| statement.node);
         body().for_each(|statement| scanner.visit_stmt(statement));
@@ -106,6 +111,9 @@ struct Scanner {
     repeats: usize,
     /// Keeps the memory proportional to the file's size.
     max_calls: usize,
+    /// The places of the calls in tests, and the variables that hold their results. Each has the index of its call.
+    tested_calls: HashMap<TextRange, usize>,
+    tested_results: HashMap<Name, usize>,
 }
 
 /// The functions, classes and docstrings of one scope.
@@ -124,6 +132,7 @@ impl Scanner {
     fn in_scope(&mut self, read: impl FnOnce(&mut Self)) -> HashMap<Name, Value> {
         self.names.scopes.push(HashMap::default());
         read(self);
+        self.tested_results.clear();
         self.names.scopes.pop().unwrap_or_default()
     }
 
@@ -233,12 +242,62 @@ impl Scanner {
                 let source = example.lines().take(1).chain(continued).collect::<Vec<_>>().join("\n");
                 it.names.source.clone_from(&source);
                 // An example that does not parse is left out.
-                let _ =
-                    with_module(&source, |module| module.statements.iter().for_each(|line| it.visit_stmt(line.node)));
+                let _ = with_module(&source, |module| {
+                    module.statements.iter().for_each(|line| it.visit_stmt(line.node));
+                    if let Some(Stmt::Expr(last)) = module.statements.last().map(|line| line.node) {
+                        it.expect_output(&last.value, example.lines().skip(source.lines().count()));
+                    }
+                });
             }
         });
         self.names.scopes.extend(locals);
         (self.names.source, self.origin) = (source, origin);
+    }
+
+    /// Notes the output of a doctest, which ends at the first blank one of its `lines`.
+    fn expect_output<'t>(&mut self, subject: &Expr, lines: impl Iterator<Item = &'t str>) {
+        let output = Vec::from_iter(lines.map(str::trim).take_while(|line| !line.is_empty())).join("\n");
+        if output == "True" {
+            return self.expect_all(expectation::of_condition(subject));
+        }
+
+        let _ = with_module(&output, |module| {
+            if let [only] = &module.statements[..]
+                && let Stmt::Expr(printed) = only.node
+            {
+                self.names.source.clone_from(&output);
+                self.expect_all(vec![(subject, Expected::EqualTo(&printed.value))]);
+            }
+        });
+    }
+
+    /// Notes what a test expects of the calls that it has just made.
+    fn expect_all(&mut self, expectations: Vec<(&Expr, Expected)>) {
+        for (subject, expected) in expectations {
+            let index = match subject {
+                Expr::Name(name) => self.tested_results.get(&name.id),
+                other => self.tested_calls.get(&other.range()).filter(|_| other.is_call_expr()),
+            };
+            let Some(&index) = index else { continue };
+
+            self.file.calls[index].expected = match expected {
+                Expected::Truth(truth) => Value::Literal(Literal::Bool(truth)),
+                Expected::EqualTo(value) => self.names.value(value).limited(MAX_CALL_CHARS / 3),
+            };
+        }
+    }
+
+    fn read_call(&mut self, call: &ast::ExprCall) {
+        let has_room = self.file.calls.len() < self.max_calls && !call.arguments.is_empty();
+        let found = has_room.then(|| self.call(call)).flatten();
+
+        if self.origin.is_test() {
+            match found {
+                Some(_) => self.tested_calls.insert(call.range(), self.file.calls.len()),
+                None => self.tested_calls.remove(&call.range()),
+            };
+        }
+        self.file.calls.extend(found);
     }
 
     fn repeat<T: Clone>(&mut self, rows: &[T], mut read: impl FnMut(&mut Self, T)) {
@@ -271,7 +330,10 @@ impl Scanner {
 
     fn assign(&mut self, target: &Expr, value: Value) {
         match target {
-            Expr::Name(name) => self.names.bind(&name.id, value),
+            Expr::Name(name) => {
+                self.tested_results.remove(&name.id);
+                self.names.bind(&name.id, value);
+            }
             Expr::Attribute(it) if last_name(&it.value) == "self" => self.names.bind(&joined("self", &it.attr), value),
             Expr::Tuple(ast::ExprTuple { elts, .. }) | Expr::List(ast::ExprList { elts, .. }) => {
                 let mut items = value.items().filter(|items| items.len() == elts.len()).into_iter().flatten();
@@ -300,6 +362,12 @@ impl Scanner {
         self.visit_expr(source);
         let value = self.names.value(source);
         targets.iter().for_each(|target| self.assign(target, value.clone()));
+
+        if let ([Expr::Name(name)], Expr::Call(call)) = (targets, source)
+            && let Some(&index) = self.tested_calls.get(&call.range()).filter(|_| self.origin.is_test())
+        {
+            self.tested_results.insert(name.id.clone(), index);
+        }
     }
 
     fn read_import(&mut self, import: &ast::StmtImportFrom) {
@@ -332,7 +400,13 @@ impl Scanner {
             *value = mem::replace(value, Value::Unknown).limited(MAX_CALL_CHARS / 3);
             is_telling |= !matches!(value, Value::Unknown | Value::Instance(_));
         }
-        is_telling.then(|| Call { callee, caller: self.caller.clone(), origin: self.origin, arguments })
+        is_telling.then(|| Call {
+            callee,
+            caller: self.caller.clone(),
+            origin: self.origin,
+            arguments,
+            expected: Value::Unknown,
+        })
     }
 }
 
@@ -356,12 +430,19 @@ impl<'a> Visitor<'a> for Scanner {
             Stmt::AnnAssign(ast::StmtAnnAssign { target, value: Some(value), .. }) => {
                 self.read_assignment(std::slice::from_ref(&**target), value);
             }
+            Stmt::Assert(assertion) if self.origin.is_test() => {
+                visitor::walk_stmt(self, statement);
+                self.expect_all(expectation::of_condition(&assertion.test));
+            }
             Stmt::For(each) => {
                 self.read_loop(&each.target, &each.iter, |it| it.visit_body(&each.body));
                 self.visit_body(&each.orelse);
             }
             Stmt::Expr(ast::StmtExpr { value, .. }) if let Expr::Call(call) = &**value => {
                 self.visit_expr(value);
+                if self.origin.is_test() {
+                    self.expect_all(expectation::of_assertion(call));
+                }
                 // A call whose result is not used may change its object.
                 match (last_name(&call.func), call.arguments.args.first()) {
                     ("fill_diagonal" | "shuffle" | "copyto", Some(array)) => self.forget_object(array),
@@ -392,9 +473,7 @@ impl<'a> Visitor<'a> for Scanner {
                 });
             }
             Expr::Call(call) => {
-                if self.file.calls.len() < self.max_calls && !call.arguments.is_empty() {
-                    self.file.calls.extend(self.call(call));
-                }
+                self.read_call(call);
                 visitor::walk_expr(self, expression);
                 if let Expr::Attribute(method) = &*call.func
                     && MUTATING_METHODS.contains(&method.attr.as_str())

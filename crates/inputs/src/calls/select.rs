@@ -12,7 +12,7 @@ use super::{
     value::{MAX_CALL_CHARS, Value, spread},
 };
 
-const MAX_CALLS: usize = 24;
+pub(super) const MAX_CALLS: usize = 24;
 /// A function with fewer complete calls also gets hints.
 const ENOUGH_CALLS: usize = 4;
 const MAX_HINTS: usize = 12;
@@ -26,6 +26,8 @@ pub(super) struct BoundCall {
     pub caller: Option<Arc<str>>,
     /// One for each parameter. Globals are those of the callee's file.
     pub arguments: Vec<Option<Value>>,
+    /// The result that a test expects.
+    pub expected: Value,
 }
 
 #[derive(Debug)]
@@ -63,7 +65,9 @@ impl ModuleCalls {
         let globals = globals_of(function);
         let (mut complete, mut partial) = (Vec::new(), Vec::new());
         for call in calls {
-            let mut known = KnownCall { origin: call.origin, arguments: Vec::new() };
+            let expected = call.expected.literal().filter(|value| !value.has_code()).map(|value| value.source());
+            let expected = expected.filter(|source| source.len() < MAX_CALL_CHARS);
+            let mut known = KnownCall { origin: call.origin, arguments: Vec::new(), expected };
             for ((parameter, is_required), value) in signature.parameters.iter().zip(&call.arguments) {
                 match value.as_ref().map(|value| source(value, &globals)) {
                     Some(Some(source)) => known.arguments.push((parameter.clone(), source)),
@@ -71,7 +75,11 @@ impl ModuleCalls {
                     _ => known.origin = Origin::Rules,
                 }
             }
-            if known.origin == Origin::Rules { partial.push(known) } else { complete.push(known) }
+            if known.origin == Origin::Rules {
+                partial.push(KnownCall::hint(known.arguments))
+            } else {
+                complete.push(known)
+            }
         }
         let mut seen = HashSet::default();
         let mut is_usable = |KnownCall { arguments, .. }: &KnownCall| {
@@ -86,7 +94,7 @@ impl ModuleCalls {
             let columns: Vec<_> = function.parameters.iter().map(|it| (it, self.related(name, it, &globals))).collect();
             let related = (0..MAX_HINTS).map(|row| {
                 let arguments = columns.iter().filter_map(|(name, it)| Some(((*name).clone(), it.get(row)?.clone())));
-                KnownCall { origin: Origin::Rules, arguments: arguments.collect() }
+                KnownCall::hint(arguments.collect())
             });
             partial.retain(&mut is_usable);
             let related: Vec<_> = related.filter(is_usable).collect();

@@ -1,10 +1,16 @@
 //! Decides whether a result equals the expected one, given the `repr` of both.
 
 mod numbers;
+mod precision;
 mod sorted_dicts;
 
-use self::{numbers::Numbers, sorted_dicts::Place};
-use crate::literals::repr::{MAX_DEPTH, canonical, next_token};
+use self::{numbers::Numbers, precision::Precision, sorted_dicts::Place};
+use crate::{
+    Module,
+    literals::repr::{MAX_DEPTH, canonical, next_token},
+    presentation::syntax::{Nodes, last_name},
+    with_module,
+};
 
 /// The relative difference that rounding may cause between two floats.
 pub const DEFAULT_TOLERANCE: f64 = 1e-9;
@@ -20,15 +26,23 @@ pub struct Equality {
     sorted_dicts: Vec<Place>,
     /// Whether `min` or `max` decides between an int and an equal float.
     has_ties: bool,
-    /// What its code says about the precision of its floats.
-    marks: String,
+    /// The lowest precision that its code computes with.
+    precision: Precision,
+    /// The size of the largest number in its results.
+    largest_result: f64,
 }
 
 impl Equality {
     /// For the function `name` of `code`, which may be empty. `results` has the `repr` of some of its results.
-    pub fn new<'a>(code: &str, name: &str, mut results: impl Iterator<Item = &'a str>, tolerance: f64) -> Self {
-        let has_ties = (code.contains("min(") || code.contains("max(")) && results.any(numbers::has_float);
-        Self { tolerance, sorted_dicts: sorted_dicts::places(code, name), has_ties, marks: numbers::marks_in(code) }
+    pub fn new<'a>(code: &str, name: &str, results: impl Iterator<Item = &'a str>, tolerance: f64) -> Self {
+        let results: Vec<&str> = results.collect();
+        Self {
+            tolerance,
+            sorted_dicts: sorted_dicts::places(code, name),
+            has_ties: results.iter().any(|result| numbers::has_float(result)) && calls_min_or_max(code),
+            precision: Precision::of_program(code),
+            largest_result: results.into_iter().flat_map(numbers::sizes_in).fold(0.0, f64::max),
+        }
     }
 
     /// Whether both texts stand for equal results of a call with the arguments `input`. `is_tuple` says for each which of
@@ -37,7 +51,7 @@ impl Equality {
         if reprs[0] == reprs[1] {
             return true;
         }
-        let numbers = Numbers::of(input, self.tolerance, self.has_ties).with_precision(reprs[0], input, &self.marks);
+        let numbers = self.numbers_of_call(input, reprs[0]);
         // As in Python, the order counts between two ordered dicts.
         let keeps_order = reprs[0].matches("OrderedDict(").count() == reprs[1].matches("OrderedDict(").count();
         let holds_with = |is_tuple: [&dyn Fn(&str) -> bool; 2]| {
@@ -47,6 +61,27 @@ impl Equality {
         };
         holds_with([&|_| false, &|_| false]) || holds_with(is_tuple)
     }
+
+    fn numbers_of_call(&self, input: &str, expected: &str) -> Numbers {
+        let precision = self.precision.max(Precision::of_values(input)).max(Precision::of_values(expected));
+        Numbers {
+            tolerance: self.tolerance,
+            scale: numbers::scale_of(input),
+            largest_result: self.largest_result,
+            has_ties: self.has_ties,
+            precision: if self.tolerance > 0.0 { precision } else { Precision::Double },
+        }
+    }
+}
+
+fn calls_min_or_max(code: &str) -> bool {
+    let names = ["min", "max"];
+    let has_call = |module: &Module| {
+        let mut calls = Nodes::of_module(module).expressions.into_iter().filter(|node| node.is_call_expr());
+        calls.any(|call| names.iter().any(|name| last_name(call).ends_with(name)))
+    };
+    // Most programs need not be parsed.
+    names.iter().any(|name| code.contains(name)) && with_module(code, has_call) == Ok(true)
 }
 
 /// Whether a `repr` names only builtin types and well-known ones of libraries.
@@ -208,6 +243,23 @@ mod tests {
     }
 
     #[test]
+    fn large_arguments_excuse_no_error_in_a_small_result() {
+        let holds_among = |code: &str, input: &str, results: [&str; 2], got: &str| {
+            let equality = Equality::new(code, "f", results.into_iter(), DEFAULT_TOLERANCE);
+            equality.holds([results[0], got], [&|_| false, &|_| false], input)
+        };
+        let single = "import numpy as np\ndef f(a): return np.float32(a)";
+
+        for wrong in ["3.85e-05", "0.0"] {
+            assert!(!holds_among(single, "a=[250.1, 300.2]", ["5.01e-05", "0.00028"], wrong));
+        }
+        assert!(!holds_among(single, "a=300.2", ["(300.2, 5.01e-05)", "(1.5, 2.5)"], "(300.2, 0.0006)"));
+        assert!(holds_among(single, "a=[250.1, 300.2]", ["1.0172526e-05", "48.5"], "0.0"));
+        assert!(!holds_among("", "a=1e17", ["17.0", "3.0"], "16.0"));
+        assert!(!holds_among("", "a=900000000.5", ["1.1e-07", "3.3e-07"], "2.2e-07"));
+    }
+
+    #[test]
     fn a_namespace_has_no_order() {
         assert!(holds("", "", "namespace(a=1, b=2)", "namespace(b=2, a=1)"));
         assert!(!holds("", "", "namespace(a=1, b=2)", "namespace(b=1, a=2)"));
@@ -233,7 +285,10 @@ mod tests {
     fn the_type_of_a_tie_is_an_accident() {
         assert!(holds("", "x=0.0", "0", "0.0") && holds("", "x=0.0", "-0.0", "0"));
         assert!(holds("def f(x): return min(x, 100)", "x=100.0", "100.0", "100"));
-        assert!(!holds("def f(x): return x / 1", "x=100.0", "100.0", "100") && !holds("", "", "False", "0"));
+        assert!(
+            !holds("def f(x): return x / 1  # not min(x, 100)", "x=100.0", "100.0", "100")
+                && !holds("", "", "False", "0")
+        );
     }
 
     #[test]

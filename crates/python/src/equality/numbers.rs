@@ -1,7 +1,7 @@
 //! Which differences between two numbers are accidents of the computation. A float that is rounded at a tie is not covered,
 //! so an equivalent formula can lose there.
 
-use super::DEFAULT_TOLERANCE;
+use super::{DEFAULT_TOLERANCE, precision::Precision};
 use crate::literals::repr::{is_near, next_token};
 
 /// What rounding leaves of a sum that should be 0, relative to the size of its terms.
@@ -11,38 +11,21 @@ const PLAIN_RESIDUES: std::ops::Range<f64> = 1e-17..1e-15;
 /// The terms may be products of the arguments. Then a larger residue is known by its few significant bits.
 const MAX_RESIDUE: f64 = 1e-12;
 const MAX_RESIDUE_BITS: u32 = 8;
+/// No larger number is a residue of ordinary floats, however large the arguments are.
+const MAX_RESIDUE_SIZE: f64 = 1e-6;
 
-/// Tolerances for imprecise floats. Each row has a word to look for (its mark), a relative tolerance, and a factor.
-/// The absolute tolerance is that factor times the size of the arguments or the result. The first matching row is used.
-const PRECISIONS: [(&str, f64, f64); 4] =
-    [("float16", 4e-3, 1e-4), ("float32", 1e-5, 1e-6), ("complex64", 1e-5, 1e-6), ("linalg", 0.0, 1e-12)];
-/// Larger sizes count as this one, so that a large number cannot hide an error in a small one.
+/// With a lower [`Precision`], larger sizes count as this one. So a large number cannot hide an error in a small one.
 const MAX_SIZE: f64 = 100.0;
-
-/// The marks of [`PRECISIONS`] that a program uses.
-pub(super) fn marks_in(code: &str) -> String {
-    if !code.contains("numpy") {
-        return String::new();
-    }
-    let lines = Vec::from_iter(code.lines().filter_map(|line| line.split('#').next()));
-    let is_used = |mark: &&str| lines.iter().any(|line| has_mark(line, mark));
-    PRECISIONS.iter().map(|(mark, ..)| *mark).filter(is_used).collect()
-}
-
-/// Whether the text has the mark beside a name of numpy or pandas.
-fn has_mark(text: &str, mark: &str) -> bool {
-    let has_array = || ["np.", "numpy.", "pd.", ".astype("].iter().any(|sign| text.contains(sign));
-    text.contains(mark) && has_array()
-}
 
 /// Compares the numbers in the results of one call.
 pub(super) struct Numbers {
-    tolerance: f64,
-    /// The sum of the sizes of the numbers in its arguments. It is 0 if none of them is a float.
-    scale: f64,
-    has_ties: bool,
-    /// The relative and the absolute tolerance for this call, from [`PRECISIONS`].
-    slack: (f64, f64),
+    pub tolerance: f64,
+    /// See [`scale_of`].
+    pub scale: f64,
+    /// The size of the largest number in any known result of the function.
+    pub largest_result: f64,
+    pub has_ties: bool,
+    pub precision: Precision,
 }
 
 fn tokens(mut text: &str) -> impl Iterator<Item = &str> {
@@ -61,35 +44,48 @@ pub(super) fn has_float(repr: &str) -> bool {
     tokens(repr).any(is_float)
 }
 
+/// The sizes of the numbers in a text.
+pub(super) fn sizes_in(text: &str) -> impl Iterator<Item = f64> {
+    tokens(text).filter_map(number).map(f64::abs)
+}
+
+/// The sum of the sizes of the numbers in some arguments. It is 0 if none of them is a float.
+pub(super) fn scale_of(input: &str) -> f64 {
+    if has_float(input) { sizes_in(input).sum() } else { 0.0 }
+}
+
+/// The size of the largest float in the list with which a text begins.
+fn largest_in_list(text: &str) -> f64 {
+    let mut depth = 0;
+    let is_inside = |token: &&str| {
+        depth += i32::from(*token == "[") - i32::from(*token == "]");
+        depth > 0
+    };
+    let floats = tokens(text).take_while(is_inside).filter(|token| is_float(token));
+    floats.filter_map(number).map(f64::abs).fold(0.0, f64::max)
+}
+
 impl Numbers {
-    pub fn of(input: &str, tolerance: f64, has_ties: bool) -> Self {
-        let scale = if has_float(input) { tokens(input).filter_map(number).map(f64::abs).sum() } else { 0.0 };
-        Self { tolerance, scale, has_ties, slack: (0.0, 0.0) }
-    }
-
-    /// Allows for the precision of the `expected` result, which its call or the [`marks_in`] its program may tell too.
-    pub fn with_precision(self, expected: &str, input: &str, marks: &str) -> Self {
-        let found = PRECISIONS
-            .iter()
-            .find(|(mark, ..)| marks.contains(mark) || has_mark(expected, mark) || has_mark(input, mark));
-        let Some((_, relative, residue)) = found.filter(|_| self.tolerance > 0.0) else { return self };
-        let largest =
-            tokens(expected).filter(|token| is_float(token)).filter_map(number).map(f64::abs).fold(0.0, f64::max);
-        Self { slack: (*relative, residue * largest.max(self.scale).min(MAX_SIZE)), ..self }
-    }
-
     /// Whether both texts are the same, apart from accidents in their numbers.
-    pub fn are_equal_in(&self, mut a: &str, mut b: &str) -> bool {
-        while let (Some(x), Some(y)) = (next_token(a), next_token(b)) {
-            if x != y && !self.are_equal(x, y) {
+    pub fn are_equal_in(&self, mut expected: &str, mut found: &str) -> bool {
+        let (mut list_depth, mut largest_neighbour) = (0, 0.0);
+
+        while let (Some(x), Some(y)) = (next_token(expected), next_token(found)) {
+            if list_depth == 0 {
+                largest_neighbour = if self.precision == Precision::Double { 0.0 } else { largest_in_list(expected) };
+            }
+            list_depth += i32::from(x == "[") - i32::from(x == "]");
+
+            if x != y && !self.are_equal(x, y, largest_neighbour) {
                 return false;
             }
-            (a, b) = (&a[x.len()..], &b[y.len()..]);
+            (expected, found) = (&expected[x.len()..], &found[y.len()..]);
         }
-        a == b
+        expected == found
     }
 
-    fn are_equal(&self, a: &str, b: &str) -> bool {
+    /// The entries of an array are often computed from each other, so each is only as exact as its `largest_neighbour`.
+    fn are_equal(&self, a: &str, b: &str, largest_neighbour: f64) -> bool {
         let (a, b) = a.strip_suffix('j').zip(b.strip_suffix('j')).unwrap_or((a, b));
         let (Some(x), Some(y)) = (number(a), number(b)) else { return false };
         if self.is_zero(x) && self.is_zero(y) {
@@ -98,21 +94,34 @@ impl Numbers {
         if is_float(a) != is_float(b) {
             return self.has_ties && x == y;
         }
-        let (relative, absolute) = self.slack;
-        if is_float(a) && (x - y).abs() <= absolute.max(relative * x.abs()) {
+
+        let difference = (x - y).abs();
+        let relative_slack = self.precision.tolerance() * x.abs();
+        let absolute_slack = self.precision.residue() * largest_neighbour.min(MAX_SIZE);
+        if is_float(a) && difference <= relative_slack.max(absolute_slack) {
             return true;
         }
-        let is_relatively_near = (x - y).abs() <= self.tolerance * x.abs().max(y.abs());
+
+        let is_relatively_near = difference <= self.tolerance * x.abs().max(y.abs());
         is_near(a, b, self.tolerance) && (self.tolerance > DEFAULT_TOLERANCE || is_relatively_near)
     }
 
     /// Whether a number is 0, or what rounding leaves of it.
     fn is_zero(&self, number: f64) -> bool {
         let size = number.abs();
+        size == 0.0 || self.tolerance > 0.0 && (PLAIN_RESIDUES.contains(&size) || self.is_residue_of_arguments(size))
+    }
+
+    /// Being small beside the arguments is not enough, because a function may scale them down. A residue also has few
+    /// significant bits, or is tiny beside the function's other results.
+    fn is_residue_of_arguments(&self, size: f64) -> bool {
         let has_few_bits = size.to_bits().trailing_zeros() >= f64::MANTISSA_DIGITS - MAX_RESIDUE_BITS;
-        let is_residue = PLAIN_RESIDUES.contains(&size)
-            || RESIDUES.contains(&(size / self.scale))
-            || has_few_bits && (RESIDUES.start..MAX_RESIDUE).contains(&(size / self.scale));
-        size == 0.0 || is_residue && self.tolerance > 0.0
+        let is_tiny = size <= self.precision.residue().max(DEFAULT_TOLERANCE) * self.largest_result;
+
+        let residues = if has_few_bits { RESIDUES.start..MAX_RESIDUE } else { RESIDUES };
+        let fits_ordinary_floats = size < MAX_RESIDUE_SIZE && residues.contains(&(size / self.scale));
+        let fits_precision = size <= self.precision.residue() * self.scale.min(MAX_SIZE);
+
+        (has_few_bits || is_tiny) && (fits_ordinary_floats || fits_precision)
     }
 }

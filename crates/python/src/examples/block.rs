@@ -25,7 +25,7 @@ pub struct ExamplesBlock {
 }
 
 /// Finds the block that builds the list: the first fenced code block that does, or the whole answer if it has no
-/// fences. A truncated block is cut after its last complete entry.
+/// fences. A sketch with `...` builds none. A truncated block is cut after its last complete entry.
 ///
 /// # Errors
 /// [`Reason::EmptyCompletion`], [`Reason::UnparsableCompletion`], or [`Reason::NoExamples`] if the code builds no list.
@@ -84,14 +84,12 @@ fn trimmed(block: &str) -> String {
 
 /// Whether `source` builds the list, with at least one entry as far as that is known. None if it does not parse.
 fn builds_examples(source: &str) -> Option<bool> {
-    let builds = with_module(source, |module| {
-        let mut finder = ListFinder::default();
-        for statement in &module.statements {
-            finder.visit_stmt(statement.node);
-        }
-        finder.is_bound && finder.is_filled
-    });
-    builds.ok()
+    ListFinder::of(source).map(|list| list.is_bound && list.has_entries())
+}
+
+/// Whether `source` builds the list or adds to it.
+pub(super) fn gives_entries(source: &str) -> bool {
+    ListFinder::of(source).is_some_and(|list| list.has_entries())
 }
 
 /// Looks for code that binds and fills the list `examples`.
@@ -101,11 +99,30 @@ struct ListFinder {
     nesting: u32,
     is_bound: bool,
     is_filled: bool,
+    /// Whether `...` stands for further entries.
+    is_sketch: bool,
+}
+
+impl ListFinder {
+    fn of(source: &str) -> Option<Self> {
+        let mut finder = Self::default();
+        with_module(source, |module| module.statements.iter().for_each(|statement| finder.visit_stmt(statement.node)))
+            .ok()?;
+        Some(finder)
+    }
+
+    fn has_entries(&self) -> bool {
+        self.is_filled && !self.is_sketch
+    }
 }
 
 impl<'a> StatementVisitor<'a> for ListFinder {
     fn visit_stmt(&mut self, statement: &'a Stmt) {
-        match ListChange::of(statement) {
+        let change = ListChange::of(statement);
+        if let Some(ListChange::Assign(Expr::List(list)) | ListChange::Extend(Expr::List(list))) = &change {
+            self.is_sketch |= list.elts.iter().any(Expr::is_ellipsis_literal_expr);
+        }
+        match change {
             Some(ListChange::Assign(value))
                 if !matches!(value, Expr::Dict(_) | Expr::Set(_)) && !value.is_literal_expr() =>
             {

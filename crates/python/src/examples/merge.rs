@@ -8,22 +8,28 @@ use ruff_python_ast::Expr;
 use ruff_text_size::{Ranged, TextRange};
 
 use super::{
-    block::{ExamplesBlock, examples_block},
+    block::{ExamplesBlock, examples_block, gives_entries},
     entries::{ListChange, entries, entry_of},
 };
-use crate::with_module;
+use crate::{closed_python_blocks, normalize, with_module};
 
-/// Same as [`examples_block`], but the answer may only extend the list: `examples += […]`.
+/// Same as [`examples_block`], but the answer may only extend the list: `examples += […]`. The entries of its later blocks
+/// count too, because a model may go on there, or correct itself.
 ///
 /// # Errors
 /// The same as for [`examples_block`].
 pub fn follow_up_examples_block(completion: &str) -> Result<ExamplesBlock, Reason> {
-    match examples_block(completion) {
+    let first = match examples_block(completion) {
         Err(_) if completion.contains("examples +=") => {
             examples_block(&completion.replacen("examples +=", "examples =", 1))
         }
         block => block,
-    }
+    }?;
+
+    let blocks = closed_python_blocks(&normalize(completion));
+    let later_blocks = blocks.iter().filter(|block| gives_entries(block)).skip(1);
+    let source = later_blocks.fold(first.source, |all, later| merged(&all, later).unwrap_or(all));
+    Ok(ExamplesBlock { source, ..first })
 }
 
 /// Appends `next` to `first`, without entries that `first` already has. Returns none if that adds no entry.
@@ -100,6 +106,24 @@ mod tests {
         ];
         for (first, next, expected) in cases {
             assert_eq!(merged(first, next).as_deref(), expected, "{next}");
+        }
+    }
+
+    #[test]
+    fn entries_in_later_blocks_count_but_no_sketch_does() {
+        let cases = [
+            (["examples = [dict(a=1), ...]", "examples = [dict(a=2)]"], "a=2"),
+            (["examples = [dict(a=1)]", "examples = [dict(a=2), ...]"], "a=1"),
+            (["examples = [dict(n=1)]", "examples = [dict(a=2)]"], "n=1 a=2"),
+            (["examples = [dict(a=1)]", "examples += [dict(a=2)]"], "a=1 a=2"),
+            (["examples = [dict(a=1)]", "examples.append(dict(a=2))"], "a=1 a=2"),
+            (["examples = [dict(a=1)]", "for example in examples: f(**example)"], "a=1"),
+        ];
+        for (blocks, expected) in cases {
+            let answer = blocks.map(|block| format!("Here:\n```python\n{block}\n```\n")).concat();
+            let source = follow_up_examples_block(&answer).map(|block| block.source).unwrap_or_default();
+            let calls = entries(&source).into_iter().flatten().flatten().map(key);
+            assert_eq!(Vec::from_iter(calls).join(" "), expected, "{blocks:?}");
         }
     }
 

@@ -222,6 +222,11 @@ impl Value {
         Self(canonical(repr).into_owned())
     }
 
+    /// The same, but a lone integer equals its float.
+    pub fn parse_as_number(repr: &str) -> Self {
+        repr.parse::<i32>().map_or_else(|_| Self::parse(repr), |number| Self::parse(&format!("{number}.0")))
+    }
+
     /// Whether both values have the same content. NaN equals NaN. Floats may differ by `tolerance`, which is relative
     /// to the larger number, or absolute if both are below 1.
     pub fn equals(&self, other: &Self, tolerance: f64) -> bool {

@@ -10,7 +10,7 @@ use super::{
     annotations, imports,
     syntax::{Names, Nodes, edited, mentioned, rewritten},
 };
-use crate::{Module, statement::is_import};
+use crate::{Module, RemovedParts, statement::is_import};
 
 /// The program as people write it: the imports that it uses at the top, no annotations with undefined names, and the
 /// blank lines of PEP 8.
@@ -54,17 +54,27 @@ pub fn without_redefinitions(source: &str, program: &str, rewrite: &str) -> Stri
     })
 }
 
-/// The program with `pass` in place of each text that stands alone, as a comment would.
-pub fn without_loose_texts(program: &str) -> String {
+/// The tidy program without comments, and without the texts that stand alone as a comment would.
+pub fn for_reviewer(program: &str, keeps_docstrings: bool) -> String {
+    let removed = RemovedParts { comments: true, docstrings: !keeps_docstrings, annotations: false };
+    let program = crate::with_module(program, |module| module.without(removed)).unwrap_or_default();
+    tidy(&without_needless_pass(&without_loose_texts(&program, keeps_docstrings)))
+}
+
+/// The program with `pass` in place of each text that stands alone.
+pub(crate) fn without_loose_texts(program: &str, keeps_docstrings: bool) -> String {
     rewritten(program, |module| {
+        let docstrings = Vec::from_iter(module.statements.iter().flat_map(|statement| &statement.facts().docstrings));
         let statements = Nodes::of_module(module).statements.into_iter().filter_map(Stmt::as_expr_stmt);
-        let texts = statements.filter(|it| it.value.is_string_literal_expr());
-        edited(module.source, texts.map(|it| (it.range(), "pass".to_owned())).collect())
+
+        let texts = statements.filter(|statement| statement.value.is_string_literal_expr());
+        let loose = texts.filter(|text| !(keeps_docstrings && docstrings.contains(&&text.range())));
+        edited(module.source, loose.map(|text| (text.range(), "pass".to_owned())).collect())
     })
 }
 
 /// The program without each line `pass` whose block has further statements.
-pub fn without_needless_pass(program: &str) -> String {
+fn without_needless_pass(program: &str) -> String {
     rewritten(program, |module| {
         let tokens = Vec::from_iter(module.tokens.iter().filter(|token| !token.kind().is_trivia()));
         let mut edits = Vec::new();

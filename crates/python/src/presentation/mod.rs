@@ -11,6 +11,7 @@ mod given;
 mod hoist;
 mod imported;
 mod imports;
+mod input_imports;
 mod layout;
 mod names;
 mod parameters;
@@ -28,13 +29,12 @@ pub use effects::{changing_statements, printing_work};
 pub use environment::{interpreter_detail, scrambling_module};
 pub use given::{Given, given};
 pub use hoist::hoisted;
-pub use layout::{
-    tidy, without_loose_texts, without_needless_pass, without_redefinitions, without_statements_of,
-    without_unused_imports,
-};
+pub use input_imports::{imports_of_inputs, imports_of_results, without_clashing_imports};
+pub(crate) use layout::without_loose_texts;
+pub use layout::{for_reviewer, tidy, without_redefinitions, without_statements_of, without_unused_imports};
 pub use names::unshadowed;
 pub use parameters::{Renames, with_masked_parameters};
-pub use readable::{allowed_imports_in, readable_imports, with_imports};
+pub use readable::{readable_imports, with_imports};
 pub use records::split_records;
 pub use signature::{Signature, signature};
 pub use triviality::{has_one_result, has_stand_in, triviality, unused_parameters};

@@ -100,12 +100,11 @@ pub fn with_imports(program: &str, imports: &str) -> String {
 }
 
 /// The allowed imports that start a line of a text, such as a model's answer. The rest of the text need not parse.
-pub fn allowed_imports_in(text: &str) -> String {
+pub fn allowed_imports_in(text: &str, allowed_imports: &AllowedImports) -> String {
     let starts = std::iter::once(0).chain(text.match_indices('\n').map(|(at, _)| at + 1));
     let statements = starts.map(|at| &text[at..]).filter(|it| it.starts_with("import ") || it.starts_with("from "));
     let allowed = |module: &Module| {
-        let imports: Vec<_> =
-            module.statements.iter().flat_map(|it| imports_of(it.node, &AllowedImports::default())).collect();
+        let imports: Vec<_> = module.statements.iter().flat_map(|it| imports_of(it.node, allowed_imports)).collect();
         if imports.iter().all(|(name, it)| it.is_allowed && *name != "*") { Imported::all(module) } else { Vec::new() }
     };
     // The statement ends with the first line after which it parses.

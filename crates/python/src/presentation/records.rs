@@ -8,7 +8,7 @@ use super::{
     readable::{allowed_imports_in, with_imports},
     syntax::{assignment, edited, is_remark, last_name, mentioned, reads},
 };
-use crate::with_module;
+use crate::{AllowedImports, with_module};
 
 /// Takes from `source` the records that `calls` need and that `program` lacks. Returns their definitions with their imports,
 /// and `source` without them. `None` if there are none.
@@ -25,7 +25,8 @@ pub fn split_records(source: &str, calls: &str, program: &str) -> Option<(String
         edited(source, found.iter().map(|range| (*range, String::new())).collect())
     });
     let records: String = found.iter().map(|range| format!("{}\n", &source[*range])).collect();
-    let records = without_unused_imports(&with_imports(&records, &allowed_imports_in(source)), &[]);
+    let records =
+        without_unused_imports(&with_imports(&records, &allowed_imports_in(source, &AllowedImports::default())), &[]);
     Some((records, rest.ok().filter(|_| !found.is_empty())?))
 }
 

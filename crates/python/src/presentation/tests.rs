@@ -151,5 +151,8 @@ fn a_text_is_no_stand_in() {
 fn imports_are_found_in_prose_and_over_several_lines() {
     let answer =
         "from here on:\n```python\nfrom datetime import (\n    date,\n    time,\n)\nimport socket\nimport re  # a; b";
-    assert_eq!(allowed_imports_in(answer), "import re\nfrom datetime import date, time\n");
+    assert_eq!(
+        readable::allowed_imports_in(answer, &crate::AllowedImports::default()),
+        "import re\nfrom datetime import date, time\n"
+    );
 }

@@ -46,4 +46,7 @@ pub struct Opinion {
     /// Python code that defines `generate(rng)`.
     #[serde(default)]
     pub generator: Option<String>,
+    /// See [`Review::masks_name`](super::record::Review::masks_name).
+    #[serde(default)]
+    pub masks_name: bool,
 }

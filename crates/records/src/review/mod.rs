@@ -104,7 +104,7 @@ pub enum Question {
 /// A function and some of its calls, as a reviewer sees them.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct Listing {
-    /// The program without comments and docstrings.
+    /// The program without comments.
     pub program: String,
     /// For each call, the index of its execution and a line with its result.
     pub calls: Vec<(usize, String)>,

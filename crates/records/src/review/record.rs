@@ -12,6 +12,9 @@ pub struct Review {
     /// Why the function must not become a sample.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub fault: Option<Fault>,
+    /// Whether the function's name gives the answer away, or misleads.
+    #[serde(skip_serializing_if = "crate::is_false")]
+    pub masks_name: bool,
     /// Number of the first calls that are marked as dropped.
     pub dropped_calls: u32,
     /// Number of calls that the model has added.

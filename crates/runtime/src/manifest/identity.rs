@@ -142,7 +142,10 @@ impl Identity {
 
     /// The same with the [`IdentityFields::first_format`] of the run that it continues, if there is one.
     pub fn continuing(&self, saved: Option<&Self>) -> anyhow::Result<Self> {
-        self.with(json!({ "first_format": saved.map_or(COLUMN_FORMAT, |it| it.first_format) }))
+        let first_format = saved.map_or(COLUMN_FORMAT, |it| it.first_format);
+        let mut stored = self.stored.clone();
+        releases::keep_names(&mut stored, first_format);
+        Self::try_from(stored)?.with(json!({ "first_format": first_format }))
     }
 
     /// Only the settings that were stored.
@@ -204,6 +207,9 @@ impl Identity {
             }
         }
         self.stored_format.align(&mut now, &self.stored);
+        if self.settings.get("names") != now.get("names") {
+            releases::keep_names(&mut now, self.first_format);
+        }
         let mut before = self.settings.clone();
         if now.contains_key("shard_size") {
             for settings in [&mut before, &mut now] {

@@ -85,6 +85,13 @@ pub(super) fn first_format(stored: &Map<String, Value>) -> u64 {
     if stored.get("reviewable") == Some(&Value::Bool(true)) { 4 } else { 3 }
 }
 
+/// A run that began before format 11 keeps all names under `--names auto`, which was not yet the default.
+pub(super) fn keep_names(settings: &mut Map<String, Value>, first_format: u64) {
+    if let Some(names) = settings.get_mut("names").filter(|names| *names == "auto" && first_format < 11) {
+        *names = json!("keep");
+    }
+}
+
 /// Format 1 identifies input files by their bytes. A run that it began keeps these hashes.
 pub(super) fn has_content_hashes(stored: &Map<String, Value>) -> bool {
     stored.get("inputs").is_some_and(Value::is_array)

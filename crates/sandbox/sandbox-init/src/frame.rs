@@ -57,7 +57,11 @@ impl SandboxSettings {
     /// How many of the `imports` to load for a job: up to the last one that it mentions. The more memory a runner has,
     /// the longer takes a fork.
     fn import_count(&self, job: &[u8]) -> usize {
-        let is_mentioned = |module: &String| job.windows(module.len()).any(|text| text == module.as_bytes());
+        let is_mentioned = |module: &String| {
+            // `from scipy import signal` does not spell out `scipy.signal`.
+            let package = module.split('.').next().unwrap_or_default();
+            !package.is_empty() && job.windows(package.len()).any(|text| text == package.as_bytes())
+        };
         self.imports.iter().rposition(is_mentioned).map_or(0, |last| last + 1)
     }
 }

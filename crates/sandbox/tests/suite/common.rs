@@ -134,6 +134,7 @@ pub fn settings(sandbox: SandboxChoice) -> ExecSettings {
     // `deploy/tests/gvisor` sets this.
     let runtime = std::env::var("TEST_RUNTIME").ok().filter(|_| sandbox == SandboxChoice::Docker);
     ExecSettings {
+        has_only_keywords: false,
         sandbox_programs: 20_000,
         sandbox,
         // An ordinary user must be able to run it too.

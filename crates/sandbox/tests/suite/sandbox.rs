@@ -256,6 +256,7 @@ async fn values_of_numpy_and_pandas_are_exact_code_or_marked() {
         "pd.Series([1, pd.NA], dtype='Int64')",
         "pd.Series([0.5], index=pd.Index(['a'], name='shop'), dtype='float32')",
         "pd.DataFrame({}, index=[0, 1])",
+        "pd.Series(['low'], dtype=pd.CategoricalDtype(['low', 'high'], ordered=True))",
     ];
     let inexact = [
         "np.linalg.eigh(np.eye(2))",

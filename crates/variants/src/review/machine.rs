@@ -253,6 +253,7 @@ impl Machine<'_> {
         ExecutedFunction {
             stable: Some(true),
             review: draft.is_reviewed.then(|| Box::new(review)),
+            mismatch: None,
             lacks_verdict: self.reply.wants_review && !draft.is_reviewed,
             variants: Some(Box::new(Variants { switched_code, generator, all })),
             ..ExecutedFunction::without_calls(function, request.generation.clone(), self.sandbox.clone())

@@ -54,7 +54,7 @@ def call(job: Job, function: Callable[..., object], example: dict[str, Any]) -> 
     positional = example.pop("*", ()) if is_scored else ()
     try:
         if not is_scored:
-            function = with_keywords(function)
+            function = with_keywords(job, function)
         before = before_call(example) if job.is_second_run else None
         set_digit_limit(DEFAULT_DIGIT_LIMIT)
         if job.is_second_run:

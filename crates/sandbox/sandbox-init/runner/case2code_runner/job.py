@@ -61,6 +61,7 @@ class Job:
     is_unbuffered: bool
     mutants: MutantJob | None
     is_scored: bool
+    variadic: tuple[str, list[str]] | None  # the name of `*args`, and the parameters before it
     script: dict[str, Any]  # with `stdin`, only for a script
     stdin: str
     generator: str  # with `seeds`, only for a generator

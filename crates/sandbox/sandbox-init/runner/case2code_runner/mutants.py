@@ -53,7 +53,7 @@ class Mutants:
         steps = iter(range(1, self.plan.budget.max_steps))
         names = new_module("program", {"_mutant_": mutant, "_compress_": compress, "_steps_": steps})
         execute("<mutants>", self.plan.program, names)
-        names["_function_"] = with_keywords(names.get(self.job.function_name))
+        names["_function_"] = with_keywords(self.job, names.get(self.job.function_name))
         self.steps += self.plan.budget.max_steps - steps_left(steps) + self.plan.budget.definition_steps
         return names
 

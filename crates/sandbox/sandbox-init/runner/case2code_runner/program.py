@@ -19,7 +19,7 @@ if TYPE_CHECKING:
 
 BUILTIN_NAMES = frozenset(dir(builtins))
 LITERAL_NAMES = frozenset(["dict", "examples"])  # all names in code that builds the examples from literals alone
-ONLY_AST, HAS_VARARGS = 1024, 4  # flags of `compile` and of code
+ONLY_AST = 1024  # a flag of `compile`
 
 new_module_object = type(sys)
 compiled: dict[str, CodeType] = {}
@@ -123,7 +123,7 @@ def build_example(job: Job, program_names: dict[str, Any], index: int) -> dict[s
         example: dict[str, Any] = load_value(job.literal_examples[index])
         return example
     if job.examples not in separate_examples:
-        has_arrays = "pandas" in job.program or "numpy" in job.program
+        has_arrays = any(package in job.program + job.examples for package in ("pandas", "numpy"))
         separate_examples[job.examples] = compile_separately(job.examples) if has_arrays else []
     codes = separate_examples[job.examples]
     if not codes:
@@ -136,13 +136,11 @@ def build_example(job: Job, program_names: dict[str, Any], index: int) -> dict[s
     return built
 
 
-def with_keywords(function: Any) -> Any:
+def with_keywords(job: Job, function: Any) -> Any:
     """Lets a function with `*args` take these as a list: under their name, or with all positional ones as `*`."""
-    code = getattr(getattr(function, "__wrapped__", function), "__code__", None)
-    if code is None or not code.co_flags & HAS_VARARGS:
+    if job.variadic is None:
         return function
-    leading = code.co_varnames[: code.co_argcount]
-    name = code.co_varnames[code.co_argcount + code.co_kwonlyargcount]
+    name, leading = job.variadic
 
     def call(**keywords: Any) -> Any:
         positional = keywords.pop("*", ())

@@ -162,6 +162,14 @@ def numpy_source(value: Any) -> str:
     return "np." + repr(value).removeprefix("np.")
 
 
+def dtype_source(column: Any) -> str:
+    """The name `category` stands only for the values that occur, without an order."""
+    dtype = column.dtype
+    if str(dtype) != "category" or not dtype.ordered and dtype.categories.tolist() == sorted({*column.dropna()}):
+        return repr(str(dtype))
+    return "pd.CategoricalDtype(%s, ordered=%r)" % (rebuilding_source(dtype.categories.tolist()), dtype.ordered)
+
+
 def pandas_source(value: Any) -> str:
     name, source = type(value).__name__, rebuilding_source
     if name in ("Timestamp", "Timedelta"):
@@ -188,9 +196,10 @@ def pandas_source(value: Any) -> str:
         # `to_dict` turns `pd.NA` into `None`.
         columns.update({column: value[column].tolist() for column, dtype in types.items() if dtype == "object"})
         text = "pd.DataFrame(" + source(columns) + options + ")"
-        text += ".astype(%s)" % source(types) if types else ""
+        pairs = [source(column) + ": " + dtype_source(value[column]) for column in types]
+        text += ".astype({%s})" % ", ".join(pairs) if types else ""
         return text + ("" if value.columns.name is None else ".rename_axis(columns=%s)" % source(value.columns.name))
-    options += "" if is_default(value.dtype) else ", dtype=%r" % str(value.dtype)
+    options += "" if is_default(value.dtype) else ", dtype=" + dtype_source(value)
     options += "" if value.name is None else ", name=" + source(value.name)
     return "pd.%s(%s%s)" % (name if name == "Series" else "Index", source(value.tolist()), options)
 

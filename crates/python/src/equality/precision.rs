@@ -1,0 +1,163 @@
+//! Finds out how exact the floats of a computation are. Only the syntax tree decides, so no comment or docstring does.
+
+use ruff_python_ast::{Expr, ExprCall, Stmt};
+use ruff_text_size::{Ranged, TextRange};
+
+use crate::{
+    Module,
+    presentation::syntax::{Nodes, first_name, last_name, text_of},
+    with_module,
+};
+
+/// The kinds of computations, from the most to the least exact.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Precision {
+    #[default]
+    Double,
+    LinearAlgebra,
+    Single,
+    Half,
+}
+
+const NAMES: [(&str, Precision); 4] = [
+    ("linalg", Precision::LinearAlgebra),
+    ("float32", Precision::Single),
+    ("complex64", Precision::Single),
+    ("float16", Precision::Half),
+];
+
+impl Precision {
+    /// The relative difference that rounding may cause, beyond that of ordinary floats.
+    pub fn tolerance(self) -> f64 {
+        match self {
+            Self::Double | Self::LinearAlgebra => 0.0,
+            Self::Single => 1e-5,
+            Self::Half => 4e-3,
+        }
+    }
+
+    /// What rounding may leave of a sum that should be 0, relative to the size of its terms.
+    pub fn residue(self) -> f64 {
+        match self {
+            Self::Double => 0.0,
+            Self::LinearAlgebra => 1e-12,
+            Self::Single => 1e-6,
+            Self::Half => 1e-4,
+        }
+    }
+
+    /// The lowest precision that a program computes with.
+    pub fn of_program(code: &str) -> Self {
+        Self::find_in(code, |module| {
+            let nodes = Nodes::of_module(module);
+            let imported = nodes.statements.iter().flat_map(|statement| names_imported_by(statement)).map(Self::named);
+            imported.fold(Self::used_in(&nodes.expressions), Self::max)
+        })
+    }
+
+    /// The lowest precision among some values: the arguments of a call, or a result.
+    pub fn of_values(source: &str) -> Self {
+        Self::find_in(&format!("f({source}\n)"), |module| {
+            // The first expression is the call around the values. Its keywords are parameters, and no options of numpy.
+            Self::used_in(Nodes::of_module(module).expressions.get(1..).unwrap_or_default())
+        })
+    }
+
+    fn find_in(source: &str, find: impl FnOnce(&Module) -> Self) -> Self {
+        // Most sources need not be parsed.
+        let may_name_one = NAMES.iter().any(|(name, _)| source.contains(name));
+        if may_name_one { with_module(source, find).unwrap_or_default() } else { Self::Double }
+    }
+
+    fn named(name: &str) -> Self {
+        NAMES.iter().find(|(known, _)| *known == name).map_or(Self::Double, |(_, precision)| *precision)
+    }
+
+    fn used_in(expressions: &[&Expr]) -> Self {
+        let type_tests: Vec<TextRange> =
+            expressions.iter().filter(|expression| is_type_test(expression)).map(|test| test.range()).collect();
+        let is_computed = |expression: &&&Expr| !type_tests.iter().any(|test| test.contains_range(expression.range()));
+
+        let precision_of = |expression: &&Expr| match expression {
+            Expr::Attribute(attribute) => Self::named(&attribute.attr),
+            Expr::Call(call) => dtype_texts(call).map(|text| Self::named(&text)).max().unwrap_or_default(),
+            _ => Self::Double,
+        };
+        expressions.iter().filter(is_computed).map(precision_of).max().unwrap_or_default()
+    }
+}
+
+/// Whether an expression only asks for the type of a value, as in `a.dtype == np.float16`.
+fn is_type_test(expression: &Expr) -> bool {
+    match expression {
+        Expr::Compare(comparison) => last_name(&comparison.left) == "dtype",
+        Expr::Call(call) => matches!(last_name(&call.func), "isinstance" | "issubdtype"),
+        _ => false,
+    }
+}
+
+/// The texts with which a call may name a type of numpy, as in `astype("float32")` or `dtype="float32"`.
+fn dtype_texts(call: &ExprCall) -> impl Iterator<Item = String> {
+    let skipped = match (first_name(&call.func), last_name(&call.func)) {
+        (_, "astype" | "dtype") => 0,
+        ("np" | "numpy", _) => 1,
+        _ => usize::MAX,
+    };
+    let by_keyword = call.arguments.find_keyword("dtype").map(|keyword| &keyword.value);
+
+    let dtypes = call.arguments.args.iter().skip(skipped).chain(by_keyword);
+    dtypes.flat_map(|dtype| Nodes::of_expression(dtype).expressions).filter_map(text_of)
+}
+
+/// The parts of the dotted names in an import statement.
+fn names_imported_by(statement: &Stmt) -> Vec<&str> {
+    let (module, aliases) = match statement {
+        Stmt::Import(import) => (None, &import.names),
+        Stmt::ImportFrom(import) => (import.module.as_deref(), &import.names),
+        _ => return Vec::new(),
+    };
+    let dotted_names = module.into_iter().chain(aliases.iter().map(|alias| alias.name.as_str()));
+    dotted_names.flat_map(|name| name.split('.')).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::Precision::{self, *};
+
+    #[test]
+    fn only_code_that_computes_sets_the_precision() {
+        let cases = [
+            ("return np.asarray(a, dtype=np.float32)", Single),
+            ("return a.astype('float16')", Half),
+            ("return np.zeros(3, 'complex64')", Single),
+            ("return np.linalg.norm(a)", LinearAlgebra),
+            ("from numpy.linalg import norm", LinearAlgebra),
+            ("'Also takes np.float16.'", Double),
+            ("return a  # not np.float16", Double),
+            ("raise ValueError('np.float16 is too coarse')", Double),
+            ("return a + '#' if a else np.float32(1)", Single),
+            ("b: np.float16 = a", Double),
+            ("return isinstance(a, np.float16) or a.dtype == np.float32", Double),
+        ];
+        for (body, expected) in cases {
+            assert_eq!(
+                Precision::of_program(&format!("import numpy as np\ndef f(a):\n    {body}\n")),
+                expected,
+                "{body}"
+            );
+        }
+    }
+
+    #[test]
+    fn a_text_among_the_values_sets_no_precision() {
+        let cases = [
+            ("a=np.array([1.5], dtype='float32')", Single),
+            ("pd.DataFrame({'a': [1.5]}).astype({'a': 'float16'})", Half),
+            ("name='np.float16', dtype='float16'", Double),
+            ("np.array(['float16'])", Double),
+        ];
+        for (values, expected) in cases {
+            assert_eq!(Precision::of_values(values), expected, "{values}");
+        }
+    }
+}
