@@ -165,6 +165,7 @@ fn take(out: &Path, max_spooled: usize) -> Result<Option<TempDir>, Failure> {
             identity.map_or(Ok(()), |identity| assemble_backup(out, &identity, snapshot.path(), |_| true))?;
             continue;
         }
+        let has_backup = backup::is_restored_to(&work_folder);
         assemble_unfinished(&work_folder, snapshot.path(), max_spooled)?;
         add_shards(&work_folder, snapshot.path(), |from, to| fs::copy(from, to).map(drop))?;
         // A download lacks the shards that were uploaded since it began, but has their backup.
@@ -173,7 +174,7 @@ fn take(out: &Path, max_spooled: usize) -> Result<Option<TempDir>, Failure> {
         let moved: BTreeSet<u64> = of_samples.filter_map(|name| shard_of(&name)).collect();
         let missed = &moved - &shards_with_files(snapshot.path(), Sample::FOLDERS, TABLES)?;
         if let Some(identity) = identity {
-            assemble_backup(out, &identity, snapshot.path(), |number| missed.contains(&number))?;
+            assemble_backup(out, &identity, snapshot.path(), |number| !has_backup || missed.contains(&number))?;
         }
     }
     assemble_unfinished(out, snapshot.path(), max_spooled)?;

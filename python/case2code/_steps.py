@@ -25,7 +25,7 @@ def collect(*inputs: Code, **options: object) -> Iterator[dict[str, Any]]:
             for line in lines:
                 if line.endswith(b"\n"):  # a failing program may leave half a line
                     # `Dataset.from_list` takes its columns from the first row, so each row has all.
-                    yield {"calls": [], "extraction": None, "validation": False, **json.loads(line)}
+                    yield {"calls": [], "extraction": None, **json.loads(line)}
 
 
 def assemble(run: str | os.PathLike[str], *, out: str | os.PathLike[str], **options: object) -> Path:

@@ -208,7 +208,7 @@ impl AssembleArgs {
 }
 
 fn read_function(source: &str, number: u64, line: &[u8]) -> Result<WriteTask, Box<Rejection>> {
-    records::read_record(source, number, line).map(WriteTask::Write)
+    collect::read_function(source, number, line).map(WriteTask::Write)
 }
 
 /// Opens a file, or stdin for `-` or no path. Unlike [`filter::open_input`], the result is for blocking reads.

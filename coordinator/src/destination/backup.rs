@@ -164,7 +164,7 @@ impl Backup {
 
     /// The shards that have pieces, but no journal any more. So their files are written.
     pub fn written_shards(&self) -> Vec<u64> {
-        let is_restored = state_file(&self.folder, COPIED).exists();
+        let is_restored = is_restored_to(&self.folder);
         self.pieces.keys().copied().filter(|it| is_restored && !journal::path_of(&self.folder, *it).exists()).collect()
     }
 
@@ -179,7 +179,7 @@ impl Backup {
 
     /// The pieces that the journals may lack, with their shards. Call [`Self::note_restored`] once they have them.
     pub fn pieces_to_restore(&self) -> Vec<(u64, String)> {
-        let pieces = self.pieces.iter().filter(|_| !state_file(&self.folder, COPIED).exists());
+        let pieces = self.pieces.iter().filter(|_| !is_restored_to(&self.folder));
         pieces.flat_map(|(shard, names)| names.iter().map(|name| (*shard, name.clone()))).collect()
     }
 
@@ -189,6 +189,11 @@ impl Backup {
         let path = state_file(&self.folder, COPIED);
         if path.exists() { Ok(()) } else { saved_state::replace(&path, b"{}") }
     }
+}
+
+/// Whether a work folder has all outcomes of the backup. A command can end before it has taken them over.
+pub fn is_restored_to(folder: &Path) -> bool {
+    state_file(folder, COPIED).exists()
 }
 
 /// Deletes the backup of a finished part. `stored` are all files of the output.

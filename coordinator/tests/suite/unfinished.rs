@@ -25,6 +25,8 @@ fn what_is_paid_for_can_be_read() {
             fs::remove_dir_all(folder.join(".case2code-sink")).expect("the work folder");
             expect_exit(0, folder, &format!("select file://{}/out --out downloaded", folder.display()));
             assert_eq!(counts(&folder.join("downloaded"))["samples"], 5);
+            // The new work folder ends at the budget, before it has taken over the backup.
+            expect_exit(5, folder, &format!("{} --max-tokens-total 4500", line.replace("own.toml", "moved.toml")));
         }
         assert!(expect_exit(0, folder, "select out --out kept").contains("unfinished"));
         let kept = read_samples(&folder.join("kept")).expect("samples");

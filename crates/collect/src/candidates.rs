@@ -10,29 +10,33 @@ use runtime::error::Failure;
 use super::{
     CollectProfile, CollectSettings,
     benchmarks::Benchmarks,
-    checker::FunctionChecker,
+    checker::{FunctionChecker, definitions_in},
     columns::origin,
     entry::LocatedCode,
     extractor::Extractor,
     parsed::{Candidate, Hashes, ParsedFunction, Source},
-    secrets, seeds,
+    seeds,
 };
 
 /// A function is compared with so many before it.
 const MAX_TWIN_DISTANCE: usize = 100;
 
-/// Finds and checks the functions in a piece of raw code. There is at least one candidate.
+/// Finds and checks the functions in a piece of raw code, which has these `secrets`. There is at least one candidate.
 ///
 /// # Errors
 /// Another file of the repository cannot be read.
 pub(super) fn candidates_of(
     code: LocatedCode,
+    secrets: &[String],
     benchmarks: &Benchmarks,
     settings: &CollectSettings,
 ) -> Result<Vec<Candidate>, Failure> {
     let LocatedCode { location, code, repository } = code;
     let source = match code {
-        Ok(raw) => Arc::new(Source { secrets: secrets::values_in(&raw.content, settings), raw, location }),
+        Ok(raw) => {
+            let masks_at_once = !settings.has_current_rules();
+            Arc::new(Source { raw, location, secrets: secrets.to_vec(), masks_at_once })
+        }
         Err(rejection) => return Ok(vec![Err(rejection)]),
     };
     if source.raw.is_subject {
@@ -59,7 +63,7 @@ pub(super) fn candidates_of(
         if let Some(error) = module.newer_syntax.as_ref().filter(|_| settings.is_older()) {
             return reject_all(Reason::SyntaxError, location.syntax_error_detail(error, header_lines));
         }
-        let definitions = module.definitions();
+        let definitions = definitions_in(module, settings);
         let own: Vec<Definition> = definitions.into_iter().filter(|def| def.line > header_lines).collect();
         let has_candidates = own.iter().any(|definition| definition.reasons.is_empty());
         let needs_bindings = has_candidates && settings.collect != CollectProfile::Reference;
@@ -96,7 +100,7 @@ fn checked_again(
     let checked = python::with_module_for(&program, &allowed_imports, |module| {
         let bindings = (settings.collect != CollectProfile::Reference).then(|| module.bindings(&allowed_imports));
         let checker = FunctionChecker { benchmarks, settings, module, bindings, header_lines: 0, repository: None };
-        match module.definitions().pop().filter(|definition| definition.line as usize > context_lines) {
+        match definitions_in(module, settings).pop().filter(|definition| definition.line as usize > context_lines) {
             Some(definition) => checker.check_copy(&definition),
             None => Ok(Err((Reason::NoFunction, "no top-level def".to_owned()))),
         }

@@ -51,6 +51,14 @@ impl Notebook {
         language.filter(|it| !it.is_empty() && !it.to_ascii_lowercase().contains("python"))
     }
 
+    /// The version that has run a notebook counts more than the kernel that it names.
+    pub fn is_python_2(&self) -> bool {
+        match self.metadata["language_info"]["version"].as_str().filter(|version| !version.is_empty()) {
+            Some(version) => version.starts_with("2."),
+            None => self.metadata["kernelspec"]["name"] == "python2",
+        }
+    }
+
     /// Each with its number among all cells.
     pub fn code_cells(self) -> Vec<(usize, String)> {
         let cells = self.cells.into_iter().chain(self.worksheets.into_iter().filter_map(|sheet| sheet.cells)).flatten();

@@ -35,6 +35,15 @@ pub(super) struct FunctionChecker<'m, 'a> {
     pub repository: Option<&'m RepositoryPath>,
 }
 
+/// The top-level functions of a module, each with the basic requirements that it fails in this run.
+pub(super) fn definitions_in(module: &Module, settings: &CollectSettings) -> Vec<Definition> {
+    if settings.has_current_rules() && settings.collect != CollectProfile::Reference {
+        module.definitions_with_all_parameters()
+    } else {
+        module.definitions()
+    }
+}
+
 impl FunctionChecker<'_, '_> {
     /// Checks a function with the code that it needs from its module, or else from its repository.
     ///
@@ -63,7 +72,7 @@ impl FunctionChecker<'_, '_> {
         let check = |module: &Module| {
             let bindings = Some(module.bindings(&allowed_imports));
             let checker = FunctionChecker { benchmarks, settings, module, bindings, header_lines: 0, repository: None };
-            Some(checker.check(&module.definitions().pop()?))
+            Some(checker.check(&definitions_in(module, settings).pop()?))
         };
         python::with_module_for(program, &allowed_imports, check).ok()?
     }
@@ -86,6 +95,11 @@ impl FunctionChecker<'_, '_> {
             }
             context = bindings.context(dependencies);
             self.check_length(definition, dependencies, &context)?;
+            if self.settings.is_enabled(Reason::Redacted)
+                && let Some(mark) = python::redaction_mark(&[&*context, &definition.code].concat())
+            {
+                return Err((Reason::Redacted, format!("computes with the mark {mark}")));
+            }
         }
         let hashes = Hashes::of(self.module, definition, dependencies.as_ref(), self.benchmarks, self.settings)?;
         let Definition { name, parameters, code, .. } = definition.clone();

@@ -1,31 +1,83 @@
 //! Reads the records of `collect` as input, so that a user's own filter fits between `collect` and `run`.
 
-use records::{Function, Meta, RawCode};
+use std::sync::Once;
+
+use records::{Function, KnownCall, Meta, RawCode};
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 use tables::Columns;
 
 use super::{
     CollectSettings,
+    record::{PACKED, Packed},
     settings::ItemRules,
     size_limit::{MAX_DEPTH, depth},
 };
 
 /// The columns of a record besides `id` and `code`.
-pub(super) const COLUMNS: [&str; 7] = ["name", "parameters", "context", "meta", "calls", "extraction", "validation"];
+pub(super) const COLUMNS: [&str; 8] =
+    ["name", "parameters", "context", "meta", "calls", "extraction", "validation", PACKED];
 
 /// Whether rows can be records. A run of an older release has taken them for raw code, and keeps its items.
 pub(super) fn are_read(settings: &CollectSettings) -> bool {
     settings.item_rules > ItemRules::V3 && matches!(settings.content_column.as_str(), "content" | "code")
 }
 
-/// Whether a row is a record. A filter may have dropped `meta`, or turned an empty context into null.
-pub(super) fn is_record(row: &Columns) -> bool {
+/// Whether a row is a record. A filter may have dropped columns, and CSV and Parquet leave out empty cells.
+pub(super) fn is_record(row: &Columns, settings: &CollectSettings) -> bool {
     let has = |name: &&str| row.get(*name).is_some_and(|value| !value.is_null());
-    let has_parameters = has(&"parameters") && nested::<Vec<Value>>(row, "parameters").is_ok();
     let text = |name: &str| row.get(name).and_then(Value::as_str);
-    let defines_name = text("name").zip(text("code")).is_some_and(|(name, code)| code.contains(name));
-    has_parameters && defines_name && !has(&"content") && ["context", "meta"].iter().any(has)
+    let Some(code) = text("code").filter(|_| are_read(settings) && !has(&"content")) else { return false };
+
+    let has_parameters = has(&"parameters") && nested::<Vec<Value>>(row, "parameters").is_ok();
+    let has_name = text("name").is_some_and(|name| code.contains(name));
+    if has_parameters && has_name && ["context", "meta"].iter().any(has) {
+        return true;
+    }
+    if !settings.has_current_rules() {
+        return false;
+    }
+    if text(PACKED).and_then(Packed::read).is_some() {
+        return true;
+    }
+
+    // Other tables use these names too, so their content must fit.
+    let has_own_columns = ["context", "calls", "extraction", "validation"].iter().any(has)
+        || has(&"meta") && (has_parameters || has_name);
+    has_own_columns
+        && !has(&"import_code")
+        && nested::<Meta>(row, "meta").is_ok()
+        && nested::<Vec<KnownCall>>(row, "calls").is_ok()
+        && python::with_module(text("context").unwrap_or_default(), |_| ()).is_ok()
+        && python::with_module(code, |module| module.statements.len() == 1 && module.definitions().len() == 1)
+            == Ok(true)
+}
+
+/// The columns that a table of records needs and lacks. Empty for any other table. `has` says whether it has a column.
+pub(super) fn lost_columns(has: impl Fn(&str) -> bool) -> Vec<&'static str> {
+    let own = ["parameters", "context", "calls", "extraction", "validation"];
+    let signs = own.into_iter().filter(|name| has(name)).count() + usize::from(has("name") && has("code"));
+    if has("content") || !has(PACKED) && signs < 2 {
+        return Vec::new();
+    }
+
+    let needed: &[&str] = if has(PACKED) { &["code", "context"] } else { &["code", "context", "meta"] };
+    needed.iter().copied().filter(|name| !has(name)).collect()
+}
+
+/// Says once which columns a table of records has lost. Its functions can still be read.
+pub(super) fn warn_of_lost_columns(has: impl Fn(&str) -> bool) {
+    static WARNING: Once = Once::new();
+    let lost = lost_columns(has);
+    if !lost.is_empty() {
+        let columns = lost.join("` and `");
+        WARNING.call_once(|| {
+            tracing::warn!(
+                "a table looks like records of `collect`, but lacks `{columns}`; without `context`, functions lose their \
+                 imports and helpers, and without `meta` their licences"
+            );
+        });
+    }
 }
 
 /// Adds what a record knows to its raw code. An error names a column that is not as `collect` writes it.
@@ -35,19 +87,31 @@ pub(super) fn complete(mut raw: RawCode, row: &Columns) -> Result<RawCode, Strin
     if !code.ends_with('\n') {
         code.push('\n');
     }
-    let function = Function {
-        code,
-        context: python::normalize(text("context")).to_string(),
-        calls: nested(row, "calls")?,
-        extraction: nested(row, "extraction")?,
-        // A table may have made a text or a number of it.
-        validation: row.get("validation").is_some_and(|value| *value == true || *value == 1.0)
-            || ["true", "1", "1.0"].contains(&text("validation").to_lowercase().as_str()),
-        ..Function::default()
-    };
-    let mut meta: Meta = nested(row, "meta")?;
-    meta.extend(raw.meta.into_iter().filter(|(_, value)| !value.is_null()));
-    raw.meta = meta;
+    let mut function =
+        Function { code, context: python::normalize(text("context")).to_string(), ..Function::default() };
+
+    // Columns beside `meta`, such as `license`, win over its entries.
+    let columns = std::mem::take(&mut raw.meta).into_iter().filter(|(_, value)| !value.is_null());
+    if text(PACKED).is_empty() {
+        function.calls = nested(row, "calls")?;
+        function.extraction = nested(row, "extraction")?;
+        raw.meta = nested(row, "meta")?;
+        raw.meta.extend(columns);
+    } else {
+        let packed = Packed::read(text(PACKED)).ok_or(format!("column `{PACKED}` is not as `collect` writes it"))?;
+        let mut meta: Meta = nested(row, "meta").unwrap_or_default();
+        meta.extend(columns);
+        let calls = row.get("calls").filter(|cell| !cell.is_null()).and_then(|_| nested(row, "calls").ok());
+        packed.restore(&mut function, meta, calls);
+        raw.meta = std::mem::take(&mut function.meta);
+    }
+
+    // A table may have made a text or a number of it.
+    if let Some(cell) = row.get("validation").filter(|cell| !cell.is_null()) {
+        let is_true_as_text = ["true", "1", "1.0"].contains(&text("validation").to_lowercase().as_str());
+        function.validation = *cell == true || *cell == 1.0 || is_true_as_text;
+    }
+
     raw.import_code = Vec::from_iter(Some(function.context.clone()).filter(|context| !context.is_empty()));
     raw.collected = Some(Box::new(function));
     Ok(raw)

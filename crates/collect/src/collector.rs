@@ -3,7 +3,7 @@
 //! Only the checks that depend on earlier functions happen here, so the number of threads changes nothing. Parts take
 //! items by their numbers, so a run keeps the rules with which it began (`item_rules` in its identity).
 
-use std::{ops::Range, path::PathBuf};
+use std::{ops::Range, path::PathBuf, sync::Arc};
 
 use records::{Function, Rejection, SkippedRows, reason::Reason};
 use runtime::error::Failure;
@@ -14,10 +14,11 @@ use super::{
     excluded::Excluded,
     index::{Checkpoint, Index, Kind},
     near_duplicates::MinHashIndex,
-    parsed::{Hashes, ParsedFunction, Similarity, short},
+    parsed::{Candidate, Hashes, ParsedFunction, Similarity, short},
     parser::{self, Parsed},
-    reader, secrets,
-    size_limit::{limited, shortened_rejection},
+    reader,
+    secrets::KnownSecrets,
+    size_limit::limited,
     splits,
 };
 
@@ -30,13 +31,25 @@ pub struct Item {
     pub outcome: Result<Function, Box<Rejection>>,
 }
 
+/// What the collector has found next.
+#[expect(clippy::large_enum_variant, reason = "nearly all are items")]
+pub(crate) enum Found {
+    /// An item, with its hashes if it is a function.
+    Item(Item, Option<Hashes>),
+    /// A function that a run of `--exclude` has finished. It is no item.
+    Finished(Box<ParsedFunction>),
+}
+
 /// Iterates over the items of the input files. The same inputs and settings always give the same items.
 pub struct Collector {
     settings: CollectSettings,
     candidates: Box<dyn Iterator<Item = Result<Parsed, Failure>> + Send>,
     index: Index,
     near_duplicates: MinHashIndex,
+    excluded: Arc<Excluded>,
     next_index: u64,
+    /// See [`Checkpoint::left_out`].
+    left_out: u64,
     accepted: u64,
     skipped: SkippedRows,
     /// For each input file, the share of the bytes that come before it.
@@ -81,8 +94,8 @@ impl Collector {
         item: u64,
     ) -> Result<Self, Failure> {
         let benchmarks = Benchmarks::read(&settings.decontaminate, &settings.commits)?;
-        let excluded = Excluded::read(settings)?;
-        let Checkpoint { mut position, items, accepted, skipped } = index.checkpoint_before(item);
+        let excluded = Arc::new(Excluded::read(settings)?);
+        let Checkpoint { mut position, items, left_out, accepted, skipped } = index.checkpoint_before(item);
         position.file = position.file.max(files.start);
         let repository = reader::repository_of(&inputs, settings);
         let sizes = || inputs.iter().take(files.end).map(|input| input.size_bytes());
@@ -93,7 +106,9 @@ impl Collector {
         let inputs = inputs.iter_from(position.file).take(files.end.saturating_sub(position.file));
         let codes = reader::read_with(repository, inputs, settings, index.clone(), position);
         Ok(Self {
-            candidates: parser::parse_all(codes, benchmarks, excluded, settings),
+            candidates: parser::parse_all(codes, benchmarks, Arc::clone(&excluded), settings),
+            excluded,
+            left_out,
             settings: settings.clone(),
             near_duplicates: MinHashIndex::new(index.clone()),
             index,
@@ -118,7 +133,7 @@ impl Collector {
 
     /// Rejects a function that duplicates an accepted one, and chooses the split of the others.
     fn without_duplicates(&mut self, parsed: &mut ParsedFunction) -> anyhow::Result<Result<(), Box<Rejection>>> {
-        let (index, item) = (&self.index, self.next_index);
+        let (index, item) = (&self.index, self.next_index + self.left_out);
         if self.settings.is_enabled(Reason::Duplicate)
             && index.claim(Kind::Fingerprint, short(parsed.hashes.fingerprint), item)?.is_some()
         {
@@ -160,42 +175,68 @@ impl Collector {
         self.index.set_progress(Progress { skipped, items, accepted, finished });
     }
 
-    /// The next item, with its hashes if it is a function.
-    pub(crate) fn next_with_hashes(&mut self) -> Result<Option<(Item, Option<Hashes>)>, Failure> {
+    /// The next item or finished function.
+    pub(crate) fn find_next(&mut self) -> Result<Option<Found>, Failure> {
         if self.settings.max_functions.is_some_and(|max| self.accepted >= max) {
             return Ok(None);
         }
         while let Some(parsed) = self.candidates.next().transpose()? {
-            let candidate = match parsed {
-                Parsed::Candidate(candidate) => candidate,
+            let found = match parsed {
+                Parsed::Candidate(candidate, secrets) => self.item_of(candidate, &secrets)?,
+                Parsed::Finished(function) => self.note_finished(function)?,
                 Parsed::Skipped(rows) => {
                     self.skipped += rows;
                     self.tell_progress();
-                    continue;
+                    None
                 }
                 Parsed::Reached(position) => {
-                    let Self { next_index: items, accepted, skipped, .. } = *self;
-                    self.index.offer(Checkpoint { position, items, accepted, skipped })?;
+                    let Self { next_index: items, left_out, accepted, skipped, .. } = *self;
+                    self.index.offer(Checkpoint { position, items, left_out, accepted, skipped })?;
                     if std::mem::replace(&mut self.file, position.file) != position.file {
                         self.finished = (self.shares_before[position.file], items);
                     }
                     self.tell_progress();
-                    continue;
+                    None
                 }
             };
-            let (outcome, hashes) = match candidate {
-                Ok(mut parsed) => match self.without_duplicates(&mut parsed)? {
-                    Ok(()) => (limited(parsed.function), Some(parsed.hashes)),
-                    Err(rejection) => (Err(shortened_rejection(secrets::masked(rejection, &self.settings))), None),
-                },
-                Err(rejection) => (Err(rejection), None),
-            };
-            let index = self.next_index;
-            self.next_index += 1;
-            self.accepted += u64::from(outcome.is_ok());
-            return Ok(Some((Item { index, outcome }, hashes)));
+            if found.is_some() {
+                return Ok(found);
+            }
         }
         Ok(None)
+    }
+
+    /// `None` for a copy whose rejection a run of `--exclude` has already.
+    fn item_of(&mut self, candidate: Candidate, secrets: &KnownSecrets) -> anyhow::Result<Option<Found>> {
+        let (outcome, hashes) = match candidate {
+            Ok(mut parsed) => match self.without_duplicates(&mut parsed)? {
+                Ok(()) => (limited(parsed.function), Some(parsed.hashes)),
+                Err(rejection) => {
+                    let rejection = secrets.mask(rejection, &self.settings);
+                    if self.settings.has_current_rules() && self.excluded.has_rejection(&rejection) {
+                        self.left_out += 1;
+                        return Ok(None);
+                    }
+                    (Err(rejection), None)
+                }
+            },
+            Err(rejection) => (Err(rejection), None),
+        };
+
+        let index = self.next_index;
+        self.next_index += 1;
+        self.accepted += u64::from(outcome.is_ok());
+        Ok(Some(Found::Item(Item { index, outcome }, hashes)))
+    }
+
+    /// Adds a finished function to the index, as a new run would. `None` if it is a copy itself.
+    fn note_finished(&mut self, mut function: Box<ParsedFunction>) -> anyhow::Result<Option<Found>> {
+        if !self.settings.has_current_rules() {
+            return Ok(None);
+        }
+        let is_original = self.without_duplicates(&mut function)?.is_ok();
+        self.left_out += 1;
+        Ok(is_original.then_some(Found::Finished(function)))
     }
 }
 
@@ -204,7 +245,15 @@ impl Iterator for Collector {
     type Item = Result<Item, Failure>;
 
     fn next(&mut self) -> Option<Self::Item> {
-        let next = self.next_with_hashes().inspect_err(|_| self.candidates = Box::new(std::iter::empty()));
-        Some(next.transpose()?.map(|(item, _)| item))
+        loop {
+            match self.find_next().transpose()? {
+                Ok(Found::Item(item, _)) => return Some(Ok(item)),
+                Ok(Found::Finished(_)) => {}
+                Err(failure) => {
+                    self.candidates = Box::new(std::iter::empty());
+                    return Some(Err(failure));
+                }
+            }
+        }
     }
 }

@@ -17,7 +17,7 @@ use super::{
     location::SourceLocation,
     near_duplicates::{self, MinHashIndex},
     parsed::{short, without_secret},
-    secrets,
+    secrets::{self, KnownSecrets},
 };
 
 /// The function `name` of a program that a model has written.
@@ -28,14 +28,15 @@ pub fn function_in(program: &str, name: &str, imports: &[String]) -> Result<Func
     let settings = CollectSettings { imports: imports.to_vec(), ..CollectSettings::default() };
     let raw = RawCode { content: program.to_owned(), ..RawCode::default() };
     let code = LocatedCode { location: SourceLocation::of_file("answer"), code: Ok(raw), repository: None };
-    let candidates = candidates_of(code, &Benchmarks::default(), &settings);
+    let of_file = secrets::values_in(program, &settings);
+    let candidates = candidates_of(code, &of_file, &Benchmarks::default(), &settings);
     let mut problem = (Reason::NoFunction, "no function".to_owned());
     for candidate in candidates.map_err(|failure| (Reason::Unreadable, failure.to_string()))? {
         match without_secret(candidate, &settings) {
             Ok(parsed) if parsed.function.name == name => return Ok(Function { calls: Vec::new(), ..parsed.function }),
             // A helper need not make a sample itself, but the fault of the function itself counts most.
             Err(rejection) if problem.0 == Reason::NoFunction || rejection.record["name"] == name => {
-                let Rejection { reason, detail, .. } = *secrets::masked(rejection, &settings);
+                let Rejection { reason, detail, .. } = *KnownSecrets::of_file(&of_file).mask(rejection, &settings);
                 let sentence = detail.split_once(": ").map_or(&*detail, |(_, sentence)| sentence);
                 problem = (reason, sentence.split(Rejection::FLAG_HINT).next().unwrap_or_default().to_owned());
             }

@@ -1,4 +1,4 @@
-//! The Python files of a repository, by their paths. The input may have ten million, so only hashes of the paths are kept.
+//! The Python files or the notebooks of a repository, by their paths. The input may have ten million, so only hashes of the paths are kept.
 
 use std::{hash::BuildHasher as _, ops::Range, path};
 
@@ -12,7 +12,8 @@ const MIN_FILE_BYTES: u64 = 4 << 10;
 /// Files are known by their positions here.
 #[derive(Debug)]
 pub(super) enum Files {
-    Inputs(Inputs),
+    /// Those of one kind among the inputs.
+    Inputs(Inputs, InputKind),
     /// The paths and the source code of rows.
     Texts(Vec<(String, String)>),
 }
@@ -79,12 +80,12 @@ impl FileSet {
 }
 
 impl Files {
-    /// The position, the path and the size of each Python file among these.
+    /// The position, the path and the size of each file among these.
     fn paths(&self, positions: Range<u32>) -> Box<dyn Iterator<Item = (u32, String, u64)> + '_> {
         let first = positions.start as usize;
         match self {
-            Self::Inputs(inputs) => {
-                let files = positions.zip(inputs.iter_from(first)).filter(|(_, input)| input.kind == InputKind::Python);
+            Self::Inputs(inputs, kind) => {
+                let files = positions.zip(inputs.iter_from(first)).filter(|(_, input)| input.kind == *kind);
                 Box::new(files.map(|(position, input)| (position, path_of(&input), input.size_bytes())))
             }
             Self::Texts(texts) => {

@@ -4,7 +4,7 @@ use anyhow::Context as _;
 use records::{Counts, FlagCounts, UnreadFiles, line, reason::Reason};
 use runtime::error::Failure;
 
-use super::{CollectSettings, Collector};
+use super::{CollectSettings, Collector, record};
 
 /// Runs `case2code collect INPUT…`: writes the functions to `out` and the rejections to `rejected`, as JSON Lines.
 ///
@@ -22,7 +22,7 @@ pub fn run_filter(
     for item in &mut collector {
         match item?.outcome {
             Ok(function) => {
-                line(&function).and_then(|line| out.write_all(&line)).context("writing functions")?;
+                record::write(function, out).context("writing functions")?;
                 counts.passed += 1;
             }
             Err(rejection) => {

@@ -21,6 +21,7 @@ use super::{
     folder_tree::FolderTree,
     input::{InputKind, name},
     input_list::InputsBuilder,
+    origin::is_evidence,
     probe,
     settings::Files,
     settings::ItemRules,
@@ -185,9 +186,11 @@ pub(super) fn choose(found: &Inputs, settings: &CollectSettings, skipped: &mut S
             (has_python || !probe::has_code(input, settings)).then(|| Skip::of_other(&input.name))
         }
     };
+    let has_sources = found.iter().any(|input| input.kind.is_source());
     let (mut inputs, mut found) = (InputsBuilder::default(), found.iter());
     let take = |(skip, input): (Option<Skip>, Input)| {
         match skip {
+            Some(Skip::NoCode) if has_sources && input.object.is_none() && is_evidence(&input.name) => {}
             Some(skip) => {
                 // A store that fails must not look like a file without code.
                 input.object.as_ref().map_or(Ok(()), |_| input.check())?;

@@ -54,8 +54,18 @@ pub(crate) struct Checkpoint {
     pub position: Position,
     /// The number of the next item.
     pub items: u64,
+    /// How many functions `--exclude` has left out. They have numbers in the index too, so that their copies are found.
+    #[serde(default)]
+    pub left_out: u64,
     pub accepted: u64,
     pub skipped: SkippedRows,
+}
+
+impl Checkpoint {
+    /// The number of the next entry in the index.
+    fn entries(&self) -> u64 {
+        self.items + self.left_out
+    }
 }
 
 /// The index of one corpus with one set of settings. Clones share it.
@@ -189,20 +199,22 @@ impl Index {
 
     pub(crate) fn set_record(&self, item: u64, record: Vec<u8>) {
         let mut state = self.lock();
-        if state.checkpoints.last().is_none_or(|last| last.items <= item) {
+        if state.checkpoints.last().is_none_or(|last| last.entries() <= item) {
             state.records.insert(item, record);
         }
     }
 
-    /// The last checkpoint that is not after this item.
+    /// The last checkpoint that is not after this item, nor after the finished functions just before it.
     pub(crate) fn checkpoint_before(&self, item: u64) -> Checkpoint {
-        self.lock().checkpoints.iter().rfind(|it| it.items <= item).copied().unwrap_or_default()
+        let is_before = |checkpoint: &&Checkpoint| checkpoint.items < item || checkpoint.entries() <= item;
+        self.lock().checkpoints.iter().rfind(is_before).copied().unwrap_or_default()
     }
 
     /// Moves the new entries to disk and notes the checkpoint, if the last one is long enough ago.
     pub(crate) fn offer(&self, checkpoint: Checkpoint) -> anyhow::Result<()> {
         let state = &mut *self.lock();
-        if state.is_removed || checkpoint.items < state.checkpoints.last().map_or(0, |it| it.items) + state.interval {
+        let last = state.checkpoints.last().map_or(0, Checkpoint::entries);
+        if state.is_removed || checkpoint.entries() < last + state.interval {
             return Ok(());
         }
         let folder = match &state.folder {

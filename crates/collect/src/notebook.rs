@@ -40,6 +40,7 @@ pub(super) fn read(
         return unreadable(format!("the language of the notebook is {language:.40}"));
     }
     let mut prose = if settings.is_older() { String::new() } else { notebook.prose() };
+    let is_python_2 = notebook.is_python_2();
     let cells = notebook.code_cells();
     let bytes = cells.iter().map(|(_, text)| text.len() as u64).sum();
     if bytes > settings.max_line_bytes {
@@ -50,7 +51,9 @@ pub(super) fn read(
         cells.iter().flat_map(|(_, code)| code.lines().take_while(|line| line.starts_with(['#', '%'])));
     prose.extend(first_comments.filter(|_| !settings.is_older()).map(|line| format!("{line}\n")));
     let (module, rejections) = joined(cells, "cell", &location.file, location);
-    Ok([row::of_module(module, &prose, origin, location, settings)].into_iter().chain(rejections).collect())
+    let module = row::of_module(module, &prose, origin, location, settings)
+        .and_then(|raw| row::without_python_2(is_python_2, raw, location, settings));
+    Ok([module].into_iter().chain(rejections).collect())
 }
 
 /// The valid cells as one module, and a rejection for each of the others.
@@ -73,8 +76,10 @@ fn joined(cells: Vec<(usize, String)>, kind: &str, name: &str, location: &Source
 
 /// If the code of a row is a notebook or Markdown, replaces it by the Python in it. Rejections of bad cells follow. Returns
 /// `None` for a notebook in another language.
-pub(super) fn unwrapped(mut raw: RawCode, location: &SourceLocation) -> Option<Vec<Code>> {
-    let (cells, kind) = match Notebook::in_text(&raw.content) {
+pub(super) fn unwrapped(mut raw: RawCode, location: &SourceLocation, settings: &CollectSettings) -> Option<Vec<Code>> {
+    let notebook = Notebook::in_text(&raw.content);
+    let is_python_2 = notebook.as_ref().is_some_and(Notebook::is_python_2);
+    let (cells, kind) = match notebook {
         Some(notebook) if notebook.other_language().is_some() => return None,
         Some(notebook) => (notebook.code_cells(), "cell"),
         None => match python::notebook::fenced_code(&raw.content) {
@@ -85,5 +90,6 @@ pub(super) fn unwrapped(mut raw: RawCode, location: &SourceLocation) -> Option<V
     let (module, rejections) = joined(cells, kind, &raw.id, location);
     let has_module = rejections.is_empty() || !module.trim().is_empty();
     raw.content = module;
-    Some(has_module.then_some(Ok(raw)).into_iter().chain(rejections).collect())
+    let module = has_module.then(|| row::without_python_2(is_python_2, raw, location, settings));
+    Some(module.into_iter().chain(rejections).collect())
 }

@@ -11,7 +11,8 @@ use super::{
     location::SourceLocation,
     near_duplicates::{self, Signature},
     projects::ProjectIndex,
-    secrets, splits,
+    secrets::{self, KnownSecrets},
+    splits,
 };
 
 /// The reason for a rejection, and a description.
@@ -97,16 +98,22 @@ pub(super) struct Similarity {
 }
 
 impl ParsedFunction {
-    /// Adds the calls in its project, and the project's secrets that it repeats.
+    /// Adds the calls in its project.
     pub fn add_project(&mut self, project: &ProjectIndex) {
         if let Some(path) = self.path_in_project.take() {
             self.add_calls(project.calls.calls_of(&self.function, &path, self.line));
         }
-        let mut repeated = project.secrets.in_function(&self.function, self.source.code_for(&self.function));
+    }
+
+    /// Adds the secrets of other files that it repeats. Returns whether there are any.
+    pub fn add_secrets(&mut self, known: &KnownSecrets) -> bool {
+        let mut repeated = known.in_function(&self.function, self.source.code_for(&self.function));
         repeated.retain(|value| !self.source.secrets.contains(value));
-        if !repeated.is_empty() {
-            Arc::make_mut(&mut self.source).secrets.extend(repeated);
+        if repeated.is_empty() {
+            return false;
         }
+        Arc::make_mut(&mut self.source).secrets.extend(repeated);
+        true
     }
 
     /// A call of a method says nothing about the attributes, so it is only a hint.
@@ -129,6 +136,8 @@ pub(super) struct Source {
     pub location: SourceLocation,
     /// See [`secrets::values_in`].
     pub secrets: Vec<String>,
+    /// Whether a rejection lacks these secrets from the start. The items of a run of 0.9.0 or older depend on that.
+    pub masks_at_once: bool,
 }
 
 impl Source {
@@ -141,13 +150,9 @@ impl Source {
     pub fn reject_function(&self, function: &Function, line: u32, reason: Reason, message: &str) -> Box<Rejection> {
         let detail = self.location.detail_at(line, format!("`{}`: {message}", function.name));
         let (import_code, meta) = (self.raw.import_code.clone(), self.raw.meta.clone());
-        let record = RawCode {
-            id: function.id.clone(),
-            content: secrets::without_repeats(self.code_for(function), &self.secrets),
-            import_code,
-            meta,
-            ..RawCode::default()
-        };
+        let masked: &[String] = if self.masks_at_once { &self.secrets } else { &[] };
+        let content = secrets::without_repeats(self.code_for(function), masked);
+        let record = RawCode { id: function.id.clone(), content, import_code, meta, ..RawCode::default() };
         Box::new(Rejection::new(&function.id, reason, detail, &record))
     }
 }

@@ -1,8 +1,8 @@
 //! Parses raw code on all cores, in input order.
 //!
 //! There are two passes. The first parses each file once, for its functions and for its calls. The second gives the
-//! accepted functions the calls in their project, and looks for that project's secrets. In between, the candidates wait
-//! until the first pass has left their project.
+//! accepted functions the calls in their project, and looks for the secrets of other files. In between, the candidates
+//! wait until the first pass has left the folders around them.
 
 use std::{
     collections::VecDeque,
@@ -14,7 +14,7 @@ use std::{
     thread,
 };
 
-use records::SkippedRows;
+use records::{SkippedRows, reason::Reason};
 use runtime::{error::Failure, parallel};
 
 use super::{
@@ -24,11 +24,11 @@ use super::{
     entry::Entry,
     excluded::Excluded,
     location::Position,
-    parsed::{Candidate, without_secret},
+    parsed::{Candidate, ParsedFunction, without_secret},
     reader::{MIN_ROW_BYTES, Row},
-    repository::{Project, RepositoryPath},
-    secrets, seeds,
-    size_limit::shortened_rejection,
+    repository::{Project, RepositoryPath, Surroundings},
+    secrets::{self, KnownSecrets},
+    seeds,
 };
 
 /// Rows or files that a thread parses at a time …
@@ -46,7 +46,10 @@ const MAX_WAITING_BYTES: usize = 64 << 20;
 
 /// What the parser has found next.
 pub(super) enum Parsed {
-    Candidate(Candidate),
+    /// A rejection is masked already. The secrets are there for a function that is rejected later.
+    Candidate(Candidate, KnownSecrets),
+    /// A function that a run of `--exclude` has finished. It is no item, but its copies must be found.
+    Finished(Box<ParsedFunction>),
     Skipped(SkippedRows),
     /// All candidates before this position have come.
     Reached(Position),
@@ -56,10 +59,10 @@ type Rows = Vec<Result<(Row, Position), Failure>>;
 
 /// Some rows after the first pass.
 struct Batch {
-    /// Each with the project of its file.
-    parsed: Vec<(Result<Parsed, Failure>, Option<Project>)>,
+    /// Each with the folders around its file.
+    parsed: Vec<(Result<Parsed, Failure>, Option<Arc<Surroundings>>)>,
     bytes: usize,
-    /// The projects of its files.
+    /// The outermost of these folders.
     projects: Vec<Project>,
     /// If it has any code, the file of the last code. The inner `None` is a row without a repository.
     last_file: Option<Option<RepositoryPath>>,
@@ -69,11 +72,10 @@ struct Batch {
 pub(super) fn parse_all(
     rows: impl Iterator<Item = Result<(Row, Position), Failure>> + Send + 'static,
     benchmarks: Benchmarks,
-    excluded: Excluded,
+    excluded: Arc<Excluded>,
     settings: &CollectSettings,
 ) -> Box<dyn Iterator<Item = Result<Parsed, Failure>> + Send> {
     let (settings, threads) = (Arc::new(settings.clone()), settings.threads());
-    let excluded = Arc::new(excluded);
     let (own, known) = (Arc::clone(&settings), Arc::clone(&excluded));
     // Sending fails if the collector has stopped early.
     let first_pass = on_thread(move |sender| {
@@ -132,36 +134,7 @@ fn parse(rows: Rows, benchmarks: &Benchmarks, excluded: &Excluded, settings: &Co
     let bytes = rows.iter().map(size_bytes).sum();
     let mut batch = Batch { parsed: Vec::new(), bytes, projects: Vec::new(), last_file: None };
     let end = rows.last().and_then(|row| Some(row.as_ref().ok()?.1));
-    let parse_row = |row: Result<(Row, Position), Failure>| {
-        for entry in row?.0 {
-            let located = match entry {
-                Entry::Code(located) => *located,
-                Entry::Skipped(rows) => {
-                    batch.parsed.push((Ok(Parsed::Skipped(rows)), None));
-                    continue;
-                }
-            };
-            if located.code.is_ok() {
-                batch.last_file = Some(located.repository.clone());
-            }
-            let project =
-                located.repository.as_ref().filter(|_| located.code.is_ok()).and_then(RepositoryPath::project);
-            batch.projects.extend(project.clone().filter(|project| batch.projects.last() != Some(project)));
-            let found = candidates_of(located, benchmarks, settings)?.into_iter();
-            let found = found.filter_map(|candidate| excluded.without_known(candidate));
-            let found = found.map(|candidate| without_secret(candidate, settings));
-            let variants = found.flat_map(|candidate| seeds::variants(candidate, settings.derive));
-            for candidate in variants.filter(|candidate| !excluded.has_derived(candidate)) {
-                // The second pass asks again, because masking may change a rejection.
-                if candidate.as_ref().is_err_and(|rejection| excluded.has_rejection(rejection)) {
-                    continue;
-                }
-                batch.parsed.push((Ok(Parsed::Candidate(candidate)), project.clone()));
-            }
-        }
-        Ok(())
-    };
-    let result: Result<(), Failure> = rows.into_iter().try_for_each(parse_row);
+    let result = rows.into_iter().try_for_each(|row| batch.add_row(row?.0, benchmarks, excluded, settings));
     let last = result.map(|()| end.map(Parsed::Reached)).transpose();
     batch.parsed.extend(last.map(|last| (last, None)));
     batch
@@ -170,6 +143,72 @@ fn parse(rows: Rows, benchmarks: &Benchmarks, excluded: &Excluded, settings: &Co
 impl Batch {
     fn of_failure(failure: Failure) -> Self {
         Self { parsed: vec![(Err(failure), None)], bytes: 0, projects: Vec::new(), last_file: None }
+    }
+
+    fn add_row(
+        &mut self,
+        row: Row,
+        benchmarks: &Benchmarks,
+        excluded: &Excluded,
+        settings: &CollectSettings,
+    ) -> Result<(), Failure> {
+        let of_file = secrets::values_in_all(row.iter().filter_map(Entry::code), settings);
+        let known = KnownSecrets::of_file(&of_file);
+        let surroundings = self.enter_file(&row, &of_file, settings).map(Arc::new);
+
+        for entry in row {
+            let located = match entry {
+                Entry::Code(located) => *located,
+                Entry::Skipped(rows) => {
+                    self.parsed.push((Ok(Parsed::Skipped(rows)), None));
+                    continue;
+                }
+            };
+            let surroundings = surroundings.clone().filter(|_| located.code.is_ok() || settings.has_current_rules());
+
+            for mut candidate in candidates_of(located, &of_file, benchmarks, settings)? {
+                let is_known = excluded.knows(&mut candidate);
+                for variant in seeds::variants(without_secret(candidate, settings), settings.derive) {
+                    let parsed = match variant {
+                        // The second pass asks again, because masking may change a rejection.
+                        Err(rejection) if is_known || excluded.has_rejection(&rejection) => continue,
+                        Ok(function) if is_known || excluded.has_derived(&function.function) => {
+                            Parsed::Finished(function)
+                        }
+                        new => Parsed::Candidate(new, known.clone()),
+                    };
+                    self.parsed.push((Ok(parsed), surroundings.clone()));
+                }
+            }
+        }
+        Ok(())
+    }
+
+    /// Notes that the first pass has reached a file, and tells the folders around it what they need not read again.
+    fn enter_file(&mut self, row: &Row, secrets: &[String], settings: &CollectSettings) -> Option<Surroundings> {
+        let Entry::Code(first) = row.first()? else { return None };
+        if first.code.is_ok() || first.repository.is_some() {
+            self.last_file = Some(first.repository.clone());
+        }
+
+        let file = first.repository.as_ref()?;
+        let surroundings = file.surroundings()?;
+        if self.projects.last() != Some(&surroundings.outermost) {
+            self.projects.push(surroundings.outermost.clone());
+        }
+
+        // The secrets must be those that reading the file again would give, so that timing changes nothing.
+        let is_cut = first.code.as_ref().is_err_and(|rejection| rejection.reason == Reason::TooLarge);
+        let has_other_cells = settings.sample.is_some() || row.len() > 1 && first.location.row.is_some();
+        if !is_cut && !has_other_cells {
+            surroundings.outermost.add_secrets(&file.path, secrets);
+        }
+
+        // A rejected file gives no calls.
+        if let Some(project) = surroundings.project.as_ref().filter(|_| first.code.is_err()) {
+            _ = python::with_module("", |empty| project.add_parsed(empty, &file.path, &[]));
+        }
+        Some(surroundings)
     }
 }
 
@@ -195,40 +234,40 @@ fn after_their_projects(batches: impl Iterator<Item = Batch>) -> impl Iterator<I
 /// The second pass.
 fn finish(batch: Batch, excluded: &Excluded, settings: &CollectSettings) -> Vec<Result<Parsed, Failure>> {
     let mut finished = Vec::new();
-    for (parsed, project) in batch.parsed {
-        let Ok(Parsed::Candidate(candidate)) = parsed else {
+    for (parsed, surroundings) in batch.parsed {
+        let Ok(Parsed::Candidate(candidate, known)) = parsed else {
             finished.push(parsed);
             continue;
         };
-        match with_project(candidate, project, settings) {
-            Ok(Err(rejection)) if excluded.has_rejection(&rejection) => {}
-            result => finished.push(result.map(Parsed::Candidate)),
+        match with_other_files(candidate, known, surroundings.as_deref(), settings) {
+            Ok(Parsed::Candidate(Err(rejection), _)) if excluded.has_rejection(&rejection) => {}
+            result => finished.push(result),
         }
     }
     finished
 }
 
 /// Adds the calls in its project to a candidate, and keeps all secrets out of it.
-fn with_project(
+fn with_other_files(
     mut candidate: Candidate,
-    project: Option<Project>,
+    mut known: KnownSecrets,
+    surroundings: Option<&Surroundings>,
     settings: &CollectSettings,
-) -> Result<Candidate, Failure> {
-    let index = project.map(|project| project.index()).transpose()?;
-    if let Ok(parsed) = &mut candidate {
-        let of_file = parsed.source.secrets.len();
-        if let Some(index) = &index {
-            parsed.add_project(index);
+) -> Result<Parsed, Failure> {
+    if let Some(Surroundings { project, outermost }) = surroundings {
+        known.add(outermost.secrets()?);
+        if let Some(index) = project.as_ref().map(Project::index).transpose()? {
+            known.add(Arc::clone(&index.secrets));
+            candidate.iter_mut().for_each(|parsed| parsed.add_project(&index));
         }
+    }
+
+    if let Ok(parsed) = &mut candidate {
+        let repeats_secrets = parsed.add_secrets(&known);
         secrets::clean_hints(&mut parsed.function, &parsed.source.secrets, settings);
-        if parsed.source.secrets.len() > of_file {
+        if repeats_secrets {
             candidate = without_secret(candidate, settings);
         }
     }
-    Ok(candidate.map_err(|mut rejection| {
-        if let Some(index) = &index {
-            index.secrets.mask(&mut rejection);
-        }
-        shortened_rejection(secrets::masked(rejection, settings))
-    }))
+    Ok(Parsed::Candidate(candidate.map_err(|rejection| known.mask(rejection, settings)), known))
 }

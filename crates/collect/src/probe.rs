@@ -9,9 +9,10 @@ use runtime::{error::Failure, parallel};
 use tables::{RowError, type_name};
 
 use super::{
-    CollectSettings, Input, Inputs,
+    CollectSettings, Input, Inputs, collected,
     columns::{BLOB_ID, name_of, value_of},
     input::InputKind,
+    record::PACKED,
     skipped::{Skip, Skipped},
     source_file,
 };
@@ -21,6 +22,8 @@ const PROBED_ROWS: usize = 10_000;
 
 /// A dataset on the Hub may have thousands of large files. They are judged by their names and by the first ones.
 const MAX_PROBED_HUB_BYTES: u64 = 256 << 10;
+
+const NEEDS_BLOBS: &str = "its rows have no code, only a `blob_id`; `--blobs s3://softwareheritage/content` fetches the code. Read the terms of the dataset first";
 
 const NO_TABLES: [&str; 10] = ["md", "png", "jpg", "jpeg", "gif", "svg", "pdf", "zip", "yaml", "yml"];
 
@@ -179,25 +182,15 @@ fn has_content(table: &tables::Table, settings: &CollectSettings) -> bool {
 
 fn check_table(table: tables::Table, settings: &CollectSettings) -> Result<(), Problem> {
     let (content, is_typed) = (settings.content_column.as_str(), table.is_typed);
-    let missing = |names: Vec<String>| Problem::Column {
-        message: format!(
-            "no column `{content}`, only {:.300}; leave this file out, or set --content-column. A .txt file of subjects needs --derive",
-            names.join(", ")
-        ),
-        is_certain: is_typed,
-    };
-    let needs_blobs = || {
-        Problem::Column {
-        message: "its rows have no code, only a `blob_id`; `--blobs s3://softwareheritage/content` fetches the code. Read the terms of the dataset first".into(),
-        is_certain: true,
-    }
-    };
     if let Some(header) = &table.header
         && !has_source(&table, settings)
     {
-        return Err(missing(header.clone()));
+        return Err(Problem::Column { message: missing_column(content, header), is_certain: is_typed });
     }
-    let (mut problem, has_header) = (None, table.header.is_some());
+
+    let has_header = table.header.is_some();
+    let mut has_column = has_header && has_content(&table, settings);
+    let (mut problem, mut has_blob_ids) = (None, false);
     for row in table.take(PROBED_ROWS) {
         let found = match row.map(|row| row.columns) {
             Ok(Ok(columns)) => match value_of(&columns, content) {
@@ -206,11 +199,21 @@ fn check_table(table: tables::Table, settings: &CollectSettings) -> Result<(), P
                     let message = format!("column `{content}` contains {}, not text", type_name(value));
                     Problem::Column { message, is_certain: is_typed }
                 }
+                None if columns.contains_key(BLOB_ID) && settings.blobs.is_some() => return Ok(()),
                 None if columns.contains_key(BLOB_ID) => {
-                    return settings.blobs.as_ref().map(drop).ok_or_else(needs_blobs);
+                    // The download of this one may have failed.
+                    has_blob_ids = true;
+                    has_column |= columns.contains_key(name_of(content, |name| columns.contains_key(name)));
+                    if has_header && !has_column {
+                        break;
+                    }
+                    Problem::Unreadable(format!("column `{content}` is empty"))
                 }
                 None if has_header => Problem::Unreadable(format!("column `{content}` is empty")),
-                None => missing(columns.into_iter().map(|(name, _)| name).collect()),
+                None => {
+                    let names = Vec::from_iter(columns.into_iter().map(|(name, _)| name));
+                    Problem::Column { message: missing_column(content, &names), is_certain: is_typed }
+                }
             },
             Ok(Err(RowError::TooLarge { .. })) => return Ok(()),
             Ok(Err(error)) => Problem::Unreadable(format!("no row can be read: {error}")),
@@ -219,5 +222,21 @@ fn check_table(table: tables::Table, settings: &CollectSettings) -> Result<(), P
         };
         problem.get_or_insert(found);
     }
+
+    if has_blob_ids {
+        return Err(Problem::Column { message: NEEDS_BLOBS.into(), is_certain: !has_column });
+    }
     Err(problem.unwrap_or(Problem::Empty))
+}
+
+/// Says that a table with these columns lacks the one with the `content`.
+fn missing_column(content: &str, names: &[String]) -> String {
+    let is_of_records = names.iter().any(|name| name == PACKED || name == "parameters");
+    if is_of_records && collected::lost_columns(|name| names.iter().any(|own| own == name)).contains(&"code") {
+        return "it looks like records of `collect`, but lacks the column `code`".to_owned();
+    }
+    format!(
+        "no column `{content}`, only {:.300}; leave this file out, or set --content-column. A .txt file of subjects needs --derive",
+        names.join(", ")
+    )
 }

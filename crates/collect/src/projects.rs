@@ -1,8 +1,8 @@
-//! Divides files into projects, in which calls and secrets are searched for.
+//! Divides files into projects, in which calls are searched for.
 
 use std::{
-    collections::{HashMap, VecDeque},
-    sync::{Arc, Mutex, PoisonError},
+    collections::HashMap,
+    sync::{Arc, PoisonError},
 };
 
 use inputs::calls::{CallIndex, FileCalls};
@@ -13,12 +13,11 @@ use super::{
     CollectSettings,
     file_set::{FileSet, folders_of},
     secrets::{self, ProjectSecrets},
+    slots::Slots,
 };
 
 /// A larger folder is divided into its subfolders.
-const MAX_PROJECT_BYTES: u64 = 48 << 20;
-/// The indexes that were used last stay in memory, up to this size of their sources.
-const MAX_INDEXED_BYTES: u64 = 2 * MAX_PROJECT_BYTES;
+pub(super) const MAX_PROJECT_BYTES: u64 = 48 << 20;
 
 /// Starting a thread pays off for this many files.
 const FILES_PER_THREAD: usize = 32;
@@ -27,7 +26,8 @@ const FILES_PER_THREAD: usize = 32;
 #[derive(Debug)]
 pub(super) struct ProjectIndex {
     pub calls: CallIndex,
-    pub secrets: ProjectSecrets,
+    /// Those that the calls pass.
+    pub secrets: Arc<ProjectSecrets>,
 }
 
 /// What is known about the calls in a project.
@@ -35,29 +35,23 @@ pub(super) struct ProjectIndex {
 struct Calls {
     /// The files that have been parsed so far. Empty once there is an index.
     files: HashMap<String, FileCalls>,
-    /// The secrets of these files.
-    secrets: Vec<String>,
     index: Option<Arc<ProjectIndex>>,
 }
-
-/// One thread makes the index while the others wait.
-type IndexSlot = Arc<Mutex<Calls>>;
 
 #[derive(Debug)]
 pub(super) struct Projects {
     files: Arc<FileSet>,
-    indexes: Mutex<VecDeque<(String, IndexSlot)>>,
+    indexes: Slots<Calls>,
 }
 
 impl Projects {
     pub fn new(files: Arc<FileSet>) -> Self {
-        Self { files, indexes: Mutex::default() }
+        Self { files, indexes: Slots::default() }
     }
 
     /// The nearest folder that has `setup.py` or tests and is no package, or else the largest within the limit.
     /// It is at most `depth` folders above that of the file, where its repository ends.
     pub fn root_of<'p>(&self, path: &'p str, depth: Option<usize>) -> Option<&'p str> {
-        self.files.position(path)?;
         let mut root = None;
         let folders = folders_of(path).take(depth.map_or(usize::MAX, |depth| depth + 1));
         for folder in folders.take_while(|folder| self.files.folder_bytes(folder) <= MAX_PROJECT_BYTES) {
@@ -77,13 +71,11 @@ impl Projects {
 
     /// Remembers the calls in a file of the project in the folder `root`.
     pub fn add_parsed(&self, root: &str, module: &Module, path: &str, secrets: &[String]) {
-        let slot = self.slot(root);
+        let slot = self.indexes.of(root, self.files.folder_bytes(root));
         let calls = || slot.lock().unwrap_or_else(PoisonError::into_inner);
         if calls().index.is_none() {
             let file = file_calls(root, module, path, secrets);
-            let mut calls = calls();
-            calls.files.insert(path.to_owned(), file);
-            calls.secrets.extend_from_slice(secrets);
+            calls().files.insert(path.to_owned(), file);
         }
     }
 
@@ -97,49 +89,34 @@ impl Projects {
         settings: &CollectSettings,
         read: impl Fn(&str) -> Result<String, Failure> + Sync,
     ) -> Result<Arc<ProjectIndex>, Failure> {
-        let slot = self.slot(root);
+        let slot = self.indexes.of(root, self.files.folder_bytes(root));
         let calls = &mut *slot.lock().unwrap_or_else(PoisonError::into_inner);
         if let Some(index) = &calls.index {
             return Ok(Arc::clone(index));
         }
         let paths = self.files.paths_below(root);
         let mut files: Vec<_> = paths.iter().map(|path| (path, calls.files.remove(path))).collect();
-        let threads = |files: usize| {
-            if files < 2 * FILES_PER_THREAD { 1 } else { settings.threads().min(files / FILES_PER_THREAD) }
-        };
         let missing: Vec<_> = files.iter_mut().filter(|(_, file)| file.is_none()).collect();
         let parse = |(path, file): &mut (&String, Option<FileCalls>)| {
             // A file with a syntax error gets its own rejection.
             let source = read(path)?;
             let secrets = secrets::values_in(&source, settings);
             *file = python::with_module(&source, |module| file_calls(root, module, path, &secrets)).ok();
-            Ok::<_, Failure>(secrets)
+            Ok::<_, Failure>(())
         };
-        let count = threads(missing.len());
-        let mut values = std::mem::take(&mut calls.secrets);
-        for of_file in parallel::map(count, missing, parse) {
-            values.extend(of_file?);
-        }
-        let count = threads(files.len());
-        let index = CallIndex::new(files.into_iter().filter_map(|(_, file)| file).collect(), count);
+        parallel::map(threads_for(missing.len(), settings), missing, parse).into_iter().collect::<Result<(), _>>()?;
+
+        let threads = threads_for(files.len(), settings);
+        let index = CallIndex::new(files.into_iter().filter_map(|(_, file)| file).collect(), threads);
         let secrets =
-            if secrets::is_active(settings) { ProjectSecrets::new(&values, &index) } else { ProjectSecrets::default() };
+            Arc::new(secrets::is_active(settings).then(|| ProjectSecrets::passed_in(&index)).unwrap_or_default());
         Ok(Arc::clone(calls.index.insert(Arc::new(ProjectIndex { calls: index, secrets }))))
     }
+}
 
-    fn slot(&self, root: &str) -> IndexSlot {
-        let mut indexes = self.indexes.lock().unwrap_or_else(PoisonError::into_inner);
-        let known = indexes.iter().position(|(other, _)| other == root).and_then(|at| indexes.remove(at));
-        let slot = known.map(|(_, slot)| slot).unwrap_or_default();
-        indexes.push_front((root.to_owned(), Arc::clone(&slot)));
-        let mut bytes = 0;
-        indexes.retain(|(root, _)| {
-            // The minimum keeps the list short.
-            bytes += self.files.folder_bytes(root).max(1 << 20);
-            bytes <= MAX_INDEXED_BYTES
-        });
-        slot
-    }
+/// How many threads pay off for so many files.
+pub(super) fn threads_for(files: usize, settings: &CollectSettings) -> usize {
+    if files < 2 * FILES_PER_THREAD { 1 } else { settings.threads().min(files / FILES_PER_THREAD) }
 }
 
 fn file_calls(root: &str, module: &Module, path: &str, secrets: &[String]) -> FileCalls {

@@ -16,7 +16,8 @@ use super::{
     index::Index,
     input::InputKind,
     location::{Position, SourceLocation},
-    repository::{Repository, RepositoryPath},
+    repository::{Repository, RepositoryPath, RowFacts},
+    row::Code,
     settings::Files,
     source_file, subjects,
     table_rows::TableRows,
@@ -116,13 +117,13 @@ fn group_rows(rows: TableRows, settings: Arc<CollectSettings>) -> Groups {
     let mut rows = rows.peekable();
     Box::new(iter::from_fn(move || {
         let mut group = vec![rows.next()?];
-        let name = file_of(&group[0]).map(|(name, ..)| name.to_owned());
+        let name = file_of(&group[0], &settings).map(|(name, ..)| name.to_owned());
         let mut bytes = 0;
         while let Some(name) = &name
             && bytes < MAX_ROWS_BYTES
             && group.last().is_some_and(Result::is_ok)
-            // A rejected or skipped row has no origin.
-            && let Some(row) = rows.next_if(|row| file_of(row).is_none_or(|(other, ..)| other == name))
+            // A skipped or unreadable row has no origin.
+            && let Some(row) = rows.next_if(|row| file_of(row, &settings).is_none_or(|(other, ..)| other == name))
         {
             bytes += MIN_ROW_BYTES + row.iter().flatten().map(Entry::size_bytes).sum::<usize>();
             group.push(row);
@@ -136,34 +137,45 @@ fn group_rows(rows: TableRows, settings: Arc<CollectSettings>) -> Groups {
 
 fn connect(group: &mut Group, settings: &Arc<CollectSettings>) {
     let (mut files, mut repeated_paths) = (HashMap::new(), HashSet::new());
-    for (_, path, text) in group.iter().filter_map(file_of) {
+    for (_, path, text) in group.iter().filter_map(|row| file_of(row, settings)) {
         if files.insert(path.to_owned(), text.to_owned()).is_some() {
             repeated_paths.insert(path.to_owned());
         }
     }
     // They may be from several versions of the repository.
     files.retain(|path, _| !repeated_paths.contains(path));
-    let mut licenses = HashMap::new();
-    for row in group.iter().filter(|_| !settings.is_older()) {
-        let license = code_of(row).and_then(|raw| value_of(&raw.meta, "license"));
-        licenses
-            .extend(file_of(row).zip(license).map(|((_, path, _), license)| (path.to_owned(), license.to_string())));
+
+    let mut facts = RowFacts::default();
+    for row in group.iter() {
+        let Some((_, path, _)) = file_of(row, settings) else { continue };
+        match code_of(row) {
+            Some(Ok(raw)) => {
+                let license = value_of(&raw.meta, "license").filter(|_| !settings.is_older());
+                facts.licenses.extend(license.map(|license| (path.to_owned(), license.to_string())));
+            }
+            _ => _ = facts.rejected.insert(path.to_owned()),
+        }
     }
-    let repository = Repository::of_texts(files, licenses, settings);
+
+    let repository = Repository::of_texts(files, facts, settings);
     for row in group {
-        let path = file_of(row).map(|(_, path, _)| path.to_owned());
+        let path = file_of(row, settings).map(|(_, path, _)| path.to_owned());
         if let (Ok([Entry::Code(located), ..]), Some(path)) = (row.as_deref_mut(), path) {
             located.repository = Some(RepositoryPath { repository: Arc::clone(&repository), path });
         }
     }
 }
 
-/// The repository of a row, the path in it, and the code.
-fn file_of(row: &Result<Row, Failure>) -> Option<(&str, &str, &str)> {
-    let raw = code_of(row)?;
-    origin(&raw.meta).map(|(repository, path)| (repository, path, raw.content.as_str()))
+/// The repository of a row, the path in it, and the code. A rejected row counts too, because it may name a secret.
+fn file_of<'a>(row: &'a Result<Row, Failure>, settings: &CollectSettings) -> Option<(&'a str, &'a str, &'a str)> {
+    let (meta, content) = match code_of(row)? {
+        Ok(raw) => (&raw.meta, raw.content.as_str()),
+        Err(_) if !settings.has_current_rules() => return None,
+        Err(rejection) => (rejection.record["meta"].as_object()?, rejection.record["content"].as_str()?),
+    };
+    origin(meta).map(|(repository, path)| (repository, path, content))
 }
 
-fn code_of(row: &Result<Row, Failure>) -> Option<&records::RawCode> {
-    row.as_ref().ok()?.first()?.code()?.as_ref().ok()
+fn code_of(row: &Result<Row, Failure>) -> Option<&Code> {
+    row.as_ref().ok()?.first()?.code()
 }

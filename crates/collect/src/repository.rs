@@ -1,7 +1,7 @@
 //! Reads other files of a repository when a function needs code from them.
 
 use std::{
-    collections::HashMap,
+    collections::{HashMap, HashSet},
     sync::{Arc, Mutex, PoisonError},
 };
 
@@ -11,9 +11,11 @@ use runtime::error::Failure;
 use super::{
     CollectSettings, Inputs,
     file_set::{FileSet, Files},
+    input::InputKind,
     origin::{Origin, names::without_later_versions},
-    projects::{ProjectIndex, Projects},
-    source_file::read_python_file,
+    projects::{MAX_PROJECT_BYTES, ProjectIndex, Projects},
+    secrets::{self, FolderSecrets, ProjectSecrets},
+    source_file::{self, read_python_file},
 };
 
 /// Parsed files stay in memory until their sources have this size in total. Then all of them are dropped.
@@ -23,12 +25,22 @@ const MAX_PARSED_BYTES: usize = 64 << 20;
 #[derive(Debug)]
 pub(super) struct Repository {
     files: Arc<FileSet>,
-    /// The licence column of each row.
-    licenses: HashMap<String, String>,
+    /// They give no code to other files, but may name secrets.
+    notebooks: Arc<FileSet>,
+    rows: RowFacts,
     settings: Arc<CollectSettings>,
     allowed_imports: AllowedImports,
     parsed: Mutex<ParsedFiles>,
     projects: Projects,
+    secrets: FolderSecrets,
+}
+
+/// What is known about the rows of a repository, by their paths.
+#[derive(Debug, Default)]
+pub(super) struct RowFacts {
+    /// The licence column of each row.
+    pub licenses: HashMap<String, String>,
+    pub rejected: HashSet<String>,
 }
 
 #[derive(Debug, Default)]
@@ -52,25 +64,36 @@ pub(super) struct RepositoryPath {
 }
 
 impl Repository {
-    fn new(files: Files, licenses: HashMap<String, String>, settings: &Arc<CollectSettings>) -> Arc<Self> {
-        let (settings, allowed_imports) = (Arc::clone(settings), settings.allowed_imports());
-        let files = Arc::new(FileSet::new(files));
-        let projects = Projects::new(Arc::clone(&files));
-        Arc::new(Self { files, licenses, settings, allowed_imports, parsed: Mutex::default(), projects })
+    fn new(files: Files, notebooks: Files, rows: RowFacts, settings: &Arc<CollectSettings>) -> Arc<Self> {
+        let (files, notebooks) = (Arc::new(FileSet::new(files)), Arc::new(FileSet::new(notebooks)));
+        Arc::new(Self {
+            projects: Projects::new(Arc::clone(&files)),
+            secrets: FolderSecrets::new(Arc::clone(&files), Arc::clone(&notebooks)),
+            files,
+            notebooks,
+            rows,
+            settings: Arc::clone(settings),
+            allowed_imports: settings.allowed_imports(),
+            parsed: Mutex::default(),
+        })
     }
 
     /// A repository with these files: their paths and source code.
-    pub fn of_texts(
-        files: HashMap<String, String>,
-        licenses: HashMap<String, String>,
-        settings: &Arc<CollectSettings>,
-    ) -> Arc<Self> {
-        Self::new(Files::Texts(files.into_iter().collect()), licenses, settings)
+    pub fn of_texts(files: HashMap<String, String>, rows: RowFacts, settings: &Arc<CollectSettings>) -> Arc<Self> {
+        Self::new(Files::Texts(files.into_iter().collect()), Files::Texts(Vec::new()), rows, settings)
     }
 
-    /// A repository that consists of all Python files of the input.
+    /// A repository that consists of all Python files and notebooks of the input.
     pub fn of_inputs(inputs: &Inputs, settings: &Arc<CollectSettings>) -> Arc<Self> {
-        Self::new(Files::Inputs(inputs.clone()), HashMap::new(), settings)
+        let of_kind = |kind| Files::Inputs(inputs.clone(), kind);
+        let notebooks =
+            if settings.has_current_rules() { of_kind(InputKind::Notebook) } else { Files::Texts(Vec::new()) };
+        Self::new(of_kind(InputKind::Python), notebooks, RowFacts::default(), settings)
+    }
+
+    /// The position of a Python file or a notebook.
+    fn position(&self, path: &str) -> Option<usize> {
+        self.files.position(path).or_else(|| self.notebooks.position(path))
     }
 
     /// Reads and parses a file. `None` if there is none with this path, or if it is not valid Python. A file that `collect`
@@ -91,16 +114,33 @@ impl Repository {
     }
 
     fn origin_of(&self, path: &str) -> Option<&Origin> {
-        let Files::Inputs(inputs) = &self.files.files else { return None };
-        inputs.origin(self.files.position(path)?)
+        let Files::Inputs(inputs, _) = &self.files.files else { return None };
+        inputs.origin(self.position(path)?)
     }
 
-    /// Empty if there is no such file.
+    /// The secrets that a file names, whether it is accepted or not.
+    fn secrets_of(&self, path: &str) -> Result<Vec<String>, Failure> {
+        let Some(position) = self.position(path) else { return Ok(Vec::new()) };
+        let input = match &self.files.files {
+            Files::Texts(texts) => return Ok(secrets::values_in(&texts[position].1, &self.settings)),
+            Files::Inputs(inputs, _) => inputs.get(position),
+        };
+
+        let mut settings = CollectSettings::clone(&self.settings);
+        if settings.has_current_rules() {
+            settings.max_line_bytes = MAX_PROJECT_BYTES;
+        }
+        let codes = input.map(|input| source_file::read(&input, &settings)).transpose()?;
+        Ok(secrets::values_in_all(codes.iter().flatten(), &settings))
+    }
+
+    /// Empty if there is no such file, or if it is rejected.
     fn source_of(&self, path: &str) -> Result<String, Failure> {
         let Some(position) = self.files.position(path) else { return Ok(String::new()) };
         Ok(match &self.files.files {
+            Files::Texts(_) if self.rows.rejected.contains(path) => String::new(),
             Files::Texts(texts) => python::normalize(&texts[position].1).into(),
-            Files::Inputs(inputs) => {
+            Files::Inputs(inputs, _) => {
                 let code = inputs.get(position).map(|input| read_python_file(&input, &self.settings)).transpose()?;
                 code.and_then(Result::ok).map(|raw| python::normalize(&raw.content).into()).unwrap_or_default()
             }
@@ -110,7 +150,7 @@ impl Repository {
     fn remember(&self, path: &str, names: Option<RepositoryFile>, source: &str) -> Option<ParsedFile> {
         let license = match self.origin_of(path) {
             Some(origin) => origin.license_of(source),
-            None => self.licenses.get(path).cloned(),
+            None => self.rows.licenses.get(path).cloned(),
         };
         let license = license.map(|license| without_later_versions(&license).to_owned());
         let file = names.map(|names| ParsedFile { names: Arc::new(names), license });
@@ -124,11 +164,20 @@ impl Repository {
     }
 }
 
-/// A folder of a repository, in which the calls of its functions are searched for.
+/// A folder of a repository, in which calls or secrets are searched for.
 #[derive(Clone, Debug)]
 pub(super) struct Project {
     repository: Arc<Repository>,
     root: String,
+}
+
+/// The folders around a file.
+#[derive(Debug)]
+pub(super) struct Surroundings {
+    /// Has the calls of its functions.
+    pub project: Option<Project>,
+    /// Has the secrets that it may repeat. It contains the project.
+    pub outermost: Project,
 }
 
 impl PartialEq for Project {
@@ -148,7 +197,24 @@ impl Project {
         self.repository.projects.add_parsed(&self.root, module, path, secrets);
     }
 
-    /// The calls and secrets in all its files.
+    /// Remembers the secrets of one of its files, so that [`Self::secrets`] need not read it again.
+    pub fn add_secrets(&self, path: &str, secrets: &[String]) {
+        self.repository.secrets.add(&self.root, path, secrets);
+    }
+
+    /// The secrets that its files name.
+    ///
+    /// # Errors
+    /// A file cannot be read.
+    pub fn secrets(&self) -> Result<Arc<ProjectSecrets>, Failure> {
+        let Self { repository, root } = self;
+        if !secrets::is_active(&repository.settings) {
+            return Ok(Arc::default());
+        }
+        repository.secrets.below(root, &repository.settings, |path| repository.secrets_of(path))
+    }
+
+    /// The calls in all its files.
     ///
     /// # Errors
     /// A file cannot be read.
@@ -168,11 +234,34 @@ impl RepositoryPath {
             || paths.any(|path| self.repository.files.position(&path).is_some())
     }
 
-    /// The project of this file, if it is part of one.
+    /// The project in which the functions of this file get their calls. A notebook has none.
     pub fn project(&self) -> Option<Project> {
-        let depth = self.repository.origin_of(&self.path).and_then(|origin| origin.depth);
-        let root = self.repository.projects.root_of(&self.path, depth)?.to_owned();
-        Some(Project { repository: Arc::clone(&self.repository), root })
+        self.repository.files.position(&self.path)?;
+        self.nearest_project()
+    }
+
+    fn nearest_project(&self) -> Option<Project> {
+        Some(self.folder(self.repository.projects.root_of(&self.path, self.depth())?))
+    }
+
+    /// The folders whose secrets this file may repeat.
+    pub fn surroundings(&self) -> Option<Surroundings> {
+        self.repository.position(&self.path)?;
+        let project = self.nearest_project();
+        let has_wide_search = self.repository.settings.has_current_rules();
+        let largest = self.repository.secrets.root_of(&self.path, self.depth()).filter(|_| has_wide_search);
+
+        let roots = largest.into_iter().chain(project.as_ref().map(|project| project.root.as_str()));
+        let outermost = self.folder(roots.min_by_key(|root| root.len())?);
+        Some(Surroundings { project, outermost })
+    }
+
+    fn depth(&self) -> Option<usize> {
+        self.repository.origin_of(&self.path)?.depth
+    }
+
+    fn folder(&self, root: &str) -> Project {
+        Project { repository: Arc::clone(&self.repository), root: root.to_owned() }
     }
 
     /// Remembers this file, so that it need not be parsed again. Returns its names.
@@ -193,7 +282,7 @@ impl RepositoryPath {
     pub fn load(&self, other: &str) -> Result<Option<Arc<RepositoryFile>>, Failure> {
         let Self { repository, path } = self;
         let Some(file) = repository.load(other)? else { return Ok(None) };
-        if other == path || repository.origin_of(other).is_none() && repository.licenses.is_empty() {
+        if other == path || repository.origin_of(other).is_none() && repository.rows.licenses.is_empty() {
             return Ok(Some(file.names));
         }
         let root_of = |path| repository.origin_of(path).and_then(|origin| origin.root.as_ref());

@@ -63,7 +63,9 @@ pub(super) fn parse(row: Result<Columns, RowError>, location: &SourceLocation, s
     })?;
     match raw_code(&columns, location, settings) {
         Ok(mut raw) => {
-            let column = value_of(&columns, &settings.license_column);
+            // A record has an empty text for an unknown licence.
+            let is_given = |value: &&Value| raw.collected.is_none() || **value != "";
+            let column = value_of(&columns, &settings.license_column).filter(is_given);
             if let Some(own) = own_license(&raw, column, settings) {
                 raw.meta.retain(|key, _| !LICENSE.contains(&key.as_str()) && *key != settings.license_column);
                 raw.meta.extend((!own.is_null()).then(|| ("license".to_owned(), own.clone())));
@@ -101,7 +103,7 @@ fn own_license(raw: &RawCode, column: Option<&Value>, settings: &CollectSettings
     Some(if licenses.len() > 1 { json!(licenses) } else { json!(licenses.first()) })
 }
 
-/// Rejects raw code without an accepted licence.
+/// Rejects raw code without an accepted licence, or with a shebang for Python 2.
 fn with_license(raw: RawCode, license: Option<&Value>, location: &SourceLocation, settings: &CollectSettings) -> Code {
     let mut names = names_in(license);
     if names.is_empty() {
@@ -111,10 +113,23 @@ fn with_license(raw: RawCode, license: Option<&Value>, location: &SourceLocation
         |name: &&str| settings.licenses.iter().any(|accepted| accepted.trim().eq_ignore_ascii_case(name.trim()));
     let is_allowed = |name: &&str| settings.item_rules > ItemRules::V1 && is_satisfied(name, &settings.licenses);
     if settings.licenses.is_empty() || names.iter().any(is_accepted) || names.iter().any(is_allowed) {
-        return Ok(raw);
+        return without_python_2(python::declares_python_2(&raw.content), raw, location, settings);
     }
     let detail = location.detail(format!("licence {}", names.join(", ")));
     Err(Box::new(Rejection::new(&raw.id, Reason::License, detail, &raw)))
+}
+
+/// Rejects code that `is_declared` as Python 2. It may parse as Python 3, but give other results, as with `7 / 2`.
+pub(super) fn without_python_2(
+    is_declared: bool,
+    raw: RawCode,
+    location: &SourceLocation,
+    settings: &CollectSettings,
+) -> Code {
+    if !is_declared || !settings.is_enabled(Reason::Python2) {
+        return Ok(raw);
+    }
+    Err(Box::new(Rejection::new(&raw.id, Reason::Python2, location.detail("it declares Python 2"), &raw)))
 }
 
 fn raw_code(columns: &Columns, location: &SourceLocation, settings: &CollectSettings) -> Result<RawCode, String> {
@@ -161,7 +176,7 @@ fn raw_code(columns: &Columns, location: &SourceLocation, settings: &CollectSett
     {
         meta.entry("license").or_insert_with(|| license.clone());
     }
-    if collected::are_read(settings) && collected::is_record(columns) {
+    if collected::is_record(columns, settings) {
         return collected::complete(RawCode { id, content, meta, ..RawCode::default() }, columns);
     }
     let ancestor = if settings.derive > 0 { ancestor_in(columns, location, settings.item_rules) } else { None };

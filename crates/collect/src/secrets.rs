@@ -2,7 +2,10 @@
 //!
 //! The search reads plain text, so that it also covers comments and sources that do not parse.
 
+mod folders;
+mod known;
 mod named;
+mod passed;
 mod project;
 mod shapes;
 #[cfg(test)]
@@ -11,12 +14,12 @@ mod text;
 
 use std::collections::BTreeSet;
 
-use records::{Function, Origin, Rejection, reason::Reason};
+use records::{Function, Origin, reason::Reason};
 use serde_json::Value;
 
-pub(super) use self::project::ProjectSecrets;
 use self::text::Finding;
-use super::{CollectProfile, CollectSettings};
+pub(super) use self::{folders::FolderSecrets, known::KnownSecrets, project::ProjectSecrets};
+use super::{CollectProfile, CollectSettings, row::Code};
 
 pub(super) const MASK: &str = "<masked>";
 
@@ -46,11 +49,25 @@ pub(super) fn has_secret(text: &str) -> bool {
 
 /// The secrets of a file. Its other code may use or repeat them without a telling name.
 pub(super) fn values_in(source: &str, settings: &CollectSettings) -> Vec<String> {
-    let findings = if is_active(settings) { find(source) } else { Vec::new() };
-    let values = BTreeSet::from_iter(findings.into_iter().map(|(range, _)| &source[range]));
+    if !is_active(settings) {
+        return Vec::new();
+    }
+    let passed = if settings.has_current_rules() { passed::in_source(source) } else { Vec::new() };
+    let named = find(source).into_iter().map(|(range, _)| &source[range]);
+    let values = BTreeSet::from_iter(named.chain(passed.iter().map(String::as_str)));
+
     // A list of addresses must not push the keys out.
     let (addresses, others): (Vec<&str>, Vec<&str>) = values.into_iter().partition(|value| value.contains('@'));
     others.into_iter().chain(addresses).take(MAX_FILE_VALUES).map(str::to_owned).collect()
+}
+
+/// The secrets of a file or row, also in those of its parts that are rejected.
+pub(super) fn values_in_all<'a>(codes: impl Iterator<Item = &'a Code>, settings: &CollectSettings) -> Vec<String> {
+    let text_of = |code: &'a Code| match code {
+        Ok(raw) => Some(raw.content.as_str()),
+        Err(rejection) => rejection.record["content"].as_str().filter(|_| settings.has_current_rules()),
+    };
+    codes.filter_map(text_of).flat_map(|text| values_in(text, settings)).take(MAX_FILE_VALUES).collect()
 }
 
 /// Those of a file's secrets that a text repeats. A password that is a plain word may occur by chance.
@@ -97,16 +114,6 @@ pub(super) fn clean_hints(function: &mut Function, of_file: &[String], settings:
             extraction.notes = without_repeats(&extraction.notes, of_file);
         }
     }
-}
-
-/// Masks the secrets in the record and the detail of a rejection.
-pub(super) fn masked(mut rejection: Box<Rejection>, settings: &CollectSettings) -> Box<Rejection> {
-    if is_active(settings) {
-        let mut values = Vec::new();
-        mask_value(&mut rejection.record, &mut values);
-        mask_text(&mut rejection.detail, &mut values);
-    }
-    rejection
 }
 
 fn mask_value(value: &mut Value, values: &mut Vec<String>) {

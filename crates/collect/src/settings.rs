@@ -37,7 +37,7 @@ pub enum Files {
 }
 
 /// The checks that can be switched off, by the reasons that they give for a rejection.
-const SCREENS: [&str; 11] = [
+const SCREENS: [&str; 13] = [
     "all",
     "generator",
     "unwritable_parameter",
@@ -49,6 +49,8 @@ const SCREENS: [&str; 11] = [
     "context_too_long",
     "duplicate",
     "secret",
+    "redacted",
+    "python_2",
 ];
 
 /// How raw code is read, and which of its functions are accepted.
@@ -160,7 +162,8 @@ pub enum ItemRules {
     V2,
     /// 0.8.0: as a parent, a mended sample is not known by its original, and `--exclude` parses rejected code.
     V3,
-    /// 0.9.0: `--exclude` skips failed functions too.
+    /// 0.9.0: `--exclude` skips failed functions and all that was rejected. Damaged code is accepted, and secrets are
+    /// searched for only in the accepted Python files of a project.
     V4,
     /// The current ones.
     #[default]
@@ -224,8 +227,14 @@ impl CollectSettings {
     /// Whether functions are rejected for this reason. Only those in [`SCREENS`] can be switched off.
     pub(super) fn is_enabled(&self, reason: Reason) -> bool {
         let is_in_profile = self.collect != CollectProfile::Reference || reason == Reason::Duplicate;
+        let is_in_rules = self.has_current_rules() || !matches!(reason, Reason::Redacted | Reason::Python2);
         let is_switched_off = self.without_screens.iter().any(|off| off == "all" || off == reason.as_str());
-        !SCREENS.contains(&reason.as_str()) || is_in_profile && !is_switched_off
+        !SCREENS.contains(&reason.as_str()) || is_in_profile && is_in_rules && !is_switched_off
+    }
+
+    /// Whether the run has begun after 0.9.0.
+    pub(super) fn has_current_rules(&self) -> bool {
+        self.item_rules > ItemRules::V4
     }
 }
 

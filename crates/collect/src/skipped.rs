@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 /// A summary names this many files for each reason.
-const NAMED_FILES: usize = 10;
+const NAMED_FILES: usize = 3;
 
 /// Why a file or folder is not read.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]

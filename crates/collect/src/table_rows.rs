@@ -10,6 +10,7 @@ use tables::Columns;
 use super::{
     CollectSettings, Input,
     blobs::{self, Blobs, PendingBlob},
+    collected,
     entry::{Entry, LocatedCode, is_sampled},
     language::{self, OTHER_LANGUAGE},
     location::SourceLocation,
@@ -48,7 +49,7 @@ impl TableRows {
                 io::ErrorKind::Unsupported,
                 format!("the file has no column `{}`, so none of its rows is read", settings.content_column),
             )),
-            Ok(table) => Box::new(table),
+            Ok(table) => with_check_of_columns(table, &settings),
             Err(error) => failing(error),
         };
         let mut location = SourceLocation { row: Some(0), ..SourceLocation::of_file(&input.name) };
@@ -120,12 +121,32 @@ impl TableRows {
             }
         };
         let codes = match code {
-            Ok(raw) => notebook::unwrapped(raw, &location),
+            Ok(raw) => notebook::unwrapped(raw, &location, &self.settings),
             rejected => Some(vec![rejected]),
         };
         let entry = |code| Entry::Code(Box::new(LocatedCode { location: location.clone(), code, repository: None }));
         Ok(codes.map_or_else(|| vec![Entry::Skipped(OTHER_LANGUAGE)], |codes| codes.into_iter().map(entry).collect()))
     }
+}
+
+/// The rows of a table, after a warning if it is one of damaged records. Without a header, its first row stands for it.
+fn with_check_of_columns(
+    table: tables::Table,
+    settings: &CollectSettings,
+) -> Box<dyn Iterator<Item = io::Result<tables::Row>> + Send> {
+    if !collected::are_read(settings) {
+        return Box::new(table);
+    }
+    if table.header.is_some() {
+        collected::warn_of_lost_columns(|name| table.lists(name));
+        return Box::new(table);
+    }
+
+    let mut rows = table.peekable();
+    if let Some(Ok(tables::Row { columns: Ok(columns), .. })) = rows.peek() {
+        collected::warn_of_lost_columns(|name| columns.contains_key(name));
+    }
+    Box::new(rows)
 }
 
 fn with_content(mut row: Columns, content: String, location: &SourceLocation, settings: &CollectSettings) -> Code {

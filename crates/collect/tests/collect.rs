@@ -68,11 +68,21 @@ fn output_of(case: &Path) -> Result<String, Box<dyn std::error::Error>> {
     } else {
         let (mut functions, mut rejected) = (Vec::new(), Vec::new());
         let counts = run_filter(&paths, &settings, &mut functions, Some(&mut rejected))?;
-        let (functions, rejected) = (text(functions)?, text(rejected)?);
+        let (functions, rejected) = (text(unpacked(&functions)?)?, text(rejected)?);
         assert_eq!(counts.passed, functions.lines().count() as u64);
         assert_eq!(counts.rejected, rejected.lines().count() as u64);
         Ok(format!("# functions\n{functions}# rejected\n{rejected}"))
     }
+}
+
+/// The functions in some records, as the next stage reads them.
+fn unpacked(records: &[u8]) -> Result<Vec<u8>, Box<dyn std::error::Error>> {
+    let mut functions = Vec::new();
+    for line in records.split_inclusive(|byte| *byte == b'\n') {
+        let function = collect::read_function("records", 1, line).map_err(|rejection| rejection.detail)?;
+        functions.extend(records::line(&function)?);
+    }
+    Ok(functions)
 }
 
 /// Nesting that is 50,000 levels deep is a syntax error. 50,000 elements side by side are not.

@@ -185,6 +185,26 @@ impl<'a> Module<'a> {
         (0..self.statements.len()).filter_map(|index| self.definition(index)).collect()
     }
 
+    /// Like [`Self::definitions`], but parameters of all kinds count as arguments. For the paper, only ordinary ones do.
+    pub fn definitions_with_all_parameters(&self) -> Vec<Definition> {
+        let mut definitions = self.definitions();
+        for Definition { reasons, index, .. } in &mut definitions {
+            let Stmt::FunctionDef(def) = self.statement(*index).node else { continue };
+            if reasons.first() != Some(&Reason::NoArguments) || def.parameters.is_empty() {
+                continue;
+            }
+
+            let has_named = def.parameters.iter_non_variadic_params().next().is_some();
+            let is_writable = has_named || def.parameters.vararg.is_some();
+            if is_writable && self.inner_imports.is_some() {
+                reasons.remove(0);
+            } else {
+                reasons[0] = Reason::UnwritableParameter;
+            }
+        }
+        definitions
+    }
+
     /// The source of the module's top-level imports.
     pub fn imports(&self) -> String {
         let is_import = |index: &usize| is_import(self.statements[*index].node);

@@ -5,6 +5,14 @@ use ruff_python_parser::{Mode, ParseOptions, parse_unchecked};
 
 use crate::presentation::syntax::Nodes;
 
+/// Whether the shebang of a file names Python 2.
+pub fn declares_python_2(source: &str) -> bool {
+    let Some(rest) = source.trim_start_matches('\u{feff}').strip_prefix("#!") else { return false };
+    let command = rest.split(['\n', '\r']).next().unwrap_or_default().to_ascii_lowercase();
+    let is_python_2 = |word: &str| ["python2", "pypy2"].iter().any(|name| word.starts_with(name));
+    command.split([' ', '\t', '/', '\\']).any(is_python_2)
+}
+
 /// Whether a valid program calls a method of dicts that only Python 2 has.
 pub fn needs_python_2(source: &str) -> bool {
     let found = crate::with_module(source, |module| {

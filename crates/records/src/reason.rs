@@ -76,6 +76,8 @@ reasons! {
     Collect License "license",
     /// Python cannot parse the source.
     Collect SyntaxError "syntax_error",
+    /// The file says that it is for Python 2, in its shebang or as the kernel of a notebook. Python 3 may give other results.
+    Collect Python2 "python_2",
     /// The source has no function and no method.
     Collect NoFunction "no_function",
     /// The function is `async`.
@@ -88,7 +90,7 @@ reasons! {
     Collect Getter "getter",
     /// The function calls a method that no plain value has, on an attribute or an argument.
     Collect CallsObject "calls_object",
-    /// The function has no parameter that examples can fill.
+    /// The function has no parameter. `--collect reference` counts only those that are both positional and keyword.
     Collect NoArguments "no_arguments",
     /// The function has no `return` statement.
     Collect NoReturn "no_return",
@@ -102,6 +104,7 @@ reasons! {
     /// The function is a generator, so its calls return no value that an example could show.
     Collect Generator "generator",
     /// Examples cannot provide a parameter: it is positional-only, or `self`, `cls` or `request` without a default.
+    /// Or the function has only `**kwargs`.
     Collect UnwritableParameter "unwritable_parameter",
     /// The function does not use its parameters.
     Collect TrivialBody "trivial_body",
@@ -121,6 +124,8 @@ reasons! {
     Collect Boilerplate "boilerplate",
     /// The function or its context contains what looks like a password, a key, a token or a person's e-mail address.
     Collect Secret "secret",
+    /// The function computes with a mark such as `<KEY>`, which a filter has put in place of the true text.
+    Collect Redacted "redacted",
     /// The function has 13 consecutive words in common with a benchmark of `--decontaminate`, or is a renamed copy of a
     /// solution.
     Collect Contaminated "contaminated",

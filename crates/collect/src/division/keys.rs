@@ -1,13 +1,13 @@
 //! The hashes by which the items of different parts are compared.
 
-use records::reason::Reason;
+use records::{Function, reason::Reason};
 
 use super::mail::Outbox;
 use crate::{
     CollectSettings, Files, Item,
     index::Kind,
     near_duplicates::{self, SKETCH_BYTES},
-    parsed::{Hashes, Similarity, short},
+    parsed::{Hashes, ParsedFunction, Similarity, short},
     unique_ids,
 };
 
@@ -16,6 +16,8 @@ pub const KEY_BYTES: usize = 1 + 8 + 4 + ITEM_BYTES;
 /// So many bytes at the start are equal in the keys that are compared with each other.
 pub const GROUP_BYTES: usize = 1 + 8;
 pub const ITEM_BYTES: usize = 5;
+/// The number in the keys of a function that is no item. It gets no verdict.
+pub const NO_ITEM: u64 = (1 << (8 * ITEM_BYTES)) - 1;
 
 /// An item that has a hash.
 #[derive(Clone, Copy)]
@@ -29,6 +31,12 @@ pub struct Key {
 impl Key {
     fn to_bytes(self) -> Vec<u8> {
         [&[self.kind as u8][..], &self.hash.to_be_bytes(), &self.part.to_be_bytes(), &item_bytes(self.item)].concat()
+    }
+
+    fn send(self, outbox: &mut Outbox, value: &[u8]) {
+        let owner = outbox.owner_of(self.hash);
+        outbox.add(owner, &self.to_bytes());
+        outbox.add(owner, &value[..self.value_bytes()]);
     }
 
     /// Reads the key at the start of `bytes`.
@@ -61,15 +69,28 @@ pub fn read_item(bytes: &[u8; ITEM_BYTES]) -> u64 {
 
 /// Sends the keys of an item to their owners. Only an accepted function has `hashes`.
 pub fn send(outbox: &mut Outbox, part: u32, item: &Item, hashes: Option<&Hashes>, settings: &CollectSettings) {
-    let mut send = |kind, hash, value: &[u8]| {
-        let (key, owner) = (Key { kind, hash, part, item: item.index }, outbox.owner_of(hash));
-        outbox.add(owner, &key.to_bytes());
-        outbox.add(owner, &value[..key.value_bytes()]);
-    };
     if settings.files != Files::Legacy {
-        send(Kind::Id, unique_ids::hash(item.outcome.as_ref().map_or_else(|it| &it.id, |it| &it.id)), &[]);
+        let hash = unique_ids::hash(item.outcome.as_ref().map_or_else(|it| &it.id, |it| &it.id));
+        Key { kind: Kind::Id, hash, part, item: item.index }.send(outbox, &[]);
     }
-    let (Ok(function), Some(Hashes { fingerprint, similarity, .. })) = (&item.outcome, hashes) else { return };
+    if let (Ok(function), Some(hashes)) = (&item.outcome, hashes) {
+        send_hashes(outbox, (part, item.index), function, hashes, settings);
+    }
+}
+
+/// Sends the keys of a function that a run of `--exclude` has finished, so that later parts find its copies.
+pub fn send_finished(outbox: &mut Outbox, part: u32, parsed: &ParsedFunction, settings: &CollectSettings) {
+    send_hashes(outbox, (part, NO_ITEM), &parsed.function, &parsed.hashes, settings);
+}
+
+fn send_hashes(
+    outbox: &mut Outbox,
+    (part, item): (u32, u64),
+    function: &Function,
+    Hashes { fingerprint, similarity, .. }: &Hashes,
+    settings: &CollectSettings,
+) {
+    let mut send = |kind, hash, value: &[u8]| Key { kind, hash, part, item }.send(outbox, value);
     if settings.is_enabled(Reason::Duplicate) {
         send(Kind::Fingerprint, short(*fingerprint), &[]);
     }

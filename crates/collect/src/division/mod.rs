@@ -33,7 +33,7 @@ use self::{
     share::Verdict,
     spool::SegmentWriter,
 };
-use crate::{CollectSettings, Collector, Index, Inputs};
+use crate::{CollectSettings, Collector, Index, Inputs, collector::Found};
 
 /// A segment of the spool ends after about so many checkpoints, or when its keys fill the outbox. A restart repeats one
 /// segment.
@@ -215,16 +215,29 @@ impl Division {
         while !progress.is_complete {
             let mut segment = SegmentWriter::new(&self.own_folder, progress.segment_ends.len())?;
             let (first, mut end) = (progress.items(), progress.items());
-            while end - first < segment_items && !outbox.is_full() {
+            let mut is_after_item = true;
+            // A restart goes on after an item, so a segment must end there.
+            while !is_after_item || end - first < segment_items && !outbox.is_full() {
                 self.check_stop()?;
-                let Some((item, hashes)) = collector.next_with_hashes()? else {
-                    progress.is_complete = true;
-                    break;
-                };
-                if item.index >= first {
-                    keys::send(outbox, self.part, &item, hashes.as_ref(), &settings);
-                    segment.add(&item)?;
-                    end += 1;
+                match collector.find_next()? {
+                    Some(Found::Item(item, hashes)) if item.index >= first => {
+                        keys::send(outbox, self.part, &item, hashes.as_ref(), &settings);
+                        segment.add(&item)?;
+                        end += 1;
+                        is_after_item = true;
+                    }
+                    Some(Found::Finished(function)) if collector.next_index() >= first => {
+                        keys::send_finished(outbox, self.part, &function, &settings);
+                        if outbox.is_full() {
+                            outbox.flush()?;
+                        }
+                        is_after_item = false;
+                    }
+                    Some(_) => {}
+                    None => {
+                        progress.is_complete = true;
+                        break;
+                    }
                 }
             }
             segment.finish()?;

@@ -2,9 +2,9 @@
 //!
 //! Different corpora may use the same ids, such as `train.jsonl:1`. So the code must agree too.
 //!
-//! A function that was worked on is also recognised after a move or a small edit (`known`). A rejection by the collector
-//! is recognised only by its id and its exact code, because a large run has a hundred million of them. The manifest of a shard has
-//! all these hashes, so a table is read only if it has no manifest, or was changed.
+//! A function that was worked on is also recognised after a move or a small edit (`known`). What the collector has
+//! rejected is judged anew, which costs nothing. If it is rejected again, the rejection is left out. The manifest of a
+//! shard has all these hashes, so a table is read only if it has no manifest, or was changed.
 
 mod known;
 
@@ -14,7 +14,7 @@ use std::{
 };
 
 use anyhow::{Context, anyhow, ensure};
-use records::{Rejection, message::ItemKey, reason::Reason};
+use records::{Function, Rejection, message::ItemKey, reason::Reason};
 use runtime::{
     error::Failure,
     output_folder::{
@@ -64,6 +64,8 @@ pub(super) struct Excluded {
     /// The [`keys_of`] all functions that were collected. Empty in a run of 0.7.0 or older.
     functions: HashSet<u64>,
     rejections: RejectionSet,
+    /// Whether what the collector has rejected stays out, even if it would be accepted now. Runs up to 0.9.0 do that.
+    keeps_rejected_out: bool,
 }
 
 /// What one table has.
@@ -110,7 +112,7 @@ impl Excluded {
     /// # Errors
     /// [`Failure::Usage`] if a folder is not an output of case2code.
     pub fn read(settings: &CollectSettings) -> Result<Self, Failure> {
-        let mut excluded = Self::default();
+        let mut excluded = Self { keeps_rejected_out: !settings.has_current_rules(), ..Self::default() };
         for (folder, path) in settings.exclude.iter().zip(settings.excluded_paths()) {
             excluded
                 .add(path, settings)
@@ -127,8 +129,8 @@ impl Excluded {
         let rules = settings.item_rules;
         // With further imports, the collector may accept what it has rejected.
         let earlier = saved_identity(&remote::local_path(folder, remote::Needed::Tables)?).ok().flatten();
-        let has_new_imports =
-            earlier.is_some_and(|run| settings.imports.iter().any(|name| !run.imports.contains(name)));
+        let has_new_imports = self.keeps_rejected_out
+            && earlier.is_some_and(|run| settings.imports.iter().any(|name| !run.imports.contains(name)));
         let mut rows = 0;
         let mut parts = parts_of(folder)?.into_iter();
         if let Some(first) = parts.as_slice().first().filter(|_| !folder.join("data").is_dir()) {
@@ -163,12 +165,8 @@ impl Excluded {
     }
 
     /// Whether an earlier run has derived this item from the same seed.
-    pub fn has_derived(&self, candidate: &Candidate) -> bool {
-        let Some((id, lineage)) =
-            candidate.iter().find_map(|it| Some((&it.function.id, it.function.lineage.as_ref()?)))
-        else {
-            return false;
-        };
+    pub fn has_derived(&self, Function { id, lineage, .. }: &Function) -> bool {
+        let Some(lineage) = lineage else { return false };
         self.ids.get(&hash(id)).is_some_and(|known| known.contains(&hash(&lineage.family)))
     }
 
@@ -177,21 +175,22 @@ impl Excluded {
         self.rejections.has(&rejection.id, code_of(&rejection.record))
     }
 
-    /// Returns `None` if an earlier run has the candidate. If other code had its id, it gets another one. A rejection may
+    /// Whether an earlier run has finished the candidate. If other code had its id, it gets another one. A rejection may
     /// still change, so [`Self::has_rejection`] comes later.
-    pub fn without_known(&self, candidate: Candidate) -> Option<Candidate> {
-        let was_rejected = |candidate: &Candidate| {
-            candidate.as_ref().is_ok_and(|it| self.rejections.has(&it.function.id, it.source.code_for(&it.function)))
-        };
-        self.without_known_function(candidate).filter(|candidate| !was_rejected(candidate))
+    pub fn knows(&self, candidate: &mut Candidate) -> bool {
+        if self.knows_function(candidate) {
+            return true;
+        }
+        let Ok(parsed) = candidate else { return false };
+        self.keeps_rejected_out && self.rejections.has(&parsed.function.id, parsed.source.code_for(&parsed.function))
     }
 
-    fn without_known_function(&self, mut candidate: Candidate) -> Option<Candidate> {
+    fn knows_function(&self, candidate: &mut Candidate) -> bool {
         if self.ids.is_empty() {
-            return Some(candidate);
+            return false;
         }
         let family = candidate.iter().find_map(|it| Some(hash(&it.function.lineage.as_ref()?.family)));
-        let (id, code, program) = match &mut candidate {
+        let (id, code, program) = match candidate {
             Ok(parsed) => {
                 let program = parsed.function.program();
                 (&mut parsed.function.id, parsed.function.code.as_str(), program)
@@ -199,21 +198,21 @@ impl Excluded {
             Err(rejection) => (&mut rejection.id, code_of(&rejection.record), String::new()),
         };
         if family.is_none() && keys_of(id, &program).iter().any(|key| self.functions.contains(key)) {
-            return None;
+            return true;
         }
         let [same_id, same_base] = [id.as_str(), &base_of(id)].map(|id| self.ids.get(&hash(id)));
         if same_id.or(same_base).is_none() {
-            return Some(candidate);
+            return false;
         }
         let own = [function_digests(code), program_digest(&program).into_iter().chain(family).collect()].concat();
         let is_unknown = same_id.is_some_and(|known| known.is_empty() || own.is_empty());
         if is_unknown || same_id.into_iter().chain(same_base).flatten().any(|digest| own.contains(digest)) {
-            return None;
+            return true;
         }
         if same_id.is_some() {
             *id = format!("{id}@{:08x}", hash(&[code, &program].concat()) >> 32);
         }
-        Some(candidate)
+        false
     }
 }
 

@@ -69,19 +69,47 @@ fn of_further_terms(folder: &Path, name: &str) -> Option<Claim> {
     FURTHER_TERMS.contains(&stem).then(|| statement::of_comment(&read(&folder.join(name))?))?
 }
 
-/// `None` if the name is not that of a licence file.
-fn of_license_file(folder: &Path, name: &str, is_older: bool) -> Option<Claim> {
+/// Whether the file with this path is read for the licence of the code beside it.
+pub(crate) fn is_evidence(path: &str) -> bool {
+    let (folder, name) = path.rsplit_once('/').unwrap_or(("", path));
+    let stem = name.strip_suffix(".txt").or(name.strip_suffix(".md")).unwrap_or(name);
+    license_name(name).is_some()
+        || FURTHER_TERMS.contains(&stem)
+        || metadata::FILES.contains(&name)
+        || folder.rsplit('/').next() == Some("LICENSES")
+}
+
+/// How a file is named as one with a licence.
+#[derive(PartialEq, Eq)]
+enum LicenseName {
+    /// `LICENSE`, `COPYING.txt`
+    General,
+    /// `gpl-3.0.txt`
+    OfLicense,
+}
+
+fn license_name(name: &str) -> Option<LicenseName> {
     let lower = name.to_lowercase();
     let is_code = lower.rsplit_once('.').is_some_and(|(_, ending)| CODE_ENDINGS.contains(&ending));
-    let has_stem = lower.split(|letter: char| !letter.is_alphabetic()).any(|part| STEMS.contains(&part));
-    let is_named = NAMED.iter().any(|name| lower.starts_with(name));
-    if is_code || !(has_stem || is_named) || name.starts_with('.') || folder.join(name).is_dir() {
+    if is_code || name.starts_with('.') {
+        None
+    } else if lower.split(|letter: char| !letter.is_alphabetic()).any(|part| STEMS.contains(&part)) {
+        Some(LicenseName::General)
+    } else {
+        NAMED.iter().any(|name| lower.starts_with(name)).then_some(LicenseName::OfLicense)
+    }
+}
+
+/// `None` if the name is not that of a licence file.
+fn of_license_file(folder: &Path, name: &str, is_older: bool) -> Option<Claim> {
+    let has_stem = license_name(name)? == LicenseName::General;
+    if folder.join(name).is_dir() {
         return None;
     }
     // `LICENSE.fonts` covers only a part of the folder, and does not say which.
     let is_neutral = |part: &str| STEMS.contains(&part) || NEUTRAL_PARTS.contains(&part) || part.parse::<u8>().is_ok();
     let is_for_all = families_in(name).1.split_whitespace().all(is_neutral);
-    let is_for_all = is_for_all || !is_older && lower.contains("header");
+    let is_for_all = is_for_all || !is_older && name.to_lowercase().contains("header");
     let claim = read(&folder.join(name)).filter(|_| is_for_all).map(|text| of_text(&text, is_older));
     // `apache.txt` may be about something else.
     claim.filter(|claim| claim.exact().is_some() || has_stem && !is_older).or(has_stem.then_some(Claim::Unclear))

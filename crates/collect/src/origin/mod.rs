@@ -24,4 +24,4 @@ mod texts;
 mod vocabulary;
 mod words;
 
-pub(crate) use self::{folders::Origins, known::Origin};
+pub(crate) use self::{evidence::is_evidence, folders::Origins, known::Origin};

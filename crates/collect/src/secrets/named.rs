@@ -57,6 +57,11 @@ impl Role {
     }
 }
 
+/// Whether something with this name can hold a secret.
+pub(super) fn is_telling(name: &str) -> bool {
+    Role::of(name).is_some()
+}
+
 /// Whether a field with this name and value is a secret.
 pub(super) fn is_secret(name: &str, value: &str) -> bool {
     Role::of(name).is_some_and(|role| role.accepts(value))
