@@ -72,14 +72,18 @@ def runs(row):
     try:
         exec(compile(fence[2], "answer", "exec"), scope)
         function = scope[row["function_name"]]
+        # The answer lacks the imports that only the examples need.
+        given = {"__name__": "__main__"}
+        exec(compile(row.get("given") or "", "given", "exec"), given)
+        scope = given | scope
     except BaseException as error:  # a program may raise SystemExit
         yield "answer does not run", repr(error)
         return
     seen = []
     for index, example in enumerate(row["examples"]):
         try:
-            arguments = eval(f"dict({example['input']})", dict(scope))
-            again = eval(f"dict({example['input']})", dict(scope))
+            arguments = arguments_of(example["input"], scope)
+            positional, keywords = arguments_of(example["input"], scope)
         except BaseException as error:
             yield "input does not run", f"{example['input'][:80]}: {error!r}"
             continue
@@ -90,7 +94,7 @@ def runs(row):
             yield "repeated input", example["input"][:80]
         seen.append(key)
         try:
-            value, error = function(**again), None
+            value, error = function(*positional, **keywords), None
         except BaseException as raised:
             value, error = None, raised
         if isinstance(error, NameError) and not isinstance(error, UnboundLocalError):
@@ -120,6 +124,10 @@ def runs(row):
         yield "answers to questions", 1
     else:
         yield "answer is false", f"{call[:80]}: {claim[:80]}"
+
+
+def arguments_of(source, scope):
+    return eval(f"(lambda *positional, **keywords: (positional, keywords))({source})", dict(scope))
 
 
 def told(error):
@@ -179,7 +187,12 @@ def same(value, text):
         again = eval(text, names)
         return equal(value, again) or (repr(value) == repr(again) and "nan" in text)
     except BaseException:
-        return repr(value) == text and not is_array(value)
+        return with_sorted_sets(repr(value)) == with_sorted_sets(text) and not is_array(value)
+
+
+def with_sorted_sets(text):
+    """Sorts the entries between the innermost braces, for results that Python cannot read back."""
+    return re.sub(r"\{([^{}]*)\}", lambda found: "{" + ", ".join(sorted(found[1].split(", "))) + "}", text)
 
 
 def is_array(value):

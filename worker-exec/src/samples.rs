@@ -24,10 +24,13 @@ pub(crate) struct Machines {
 
 impl Machines {
     pub fn new(source: SampleSettings) -> Self {
-        Self { source, defaults: AssembleSettings::default(), latest: Mutex::default() }
+        // Without the run's limit, no result may count as too long, because that would cost a repair.
+        let defaults = AssembleSettings { max_output_chars: usize::MAX, ..AssembleSettings::default() };
+        Self { source, defaults, latest: Mutex::default() }
     }
 
-    /// The settings matter only if the function `is_reviewed`, so no other function waits for them.
+    /// Only a function that `is_reviewed` waits for settings from elsewhere. The answer of any other is scored with the
+    /// default ones.
     pub async fn get(&self, is_reviewed: bool, seed: u64) -> Result<Arc<Machine>, Failure> {
         let settings = match &self.source {
             SampleSettings::Own(settings) => Some(AssembleSettings::clone(settings)),
@@ -37,9 +40,7 @@ impl Machines {
         let mut latest = self.latest.lock().unwrap_or_else(PoisonError::into_inner);
         let settings = settings.as_ref().unwrap_or(&self.defaults);
         match &*latest {
-            Some((known, known_seed, machine)) if !is_reviewed || (known, *known_seed) == (settings, seed) => {
-                Ok(Arc::clone(machine))
-            }
+            Some((known, known_seed, machine)) if (known, *known_seed) == (settings, seed) => Ok(Arc::clone(machine)),
             _ => {
                 let machine = Arc::new(Machine::new(Assembler::new(settings, seed)?, collect::derived::function_in));
                 *latest = Some((settings.clone(), seed, Arc::clone(&machine)));

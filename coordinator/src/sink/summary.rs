@@ -95,6 +95,9 @@ fn next_steps(run: &RunManifest, destination: &Path) -> Vec<String> {
         return Vec::from_iter((run.counts.items == 0 && !run.identity.shared_index).then(|| advice.to_owned()));
     }
     let report = destination.join("report.html");
+    if run.counts.items == 0 && run.identity.settings().contains_key("exclude") {
+        return vec!["nothing is new: the runs of --exclude have all items".to_owned()];
+    }
     if run.counts.samples == 0 {
         return vec![format!("no samples; the report says why: {}", report.display())];
     }

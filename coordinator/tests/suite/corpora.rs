@@ -121,7 +121,8 @@ fn columns_come_from_folders_and_from_other_spellings() {
         write(&folder.path().join(format!("in/{partition}/part-0.parquet")), parquet(&[row], 1));
     }
     let (functions, rejections, said) = collect(folder.path(), "in --licenses mit");
-    assert_eq!(column(&functions, "meta"), json!([{"license": "mit", "repo_name": "a/b", "path": "f"}]));
+    let meta = json!({"license": "mit", "repo_name": "a/b", "path": "f", "repo_url": "", "commit": ""});
+    assert_eq!(column(&functions, "meta"), json!([meta]));
     assert!(rejections.len() == 1 && said.contains("1 in other languages"), "{rejections:?} {said}");
 }
 

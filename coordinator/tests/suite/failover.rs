@@ -256,3 +256,14 @@ fn the_review_test_ends_once_its_result_is_certain() {
     let adaptations = json(&scene.path().join("out/run.json"))["usage"]["adaptations"].to_string();
     assert!(adaptations.contains("--review auto is off") && adaptations.contains("2 of 5"), "{adaptations}");
 }
+
+#[test]
+fn a_run_pays_for_no_test_of_a_server_that_lists_another_model() {
+    let fleet = Fleet::new(scene_with(1));
+    let url = swapping(&fleet.scene, true, &Arc::default());
+    let _worker = fleet.worker("worker-llm", &format!("--llm-url {url}"));
+    let _run = fleet.start(&format!("run corpus --fleet --out out --model large {ONE_REQUEST_EACH}"));
+
+    fleet.wait_for_status("", "it has the model coder, but the run needs large");
+    assert!(!fleet.scene.asked("check").contains(&"Say yes.".to_owned()));
+}

@@ -73,6 +73,8 @@ fn exclude_and_select_give_each_function_of_a_new_run_once() {
         let line = format!("collect corpus --near-duplicates 0.8 --exclude {} --rejected left", runs.join(","));
         assert_eq!(command(folder, &line).output().expect("it starts").stdout, b"");
         assert_eq!(fs::read_to_string(folder.join("left")).expect("a file"), "");
+        let said = expect_exit(0, folder, &format!("run corpus --out none {FLAGS} --exclude {}", runs.join(",")));
+        assert!(said.contains("nothing is new"), "{said}");
     }
 }
 
@@ -80,16 +82,17 @@ fn exclude_and_select_give_each_function_of_a_new_run_once() {
 fn the_copy_of_a_finished_function_stays_out_in_another_part() {
     let temporary = tempfile::tempdir().expect("a folder");
     let folder = temporary.path();
+    // These have the same shape, so that their keys for the split agree.
     write(&folder.join("corpus/a.py"), member(1, 0));
-    expect_exit(0, folder, &format!("run corpus --out first {FLAGS}"));
     write(&folder.join("corpus/b.py"), member(2, 0));
+    expect_exit(0, folder, &format!("run corpus --out first {FLAGS} --validation 0.1"));
     write(&folder.join("corpus/c.py"), member(3, 0));
     write(&folder.join("corpus/d.py"), member(1, 1));
 
     for flags in ["--part 0 --collect-only", "--part 1", "--part 0"] {
         let line = format!("run corpus --out second --exclude first --parts 2 --shared-index index {FLAGS} {flags}");
-        expect_exit(0, folder, &line);
+        expect_exit(0, folder, &format!("{line} --validation 0.1"));
     }
     let counts = counts(&folder.join("second"));
-    assert_eq!([&counts["items"], &counts["rejected_by_reason"]["near_duplicate"]], [3, 1]);
+    assert_eq!([&counts["items"], &counts["rejected_by_reason"]["near_duplicate"]], [2, 1]);
 }

@@ -91,7 +91,7 @@ fn what_a_filter_changes_in_a_record_counts() {
 }
 
 #[test]
-#[ignore = "long: needs PYTHON with pandas, polars, duckdb and datasets"]
+#[ignore = "it installs pandas, polars, DuckDB and datasets"]
 fn table_libraries_keep_records_whole() {
     let temporary = tempfile::tempdir().expect("a folder");
     let folder = temporary.path();
@@ -111,9 +111,11 @@ for ending in ('csv', 'parquet', 'json'):
     duckdb.sql(f\"copy (from 'records.jsonl') to 'saved/duckdb.{ending}'\")
 ";
     fs::create_dir(folder.join("saved")).expect("a folder");
-    let mut python = Command::new(std::env::var("PYTHON").unwrap_or("python3".into()));
-    let status = python.args(["-c", script]).env("HF_HUB_OFFLINE", "1").current_dir(folder).status();
-    assert!(status.expect("it starts").success());
+    let succeeds = |command: &mut Command| assert!(command.current_dir(folder).status().expect("it starts").success());
+    succeeds(Command::new(testing::python()).args(["-m", "venv", "env"]));
+    let packages = ["pandas", "polars", "duckdb", "datasets"];
+    succeeds(Command::new(folder.join("env/bin/pip")).args(["install", "--quiet", "--no-compile"]).args(packages));
+    succeeds(Command::new(folder.join("env/bin/python")).args(["-c", script]).env("HF_HUB_OFFLINE", "1"));
 
     for saved in fs::read_dir(folder.join("saved")).expect("a folder") {
         let path = saved.expect("a file").path();
@@ -151,6 +153,7 @@ fn reasons_are_true_and_the_start_is_short() {
         ("e.py", "def count(**options):\n    return len(options)\n".into()),
         ("f.py", "def joined(*parts, **options):\n    return '/'.join(parts)\n".into()),
         ("g.py", "def scaled(*, n):\n    return n * 3\n".into()),
+        ("h.py", "def home(f):\n    return f.__module__ + '.'\n".into()),
         ("LICENSE.txt", "All rights reserved.".into()),
     ];
     files.iter().for_each(|(name, text)| write(&folder.join("corpus").join(name), text));
@@ -158,7 +161,8 @@ fn reasons_are_true_and_the_start_is_short() {
 
     let (records, said) = collect(folder, "corpus");
     assert_eq!(Vec::from_iter(records.iter().map(|record| &record["name"])), ["joined", "scaled"]);
-    assert_eq!(reasons(folder), ["python_2", "python_2", "redacted", "unwritable_parameter", "unwritable_parameter"]);
+    let unwritable = "unwritable_parameter";
+    assert_eq!(reasons(folder), ["python_2", "python_2", "redacted", unwritable, unwritable, "reads_outside"]);
     assert!(said.contains("2.png and 3 more") && !said.contains("LICENSE"), "{said}");
 
     expect_exit(0, folder, "run corpus --out out --writer builtin --mutants 0");

@@ -114,7 +114,10 @@ fn no_key_of_a_table_reaches_the_output() {
     keys.push("Qw73eR19tY44uI08".to_owned());
     let alone = "def sign(api_key: str, n: int):\n    return api_key[:n]\n\ndef short(x: int):\n    return sign('§', x % 5) * 2\n";
     let alone = json!({ "license": "mit", "content": alone.replace('§', keys.last().expect("a key")) });
-    write_lines(&folder.path().join("rows.jsonl"), files.into_iter().map(row).chain([alone]));
+    // A rejected row of another repository separates nothing.
+    let foreign = || ("other".to_owned(), "other.py", GPL.to_owned());
+    let rows = files.into_iter().flat_map(|file| [file, foreign()]).map(row);
+    write_lines(&folder.path().join("rows.jsonl"), rows.chain([alone]));
 
     expect_exit(0, folder.path(), &format!("run rows.jsonl --out out {FLAGS}"));
     let counts = counts(&folder.path().join("out"));

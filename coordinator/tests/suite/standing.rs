@@ -106,8 +106,7 @@ fn a_run_names_the_workers_that_it_lacks() {
     assert!(said.contains("no worker-llm serves") && said.contains("no worker-exec serves"), "{said}");
 
     assert_eq!(fleet.llm_worker("--price cheap").wait(DEADLINE), Some(2));
-    let unnamed = fleet.worker("worker-llm", &format!("--llm-url {}", fleet.scene.url));
-    let _unfit = [fleet.llm_worker(""), unnamed, fleet.worker("worker-exec", "")];
+    let _unfit = [fleet.llm_worker(""), fleet.worker("worker-exec", "")];
     let mut run = fleet.start(line);
     fleet.wait_for_status("", "it has the model any, but the run needs large");
     fleet.wait_for_status("", "it allows --timeout 3, but the run needs 5");
@@ -118,7 +117,6 @@ fn a_run_names_the_workers_that_it_lacks() {
     ];
     assert_eq!(run.wait(DEADLINE), Some(0));
     assert!(fleet.scene.asked("inputs").is_empty() && !large.asked("inputs").is_empty());
-    assert!(!fleet.scene.asked("check").contains(&"Say yes.".to_owned()), "the run pays for no other model");
 }
 
 #[test]

@@ -31,8 +31,9 @@ fn only_a_list_for_star_args_is_spread() {
     assert_eq!(Server::start(&[]).verify(&json!(sample))["reward"], 1.0);
 
     let unread = "def fee(x, *args):\n    return x - 9 if x > 9 else x * 3 + 1\n";
-    let samples = writing(unread, "", "x=N, args=[]").run("out", "--writer openai --review off");
-    assert!(samples.iter().flat_map(|sample| &sample.examples).all(|example| !example.input.contains("args")));
+    assert_eq!(writing(unread, "", "x=N, args=[]").run("out", "--writer openai --review off"), []);
+    let sample = only_sample(&writing(unread, "", "x=N"), "");
+    assert_eq!(Server::start(&[]).verify(&json!(sample))["reward"], 1.0);
 }
 
 #[test]

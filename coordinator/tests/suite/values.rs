@@ -195,8 +195,9 @@ fn inputs_bring_their_own_imports(server: &Server, flags: &str) {
         ("def above(x):\n    return (x - x.min()).cumsum()\n", "numpy", "numpy.array(LIST)"),
     ];
     for (code, module, value) in cases {
-        let call =
-            move |at: u32| format!("dict(x={})", value.replace("LIST", &format!("[{}, 20, {}]", at * 3, 40 - at)));
+        let call = move |at: u32| {
+            format!("dict(x={})", value.replace("LIST", &format!("[{}, 18, 17, {}]", at * 3 + 1, 70 - at)))
+        };
         let scene = Scene::new(code, move |_, _| {
             fenced(&format!("import {module}\n{}", python::examples_code((1..13).map(call))))
         });

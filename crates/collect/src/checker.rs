@@ -95,11 +95,7 @@ impl FunctionChecker<'_, '_> {
             }
             context = bindings.context(dependencies);
             self.check_length(definition, dependencies, &context)?;
-            if self.settings.is_enabled(Reason::Redacted)
-                && let Some(mark) = python::redaction_mark(&[&*context, &definition.code].concat())
-            {
-                return Err((Reason::Redacted, format!("computes with the mark {mark}")));
-            }
+            self.check_texts(&[&*context, &definition.code].concat())?;
         }
         let hashes = Hashes::of(self.module, definition, dependencies.as_ref(), self.benchmarks, self.settings)?;
         let Definition { name, parameters, code, .. } = definition.clone();
@@ -136,6 +132,18 @@ impl FunctionChecker<'_, '_> {
             let line = line.saturating_sub(self.header_lines);
             let message = format!("needs line {line}, which uses the function before it is defined");
             return Err((Reason::UndefinedGlobal, message));
+        }
+        Ok(())
+    }
+
+    /// Checks that the results of a program depend on no text that differs from its author's.
+    fn check_texts(&self, program: &str) -> Result<(), Problem> {
+        let applies = |reason| self.settings.has_current_rules() && self.settings.is_enabled(reason);
+        if let Some(mark) = python::redaction_mark(program).filter(|_| applies(Reason::Redacted)) {
+            return Err((Reason::Redacted, format!("computes with the mark {mark}")));
+        }
+        if applies(Reason::ReadsOutside) && python::reads_module_name(program) {
+            return Err((Reason::ReadsOutside, "reads the name of a module".to_owned()));
         }
         Ok(())
     }

@@ -14,9 +14,9 @@ use super::{
     size_limit::{MAX_DEPTH, depth},
 };
 
-/// The columns of a record besides `id` and `code`.
-pub(super) const COLUMNS: [&str; 8] =
-    ["name", "parameters", "context", "meta", "calls", "extraction", "validation", PACKED];
+/// The columns of a record besides `id` and `code`, and the one that tells a sample from it.
+pub(super) const COLUMNS: [&str; 9] =
+    ["name", "parameters", "context", "meta", "calls", "extraction", "validation", PACKED, "function_name"];
 
 /// Whether rows can be records. A run of an older release has taken them for raw code, and keeps its items.
 pub(super) fn are_read(settings: &CollectSettings) -> bool {
@@ -45,18 +45,25 @@ pub(super) fn is_record(row: &Columns, settings: &CollectSettings) -> bool {
     let has_own_columns = ["context", "calls", "extraction", "validation"].iter().any(has)
         || has(&"meta") && (has_parameters || has_name);
     has_own_columns
-        && !has(&"import_code")
+        && !["import_code", "function_name"].iter().any(has)
         && nested::<Meta>(row, "meta").is_ok()
         && nested::<Vec<KnownCall>>(row, "calls").is_ok()
-        && python::with_module(text("context").unwrap_or_default(), |_| ()).is_ok()
+        && text("context").is_none_or(may_be_context)
         && python::with_module(code, |module| module.statements.len() == 1 && module.definitions().len() == 1)
             == Ok(true)
+}
+
+/// A word or a number in another table's column `context` is Python too, but defines nothing.
+fn may_be_context(text: &str) -> bool {
+    let defines = |module: &python::Module| module.statements.iter().any(|statement| !statement.node.is_expr_stmt());
+    text.is_empty() || python::with_module(text, defines) == Ok(true)
 }
 
 /// The columns that a table of records needs and lacks. Empty for any other table. `has` says whether it has a column.
 pub(super) fn lost_columns(has: impl Fn(&str) -> bool) -> Vec<&'static str> {
     let own = ["parameters", "context", "calls", "extraction", "validation"];
-    let signs = own.into_iter().filter(|name| has(name)).count() + usize::from(has("name") && has("code"));
+    let has_key = has("name") || has("id") && has("context");
+    let signs = own.into_iter().filter(|name| has(name)).count() + usize::from(has_key && has("code"));
     if has("content") || !has(PACKED) && signs < 2 {
         return Vec::new();
     }
@@ -68,15 +75,14 @@ pub(super) fn lost_columns(has: impl Fn(&str) -> bool) -> Vec<&'static str> {
 /// Says once which columns a table of records has lost. Its functions can still be read.
 pub(super) fn warn_of_lost_columns(has: impl Fn(&str) -> bool) {
     static WARNING: Once = Once::new();
-    let lost = lost_columns(has);
-    if !lost.is_empty() {
-        let columns = lost.join("` and `");
-        WARNING.call_once(|| {
-            tracing::warn!(
-                "a table looks like records of `collect`, but lacks `{columns}`; without `context`, functions lose their \
-                 imports and helpers, and without `meta` their licences"
-            );
-        });
+    let loss_of = |column| match column {
+        "context" => "lacks `context`, so its functions lose their imports and helpers".to_owned(),
+        "meta" => "lacks `meta` and `packed`, so its functions lose their licences".to_owned(),
+        other => format!("lacks `{other}`"),
+    };
+    let losses = Vec::from_iter(lost_columns(has).into_iter().map(loss_of));
+    if !losses.is_empty() {
+        WARNING.call_once(|| tracing::warn!("a table looks like records of `collect`, but {}", losses.join(", and ")));
     }
 }
 
@@ -95,6 +101,7 @@ pub(super) fn complete(mut raw: RawCode, row: &Columns) -> Result<RawCode, Strin
     if text(PACKED).is_empty() {
         function.calls = nested(row, "calls")?;
         function.extraction = nested(row, "extraction")?;
+        function.extraction.iter_mut().for_each(|extraction| _ = extraction.method.take_if(|name| name.is_empty()));
         raw.meta = nested(row, "meta")?;
         raw.meta.extend(columns);
     } else {

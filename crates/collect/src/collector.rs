@@ -36,8 +36,8 @@ pub struct Item {
 pub(crate) enum Found {
     /// An item, with its hashes if it is a function.
     Item(Item, Option<Hashes>),
-    /// A function that a run of `--exclude` has finished. It is no item.
-    Finished(Box<ParsedFunction>),
+    /// A function that a run of `--exclude` has finished. It is no item, and has a number of its own.
+    Finished(u64, Box<ParsedFunction>),
 }
 
 /// Iterates over the items of the input files. The same inputs and settings always give the same items.
@@ -206,20 +206,22 @@ impl Collector {
         Ok(None)
     }
 
-    /// `None` for a copy whose rejection a run of `--exclude` has already.
+    /// `None` for a function whose rejection a run of `--exclude` has already.
     fn item_of(&mut self, candidate: Candidate, secrets: &KnownSecrets) -> anyhow::Result<Option<Found>> {
         let (outcome, hashes) = match candidate {
-            Ok(mut parsed) => match self.without_duplicates(&mut parsed)? {
-                Ok(()) => (limited(parsed.function), Some(parsed.hashes)),
-                Err(rejection) => {
-                    let rejection = secrets.mask(rejection, &self.settings);
-                    if self.settings.has_current_rules() && self.excluded.has_rejection(&rejection) {
-                        self.left_out += 1;
-                        return Ok(None);
-                    }
-                    (Err(rejection), None)
+            Ok(mut parsed) => {
+                let (outcome, hashes) = match self.without_duplicates(&mut parsed)? {
+                    Ok(()) => (limited(parsed.function), Some(parsed.hashes)),
+                    Err(rejection) => (Err(rejection), None),
+                };
+                let outcome = outcome.map_err(|rejection| secrets.mask(rejection, &self.settings));
+                let is_stored = outcome.as_ref().is_err_and(|rejection| self.excluded.has_rejection(rejection));
+                if is_stored && self.settings.has_current_rules() {
+                    self.left_out += 1;
+                    return Ok(None);
                 }
-            },
+                (outcome, hashes)
+            }
             Err(rejection) => (Err(rejection), None),
         };
 
@@ -236,7 +238,7 @@ impl Collector {
         }
         let is_original = self.without_duplicates(&mut function)?.is_ok();
         self.left_out += 1;
-        Ok(is_original.then_some(Found::Finished(function)))
+        Ok(is_original.then_some(Found::Finished(self.left_out, function)))
     }
 }
 
@@ -248,7 +250,7 @@ impl Iterator for Collector {
         loop {
             match self.find_next().transpose()? {
                 Ok(Found::Item(item, _)) => return Some(Ok(item)),
-                Ok(Found::Finished(_)) => {}
+                Ok(Found::Finished(..)) => {}
                 Err(failure) => {
                     self.candidates = Box::new(std::iter::empty());
                     return Some(Err(failure));

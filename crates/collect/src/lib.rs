@@ -43,6 +43,7 @@ mod extractor;
 mod file_set;
 mod filter;
 mod folder;
+mod folder_secrets;
 mod folder_tree;
 mod identity;
 mod index;

@@ -57,10 +57,12 @@ pub(super) enum Parsed {
 
 type Rows = Vec<Result<(Row, Position), Failure>>;
 
+/// What waits for the second pass, with the folders around its file.
+type Waiting = (Result<Parsed, Failure>, Option<Arc<Surroundings>>);
+
 /// Some rows after the first pass.
 struct Batch {
-    /// Each with the folders around its file.
-    parsed: Vec<(Result<Parsed, Failure>, Option<Arc<Surroundings>>)>,
+    parsed: Vec<Waiting>,
     bytes: usize,
     /// The outermost of these folders.
     projects: Vec<Project>,

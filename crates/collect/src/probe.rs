@@ -204,7 +204,7 @@ fn check_table(table: tables::Table, settings: &CollectSettings) -> Result<(), P
                     // The download of this one may have failed.
                     has_blob_ids = true;
                     has_column |= columns.contains_key(name_of(content, |name| columns.contains_key(name)));
-                    if has_header && !has_column {
+                    if has_header && !has_column || !settings.has_current_rules() {
                         break;
                     }
                     Problem::Unreadable(format!("column `{content}` is empty"))

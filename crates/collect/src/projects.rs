@@ -109,7 +109,7 @@ impl Projects {
         let threads = threads_for(files.len(), settings);
         let index = CallIndex::new(files.into_iter().filter_map(|(_, file)| file).collect(), threads);
         let secrets =
-            Arc::new(secrets::is_active(settings).then(|| ProjectSecrets::passed_in(&index)).unwrap_or_default());
+            if secrets::is_active(settings) { Arc::new(ProjectSecrets::passed_in(&index)) } else { Arc::default() };
         Ok(Arc::clone(calls.index.insert(Arc::new(ProjectIndex { calls: index, secrets }))))
     }
 }

@@ -112,30 +112,56 @@ fn read(
     Ok(if repository.is_some() { group_rows(rows, Arc::clone(settings)) } else { Box::new(rows.map(|row| vec![row])) })
 }
 
-/// Gives rows access to each other if they follow each other and are from the same repository.
+/// Gives rows access to each other if they are from the same repository, and no accepted row of another is between them.
 fn group_rows(rows: TableRows, settings: Arc<CollectSettings>) -> Groups {
-    let mut rows = rows.peekable();
+    let (mut rows, mut carried) = (rows.peekable(), Group::new());
     Box::new(iter::from_fn(move || {
-        let mut group = vec![rows.next()?];
-        let name = file_of(&group[0], &settings).map(|(name, ..)| name.to_owned());
+        let mut group = std::mem::take(&mut carried);
+        if group.is_empty() {
+            group.push(rows.next()?);
+        }
+        let name_of = |row: &Result<Row, Failure>| file_of(row, &settings).map(|(name, ..)| name.to_owned());
+        let Some(name) = name_of(&group[0]) else { return Some(group) };
+
         let mut bytes = 0;
-        while let Some(name) = &name
-            && bytes < MAX_ROWS_BYTES
+        let belongs = |row: &_| !is_accepted(row) || file_of(row, &settings).is_none_or(|(other, ..)| other == name);
+        while bytes < MAX_ROWS_BYTES
             && group.last().is_some_and(Result::is_ok)
-            // A skipped or unreadable row has no origin.
-            && let Some(row) = rows.next_if(|row| file_of(row, &settings).is_none_or(|(other, ..)| other == name))
+            && let Some(row) = rows.next_if(belongs)
         {
             bytes += MIN_ROW_BYTES + row.iter().flatten().map(Entry::size_bytes).sum::<usize>();
             group.push(row);
         }
-        if group.len() > 1 {
-            connect(&mut group, &settings);
+
+        // The next repository may begin with rejected rows.
+        if let Some(next) = rows.peek().and_then(name_of).filter(|next| *next != name) {
+            let after_accepted = group.iter().rposition(is_accepted).map_or(1, |last| last + 1);
+            let start = (after_accepted..group.len()).find(|at| name_of(&group[*at]).as_ref() == Some(&next));
+            carried = start.map(|start| group.split_off(start)).unwrap_or_default();
+        }
+
+        let has_several = group.len() > 1;
+        let mut repositories = HashMap::<String, Vec<_>>::new();
+        for row in group.iter_mut().filter(|_| has_several) {
+            if let Some(name) = name_of(row) {
+                repositories.entry(name).or_default().push(row);
+            }
+        }
+        for (other, mut rows) in repositories {
+            if other == name || rows.len() > 1 {
+                connect(&mut rows, &settings);
+            }
         }
         Some(group)
     }))
 }
 
-fn connect(group: &mut Group, settings: &Arc<CollectSettings>) {
+fn is_accepted(row: &Result<Row, Failure>) -> bool {
+    code_of(row).is_some_and(Result::is_ok)
+}
+
+/// Makes a repository of these rows.
+fn connect(group: &mut [&mut Result<Row, Failure>], settings: &Arc<CollectSettings>) {
     let (mut files, mut repeated_paths) = (HashMap::new(), HashSet::new());
     for (_, path, text) in group.iter().filter_map(|row| file_of(row, settings)) {
         if files.insert(path.to_owned(), text.to_owned()).is_some() {

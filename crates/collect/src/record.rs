@@ -41,7 +41,7 @@ struct Record<'a> {
     #[serde(skip_serializing_if = "Option::is_none")]
     lineage: Option<&'a Lineage>,
     #[serde(skip_serializing_if = "Option::is_none")]
-    extraction: Option<&'a Extraction>,
+    extraction: Option<ExtractionColumn<'a>>,
     packed: String,
 }
 
@@ -49,6 +49,13 @@ struct Record<'a> {
 struct CallColumn<'a> {
     origin: Origin,
     arguments: &'a Call,
+}
+
+#[derive(Serialize)]
+struct ExtractionColumn<'a> {
+    method: &'a str,
+    attributes: &'a [String],
+    notes: &'a str,
 }
 
 /// Writes the record of a function as a line of JSON.
@@ -67,7 +74,11 @@ pub(super) fn write(function: Function, out: &mut dyn Write) -> io::Result<()> {
         meta: meta_column(&packed.meta),
         calls: calls.collect(),
         lineage: function.lineage.as_deref(),
-        extraction: packed.extraction.as_deref(),
+        extraction: packed.extraction.as_deref().map(|Extraction { method, attributes, notes }| ExtractionColumn {
+            method: method.as_deref().unwrap_or_default(),
+            attributes,
+            notes,
+        }),
         packed: serde_json::to_string(&packed)?,
     })?;
     line.push(b'\n');
@@ -80,16 +91,19 @@ pub(super) fn write(function: Function, out: &mut dyn Write) -> io::Result<()> {
 /// The same as for [`records::read_record`].
 pub fn read_function(source: &str, number: u64, line: &[u8]) -> Result<Function, Box<Rejection>> {
     #[derive(Deserialize)]
-    struct PackedColumn {
+    struct Columns {
         packed: String,
+        calls: Option<Vec<KnownCall>>,
+        validation: Option<bool>,
     }
 
     let mut function: Function = records::read_record(source, number, line)?;
-    let column = serde_json::from_slice::<PackedColumn>(line).ok();
-    if let Some(packed) = column.and_then(|column| Packed::read(&column.packed)) {
-        let Function { meta, calls, validation, .. } = function.clone();
-        packed.restore(&mut function, meta, Some(calls));
-        function.validation = validation;
+    if let Ok(Columns { packed, calls, validation }) = serde_json::from_slice(line)
+        && let Some(packed) = Packed::read(&packed)
+    {
+        let meta = std::mem::take(&mut function.meta);
+        packed.restore(&mut function, meta, calls);
+        function.validation = validation.unwrap_or(function.validation);
     }
     Ok(function)
 }

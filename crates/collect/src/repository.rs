@@ -11,10 +11,11 @@ use runtime::error::Failure;
 use super::{
     CollectSettings, Inputs,
     file_set::{FileSet, Files},
+    folder_secrets::FolderSecrets,
     input::InputKind,
     origin::{Origin, names::without_later_versions},
     projects::{MAX_PROJECT_BYTES, ProjectIndex, Projects},
-    secrets::{self, FolderSecrets, ProjectSecrets},
+    secrets::{self, ProjectSecrets},
     source_file::{self, read_python_file},
 };
 

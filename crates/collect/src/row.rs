@@ -64,7 +64,7 @@ pub(super) fn parse(row: Result<Columns, RowError>, location: &SourceLocation, s
     match raw_code(&columns, location, settings) {
         Ok(mut raw) => {
             // A record has an empty text for an unknown licence.
-            let is_given = |value: &&Value| raw.collected.is_none() || **value != "";
+            let is_given = |value: &&Value| raw.collected.is_none() || !settings.has_current_rules() || **value != "";
             let column = value_of(&columns, &settings.license_column).filter(is_given);
             if let Some(own) = own_license(&raw, column, settings) {
                 raw.meta.retain(|key, _| !LICENSE.contains(&key.as_str()) && *key != settings.license_column);

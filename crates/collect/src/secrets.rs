@@ -2,7 +2,6 @@
 //!
 //! The search reads plain text, so that it also covers comments and sources that do not parse.
 
-mod folders;
 mod known;
 mod named;
 mod passed;
@@ -14,12 +13,12 @@ mod text;
 
 use std::collections::BTreeSet;
 
-use records::{Function, Origin, reason::Reason};
+use records::{Function, Origin, RawCode, Rejection, reason::Reason};
 use serde_json::Value;
 
 use self::text::Finding;
-pub(super) use self::{folders::FolderSecrets, known::KnownSecrets, project::ProjectSecrets};
-use super::{CollectProfile, CollectSettings, row::Code};
+pub(super) use self::{known::KnownSecrets, project::ProjectSecrets};
+use super::{CollectProfile, CollectSettings};
 
 pub(super) const MASK: &str = "<masked>";
 
@@ -62,8 +61,11 @@ pub(super) fn values_in(source: &str, settings: &CollectSettings) -> Vec<String>
 }
 
 /// The secrets of a file or row, also in those of its parts that are rejected.
-pub(super) fn values_in_all<'a>(codes: impl Iterator<Item = &'a Code>, settings: &CollectSettings) -> Vec<String> {
-    let text_of = |code: &'a Code| match code {
+pub(super) fn values_in_all<'a>(
+    codes: impl Iterator<Item = &'a Result<RawCode, Box<Rejection>>>,
+    settings: &CollectSettings,
+) -> Vec<String> {
+    let text_of = |code: &'a Result<RawCode, Box<Rejection>>| match code {
         Ok(raw) => Some(raw.content.as_str()),
         Err(rejection) => rejection.record["content"].as_str().filter(|_| settings.has_current_rules()),
     };
@@ -109,6 +111,9 @@ pub(super) fn clean_hints(function: &mut Function, of_file: &[String], settings:
             function.code = without_repeats(&function.code, &values);
         }
         function.calls.retain(|call| call.arguments.iter().all(is_clean));
+        for call in &mut function.calls {
+            call.expected.take_if(|result| !is_clean(&(function.name.clone(), result.clone())));
+        }
         if let Some(extraction) = &mut function.extraction {
             mask_text(&mut extraction.notes, &mut Vec::new());
             extraction.notes = without_repeats(&extraction.notes, of_file);

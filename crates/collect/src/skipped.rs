@@ -45,9 +45,7 @@ impl Skip {
             Self::Stale => "left from an earlier save_to_disk",
             Self::Empty => "tables without rows",
             Self::Link => "links to folders, pipes and devices",
-            Self::NoCode => {
-                "neither Python, nor notebooks, nor tables with source code (see --content-column; name a list of subjects, with --derive)"
-            }
+            Self::NoCode => "neither Python, nor notebooks, nor tables with source code (see --content-column)",
         }
     }
 }

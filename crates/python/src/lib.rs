@@ -76,6 +76,7 @@ pub use reformat::reformatted;
 pub use repository::{ContextSearch, LoadFile};
 pub use repository_file::RepositoryFile;
 pub use rewrite::RemovedParts;
+pub use screens::reads_module_name;
 pub use seeds::{SeedSource, family_of};
 pub use source::{DecodeError, decode, normalize};
 pub use statement::Statement;

@@ -195,8 +195,8 @@ impl<'a> Module<'a> {
             }
 
             let has_named = def.parameters.iter_non_variadic_params().next().is_some();
-            let is_writable = has_named || def.parameters.vararg.is_some();
-            if is_writable && self.inner_imports.is_some() {
+            let takes_variadic = def.parameters.vararg.is_some() && self.inner_imports.is_some();
+            if has_named || takes_variadic {
                 reasons.remove(0);
             } else {
                 reasons[0] = Reason::UnwritableParameter;

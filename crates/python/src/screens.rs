@@ -1,14 +1,15 @@
 //! Static checks (*screens*) for functions that run but give no useful samples, such as generators.
 
 use records::reason::Reason;
-use ruff_python_ast::Stmt;
+use ruff_python_ast::{Expr, Stmt};
 
 use super::{
-    Bindings, Definition, Dependencies,
+    Bindings, Definition, Dependencies, Module,
     dependencies::{ImportedName, program_statements},
+    presentation::syntax::Nodes,
     scope::defined_names,
     statement::is_import,
-    stdlib,
+    stdlib, with_module,
 };
 
 /// Parameters that example inputs cannot contain.
@@ -45,6 +46,18 @@ const TEXTS_FOR_NOW: &[&str] = &["'now'", "\"now\"", "'today'", "\"today\""];
 
 /// Members of `random` that draw no number themselves.
 const RANDOM_STATE_MEMBERS: &[&str] = &["random.Random", "random.getstate", "random.seed", "random.setstate"];
+
+/// Whether a program reads `__module__`. Its value depends on where the program runs.
+pub fn reads_module_name(program: &str) -> bool {
+    const NAME: &str = "__module__";
+    let is_read = |node: &Expr| match node {
+        Expr::Attribute(attribute) => attribute.attr.as_str() == NAME && attribute.ctx.is_load(),
+        Expr::StringLiteral(text) => text.value.to_str() == NAME,
+        _ => false,
+    };
+    let has_read = |module: &Module| Nodes::of_module(module).expressions.into_iter().any(is_read);
+    program.contains(NAME) && with_module(program, has_read) == Ok(true)
+}
 
 impl Bindings<'_, '_> {
     /// The screens that a function fails, each with a description.

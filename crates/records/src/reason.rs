@@ -104,12 +104,12 @@ reasons! {
     /// The function is a generator, so its calls return no value that an example could show.
     Collect Generator "generator",
     /// Examples cannot provide a parameter: it is positional-only, or `self`, `cls` or `request` without a default.
-    /// Or the function has only `**kwargs`.
+    /// Or the function has only `**kwargs`, or without `--collect broad` only `*args`.
     Collect UnwritableParameter "unwritable_parameter",
     /// The function does not use its parameters.
     Collect TrivialBody "trivial_body",
-    /// The function or its context reads input, files or the clock, draws random numbers without a seed, or imports a
-    /// module by name.
+    /// The function or its context reads input, files or the clock, draws random numbers without a seed, imports a
+    /// module by name, or reads `__module__`.
     Collect ReadsOutside "reads_outside",
     /// The module changes a value that the function needs after defining it, so that a copy of the definition is not enough.
     Collect ChangedGlobal "changed_global",

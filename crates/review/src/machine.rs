@@ -98,6 +98,10 @@ impl Machine {
             }
             (Phase::Witnessing(inputs), Event::Executed(verdict)) => run_mended(executed, inputs, measured(verdict)),
             (Phase::Mending(before), Event::Executed(verdict)) => self.take_mended(executed, &before, verdict),
+            (Phase::Proving, Event::Scored(Some(mismatch))) if executed.original.is_some() => {
+                let why = format!("{}: {mismatch}", Reason::AnswerMismatch);
+                Step::Done(ItemOutcome::Executed(Box::new(executed.unmended(why))))
+            }
             (Phase::Proving, Event::Scored(mismatch)) => {
                 executed.mismatch = mismatch;
                 Step::Done(ItemOutcome::Executed(executed))

@@ -53,6 +53,7 @@ fn next_label(line: &str, begins_line: bool) -> Option<(&str, &'static str, &str
         let value = match before.strip_suffix('<') {
             Some(before) => return Some((before, label, after.strip_prefix('>')?)),
             None if is_heading && begins_line => after,
+            None if label == "mask" && after.starts_with('=') => return None, // an argument of a call
             None => after.strip_prefix([':', '：', '=', '|'])?,
         };
         // Within a line, a label follows the end of a sentence, or of another field.

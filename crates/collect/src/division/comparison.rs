@@ -9,7 +9,7 @@ use anyhow::Context as _;
 use runtime::error::Failure;
 
 use super::{
-    keys::{GROUP_BYTES, KEY_BYTES, Key, NO_ITEM},
+    keys::{FIRST_FINISHED, GROUP_BYTES, KEY_BYTES, Key},
     share::Verdict,
 };
 use crate::{
@@ -72,7 +72,7 @@ impl Comparison {
             if group.start != bytes[..GROUP_BYTES] {
                 group.begin(&bytes[..GROUP_BYTES]);
             }
-            if let Some(verdict) = group.add(key, &value, near_duplicates).filter(|_| key.item != NO_ITEM) {
+            if let Some(verdict) = group.add(key, &value, near_duplicates).filter(|_| key.item < FIRST_FINISHED) {
                 take(key, verdict)?;
             }
         }

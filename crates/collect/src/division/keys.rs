@@ -16,8 +16,8 @@ pub const KEY_BYTES: usize = 1 + 8 + 4 + ITEM_BYTES;
 /// So many bytes at the start are equal in the keys that are compared with each other.
 pub const GROUP_BYTES: usize = 1 + 8;
 pub const ITEM_BYTES: usize = 5;
-/// The number in the keys of a function that is no item. It gets no verdict.
-pub const NO_ITEM: u64 = (1 << (8 * ITEM_BYTES)) - 1;
+/// From this number on, keys are those of finished functions. These are no items, and get no verdict.
+pub const FIRST_FINISHED: u64 = 1 << (8 * ITEM_BYTES - 1);
 
 /// An item that has a hash.
 #[derive(Clone, Copy)]
@@ -78,9 +78,10 @@ pub fn send(outbox: &mut Outbox, part: u32, item: &Item, hashes: Option<&Hashes>
     }
 }
 
-/// Sends the keys of a function that a run of `--exclude` has finished, so that later parts find its copies.
-pub fn send_finished(outbox: &mut Outbox, part: u32, parsed: &ParsedFunction, settings: &CollectSettings) {
-    send_hashes(outbox, (part, NO_ITEM), &parsed.function, &parsed.hashes, settings);
+/// Sends the keys of a function that a run of `--exclude` has finished, so that later parts find its copies. No other
+/// such function of the part may have its `number`.
+pub fn send_finished(outbox: &mut Outbox, part: u32, number: u64, parsed: &ParsedFunction, settings: &CollectSettings) {
+    send_hashes(outbox, (part, FIRST_FINISHED + number), &parsed.function, &parsed.hashes, settings);
 }
 
 fn send_hashes(

@@ -226,8 +226,8 @@ impl Division {
                         end += 1;
                         is_after_item = true;
                     }
-                    Some(Found::Finished(function)) if collector.next_index() >= first => {
-                        keys::send_finished(outbox, self.part, &function, &settings);
+                    Some(Found::Finished(number, function)) if collector.next_index() >= first => {
+                        keys::send_finished(outbox, self.part, number, &function, &settings);
                         if outbox.is_full() {
                             outbox.flush()?;
                         }

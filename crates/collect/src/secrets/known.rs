@@ -30,6 +30,7 @@ impl KnownSecrets {
         let mut texts = vec![&*function.code, &*function.context, source];
         texts.extend(function.extraction.iter().map(|extraction| &*extraction.notes));
         texts.extend(function.calls.iter().flat_map(|call| &call.arguments).map(|(_, value)| value.as_str()));
+        texts.extend(function.calls.iter().filter_map(|call| call.expected.as_deref()));
         texts.into_iter().flat_map(|text| self.in_text(text, &[])).collect()
     }
 

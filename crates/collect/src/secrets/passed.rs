@@ -3,33 +3,35 @@
 use inputs::calls::{CallIndex, FileCalls};
 use memchr::memmem;
 
-use super::{named, project::is_distinctive, text::leading};
+use super::{
+    named,
+    project::{is_distinctive, passed_secrets},
+    text::leading,
+};
 
 /// The parameters of a function are looked for in so many bytes after its `def`.
 const MAX_SIGNATURE_BYTES: usize = 1_000;
 
-/// The texts that these calls pass to a parameter with a telling name.
-pub(super) fn in_calls(calls: &CallIndex) -> impl Iterator<Item = &str> {
-    calls.passed_texts().filter(|(parameter, text)| named::is_secret(parameter, text)).map(|(_, text)| text)
-}
-
-/// Those that a file passes to its own functions. Few files can have any, and only they are parsed.
+/// The secrets that a file passes to its own functions. Few files can have any, and only they are parsed.
 pub(super) fn in_source(source: &str) -> Vec<String> {
-    if !has_telling_parameter(source) || !has_distinctive_string(source) {
+    if !calls_function_with_telling_parameter(source) || !has_distinctive_string(source) {
         return Vec::new();
     }
 
     let file = python::with_module(&python::normalize(source), |module| FileCalls::of(module, "", false, &[]));
     let calls = CallIndex::new(Vec::from_iter(file.ok()), 1);
-    in_calls(&calls).filter(|value| is_distinctive(value)).map(str::to_owned).collect()
+    passed_secrets(&calls).filter(|value| is_distinctive(value)).map(str::to_owned).collect()
 }
 
-fn has_telling_parameter(source: &str) -> bool {
+fn calls_function_with_telling_parameter(source: &str) -> bool {
     memmem::find_iter(source.as_bytes(), "def ").any(|at| {
         let start = &source[at..source.floor_char_boundary(at + MAX_SIGNATURE_BYTES)];
         let signature = memmem::find(start.as_bytes(), b":\n").map_or(start, |end| &start[..end]);
-        let parameters = signature.split_once('(').map_or("", |(_, rest)| rest);
-        parameters.split(|letter: char| !letter.is_ascii_alphanumeric() && letter != '_').any(named::is_telling)
+        let (name, parameters) = signature["def ".len()..].split_once('(').unwrap_or_default();
+
+        let mut words = parameters.split(|letter: char| !letter.is_ascii_alphanumeric() && letter != '_');
+        let may_be_called = || name == "__init__" || memmem::find_iter(source.as_bytes(), name.trim()).nth(1).is_some();
+        words.any(named::is_telling) && may_be_called()
     })
 }
 

@@ -3,7 +3,7 @@
 use aho_corasick::AhoCorasick;
 use inputs::calls::CallIndex;
 
-use super::{named, passed, text::has_letter_and_digit};
+use super::{named, text::has_letter_and_digit};
 
 /// The search needs memory for each byte of the values.
 const MAX_TOTAL_BYTES: usize = 1 << 18;
@@ -33,7 +33,7 @@ impl ProjectSecrets {
 
     /// Takes the texts that are passed to a parameter with a telling name.
     pub fn passed_in(calls: &CallIndex) -> Self {
-        Self::new(passed::in_calls(calls))
+        Self::new(passed_secrets(calls))
     }
 
     pub fn is_empty(&self) -> bool {
@@ -45,6 +45,11 @@ impl ProjectSecrets {
         let matches = self.search.iter().flat_map(move |search| search.find_overlapping_iter(text));
         matches.map(|found| &text[found.range()])
     }
+}
+
+/// The texts that these calls pass to a parameter with a telling name.
+pub(super) fn passed_secrets(calls: &CallIndex) -> impl Iterator<Item = &str> {
+    calls.passed_texts().filter(|(parameter, text)| named::is_secret(parameter, text)).map(|(_, text)| text)
 }
 
 /// A weak password, such as `password123` or the hexadecimal digits, may occur in other files by chance.

@@ -154,7 +154,7 @@ impl Row for ScoredAnswer {
             column(
                 "finish_reason",
                 ColumnType::Text,
-                "`length` if the token limit cut it off, else `stop`. An episode may also end with `garbled_calls`, `too_many_calls` or `context_full`",
+                "`length` if the token limit cut it off, else `stop`. An episode may also end with `garbled_calls` or `too_many_calls`",
             ),
             column("verdict", ColumnType::Text, verdicts),
             column("failure", ColumnType::Text, "what goes wrong first; empty for a right answer"),

@@ -107,7 +107,7 @@ const fn samples(prompt: ColumnType, completion: ColumnType) -> [Column; 38] {
         column(
             "code",
             ColumnType::Text,
-            "the complete original program: the function and the code of its module that it needs",
+            "the complete program: the function, the code of its module that it needs, and the imports of its examples",
         ),
         column("given", ColumnType::Text, "the code that the prompt gives, if any; an answer need not repeat it"),
         column(

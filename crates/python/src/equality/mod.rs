@@ -28,8 +28,8 @@ pub struct Equality {
     has_ties: bool,
     /// The lowest precision that its code computes with.
     precision: Precision,
-    /// The size of the largest number in its results.
-    largest_result: f64,
+    /// The size of the largest number in each field of its results.
+    largest_results: Vec<f64>,
 }
 
 impl Equality {
@@ -41,7 +41,7 @@ impl Equality {
             sorted_dicts: sorted_dicts::places(code, name),
             has_ties: results.iter().any(|result| numbers::has_float(result)) && calls_min_or_max(code),
             precision: Precision::of_program(code),
-            largest_result: results.into_iter().flat_map(numbers::sizes_in).fold(0.0, f64::max),
+            largest_results: numbers::largest_by_field(&results),
         }
     }
 
@@ -62,12 +62,12 @@ impl Equality {
         holds_with([&|_| false, &|_| false]) || holds_with(is_tuple)
     }
 
-    fn numbers_of_call(&self, input: &str, expected: &str) -> Numbers {
+    fn numbers_of_call(&self, input: &str, expected: &str) -> Numbers<'_> {
         let precision = self.precision.max(Precision::of_values(input)).max(Precision::of_values(expected));
         Numbers {
             tolerance: self.tolerance,
             scale: numbers::scale_of(input),
-            largest_result: self.largest_result,
+            largest_results: &self.largest_results,
             has_ties: self.has_ties,
             precision: if self.tolerance > 0.0 { precision } else { Precision::Double },
         }
@@ -253,7 +253,10 @@ mod tests {
         for wrong in ["3.85e-05", "0.0"] {
             assert!(!holds_among(single, "a=[250.1, 300.2]", ["5.01e-05", "0.00028"], wrong));
         }
-        assert!(!holds_among(single, "a=300.2", ["(300.2, 5.01e-05)", "(1.5, 2.5)"], "(300.2, 0.0006)"));
+        for wrong in ["(300.2, 0.0006)", "(300.2, 3.85e-05)", "(300.2, 0.0)"] {
+            assert!(!holds_among(single, "a=300.2", ["(300.2, 5.01e-05)", "(1.5, 2.5)"], wrong));
+        }
+        assert!(holds_among(single, "a=300.2", ["(1.5, 1.0172526e-05)", "(1.5, 48.5)"], "(1.5, 0.0)"));
         assert!(holds_among(single, "a=[250.1, 300.2]", ["1.0172526e-05", "48.5"], "0.0"));
         assert!(!holds_among("", "a=1e17", ["17.0", "3.0"], "16.0"));
         assert!(!holds_among("", "a=900000000.5", ["1.1e-07", "3.3e-07"], "2.2e-07"));

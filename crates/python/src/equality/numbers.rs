@@ -2,7 +2,7 @@
 //! so an equivalent formula can lose there.
 
 use super::{DEFAULT_TOLERANCE, precision::Precision};
-use crate::literals::repr::{is_near, next_token};
+use crate::literals::repr::{canonical, is_near, next_token};
 
 /// What rounding leaves of a sum that should be 0, relative to the size of its terms.
 const RESIDUES: std::ops::Range<f64> = 1e-18..9e-16;
@@ -18,12 +18,12 @@ const MAX_RESIDUE_SIZE: f64 = 1e-6;
 const MAX_SIZE: f64 = 100.0;
 
 /// Compares the numbers in the results of one call.
-pub(super) struct Numbers {
+pub(super) struct Numbers<'a> {
     pub tolerance: f64,
     /// See [`scale_of`].
     pub scale: f64,
-    /// The size of the largest number in any known result of the function.
-    pub largest_result: f64,
+    /// See [`largest_by_field`].
+    pub largest_results: &'a [f64],
     pub has_ties: bool,
     pub precision: Precision,
 }
@@ -45,13 +45,49 @@ pub(super) fn has_float(repr: &str) -> bool {
 }
 
 /// The sizes of the numbers in a text.
-pub(super) fn sizes_in(text: &str) -> impl Iterator<Item = f64> {
+fn sizes_in(text: &str) -> impl Iterator<Item = f64> {
     tokens(text).filter_map(number).map(f64::abs)
 }
 
 /// The sum of the sizes of the numbers in some arguments. It is 0 if none of them is a float.
 pub(super) fn scale_of(input: &str) -> f64 {
     if has_float(input) { sizes_in(input).sum() } else { 0.0 }
+}
+
+/// Follows the tokens of a result through its fields. The entries of a tuple, a dict or an object are fields, such as a mean
+/// and a variance. Any other result is one field.
+#[derive(Default)]
+struct FieldCounter {
+    /// For each open bracket, whether it is one with fields.
+    open: Vec<bool>,
+    field: usize,
+}
+
+impl FieldCounter {
+    /// The number of the field to which the next token belongs.
+    fn field_of(&mut self, token: &str) -> usize {
+        match token {
+            "(" | "{" | "[" => self.open.push(token != "["),
+            ")" | "}" | "]" => _ = self.open.pop(),
+            "," if self.open == [true] => self.field += 1,
+            _ => {}
+        }
+        self.field
+    }
+}
+
+/// For each field of some results, the size of its largest number.
+pub(super) fn largest_by_field(results: &[&str]) -> Vec<f64> {
+    let mut largest = Vec::new();
+    for result in results {
+        let (text, mut fields) = (canonical(result), FieldCounter::default());
+        for token in tokens(&text) {
+            let field = fields.field_of(token);
+            largest.resize(largest.len().max(field + 1), 0.0);
+            largest[field] = number(token).map_or(0.0, f64::abs).max(largest[field]);
+        }
+    }
+    largest
 }
 
 /// The size of the largest float in the list with which a text begins.
@@ -65,10 +101,11 @@ fn largest_in_list(text: &str) -> f64 {
     floats.filter_map(number).map(f64::abs).fold(0.0, f64::max)
 }
 
-impl Numbers {
+impl Numbers<'_> {
     /// Whether both texts are the same, apart from accidents in their numbers.
     pub fn are_equal_in(&self, mut expected: &str, mut found: &str) -> bool {
         let (mut list_depth, mut largest_neighbour) = (0, 0.0);
+        let mut fields = FieldCounter::default();
 
         while let (Some(x), Some(y)) = (next_token(expected), next_token(found)) {
             if list_depth == 0 {
@@ -76,7 +113,8 @@ impl Numbers {
             }
             list_depth += i32::from(x == "[") - i32::from(x == "]");
 
-            if x != y && !self.are_equal(x, y, largest_neighbour) {
+            let largest_result = self.largest_results.get(fields.field_of(x)).copied().unwrap_or_default();
+            if x != y && !self.are_equal(x, y, largest_neighbour, largest_result) {
                 return false;
             }
             (expected, found) = (&expected[x.len()..], &found[y.len()..]);
@@ -85,10 +123,10 @@ impl Numbers {
     }
 
     /// The entries of an array are often computed from each other, so each is only as exact as its `largest_neighbour`.
-    fn are_equal(&self, a: &str, b: &str, largest_neighbour: f64) -> bool {
+    fn are_equal(&self, a: &str, b: &str, largest_neighbour: f64, largest_result: f64) -> bool {
         let (a, b) = a.strip_suffix('j').zip(b.strip_suffix('j')).unwrap_or((a, b));
         let (Some(x), Some(y)) = (number(a), number(b)) else { return false };
-        if self.is_zero(x) && self.is_zero(y) {
+        if self.is_zero(x, largest_result) && self.is_zero(y, largest_result) {
             return true;
         }
         if is_float(a) != is_float(b) {
@@ -107,16 +145,18 @@ impl Numbers {
     }
 
     /// Whether a number is 0, or what rounding leaves of it.
-    fn is_zero(&self, number: f64) -> bool {
+    fn is_zero(&self, number: f64, largest_result: f64) -> bool {
         let size = number.abs();
-        size == 0.0 || self.tolerance > 0.0 && (PLAIN_RESIDUES.contains(&size) || self.is_residue_of_arguments(size))
+        size == 0.0
+            || self.tolerance > 0.0
+                && (PLAIN_RESIDUES.contains(&size) || self.is_residue_of_arguments(size, largest_result))
     }
 
     /// Being small beside the arguments is not enough, because a function may scale them down. A residue also has few
-    /// significant bits, or is tiny beside the function's other results.
-    fn is_residue_of_arguments(&self, size: f64) -> bool {
+    /// significant bits, or is tiny beside the same field of the function's other results.
+    fn is_residue_of_arguments(&self, size: f64, largest_result: f64) -> bool {
         let has_few_bits = size.to_bits().trailing_zeros() >= f64::MANTISSA_DIGITS - MAX_RESIDUE_BITS;
-        let is_tiny = size <= self.precision.residue().max(DEFAULT_TOLERANCE) * self.largest_result;
+        let is_tiny = size <= self.precision.residue().max(DEFAULT_TOLERANCE) * largest_result;
 
         let residues = if has_few_bits { RESIDUES.start..MAX_RESIDUE } else { RESIDUES };
         let fits_ordinary_floats = size < MAX_RESIDUE_SIZE && residues.contains(&(size / self.scale));

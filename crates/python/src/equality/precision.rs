@@ -6,6 +6,8 @@ use ruff_text_size::{Ranged, TextRange};
 use crate::{
     Module,
     presentation::syntax::{Nodes, first_name, last_name, text_of},
+    scope::defined_names,
+    statement::is_import,
     with_module,
 };
 
@@ -51,7 +53,13 @@ impl Precision {
         Self::find_in(code, |module| {
             let nodes = Nodes::of_module(module);
             let imported = nodes.statements.iter().flat_map(|statement| names_imported_by(statement)).map(Self::named);
-            imported.fold(Self::used_in(&nodes.expressions), Self::max)
+
+            // `options.float16` is no type of numpy.
+            let imports = nodes.statements.iter().filter(|statement| is_import(statement));
+            let modules = Vec::from_iter(imports.flat_map(|import| defined_names(import)));
+            let is_foreign = |node: &&Expr| node.is_attribute_expr() && !modules.contains(&first_name(node));
+            let expressions = Vec::from_iter(nodes.expressions.iter().copied().filter(|node| !is_foreign(node)));
+            imported.fold(Self::used_in(&expressions), Self::max)
         })
     }
 
@@ -137,6 +145,7 @@ mod tests {
             ("raise ValueError('np.float16 is too coarse')", Double),
             ("return a + '#' if a else np.float32(1)", Single),
             ("b: np.float16 = a", Double),
+            ("return 2.5 if a.float16 else 4.5", Double),
             ("return isinstance(a, np.float16) or a.dtype == np.float32", Double),
         ];
         for (body, expected) in cases {

@@ -11,7 +11,7 @@ use super::{
     block::{ExamplesBlock, examples_block, gives_entries},
     entries::{ListChange, entries, entry_of},
 };
-use crate::{closed_python_blocks, normalize, with_module};
+use crate::{closed_python_blocks, normalize, presentation::syntax::Nodes, scope::defined_names, with_module};
 
 /// Same as [`examples_block`], but the answer may only extend the list: `examples += […]`. The entries of its later blocks
 /// count too, because a model may go on there, or correct itself.
@@ -28,8 +28,27 @@ pub fn follow_up_examples_block(completion: &str) -> Result<ExamplesBlock, Reaso
 
     let blocks = closed_python_blocks(&normalize(completion));
     let later_blocks = blocks.iter().filter(|block| gives_entries(block)).skip(1);
-    let source = later_blocks.fold(first.source, |all, later| merged(&all, later).unwrap_or(all));
+    let source = later_blocks.fold(first.source, |all, later| merged(&all, &without_usage(later)).unwrap_or(all));
     Ok(ExamplesBlock { source, ..first })
+}
+
+/// The statements of a block that fill the list, and those that define what they need. The others show how to use the list,
+/// and may import the function from a module that does not exist.
+fn without_usage(block: &str) -> String {
+    let needed_statements = with_module(block, |module| {
+        let mut kept = Vec::<&str>::new();
+        for statement in module.statements.iter().rev() {
+            let source = &module.source[statement.node.range()];
+            let words = || kept.iter().flat_map(|later| later.split(|it: char| !it.is_alphanumeric() && it != '_'));
+            let is_needed = defined_names(statement.node).into_iter().any(|name| words().any(|word| word == name));
+            let inner_statements = Nodes::of([statement.node]).statements;
+            if is_needed || inner_statements.into_iter().any(|inner| ListChange::of(inner).is_some()) {
+                kept.push(source);
+            }
+        }
+        kept.into_iter().rev().map(|source| format!("{source}\n")).collect()
+    });
+    needed_statements.unwrap_or_default()
 }
 
 /// Appends `next` to `first`, without entries that `first` already has. Returns none if that adds no entry.
@@ -125,6 +144,13 @@ mod tests {
             let calls = entries(&source).into_iter().flatten().flatten().map(key);
             assert_eq!(Vec::from_iter(calls).join(" "), expected, "{blocks:?}");
         }
+    }
+
+    #[test]
+    fn a_later_block_keeps_only_what_its_entries_need() {
+        let needed = "import math\nhalf = math.pi / 2\nexamples = [dict(a=half)]\n";
+        let block = format!("from solution import f\n{needed}for example in examples:\n    print(f(**example))\n");
+        assert_eq!(without_usage(&block), needed);
     }
 
     #[test]

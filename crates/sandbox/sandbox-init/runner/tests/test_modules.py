@@ -29,7 +29,7 @@ def observe(goal, wanted_kills, steps_left=1000, max_idle_steps=100):
         | dict(wanted_per_kind=0, max_paths=0, call_steps=0, definition_steps=0, max_idle_steps=max_idle_steps),
     }
     fields = dict(function_name="f", program="", examples="examples = [dict(x=1), dict(x=5)]", is_unbuffered=False)
-    work = job.Job(dict(fields, run=protocol.ONLY_RUN, mutants=plan, literal_examples=None))
+    work = job.Job(dict(fields, run=protocol.ONLY_RUN, mutants=plan, literal_examples=None, variadic=None))
     found = search.observe(work, work.mutants, mutants.Mutants(work, work.mutants))
     with mock.patch.object(mutants, "send"), mock.patch.object(mutants, "flush"):
         return [(index, killed) for index, _, killed in found]

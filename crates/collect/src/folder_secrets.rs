@@ -7,11 +7,11 @@ use std::{
 
 use runtime::{error::Failure, parallel};
 
-use super::ProjectSecrets;
-use crate::{
+use super::{
     CollectSettings,
     file_set::{FileSet, folders_of},
     projects::{MAX_PROJECT_BYTES, threads_for},
+    secrets::ProjectSecrets,
     slots::Slots,
 };
 
@@ -24,7 +24,7 @@ struct Gathered {
 }
 
 #[derive(Debug)]
-pub(crate) struct FolderSecrets {
+pub(super) struct FolderSecrets {
     modules: Arc<FileSet>,
     notebooks: Arc<FileSet>,
     folders: Slots<Gathered>,
@@ -39,13 +39,17 @@ impl FolderSecrets {
         self.modules.folder_bytes(folder) + self.notebooks.folder_bytes(folder)
     }
 
-    /// The largest folder around a file that is within the limit. It is at most `depth` folders above that of the file,
-    /// where its repository ends.
+    /// The largest folder around a file that is within the limit, at least without its notebooks. It is at most `depth`
+    /// folders above that of the file, where its repository ends.
     pub fn root_of<'p>(&self, path: &'p str, depth: Option<usize>) -> Option<&'p str> {
-        let folders = folders_of(path).take(depth.map_or(usize::MAX, |depth| depth + 1));
-        let sized = folders.map(|folder| (folder, self.bytes(folder)));
-        let fitting = sized.take_while(|(_, bytes)| *bytes <= MAX_PROJECT_BYTES);
-        fitting.reduce(|inner, outer| if outer.1 > inner.1 { outer } else { inner }).map(|(folder, _)| folder)
+        let largest_by = |bytes: &dyn Fn(&str) -> u64| {
+            let folders = folders_of(path).take(depth.map_or(usize::MAX, |depth| depth + 1));
+            let sized = folders.map(|folder| (folder, bytes(folder)));
+            let fitting = sized.take_while(|(_, bytes)| *bytes <= MAX_PROJECT_BYTES);
+            fitting.reduce(|inner, outer| if outer.1 > inner.1 { outer } else { inner }).map(|(folder, _)| folder)
+        };
+        let roots = [largest_by(&|folder| self.bytes(folder)), largest_by(&|folder| self.modules.folder_bytes(folder))];
+        roots.into_iter().flatten().min_by_key(|root| root.len())
     }
 
     /// Remembers the secrets of a file below `root`, so that [`Self::below`] need not read it again.
