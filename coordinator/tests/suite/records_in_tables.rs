@@ -164,6 +164,7 @@ fn reasons_are_true_and_the_start_is_short() {
     let unwritable = "unwritable_parameter";
     assert_eq!(reasons(folder), ["python_2", "python_2", "redacted", unwritable, unwritable, "reads_outside"]);
     assert!(said.contains("2.png and 3 more") && !said.contains("LICENSE"), "{said}");
+    assert!(said.contains("a list of subjects"), "{said}");
 
     expect_exit(0, folder, "run corpus --out out --writer builtin --mutants 0");
     assert_eq!(collect(folder, "corpus --without-screens python_2,redacted,duplicate").0.len(), 5);

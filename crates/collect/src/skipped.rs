@@ -45,7 +45,9 @@ impl Skip {
             Self::Stale => "left from an earlier save_to_disk",
             Self::Empty => "tables without rows",
             Self::Link => "links to folders, pipes and devices",
-            Self::NoCode => "neither Python, nor notebooks, nor tables with source code (see --content-column)",
+            Self::NoCode => {
+                "neither Python, nor notebooks, nor tables with source code (see --content-column; a list of subjects for --derive must be named)"
+            }
         }
     }
 }
