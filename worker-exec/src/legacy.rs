@@ -25,8 +25,9 @@ pub async fn serve(process: &WorkerProcess, settings: ExecSettings) -> Result<()
     let stage = Arc::new(ExecWorker::new(&executor, samples, CheckMetrics::unregistered()?));
     process.register(stage.collectors())?;
     let identity = vec![json!(settings.output), json!({ "python": executor.info().python })];
-    let worked =
-        worker.consume((stage, identity), Route::EXECUTE, executor.concurrency(), process.stop.clone(), || None).await;
+    let worked = worker
+        .consume((stage, identity), Route::EXECUTE, executor.max_concurrency(), process.stop.clone(), || None)
+        .await;
     executor.shutdown().await;
     worked
 }

@@ -104,6 +104,6 @@ impl Resources for Sandboxes {
         // A plan must not name a file of this machine.
         let samples = SampleSettings::Own(Box::new(AssembleSettings { wording: None, ..plan.samples }));
         let stage = Arc::new(ExecWorker::new(&executor, samples, metrics.clone()));
-        Ok(Follower { stage, route: Route::EXECUTE, concurrency: executor.concurrency(), offer: json!(python) })
+        Ok(Follower { stage, route: Route::EXECUTE, concurrency: executor.max_concurrency(), offer: json!(python) })
     }
 }

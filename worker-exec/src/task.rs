@@ -229,6 +229,10 @@ impl Stage for ExecWorker {
     const NAME: StageName = StageName::Execute;
     const OUTCOMES: &[&str] = &["pass", "repair", "review"];
 
+    fn capacity(&self) -> usize {
+        self.executor.concurrency()
+    }
+
     fn outage(&self) -> Option<String> {
         self.executor.outage()
     }

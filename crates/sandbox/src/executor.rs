@@ -86,7 +86,7 @@ impl Executor {
         Ok(Self {
             info: SandboxInfo { backend: name.to_owned(), python, image_digest: backend.image_digest(), packages },
             has_landlock,
-            pool: Pool::new(backend, first, sandbox_settings, settings.slots(), metrics),
+            pool: Pool::new(backend, first, sandbox_settings, settings.slots, metrics),
             cpu_limit: Duration::from_secs_f64(settings.output.timeout),
             memory_limit_mib: settings.output.memory_limit,
             checks: settings.output.checks,
@@ -134,6 +134,11 @@ impl Executor {
     /// Number of records that callers should process at the same time to keep all sandboxes busy.
     pub fn concurrency(&self) -> usize {
         2 * MAX_BATCH_SIZE * self.slots()
+    }
+
+    /// The highest value that [`Self::concurrency`] can reach when sandboxes are added.
+    pub fn max_concurrency(&self) -> usize {
+        2 * MAX_BATCH_SIZE * self.pool.max_slots()
     }
 
     /// Number of sandboxes opened so far, including replacements.

@@ -1,6 +1,7 @@
 //! Runs programs in a pool of sandboxes. Opens a sandbox when none is free, and when one is used up or broken.
 
 mod dialog;
+mod slots;
 
 use std::{
     collections::VecDeque,
@@ -15,6 +16,7 @@ use tokio::{
 };
 
 pub use self::dialog::Dialog;
+use self::slots::Slots;
 use crate::{
     backends::backend::Backend,
     job::Job,
@@ -23,7 +25,7 @@ use crate::{
     report::ProcessReport,
     script_queue::{ScriptQueue, Ticket},
     session::Session,
-    settings::SandboxSettings,
+    settings::{MAX_SLOTS, SandboxSettings, default_slots},
 };
 
 /// Largest number of short programs that go to a sandbox together. A program that hangs delays the others only for a
@@ -37,6 +39,8 @@ const MAX_RETRY_TIME: Duration = Duration::from_secs(5);
 const RETRY_INTERVAL: Duration = Duration::from_millis(500);
 /// So long a sandbox that did not open counts as a problem, unless another one opens.
 const OUTAGE_MEMORY: Duration = Duration::from_secs(60);
+/// How often a pool without a fixed size counts the sandboxes of its backend.
+const COUNT_INTERVAL: Duration = Duration::from_secs(1);
 
 /// What a program shares with others that wait or run at the same time.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -61,13 +65,13 @@ pub struct Pool {
 struct Shared {
     backend: Arc<dyn Backend>,
     sandbox_settings: SandboxSettings,
-    slots: usize,
+    slots: Slots,
+    /// Whether there is a slot for each sandbox of the backend, however many come and go.
+    follows_backend: bool,
     metrics: ExecMetrics,
     requests: Mutex<VecDeque<Request>>,
     /// One permit for each request, or more.
     new_requests: Semaphore,
-    /// One permit for each slot. A program that must run alone takes all of them.
-    permits: Semaphore,
     scripts: ScriptQueue,
     /// The sandboxes that are open and not in use. The last one is used first.
     free_sandboxes: Mutex<Vec<Session>>,
@@ -85,24 +89,27 @@ struct Request {
 
 impl Pool {
     /// Creates a pool of at most `slots` sandboxes. They open when they are needed, except for `first`.
+    /// Without `slots`, it uses all sandboxes that the backend has, or else one for each core.
     pub fn new(
         backend: Arc<dyn Backend>,
         first: Session,
         sandbox_settings: SandboxSettings,
-        slots: usize,
+        slots: Option<usize>,
         metrics: ExecMetrics,
     ) -> Self {
+        let existing = count_sandboxes(&*backend).filter(|_| slots.is_none());
+        let slots = slots.or(existing).unwrap_or_else(default_slots);
         metrics.slots.set(slots as i64);
         metrics.opened.inc();
         metrics.open.inc();
         let shared = Arc::new(Shared {
             backend,
             sandbox_settings,
-            slots,
+            slots: Slots::new(slots),
+            follows_backend: existing.is_some(),
             metrics,
             requests: Mutex::default(),
             new_requests: Semaphore::new(0),
-            permits: Semaphore::new(slots),
             scripts: ScriptQueue::new(slots),
             free_sandboxes: Mutex::new(vec![first]),
             outage: Mutex::default(),
@@ -110,6 +117,9 @@ impl Pool {
         let mut tasks = JoinSet::new();
         for _ in 0..slots {
             tasks.spawn(run_slot(Arc::clone(&shared)));
+        }
+        if shared.follows_backend {
+            tasks.spawn(follow_backend(Arc::clone(&shared)));
         }
         Self { memory_bytes: shared.sandbox_settings.memory_bytes, shared, tasks: Arc::new(AsyncMutex::new(tasks)) }
     }
@@ -158,7 +168,12 @@ impl Pool {
 
     /// Number of programs that run at the same time.
     pub fn slots(&self) -> usize {
-        self.shared.slots
+        self.shared.slots.count()
+    }
+
+    /// The most slots that it can ever have.
+    pub fn max_slots(&self) -> usize {
+        if self.shared.follows_backend { MAX_SLOTS } else { self.slots() }
     }
 
     /// The metrics of the sandboxes and their programs.
@@ -168,7 +183,7 @@ impl Pool {
 
     /// Ends all sandboxes and waits until their processes and containers are gone.
     pub async fn close(&self) {
-        self.shared.permits.close();
+        self.shared.slots.close();
         self.tasks.lock().await.shutdown().await;
         lock(&self.shared.requests).clear();
         lock(&self.shared.free_sandboxes).clear();
@@ -177,13 +192,42 @@ impl Pool {
     }
 }
 
+/// A pool keeps one slot even without a sandbox, so that requests fail and do not hang.
+fn count_sandboxes(backend: &dyn Backend) -> Option<usize> {
+    backend.count().map(|count| count.clamp(1, MAX_SLOTS))
+}
+
+/// Keeps a slot for each sandbox of the backend, as when Compose scales them.
+async fn follow_backend(shared: Arc<Shared>) {
+    let initial_slots = shared.slots.count();
+    let mut further_tasks = JoinSet::new();
+    let mut last_count = initial_slots;
+    loop {
+        tokio::time::sleep(COUNT_INTERVAL).await;
+        let Some(count) = count_sandboxes(&*shared.backend) else { return };
+        // A sandbox that starts over is missing for a moment.
+        let slots = count.max(last_count);
+        last_count = count;
+        if slots == shared.slots.count() {
+            continue;
+        }
+
+        tracing::info!(sandboxes = slots, "the number of sandboxes has changed");
+        while initial_slots + further_tasks.len() < slots {
+            further_tasks.spawn(run_slot(Arc::clone(&shared)));
+        }
+        shared.metrics.slots.set(slots as i64);
+        shared.scripts.set_slots(slots);
+        shared.slots.resize(slots).await;
+    }
+}
+
 /// Runs requests in one sandbox at a time until the pool is closed.
 async fn run_slot(shared: Arc<Shared>) {
     loop {
         let batch = shared.next_batch().await;
         let Some(first) = batch.first() else { continue };
-        let permits = if first.sharing == Sharing::Nothing { shared.slots } else { 1 };
-        let Ok(_permits) = shared.permits.acquire_many(permits as u32).await else { return };
+        let Some(_slot) = shared.slots.take(first.sharing == Sharing::Nothing).await else { return };
         shared.metrics.busy.inc();
         let results = shared.run_batch(&batch).await;
         shared.metrics.busy.dec();
@@ -220,7 +264,7 @@ impl Shared {
         // Drops requests whose callers have stopped waiting.
         requests.retain(|request| !request.reply.is_closed());
         // Leaves the other slots their share.
-        let max_size = (requests.len() / self.slots).clamp(1, MAX_BATCH_SIZE).min(self.max_programs());
+        let max_size = (requests.len() / self.slots.count()).clamp(1, MAX_BATCH_SIZE).min(self.max_programs());
         let fits = |request: &&Request| {
             request.sharing == Sharing::Sandbox && request.memory_bytes == requests[0].memory_bytes
         };
@@ -253,16 +297,26 @@ impl Shared {
             None if sandbox.programs_run >= self.max_programs() => {
                 self.retire(sandbox, "used_up", "it has run enough programs")
             }
-            None if self.permits.is_closed() => {}
+            None if self.slots.is_closed() => {}
             None => lock(&self.free_sandboxes).push(sandbox),
         }
     }
 
     /// Returns a free sandbox, or a new one if there is none. A free sandbox gets a health check first, if its last one was
-    /// more than [`CHECK_INTERVAL`] ago or `is_checked` is true.
+    /// more than [`CHECK_INTERVAL`] ago or `is_checked` is true. Tries again for some seconds if none opens.
     async fn get_sandbox(&self, memory_bytes: u64, is_checked: bool) -> Result<Session, StageError> {
+        let mut first_attempt = None;
         loop {
-            let Some(mut sandbox) = self.take_free(memory_bytes) else { return self.open(memory_bytes).await };
+            let Some(mut sandbox) = self.take_free(memory_bytes) else {
+                let started = *first_attempt.get_or_insert_with(Instant::now);
+                match self.open(memory_bytes).await {
+                    Ok(sandbox) => return Ok(sandbox),
+                    Err(error) if started.elapsed() > MAX_RETRY_TIME => return Err(self.note_outage(&error)),
+                    Err(_) => tokio::time::sleep(RETRY_INTERVAL).await,
+                }
+                continue;
+            };
+
             if !is_checked && sandbox.checked_at.elapsed() < CHECK_INTERVAL {
                 return Ok(sandbox);
             }
@@ -290,31 +344,26 @@ impl Shared {
         self.metrics.open.dec();
     }
 
-    /// Opens a sandbox. Tries again for some seconds if that fails.
-    async fn open(&self, memory_bytes: u64) -> Result<Session, StageError> {
+    async fn open(&self, memory_bytes: u64) -> anyhow::Result<Session> {
         let settings = SandboxSettings { memory_bytes, ..self.sandbox_settings.clone() };
-        let started = Instant::now();
-        loop {
-            self.metrics.opened.inc();
-            let timer = self.metrics.open_seconds.start_timer();
-            match Session::open(self.backend.as_ref(), &settings).await {
-                Ok(session) => {
-                    self.metrics.open.inc();
-                    *lock(&self.outage) = None;
-                    return Ok(session);
-                }
-                Err(error) => {
-                    timer.stop_and_discard();
-                    self.metrics.failed_to_open.inc();
-                    if started.elapsed() > MAX_RETRY_TIME {
-                        let reason = format!("cannot open a sandbox: {error:#}");
-                        *lock(&self.outage) = Some((reason.clone(), Instant::now()));
-                        return Err(StageError::Unavailable(reason));
-                    }
-                }
-            }
-            tokio::time::sleep(RETRY_INTERVAL).await;
+        self.metrics.opened.inc();
+        let timer = self.metrics.open_seconds.start_timer();
+
+        let opened = Session::open(self.backend.as_ref(), &settings).await;
+        if opened.is_ok() {
+            self.metrics.open.inc();
+            *lock(&self.outage) = None;
+        } else {
+            timer.stop_and_discard();
+            self.metrics.failed_to_open.inc();
         }
+        opened
+    }
+
+    fn note_outage(&self, error: &anyhow::Error) -> StageError {
+        let reason = format!("cannot open a sandbox: {error:#}");
+        *lock(&self.outage) = Some((reason.clone(), Instant::now()));
+        StageError::Unavailable(reason)
     }
 }
 

@@ -21,7 +21,6 @@ const MAX_KNOWN_SCRIPTS: usize = 1 << 16;
 
 /// The scripts that need more than a quick run.
 pub struct ScriptQueue {
-    slots: usize,
     counts: watch::Sender<Counts>,
     /// The script that holds the lock of a round is the next to start in it.
     next: [AsyncMutex<()>; ROUNDS],
@@ -36,6 +35,8 @@ pub struct ScriptQueue {
 /// The number of scripts in each round.
 #[derive(Default)]
 struct Counts {
+    /// Those of the pool.
+    slots: usize,
     /// Waiting or running.
     present: [usize; ROUNDS],
     running: [usize; ROUNDS],
@@ -43,9 +44,9 @@ struct Counts {
 
 impl Counts {
     /// Every round can always run one script, so none starves. More must leave room for quick runs and earlier rounds.
-    fn has_room(&self, round: usize, slots: usize) -> bool {
-        let is_crowded = self.running.iter().sum::<usize>() >= slots * 3 / 4;
-        let has_half = self.running[round] >= slots.div_ceil(2);
+    fn has_room(&self, round: usize) -> bool {
+        let is_crowded = self.running.iter().sum::<usize>() >= self.slots * 3 / 4;
+        let has_half = self.running[round] >= self.slots.div_ceil(2);
         let must_yield = (0..round).any(|earlier| self.present[earlier] > self.running[earlier]);
         match round {
             0 => !has_half || !is_crowded,
@@ -76,13 +77,17 @@ impl ScriptQueue {
     /// Creates the queue for a pool with this many slots.
     pub fn new(slots: usize) -> Self {
         Self {
-            slots,
-            counts: watch::Sender::new(Counts::default()),
+            counts: watch::Sender::new(Counts { slots, ..Counts::default() }),
             next: Default::default(),
             turns: std::array::from_fn(|_| std::array::from_fn(|_| AsyncMutex::new(()))),
             exceeded: Mutex::default(),
             hasher: RandomState::new(),
         }
+    }
+
+    /// Notes that the pool has another number of slots.
+    pub fn set_slots(&self, slots: usize) {
+        self.counts.send_modify(|counts| counts.slots = slots);
     }
 
     /// Waits until the script may run. Its time limit decides the round.
@@ -93,7 +98,7 @@ impl ScriptQueue {
             Ticket { counts: self.counts.clone(), round, is_running: false, key: self.key(job), limit: job.cpu_limit };
         let _turn = self.turns[round][usize::from(self.hasher.hash_one(job.program) as u8)].lock().await;
         let _next = self.next[round].lock().await;
-        drop(self.counts.subscribe().wait_for(|counts| counts.has_room(round, self.slots)).await);
+        drop(self.counts.subscribe().wait_for(|counts| counts.has_room(round)).await);
         self.counts.send_modify(|counts| counts.running[round] += 1);
         ticket.is_running = true;
         ticket

@@ -10,7 +10,7 @@ use runtime::{
 };
 use serde::{Deserialize, Serialize};
 
-const MAX_SLOTS: usize = 1024;
+pub(crate) const MAX_SLOTS: usize = 1024;
 
 /// How programs are isolated.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -58,6 +58,11 @@ pub struct SandboxSettings {
     pub imports: Vec<String>,
 }
 
+/// One for each core.
+pub(crate) fn default_slots() -> usize {
+    std::thread::available_parallelism().map_or(2, usize::from)
+}
+
 /// The sandboxes of the execution stage. A standing worker has its own, and takes only `output` from a run.
 #[derive(Clone, Debug, Args)]
 #[command(next_help_heading = "Running programs")]
@@ -75,7 +80,8 @@ pub struct ExecSettings {
     /// Container runtime for `--sandbox docker`, such as runsc for gVisor [default: the engine's default]
     #[arg(long, value_name = "NAME")]
     pub runtime: Option<String>,
-    /// Number of programs that run at the same time [default: number of cores; for `serve` at least 8]
+    /// Number of programs that run at the same time [default: number of cores; for `serve` at least 8; with socket:DIR,
+    /// as many as there are sandboxes]
     #[arg(long, value_name = "N")]
     pub slots: Option<usize>,
     /// Replace a sandbox after this many programs, in case one of them has changed it unnoticed; 0 never does
@@ -201,6 +207,6 @@ impl ExecSettings {
 
     /// Number of programs that run at the same time.
     pub fn slots(&self) -> usize {
-        self.slots.unwrap_or_else(|| std::thread::available_parallelism().map_or(2, usize::from))
+        self.slots.unwrap_or_else(default_slots)
     }
 }

@@ -25,6 +25,11 @@ pub trait Backend: Send + Sync {
     /// Opens a sandbox. It fails only because of the machine or the engine, never because of a program.
     fn open(&self) -> BoxFuture<'_, anyhow::Result<Connection>>;
 
+    /// How many sandboxes exist now, open or not. `None` if the backend makes as many as are needed.
+    fn count(&self) -> Option<usize> {
+        None
+    }
+
     /// Waits until the backend has removed everything that it created outside of this process.
     fn close(&self) -> BoxFuture<'_, ()> {
         Box::pin(async {})

@@ -8,10 +8,11 @@ use std::{
     ffi::OsStr,
     os::{
         fd::{AsRawFd, OwnedFd},
-        unix::process::CommandExt,
+        unix::{net::UnixDatagram, process::CommandExt},
     },
     path::{Path, PathBuf},
     process::Command,
+    sync::Arc,
     time::{Duration, Instant},
 };
 
@@ -32,12 +33,14 @@ const START_TIME: Duration = Duration::from_secs(20);
 pub struct Sockets {
     folder: PathBuf,
     created: Instant,
+    /// Each open connection holds a clone.
+    connections: Arc<()>,
 }
 
 impl Sockets {
     /// Uses the sockets in `folder`.
     pub fn new(folder: PathBuf) -> Self {
-        Self { folder, created: Instant::now() }
+        Self { folder, created: Instant::now(), connections: Arc::default() }
     }
 
     async fn connect(&self) -> anyhow::Result<Connection> {
@@ -47,7 +50,8 @@ impl Sockets {
             // A socket that refuses the connection belongs to a sandbox that has ended or that another worker uses.
             if let Ok(stream) = UnixStream::connect(entry.with_context(folder)?.path()).await {
                 let (reader, writer) = stream.into_split();
-                return Ok(Connection { writer: Box::new(writer), reader: Box::new(reader), guard: Box::new(()) });
+                let guard = Box::new(Arc::clone(&self.connections));
+                return Ok(Connection { writer: Box::new(writer), reader: Box::new(reader), guard });
             }
         }
         bail!("no sandbox in {} is free; start more of them, or lower --slots", folder())
@@ -71,6 +75,19 @@ impl Backend for Sockets {
             }
         })
     }
+
+    fn count(&self) -> Option<usize> {
+        let sockets = std::fs::read_dir(&self.folder).into_iter().flatten().flatten();
+        let waiting = sockets.filter(|socket| has_listener(&socket.path())).count();
+        Some(waiting + Arc::strong_count(&self.connections) - 1)
+    }
+}
+
+/// A stopped sandbox leaves its socket behind, and a real connection would use up a waiting one. So this connects with the
+/// wrong type of socket, which Linux refuses with a special error if somebody listens.
+fn has_listener(path: &Path) -> bool {
+    let refusal = UnixDatagram::unbound().and_then(|socket| socket.connect(path)).err();
+    refusal.is_some_and(|error| error.raw_os_error() == Some(nix::libc::EPROTOTYPE))
 }
 
 /// Turns this process into a sandbox that listens on a socket in `folder`. It must be the first process of a container
@@ -80,4 +97,28 @@ pub fn listen(folder: &Path) -> Failure {
     let start = |init: OwnedFd| Command::new(format!("/proc/self/fd/{}", init.as_raw_fd())).args(arguments).exec();
     let error = in_memory_file(SANDBOX_INIT).map_or_else(|error| error, start);
     Failure::Unavailable(format!("cannot start sandbox-init: {error}"))
+}
+
+#[cfg(test)]
+mod tests {
+    use std::os::unix::net::UnixListener;
+
+    use super::*;
+
+    #[tokio::test]
+    async fn waiting_and_connected_sandboxes_count_and_stopped_ones_do_not() -> anyhow::Result<()> {
+        let folder = tempfile::tempdir()?;
+        let sockets = Sockets::new(folder.path().to_owned());
+        drop(UnixListener::bind(folder.path().join("stopped"))?);
+        let waiting = UnixListener::bind(folder.path().join("waiting"))?;
+        assert_eq!(sockets.count(), Some(1));
+
+        let connection = sockets.open().await?;
+        drop(waiting);
+        assert_eq!(sockets.count(), Some(1));
+
+        drop(connection);
+        assert_eq!(sockets.count(), Some(0));
+        Ok(())
+    }
 }

@@ -1,9 +1,8 @@
 //! A process that gets several messages, and keeps its sandbox meanwhile.
 
 use runtime::attempt::StageError;
-use tokio::sync::SemaphorePermit;
 
-use super::{Pool, Shared};
+use super::{Pool, Shared, slots::Slot};
 use crate::{
     cpu_meter::CpuMeter,
     job::END_OF_DIALOG,
@@ -17,7 +16,7 @@ pub struct Dialog<'a> {
     meter: Option<&'a CpuMeter>,
     /// `None` once the process has ended.
     sandbox: Option<Session>,
-    _permit: SemaphorePermit<'a>,
+    _slot: Slot<'a>,
 }
 
 impl Pool {
@@ -27,11 +26,11 @@ impl Pool {
     /// [`StageError::Unavailable`] if no sandbox can be opened.
     pub async fn dialog<'a>(&'a self, meter: Option<&'a CpuMeter>) -> Result<Dialog<'a>, StageError> {
         let shared = &*self.shared;
-        let permit = shared.permits.acquire().await;
-        let permit = permit.map_err(|_| StageError::Unavailable("the sandboxes are being closed".into()))?;
+        let slot = shared.slots.take(false).await;
+        let slot = slot.ok_or_else(|| StageError::Unavailable("the sandboxes are being closed".into()))?;
         let sandbox = Some(shared.get_sandbox(self.memory_bytes, false).await?);
         shared.metrics.busy.inc();
-        Ok(Dialog { shared, meter, sandbox, _permit: permit })
+        Ok(Dialog { shared, meter, sandbox, _slot: slot })
     }
 }
 

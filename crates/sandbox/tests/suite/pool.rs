@@ -84,7 +84,7 @@ async fn pool(slots: usize) -> (Pool, Arc<Faults>) {
     let backend = Arc::new(FaultyBackend(working, Arc::clone(&faults)));
     let sandbox_settings = SandboxSettings { memory_bytes: 1 << 29, ..SandboxSettings::default() };
     let first = Session::open(&*backend, &sandbox_settings).await.expect("a sandbox");
-    (Pool::new(backend, first, sandbox_settings, slots, ExecMetrics::unregistered().expect("metrics")), faults)
+    (Pool::new(backend, first, sandbox_settings, Some(slots), ExecMetrics::unregistered().expect("metrics")), faults)
 }
 
 /// Runs a program that returns 42.
