@@ -40,12 +40,12 @@ impl StayArgs {
         self.stay
     }
 
-    /// With `--stay`, waits for a signal. Otherwise, waits until Prometheus has the final counts.
+    /// Waits until Prometheus has the final counts, and with `--stay` also for a signal.
     pub async fn wait(self, context: &Context) {
         if self.stay {
             context.telemetry.ready_while(|| true);
             tracing::info!("everything is done; waiting for a signal to end");
-            context.stop.cancelled().await;
+            tokio::join!(context.stop.cancelled(), context.telemetry.wait_for_last_scrape(false));
         } else {
             context.stop.run_until_cancelled(context.telemetry.wait_for_last_scrape(false)).await;
         }

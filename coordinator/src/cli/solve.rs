@@ -184,6 +184,7 @@ impl SolveArgs {
         let folder = OutputFolder::open(out, Command::Solve)?;
         folder.ensure_continues(&identity)?;
         let budget = self.model.llm.budget(usage::saved(out)?)?;
+        usage::note_prices(out, &budget)?;
         let source = match file {
             Some(file) => Source::File(file),
             None => {

@@ -1,7 +1,7 @@
 //! Copies what is paid for from the state to the output, so that a lost work folder costs next to nothing.
 //!
-//! The new lines of a journal become a small *piece*. Pieces go once their shard is in the output. The usage, the cursor and
-//! the batches are copied whenever they change. All of it is in `parts/K.backup/`, which goes when the part is finished.
+//! The new lines of a journal become a small *piece*. Pieces go once their shard is in the output. Batches are copied whenever
+//! they change, and the usage and the cursor twice a minute. All of it is in `parts/K.backup/`, which goes when the part is finished.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -38,6 +38,10 @@ const MIN_INTERVAL: Duration = Duration::from_secs(5);
 const INTERVAL_PER_PIECE: Duration = Duration::from_secs(1);
 const MAX_INTERVAL: Duration = Duration::from_secs(120);
 
+/// These files change all the time, and a bucket may keep every version. So they wait this long between two copies.
+const BUSY_FILES: [&str; 2] = [usage::FILE, CURSOR_FILE];
+const BUSY_FILE_INTERVAL: Duration = Duration::from_secs(24);
+
 /// The size of a copied file, and when it was changed if this process has copied it.
 type Stamp = (u64, Option<SystemTime>);
 
@@ -49,6 +53,8 @@ pub struct Backup {
     files: BTreeMap<String, Stamp>,
     /// Their names in the output, by their shards in the part.
     pieces: BTreeMap<u64, BTreeSet<String>>,
+    /// When this process has last copied each of the [`BUSY_FILES`].
+    busy_files_copied_at: BTreeMap<String, Instant>,
     files_copied_at: Instant,
     journals_copied_at: Instant,
 }
@@ -61,6 +67,7 @@ impl Backup {
             prefix: backup_prefix(part),
             files: BTreeMap::new(),
             pieces: BTreeMap::new(),
+            busy_files_copied_at: BTreeMap::new(),
             files_copied_at: Instant::now(),
             journals_copied_at: Instant::now(),
         }
@@ -108,6 +115,9 @@ impl Backup {
         if is_last || self.journals_copied_at.elapsed() >= interval {
             of_journals = self.copy_journals(remote).await.inspect(|()| self.journals_copied_at = Instant::now());
         }
+        if is_last {
+            self.busy_files_copied_at.clear();
+        }
         self.copy_files(remote).await?;
         self.files_copied_at = Instant::now();
         of_journals
@@ -141,7 +151,7 @@ impl Backup {
 
     async fn copy_files(&mut self, remote: &Remote) -> anyhow::Result<()> {
         let mut names = llm::salvage::batch_files(&state_file(&self.folder, ""))?;
-        names.extend([usage::FILE, usage::LIMIT_FILE, CURSOR_FILE, WORDING_FILE].map(str::to_owned));
+        names.extend([usage::FILE, usage::LIMIT_FILE, usage::PRICE_FILE, CURSOR_FILE, WORDING_FILE].map(str::to_owned));
         let mut gone: BTreeSet<String> = self.files.keys().cloned().collect();
         for name in names {
             let Some(file) = open_if_there(&state_file(&self.folder, &name))? else { continue };
@@ -150,8 +160,12 @@ impl Backup {
             let stamp = (metadata.len(), Some(metadata.modified()?));
             // The large files are written only once.
             let is_from_earlier = name.ends_with(".jsonl") && self.files.get(&name) == Some(&(stamp.0, None));
-            if !is_from_earlier && self.files.get(&name) != Some(&stamp) {
+            let may_wait = self.busy_files_copied_at.get(&name).is_some_and(|at| at.elapsed() < BUSY_FILE_INTERVAL);
+            if !is_from_earlier && !may_wait && self.files.get(&name) != Some(&stamp) {
                 remote.upload_file(file.into(), &self.folder, &format!("{}{name}", self.prefix)).await?;
+                if BUSY_FILES.contains(&name.as_str()) {
+                    self.busy_files_copied_at.insert(name.clone(), Instant::now());
+                }
                 self.files.insert(name, stamp);
             }
         }

@@ -29,7 +29,7 @@ use crate::{
     progress::run_status::{RunStatus, UsageStatus, unix_time},
 };
 
-const TELL_INTERVAL: Duration = Duration::from_secs(15);
+const TELL_INTERVAL: Duration = Duration::from_secs(30);
 /// A job that has said nothing for so long was killed. NFS may show a file a minute late.
 const MAX_SILENCE_S: f64 = 120.0;
 /// A job that is told to stop must end soon, even if the store is down.

@@ -53,3 +53,8 @@ pub fn is_of_records(name: &str) -> bool {
 pub fn is_shard_manifest(name: &str) -> bool {
     name.starts_with(shard_manifest::FOLDER)
 }
+
+/// The note with the usage of a part on a fleet.
+pub fn ledger_note(part: Part) -> String {
+    format!("{}.usage.json", part.number)
+}

@@ -4,7 +4,7 @@ use std::path::Path;
 
 use collect::Item;
 use dataset::output::counts::{RunCounts, RunManifest};
-use prometheus::{Gauge, IntCounter, IntCounterVec, IntGauge, Opts};
+use prometheus::{Gauge, GaugeVec, IntCounter, IntCounterVec, IntGauge, Opts};
 use records::reason::Reason;
 use runtime::telemetry::Collectors;
 
@@ -32,6 +32,7 @@ pub struct CoordinatorMetrics {
     open_shards: Gauge,
     items: Gauge,
     last_progress: Gauge,
+    totals_time: GaugeVec,
     disk_free: Gauge,
     pub(crate) disk_errors: IntCounter,
 }
@@ -102,6 +103,14 @@ impl CoordinatorMetrics {
                 "When the last outcome was written to disk, or the sink started. If this is some minutes ago and the queues \
                  are not empty, see `case2code status`.",
             )?,
+            totals_time: GaugeVec::new(
+                Opts::new(
+                    "case2code_totals_time_seconds",
+                    "When this process last updated the totals of its run's `items`, or of its `usage`. It is absent until \
+                     the process knows them. If a run has had several processes, the one with the latest time is right.",
+                ),
+                &["of"],
+            )?,
             disk_free: Gauge::new(
                 "case2code_sink_disk_free_bytes",
                 "Free space on the disk of the output folder. On a full disk the sink waits and loses nothing.",
@@ -132,17 +141,24 @@ impl CoordinatorMetrics {
         vec![Box::new(self.last_progress.clone()), Box::new(self.run.state.clone()), Box::new(self.run.parts.clone())]
     }
 
-    /// The other metrics of `sink` and `run`, to be registered.
-    pub fn sink_collectors(&self) -> Collectors {
-        let mut collectors: Collectors = vec![
+    /// The counters of `sink` and `run` that include the work of earlier processes.
+    pub fn total_collectors(&self) -> Collectors {
+        vec![
             Box::new(self.outcomes.clone()),
-            Box::new(self.duplicates.clone()),
-            Box::new(self.dead_letters.clone()),
             Box::new(self.functions.clone()),
             Box::new(self.accepted.clone()),
             Box::new(self.samples.clone()),
             Box::new(self.rejected.clone()),
             Box::new(self.shards.clone()),
+        ]
+    }
+
+    /// The other metrics of `sink` and `run`, to be registered.
+    pub fn sink_collectors(&self) -> Collectors {
+        let mut collectors: Collectors = vec![
+            Box::new(self.totals_time.clone()),
+            Box::new(self.duplicates.clone()),
+            Box::new(self.dead_letters.clone()),
             Box::new(self.open_shards.clone()),
             Box::new(self.items.clone()),
             Box::new(self.disk_free.clone()),
@@ -173,6 +189,22 @@ impl CoordinatorMetrics {
                 raise_to(&self.rejected.with_label_values(&[reason.stage().as_str(), reason.as_str()]), items);
             }
         }
+
+        // A process without a work folder knows no outcome until it has restored the run.
+        if run_status.outcomes > 0 {
+            self.note_known_items();
+        }
+    }
+
+    /// Notes that the totals of the items are up to date.
+    pub(crate) fn note_known_items(&self) {
+        self.totals_time.with_label_values(&["items"]).set(unix_time());
+    }
+
+    /// `before` is what this process has shown last.
+    pub(crate) fn show_usage(&self, usage: UsageStatus, before: Option<UsageStatus>) {
+        self.run.show_usage(usage, before);
+        self.totals_time.with_label_values(&["usage"]).set(unix_time());
     }
 
     pub(crate) fn count_submitted(&self, items: &[Item]) {
@@ -193,10 +225,11 @@ impl CoordinatorMetrics {
 
     /// Takes over the counts of a run that an earlier process has finished.
     pub fn show_finished(&self, run: RunManifest) {
-        UsageStatus::of_finished(&run.usage).inspect(|usage| self.run.show_usage(*usage, None));
+        UsageStatus::of_finished(&run.usage).inspect(|usage| self.show_usage(*usage, None));
         let items = run.counts.items;
         let written = Sharding::of(&run.identity).count(items);
         self.update(&RunStatus { items: Some(items), outcomes: items, written, ..RunStatus::default() }, || run.counts);
+        self.note_known_items();
     }
 
     /// Measures the free space on the disk of `folder`.

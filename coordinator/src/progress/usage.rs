@@ -1,6 +1,6 @@
 //! What a run has spent on its model. It is saved, so that limits apply to all processes of a run together.
 
-use std::path::Path;
+use std::{collections::BTreeMap, convert::Infallible, path::Path, time::Duration};
 
 use llm::{
     budget::{Budget, StepUsage, Usage},
@@ -11,6 +11,8 @@ use serde::{Deserialize, Serialize};
 
 pub const FILE: &str = "usage.json";
 pub const LIMIT_FILE: &str = "limit.json";
+pub const PRICE_FILE: &str = "prices.json";
+const SAVE_INTERVAL: Duration = Duration::from_secs(1);
 
 /// The usage of earlier processes in the output folder `out`.
 pub fn saved(out: &Path) -> anyhow::Result<Usage> {
@@ -41,6 +43,26 @@ pub fn note_limits(out: &Path, llm: &LlmSettings) -> anyhow::Result<()> {
     Ok(())
 }
 
+/// A run stores tokens, and computes their cost. So another price also counts for earlier tokens, which this warns of.
+pub fn note_prices(out: &Path, budget: &Budget) -> anyhow::Result<()> {
+    let file = state_file(out, PRICE_FILE);
+    let earlier: BTreeMap<String, String> = saved_state::read_json(&file)?.unwrap_or_default();
+    let of_roles = budget.prices().of_roles.iter().map(|(role, price)| (format!("--price of --{role}"), *price));
+
+    let mut prices = earlier.clone();
+    for (flag, price) in of_roles.chain([("--price".to_owned(), budget.prices().main)]) {
+        let Some(price) = price.map(|price| price.to_string()) else { continue };
+        if let Some(before) = earlier.get(&flag).filter(|before| **before != price && budget.total().tokens() > 0) {
+            tracing::warn!(
+                "{flag} was {before} and is now {price}. The new price also counts for the tokens that the run has used so \
+                 far, in its cost and for --max-cost"
+            );
+        }
+        prices.insert(flag, price);
+    }
+    if prices == earlier { Ok(()) } else { saved_state::replace(&file, &serde_json::to_vec(&prices)?) }
+}
+
 pub fn save_total(out: &Path, total: &Usage) -> anyhow::Result<()> {
     saved_state::replace(&state_file(out, FILE), &serde_json::to_vec(total)?)
 }
@@ -48,6 +70,13 @@ pub fn save_total(out: &Path, total: &Usage) -> anyhow::Result<()> {
 pub fn save(out: &Path, budget: &Budget) {
     if let Err(error) = save_total(out, &budget.total()) {
         tracing::warn!(error = format!("{error:#}"), "could not save the token usage; limits may count too little");
+    }
+}
+
+pub async fn keep_saving(out: &Path, budget: &Budget) -> Infallible {
+    loop {
+        tokio::time::sleep(SAVE_INTERVAL).await;
+        save(out, budget);
     }
 }
 

@@ -10,7 +10,7 @@ use dataset::output::counts::RunManifest;
 use llm::salvage;
 use runtime::{
     error::Failure,
-    output_folder::{OUTPUT_MARK, PART_FOLDERS, is_written_by_us, state_file},
+    output_folder::{OUTPUT_MARK, PART_FOLDERS, PARTS, is_written_by_us, state_file},
     print_note,
     saved_state::{self, lock_folder},
 };
@@ -20,7 +20,7 @@ use crate::{
     command::shell_word,
     destination::{
         claim,
-        names::{backup_prefix, final_name},
+        names::{backup_prefix, final_name, ledger_note},
         remote::{Remote, unavailable},
         uploads::Uploads,
     },
@@ -96,7 +96,8 @@ pub fn take_over(folder: &Path, found: &Found) -> Result<(), Failure> {
     let parents = [folder, &claim.work_folder].into_iter().filter_map(Path::parent);
     let beside: Vec<PathBuf> = parents.flat_map(inside).collect();
     let mut folders = beside.iter().cloned().chain(beside.iter().flat_map(|folder| inside(folder)));
-    let has_usage = found.output.files.contains_key(&(backup_prefix(found.part) + usage::FILE));
+    let usage_files = [backup_prefix(found.part) + usage::FILE, format!("{PARTS}/{}", ledger_note(found.part))];
+    let has_usage = usage_files.iter().any(|name| found.output.files.contains_key(name));
     match folders.find(|folder| has_start(folder)) {
         Some(earlier) => {
             let _lock = lock_folder(&state_file(folder, ""), folder.display())?;

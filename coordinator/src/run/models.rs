@@ -54,6 +54,7 @@ impl Models {
     ) -> Result<Self, Failure> {
         let out = shards.folder().path();
         let budget = settings.budget(usage::saved(out)?)?;
+        usage::note_prices(out, &budget)?;
         let has_budget = !budget.exhausted().is_cancelled();
         let status = shards.run_status();
         if !has_budget && status.items != Some(status.outcomes) {

@@ -112,6 +112,7 @@ impl<'a> Pipeline<'a> {
             result = work => result,
             Err(error) = rounds.keep_deferred(&queue) => Err(error.context("saving a record for the next batch").into()),
             failure = destination.keep_uploading() => Err(failure),
+            never = usage::keep_saving(out, budget) => match never {},
             never = monitor.watch(out, Some(budget), || models.waits_for()) => match never {},
             never = corpus.keep_estimating(&monitor.metrics.expected_items) => match never {},
         };

@@ -28,7 +28,6 @@ use crate::progress::{
     metrics::CoordinatorMetrics,
     run_metrics::CoordinatorState,
     run_status::{FunctionProgress, RunStatus, UsageStatus},
-    usage,
 };
 
 pub const PUBLISH_INTERVAL: Duration = Duration::from_secs(2);
@@ -63,6 +62,7 @@ impl RunMonitor {
     pub fn of_sink(telemetry: &Telemetry, others: Collectors) -> Result<Self, Failure> {
         let monitor = Self::new()?;
         monitor.register_state(telemetry)?;
+        telemetry.register_totals(monitor.metrics.total_collectors())?;
         register(&telemetry.registry, monitor.metrics.sink_collectors())?;
         register(&telemetry.registry, others)?;
         Ok(monitor)
@@ -94,6 +94,7 @@ impl RunMonitor {
     pub fn register(&self, telemetry: &Telemetry, out: &Path, others: Collectors) -> Result<(), Failure> {
         self.status.send_modify(|status| status.functions = Some(FunctionProgress::default()));
         self.metrics.measure_disk(out);
+        telemetry.register_totals(self.metrics.total_collectors())?;
         for collectors in [self.metrics.sink_collectors(), self.metrics.submit_collectors(), others] {
             register(&telemetry.registry, collectors)?;
         }
@@ -120,6 +121,7 @@ impl RunMonitor {
         let (functions, items) = (shards.functions().0, shards.run_status().outcomes);
         self.found.send_replace(Found { functions, items, is_complete: false });
         self.metrics.note_progress();
+        self.metrics.note_known_items();
         self.metrics.run.show_state(CoordinatorState::Running);
     }
 
@@ -174,7 +176,7 @@ impl RunMonitor {
     pub fn show_usage(&self, budget: &Budget) {
         let total = budget.total();
         let usage = UsageStatus::new(&total, budget.cost(), budget.share_of(&total));
-        self.metrics.run.show_usage(usage, self.status.borrow().usage);
+        self.metrics.show_usage(usage, self.status.borrow().usage);
 
         let changed_models = total.answered_by.changes();
         let further_names = total.answered_by.further_names();
@@ -202,8 +204,7 @@ impl RunMonitor {
         }
     }
 
-    /// Shows the progress of the run in the folder `out`, and measures the free space there. If the run uses a model,
-    /// also saves what it has cost, so that limits apply to all processes of a run together.
+    /// Shows the progress of the run in the folder `out`, and measures the free space there.
     pub async fn watch(
         &self,
         out: &Path,
@@ -216,7 +217,6 @@ impl RunMonitor {
             self.metrics.measure_disk(out);
             if let Some(budget) = budget {
                 progress.waits_for(waits_for());
-                usage::save(out, budget);
                 self.show_usage(budget);
             }
             self.estimate_functions();

@@ -34,6 +34,7 @@ pub enum BrokerNeeds {
     VirtualHost,
     /// A broker of its own with these lines of configuration.
     Configured(&'static str),
+    /// Three nodes of the pinned version.
     Cluster,
 }
 

@@ -10,6 +10,7 @@
 
 mod amqp_frames;
 mod cases;
+mod containers;
 mod context;
 mod fleet;
 mod half_working;
@@ -41,7 +42,7 @@ struct Cli {
     /// Run all cases, not only the quick selection
     #[arg(long = "include-ignored")]
     all: bool,
-    /// Version of RabbitMQ: 3.10 from Debian's package, or 4 from the container image rabbitmq:4.3.6-management
+    /// Version of RabbitMQ: 3.10 from Debian's package, or 4 from the pinned container image. A cluster always has that
     #[arg(long, default_value = "3.10")]
     broker: BrokerVersion,
     /// Number of cases that run at once, each with its own broker or virtual host
@@ -125,7 +126,7 @@ fn run_cases(cli: &Cli, waiting: &Mutex<VecDeque<Case>>, failed: &Mutex<Vec<&str
                     &mut own
                 }
                 BrokerNeeds::Cluster => {
-                    own = TestBroker::start_cluster();
+                    own = TestBroker::Cluster(containers::Cluster::start());
                     &mut own
                 }
             };

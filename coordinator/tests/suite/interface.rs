@@ -9,7 +9,7 @@ use crate::process::repository;
 
 fn collectors() -> prometheus::Result<Collectors> {
     let coordinator = CoordinatorMetrics::unregistered()?;
-    let groups: [Collectors; 10] = [
+    let groups: [Collectors; 11] = [
         vec![
             Box::new(runtime::telemetry::process_info()?),
             Box::new(runtime::telemetry::process_problems()?),
@@ -23,6 +23,7 @@ fn collectors() -> prometheus::Result<Collectors> {
         ::serve::ServeMetrics::unregistered()?.collectors(),
         coordinator.submit_collectors(),
         coordinator.state_collectors(),
+        coordinator.total_collectors(),
         coordinator.sink_collectors(),
     ];
     Ok(groups.into_iter().flatten().collect())

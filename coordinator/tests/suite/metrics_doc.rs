@@ -71,7 +71,10 @@ fn the_documented_metrics_are_those_in_the_code() {
     section(
         &mut text,
         "sink, run",
-        coordinator.state_collectors().into_iter().chain(coordinator.sink_collectors()).collect(),
+        [coordinator.state_collectors(), coordinator.total_collectors(), coordinator.sink_collectors()]
+            .into_iter()
+            .flatten()
+            .collect(),
     );
     section(&mut text, "serve", ServeMetrics::unregistered().expect(valid).collectors());
     let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/metrics.md");

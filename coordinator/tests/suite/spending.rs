@@ -119,6 +119,12 @@ fn a_run_stopped_by_a_limit_can_be_resumed_with_a_higher_one() {
         assert!(stderr.contains("--max-tokens-total 2000"), "{stderr}");
     }
     assert_eq!(completions.load(Ordering::SeqCst), before, "the model was used although the limit was reached");
+    let warning_at = |price| {
+        let stopped = case2code(&flags(&input, &limited, &url, &["--price", price, "--max-tokens-total", "2000"]));
+        String::from_utf8_lossy(&stopped.stderr).lines().find(|line| line.contains("new price")).map(str::to_owned)
+    };
+    assert_eq!([warning_at("3,4,1"), warning_at("3.0,4,1")], [None, None]);
+    assert!(warning_at("1,2").is_some_and(|warning| warning.contains("--price was 3,4,1 and is now 1,2.")));
     succeed(&flags(&input, &limited, &url, &["--price", "1,2", "--max-cost", "100"]));
     assert!(parts(&unlimited) == parts(&limited), "the bytes differ");
     let (one, both) = (usage(&unlimited), usage(&limited));

@@ -48,11 +48,14 @@ fn a_coordinator_that_was_never_scraped_tells_how_it_has_ended() {
     let refused = last_metrics("--seed 77", 2);
     assert!(refused.contains("case2code_run_state{state=\"failed\",run=\"r\"} 1\n"), "{refused}");
     assert!(!refused.contains("case2code_sink_samples_total"), "it must not hide the totals of the one before");
+    assert!(!refused.contains("case2code_totals_time_seconds"), "{refused}");
     // The second start finds the run finished.
     for metrics in [last_metrics("", 0), last_metrics("", 0)] {
         let run = json(&folder.join("out/run.json"));
         for series in [
             "case2code_run_state{state=\"finished\",run=\"r\"} 1\n".to_owned(),
+            "case2code_totals_time_seconds{of=\"items\",run=\"r\"} ".to_owned(),
+            "case2code_totals_time_seconds{of=\"usage\",run=\"r\"} ".to_owned(),
             "case2code_run_functions{measure=\"done\",run=\"r\"} 6\n".to_owned(),
             format!("case2code_sink_samples_total{{run=\"r\"}} {}\n", run["counts"]["samples"]),
             format!("case2code_run_usage{{measure=\"requests\",run=\"r\"}} {}\n", run["usage"]["calls"]),

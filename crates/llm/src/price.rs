@@ -1,6 +1,6 @@
 //! What tokens cost.
 
-use std::{collections::BTreeMap, str::FromStr};
+use std::{collections::BTreeMap, fmt, str::FromStr};
 
 use runtime::error::Failure;
 use serde::{Deserialize, Serialize};
@@ -71,6 +71,20 @@ impl Price {
             completion: self.completion / 2.0,
             cached: self.cached / 2.0,
             cache_write: self.cache_write / 2.0,
+        }
+    }
+}
+
+/// Writes it as the value of `--price`, without the defaults.
+impl fmt::Display for Price {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let Self { prompt, completion, cached, cache_write } = *self;
+        if cache_write != CACHE_WRITE_FACTOR * prompt {
+            write!(formatter, "{prompt},{completion},{cached},{cache_write}")
+        } else if cached != prompt {
+            write!(formatter, "{prompt},{completion},{cached}")
+        } else {
+            write!(formatter, "{prompt},{completion}")
         }
     }
 }

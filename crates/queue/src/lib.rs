@@ -145,6 +145,17 @@ pub enum QueueError {
     /// Another process holds the lock of this role. Trying again helps only after that process has ended.
     #[error("another process works on this run: it holds the lock `{0}`; a different run needs another --run")]
     Taken(String),
+    /// The node of a cluster has no replica of a stream, and so cannot read it. Only an administrator can add one.
+    #[error(
+        "a node of the broker has no replica of the stream `{stream}`, and cannot serve the fleet. On each node that was added \
+         later, run `rabbitmq-streams add_replica --vhost {virtual_host} NAME NODE` for the streams `_plans.settings` and `_runs`"
+    )]
+    NoReplica {
+        /// The name of the stream.
+        stream: String,
+        /// The virtual host that it is in.
+        virtual_host: String,
+    },
     /// The run does not exist, or one of its queues.
     #[error("{0}")]
     Unknown(String),

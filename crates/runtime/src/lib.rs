@@ -5,7 +5,7 @@
 //! - [`attempt`]: failures that concern one record
 //! - [`shutdown`]: stopping by signal
 //! - [`permit`]: the permission to begin paid requests
-//! - [`telemetry`]: logs, metrics and health endpoints. `scrapes` waits for the last scrape
+//! - [`telemetry`]: logs, metrics and health endpoints. `scrapes` waits for the last scrape, and `new_counters` start at 0
 //! - [`log_throttle`]: logs a repeated warning at most every 30 seconds
 //! - [`repeated_errors`]: notices the errors that are logged again and again
 //! - [`descriptors`]: raises the limit of open files
@@ -26,6 +26,7 @@ pub mod format;
 pub mod lock_file;
 pub mod log_throttle;
 pub mod manifest;
+mod new_counters;
 pub mod output_folder;
 mod pace;
 pub mod permit;

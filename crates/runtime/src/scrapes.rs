@@ -1,4 +1,4 @@
-//! Lets a process wait until Prometheus has fetched its final metrics.
+//! Remembers who fetches the metrics, so that a process can wait until Prometheus has its final ones.
 
 use std::{
     collections::BTreeMap,
@@ -6,56 +6,136 @@ use std::{
     time::{Duration, Instant},
 };
 
+use prometheus::proto::MetricFamily;
 use tokio::sync::watch;
+
+use crate::new_counters::KnownSeries;
 
 /// A process waits at most this long after a scrape for the next one.
 const MAX_WAIT: Duration = Duration::from_secs(65);
 /// Prometheus is taken to find and scrape a new process within this time.
 const FIRST_SCRAPE_TIME: Duration = Duration::from_secs(35);
 
-/// A client that fetches the metrics.
-#[derive(Clone, Copy)]
+/// Tells the clients that fetch the metrics apart.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub struct Peer {
+    pub address: IpAddr,
+    pub is_prometheus: bool,
+}
+
+/// What is known of one client.
 struct Scraper {
     last: Instant,
     /// The time between its last two scrapes.
     gap: Option<Duration>,
+    known: KnownSeries,
+    /// Whether its last scrape has got 0 in place of a count.
+    lacks_counts: bool,
+}
+
+impl Scraper {
+    /// How long to wait for its next scrape. `patience` counts if it has come only once.
+    fn due(&self, patience: Duration) -> Instant {
+        self.last + self.gap.map_or(patience, |gap| 2 * gap).min(MAX_WAIT)
+    }
 }
 
 /// Who has fetched the metrics lately. A Prometheus may have several replicas. Clones share their values.
-#[derive(Clone, Default)]
-pub struct Scrapes(watch::Sender<BTreeMap<IpAddr, Scraper>>);
+#[derive(Clone)]
+pub struct Scrapes {
+    begun: Instant,
+    scrapers: watch::Sender<BTreeMap<Peer, Scraper>>,
+}
 
 impl Scrapes {
-    /// Notes a scrape from this address.
-    pub fn note(&self, peer: IpAddr) {
-        self.0.send_modify(|scrapers| {
+    pub fn new() -> Self {
+        Self { begun: Instant::now(), scrapers: watch::Sender::default() }
+    }
+
+    /// Notes a scrape. Among `counters`, those that are new to the peer become 0.
+    pub fn note(&self, peer: Peer, counters: &mut [MetricFamily]) {
+        self.scrapers.send_modify(|scrapers| {
             scrapers.retain(|_, scraper| scraper.last.elapsed() < MAX_WAIT);
-            let gap = scrapers.get(&peer).map(|scraper| scraper.last.elapsed());
-            scrapers.insert(peer, Scraper { last: Instant::now(), gap });
+            let (gap, mut known) = match scrapers.remove(&peer) {
+                Some(scraper) => (Some(scraper.last.elapsed()), scraper.known),
+                None if self.begun.elapsed() < MAX_WAIT => (None, KnownSeries::default()),
+                // The work of days must not look like that of a moment.
+                None => (None, KnownSeries::of(counters)),
+            };
+            let lacks_counts = known.start_at_zero(counters);
+            scrapers.insert(peer, Scraper { last: Instant::now(), gap, known, lacks_counts });
         });
     }
 
     /// Whether nobody has fetched the metrics.
     pub fn is_empty(&self) -> bool {
-        self.0.borrow().is_empty()
+        self.scrapers.borrow().is_empty()
     }
 
     /// Waits for all who come regularly. With `is_patient`, also for a Prometheus that has come once, or not yet.
     pub async fn wait_for_next(&self, is_patient: bool) {
-        let now = Instant::now();
-        let min_wait = if is_patient { FIRST_SCRAPE_TIME } else { Duration::ZERO };
-        let due = |scraper: &Scraper| scraper.last + (2 * scraper.gap.unwrap_or_default()).clamp(min_wait, MAX_WAIT);
-        let deadline = self.0.borrow().values().map(due).max().unwrap_or(now + min_wait);
-        let timeout = deadline.saturating_duration_since(now);
-        if timeout.is_zero() {
-            return;
+        let begun = Instant::now();
+        let patience = if is_patient { FIRST_SCRAPE_TIME } else { Duration::ZERO };
+        let mut changes = self.scrapers.subscribe();
+        let mut has_waited = false;
+        loop {
+            let deadline = {
+                let scrapers = changes.borrow_and_update();
+                let waiting = scrapers.values().filter(|scraper| scraper.last < begun || scraper.lacks_counts);
+                let of_first = scrapers.is_empty().then_some(begun + patience);
+                waiting.map(|scraper| scraper.due(patience)).chain(of_first).max()
+            };
+            let Some(deadline) = deadline.filter(|deadline| *deadline > Instant::now()) else { break };
+
+            if !std::mem::replace(&mut has_waited, true) {
+                let seconds = deadline.duration_since(begun).as_secs() + 1;
+                tracing::info!("waiting up to {seconds} s for Prometheus to fetch the final metrics");
+            }
+            let _ = tokio::time::timeout_at(deadline.into(), changes.changed()).await;
         }
-        tracing::info!("waiting up to {} s for Prometheus to fetch the final metrics", timeout.as_secs() + 1);
-        let is_served = |scraper: &Scraper| scraper.last > now || due(scraper) <= Instant::now();
-        let mut changes = self.0.subscribe();
-        let all_served = changes.wait_for(|scrapers| !scrapers.is_empty() && scrapers.values().all(is_served));
-        if tokio::time::timeout(timeout, all_served).await.is_ok() {
+        if has_waited {
             tokio::time::sleep(Duration::from_millis(500)).await; // for sending the response
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use prometheus::{Histogram, HistogramOpts, IntCounterVec, Opts, Registry, TextEncoder};
+
+    use super::*;
+
+    const PROMETHEUS: Peer = Peer { address: IpAddr::V4(std::net::Ipv4Addr::LOCALHOST), is_prometheus: true };
+
+    fn scrape(scrapes: &Scrapes, registry: &Registry) -> prometheus::Result<String> {
+        let mut families = registry.gather();
+        scrapes.note(PROMETHEUS, &mut families);
+        TextEncoder::new().encode_to_string(&families)
+    }
+
+    #[test]
+    fn a_new_series_starts_at_zero_unless_prometheus_is_what_is_new() -> anyhow::Result<()> {
+        let done = IntCounterVec::new(Opts::new("done", "help"), &["stage"])?;
+        let seconds = Histogram::with_opts(HistogramOpts::new("seconds", "help").buckets(vec![1.0]))?;
+        let registry = Registry::new();
+        crate::telemetry::register(&registry, vec![Box::new(done.clone()), Box::new(seconds.clone())])?;
+        done.with_label_values(&["first"]).inc_by(7);
+        seconds.observe(0.5);
+
+        let scrapes = Scrapes::new();
+        let first = scrape(&scrapes, &registry)?;
+        assert!(first.lines().all(|line| line.starts_with('#') || line.ends_with(" 0")), "{first}");
+
+        scrapes.note(Peer { is_prometheus: false, ..PROMETHEUS }, &mut []);
+        done.with_label_values(&["second"]).inc_by(3);
+        let second = scrape(&scrapes, &registry)?;
+        for series in [r#"done{stage="first"} 7"#, r#"done{stage="second"} 0"#, r#"seconds_bucket{le="1"} 1"#] {
+            assert!(second.contains(series), "{second}");
+        }
+
+        let Some(long_ago) = Instant::now().checked_sub(MAX_WAIT) else { return Ok(()) };
+        let of_old_process = scrape(&Scrapes { begun: long_ago, ..Scrapes::new() }, &registry)?;
+        assert!(of_old_process.contains(r#"done{stage="second"} 3"#), "{of_old_process}");
+        Ok(())
     }
 }

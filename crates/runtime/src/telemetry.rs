@@ -1,7 +1,7 @@
 //! Logs on stderr, and an HTTP server for `/metrics`, `/livez` and `/readyz` if `--metrics-addr` is set.
 
 use std::{
-    collections::BTreeMap,
+    collections::{BTreeMap, BTreeSet},
     io::{IsTerminal, Read, Write},
     net::{SocketAddr, TcpListener, TcpStream},
     process::ExitCode,
@@ -9,7 +9,12 @@ use std::{
     time::Duration,
 };
 
-use axum::{Router, extract::ConnectInfo, http::StatusCode, routing::get};
+use axum::{
+    Router,
+    extract::ConnectInfo,
+    http::{HeaderMap, StatusCode},
+    routing::get,
+};
 use prometheus::{
     IntGauge, IntGaugeVec, Opts, Registry, TextEncoder,
     core::Collector,
@@ -22,7 +27,11 @@ use tracing_subscriber::{
     EnvFilter, Layer as _, filter::filter_fn, layer::SubscriberExt as _, util::SubscriberInitExt as _,
 };
 
-use crate::{error::Failure, repeated_errors, scrapes::Scrapes};
+use crate::{
+    error::Failure,
+    repeated_errors,
+    scrapes::{Peer, Scrapes},
+};
 
 /// Starts logging: text on a terminal, JSON otherwise. `CASE2CODE_LOG` sets the filter. The default is `info`, without
 /// the logs of the AMQP library and the routine logs of the index.
@@ -81,6 +90,9 @@ pub fn register(registry: &Registry, collectors: Collectors) -> prometheus::Resu
     collectors.into_iter().try_for_each(|collector| registry.register(collector))
 }
 
+/// Prometheus and the agents that replace it send this header.
+const SCRAPE_HEADER: &str = "x-prometheus-scrape-timeout-seconds";
+
 type Condition = Box<dyn Fn() -> bool + Send>;
 
 /// The metrics of a process, and whether it is ready.
@@ -92,6 +104,8 @@ pub struct Telemetry {
     runs: Arc<Mutex<Vec<Weak<Registry>>>>,
     /// The label `run` of a process that learns the name of its run only after its start.
     late_run: Arc<OnceLock<String>>,
+    /// The names of the metrics from [`Self::register_totals`].
+    totals: Arc<Mutex<BTreeSet<String>>>,
     is_ready: Arc<Mutex<Condition>>,
     problems: IntGauge,
     /// It is set when the HTTP server starts.
@@ -133,10 +147,18 @@ impl Telemetry {
             registry,
             runs: Arc::default(),
             late_run: Arc::default(),
+            totals: Arc::default(),
             is_ready: Arc::new(Mutex::new(Box::new(|| false))),
             problems,
             scrapes: Arc::default(),
         })
+    }
+
+    /// Registers metrics that include the work of earlier processes. Unlike other counters, they never start at 0.
+    pub fn register_totals(&self, totals: Collectors) -> prometheus::Result<()> {
+        let names = totals.iter().flat_map(|total| total.desc()).map(|description| description.fq_name.clone());
+        self.totals.lock().unwrap_or_else(PoisonError::into_inner).extend(names);
+        register(&self.registry, totals)
     }
 
     /// Makes a registry for the work of the process `name` on one run. It is served until it is dropped.
@@ -178,6 +200,17 @@ impl Telemetry {
         families.into_values().collect()
     }
 
+    /// The metrics for one request. Any client but Prometheus gets the true values at once.
+    fn scrape(&self, scrapes: &Scrapes, peer: Peer) -> prometheus::Result<String> {
+        self.problems.set(repeated_errors::current().len() as i64);
+        let totals = self.totals.lock().unwrap_or_else(PoisonError::into_inner).clone();
+        let (mut others, exact): (Vec<_>, Vec<_>) =
+            self.gather().into_iter().partition(|family| peer.is_prometheus && !totals.contains(family.name()));
+
+        scrapes.note(peer, &mut others);
+        TextEncoder::new().encode_to_string(&[others, exact].concat())
+    }
+
     /// From now on `/readyz` reports the process as ready whenever `condition` is true. Replaces an earlier condition.
     pub fn ready_while(&self, condition: impl Fn() -> bool + Send + 'static) {
         *self.is_ready.lock().unwrap_or_else(PoisonError::into_inner) = Box::new(condition);
@@ -211,11 +244,10 @@ impl Telemetry {
         };
         let listener = listen().map_err(|error| Failure::Usage(format!("--metrics-addr {address}: {error}")))?;
         let (telemetry, is_ready) = (self.clone(), Arc::clone(&self.is_ready));
-        let (problems, scrapes) = (self.problems.clone(), self.scrapes.get_or_init(Scrapes::default).clone());
-        let metrics = move |ConnectInfo(peer): ConnectInfo<SocketAddr>| {
-            problems.set(repeated_errors::current().len() as i64);
-            scrapes.note(peer.ip());
-            let text = TextEncoder::new().encode_to_string(&telemetry.gather());
+        let scrapes = self.scrapes.get_or_init(Scrapes::new).clone();
+        let metrics = move |ConnectInfo(peer): ConnectInfo<SocketAddr>, headers: HeaderMap| {
+            let peer = Peer { address: peer.ip(), is_prometheus: headers.contains_key(SCRAPE_HEADER) };
+            let text = telemetry.scrape(&scrapes, peer);
             async move { text.map_err(|error| (StatusCode::INTERNAL_SERVER_ERROR, error.to_string())) }
         };
         let readyz = move || {

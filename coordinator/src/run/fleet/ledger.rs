@@ -9,7 +9,10 @@ use runtime::{error::Failure, failpoint};
 use serde::{Deserialize, Serialize};
 use worker_llm::plan::WorkerUsage;
 
-use crate::{destination::Destination, progress::usage};
+use crate::{
+    destination::{Destination, names::ledger_note},
+    progress::usage,
+};
 
 #[derive(Clone, Default, PartialEq, Serialize, Deserialize)]
 pub struct Ledger {
@@ -22,13 +25,9 @@ pub struct Ledger {
     pub adaptations: BTreeSet<String>,
 }
 
-fn file_name(destination: &Destination) -> String {
-    format!("{}.usage.json", destination.part.number)
-}
-
 impl Ledger {
     pub async fn open(destination: &Destination) -> Result<Self, Failure> {
-        if let Some(stored) = destination.read_note::<Option<Self>>(&file_name(destination)).await?.flatten() {
+        if let Some(stored) = destination.read_note::<Option<Self>>(&ledger_note(destination.part)).await?.flatten() {
             return Ok(stored);
         }
         let ledger = Self { account: unique_id(), before: usage::saved(&destination.folder)?, ..Self::default() };
@@ -39,14 +38,14 @@ impl Ledger {
 
     /// For a run that goes on without the fleet: moves the total to its work folder.
     pub async fn close(destination: &Destination) -> Result<(), Failure> {
-        let name = file_name(destination);
+        let name = ledger_note(destination.part);
         let Some(ledger) = destination.read_note::<Option<Self>>(&name).await?.flatten() else { return Ok(()) };
         usage::save_total(&destination.folder, &ledger.total())?;
         destination.write_note(&name, &None::<Self>).await
     }
 
     pub async fn save(&self, destination: &Destination) -> Result<(), Failure> {
-        destination.write_note(&file_name(destination), self).await
+        destination.write_note(&ledger_note(destination.part), self).await
     }
 
     /// Reports may come twice, and out of order.

@@ -37,8 +37,13 @@ use super::{
 };
 use crate::{destination::Destination, run::admission::headroom};
 
-/// An object store takes about one write to a file in a second.
 const SAVE_INTERVAL: Duration = Duration::from_secs(2);
+/// A bucket may keep every version of a file, so it gets the usage less often. The broker holds the reports meanwhile.
+const UPLOAD_INTERVAL: Duration = Duration::from_secs(28);
+/// The broker sends no further reports when twice as many are not acknowledged.
+const MAX_UNSAVED_REPORTS: usize = u16::MAX as usize / 2;
+/// While workers are missing, the coordinator looks this often whether the broker is to blame.
+const REPLICA_CHECK_INTERVAL: Duration = Duration::from_secs(30);
 const CHECK_INTERVAL: Duration = Duration::from_millis(200);
 /// A running worker answers an announcement within this time.
 const ANSWER_TIME: Duration = REPORT_INTERVAL.saturating_add(Duration::from_secs(1));
@@ -55,6 +60,7 @@ pub struct Link<'a> {
     pub ownership: &'a Arc<Ownership>,
     pub budget: &'a Budget,
     pub destination: &'a Destination,
+    amqp_url: String,
     startup_wait: Duration,
     stream: Announcements,
     announcement: watch::Sender<Announcement>,
@@ -64,7 +70,11 @@ pub struct Link<'a> {
     /// When the run last had all workers that it needs.
     last_served: Cell<Instant>,
     announced_at: Cell<Instant>,
+    /// Says why workers may not hear the announcements.
+    missing_replica: RefCell<Option<String>>,
     ledger: RefCell<Ledger>,
+    /// The ledger as the output has it.
+    saved_ledger: RefCell<Ledger>,
     /// The reports that are not saved yet.
     receipts: RefCell<Vec<Box<dyn Receipt>>>,
     /// The last of its own marks that the coordinator has read among the reports.
@@ -86,6 +96,7 @@ impl<'a> Link<'a> {
             ownership: &owner.ownership,
             budget,
             destination,
+            amqp_url: broker.amqp_url.clone(),
             startup_wait: Duration::from_secs(broker.startup_wait),
             stream: Announcements::new(&broker.amqp_url, "run")?,
             announcement: watch::Sender::new(Announcement {
@@ -98,6 +109,8 @@ impl<'a> Link<'a> {
             roles: RefCell::default(),
             last_served: Cell::new(Instant::now()),
             announced_at: Cell::new(Instant::now()),
+            missing_replica: RefCell::default(),
+            saved_ledger: RefCell::new(ledger.clone()),
             ledger: RefCell::new(ledger),
             receipts: RefCell::default(),
             mark: watch::Sender::default(),
@@ -134,7 +147,13 @@ impl<'a> Link<'a> {
     /// Says which workers the run lacks.
     pub fn missing(&self) -> Option<String> {
         let roles = *self.roles.borrow();
-        self.roster().missing(roles).filter(|_| !roles.is_empty())
+        if roles.is_empty() {
+            return None;
+        }
+        match &*self.missing_replica.borrow() {
+            None => self.roster().missing(roles, "start one without --run"),
+            Some(cause) => Some(format!("{}; {cause}", self.roster().missing(roles, "none has answered")?)),
+        }
     }
 
     /// The missing workers, once they have had the time to answer.
@@ -205,6 +224,7 @@ impl<'a> Link<'a> {
         let log_throttle = LogThrottle::default();
         let mut was_served = false;
         let mut failing = BTreeSet::new();
+        let mut next_replica_check = Instant::now();
         loop {
             sleep(CHECK_INTERVAL).await;
             let earlier = std::mem::replace(&mut failing, self.roster().failing_servers());
@@ -223,6 +243,11 @@ impl<'a> Link<'a> {
             if let Some(reason) = self.roster().halt(&self.roles.borrow()) {
                 return Failure::Unavailable(reason);
             }
+            if Instant::now() >= next_replica_check {
+                self.check_replicas().await;
+                next_replica_check = Instant::now() + REPLICA_CHECK_INTERVAL;
+                continue;
+            }
             if !was_served && waited > self.startup_wait && !self.roster().has_starting() {
                 return Failure::Unavailable(format!("{missing}. To wait longer, raise --startup-wait"));
             }
@@ -230,6 +255,11 @@ impl<'a> Link<'a> {
                 tracing::warn!("waiting, because {missing}");
             }
         }
+    }
+
+    async fn check_replicas(&self) {
+        let missing = timeout(END_TIMEOUT, announcements::missing_replica(&self.amqp_url)).await.ok().flatten();
+        self.missing_replica.replace(missing.map(|error| error.to_string()));
     }
 
     async fn keep_reading(&self) -> Infallible {
@@ -271,13 +301,22 @@ impl<'a> Link<'a> {
 
     async fn keep_saving(&self) -> Infallible {
         let log_throttle = LogThrottle::default();
+        let mut next_upload = Instant::now();
         loop {
             sleep(SAVE_INTERVAL).await;
+            let may_wait = self.destination.remote.is_some() && self.receipts.borrow().len() < MAX_UNSAVED_REPORTS;
+            if may_wait && Instant::now() < next_upload {
+                continue;
+            }
+
             self.ownership.held().await;
-            if let Err(error) = self.save().await
-                && log_throttle.allows("usage")
-            {
-                tracing::warn!(%error, "cannot save the usage; trying again");
+            let has_changed = self.ledger != self.saved_ledger;
+            match self.save().await {
+                Ok(()) if has_changed => next_upload = Instant::now() + UPLOAD_INTERVAL,
+                Err(error) if log_throttle.allows("usage") => {
+                    tracing::warn!(%error, "cannot save the usage; trying again");
+                }
+                _ => {}
             }
         }
     }
@@ -285,14 +324,16 @@ impl<'a> Link<'a> {
     /// Reports are acknowledged only once they are saved, so a crash loses no usage.
     async fn save(&self) -> Result<(), Failure> {
         let count = self.receipts.borrow().len();
-        if count > 0 {
+        if self.ledger != self.saved_ledger {
             let ledger = self.ledger.borrow().clone();
             failpoint::pass("usage.before_write");
             ledger.save(self.destination).await?;
             failpoint::pass("usage.written");
-            let saved: Vec<_> = self.receipts.borrow_mut().drain(..count).collect();
-            join_all(saved.into_iter().map(Receipt::ack)).await;
+            self.saved_ledger.replace(ledger);
         }
+
+        let saved: Vec<_> = self.receipts.borrow_mut().drain(..count).collect();
+        join_all(saved.into_iter().map(Receipt::ack)).await;
         Ok(())
     }
 

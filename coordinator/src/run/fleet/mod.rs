@@ -49,7 +49,7 @@ use crate::{
     items::resume::Corpus,
     progress::{
         run_status::{FleetRun, RunPhase},
-        usage::RunUsage,
+        usage::{self, RunUsage},
     },
     restart::Places,
     sink::{monitor::RunMonitor, shards::Shards},
@@ -89,6 +89,7 @@ impl Coordinator<'_> {
         let destination = &self.places.destination;
         let ledger = Ledger::open(destination).await?;
         let budget = self.writer.budget(ledger.total())?.divided(destination.part.count);
+        usage::note_prices(&destination.folder, &budget)?;
         let run_id = shards.run().map(|run| &run.run_id);
         telemetry.name_run(&self.broker.part_name()?);
         let owner = unless_stopped(stop, Owner::take(self.broker, self.name, run_id)).await?;

@@ -162,17 +162,17 @@ impl Roster {
         })
     }
 
-    /// Says which workers are missing for these roles and for the sandboxes.
-    pub fn missing(&self, roles: &[Role]) -> Option<String> {
+    /// Says which workers are missing for these roles and for the sandboxes. `advice` is for those that say nothing.
+    pub fn missing(&self, roles: &[Role], advice: &str) -> Option<String> {
         let llm = roles.iter().find(|role| self.model(**role).is_none()).map(|role| match self.llm_offers().next() {
-            Some(_) => self.explain(true, &format!("worker-llm for the role `{}`", role.name())),
-            None => self.explain(true, "worker-llm"),
+            Some(_) => self.explain(true, &format!("worker-llm for the role `{}`", role.name()), advice),
+            None => self.explain(true, "worker-llm", advice),
         });
-        let exec = self.python().is_none().then(|| self.explain(false, "worker-exec"));
+        let exec = self.python().is_none().then(|| self.explain(false, "worker-exec", advice));
         llm.into_iter().chain(exec).reduce(|first, second| format!("{first}; {second}"))
     }
 
-    fn explain(&self, is_llm: bool, worker: &str) -> String {
+    fn explain(&self, is_llm: bool, worker: &str, advice: &str) -> String {
         let reason = most_common(self.live(is_llm).filter_map(|report| match &report.state {
             WorkerState::Refuses(reason) | WorkerState::Halted(reason) => {
                 Some(format!("one says: {}", printable(reason)))
@@ -180,7 +180,7 @@ impl Roster {
             WorkerState::Starting => Some("one is still starting".into()),
             _ => None,
         }));
-        format!("no {worker} serves this run ({})", reason.as_deref().unwrap_or("start one without --run"))
+        format!("no {worker} serves this run ({})", reason.as_deref().unwrap_or(advice))
     }
 }
 

@@ -96,8 +96,15 @@ impl Announcements {
         let mut heard = Heard::new();
         loop {
             if let Err(error) = self.read(&mut heard, live).await {
-                if self.log_throttle.allows("read") {
-                    tracing::warn!(%error, "cannot read the plans of runs; waiting for the broker, or for its first run");
+                match error {
+                    QueueError::NoReplica { .. } if self.log_throttle.allows("replica") => {
+                        tracing::warn!(%error, "cannot read the plans of runs on this node; trying the others, if any");
+                    }
+                    QueueError::NoReplica { .. } => {}
+                    _ if self.log_throttle.allows("read") => {
+                        tracing::warn!(%error, "cannot read the plans of runs; waiting for the broker, or for its first run");
+                    }
+                    _ => {}
                 }
                 tokio::time::sleep(RETRY_PAUSE).await;
                 self.close().await; // a channel that met no queue is lost for good
@@ -142,4 +149,18 @@ impl Announcements {
         }
         with_timeout(channel.close(200, "idle".into())).await
     }
+}
+
+/// Says so if a node at these URLs cannot read the stream. Workers that know only that node see no run.
+pub async fn missing_replica(amqp_url: &str) -> Option<QueueError> {
+    let broker = BrokerConnection::new(amqp_url, "check of replicas".into(), None, None).ok()?;
+    for _ in 0..broker.tries_for_all_nodes() {
+        let connection = broker.get_from_any_node().await.ok()?;
+        let refusal = stream::consume(&connection, STREAM, "next").await.err();
+        let _ = broker.close().await; // it has sent nothing that counts
+        if matches!(refusal, Some(QueueError::NoReplica { .. })) {
+            return refusal;
+        }
+    }
+    None
 }

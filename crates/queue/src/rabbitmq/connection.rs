@@ -32,6 +32,8 @@ const CONNECT_TIMEOUT_MS: u64 = 10_000;
 /// Interval of heartbeats. A connection counts as lost after two missed heartbeats.
 const HEARTBEAT_S: u16 = 15;
 
+const TRIES_BEHIND_BALANCER: usize = 8;
+
 /// The node that this process has last reached. A new connection tries it first, so a lost node costs no further timeouts.
 static LAST_REACHED: AtomicUsize = AtomicUsize::new(0);
 
@@ -89,6 +91,11 @@ impl BrokerConnection {
             }
         }
         self.get().await
+    }
+
+    /// How many new connections it takes to try each node. One URL may lead to a load balancer, which chooses by chance.
+    pub fn tries_for_all_nodes(&self) -> usize {
+        self.nodes.len().max(TRIES_BEHIND_BALANCER)
     }
 
     /// Closes the connection after everything that was sent on it. If this fails, the broker may have missed the last

@@ -165,7 +165,7 @@ impl RabbitQueue {
             let timeout = match error {
                 QueueError::Unavailable(_) => Duration::from_secs(settings.startup_wait),
                 QueueError::Taken(_) => LOCK_TIMEOUT,
-                QueueError::Refused(_) | QueueError::Unknown(_) => Duration::ZERO,
+                QueueError::Refused(_) | QueueError::Unknown(_) | QueueError::NoReplica { .. } => Duration::ZERO,
             };
             if begun.elapsed() >= timeout {
                 return Err(connection_failure(settings, error));
@@ -291,7 +291,7 @@ pub async fn is_half_deleted(settings: &BrokerSettings) -> Result<bool, Failure>
 fn connection_failure(settings: &BrokerSettings, error: QueueError) -> Failure {
     let problem = match error {
         QueueError::Taken(_) => return Failure::Usage(error.to_string()),
-        QueueError::Unknown(error) => return Failure::Unavailable(error),
+        QueueError::Unknown(_) | QueueError::NoReplica { .. } => return Failure::Unavailable(error.to_string()),
         QueueError::Refused(_) => "the broker refuses the connection at",
         QueueError::Unavailable(_) => "no broker at",
     };

@@ -90,8 +90,15 @@ pub(super) async fn record(amqp_url: &str, listed: &ListedRun, has_queues: bool)
 /// The runs whose queues were made, and not deleted since.
 pub async fn read(amqp_url: &str) -> Result<Vec<ListedRun>, QueueError> {
     let broker = connection_to(amqp_url)?;
-    let entries = read_entries(&*broker.get_from_any_node().await?).await;
-    let _ = broker.close().await; // it has sent nothing that counts
+    let mut tries_left = broker.tries_for_all_nodes();
+    let entries = loop {
+        let entries = read_entries(&*broker.get_from_any_node().await?).await;
+        let _ = broker.close().await; // it has sent nothing that counts
+        tries_left -= 1;
+        if tries_left == 0 || !matches!(entries, Err(QueueError::NoReplica { .. })) {
+            break entries;
+        }
+    };
     Ok(entries?.into_iter().filter(|(_, has_queues)| *has_queues).map(|(listed, _)| listed).collect())
 }
 

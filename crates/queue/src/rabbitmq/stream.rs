@@ -34,7 +34,7 @@ pub(super) async fn exists(connection: &Connection, name: &str) -> Result<bool, 
     with_timeout(declaring).await
 }
 
-/// `offset` is `first`, `last`, or a time to look back, such as `10s`. The reader must acknowledge each message.
+/// `offset` is `first`, `last`, `next`, or a time to look back, such as `10s`. The reader must acknowledge each message.
 pub(super) async fn consume(
     connection: &Connection,
     name: &str,
@@ -45,6 +45,11 @@ pub(super) async fn consume(
     let mut arguments = FieldTable::default();
     arguments.insert("x-stream-offset".into(), AMQPValue::LongString(offset.into()));
     let consuming = channel.basic_consume(name.into(), "".into(), BasicConsumeOptions::default(), arguments);
-    let consumer = with_timeout(consuming).await?;
-    Ok((channel, consumer))
+    match with_timeout(async { Ok(consuming.await) }).await? {
+        Ok(consumer) => Ok((channel, consumer)),
+        Err(error) if reply_code(&error) == Some(406) => {
+            Err(QueueError::NoReplica { stream: name.into(), virtual_host: connection.status().vhost().to_string() })
+        }
+        Err(error) => Err(QueueError::Unavailable(error.to_string())),
+    }
 }

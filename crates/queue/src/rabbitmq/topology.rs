@@ -34,6 +34,10 @@ const PROCESS_STATUS_TTL_MS: i32 = 15_000;
 /// The broker refuses further messages when a queue is this long. `submit` keeps queues much shorter.
 const MAX_LENGTH: i32 = 5_000_000;
 
+/// How long the consumers of a lost node keep their messages, and the ownership of a run. RabbitMQ 4.3 would wait for a
+/// minute. Older versions ignore the argument.
+const LOST_NODE_TIMEOUT: (&str, i32) = ("x-consumer-disconnected-timeout", 1_000);
+
 /// The queues to which worker-exec publishes.
 const WORKER_EXEC_QUEUES: [QueueName; 8] = [
     QueueName::Outcomes,
@@ -119,41 +123,35 @@ impl Topology {
 
     /// If `passive` is set, only checks that everything exists.
     async fn declare_all(&self, connection: &Connection, passive: bool) -> lapin::Result<()> {
-        let channel = connection.create_channel().await?; // the broker closes it if it refuses
+        let mut channel = connection.create_channel().await?; // the broker closes it if it refuses
         let exchange = ExchangeDeclareOptions { durable: true, passive, ..ExchangeDeclareOptions::default() };
         for name in [self.exchange(), self.worker_exec_exchange()] {
             channel.exchange_declare(name, ExchangeKind::Direct, exchange, FieldTable::default()).await?;
         }
-        for name in QueueName::ALL.into_iter().filter(|name| !passive || !name.may_be_missing()) {
-            let (queue, bind) = (self.queue(name), QueueBindOptions::default());
-            let options = QueueDeclareOptions { durable: true, passive, ..QueueDeclareOptions::default() };
-            channel.queue_declare(queue.clone(), options, self.arguments(name)).await?;
-            if !passive {
-                channel.queue_bind(queue.clone(), self.exchange(), queue.clone(), bind, FieldTable::default()).await?;
-                if WORKER_EXEC_QUEUES.contains(&name) {
-                    let exchange = self.worker_exec_exchange();
-                    channel.queue_bind(queue.clone(), exchange, queue, bind, FieldTable::default()).await?;
-                }
+
+        if passive {
+            // A run of an older release lacks some queues, and also that of the settings.
+            let options = QueueDeclareOptions { passive, ..QueueDeclareOptions::default() };
+            for name in QueueName::ALL.into_iter().filter(|name| !name.may_be_missing()) {
+                channel.queue_declare(self.queue(name), options, FieldTable::default()).await?;
             }
-        }
-        // A run of an older release lacks this queue, so it need not exist.
-        if !passive {
-            let (queue, options) =
-                (self.settings_queue(), QueueDeclareOptions { durable: true, ..QueueDeclareOptions::default() });
-            channel.queue_declare(queue.clone(), options, self.arguments(QueueName::Processes)).await?;
-            for exchange in [self.exchange(), self.worker_exec_exchange()] {
-                channel
-                    .queue_bind(
-                        queue.clone(),
-                        exchange,
-                        queue.clone(),
-                        QueueBindOptions::default(),
-                        FieldTable::default(),
-                    )
-                    .await?;
+        } else {
+            let own_queues = QueueName::ALL.map(|name| (self.queue(name), name));
+            for (queue, kind) in own_queues.into_iter().chain([(self.settings_queue(), QueueName::Processes)]) {
+                declare_queue(connection, &mut channel, &queue, self.arguments(kind)).await?;
+                self.bind(&channel, &queue, kind).await?;
             }
         }
         channel.close(200, "declared".into()).await
+    }
+
+    async fn bind(&self, channel: &Channel, queue: &ShortString, kind: QueueName) -> lapin::Result<()> {
+        let of_worker_exec = WORKER_EXEC_QUEUES.contains(&kind).then(|| self.worker_exec_exchange());
+        for exchange in [self.exchange()].into_iter().chain(of_worker_exec) {
+            let options = QueueBindOptions::default();
+            channel.queue_bind(queue.clone(), exchange, queue.clone(), options, FieldTable::default()).await?;
+        }
+        Ok(())
     }
 
     /// Whether the run's exchange exists.
@@ -217,5 +215,25 @@ impl Topology {
             arguments.insert("x-message-ttl".into(), AMQPValue::LongInt(RETRY_AFTER_MS));
         }
         arguments
+    }
+}
+
+/// The arguments of a queue cannot change. So a queue of 0.9.0 or older stays without [`LOST_NODE_TIMEOUT`].
+async fn declare_queue(
+    connection: &Connection,
+    channel: &mut Channel,
+    queue: &ShortString,
+    arguments: FieldTable,
+) -> lapin::Result<()> {
+    let options = QueueDeclareOptions { durable: true, ..QueueDeclareOptions::default() };
+    let mut with_timeout = arguments.clone();
+    with_timeout.insert(LOST_NODE_TIMEOUT.0.into(), AMQPValue::LongInt(LOST_NODE_TIMEOUT.1));
+
+    match channel.queue_declare(queue.clone(), options, with_timeout).await {
+        Err(error) if reply_code(&error) == Some(406) => {
+            *channel = connection.create_channel().await?;
+            channel.queue_declare(queue.clone(), options, arguments).await.map(drop)
+        }
+        declared => declared.map(drop),
     }
 }
