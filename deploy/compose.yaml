@@ -1,7 +1,7 @@
-# A fleet on one machine, for Compose v2 and v1.29. `make fleet` starts it. Or, from the repository's root:
-#   deploy/init                                          # once: writes the settings, with random passwords, to deploy/.env
-#   docker-compose -f deploy/compose.yaml up --build
-# COMPOSE_PROFILES in deploy/.env adds Prometheus, Grafana and a server for rewards.
+# A fleet on one machine, for Compose v2 and v1.29. In this folder:
+#   ./init               # once: writes the settings, with random passwords, to .env
+#   docker compose up
+# COMPOSE_FILE in a new .env adds compose.standing.yaml. Without that file, this one starts the old fleet (docs/legacy.md).
 
 x-logs: &logs
   driver: json-file
@@ -112,11 +112,11 @@ services:
     depends_on:
       rabbitmq: {condition: service_healthy}
 
-  # `make fleet` starts this in place of submit and the sink, together with compose.standing.yaml.
+  # compose.standing.yaml starts this in place of submit and the sink.
   coordinator:
     <<: *locked
     restart: on-failure:10
-    profiles: [coordinator]
+    deploy: {replicas: 0}
     image: ${IMAGES:-case2code}/coordinator:${TAG:-0.10.0}
     user: *user
     userns_mode: *userns
@@ -205,7 +205,7 @@ services:
       <<: *environment
       AMQP_URL: "amqp://worker-exec:${EXEC_BROKER_PASSWORD:?run deploy/init first}@rabbitmq:5672/%2f"
       CASE2CODE_SANDBOX: socket:/run/sandboxes
-      CASE2CODE_SLOTS: "${SANDBOXES:-2}"
+      CASE2CODE_SLOTS: "${EXEC_SLOTS:-}" # without a number, it uses all sandboxes
       CASE2CODE_SAME_SETTINGS: "${SAME_SETTINGS:-true}"
     volumes:
       - ${SETTINGS:-./settings.toml}:/etc/case2code/settings.toml:ro
@@ -255,7 +255,7 @@ services:
       rabbitmq: {condition: service_healthy}
 
   prometheus:
-    image: "${PROMETHEUS_IMAGE:-prom/prometheus:v3.5.3}"
+    image: "${PROMETHEUS_IMAGE:-prom/prometheus:v3.13.5}" # 3.13 gets security fixes until July 2027
     profiles: [monitoring, grafana]
     restart: unless-stopped
     user: "65534:65534"
@@ -287,7 +287,7 @@ services:
     logging: *logs
     environment:
       GF_SECURITY_ADMIN_PASSWORD: "${GRAFANA_PASSWORD:?run deploy/init first}"
-      GF_DASHBOARDS_DEFAULT_HOME_DASHBOARD_PATH: /var/lib/grafana/dashboards/pipeline.json
+      GF_DASHBOARDS_DEFAULT_HOME_DASHBOARD_PATH: /var/lib/grafana/dashboards/legacy.json
       # The dashboards need no plugins, so Grafana has nothing to download or to report.
       GF_PLUGINS_PREINSTALL_DISABLED: "true"
       GF_ANALYTICS_CHECK_FOR_PLUGIN_UPDATES: "false"
@@ -305,7 +305,7 @@ services:
 
 networks:
   broker: {internal: true} # has no route to the internet
-  edge: {} # for submit and worker-llm, and for ports that are published on this machine
+  edge: {} # for the coordinator and worker-llm, and for ports that are published on this machine
   monitoring: {internal: true} # for Grafana and Prometheus
 
 volumes:

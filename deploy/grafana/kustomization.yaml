@@ -4,5 +4,5 @@ kind: Component
 configMapGenerator:
   - name: case2code-dashboards
     namespace: case2code
-    files: [dashboards/pipeline.json, dashboards/llm.json, dashboards/execution.json, dashboards/broker.json, dashboards/rewards.json]
+    files: [dashboards/pipeline.json, dashboards/llm.json, dashboards/execution.json, dashboards/broker.json, dashboards/rewards.json, dashboards/legacy.json]
     options: {labels: {grafana_dashboard: "1"}, disableNameSuffixHash: true}

@@ -11,8 +11,8 @@ import pathlib
 import re
 import sys
 
-from queries import (PROCESSES as I, RUN, WITH_STANDING, budget_used, idle_time, last, mean, now, per_second, quantile, queues, rate, share_done,
-                     states, time_left, total_usage, whole, work)
+from queries import (PROCESSES as I, RUN, WITH_STANDING, budget_used, idle_time, in_range, mean, now, of_old_fleet, of_workers, per_second, quantile,
+                     queues, rate, share_done, states, total, unseen_parts, usage, whole, work)
 
 HERE = pathlib.Path(__file__).parent / "dashboards"
 DATASOURCE = {"type": "prometheus", "uid": "prometheus"}
@@ -24,42 +24,36 @@ def colours(base: str, *steps: tuple[float, str]) -> dict[str, object]:
     return {"thresholds": {"mode": "absolute", "steps": [{"value": value, "color": colour} for value, colour in ((None, base), *steps)]}}
 
 
-def word_for(value: int, word: str) -> dict[str, object]:
-    """Shows a word instead of this value."""
-    return {"mappings": [{"type": "value", "options": {str(value): {"text": word, "color": "green", "index": 0}}}]}
-
-
 QUEUES = queues("functions|inputs|outcomes|repairs|reviews|attempts")
-ACCEPTED = whole(last("case2code_sink_accepted_total"))
-REJECTED = last("case2code_sink_rejected_total", "run, stage, reason")
-FUNCTIONS = whole(last("case2code_sink_functions_total"))
-OLD_FLEET = "With submit and a sink, it is an estimate for the selected time range."
-COST = ("Cost of the run", "short", "stat", f"What a run has cost since its start, with its restarts and all parts in the time range, in the currency of --price. {OLD_FLEET}",
-        [(total_usage("cost", "cost"), "{{whole_run}}")], {"noValue": "needs --price", "decimals": 2})
+ACCEPTED = whole(total("case2code_sink_accepted_total"))
+REJECTED = total("case2code_sink_rejected_total")
+FUNCTIONS = whole(total("case2code_sink_functions_total"))
+COST = ("Cost of the run", "short", "stat", "What a run has cost since its start, with its restarts and all parts in the time range, in the currency of --price.",
+        [(usage("cost"), "{{name}}")], {"noValue": "needs --price", "decimals": 2})
 STATE_COLOURS = {"running|finished": "green", "out_of_budget|parts missing.*": "orange", "failed|silent": "red"}
 
 PIPELINE = [
-    ("State", "short", "stat", "The same command continues a run that is `stopped`. One that is `out_of_budget` also needs a higher limit. If it has `failed` or is `silent`, read its coordinator's log. While it is `starting`, it may be collecting again. If parts are missing, the totals lack them: choose a time range that includes their end.",
-     [(states(), "{{whole_run}}: {{state}}")], {"noValue": "no run"}),
-    ("Functions done", "percentunit", "stat", "The share of the functions whose outcome is on disk, in the parts that have begun. Their number is an estimate until the whole input is read. A sink counts all items instead.",
-     [(share_done(), "{{whole_run}}")], {"noValue": "unknown", "max": 1}),
-    ("Time left", "s", "stat", "How long the remaining functions take at the recent pace; with parts, in the slowest one.",
-     [(time_left(), "{{whole_run}}")], {"noValue": "unknown", **word_for(0, "finished")}),
+    ("State", "short", "stat", "The same command continues a run that is `stopped`. One that is `out_of_budget` also needs a higher limit. If it has `failed` or is `silent`, read its coordinator's log. While it is `starting`, it may be collecting again. If parts are missing, the totals lack them: choose a time range that includes their end. submit and a sink have the dashboard Old fleet.",
+     [(states(), "{{name}}: {{state}}"), (unseen_parts(), "{{name}}: parts missing in this view"), (f"absent({in_range('case2code_run_state')})", "no run")]),
+    ("Functions done", "percentunit", "stat", "The share of the functions whose outcome is on disk, in the parts that have begun. Their number is an estimate until the whole input is read.",
+     [(share_done(), "{{name}}")], {"noValue": "unknown", "max": 1}),
+    ("Time left", "s", "stat", "How long the remaining functions take at the recent pace; with parts, in the slowest one that has an estimate.",
+     [(whole(f"{now('case2code_run_time_left_seconds')} > 0", "max"), "{{name}}")], {"noValue": "no estimate"}),
     ("Samples written", "locale", "stat", "The samples in finished shards. You can use them while the run goes on.",
-     [(whole(last("case2code_sink_samples_total")), "{{whole_run}}")]),
+     [(whole(total("case2code_sink_samples_total")), "{{name}}")]),
     ("Yield", "percentunit", "stat", "The share of the functions in finished shards that became samples. What the collector rejects does not count.",
-     [(f"{ACCEPTED} / ({FUNCTIONS} > 0)", "{{whole_run}}")], {"noValue": "no shard yet", "max": 1}),
+     [(f"{ACCEPTED} / ({FUNCTIONS} > 0)", "{{name}}")], {"noValue": "no shard yet", "max": 1}),
     ("Since the last outcome", "s", "stat", "How long ago an outcome was saved; with parts, in the one that has waited longest. After some minutes, ask `case2code status` why.",
-     [(idle_time(), "{{whole_run}}")], {**colours("green", (120, "orange"), (600, "red")), **word_for(-1, "none is due")}),
+     [(idle_time(), "{{name}}")], {"noValue": "none is due", **colours("green", (120, "orange"), (600, "red"))}),
     COST,
-    ("Tokens of the run", "short", "stat", f"What a run has used since its start, with its restarts and all parts in the time range. {OLD_FLEET}",
-     [(total_usage("tokens", "prompt_tokens", "completion_tokens"), "{{whole_run}}")]),
+    ("Tokens of the run", "short", "stat", "What a run has used since its start, with its restarts and all parts in the time range.",
+     [(usage("tokens"), "{{name}}")]),
     ("Budget used", "percentunit", "stat", "The share of --max-cost or --max-tokens-total; with parts, in the one that has used most. Near 100 %, fewer functions begin.",
-     [(budget_used(), "{{whole_run}}")], {"noValue": "no limit", **colours("green", (0.9, "orange"))}),
+     [(budget_used(), "{{name}}")], {"noValue": "no limit", **colours("green", (0.9, "orange"))}),
     ("Alerts", "short", "table", "The alerts of all runs. Each needs a person, and docs/fleet.md says what to do.",
      [(f'max by (alertname, run, instance, queue, program, host, setting, endpoint) (ALERTS{{alertname=~"{ALERT_NAMES}", alertstate="firing"}})', "")], {"noValue": "none"}),
     ("Functions a second", "ops", "timeseries", "The functions that are finished, as samples or rejected. Each point is the mean of at least four scrapes, so a shorter run looks flatter and longer than it was.",
-     [(work("functions"), "{{whole_run}}")], {"noValue": "needs `case2code run`"}),
+     [(work("functions"), "{{name}}")], {"noValue": "needs `case2code run`"}),
     ("Load of LLM servers and sandboxes", "percentunit", "timeseries", "The line near 100 % is the bottleneck of all runs: add GPUs, or worker-exec. If both are low and the queues are empty, the budget or the coordinator's collecting sets the pace.",
      [(f"sum({mean('case2code_llm_in_flight')}) / sum({mean('case2code_llm_limit')})", "LLM servers"),
       (f"sum({mean('case2code_exec_slots_busy')}) / sum({mean('case2code_exec_slots')})", "sandboxes"),
@@ -76,18 +70,18 @@ PIPELINE = [
     ("Rejections by the workers", "ops", "timeseries", "Functions that got no inputs, or could not run. The dashboard LLM has the verdicts of reviews.",
      [(per_second("case2code_stage_done_total", "stage, outcome", labels=', outcome!~"pass|repair|review"') + " > 0", "{{stage}}: {{outcome}}")], {"noValue": "none"}),
     ("Items collected", "ops", "timeseries", "How fast the input is read. Most items are rejected here. The collector pauses while the workers have enough.",
-     [(whole(rate("case2code_submit_items_total", of=RUN)), "{{whole_run}}")]),
+     [(whole(rate("case2code_submit_items_total", of=RUN)), "{{name}}")]),
     ("Duplicates and dead letters", "short", "timeseries", "Duplicates come after a lost connection and do no harm. `case2code dead` explains the dead letters.",
-     [(whole(now("case2code_sink_duplicates_total")), "{{whole_run}}: duplicates"),
-      (whole(now("case2code_sink_set_aside_total")), "{{whole_run}}: dead letters")]),
+     [(whole(now("case2code_sink_duplicates_total")), "{{name}}: duplicates"),
+      (whole(now("case2code_sink_set_aside_total")), "{{name}}: dead letters")]),
     ("Shards", "short", "timeseries", "The shards of the sinks that are running. An open shard waits for outcomes. If there are more and more, see `case2code status`.",
-     [(whole(now("case2code_sink_shards_total")), "{{whole_run}}: written"), (whole(now("case2code_sink_open_shards")), "{{whole_run}}: open")]),
+     [(whole(now("case2code_sink_shards_total")), "{{name}}: written"), (whole(now("case2code_sink_open_shards")), "{{name}}: open")]),
     ("Failed attempts", "ops", "timeseries", "With `unavailable`, the LLM server or the sandbox is down. With `failed`, it works but fails for some records.",
      [(per_second("case2code_stage_failed_total", "stage, reason"), "{{stage}}: {{reason}}")]),
     ("Free disk space of the sink", "bytes", "timeseries", "The alert SinkDisk fires below 5 GB.",
      [(f"min by (run) (case2code_sink_disk_free_bytes{{{RUN}}})", "{{run}}")]),
     ("Disk errors", "ops", "timeseries", "Failed attempts of the sink to write. It tries again and loses nothing. `case2code status` names the cause.",
-     [(per_second("case2code_sink_disk_errors_total", "run"), "{{run}}")]),
+     [(per_second("case2code_sink_disk_errors_total", "run", of=RUN), "{{run}}")]),
     ("The collector waits for the workers", "bool", "timeseries", "It waits while enough functions are under way, a kind of worker is missing, or the budget is nearly spent.",
      [(now("case2code_submit_window_full"), "{{run}}")]),
     ("Processes", "short", "table", "How many processes of each program and version are running. If two versions stay for long, finish the upgrade.",
@@ -96,14 +90,14 @@ PIPELINE = [
 NO_REVIEWS = {"noValue": "no reviews"}
 LLM = [
     COST,
-    ("Prompt tokens of the run", "short", "stat", f"What the servers have read, including what came from their prefix cache. {OLD_FLEET}",
-     [(total_usage("prompt_tokens", "prompt_tokens"), "{{whole_run}}")]),
-    ("Completion tokens of the run", "short", "stat", f"What the servers have written. {OLD_FLEET}",
-     [(total_usage("completion_tokens", "completion_tokens"), "{{whole_run}}")]),
-    ("Requests of the run", "short", "stat", f"All requests, including retries. A reviewed function needs at least three. {OLD_FLEET}",
-     [(total_usage("requests", "calls"), "{{whole_run}}")]),
+    ("Prompt tokens of the run", "short", "stat", "What the servers have read, including what came from their prefix cache.",
+     [(usage("prompt_tokens"), "{{name}}")]),
+    ("Completion tokens of the run", "short", "stat", "What the servers have written.",
+     [(usage("completion_tokens"), "{{name}}")]),
+    ("Requests of the run", "short", "stat", "All requests, including retries. A reviewed function needs at least three.",
+     [(usage("requests"), "{{name}}")]),
     ("Cost an hour", "short", "timeseries", "What an hour costs at the current pace, in the currency of --price.",
-     [(f"3600 * ({work('cost')} or {whole(rate('case2code_llm_cost_total', of=RUN))})", "{{whole_run}}")], {"noValue": "needs --price"}),
+     [(f"3600 * {work('cost')}", "{{name}}")], {"noValue": "needs --price"}),
     ("Requests at the servers, of the limit", "percentunit", "timeseries", "Near 100 %: the servers are kept as full as they can be, more GPUs make it faster. Far below with a long queue: this client is held up.",
      [(f"sum by (endpoint) ({mean('case2code_llm_in_flight')}) / sum by (endpoint) ({mean('case2code_llm_limit')})", "{{endpoint}}")]),
     ("Requests at the servers", "short", "timeseries", "In flight and the adaptive limit. A limit that falls: the server is full.",
@@ -168,14 +162,15 @@ EXECUTION = [
     ("Opening a sandbox, 90 %", "s", "timeseries", "Above a few seconds: the engine is overloaded. Empty while none opens.",
      [(quantile(0.9, "case2code_exec_sandbox_open_seconds"), "open")]),
 ]
-BY_LEVEL = per_second("case2code_serve_answers_total", "level", labels=', outcome!="unknown"')
+SERVERS = 'run=~"$run", instance=~"$instance"'
+BY_LEVEL = per_second("case2code_serve_answers_total", "level", labels=', outcome!="unknown"', of=SERVERS)
 REWARDS = [
     ("Mean reward, by level", "percentunit", "timeseries", "Near 100 %: derive the next level. Near 0: go back one, or begin with `partial`.",
-     [(per_second("case2code_serve_reward_total", "level") + f" / ({BY_LEVEL} > 0)", "level {{level}}")]),
+     [(per_second("case2code_serve_reward_total", "level", of=SERVERS) + f" / ({BY_LEVEL} > 0)", "level {{level}}")]),
     ("Answers a second", "ops", "timeseries", "`unknown` answers could not be scored. The server's log says why.",
      [(per_second("case2code_serve_answers_total", "level, outcome"), "level {{level}}: {{outcome}}")]),
     ("Uses of tools for each answer", "short", "timeseries", "Many with the outcome `error`: the model garbles its calls.",
-     [(per_second("case2code_serve_tool_uses_total", "level, tool, outcome") + f" / on (level) group_left () ({BY_LEVEL} > 0)", "level {{level}}: {{tool}} {{outcome}}")]),
+     [(per_second("case2code_serve_tool_uses_total", "level, tool, outcome", of=SERVERS) + f" / on (level) group_left () ({BY_LEVEL} > 0)", "level {{level}}: {{tool}} {{outcome}}")]),
     ("Time to score an answer, 90 %", "s", "timeseries", "It grows if answers hang, or if the sandboxes are busy.",
      [(quantile(0.9, "case2code_serve_scoring_seconds", "level"), "level {{level}}")]),
     ("Curriculum: functions at each level", "short", "timeseries", "With --curriculum. Levels -6 to -1 have small functions. Level 0 has no rule, and level 8 has six. If all small ones stay at -6, fine-tune the trainee first.",
@@ -198,9 +193,9 @@ BROKER = [
     ("Dead letters and retries", "short", "timeseries", "`case2code dead` explains the messages in `.dead`. Those in `.retry` return to their queue after 5 seconds.",
      [(f"sum by (queue) (rabbitmq_detailed_queue_messages{{{queues('dead|[a-z]+[.]retry')}}})", "{{queue}}")]),
     ("Publishes", "ops", "timeseries", "By queue and outcome. Failures that go on: the broker refuses or is out of reach.",
-     [(per_second("case2code_broker_publishes_total", "queue, outcome"), "{{queue}} {{outcome}}")]),
+     [(per_second("case2code_broker_publishes_total", "queue, outcome", of=I), "{{queue}} {{outcome}}")]),
     ("Confirm, 99 %", "s", "timeseries", "Above a second: the broker's disk is too slow, or an alarm blocks it.",
-     [(quantile(0.99, "case2code_broker_confirm_seconds", "queue"), "{{queue}}")]),
+     [(quantile(0.99, "case2code_broker_confirm_seconds", "queue", of=I), "{{queue}}")]),
     ("Publishes in flight", "short", "timeseries", "Above 0 with no confirms: the alert PublisherBlocked.",
      [(f"sum by (instance) (case2code_broker_publishes_in_flight{{{I}}})", "{{instance}}")]),
     ("Broker memory", "bytes", "timeseries", "At the limit it blocks publishers.",
@@ -208,6 +203,19 @@ BROKER = [
     ("Broker disk", "bytes", "timeseries", "At the limit it blocks publishers.",
      [("rabbitmq_disk_space_available_bytes", "free"), ("rabbitmq_disk_space_available_limit_bytes", "limit")]),
     ("Connections", "short", "timeseries", "If they keep growing, a process loses its connections.", [("rabbitmq_connections", "connections")]),
+]
+ITEMS_DONE, ITEMS = of_old_fleet("case2code_sink_outcomes_total"), of_old_fleet("case2code_submit_expected_items")
+ITEMS_A_SECOND = whole(f"deriv(case2code_sink_outcomes_total{{{RUN}}}[5m])")
+OLD_FLEET = [
+    ("Items done", "percentunit", "stat", "The share of the items whose outcome is on disk. Their number is an estimate until submit has read the whole input.",
+     [(f"clamp_max({ITEMS_DONE} / ({ITEMS} > 0), 1)", "{{name}}")], {"noValue": "unknown", "max": 1}),
+    ("Time for the other items", "s", "stat", "How long they take at the pace of the last five minutes.",
+     [(f"({ITEMS} - {ITEMS_DONE} > 0) / ({ITEMS_A_SECOND} > 0)", "{{name}}")], {"noValue": "no estimate"}),
+    ("Samples of the sinks", "locale", "stat", "The samples in finished shards.", [(of_old_fleet("case2code_sink_samples_total"), "{{name}}")]),
+    ("Cost of the workers", "short", "stat", "An estimate for the selected time range, in the currency of the workers' --price.",
+     [(of_workers("case2code_llm_cost_total"), "{{run}}")], {"noValue": "needs --price", "decimals": 2}),
+    ("Prompt tokens of the workers", "short", "stat", "An estimate for the selected time range.", [(of_workers("case2code_llm_prompt_tokens_total"), "{{run}}")]),
+    ("Completion tokens of the workers", "short", "stat", "An estimate for the selected time range.", [(of_workers("case2code_llm_completion_tokens_total"), "{{run}}")]),
 ]
 
 
@@ -234,7 +242,7 @@ def panel(title: str, unit: str, kind: str, description: str, queries: list[tupl
     made = {"title": title, "type": kind, "description": description, "datasource": DATASOURCE,
             "fieldConfig": {"defaults": {**defaults, **(more or {})}, "overrides": []}, "options": OPTIONS[kind],
             "targets": [{"refId": chr(65 + k), "expr": expr, "legendFormat": legend, "instant": not is_range, "range": is_range,
-                         "format": "table" if kind == "table" else "time_series", "datasource": DATASOURCE}
+                         "format": "table" if kind == "table" else "time_series"}
                         for k, (expr, legend) in enumerate(queries)]}
     if kind == "table":
         [(_, column)] = queries
@@ -271,7 +279,7 @@ def dashboard(uid, title, rows):
 
 
 ALL = {"pipeline": ("Pipeline", PIPELINE), "llm": ("LLM", LLM), "execution": ("Execution", EXECUTION), "broker": ("Broker", BROKER),
-       "rewards": ("Rewards", REWARDS)}
+       "rewards": ("Rewards", REWARDS), "legacy": ("Old fleet", OLD_FLEET)}
 for name, (title, rows) in ALL.items():
     text = json.dumps(dashboard(f"case2code-{name}", f"Case2Code: {title}", rows), indent=1) + "\n"
     path = HERE / f"{name}.json"

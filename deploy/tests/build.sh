@@ -15,8 +15,8 @@ program() {
   return 1
 }
 
-# build_fleet FOLDER: copies what a fleet needs to this folder, and builds the images case2code/*:test there.
-build_fleet() {
+# Sets COMPOSE, unless it names a program already, and gets the base images.
+prepare_builds() {
   install_missing strip=binutils python3=python3
   docker compose version >/dev/null 2>&1 || install_missing docker-compose=docker-compose
   if [ -z "${COMPOSE:-}" ]; then
@@ -25,6 +25,11 @@ build_fleet() {
   fi
   deploy/tests/images debian:trixie-slim python:3.13-slim-trixie rabbitmq:4.3.6-management
   if [ -z "${CASE2CODE_BIN:-}" ]; then cargo build --locked --workspace --bins --examples; fi
+  export BINARIES=prebuilt RUST_IMAGE=debian:trixie-slim DOCKER_BUILDKIT=${DOCKER_BUILDKIT:-0}
+}
+
+# copy_fleet FOLDER: makes a new installation with prebuilt programs, and puts builtin-llm beside it.
+copy_fleet() {
   mkdir "$1/dist"
   local name path
   for name in case2code worker-llm worker-exec builtin-llm; do
@@ -32,13 +37,19 @@ build_fleet() {
     strip -o "$1/dist/$name" "$path"
   done
   mv "$1/dist/builtin-llm" "$1"
-  cp -r Makefile deploy examples "$1"
+  cp -r .dockerignore Makefile deploy examples "$1"
   rm -f "$1/deploy/.env"
+}
+
+# build_fleet FOLDER: the same, and builds the images case2code/*:test there.
+build_fleet() {
+  prepare_builds
+  copy_fleet "$1"
   if (cd "$1" && $COMPOSE -f deploy/compose.yaml config) >"$1/build" 2>&1 || ! grep -q 'run deploy/init' "$1/build"; then
     echo "compose does not ask for passwords" >&2
     return 1
   fi
   "$1/deploy/init"
-  export BINARIES=prebuilt RUST_IMAGE=debian:trixie-slim TAG=test DOCKER_BUILDKIT=${DOCKER_BUILDKIT:-0}
+  export TAG=test
   (cd "$1" && $COMPOSE -f deploy/compose.yaml build) >"$1/build" 2>&1 || { cat "$1/build" >&2; return 1; }
 }

@@ -212,6 +212,25 @@ class Network(unittest.TestCase):
         brokers = {"address": (Host(address="192.0.2.1"), 5671), "pod": (Host("queues", {"app": "rabbit"}), 5671)}
         self.check(documents, pods(documents), brokers)
 
+    def test_with_the_cluster_of_the_operator(self):
+        manual = (DEPLOY.parent / "docs/kubernetes.md").read_text()
+        values = re.search(r"```yaml\n(.*?)```", manual.partition("## A broker of three nodes")[2], re.S)[1]
+        of_operator = (DEPLOY / "kubernetes/rabbitmq-operator/cluster.yaml").read_text()
+        cluster, *policies = yaml.safe_load_all(of_operator.replace("namespace: case2code", "namespace: team"))
+        documents = render(MODEL + values + "runs: {a: {corpus: /data/code, out: /data/a}}")
+        self.assertFalse(of_kind(documents, "StatefulSet")[1:], "only the pod for files is left")
+        broker = Host("team", {"app.kubernetes.io/name": cluster["metadata"]["name"]})
+        for pod in pods(documents).values():
+            self.assertTrue(reaches(documents + policies, pod, broker, 5672))
+        self.assertTrue(reaches(documents + policies, broker, broker, 25672))
+        self.assertFalse(reaches(documents + policies, Host("team"), broker, 5672))
+
+        def settings(text):
+            return {line for line in text.splitlines() if not line.startswith(("#", "load_definitions"))}
+
+        shipped = settings((DEPLOY / "rabbitmq/rabbitmq.conf").read_text())
+        self.assertLessEqual(shipped, settings(cluster["spec"]["rabbitmq"]["additionalConfig"]))
+
     def test_the_example_overlay(self):
         with tempfile.TemporaryDirectory() as folder:
             copy = shutil.copytree(DEPLOY, Path(folder, "deploy"), ignore=shutil.ignore_patterns(".env"))

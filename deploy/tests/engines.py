@@ -103,6 +103,13 @@ class Engines(unittest.TestCase):
         self.assertEqual(self.fleet(PACKAGES="numpy pandas")["SANDBOX_MEMORY"], "1312m")
         self.assertEqual(self.fleet(PACKAGES="numpy", SANDBOX_MEMORY="2g")["SANDBOX_MEMORY"], "2g")
 
+    def test_a_new_and_an_older_installation_get_standing_workers(self):
+        self.assertEqual(self.fleet()["COMPOSE_FILE"], "compose.yaml:compose.standing.yaml")
+        settings = self.home / "deploy/.env"
+        settings.write_text(settings.read_text().replace("\nCOMPOSE_FILE", "\n# COMPOSE_FILE"))
+        (self.home / "deploy/compose.override.yaml").touch()
+        self.assertEqual(self.fleet()["COMPOSE_FILE"], "compose.yaml:compose.override.yaml:compose.standing.yaml")
+
     def test_a_run_keeps_its_images(self):
         tag = self.fleet(RUN="first")["TAG"]
         self.assertEqual(self.targets_of("build"), ["submit", "worker-llm", "sandbox"])

@@ -15,6 +15,7 @@ COUNTERS = {
     "stage_done stage=write-inputs outcome=review": 3,
     "stage_done stage=write-inputs outcome=no_examples": 0.5,
     "stage_failed stage=execute reason=failed": 4,
+    "llm_cost": 0.01,
     "llm_prompt_tokens": 800,
     "llm_completion_tokens": 200,
     "llm_cached_tokens": 300,
@@ -87,18 +88,21 @@ class MadeUpFleet:
     def __init__(self, scrape_s, end):
         self.scrape_s, self.lines = scrape_s, []
         standing = "run=_standing instance=worker"
-        self.add(f"process_start_time_seconds job=case2code {standing}", 0, end, ORIGIN - 9999)
         for series, value in OF_STANDING_WORKER.items():
             self.add(f"case2code_{series} {standing}", 0, end, value)
         for series, value in OF_BROKER.items():
             self.add(f"rabbitmq_{series}", 0, end, value)
 
-    def add(self, series, since, until, value, factor=1):
-        """Adds the scrapes from `since` to the first one after `until`. `value` may be a function of the time."""
+    def add(self, series, since, until, value, factor=1, is_new=False):
+        """Adds the scrapes from `since` to the first one after `until`. `value` may be a function of the time.
+
+        A new counter is 0 at its first scrape, and its process waits for a second one.
+        """
         name, *pairs = series.split()
         labels = ",".join('{}="{}"'.format(*pair.split("=")) for pair in pairs)
-        for at in range(since + (2 - since) % self.scrape_s, until + self.scrape_s, self.scrape_s):
-            number = factor * (value(min(at, until)) if callable(value) else value)
+        first = since + (2 - since) % self.scrape_s
+        for at in range(first, max(until, first + is_new) + self.scrape_s, self.scrape_s):
+            number = factor * (value(min(at, until)) if callable(value) else value) * (not is_new or at > first)
             self.lines.append((at, f"{name}{{{labels}}} {number} {ORIGIN + at}\n"))
 
     def workers(self, run, since, until, before=0):
@@ -108,16 +112,16 @@ class MadeUpFleet:
         own = f"run={run} instance=worker"
         for series, factor in COUNTERS.items():
             name, _, labels = series.partition(" ")
-            self.add(f"case2code_{name}_total {labels} {own}", since, until, done, factor)
+            self.add(f"case2code_{name}_total {labels} {own}", since, until, done, factor, is_new=not before)
         for name, labels in HISTOGRAMS.items():
             for part in ("bucket le=10", "bucket le=+Inf", "count"):
-                self.add(f"case2code_{name}_seconds_{part} {labels} {own}", since, until, done)
+                self.add(f"case2code_{name}_seconds_{part} {labels} {own}", since, until, done, is_new=not before)
 
     def sink(self, run, since, until, total, before=0):
         """Returns a function that adds further series of this process."""
 
-        def add(series, value, factor=1):
-            self.add(f"case2code_{series} run={run} instance=pod-{run}-{since}", since, until, value, factor)
+        def add(series, value, factor=1, is_new=False):
+            self.add(f"case2code_{series} run={run} instance=pod-{run}-{since}", since, until, value, factor, is_new)
 
         for series, factor in {
             "outcomes_total": 40,
@@ -131,9 +135,12 @@ class MadeUpFleet:
         add("sink_items", lambda at: 40 * total * (before + at - since == total))
         add("submit_expected_items", 40 * total)
         add("sink_last_progress_timestamp_seconds", lambda at: ORIGIN + at)
+        if before or until > since:
+            add("totals_time_seconds of=items", lambda at: ORIGIN + at)
         gauges = {"shards_total": 7, "open_shards": 2, "duplicates_total": 3, "set_aside_total": 1}
-        for name, value in {**gauges, "disk_free_bytes": 9e9, "disk_errors_total": 0}.items():
+        for name, value in {**gauges, "disk_free_bytes": 9e9}.items():
             add(f"sink_{name}", value)
+        add("sink_disk_errors_total", 0, is_new=True)
         return add
 
     def coordinator(self, run, since, until, total, last_state, before=0):
@@ -141,12 +148,13 @@ class MadeUpFleet:
         usage = {"tokens": 1000, "prompt_tokens": 800, "completion_tokens": 200, "requests": 6, "cost": 0.01}
         for measure, factor in {**usage, "share_of_limit": 0.5 / total}.items():
             add(f"run_usage measure={measure}", lambda at: before + at - since, factor)
+        add("totals_time_seconds of=usage", lambda at: ORIGIN + at)
         add("run_functions measure=done", lambda at: before + at - since)
         add("run_functions measure=expected", total)
         add("run_time_left_seconds", lambda at: total - before - at + since if at < until else float("nan"))
-        add("run_work_total measure=functions", lambda at: at - since)
-        add("run_work_total measure=cost", lambda at: at - since, 0.01)
-        add("submit_items_total outcome=getter", lambda at: at - since, 40)
+        add("run_work_total measure=functions", lambda at: at - since, is_new=True)
+        add("run_work_total measure=cost", lambda at: at - since, 0.01, is_new=True)
+        add("submit_items_total outcome=getter", lambda at: at - since, 40, is_new=True)
         add("submit_window_full", 1)
         add("run_parts", int(run.partition("-of-")[2] or 1))
         for state in STATES:

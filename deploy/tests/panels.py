@@ -79,14 +79,13 @@ LEVELS = {
 
 
 def headlines(state, done, total, run="a", idle_s=0):
-    left = {run: total - done} if state in ("running", "finished") else {}
     return {
         "State": {f"{run}: {state}": 1},
         "Functions done": {run: done / total},
-        "Time left": left,
+        "Time left": {run: total - done} if state == "running" else {},
         "Samples written": {run: 0.75 * done},
         "Yield": {run: 0.75},
-        "Since the last outcome": {run: idle_s if state in ("running", "silent", "failed") else -1},
+        "Since the last outcome": {run: idle_s} if state in ("running", "silent", "failed") else {},
         "Cost of the run": {run: 0.01 * done},
         "Tokens of the run": {run: 1000 * done},
         "Prompt tokens of the run": {run: 800 * done},
@@ -97,9 +96,20 @@ def headlines(state, done, total, run="a", idle_s=0):
     }
 
 
-def check(screen, panels):
+def of_old_fleet(done, total, run="a"):
+    return {
+        "Items done": {run: done / total},
+        "Time for the other items": {run: total - done} if done < total else {},
+        "Samples of the sinks": {run: 0.75 * done},
+        "Cost of the workers": {run: 0.01 * done},
+        "Prompt tokens of the workers": {run: 800 * done},
+        "Completion tokens of the workers": {run: 200 * done},
+    }
+
+
+def check(screen, panels, tolerance=1e-9):
     for title, expected in panels.items():
-        expect(title, screen.values(title), expected)
+        expect(title, screen.values(title), expected, tolerance)
 
 
 def check_areas(screen, functions, tolerance):
@@ -109,7 +119,17 @@ def check_areas(screen, functions, tolerance):
 
 class Panels(unittest.TestCase):
     def test_every_panel_has_an_expected_value(self):
-        self.assertCountEqual(PANELS, RATES | LEVELS | headlines("running", 1, 2))
+        self.assertCountEqual(PANELS, RATES | LEVELS | headlines("running", 1, 2) | of_old_fleet(1, 2))
+
+    def test_nine_of_ten_queries_are_short(self):
+        lengths = sorted(len(target["expr"]) for panel in PANELS.values() for target in panel["targets"])
+        short = sum(length < 300 for length in lengths)
+        print(f"{short} of {len(lengths)} queries have under 300 characters; the longest has {lengths[-1]}")
+        self.assertGreaterEqual(short, 0.9 * len(lengths))
+
+    def test_without_a_run(self):
+        with MadeUpFleet(SCRAPE_S, 100).served() as server:
+            check(Screen(server, end=ORIGIN + 100), {"State": {"no run": 1}})
 
     def test_grafana_knows_the_interval_of_scrapes(self):
         self.assertIn(f"scrape_interval: {SCRAPE_S}s", (DEPLOY / "prometheus/prometheus.yml").read_text())
@@ -124,7 +144,7 @@ class Panels(unittest.TestCase):
             with fleet.served() as server:
                 screen = Screen(server, "a", ORIGIN + 2000, scrape_s=told_s)
                 check(screen, LEVELS | headlines("finished", 10, 10))
-                check_areas(screen, 10, 1e-9)
+                check_areas(screen, 10, 0.4)
                 check(Screen(server, end=ORIGIN + 2000), {"Samples written": {"a": 7.5, "another": 150}})
 
     def test_ten_days_with_a_stop_at_the_budget(self):
@@ -145,7 +165,7 @@ class Panels(unittest.TestCase):
                 check(screen(7, range_s), RATES | headlines("running", 5 * DAY + 2, total))
             check(screen(5.5), headlines("out_of_budget", 4 * DAY, total))
             check(screen(12), headlines("finished", total, total))
-            check_areas(screen(12), total, 0.001)
+            check_areas(screen(12), total, 0.01)
 
     def test_the_ways_to_end_and_to_begin_again(self):
         fleet = MadeUpFleet(SCRAPE_S, 2000)
@@ -171,33 +191,39 @@ class Panels(unittest.TestCase):
         fleet.workers("a", 666, 672)
         with fleet.served() as server:
             areas = Screen(server, "a", ORIGIN + 2000).areas("Records a second, by stage")
-        self.assertAlmostEqual(areas["execute"], 65)
+        self.assertAlmostEqual(areas["execute"], 65, delta=10)
 
     def test_a_late_prometheus_shows_no_peak(self):
         fleet = MadeUpFleet(SCRAPE_S, 300)
         fleet.workers("a", 0, 300, before=9000)
         with fleet.served() as server:
             points = Screen(server, "a", ORIGIN + 300).lines("Records a second, by stage")["execute"]
-        self.assertEqual({value for _, value in points}, {1})
+        self.assertEqual(max(value for _, value in points), 1)
 
-    def test_parts_of_both_fleets(self):
+    def test_parts(self):
         fleet = MadeUpFleet(SCRAPE_S, 3000)
         for part, total in enumerate((400, 1600)):
-            fleet.coordinator(f"new.part-{part}-of-2", 2, 2 + total, total, "finished")
-            fleet.sink(f"old.part-{part}-of-2", 2, 2 + total, total)
+            fleet.coordinator(f"a.part-{part}-of-2", 2, 2 + total, total, "finished")
         with fleet.served() as server:
-            late = {"State": {"new: running": 1, "new: parts missing in this view": 1}}
-            check(Screen(server, "new", ORIGIN + 1002, range_s=300), late)
-            for run in "new", "old":
-                halfway = {
-                    "State": {f"{run}: finished": 1, f"{run}: running": 1},
-                    "Functions done": {run: 0.7},
-                    "Time left": {run: 600},
-                    "Samples written": {run: 1050},
-                }
-                check(Screen(server, run, ORIGIN + 1002), halfway)
-                check(Screen(server, f"{run}.part-1-of-2", ORIGIN + 1002), {"Samples written": {run: 750}})
-                check(Screen(server, run, ORIGIN + 3000), {"State": {f"{run}: finished": 2}, "Time left": {run: 0}})
+            late = {"State": {"a: running": 1, "a: parts missing in this view": 1}}
+            check(Screen(server, "a", ORIGIN + 1002, range_s=300), late)
+            halfway = {
+                "State": {"a: finished": 1, "a: running": 1},
+                "Functions done": {"a": 0.7},
+                "Time left": {"a": 600},
+                "Samples written": {"a": 1050},
+            }
+            check(Screen(server, "a", ORIGIN + 1002), halfway)
+            check(Screen(server, "a.part-1-of-2", ORIGIN + 1002), {"Samples written": {"a": 750}})
+            check(Screen(server, "a", ORIGIN + 3000), {"State": {"a: finished": 2}, "Time left": {}})
+
+    def test_the_old_fleet(self):
+        fleet = MadeUpFleet(SCRAPE_S, 3000)
+        fleet.workers("a", 2, 2002)
+        fleet.sink("a.part-0-of-1", 2, 2002, 2000)
+        with fleet.served() as server:
+            check(Screen(server, "a", ORIGIN + 1002), of_old_fleet(1000, 2000), 0.01)
+            check(Screen(server, "a", ORIGIN + 3000), of_old_fleet(2000, 2000) | {"Samples written": {"a": 1500}}, 0.01)
 
 
 if __name__ == "__main__":

@@ -9,7 +9,7 @@ use std::{
     net::SocketAddr,
     path::PathBuf,
     sync::{Arc, Mutex, PoisonError},
-    time::Duration,
+    time::{Duration, Instant},
 };
 
 use axum::{
@@ -38,6 +38,9 @@ struct Arguments {
     /// File that ends the waiting of --first
     #[arg(long)]
     rest: Option<PathBuf>,
+    /// Seconds after which a request that waits for --rest is answered anyway
+    #[arg(long = "max-wait", default_value_t = f64::INFINITY)]
+    max_wait_s: f64,
     /// File that gets a line for each request about a function: its name and the seed
     #[arg(long)]
     log: Option<PathBuf>,
@@ -70,7 +73,11 @@ async fn answer(State((arguments, first)): State<(Arguments, FirstFunctions)>, b
     }
     tokio::time::sleep(Duration::from_secs_f64(arguments.latency_s)).await;
     if let (Some((_, name)), Some(max), Some(rest)) = (program, arguments.first, &arguments.rest) {
-        while !is_among_first(max, &first, name) && !rest.exists() {
+        let begun = Instant::now();
+        while !is_among_first(max, &first, name)
+            && !rest.exists()
+            && begun.elapsed().as_secs_f64() < arguments.max_wait_s
+        {
             tokio::time::sleep(Duration::from_millis(20)).await;
         }
     }

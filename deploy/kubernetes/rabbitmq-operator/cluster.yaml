@@ -18,12 +18,16 @@ spec:
     limits: {cpu: "2", memory: 2Gi}
   rabbitmq:
     additionalPlugins: [rabbitmq_management, rabbitmq_prometheus]
-    # From deploy/rabbitmq/rabbitmq.conf. The operator sets the rest.
+    # The settings of deploy/rabbitmq/rabbitmq.conf, which explains them.
     additionalConfig: |
       load_definitions = /etc/case2code/definitions.json
       vm_memory_high_watermark.absolute = 1200MB
+      raft.wal_max_size_bytes = 134217728
       disk_free_limit.absolute = 2GB
       consumer_timeout = 1800000
+      channel_max = 1024
+      heartbeat = 60
+      prometheus.return_per_object_metrics = false
       # A queue that was declared before all nodes had joined gets its missing replicas.
       quorum_queue.continuous_membership_reconciliation.enabled = true
       quorum_queue.continuous_membership_reconciliation.target_group_size = 3
@@ -67,3 +71,9 @@ spec:
   ingress:
     - from: [{namespaceSelector: {}, podSelector: {matchLabels: {app.kubernetes.io/component: rabbitmq-operator}}}]
       ports: [{protocol: TCP, port: 15672}, {protocol: TCP, port: 15671}]
+    # The overlays admit these themselves, but the chart leaves your broker alone.
+    - from: [{podSelector: {matchLabels: {app.kubernetes.io/name: rabbitmq}}}]
+    - from: [{podSelector: {matchLabels: {app.kubernetes.io/part-of: case2code}}}]
+      ports: [{protocol: TCP, port: 5672}]
+    - from: [{namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: monitoring}}}]
+      ports: [{protocol: TCP, port: 15692}]

@@ -44,10 +44,10 @@ model_address=$(kubectl -n llm get pod vllm -o 'jsonpath={.status.podIP}')
 on-node ../dist/case2code write-inputs early.jsonl --llm-url "http://$model_address:8000/v1" >/dev/null
 
 step "the commands of the manual"
-documented "From a folder" 1 | sed 's/^images:.*/images: {tag: test}/' >values.yaml
+documented kubernetes "From a folder" 1 | sed 's/^images:.*/images: {tag: test}/' >values.yaml
 cat deploy/helm/one-node.yaml >>values.yaml
 cp values.yaml without-runs.yaml
-documented "From a folder" 2 >documented
+documented kubernetes "From a folder" 2 >documented
 timeout 1800 bash -e documented
 ends_as Complete first
 grep -q '"complete": true' OUT/run.json
@@ -193,10 +193,10 @@ kind: PersistentVolumeClaim
 metadata: {name: my-cache}
 spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Mi}}}
 END
-documented "Changing values" 2 >mounts.yaml
+documented kubernetes "Changing values" 2 >mounts.yaml
 change_values() { # HELM NAME: the workers get the name as a label
   helm get values fleet -n $namespace -o yaml >values.yaml
-  documented "Changing values" 1 | sed "s|^helm\(.*\)|$1\1 -f mounts.yaml --set workerLlm.podLabels.by=$2|" >documented
+  documented kubernetes "Changing values" 1 | sed "s|^helm\(.*\)|$1\1 -f mounts.yaml --set workerLlm.podLabels.by=$2|" >documented
   bash -e documented >/dev/null
   helm status fleet -n $namespace | grep -x 'STATUS: deployed'
   test -n "$(address_of "by=$2")"

@@ -5,7 +5,7 @@ sed -i 's/newTag: [0-9.]*/newTag: test/' deploy/kubernetes/base/kustomization.ya
 rm deploy/.env
 
 step "the commands of the documentation"
-documented "Overlays" 1 >documented
+documented legacy "Overlays" 1 >documented
 timeout 1200 bash -e documented
 grep -q '"complete": true' OUT/run.json
 test -s OUT/data/part-00000.parquet
