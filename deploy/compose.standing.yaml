@@ -13,7 +13,9 @@ services:
       CASE2CODE_WRITER: ""
       SETTINGS_CHECKSUM: "${SETTINGS_CHECKSUM:-}" # with `make fleet`, a worker is replaced when its settings file has changed
   worker-exec:
-    environment: *standing
+    environment:
+      <<: *standing
+      CASE2CODE_SLOTS: "${EXEC_SLOTS:-}" # without a number, it uses all sandboxes
   serve:
     environment: {CASE2CODE_RUN: serve}
   grafana:

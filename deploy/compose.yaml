@@ -9,6 +9,7 @@ x-logs: &logs
 
 # What our own processes have in common. They have no root user, no capabilities, and a read-only file system.
 x-locked: &locked
+  pull_policy: &pull "${PULL_POLICY:-never}" # our images are built here, and the same names on Docker Hub are not ours
   restart: on-failure
   read_only: true
   cap_drop: [ALL]
@@ -16,6 +17,14 @@ x-locked: &locked
   security_opt: ["no-new-privileges:true", "label=disable"]
   stop_grace_period: 40s # a worker requeues what it cannot finish within 25 s
   logging: *logs
+
+# The services that run `case2code`.
+x-of-coordinator: &of-coordinator
+  <<: *locked
+  image: &image ${IMAGES:-case2code}/coordinator:${TAG:-0.10.0}
+  depends_on:
+    rabbitmq: {condition: service_healthy}
+    coordinator-image: {condition: service_started}
 
 x-environment: &environment
   AMQP_URL: "amqp://case2code:${BROKER_PASSWORD:?run deploy/init first}@rabbitmq:5672/%2f"
@@ -57,9 +66,12 @@ services:
       retries: 30
       start_period: 5m # a slow machine needs some minutes
 
-  submit:
-    <<: *locked
-    image: ${IMAGES:-case2code}/coordinator:${TAG:-0.10.0}
+  # Only builds the image that several services use. Compose 1.29 would otherwise try to pull it for one of them.
+  coordinator-image:
+    image: *image
+    pull_policy: *pull
+    deploy: {replicas: 0}
+    networks: [broker]
     build: &build
       context: ..
       dockerfile: deploy/Dockerfile
@@ -68,6 +80,9 @@ services:
         BINARIES: "${BINARIES:-compiled}"
         RUST: "${RUST_IMAGE:-rust:1.95-slim-trixie}"
         PACKAGES: "${PACKAGES:-}"
+
+  submit:
+    <<: *of-coordinator
     restart: on-failure:10 # not for ever, because wrong settings stay wrong
     user: &user "${OUTPUT_USER:-10001:10001}"
     userns_mode: &userns "${OUTPUT_USERNS:-}"
@@ -88,12 +103,9 @@ services:
     networks: [broker, edge]
     mem_limit: 1g
     cpus: ${CPUS:-1.0}
-    depends_on:
-      rabbitmq: {condition: service_healthy}
 
   sink:
-    <<: *locked
-    image: ${IMAGES:-case2code}/coordinator:${TAG:-0.10.0}
+    <<: *of-coordinator
     user: *user
     userns_mode: *userns
     command: [sink, --out, "/data/${RUN:-demo}"]
@@ -109,15 +121,12 @@ services:
     networks: [broker]
     mem_limit: 2g
     cpus: ${CPUS:-1.0}
-    depends_on:
-      rabbitmq: {condition: service_healthy}
 
   # compose.standing.yaml starts this in place of submit and the sink.
   coordinator:
-    <<: *locked
+    <<: *of-coordinator
     restart: on-failure:10
     deploy: {replicas: 0}
-    image: ${IMAGES:-case2code}/coordinator:${TAG:-0.10.0}
     user: *user
     userns_mode: *userns
     command: [run, "${INPUT:-/input}", --out, "/data/${RUN:-demo}", --fleet, --run, "${RUN:-demo}", --stay]
@@ -139,8 +148,6 @@ services:
     networks: [broker, edge]
     mem_limit: 3g
     cpus: ${BROKER_CPUS:-2.0}
-    depends_on:
-      rabbitmq: {condition: service_healthy}
 
   worker-llm:
     <<: *locked
@@ -174,6 +181,7 @@ services:
   sandbox:
     image: ${IMAGES:-case2code}/worker-exec:${TAG:-0.10.0}
     build: {<<: *build, target: worker-exec}
+    pull_policy: *pull
     command: [sandbox, /run/sandboxes]
     scale: ${SANDBOXES:-2}
     runtime: "${SANDBOX_RUNTIME:-runc}"
@@ -205,7 +213,7 @@ services:
       <<: *environment
       AMQP_URL: "amqp://worker-exec:${EXEC_BROKER_PASSWORD:?run deploy/init first}@rabbitmq:5672/%2f"
       CASE2CODE_SANDBOX: socket:/run/sandboxes
-      CASE2CODE_SLOTS: "${EXEC_SLOTS:-}" # without a number, it uses all sandboxes
+      CASE2CODE_SLOTS: "${SANDBOXES:-2}"
       CASE2CODE_SAME_SETTINGS: "${SAME_SETTINGS:-true}"
     volumes:
       - ${SETTINGS:-./settings.toml}:/etc/case2code/settings.toml:ro
@@ -222,6 +230,7 @@ services:
     <<: *locked
     restart: "no"
     profiles: [check]
+    pull_policy: if_not_present
     image: *rabbitmq
     entrypoint: [sh, -c]
     user: *user
@@ -238,10 +247,9 @@ services:
 
   # Rewards for reinforcement learning. The programs run on worker-exec.
   serve:
-    <<: *locked
+    <<: *of-coordinator
     restart: unless-stopped
     profiles: [serve]
-    image: ${IMAGES:-case2code}/coordinator:${TAG:-0.10.0}
     command: [serve, --address, "0.0.0.0:8080"]
     environment:
       <<: *environment
@@ -251,8 +259,6 @@ services:
     networks: [broker, edge]
     mem_limit: 2g
     cpus: ${CPUS:-1.0}
-    depends_on:
-      rabbitmq: {condition: service_healthy}
 
   prometheus:
     image: "${PROMETHEUS_IMAGE:-prom/prometheus:v3.13.5}" # 3.13 gets security fixes until July 2027

@@ -28,7 +28,7 @@ build_images() {
   : >build.log
   export BUILDX_NO_DEFAULT_ATTESTATIONS=1 # they would give an unchanged image a new id
   # One after another: without BuildKit, builds that run at the same time would each compile everything.
-  for service in submit worker-llm sandbox; do
+  for service in coordinator-image worker-llm sandbox; do
     "${compose[@]}" build $service >>build.log 2>&1 || { tail -n 20 build.log >&2; fail "the build has failed"; }
   done
 }

@@ -3,7 +3,7 @@
 
 usage: dashboards.py http://127.0.0.1:9099 --run NAME [--finished run.json] [--complete] [--picture FILE.png]
 
-With --finished, the totals must equal those of run.json, and the run must show in the graphs. With --complete, the run must
+With --finished, the totals must equal those of run.json, and the run must show in the graphs. With --complete, the fleet must
 have reviews and a reward server: each query must then return something, and each metric must be in a scrape.
 --picture draws the first screen (needs matplotlib).
 """
@@ -18,7 +18,7 @@ from grafana import PANELS, Screen, ask, boards, expect
 EMPTY = {"State", "Time left", "Since the last outcome", "Time for the other items", "Budget used", "Alerts", "Rejections by the workers",
          "Asked again, by reason", "Repairs", "Mean reward, by level", "Uses of tools for each answer", "Time to score an answer, 90 %"}
 # Metrics that appear only after their event has happened.
-UNSEEN = re.compile("case2code_(writer_asked_again|writer_repairs)")
+UNSEEN = re.compile("case2code_(writer_asked_again|writer_repairs|settings_differ)")
 NAME = re.compile(r"\b((?:case2code|rabbitmq|process)_[a-z0-9_]+)\b")
 FIRST_SCREEN_ROWS = 24
 
@@ -110,7 +110,7 @@ def main():
     screen = Screen(options.server, options.run)
     if options.picture:
         draw(screen, options.picture)
-    check_queries(screen, options.complete)
+    check_queries(screen, is_complete=False)
     check_queries(Screen(options.server), options.complete)
     if options.finished:
         print(f"{options.run}: totals are right; areas / totals:", check_finished(screen, json.loads(options.finished.read_text())))

@@ -93,7 +93,7 @@ class Engines(unittest.TestCase):
         services = yaml.safe_load((ROOT / "deploy/compose.yaml").read_text())["services"]
         self.assertNotIn("label=disable", services["sandbox"]["security_opt"])
         for service in services.values():
-            for mount in service["volumes"]:
+            for mount in service.get("volumes", []):
                 self.assertEqual(mount.lower().endswith((",z", ":z")), mount.startswith("./"), mount)
                 if mount.startswith("$"):
                     self.assertIn("label=disable", service["security_opt"])
@@ -112,7 +112,7 @@ class Engines(unittest.TestCase):
 
     def test_a_run_keeps_its_images(self):
         tag = self.fleet(RUN="first")["TAG"]
-        self.assertEqual(self.targets_of("build"), ["submit", "worker-llm", "sandbox"])
+        self.assertEqual(self.targets_of("build"), ["coordinator-image", "worker-llm", "sandbox"])
         (self.home / "output/first").mkdir()
         self.assertEqual(self.fleet(RUN="second")["TAG"], tag)
         edited = {"build": "edited"}

@@ -229,7 +229,7 @@ impl Stage for ExecWorker {
     const NAME: StageName = StageName::Execute;
     const OUTCOMES: &[&str] = &["pass", "repair", "review"];
 
-    fn capacity(&self) -> usize {
+    fn concurrency(&self) -> usize {
         self.executor.concurrency()
     }
 

@@ -16,7 +16,7 @@ use queue::{
     legacy::{settings_watch::statements, statement::Statement},
     rabbitmq::{BrokerSettings, RabbitQueue, alarm::AlarmWatch},
 };
-use runtime::error::Failure;
+use runtime::{error::Failure, settings::retry_while_unavailable};
 use serde_json::{Value, json};
 
 use self::{fleet::FleetStatus, folder::FolderStatus, list::FoundRun};
@@ -48,8 +48,11 @@ pub(crate) struct StatusArgs {
 
 impl StatusArgs {
     /// Shows the queues of a run, how far its sink is, and what keeps the run from going on.
-    pub(crate) async fn run(self, context: &Context) -> Result<(), Failure> {
+    pub(crate) async fn run(mut self, context: &Context) -> Result<(), Failure> {
         let stop = &context.stop;
+        if self.out.is_none() {
+            self.out = self.folder_of_finished_run().await?;
+        }
         let is_of_one_run = self.out.is_none() && self.broker.run.is_some();
         let queues = if is_of_one_run { connect(&self.broker, "status").await? } else { Vec::new() };
         let alarm = AlarmWatch::new(&self.broker.amqp_url);
@@ -85,6 +88,18 @@ impl StatusArgs {
             stop.run_until_cancelled(tokio::time::sleep(WATCH_INTERVAL)).await;
         }
         Ok(())
+    }
+
+    /// A finished run has no queues. With Compose, its output is the folder of its name in the working directory.
+    async fn folder_of_finished_run(&self) -> Result<Option<PathBuf>, Failure> {
+        let folder = self.broker.run.as_ref().map(PathBuf::from).filter(|folder| folder.join("run.json").is_file());
+        if folder.is_none() {
+            return Ok(None);
+        }
+
+        let has_queues =
+            retry_while_unavailable(self.broker.startup_wait, || queue::rabbitmq::has_queues(&self.broker)).await?;
+        Ok(folder.filter(|_| !has_queues))
     }
 
     fn list_text(&self, mut runs: Vec<FoundRun>, is_blocked: bool) -> String {

@@ -109,10 +109,15 @@ pub trait Stage: Send + Sync + 'static {
         None
     }
 
-    /// How many records the stage can use at once now. A worker asks for about as many, so that others can have the rest.
-    /// By default, only the concurrency of the worker limits this.
-    fn capacity(&self) -> usize {
+    /// The most records that the stage works on at once, if that changes while it runs.
+    fn concurrency(&self) -> usize {
         usize::MAX
+    }
+
+    /// How many records the stage can use at once now. A worker asks for about as many, so that others can have the rest.
+    /// By default, only the concurrency limits this.
+    fn capacity(&self) -> usize {
+        self.concurrency()
     }
 
     /// Says which service is down if no record can be processed for that reason. `case2code status` shows it.

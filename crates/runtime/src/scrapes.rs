@@ -34,8 +34,9 @@ struct Scraper {
 }
 
 impl Scraper {
-    /// How long to wait for its next scrape. `patience` counts if it has come only once.
+    /// How long to wait for its next scrape. `patience` counts if it has come only once, and has got true values.
     fn due(&self, patience: Duration) -> Instant {
+        let patience = if self.lacks_counts { FIRST_SCRAPE_TIME } else { patience };
         self.last + self.gap.map_or(patience, |gap| 2 * gap).min(MAX_WAIT)
     }
 }

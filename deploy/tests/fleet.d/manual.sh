@@ -80,6 +80,7 @@ check_dashboards "$second_run" more
 soon dashboards --run demo --finished ../output/demo/run.json --complete
 check_dashboards demo demo ${PICTURE:+--picture "$PICTURE"}
 as_documented compose Start 3
+grep -q 'complete' "$work/said"
 # A new container of Prometheus has the data of the old one, and a restarted coordinator still tells of its run.
 compose up -d --no-deps --force-recreate prometheus
 compose restart coordinator

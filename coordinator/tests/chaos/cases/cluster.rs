@@ -1,6 +1,6 @@
 //! Faults in one node of a cluster of three.
 
-use std::time::UNIX_EPOCH;
+use std::{process::Stdio, time::UNIX_EPOCH};
 
 use serde_json::Value;
 use testing::script::Course;
@@ -97,7 +97,8 @@ fn lost_with_its_node(context: &mut CaseContext) -> Result<CaseReport, String> {
     let line =
         |url: &str| format!("run {} --fleet --out out --run {} --amqp-url {url}", work.job.arguments(), context.name);
 
-    let coordinator = Running(command(context.folder, &line(&urls[0])).spawn().expect("it starts"));
+    let coordinator =
+        Running(command(context.folder, &line(&urls[0])).stderr(Stdio::null()).spawn().expect("it starts"));
     wait_until_working(&fleet);
     context.broker.kill();
     drop(coordinator);

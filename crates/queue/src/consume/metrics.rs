@@ -110,8 +110,7 @@ impl StageMetrics {
     }
 
     /// Sets the first values of a stage. Without a first value, Prometheus cannot compute a rate.
-    pub(super) fn begin(&self, stage: StageName, outcomes: &[&'static str], slots: u16) {
-        self.slots.with_label_values(&[stage.as_str()]).set(slots.into());
+    pub(super) fn begin(&self, stage: StageName, outcomes: &[&'static str]) {
         self.received.with_label_values(&[stage.as_str()]);
         self.queue_wait.with_label_values(&[stage.as_str()]);
         self.in_flight.with_label_values(&[stage.as_str()]);
@@ -123,5 +122,9 @@ impl StageMetrics {
         for outcome in reasons.map(|reason| reason.as_str()).chain(outcomes.iter().copied()) {
             self.done.with_label_values(&[stage.as_str(), outcome]);
         }
+    }
+
+    pub(super) fn set_slots(&self, stage: StageName, slots: usize) {
+        self.slots.with_label_values(&[stage.as_str()]).set(slots as i64);
     }
 }

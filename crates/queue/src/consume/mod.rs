@@ -78,10 +78,10 @@ pub async fn consume_share<S: Stage, Q: Queue>(
 ) {
     let stop = &ending.finish;
     let concurrency = u16::try_from(concurrency.max(1)).unwrap_or(u16::MAX);
-    metrics.begin(S::NAME, S::OUTCOMES, concurrency);
+    metrics.begin(S::NAME, S::OUTCOMES);
     let tasks = TaskTracker::new();
     let mut intake = Intake::new(queue.clone(), route);
-    let worker = Arc::new(Worker::new(Arc::clone(&stage), queue.clone(), route, metrics, ending.clone()));
+    let worker = Arc::new(Worker::new(Arc::clone(&stage), queue.clone(), route, metrics.clone(), ending.clone()));
     while !stop.is_cancelled() {
         if stage.is_down() || share.is_isolating() {
             intake.retire().await;
@@ -91,6 +91,7 @@ pub async fn consume_share<S: Stage, Q: Queue>(
             }
         }
 
+        metrics.set_slots(S::NAME, stage.concurrency().min(concurrency.into()));
         let capacity = share.limit(stage.capacity().clamp(1, concurrency.into())) as u16;
         intake.resize(capacity, concurrency, share.uptime()).await;
         if share.in_work() >= capacity.into() {

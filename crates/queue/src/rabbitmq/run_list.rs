@@ -7,7 +7,7 @@ use std::{collections::BTreeMap, time::Duration};
 use futures_util::StreamExt as _;
 use lapin::{BasicProperties, Connection, message::Delivery, options::BasicAckOptions, types::AMQPValue};
 use serde::{Deserialize, Serialize};
-use tokio::time::timeout;
+use tokio::time::{sleep, timeout};
 
 use super::{
     connection::{BrokerConnection, with_timeout},
@@ -98,6 +98,7 @@ pub async fn read(amqp_url: &str) -> Result<Vec<ListedRun>, QueueError> {
         if tries_left == 0 || !matches!(entries, Err(QueueError::NoReplica { .. })) {
             break entries;
         }
+        sleep(SETTLING_TIME * 4).await; // the replica of a restarted node may still be starting
     };
     Ok(entries?.into_iter().filter(|(_, has_queues)| *has_queues).map(|(listed, _)| listed).collect())
 }

@@ -275,7 +275,7 @@ impl<R: Resources> Worker<R> {
         if run.plan.is_some() && !run.is_fixed {
             return ending.finish.cancelled().await;
         }
-        tracing::info!(run = run.name, concurrency, "working");
+        tracing::info!(run = run.name, concurrency = stage.concurrency().min(*concurrency), "working");
         let share = self.shares.add(&run.run);
         let metrics = progress.metrics.stage.clone();
         consume_share(Arc::clone(stage), queue.clone(), *route, *concurrency, metrics, share, ending.clone()).await;
