@@ -6,7 +6,7 @@ use assemble::AssembleSettings;
 use prometheus::Registry;
 use queue::{
     consume::Route,
-    standing::{Follower, Job, Resources},
+    standing::{Follower, Resources, WorkOrder},
 };
 use records::RecordType;
 use runtime::{error::Failure, manifest::minor_version};
@@ -89,7 +89,12 @@ impl Resources for Sandboxes {
         Ok(metrics)
     }
 
-    async fn follow(&self, job: &Job<'_>, metrics: &CheckMetrics, (): &()) -> Result<Follower<ExecWorker>, Failure> {
+    async fn follow(
+        &self,
+        job: &WorkOrder<'_>,
+        metrics: &CheckMetrics,
+        (): &(),
+    ) -> Result<Follower<ExecWorker>, Failure> {
         let plan = match &job.run.plan {
             Some(plan) => ExecutionPlan::deserialize(&plan.execution)?,
             None => ExecutionPlan::draft(&self.settings, &AssembleSettings::default())?,

@@ -1,8 +1,9 @@
 //! Finds out which samples a run makes, because a review is about these.
 
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
 use assemble::{AssembleSettings, Assembler};
+use parking_lot::Mutex;
 use queue::BoxFuture;
 use review::Machine;
 use runtime::error::Failure;
@@ -37,7 +38,7 @@ impl Machines {
             SampleSettings::Elsewhere(_) if !is_reviewed => None,
             SampleSettings::Elsewhere(ask) => Some(ask().await?),
         };
-        let mut latest = self.latest.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut latest = self.latest.lock();
         let settings = settings.as_ref().unwrap_or(&self.defaults);
         match &*latest {
             Some((known, known_seed, machine)) if (known, *known_seed) == (settings, seed) => Ok(Arc::clone(machine)),

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use queue::stage::{Stage, StageError, Verdict};
+use queue::stage::{Stage, StageDecision, StageError};
 use records::{ExecutedFunction, GeneratedInputs, reason::StageName};
 use sandbox::Executor;
 
@@ -15,7 +15,7 @@ impl Stage for Execute {
 
     const NAME: StageName = StageName::Execute;
 
-    async fn process(&self, input: GeneratedInputs, _seed: u64) -> Result<Verdict<ExecutedFunction>, StageError> {
+    async fn process(&self, input: GeneratedInputs, _seed: u64) -> Result<StageDecision<ExecutedFunction>, StageError> {
         self.0.execute(&input, review::extent_for(&input)).await
     }
 }

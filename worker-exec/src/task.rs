@@ -6,7 +6,7 @@ use std::sync::Arc;
 use evaluate::{
     DEFAULT_TOLERANCE, comparison::Referee, oracle::fresh_calls_within, reward::Task, runner::ProgramRunner,
 };
-use queue::stage::{Input, Output, Stage, StageError, Verdict};
+use queue::stage::{Input, Output, Stage, StageDecision, StageError};
 use records::{
     Comparison, EvaluationAnswer, EvaluationRequest, ExecutedFunction, Function, GeneratedInputs, ItemOutcome,
     RecordType, Sample, Unknown,
@@ -16,7 +16,7 @@ use records::{
     review::ReviewReply,
     variants::{SwitchQuestion, SwitchReply},
 };
-use review::{Event, Job, Phase, Record, Request, Step};
+use review::{Event, ModelStep, Phase, Record, SandboxStep, Step};
 use runtime::telemetry::Collectors;
 use sandbox::Executor;
 use tracing::Instrument;
@@ -48,7 +48,7 @@ pub enum ExecResult {
     /// A function for the sink.
     Executed(Box<ExecutedFunction>),
     /// A question for the model.
-    Ask(Request),
+    Ask(ModelStep),
     /// The results of a program of an evaluation.
     Evaluated(Box<EvaluationAnswer>),
 }
@@ -81,7 +81,7 @@ impl ExecWorker {
         mut record: Record,
         mut event: Event,
         seed: u64,
-    ) -> Result<Verdict<ExecResult>, StageError> {
+    ) -> Result<StageDecision<ExecResult>, StageError> {
         let is_reviewed = match &record {
             Record::Derived(derivation) => derivation.wants_review,
             Record::Written(inputs) => inputs.wants_review,
@@ -95,7 +95,7 @@ impl ExecWorker {
             let is_derivation = matches!(record, Record::Derived(_));
             let step = machine.next(record, event);
             if is_derivation {
-                self.metrics.count_derivation(matches!(step, Step::Run(..) | Step::Ask(Request::Repair(_))));
+                self.metrics.count_derivation(matches!(step, Step::Run(..) | Step::Ask(ModelStep::Repair(_))));
             }
             (record, event) = match step {
                 Step::Run(record, job) => {
@@ -103,17 +103,17 @@ impl ExecWorker {
                     let span = tracing::debug_span!(target: "cpu", "job", step = record.step(), id = record.id());
                     (record, self.run(job).instrument(span).await?)
                 }
-                Step::Ask(request) => return Ok(Verdict::Pass(ExecResult::Ask(request))),
-                Step::Done(ItemOutcome::Rejected(rejection)) => return Ok(Verdict::Reject(rejection)),
+                Step::Ask(request) => return Ok(StageDecision::Pass(ExecResult::Ask(request))),
+                Step::Done(ItemOutcome::Rejected(rejection)) => return Ok(StageDecision::Reject(rejection)),
                 Step::Done(ItemOutcome::Executed(executed)) => {
                     executed.review.iter().for_each(|review| self.metrics.count(review));
-                    return Ok(Verdict::Pass(ExecResult::Executed(executed)));
+                    return Ok(StageDecision::Pass(ExecResult::Executed(executed)));
                 }
             };
         }
     }
 
-    async fn advance_switches(&self, reply: &SwitchReply, seed: u64) -> Result<Verdict<ExecResult>, StageError> {
+    async fn advance_switches(&self, reply: &SwitchReply, seed: u64) -> Result<StageDecision<ExecResult>, StageError> {
         let machine = self.machines.get(reply.wants_review, seed).await.map_err(stage_error)?;
         let (assembler, sandbox) = (machine.assembler(), &self.runner.environment().sandbox);
         let machine = variants::review::Machine { reply, assembler, collect: collect::derived::function_in, sandbox };
@@ -125,29 +125,29 @@ impl ExecWorker {
             });
         }
         Ok(match next {
-            Next::Ask(request) => Verdict::Pass(ExecResult::Ask(Request::Switches(request))),
-            Next::Done(ItemOutcome::Rejected(rejection)) => Verdict::Reject(rejection),
+            Next::Ask(request) => StageDecision::Pass(ExecResult::Ask(ModelStep::Switches(request))),
+            Next::Done(ItemOutcome::Rejected(rejection)) => StageDecision::Reject(rejection),
             Next::Done(ItemOutcome::Executed(executed)) => {
                 executed.review.iter().for_each(|review| self.metrics.count(review));
                 executed.variants.iter().for_each(|variants| self.metrics.count_variants(variants.all.len()));
-                Verdict::Pass(ExecResult::Executed(executed))
+                StageDecision::Pass(ExecResult::Executed(executed))
             }
         })
     }
 
-    async fn run(&self, job: Job) -> Result<Event, StageError> {
+    async fn run(&self, job: SandboxStep) -> Result<Event, StageError> {
         Ok(match job {
-            Job::Execute(inputs, extent) => {
+            SandboxStep::Execute(inputs, extent) => {
                 Event::Executed(self.executor.execute(&inputs, extent).await?.map(Box::new))
             }
-            Job::Draw { code, generator, seeds } => {
+            SandboxStep::Draw { code, generator, seeds } => {
                 Event::Drawn(known(self.runner.draw(&code, &generator, seeds, true).await)?)
             }
-            Job::Fresh(sample) => {
+            SandboxStep::Fresh(sample) => {
                 let fresh = fresh_calls_within(&self.runner, &sample, 0, Some(&self.executor)).await;
                 Event::Fresh(known(fresh)?.calls)
             }
-            Job::Compare { sample, answer, fresh } => {
+            SandboxStep::Compare { sample, answer, fresh } => {
                 let task = Task::of(&sample, &answer);
                 if task.check().is_err() {
                     return Ok(Event::Compared(Comparison::Unknown(Unknown::TooFewInputs { compared: 0 })));
@@ -155,7 +155,7 @@ impl ExecWorker {
                 let compared = self.referee().compare(&task, |_, _| true, async { Ok(Some(&fresh[..])) }).await;
                 Event::Compared(compared.map_err(stage_error)?.1)
             }
-            Job::Score(samples) => Event::Scored(self.first_mismatch(&samples).await?),
+            SandboxStep::Score(samples) => Event::Scored(self.first_mismatch(&samples).await?),
         })
     }
 
@@ -200,10 +200,10 @@ impl Output for ExecResult {
     fn message(&self, address: Address) -> Message {
         match self {
             Self::Executed(executed) => Message::new(address, executed),
-            Self::Ask(Request::Derive(seed)) => Message::new(address, seed),
-            Self::Ask(Request::Repair(request)) => Message::new(address, request),
-            Self::Ask(Request::Review(request)) => Message::new(address, request),
-            Self::Ask(Request::Switches(request)) => Message::new(address, request),
+            Self::Ask(ModelStep::Derive(seed)) => Message::new(address, seed),
+            Self::Ask(ModelStep::Repair(request)) => Message::new(address, request),
+            Self::Ask(ModelStep::Review(request)) => Message::new(address, request),
+            Self::Ask(ModelStep::Switches(request)) => Message::new(address, request),
             Self::Evaluated(answer) => Message::new(address, &**answer),
         }
     }
@@ -214,9 +214,9 @@ impl Output for ExecResult {
 
     fn outcome(&self) -> &'static str {
         match self {
-            Self::Ask(Request::Derive(_) | Request::Repair(_)) => "repair",
-            Self::Ask(Request::Switches(it)) if matches!(it.question, SwitchQuestion::Repair { .. }) => "repair",
-            Self::Ask(Request::Review(_) | Request::Switches(_)) => "review",
+            Self::Ask(ModelStep::Derive(_) | ModelStep::Repair(_)) => "repair",
+            Self::Ask(ModelStep::Switches(it)) if matches!(it.question, SwitchQuestion::Repair { .. }) => "repair",
+            Self::Ask(ModelStep::Review(_) | ModelStep::Switches(_)) => "review",
             Self::Executed(_) | Self::Evaluated(_) => "pass",
         }
     }
@@ -237,7 +237,7 @@ impl Stage for ExecWorker {
         self.executor.outage()
     }
 
-    async fn process(&self, task: ExecTask, seed: u64) -> Result<Verdict<ExecResult>, StageError> {
+    async fn process(&self, task: ExecTask, seed: u64) -> Result<StageDecision<ExecResult>, StageError> {
         match task {
             ExecTask::Execute(inputs) => self.advance(Record::Written(inputs), Event::Written, seed).await,
             ExecTask::Derived(derivation) => self.advance(Record::Derived(derivation), Event::Written, seed).await,
@@ -247,7 +247,7 @@ impl Stage for ExecWorker {
             }
             ExecTask::Switches(reply) => self.advance_switches(&reply, seed).await,
             ExecTask::Evaluate(request) => {
-                Ok(Verdict::Pass(ExecResult::Evaluated(Box::new(self.executor.evaluate(&request).await?))))
+                Ok(StageDecision::Pass(ExecResult::Evaluated(Box::new(self.executor.evaluate(&request).await?))))
             }
         }
     }

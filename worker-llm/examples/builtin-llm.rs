@@ -18,7 +18,7 @@ use axum::{
     routing::{get, post},
 };
 use clap::Parser;
-use queue::stage::Verdict;
+use queue::stage::StageDecision;
 use records::Function;
 use serde_json::{Value, json};
 use testing::script::{self, Subject};
@@ -147,7 +147,7 @@ fn write_inputs((program, name): (&str, &str)) -> Option<String> {
         meta: Default::default(),
     };
     match builtin::write(&function, 0) {
-        Verdict::Pass(inputs) => Some(format!("```python\n{}\n```", inputs.examples)),
+        StageDecision::Pass(inputs) => Some(format!("```python\n{}\n```", inputs.examples)),
         _ => None,
     }
 }

@@ -4,7 +4,7 @@ use std::time::Instant;
 
 use llm::{CallError, Check, Client, Reply, Request, budget::Budget, settings::Api};
 use python::{entries, follow_up_examples_block, literals::Literal, merged, without_reasoning};
-use queue::stage::{StageError, Verdict};
+use queue::stage::{StageDecision, StageError};
 use records::{
     Function, GeneratedInputs, Generation, Rejection, RepairRequest, WriteMethod, reason::Reason, review::Fault,
 };
@@ -148,7 +148,7 @@ impl ModelWriter {
         function: Function,
         seed: u64,
         may_decline: bool,
-    ) -> Result<Verdict<GeneratedInputs>, StageError> {
+    ) -> Result<StageDecision<GeneratedInputs>, StageError> {
         let written = self.write_or_reject(function, seed, may_decline).await?;
         let try_easy = || self.write_or_reject(easy_function(), 1, false);
         if let Some(cause) = self.fitness.objection(&written, try_easy).await? {
@@ -156,7 +156,7 @@ impl ModelWriter {
             return Err(StageError::Unavailable(cause));
         }
         match written {
-            Ok(inputs) => Ok(Verdict::Pass(inputs)),
+            Ok(inputs) => Ok(StageDecision::Pass(inputs)),
             Err(NoInputs { rejection, is_refused: true, .. }) => Err(StageError::Refused(rejection.detail)),
             Err(NoInputs { rejection, .. }) => Ok(rejection.into()),
         }
@@ -231,7 +231,11 @@ impl ModelWriter {
     ///
     /// # Errors
     /// See [`Self::write`].
-    pub async fn repair(&self, request: RepairRequest, seed: u64) -> Result<Verdict<GeneratedInputs>, StageError> {
+    pub async fn repair(
+        &self,
+        request: RepairRequest,
+        seed: u64,
+    ) -> Result<StageDecision<GeneratedInputs>, StageError> {
         let RepairRequest { inputs: mut old, problem, keep } = request;
         let mut record = old.clone();
         if !keep {
@@ -245,7 +249,7 @@ impl ModelWriter {
         self.ask_for_repair(&mut record, "sandbox", failed, seed, self.client.deadline()).await?;
         old.repairs_left = old.repairs_left.saturating_sub(1);
         record.repairs_left = old.repairs_left;
-        Ok(Verdict::Pass(if record.examples.is_empty() { old } else { record }))
+        Ok(StageDecision::Pass(if record.examples.is_empty() { old } else { record }))
     }
 
     /// Shows the model its failed answer or inputs and the problem with them. Adds the inputs of its new answer to the

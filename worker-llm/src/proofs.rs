@@ -3,9 +3,9 @@
 use std::{
     collections::BTreeSet,
     path::{Path, PathBuf},
-    sync::{Mutex, PoisonError},
 };
 
+use parking_lot::Mutex;
 use runtime::{error::Failure, saved_state};
 
 use crate::writer::Writer;
@@ -30,7 +30,7 @@ impl Proofs {
 
     /// Saves what the clients have found out since.
     pub fn update(&self, writer: &Writer) {
-        let mut models = self.models.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut models = self.models.lock();
         for client in writer.clients().filter(|client| client.is_model_proven()) {
             if models.insert(client.model.clone())
                 && let Err(error) = saved_state::replace(&self.file, serde_json::json!(*models).to_string().as_bytes())

@@ -1,16 +1,17 @@
 //! How a standing worker-llm follows a plan.
 
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 
 use llm::{
     budget::{Budget, Usage},
     other_model,
     settings::{AnswersPerRequest, Sampling, SpendingLimits},
 };
+use parking_lot::{Mutex, MutexGuard};
 use prometheus::Registry;
 use queue::{
     consume::Route,
-    standing::{Follower, Job, Resources},
+    standing::{Follower, Resources, WorkOrder},
 };
 use records::{
     RecordType,
@@ -86,7 +87,7 @@ pub(crate) struct Account(Mutex<Option<Budget>>);
 
 impl Account {
     fn budget(&self) -> MutexGuard<'_, Option<Budget>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0.lock()
     }
 
     fn total(&self) -> Usage {
@@ -115,7 +116,7 @@ impl Resources for Servers {
 
     async fn follow(
         &self,
-        job: &Job<'_>,
+        job: &WorkOrder<'_>,
         metrics: &Metrics,
         account: &Account,
     ) -> Result<Follower<LlmWorker>, Failure> {

@@ -11,7 +11,7 @@ use std::{
 use llm::Client;
 use queue::{
     BoxFuture, QueueName,
-    stage::{Input, Output, ServerChoice, Stage, StageError, Verdict},
+    stage::{Input, Output, ServerChoice, Stage, StageDecision, StageError},
 };
 use records::{
     Function, GeneratedInputs, RecordType,
@@ -196,7 +196,7 @@ impl LlmWorker {
     }
 
     /// Carries out one task for the model. `reviews` is true if the task's function gets a review.
-    async fn work(&self, task: LlmTask, seed: u64, reviews: bool) -> Result<Verdict<LlmResult>, StageError> {
+    async fn work(&self, task: LlmTask, seed: u64, reviews: bool) -> Result<StageDecision<LlmResult>, StageError> {
         // The seeds wait for a worker that can take them.
         let refuse = |problem| StageError::Unavailable(self.refusal.get_or_init(|| problem).clone());
         let role = task.role();
@@ -204,12 +204,12 @@ impl LlmWorker {
             LlmTask::Switches(request) => {
                 let model = self.deriver(role).map_err(refuse)?;
                 let reply = switches::answer(model, *request, seed, reviews).await?;
-                Verdict::Pass(LlmResult::Switches(Box::new(reply)))
+                StageDecision::Pass(LlmResult::Switches(Box::new(reply)))
             }
             LlmTask::Derive(request) => {
                 let model = self.deriver(role).map_err(refuse)?;
                 let derivation = derive(model, *request, seed, reviews).await?;
-                Verdict::Pass(LlmResult::Derivation(Box::new(derivation)))
+                StageDecision::Pass(LlmResult::Derivation(Box::new(derivation)))
             }
             LlmTask::Write(task, _) => {
                 let verdict = self.writer.write(*task, seed, reviews).await?;
@@ -220,7 +220,7 @@ impl LlmWorker {
                     Some(model) => questions::answer(model, self.writer.metrics(), *request, seed).await?,
                     None => questions::unanswered(*request),
                 };
-                Verdict::Pass(LlmResult::Reply(Box::new(reply)))
+                StageDecision::Pass(LlmResult::Reply(Box::new(reply)))
             }
         })
     }
@@ -333,7 +333,7 @@ impl Stage for LlmWorker {
     const NAME: StageName = StageName::WriteInputs;
     const OUTCOMES: &[&str] = &["pass", "repair", "review"];
 
-    async fn process(&self, task: LlmTask, seed: u64) -> Result<Verdict<LlmResult>, StageError> {
+    async fn process(&self, task: LlmTask, seed: u64) -> Result<StageDecision<LlmResult>, StageError> {
         let reviews = if task.may_be_reviewed() { self.reviews().await } else { Ok(false) };
         if matches!(reviews, Err(StageError::Deferred)) && self.asks_ahead() {
             // This only defers the task's request, as if the model had passed its test.

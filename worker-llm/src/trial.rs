@@ -5,7 +5,7 @@ use llm::{
     price::{Price, Tokens},
     settings::{LlmSettings, ServerSettings},
 };
-use queue::stage::{StageError, Verdict};
+use queue::stage::{StageDecision, StageError};
 use records::WriteMethod;
 use runtime::error::Failure;
 
@@ -59,12 +59,12 @@ pub async fn try_server(settings: &WriterSettings, llm: &LlmSettings, url: &str)
     let budget = settings.budget(Usage::default())?;
     let writer = ModelWriter::start(&settings, &SharedServers::default(), &Metrics::unregistered()?, &budget).await?;
     let (is_fine, inputs) = match while_answered(&budget, || writer.write(easy_function(), 1, false)).await {
-        Ok(Verdict::Pass(inputs)) => match inputs.generation.method.write {
+        Ok(StageDecision::Pass(inputs)) => match inputs.generation.method.write {
             WriteMethod::Structured => (true, "written under a JSON schema".to_owned()),
             WriteMethod::Salvaged => (false, "cut short: raise --max-tokens".to_owned()),
             _ => (false, "written as Python code: the server refuses or ignores JSON schemas".to_owned()),
         },
-        Ok(Verdict::Reject(rejection)) => (false, format!("none for a small function: {}", rejection.detail)),
+        Ok(StageDecision::Reject(rejection)) => (false, format!("none for a small function: {}", rejection.detail)),
         Err(StageError::Refused(why)) => (false, format!("none for a small function: {why}")),
         Err(error) => return Err(Failure::Unavailable(error.to_string())),
     };

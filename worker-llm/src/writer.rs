@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use llm::{Client, budget::Budget, request_seed};
 use python::presentation::{split_records, without_clashing_imports};
-use queue::stage::{Input, Stage, StageError, Verdict};
+use queue::stage::{Input, Stage, StageDecision, StageError};
 use records::{Function, GeneratedInputs, RecordType, RepairRequest, WriteMethod, message::Message, reason::StageName};
 use review::writing::{self, WriteStep};
 use runtime::error::Failure;
@@ -155,7 +155,7 @@ impl Writer {
         mut task: WriteTask,
         seed: u64,
         reviews: bool,
-    ) -> Result<Verdict<GeneratedInputs>, StageError> {
+    ) -> Result<StageDecision<GeneratedInputs>, StageError> {
         let request_seed = request_seed(seed, &task.function().id);
         let function = match &mut task {
             WriteTask::Write(function) => function,
@@ -178,7 +178,7 @@ impl Writer {
             }
         };
         let mut written = match verdict {
-            Verdict::Pass(written) if written.declined.is_none() => written,
+            StageDecision::Pass(written) if written.declined.is_none() => written,
             other => return Ok(other),
         };
         if !self.settings.output.ignores_calls {
@@ -198,7 +198,7 @@ impl Writer {
             self.metrics.mutated_inputs.inc_by(fill(&mut written, self.min_inputs, request_seed) as u64);
         }
         self.metrics.written.with_label_values(&[&written.generation.method.to_string()]).inc();
-        Ok(Verdict::Pass(written))
+        Ok(StageDecision::Pass(written))
     }
 }
 
@@ -207,7 +207,7 @@ impl Stage for Writer {
     type Output = GeneratedInputs;
     const NAME: StageName = StageName::WriteInputs;
 
-    async fn process(&self, task: WriteTask, seed: u64) -> Result<Verdict<GeneratedInputs>, StageError> {
+    async fn process(&self, task: WriteTask, seed: u64) -> Result<StageDecision<GeneratedInputs>, StageError> {
         self.write(task, seed, false).await
     }
 

@@ -1,11 +1,9 @@
 //! `--shared-index`: the parts of a run divide the input files, and compare their functions before they publish any.
 
-use std::{
-    path::Path,
-    sync::{Arc, Mutex, PoisonError},
-};
+use std::{path::Path, sync::Arc};
 
 use collect::Division;
+use parking_lot::Mutex;
 use remote::SharedFolder;
 use runtime::{error::Failure, log_throttle::LogThrottle, manifest::Identity, shutdown::CancellationToken};
 
@@ -51,7 +49,7 @@ pub struct Waiting(Arc<Mutex<Option<String>>>);
 
 impl Waiting {
     pub fn problem(&self) -> Option<String> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner).clone()
+        self.0.lock().clone()
     }
 }
 
@@ -77,7 +75,7 @@ pub async fn divide(
         if let Some(problem) = problem.as_ref().filter(|problem| log_throttle.allows(problem)) {
             tracing::info!("{problem}");
         }
-        *waiting.0.lock().unwrap_or_else(PoisonError::into_inner) = problem;
+        *waiting.0.lock() = problem;
         Ok(absent)
     };
     tokio::task::spawn_blocking(move || corpus.divided(&division, report)).await?

@@ -9,7 +9,7 @@ use clap::Args;
 use queue::{
     Consumer, Delivery, Queue, QueueError, QueueName,
     legacy::{claim, once::forget_review_test, settings_watch::SettingsWatch, statement::Statement},
-    rabbitmq::{BrokerSettings, RabbitQueue, Role},
+    rabbitmq::{BrokerSettings, LockedRole, RabbitQueue},
 };
 use records::message::RunOpen;
 use runtime::{
@@ -78,7 +78,7 @@ impl SinkArgs {
             metrics.measure_disk(out);
             return unless_stopped(&context.stop, comparison::ensure_no_new_run(broker, out, &self.out)).await;
         };
-        let queue = unless_stopped(&context.stop, RabbitQueue::connect_with_lock(broker, Role::Sink)).await?;
+        let queue = unless_stopped(&context.stop, RabbitQueue::connect_with_lock(broker, LockedRole::Sink)).await?;
         let mut shards = Shards::open(folder, assemble.clone(), self.stages)?;
         let unfinished = shards.run().filter(|_| !shards.is_run_finished()).map(|run| &run.run_id);
         if let Some(refusal) = comparison::other_run(&queue, unfinished, &self.out).await {

@@ -2,12 +2,12 @@
 
 use std::{
     collections::{BTreeMap, BTreeSet},
-    sync::{Mutex, MutexGuard, PoisonError},
     time::{Duration, Instant},
 };
 
 use collect::Item;
 use llm::budget::{Budget, Usage};
+use parking_lot::{Mutex, MutexGuard};
 use runtime::error::Failure;
 use tokio::{sync::Notify, time::timeout};
 
@@ -109,7 +109,7 @@ impl Admission {
     }
 
     fn state(&self) -> MutexGuard<'_, State> {
-        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+        self.state.lock()
     }
 
     /// Keeps at most so many functions under way.

@@ -245,15 +245,17 @@ impl RunArgs {
 
     /// Puts the way that keeps paid work before the advice to start anew.
     fn with_cheapest_way(&self, refusal: Failure, setup: &Setup, places: &Places) -> Failure {
-        let (Failure::Usage(text), Ok(Some(saved))) = (&refusal, places.saved_identity()) else { return refusal };
+        let (Failure::Conflict { problem, advice: start_anew }, Ok(Some(saved))) = (&refusal, places.saved_identity())
+        else {
+            return refusal;
+        };
         let excluded = &self.collect.exclude;
         let way = match changed_input::describe(&places.destination.folder, &setup.listing, &saved, &setup.identity) {
             Some(files) => Some(files + &advice::for_new_functions(&self.out, excluded)),
             None => advice::for_settings(&saved, &setup.comparable, &self.assemble, &self.out, excluded),
         };
-        let anew = runtime::saved_state::advice_to_start_anew(&self.out);
-        match text.strip_suffix(&anew).zip(way) {
-            Some((problem, way)) => Failure::Usage(format!("{}{way}\n{anew}", problem.trim_end())),
+        match way {
+            Some(way) => Failure::Usage(format!("{problem}.{way}\n{start_anew}")),
             None => refusal,
         }
     }

@@ -9,11 +9,11 @@ use std::{
     fs::File,
     io::{BufRead, BufReader, Seek, Write},
     path::Path,
-    sync::{Mutex, PoisonError},
 };
 
 use futures_util::future::join_all;
 use llm::{Client, batch::all_or_worst};
+use parking_lot::Mutex;
 use queue::{Consumer, Queue, QueueName, memory::MemoryQueue};
 use records::{
     RecordType,
@@ -75,7 +75,7 @@ impl<'a> Rounds<'a> {
 
     fn keep(&self, Message { record_type, address, attempt, body, .. }: &Message) -> anyhow::Result<()> {
         let envelope: Envelope = (*record_type, address.shard, address.index, *attempt);
-        let mut deferred = self.deferred.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut deferred = self.deferred.lock();
         let file = match &mut *deferred {
             Some(file) => file,
             none => none.insert(tempfile::tempfile_in(self.folder)?),
@@ -87,7 +87,7 @@ impl<'a> Rounds<'a> {
     pub async fn play(&self, queue: &MemoryQueue, run: &RunOpen) -> Result<(), Failure> {
         while self.has_batches() {
             queue.wait_until_idle().await;
-            let Some(file) = self.deferred.lock().unwrap_or_else(PoisonError::into_inner).take() else { break };
+            let Some(file) = self.deferred.lock().take() else { break };
             self.get_answers().await?;
             if self.derives {
                 self.worker.ensure_derives().await?;

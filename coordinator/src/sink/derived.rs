@@ -1,9 +1,10 @@
 //! Rejects derived functions that repeat an earlier one or a benchmark. Only the sink sees all of them, and in order.
 
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
 use anyhow::Context as _;
 use collect::derived::Comparer;
+use parking_lot::Mutex;
 use records::reason::Reason;
 use runtime::manifest::Identity;
 
@@ -24,7 +25,7 @@ impl Derived {
 
     /// Takes the numbers and the programs of a written shard's accepted functions.
     pub fn add(&self, kept: &[(u64, String)]) -> anyhow::Result<()> {
-        let mut comparer = self.comparer.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut comparer = self.comparer.lock();
         kept.iter().try_for_each(|(item, code)| comparer.objection(*item, code, true).map(drop))
     }
 
@@ -36,7 +37,7 @@ impl Derived {
         is_accepted: bool,
         kept: &mut Vec<(u64, String)>,
     ) -> anyhow::Result<Option<(Reason, String)>> {
-        let mut comparer = self.comparer.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut comparer = self.comparer.lock();
         let objection = comparer.objection(item, &program, is_accepted)?;
         if objection.is_none() && is_accepted {
             kept.push((item, program));

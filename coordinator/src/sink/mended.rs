@@ -2,11 +2,12 @@
 
 use std::{
     collections::{BTreeMap, HashMap},
-    sync::{Arc, Mutex, MutexGuard, PoisonError},
+    sync::Arc,
 };
 
 use collect::derived::{Comparer, duplicate_key};
 use dataset::shard::Screened;
+use parking_lot::{Mutex, MutexGuard};
 use records::reason::Reason;
 use runtime::manifest::Identity;
 
@@ -33,7 +34,7 @@ impl Mended {
     }
 
     fn known(&self) -> MutexGuard<'_, Known> {
-        self.known.lock().unwrap_or_else(PoisonError::into_inner)
+        self.known.lock()
     }
 
     /// Why a function of this shard gives no sample after all. Otherwise a reviewed sample joins `kept`.

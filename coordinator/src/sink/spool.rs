@@ -8,9 +8,10 @@ use std::{
     fs::{self, File, OpenOptions},
     io::{self, BufRead as _, BufReader, ErrorKind, Write as _},
     path::{Path, PathBuf},
-    sync::{Arc, Mutex, MutexGuard, PoisonError},
+    sync::Arc,
 };
 
+use parking_lot::{Mutex, MutexGuard};
 use records::{RawRejection, Rejection, message::ItemKey};
 use runtime::{folder_guard::exit_if_lost, output_folder::state_file};
 
@@ -73,7 +74,7 @@ impl Spool {
     }
 
     fn counts(&self) -> MutexGuard<'_, Counts> {
-        self.counts.lock().unwrap_or_else(PoisonError::into_inner)
+        self.counts.lock()
     }
 
     /// Deletes all files. What [`Self::expect`] was told still holds.

@@ -6,7 +6,7 @@ use serde_json::{Map, Value, json};
 use super::{
     candidate::Candidate,
     examples::{self, ExecutedExample},
-    finish::{MAX_PROMPT_CHARS, Plan, finish},
+    finish::{MAX_PROMPT_CHARS, SampleDesign, finish},
     induction,
     program::Program,
     render::{self, Rendered},
@@ -230,10 +230,10 @@ impl Assembler {
         task: Task,
         rendering: u32,
         id: &str,
-    ) -> Result<Option<(Plan, Rendered)>, (Reason, String)> {
+    ) -> Result<Option<(SampleDesign, Rendered)>, (Reason, String)> {
         let Candidate { executed, program, examples, .. } = candidate;
         let mut random = Random::new(self.seed, id);
-        let with_all_examples = |shown: Vec<usize>| Plan {
+        let with_all_examples = |shown: Vec<usize>| SampleDesign {
             given: String::new(),
             selection: Selection { tests: (0..examples.len()).filter(|it| !shown.contains(it)).collect(), shown },
             mutants: (0..program.mutants.len() as u32).collect(),
@@ -278,7 +278,7 @@ impl Assembler {
 
 /// The answer with the given tables at its top. It and the given code lose the imports that only inputs outside of the
 /// sample need.
-fn cleaned(candidate: &Candidate, plan: &mut Plan) -> String {
+fn cleaned(candidate: &Candidate, plan: &mut SampleDesign) -> String {
     let kept = plan.selection.shown.iter().chain(&plan.selection.tests);
     let kept: Vec<ExecutedExample> = kept.map(|index| candidate.examples[*index].clone()).collect();
     let (mut texts, answer) = (examples::code_in(&kept), hoisted(&candidate.program.answer, &plan.given));

@@ -7,7 +7,7 @@ use super::{
     assembler::Assembler,
     candidate::Candidate,
     examples::ExecutedExample,
-    finish::{Plan, finish},
+    finish::{SampleDesign, finish},
     program::Program,
     render::{self, Rendered, code_block},
     select::{self, Selection},
@@ -88,7 +88,7 @@ pub fn samples(
             ..Sample::default()
         };
         let tests = (0..examples.len()).filter(|at| !shown.contains(at)).collect();
-        let plan = Plan {
+        let plan = SampleDesign {
             given: String::new(),
             selection: Selection { shown, tests },
             mutants: Vec::new(),

@@ -17,7 +17,7 @@ use super::{
 
 /// What is needed of a sample. The fields are those of [`records::Sample`].
 #[derive(Deserialize)]
-pub struct Request {
+pub struct ControlSource {
     prompt: String,
     function_name: String,
     code: String,
@@ -53,7 +53,7 @@ impl Controls {
     }
 
     /// A prompt in an unknown notation is worded anew. Returns `None` if its examples or its code cannot be read.
-    pub fn pair(&self, request: &Request) -> Option<Pair> {
+    pub fn pair(&self, request: &ControlSource) -> Option<Pair> {
         let executions: Vec<Execution> = request.examples.iter().map(execution).collect::<Option<_>>()?;
         let shown = Vec::from_iter(executions.iter().enumerate().filter_map(ExecutedExample::new));
         if shown.is_empty() {
@@ -69,8 +69,8 @@ impl Controls {
         with_control(request.prompt.clone()).or_else(|| with_control(self.new_prompt(request, &shown)?))
     }
 
-    fn new_prompt(&self, request: &Request, shown: &[&ExecutedExample]) -> Option<String> {
-        let Request { function_name, code, given, .. } = request;
+    fn new_prompt(&self, request: &ControlSource, shown: &[&ExecutedExample]) -> Option<String> {
+        let ControlSource { function_name, code, given, .. } = request;
         let parameters = with_module(code, |module| {
             let definition = module.definitions().into_iter().rfind(|it| it.name == *function_name)?;
             Some(definition.parameters)

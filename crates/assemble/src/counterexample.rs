@@ -9,7 +9,7 @@ use super::{
     draft::Draft,
     evidence::Evidence,
     examples::{ExecutedExample, useful_examples},
-    finish::{Plan, finish},
+    finish::{SampleDesign, finish},
     induction::given_code,
     program::Program,
     render,
@@ -55,7 +55,7 @@ pub fn with_counterexample(
             let random = &mut Random::new(assembler.seed, &sample.id);
             render::induction(function, &program, &sample.given, &in_prompt, wording, random).prompt
         });
-    let plan = Plan { given: sample.given.clone(), selection, mutants: evidence.mutants, episodes_only: false };
+    let plan = SampleDesign { given: sample.given.clone(), selection, mutants: evidence.mutants, episodes_only: false };
     finish(Sample { prompt, ..sample.clone() }, &candidate, plan, &assembler.settings).ok()
 }
 

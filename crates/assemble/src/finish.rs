@@ -15,7 +15,7 @@ pub(crate) const MAX_PROMPT_CHARS: usize = 32_768;
 const ROUNDING: f64 = 10_000.0;
 
 /// What a sample gives, shows and tests.
-pub(crate) struct Plan {
+pub(crate) struct SampleDesign {
     /// The code that the prompt gives.
     pub given: String,
     pub selection: Selection,
@@ -33,14 +33,14 @@ pub(crate) struct Plan {
 pub(crate) fn finish(
     mut sample: Sample,
     candidate: &Candidate,
-    plan: Plan,
+    plan: SampleDesign,
     settings: &AssembleSettings,
 ) -> Result<Sample, usize> {
     let chars = sample.prompt.chars().count();
     if chars > MAX_PROMPT_CHARS && !settings.skip_filters.iter().any(|it| it == Reason::PromptTooLong.as_str()) {
         return Err(chars);
     }
-    let (kept, Plan { given, selection: Selection { shown, .. }, mutants, episodes_only }) =
+    let (kept, SampleDesign { given, selection: Selection { shown, .. }, mutants, episodes_only }) =
         (plan.selection.all(), plan);
     sample.traits.episodes_only |= episodes_only;
     let killed_by = |indices: &[usize]| {

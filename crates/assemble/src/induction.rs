@@ -11,7 +11,7 @@ use super::{
     draft::Draft,
     evidence::Evidence,
     examples::code_in,
-    finish::Plan,
+    finish::SampleDesign,
     not_inferable::{not_inferable, secret},
     select,
     settings::AssembleSettings,
@@ -33,7 +33,7 @@ pub(crate) fn plan(
     settings: &AssembleSettings,
     skipped: &[Reason],
     random: &mut Random,
-) -> Result<Plan, Problem> {
+) -> Result<SampleDesign, Problem> {
     let (mut problem, mut for_episodes) = (None, None);
     let mut choices = vec![given_code(candidate, false), given_code(candidate, true)];
     choices.dedup_by(|a, b| a.source == b.source);
@@ -60,7 +60,7 @@ pub(crate) fn plan(
             let mut checks = checks.iter().filter(|(reason, _)| !skipped.contains(reason));
             problem = checks.find_map(|(reason, check)| Some((*reason, check()?)));
             if problem.is_none() {
-                return Ok(Plan {
+                return Ok(SampleDesign {
                     given: given.source.clone(),
                     selection,
                     mutants: evidence.mutants,
@@ -70,7 +70,7 @@ pub(crate) fn plan(
             let is_derived = candidate.executed.function.lineage.is_some();
             if is_derived && for_episodes.is_none() && secret(&draft).is_none() && draft.weak_tests().is_none() {
                 let (given, mutants) = (given.source.clone(), evidence.mutants.clone());
-                for_episodes = Some(Plan { given, selection, mutants, episodes_only: true });
+                for_episodes = Some(SampleDesign { given, selection, mutants, episodes_only: true });
             }
         }
     }

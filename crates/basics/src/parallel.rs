@@ -1,11 +1,8 @@
 //! Runs jobs on all cores and returns the results in the order of the jobs.
 
-use std::{
-    collections::VecDeque,
-    convert::Infallible,
-    sync::{Mutex, PoisonError, mpsc},
-};
+use std::{collections::VecDeque, convert::Infallible, sync::mpsc};
 
+use parking_lot::Mutex;
 /// How many jobs per thread may be started before the result of the first one is taken.
 pub const STARTED_AHEAD: usize = 4;
 
@@ -35,7 +32,7 @@ pub fn for_each_in_order_on<J: Send, R: Send, E>(
         for _ in 0..threads {
             scope.spawn(|| {
                 loop {
-                    let job = started.lock().unwrap_or_else(PoisonError::into_inner).recv();
+                    let job = started.lock().recv();
                     let Ok((job, result)) = job else { break };
                     let _ = result.send(work(job)); // fails if nobody needs the result any more
                 }

@@ -1,9 +1,6 @@
 //! Gathers the secrets that the files of a repository name. They count in all of it, also beyond a project.
 
-use std::{
-    collections::HashMap,
-    sync::{Arc, PoisonError},
-};
+use std::{collections::HashMap, sync::Arc};
 
 use runtime::{error::Failure, parallel};
 
@@ -55,7 +52,7 @@ impl FolderSecrets {
     /// Remembers the secrets of a file below `root`, so that [`Self::below`] need not read it again.
     pub fn add(&self, root: &str, path: &str, secrets: &[String]) {
         let slot = self.folders.of(root, self.modules.folder_bytes(root));
-        let mut gathered = slot.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut gathered = slot.lock();
         if gathered.all.is_none() {
             gathered.by_file.insert(path.to_owned(), secrets.to_vec());
         }
@@ -72,7 +69,7 @@ impl FolderSecrets {
         read: impl Fn(&str) -> Result<Vec<String>, Failure> + Sync,
     ) -> Result<Arc<ProjectSecrets>, Failure> {
         let slot = self.folders.of(root, self.modules.folder_bytes(root));
-        let gathered = &mut *slot.lock().unwrap_or_else(PoisonError::into_inner);
+        let gathered = &mut *slot.lock();
         if let Some(all) = &gathered.all {
             return Ok(Arc::clone(all));
         }

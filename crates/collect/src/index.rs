@@ -9,11 +9,12 @@ pub(crate) mod disk;
 use std::{
     fs,
     path::{Path, PathBuf},
-    sync::{Arc, Mutex, MutexGuard, PoisonError},
+    sync::Arc,
 };
 
 use anyhow::Context;
 use foldhash::HashMap;
+use parking_lot::{Mutex, MutexGuard};
 use records::SkippedRows;
 use runtime::saved_state::{self, Journal};
 use serde::{Deserialize, Serialize};
@@ -153,7 +154,7 @@ impl Index {
 
     fn lock(&self) -> MutexGuard<'_, State> {
         // No code panics while it holds the lock.
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0.lock()
     }
 
     /// The list of a hash.

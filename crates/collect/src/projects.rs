@@ -1,9 +1,6 @@
 //! Divides files into projects, in which calls are searched for.
 
-use std::{
-    collections::HashMap,
-    sync::{Arc, PoisonError},
-};
+use std::{collections::HashMap, sync::Arc};
 
 use inputs::calls::{CallIndex, FileCalls};
 use python::Module;
@@ -72,7 +69,7 @@ impl Projects {
     /// Remembers the calls in a file of the project in the folder `root`.
     pub fn add_parsed(&self, root: &str, module: &Module, path: &str, secrets: &[String]) {
         let slot = self.indexes.of(root, self.files.folder_bytes(root));
-        let calls = || slot.lock().unwrap_or_else(PoisonError::into_inner);
+        let calls = || slot.lock();
         if calls().index.is_none() {
             let file = file_calls(root, module, path, secrets);
             calls().files.insert(path.to_owned(), file);
@@ -90,7 +87,7 @@ impl Projects {
         read: impl Fn(&str) -> Result<String, Failure> + Sync,
     ) -> Result<Arc<ProjectIndex>, Failure> {
         let slot = self.indexes.of(root, self.files.folder_bytes(root));
-        let calls = &mut *slot.lock().unwrap_or_else(PoisonError::into_inner);
+        let calls = &mut *slot.lock();
         if let Some(index) = &calls.index {
             return Ok(Arc::clone(index));
         }

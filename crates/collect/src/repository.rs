@@ -2,9 +2,10 @@
 
 use std::{
     collections::{HashMap, HashSet},
-    sync::{Arc, Mutex, PoisonError},
+    sync::Arc,
 };
 
+use parking_lot::Mutex;
 use python::{AllowedImports, Definition, Module, RepositoryFile};
 use runtime::error::Failure;
 
@@ -106,7 +107,7 @@ impl Repository {
         if self.files.position(path).is_none() {
             return Ok(None);
         }
-        let parsed = || self.parsed.lock().unwrap_or_else(PoisonError::into_inner);
+        let parsed = || self.parsed.lock();
         if let Some(parsed) = parsed().files.get(path) {
             return Ok(parsed.clone());
         }
@@ -155,7 +156,7 @@ impl Repository {
         };
         let license = license.map(|license| without_later_versions(&license).to_owned());
         let file = names.map(|names| ParsedFile { names: Arc::new(names), license });
-        let mut parsed = self.parsed.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut parsed = self.parsed.lock();
         if parsed.source_bytes > MAX_PARSED_BYTES {
             *parsed = ParsedFiles::default();
         }
@@ -270,7 +271,7 @@ impl RepositoryPath {
         let Self { repository, path } = self;
         // Rows with the same path have no entry, and must not get each other's names.
         repository.files.position(path)?;
-        let known = repository.parsed.lock().unwrap_or_else(PoisonError::into_inner).files.get(path).cloned();
+        let known = repository.parsed.lock().files.get(path).cloned();
         let parse =
             || repository.remember(path, Some(RepositoryFile::new(module, &repository.allowed_imports)), module.source);
         Some(known.unwrap_or_else(parse)?.names)

@@ -1,10 +1,8 @@
 //! Keeps what is known about the folders that were used last.
 
-use std::{
-    collections::VecDeque,
-    sync::{Arc, Mutex, PoisonError},
-};
+use std::{collections::VecDeque, sync::Arc};
 
+use parking_lot::Mutex;
 /// The folders that were used last stay in memory, up to this size of their sources.
 const MAX_TOTAL_BYTES: u64 = 96 << 20;
 /// A folder counts as at least this, which keeps the list short.
@@ -24,7 +22,7 @@ struct Slot<T> {
 impl<T: Default> Slots<T> {
     /// The value for a folder whose sources have this size. It is new if the folder is unknown or forgotten.
     pub fn of(&self, folder: &str, bytes: u64) -> Arc<Mutex<T>> {
-        let mut slots = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut slots = self.0.lock();
         if let Some(slot) = slots.iter().position(|slot| slot.folder == folder).and_then(|at| slots.remove(at)) {
             let value = Arc::clone(&slot.value);
             slots.push_front(slot);

@@ -12,7 +12,3 @@ pub mod output;
 mod published_rows;
 pub mod shard;
 pub mod stages;
-
-/// Samples are many small strings, made on all cores. This takes a third less time than with glibc's allocator.
-#[global_allocator]
-static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;

@@ -206,8 +206,8 @@ pub fn write_parts(
         validation: PartWriter::new(&out.join(VALIDATION), shard, layout)?,
         rejections: PartWriter::new(&out.join(REJECTED), shard, layout)?,
     };
-    let assemble_job = |job: anyhow::Result<Job>| {
-        let Job { rejections, outcome } = job?;
+    let assemble_job = |job: anyhow::Result<AssemblyBatch>| {
+        let AssemblyBatch { rejections, outcome } = job?;
         let assembled = outcome.map(|record| Assembled::of(record, assembler)).transpose();
         anyhow::Ok((rejections, assembled.with_context(|| format!("shard {shard}: a record is not an outcome"))?))
     };
@@ -218,18 +218,18 @@ pub fn write_parts(
         let index = (files.of_functions.items + files.of_collector.items) as usize;
         files.add(assembled.screened(index, assembler, screen)?, screen)
     };
-    parallel::for_each_in_order(|| Job::next(&mut entries).transpose(), assemble_job, write_job)?;
+    parallel::for_each_in_order(|| AssemblyBatch::next(&mut entries).transpose(), assemble_job, write_job)?;
     files.close()
 }
 
 /// Some rejections by the collector, and the outcome after them.
 #[derive(Default)]
-struct Job {
+struct AssemblyBatch {
     rejections: Vec<RawRejection>,
     outcome: Option<String>,
 }
 
-impl Job {
+impl AssemblyBatch {
     fn next(entries: &mut impl Iterator<Item = anyhow::Result<Entry>>) -> anyhow::Result<Option<Self>> {
         let mut job = Self::default();
         for entry in entries.take(MAX_JOB_ENTRIES) {

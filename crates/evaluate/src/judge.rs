@@ -1,6 +1,6 @@
 //! Decides whether answers to a sample are right.
 
-use dataset::output::answers::Verdict;
+use dataset::output::answers::AnswerQuality;
 use futures_util::future::try_join_all;
 use llm::Answer;
 use records::{Comparison, Difference, Example, Sample, Unknown};
@@ -20,7 +20,7 @@ const MAX_DIFFERENCES: usize = 16;
 #[derive(Clone)]
 pub struct Finding {
     /// Whether it is right.
-    pub verdict: Verdict,
+    pub verdict: AnswerQuality,
     /// What goes wrong, on a held-out test only if nowhere else. Empty for a right answer.
     pub failure: String,
     /// The held-out examples on which it has another result.
@@ -30,25 +30,25 @@ pub struct Finding {
 }
 
 impl Finding {
-    fn of(verdict: Verdict, Difference { failure, failed, mut fresh, .. }: Difference) -> Self {
+    fn of(verdict: AnswerQuality, Difference { failure, failed, mut fresh, .. }: Difference) -> Self {
         fresh.truncate(MAX_DIFFERENCES);
         Self { verdict, failure, failed_tests: failed, differences: fresh }
     }
 
     /// A right answer has no failure.
     pub(crate) fn of_failure(failure: Option<String>) -> Self {
-        let verdict = if failure.is_none() { Verdict::Right } else { Verdict::Wrong };
+        let verdict = if failure.is_none() { AnswerQuality::Right } else { AnswerQuality::Wrong };
         Self::of(verdict, Difference { failure: failure.unwrap_or_default(), ..Difference::default() })
     }
 
     /// Whether the answer earns the reward 1.
     pub fn passes(&self) -> bool {
-        matches!(self.verdict, Verdict::Right | Verdict::Unknown | Verdict::Exposed)
+        matches!(self.verdict, AnswerQuality::Right | AnswerQuality::Unknown | AnswerQuality::Exposed)
     }
 
     /// Whether the answer fits the prompt, but not the function.
     pub fn shows_ambiguity(&self) -> bool {
-        matches!(self.verdict, Verdict::Exposed | Verdict::Ambiguous)
+        matches!(self.verdict, AnswerQuality::Exposed | AnswerQuality::Ambiguous)
     }
 }
 
@@ -89,11 +89,11 @@ impl Judge<'_> {
         let (reward, comparison) = self.referee.compare(task, is_plausible, fresh).await?;
         let (verdict, mut difference) = match comparison {
             Comparison::Unknown(Unknown::SandboxFailed) => return Ok(None),
-            Comparison::Unknown(Unknown::TooFewInputs { .. }) => (Verdict::Unknown, Difference::default()),
-            Comparison::Equal { .. } => (Verdict::Right, Difference::default()),
-            Comparison::Differs(it) if reward.failure.is_none() => (Verdict::Exposed, it),
-            Comparison::Differs(it) if is_plausible(&reward, &it) => (Verdict::Ambiguous, it),
-            Comparison::Differs(it) => (Verdict::Wrong, it),
+            Comparison::Unknown(Unknown::TooFewInputs { .. }) => (AnswerQuality::Unknown, Difference::default()),
+            Comparison::Equal { .. } => (AnswerQuality::Right, Difference::default()),
+            Comparison::Differs(it) if reward.failure.is_none() => (AnswerQuality::Exposed, it),
+            Comparison::Differs(it) if is_plausible(&reward, &it) => (AnswerQuality::Ambiguous, it),
+            Comparison::Differs(it) => (AnswerQuality::Wrong, it),
         };
         if let Some(example) = difference.fresh.first() {
             difference.failure = self.referee.failure_on(task, example).await?;
@@ -107,8 +107,8 @@ impl Judge<'_> {
             return Ok(None);
         }
         Ok(Some(match judgement.difference(&task.shown).1 {
-            Some(difference) => Finding::of(Verdict::Wrong, difference),
-            None => Finding::of(Verdict::Right, Difference::default()),
+            Some(difference) => Finding::of(AnswerQuality::Wrong, difference),
+            None => Finding::of(AnswerQuality::Right, Difference::default()),
         }))
     }
 

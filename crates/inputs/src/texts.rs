@@ -12,7 +12,7 @@ pub const WORDS: [&str; 24] = [
 
 /// Where a function expects a fragment in a text.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Role {
+pub enum FragmentPosition {
     Whole,
     Prefix,
     Suffix,
@@ -28,7 +28,7 @@ pub enum Role {
 #[derive(Clone, Debug, PartialEq)]
 pub struct Fragment {
     pub text: String,
-    pub role: Role,
+    pub role: FragmentPosition,
 }
 
 /// What is known about the content of a text. Bytes count as Latin-1.
@@ -41,7 +41,7 @@ pub struct TextType {
     /// Whether the function looks inside it. Otherwise it is only compared or passed on.
     pub(crate) is_inspected: bool,
     /// Its role in another argument, if the function looks for it there.
-    pub(crate) piece: Option<Role>,
+    pub(crate) piece: Option<FragmentPosition>,
 }
 
 /// The content of a string, or of bytes as Latin-1.
@@ -85,19 +85,19 @@ impl TextType {
 
     /// The texts that the function compares it with as a whole.
     pub fn compared(&self) -> Vec<&str> {
-        self.fragments.iter().filter(|it| it.role == Role::Whole).map(|it| it.text.as_str()).collect()
+        self.fragments.iter().filter(|it| it.role == FragmentPosition::Whole).map(|it| it.text.as_str()).collect()
     }
 
     /// Whether only certain texts make sense, such as the names of modes.
     pub(crate) fn is_choice(&self) -> bool {
         self.topic.is_some_and(|topic| topic.is_closed)
-            || !self.is_inspected && self.fragments.iter().all(|it| it.role == Role::Whole)
+            || !self.is_inspected && self.fragments.iter().all(|it| it.role == FragmentPosition::Whole)
     }
 
     /// A new text. `pieces` are other arguments that the function looks for in it.
     pub(crate) fn write(&self, pieces: &[Fragment], random: &mut Random) -> String {
         let (wholes, parts): (Vec<_>, Vec<_>) =
-            self.fragments.iter().filter(|it| !it.text.is_empty()).partition(|it| it.role == Role::Whole);
+            self.fragments.iter().filter(|it| !it.text.is_empty()).partition(|it| it.role == FragmentPosition::Whole);
         if !wholes.is_empty()
             && random.chance(
                 if self.is_inspected { 15 } else { 30 } * wholes.len().min(if self.is_inspected { 4 } else { 3 }),
@@ -112,7 +112,7 @@ impl TextType {
         // Most texts that are split have the separator.
         if let Some(first) = parts
             .iter()
-            .find(|it| it.role == Role::Separator)
+            .find(|it| it.role == FragmentPosition::Separator)
             .filter(|it| !text.contains(&it.text) && random.chance(40))
         {
             text = self.with_fragment(&text, first, random);
@@ -122,7 +122,9 @@ impl TextType {
         }
         for percent in [75, 35] {
             let Some(part) = parts.get(random.below(parts.len())).filter(|_| random.chance(percent)) else { break };
-            if part.role != Role::Separator && part.role != Role::Inside || !text.contains(&part.text) {
+            if part.role != FragmentPosition::Separator && part.role != FragmentPosition::Inside
+                || !text.contains(&part.text)
+            {
                 text = self.with_fragment(&text, part, random);
             }
         }
@@ -145,7 +147,9 @@ impl TextType {
             _ if !self.is_inspected && !wholes.is_empty() && wholes.iter().all(is_mark) => {
                 (*random.pick(&["-", "_", "*", "."])).into()
             }
-            (None, Some(Role::Separator | Role::Around)) => (*random.pick(&[",", "-", ";", "/", "."])).into(),
+            (None, Some(FragmentPosition::Separator | FragmentPosition::Around)) => {
+                (*random.pick(&[",", "-", ";", "/", "."])).into()
+            }
             (Some(topic), _) => random.pick(&topic.texts).clone(),
             (None, None) if self.is_inspected || self.topic.is_some() => random.pick(&Topic::general().texts).clone(),
             (None, _) => (*random.pick(&WORDS)).into(),
@@ -166,28 +170,30 @@ impl TextType {
             .into_iter()
             .find(|pair| part.len() == 1 && pair.contains(part));
         match fragment.role {
-            Role::Whole => part.to_owned(),
-            Role::At(start) => {
+            FragmentPosition::Whole => part.to_owned(),
+            FragmentPosition::At(start) => {
                 let before: String = text.chars().chain(std::iter::repeat('0')).take(start).collect();
                 before.chars().chain(part.chars()).chain(text.chars().skip(start + part.len())).collect()
             }
-            Role::Prefix | Role::Suffix | Role::Around if let Some(pair) = closing.filter(|_| random.chance(75)) => {
+            FragmentPosition::Prefix | FragmentPosition::Suffix | FragmentPosition::Around
+                if let Some(pair) = closing.filter(|_| random.chance(75)) =>
+            {
                 [&pair[..1], text, &pair[1..]].concat()
             }
-            Role::Prefix => [part, text.strip_prefix(part).unwrap_or(text)].concat(),
+            FragmentPosition::Prefix => [part, text.strip_prefix(part).unwrap_or(text)].concat(),
             // An extension replaces the one that is there.
-            Role::Suffix if part.len() > 1 && part.starts_with('.') => {
+            FragmentPosition::Suffix if part.len() > 1 && part.starts_with('.') => {
                 [text.rsplit_once('.').map_or(text, |it| it.0), part].concat()
             }
-            Role::Suffix => [text.strip_suffix(part).unwrap_or(text), part].concat(),
-            Role::Around => random.pick(&[[part, text, part], [part, text, ""], ["", text, part]]).concat(),
-            Role::Inside if (is_word(part) && part.len() > 1 || closing.is_some()) && random.chance(75) => {
+            FragmentPosition::Suffix => [text.strip_suffix(part).unwrap_or(text), part].concat(),
+            FragmentPosition::Around => random.pick(&[[part, text, part], [part, text, ""], ["", text, part]]).concat(),
+            FragmentPosition::Inside if (is_word(part) && part.len() > 1 || closing.is_some()) && random.chance(75) => {
                 let words: Vec<usize> = (0..tokens.len()).filter(|at| is_word(tokens[*at])).collect();
                 let Some(at) = words.get(random.below(words.len())).copied() else { return [text, part].concat() };
                 let word = closing.map_or(part.to_owned(), |pair| [&pair[..1], tokens[at], &pair[1..]].concat());
                 [tokens[..at].concat(), word, tokens[at + 1..].concat()].concat()
             }
-            Role::Inside if part.len() > 3 => [text, " ", part].concat(),
+            FragmentPosition::Inside if part.len() > 3 => [text, " ", part].concat(),
             _ if !gaps.is_empty() && random.chance(75) => {
                 let (chosen, are_all) = (*random.pick(&gaps), random.chance(40));
                 gaps.into_iter().filter(|at| are_all || *at == chosen).for_each(|at| tokens[at] = part);
@@ -203,11 +209,20 @@ impl TextType {
         if !self.fragments.is_empty() && random.chance(40) {
             let Fragment { text: part, role } = random.pick(&self.fragments).clone();
             // In another place, it shows that the place matters.
-            let role = if random.chance(15) { *random.pick(&[Role::Prefix, Role::Suffix, Role::Inside]) } else { role };
+            let role = if random.chance(15) {
+                *random.pick(&[FragmentPosition::Prefix, FragmentPosition::Suffix, FragmentPosition::Inside])
+            } else {
+                role
+            };
             return self.with_fragment(text, &Fragment { text: part, role }, random);
         }
         if !constants.is_empty() && random.chance(15) {
-            let role = *random.pick(&[Role::Prefix, Role::Suffix, Role::Inside, Role::Whole]);
+            let role = *random.pick(&[
+                FragmentPosition::Prefix,
+                FragmentPosition::Suffix,
+                FragmentPosition::Inside,
+                FragmentPosition::Whole,
+            ]);
             return self.with_fragment(text, &Fragment { text: random.pick(constants).clone(), role }, random);
         }
         let mut tokens: Vec<String> = tokens(text).into_iter().map(str::to_owned).collect();

@@ -3,12 +3,13 @@
 use std::{
     collections::BTreeMap,
     sync::{
-        Arc, Mutex, OnceLock, PoisonError,
+        Arc, OnceLock,
         atomic::{AtomicUsize, Ordering},
     },
     time::Duration,
 };
 
+use parking_lot::Mutex;
 use records::answering_models::AnsweringModels;
 use runtime::{error::Failure, permit::Permit, shutdown::CancellationToken};
 use serde::{Deserialize, Serialize};
@@ -188,7 +189,7 @@ impl Budget {
 
     /// Adds to the usage.
     pub fn spend(&self, usage: &Usage) {
-        self.usage.lock().unwrap_or_else(PoisonError::into_inner).add(usage);
+        self.usage.lock().add(usage);
         if usage.tokens() > 0 && self.why().is_some() {
             self.exhausted.cancel();
         }
@@ -196,7 +197,7 @@ impl Budget {
 
     /// Replaces the usage by a total that others have counted.
     pub fn set_total(&self, total: Usage) {
-        *self.usage.lock().unwrap_or_else(PoisonError::into_inner) = total;
+        *self.usage.lock() = total;
     }
 
     /// A budget with the same count, which no limit stops.
@@ -216,7 +217,7 @@ impl Budget {
 
     /// Whether the permit allows a request now.
     pub(crate) fn is_permitted(&self) -> bool {
-        self.permit.allows(self.usage.lock().unwrap_or_else(PoisonError::into_inner).tokens())
+        self.permit.allows(self.usage.lock().tokens())
     }
 
     /// Counts a request as under way, until the result is dropped.
@@ -259,12 +260,12 @@ impl Budget {
 
     /// The total usage, including that of earlier processes.
     pub fn total(&self) -> Usage {
-        self.usage.lock().unwrap_or_else(PoisonError::into_inner).clone()
+        self.usage.lock().clone()
     }
 
     /// The total cost, or `None` without a price.
     pub fn cost(&self) -> Option<f64> {
-        self.usage.lock().unwrap_or_else(PoisonError::into_inner).cost(&self.prices)
+        self.usage.lock().cost(&self.prices)
     }
 
     /// The prices of all models.

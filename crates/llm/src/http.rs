@@ -1,11 +1,12 @@
 //! Sends one request to one server.
 
 use std::{
-    sync::{Arc, Mutex, MutexGuard, PoisonError, atomic::AtomicBool},
+    sync::{Arc, atomic::AtomicBool},
     time::{Duration, Instant, SystemTime},
 };
 
 use base64::{Engine as _, prelude::BASE64_STANDARD};
+use parking_lot::{Mutex, MutexGuard};
 use percent_encoding::percent_decode_str;
 use reqwest::{
     Certificate, Method, RequestBuilder, Response,
@@ -199,16 +200,16 @@ impl Endpoint {
     }
 
     pub fn dialect(&self) -> Dialect {
-        self.dialect.lock().unwrap_or_else(PoisonError::into_inner).clone()
+        self.dialect.lock().clone()
     }
 
     pub fn set_dialect(&self, dialect: Dialect) {
-        *self.dialect.lock().unwrap_or_else(PoisonError::into_inner) = dialect;
+        *self.dialect.lock() = dialect;
     }
 
     /// How much is left of the pause that the server has asked for. No request is sent during that time.
     pub fn pause_left(&self) -> Duration {
-        self.paused_until.lock().unwrap_or_else(PoisonError::into_inner).saturating_duration_since(Instant::now())
+        self.paused_until.lock().saturating_duration_since(Instant::now())
     }
 
     /// Returns when that pause is over.
@@ -220,7 +221,7 @@ impl Endpoint {
 
     /// Begins a pause, or makes it longer.
     pub(crate) fn pause(&self, time: Duration) {
-        let mut until = self.paused_until.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut until = self.paused_until.lock();
         *until = (Instant::now() + time.min(MAX_RETRY_AFTER)).max(*until);
     }
 

@@ -5,12 +5,13 @@
 use std::{
     convert::Infallible,
     sync::{
-        Arc, Mutex, Weak,
+        Arc, Weak,
         atomic::{AtomicBool, AtomicUsize, Ordering},
     },
     time::{Duration, Instant},
 };
 
+use parking_lot::Mutex;
 use prometheus::IntGauge;
 use records::fleet::ServerLoad;
 use runtime::error::Failure;

@@ -1,10 +1,8 @@
 //! Helpers for the counters and locks that tasks share.
 
-use std::sync::{
-    Mutex, MutexGuard, PoisonError,
-    atomic::{AtomicUsize, Ordering},
-};
+use std::sync::atomic::{AtomicUsize, Ordering};
 
+use parking_lot::{Mutex, MutexGuard};
 /// Adds one to a counter, until it is dropped.
 pub(crate) struct Counted<'a>(&'a AtomicUsize);
 
@@ -23,5 +21,5 @@ impl Drop for Counted<'_> {
 
 /// A panic cannot leave these states half changed, so a poisoned lock is still usable.
 pub(crate) fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
+    mutex.lock()
 }

@@ -15,7 +15,7 @@ use tokio_util::task::AbortOnDropHandle;
 use crate::{
     RETRY_PAUSE,
     consume::{attempt, poison, unanswered},
-    stage::{Input, Stage, StageError, Verdict},
+    stage::{Input, Stage, StageDecision, StageError},
 };
 
 /// The filter ends with an error if a service is unavailable for this long. A service that is only restarted is back
@@ -140,7 +140,7 @@ async fn process_with_retries<S: Stage>(
     seed: u64,
     stop: &CancellationToken,
     log_throttle: &LogThrottle,
-) -> Result<Verdict<S::Output>, Failure> {
+) -> Result<StageDecision<S::Output>, Failure> {
     let (mut failed_attempts, mut down_since) = (0, None);
     while failed_attempts < MAX_ATTEMPTS {
         match attempt(stage, record.clone(), seed).await {

@@ -3,12 +3,13 @@
 use std::{
     collections::{HashMap, VecDeque},
     sync::{
-        Arc, Mutex, PoisonError,
+        Arc,
         atomic::{AtomicUsize, Ordering},
     },
     time::Duration,
 };
 
+use parking_lot::Mutex;
 use records::message::Message;
 use tokio::sync::{Semaphore, watch};
 use tokio_util::sync::CancellationToken;
@@ -38,7 +39,7 @@ struct Channel {
 impl Channel {
     fn add(&self, message: Message) {
         // The queue is consistent even if a thread panicked while it held the lock.
-        self.waiting.lock().unwrap_or_else(PoisonError::into_inner).push_back(message);
+        self.waiting.lock().push_back(message);
         self.ready.add_permits(1);
     }
 }
@@ -127,7 +128,7 @@ impl Consumer for MemoryConsumer {
         if let Ok(permit) = self.0.ready.acquire().await {
             permit.forget();
         }
-        let message = self.0.waiting.lock().unwrap_or_else(PoisonError::into_inner).pop_front()?;
+        let message = self.0.waiting.lock().pop_front()?;
         let receipt = MemoryReceipt { channel: Arc::clone(&self.0), message: Some(message.clone()) };
         Some(Delivery { message, delivery_count: 0, published: None, receipt: Box::new(receipt) })
     }

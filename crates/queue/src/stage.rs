@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-pub use records::Verdict;
+pub use records::StageDecision;
 use records::{
     Function, Record,
     fleet::ServerLoad,
@@ -87,12 +87,12 @@ pub trait Stage: Send + Sync + 'static {
     /// Processes one record. The same record, settings and `seed` always give the same verdict. Many calls run at the
     /// same time.
     ///
-    /// A bad program or a bad answer of a model leads to a [`Verdict`]. Only a failing service is an [`Err`].
+    /// A bad program or a bad answer of a model leads to a [`StageDecision`]. Only a failing service is an [`Err`].
     fn process(
         &self,
         input: Self::Input,
         seed: u64,
-    ) -> impl Future<Output = Result<Verdict<Self::Output>, StageError>> + Send;
+    ) -> impl Future<Output = Result<StageDecision<Self::Output>, StageError>> + Send;
 
     /// Waits for what the record needs before its attempt begins. This time does not count towards the attempt's deadline.
     fn prepare(&self, _input: &Self::Input) -> impl Future<Output = Result<(), StageError>> + Send {

@@ -9,7 +9,7 @@ use crate::{Draws, ExecutedFunction, Function, Outcome, SandboxInfo};
 /// Asks a worker to run a program for an evaluation: a model's answer, or the code of the test item itself. The
 /// expected outputs are not sent.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-#[serde(from = "wire::Request", into = "wire::Request")]
+#[serde(from = "wire::WireRequest", into = "wire::WireRequest")]
 pub struct EvaluationRequest {
     /// The program. Its id is that of the test item. Only [`Work::Measure`] needs its context.
     pub function: Function,

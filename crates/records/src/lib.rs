@@ -41,7 +41,7 @@ pub use execution::{
 pub use function::{Call, Extraction, Function, KnownCall, Meta, Origin, RawCode};
 pub use inputs::{GeneratedInputs, Generation, Method, RepairRequest, WriteMethod};
 pub use lines::{Counts, line, read_record};
-pub use outcome::{ItemOutcome, Verdict};
+pub use outcome::{ItemOutcome, StageDecision};
 pub use record::{MessageBody, Record, RecordType};
 pub use rejection::{FlagCounts, RawRejection, Rejection};
 pub use sample::{Difficulty, Example, Measures, Sample, Traits, text_or_messages};

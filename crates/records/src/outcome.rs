@@ -18,17 +18,17 @@ impl ItemOutcome {
 
 /// What a stage decided about a record.
 #[derive(Clone, Debug, PartialEq)]
-pub enum Verdict<T> {
+pub enum StageDecision<T> {
     /// The record for the next stage.
     Pass(T),
     /// The record is rejected.
     Reject(Box<Rejection>),
 }
 
-impl<T> Verdict<T> {
+impl<T> StageDecision<T> {
     /// Converts the record for the next stage.
-    pub fn map<U>(self, convert: impl FnOnce(T) -> U) -> Verdict<U> {
-        self.into_result().map_or_else(Verdict::Reject, |record| Verdict::Pass(convert(record)))
+    pub fn map<U>(self, convert: impl FnOnce(T) -> U) -> StageDecision<U> {
+        self.into_result().map_or_else(StageDecision::Reject, |record| StageDecision::Pass(convert(record)))
     }
 
     /// The record or the rejection.
@@ -40,7 +40,7 @@ impl<T> Verdict<T> {
     }
 }
 
-impl<T> From<Rejection> for Verdict<T> {
+impl<T> From<Rejection> for StageDecision<T> {
     fn from(rejection: Rejection) -> Self {
         Self::Reject(Box::new(rejection))
     }

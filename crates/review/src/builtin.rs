@@ -6,11 +6,11 @@
 use basics::random::Random;
 use inputs::first_inputs;
 use python::{examples_code, keyword_arguments};
-use records::{Function, GeneratedInputs, Generation, Rejection, Verdict, WriteMethod, reason::Reason};
+use records::{Function, GeneratedInputs, Generation, Rejection, StageDecision, WriteMethod, reason::Reason};
 
 /// Writes inputs for a function, or rejects it if it has no parameter that can be passed by name. The same function and
 /// seed always give the same inputs.
-pub fn write(function: &Function, seed: u64) -> Verdict<GeneratedInputs> {
+pub fn write(function: &Function, seed: u64) -> StageDecision<GeneratedInputs> {
     let seed = function_seed(seed, &function.id);
     let inputs = match first_inputs(function, &mut Random::new(seed, "")) {
         Ok(inputs) => inputs,
@@ -31,7 +31,7 @@ pub fn write(function: &Function, seed: u64) -> Verdict<GeneratedInputs> {
         method: WriteMethod::Builtin.into(),
         ..Generation::default()
     };
-    Verdict::Pass(GeneratedInputs {
+    StageDecision::Pass(GeneratedInputs {
         function: function.clone(),
         examples,
         generation,

@@ -40,4 +40,4 @@ pub mod writing;
 
 pub use derive::Collect;
 pub use machine::{Machine, extent_for};
-pub use step::{Event, Job, Phase, Record, Request, Step};
+pub use step::{Event, ModelStep, Phase, Record, SandboxStep, Step};

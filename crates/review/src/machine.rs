@@ -4,7 +4,7 @@ use assemble::{Assembler, review};
 use inputs::{search::Extent, wide};
 use records::{
     Comparison, Draws, ExecutedFunction, Execution, Function, GeneratedInputs, ItemOutcome, Mark, MessageBody, Origin,
-    Rejection, RepairRequest, Verdict, WriteMethod,
+    Rejection, RepairRequest, StageDecision, WriteMethod,
     derive::{Derivation, FailedAnswer, Seed},
     json_size,
     reason::{Reason, StageName},
@@ -15,7 +15,7 @@ use crate::{
     attempt,
     derive::{self, Collect},
     evidence, generator, generator_source, mend, older, proof, repair, rewrite,
-    step::{Answer, Event, Filling, Generator, Job, Phase, Record, Request, Step},
+    step::{Answer, Event, Filling, Generator, ModelStep, Phase, Record, SandboxStep, Step},
     table::{self, Batch, NewCall},
 };
 
@@ -59,7 +59,7 @@ impl Machine {
             (Record::Written(inputs), _) => return self.execute(inputs),
             (Record::InReview(executed, phase), event) => (executed, phase, event),
         };
-        let measured = |verdict: Verdict<Executed>| verdict.into_result().ok();
+        let measured = |verdict: StageDecision<Executed>| verdict.into_result().ok();
         match (phase, event) {
             (Phase::Asked(asked), Event::Answered(answer)) => {
                 match asked.or_else(|| older::phase_of(&executed, &answer, &self.assembler)) {
@@ -136,7 +136,7 @@ impl Machine {
     fn take_derivation(&self, derivation: Derivation) -> Step {
         let (reason, problem) = match derive::inputs_of(&derivation, self.collect) {
             Ok(inputs) if inputs.examples.is_empty() => {
-                return Step::Ask(Request::Repair(repair::missing_calls(inputs)));
+                return Step::Ask(ModelStep::Repair(repair::missing_calls(inputs)));
             }
             Ok(inputs) => return self.execute(Box::new(inputs)),
             Err(problem) => problem,
@@ -150,7 +150,7 @@ impl Machine {
             })));
         }
         let failed = FailedAnswer { problem, tokens: [generation.prompt_tokens, generation.completion_tokens] };
-        Step::Ask(Request::Derive(Box::new(Seed { failed: Some(failed), ..seed })))
+        Step::Ask(ModelStep::Derive(Box::new(Seed { failed: Some(failed), ..seed })))
     }
 
     // 1. The inputs. `writing` has decided who writes them.
@@ -159,20 +159,20 @@ impl Machine {
     fn execute(&self, inputs: Box<GeneratedInputs>) -> Step {
         if inputs.declined.as_ref().is_some_and(|fault| self.assembler.skips(fault.reason)) {
             let request = RepairRequest { inputs: *inputs, problem: String::new(), keep: true };
-            return Step::Ask(Request::Repair(Box::new(request)));
+            return Step::Ask(ModelStep::Repair(Box::new(request)));
         }
         Step::Run(Record::Written(inputs.clone()), first_job(inputs))
     }
 
     /// Asks for a repair if the inputs are no good. Otherwise asks for a review, unless the rules reject the function in
     /// any case.
-    fn take_execution(&self, inputs: &GeneratedInputs, verdict: Verdict<Executed>) -> Step {
+    fn take_execution(&self, inputs: &GeneratedInputs, verdict: StageDecision<Executed>) -> Step {
         if let Some(request) = repair::request_for(inputs, &verdict, &self.assembler) {
-            return Step::Ask(Request::Repair(Box::new(request)));
+            return Step::Ask(ModelStep::Repair(Box::new(request)));
         }
         let executed = match verdict {
-            Verdict::Pass(executed) => executed,
-            Verdict::Reject(rejection) => return Step::Done(ItemOutcome::Rejected(rejection)),
+            StageDecision::Pass(executed) => executed,
+            StageDecision::Reject(rejection) => return Step::Done(ItemOutcome::Rejected(rejection)),
         };
         if inputs.declined.is_some() {
             return self.take_review(executed, Some(Opinion { fault: inputs.declined.clone(), ..Opinion::default() }));
@@ -202,7 +202,7 @@ impl Machine {
         if executed.mutants.is_some() || batch.rows.is_empty() {
             return done(executed);
         }
-        let job = Job::Execute(batch.inputs(&executed, &executed.function), extent);
+        let job = SandboxStep::Execute(batch.inputs(&executed, &executed.function), extent);
         run(executed, Phase::Measuring(batch), job)
     }
 
@@ -246,7 +246,8 @@ impl Machine {
             Err(problem) => return self.repair_generator(executed, additions, generator, problem),
         };
         let code = review::reference(&executed, &self.assembler).code;
-        let job = Job::Draw { code, generator: wide::marked(&wide::combined(&source)), seeds: generator::SEEDS };
+        let job =
+            SandboxStep::Draw { code, generator: wide::marked(&wide::combined(&source)), seeds: generator::SEEDS };
         run(executed, Phase::Drawing(additions, Generator { source, ..generator }), job)
     }
 
@@ -357,14 +358,14 @@ impl Machine {
     fn compare(&self, executed: Executed, answer: Answer) -> Step {
         let reference = || Box::new(review::reference(&executed, &self.assembler));
         let Some(fresh) = table::fresh(&executed) else {
-            let job = Job::Fresh(reference());
+            let job = SandboxStep::Fresh(reference());
             return run(executed, Phase::Refreshing(answer), job);
         };
         let (sample, text) = match &answer {
             Answer::Rewrite(function) => (reference(), format!("```python\n{}```\n", function.program())),
             Answer::Attempt { plan, text, .. } => (Box::new(review::planned(&executed, plan)), text.clone()),
         };
-        run(executed, Phase::Comparing(answer), Job::Compare { sample, answer: text, fresh })
+        run(executed, Phase::Comparing(answer), SandboxStep::Compare { sample, answer: text, fresh })
     }
 
     // 4. The rewrite.
@@ -429,7 +430,7 @@ impl Machine {
     }
 
     fn run_evidence(&self, executed: Executed, batch: Batch) -> Step {
-        let job = Job::Execute(batch.inputs(&executed, &executed.function), Extent::Affordable);
+        let job = SandboxStep::Execute(batch.inputs(&executed, &executed.function), Extent::Affordable);
         run(executed, Phase::AddingEvidence(batch), job)
     }
 
@@ -514,7 +515,11 @@ impl Machine {
             match mend::inputs_of(&executed, &proposal, self.collect) {
                 Ok(inputs) => {
                     let own = GeneratedInputs { function: executed.function.clone(), ..*inputs.clone() };
-                    return run(executed, Phase::Witnessing(inputs), Job::Execute(Box::new(own), Extent::Calls));
+                    return run(
+                        executed,
+                        Phase::Witnessing(inputs),
+                        SandboxStep::Execute(Box::new(own), Extent::Calls),
+                    );
                 }
                 Err(why) => executed.review.get_or_insert_default().refused_mending = Some(why),
             }
@@ -522,7 +527,7 @@ impl Machine {
         self.prove(executed)
     }
 
-    fn take_mended(&self, mut original: Executed, before: &[Execution], verdict: Verdict<Executed>) -> Step {
+    fn take_mended(&self, mut original: Executed, before: &[Execution], verdict: StageDecision<Executed>) -> Step {
         let review = original.review.get_or_insert_default();
         let reason = review.fault.as_ref().map_or("", |fault| &fault.sentence);
         let mended = verdict.into_result().map_err(|rejection| rejection.detail);
@@ -546,7 +551,7 @@ impl Machine {
         if samples.is_empty() {
             return Step::Done(ItemOutcome::Executed(executed));
         }
-        run(executed, Phase::Proving, Job::Score(samples))
+        run(executed, Phase::Proving, SandboxStep::Score(samples))
     }
 }
 
@@ -565,9 +570,9 @@ fn run_mended(mut original: Executed, inputs: Box<GeneratedInputs>, measured: Op
 }
 
 /// Runs written inputs.
-fn first_job(inputs: Box<GeneratedInputs>) -> Job {
+fn first_job(inputs: Box<GeneratedInputs>) -> SandboxStep {
     let extent = if mutants_wait(&inputs) { Extent::Calls } else { extent_for(&inputs) };
-    Job::Execute(inputs, extent)
+    SandboxStep::Execute(inputs, extent)
 }
 
 /// How far the search goes when the written inputs run.
@@ -594,7 +599,7 @@ fn fill(executed: Executed, filling: Filling) -> Step {
         None if executed.generation.method.write == WriteMethod::Builtin => Extent::Measure,
         None => Extent::Survivors,
     };
-    let job = Job::Execute(batch.inputs(&executed, &executed.function), extent);
+    let job = SandboxStep::Execute(batch.inputs(&executed, &executed.function), extent);
     run(executed, Phase::Filling(Box::new(filling)), job)
 }
 
@@ -611,16 +616,16 @@ fn take_mutants(mut executed: Executed, batch: &Batch, measured: Option<Executed
 }
 
 /// Runs a rewrite on the rows in use, from the index `first` on.
-fn job_for_rewrite(executed: &ExecutedFunction, rewrite: &Function, first: usize) -> Job {
+fn job_for_rewrite(executed: &ExecutedFunction, rewrite: &Function, first: usize) -> SandboxStep {
     let rows = executed.used_indices().into_iter().filter(|row| *row >= first).collect();
-    Job::Execute(Batch { rows, new: Vec::new() }.inputs(executed, rewrite), Extent::Measure)
+    SandboxStep::Execute(Batch { rows, new: Vec::new() }.inputs(executed, rewrite), Extent::Measure)
 }
 
 fn ask(executed: Executed, phase: Asked, question: Question) -> Step {
-    Step::Ask(Request::Review(Box::new(ReviewRequest { executed: *executed, question, phase: Some(phase) })))
+    Step::Ask(ModelStep::Review(Box::new(ReviewRequest { executed: *executed, question, phase: Some(phase) })))
 }
 
-fn run(executed: Executed, phase: Phase, job: Job) -> Step {
+fn run(executed: Executed, phase: Phase, job: SandboxStep) -> Step {
     Step::Run(Record::InReview(executed, phase), job)
 }
 

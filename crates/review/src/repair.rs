@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use assemble::{Assembler, review::remedy_for_inputs};
 use python::presentation::unreachable_code;
 use records::{
-    ExecutedFunction, Execution, GeneratedInputs, Limit, Mutant, Outcome, RepairRequest, Verdict, reason::Reason,
+    ExecutedFunction, Execution, GeneratedInputs, Limit, Mutant, Outcome, RepairRequest, StageDecision, reason::Reason,
 };
 
 /// Number of failed inputs that the description shows.
@@ -25,7 +25,7 @@ const MAX_MUTANTS_SHOWN: usize = 3;
 /// A request if the inputs failed or show too little, and if `input` has repairs left.
 pub fn request_for(
     input: &GeneratedInputs,
-    verdict: &Verdict<Box<ExecutedFunction>>,
+    verdict: &StageDecision<Box<ExecutedFunction>>,
     assembler: &Assembler,
 ) -> Option<RepairRequest> {
     if input.repairs_left == 0 {
@@ -34,13 +34,13 @@ pub fn request_for(
 
     let has_returned = |execution: &Execution| matches!(execution.outcome, Outcome::Return(_));
     let (problem, keep) = match verdict {
-        Verdict::Pass(executed) if let Some(remedy) = remedy_for_inputs(executed, assembler) => {
+        StageDecision::Pass(executed) if let Some(remedy) = remedy_for_inputs(executed, assembler) => {
             (Some(format!("No sample can show these inputs. {remedy}")), false)
         }
-        Verdict::Pass(executed) => {
+        StageDecision::Pass(executed) => {
             (problem_of(executed, input.wants_review), executed.executions.iter().any(has_returned))
         }
-        Verdict::Reject(rejection) if rejection.reason == Reason::ExamplesFailed => {
+        StageDecision::Reject(rejection) if rejection.reason == Reason::ExamplesFailed => {
             (Some(format!("Building the list `examples` failed: {}", shortened(&rejection.detail))), false)
         }
         _ => (None, false),
@@ -181,7 +181,7 @@ mod tests {
 
     fn problem_for(input: &GeneratedInputs, executed: ExecutedFunction) -> Option<String> {
         let assembler = Assembler::new(&Default::default(), 0).unwrap_or_else(|error| panic!("{error}"));
-        request_for(input, &Verdict::Pass(Box::new(executed)), &assembler).map(|request| request.problem)
+        request_for(input, &StageDecision::Pass(Box::new(executed)), &assembler).map(|request| request.problem)
     }
 
     #[test]

@@ -5,7 +5,7 @@ use std::ops::Range;
 use inputs::search::Extent;
 use records::{
     Comparison, Draws, Example, ExecutedFunction, Execution, Function, GeneratedInputs, ItemOutcome, RepairRequest,
-    Sample, Verdict,
+    Sample, StageDecision,
     derive::{Derivation, Seed},
     review::{Additions, Asked, PromptPlan, ReviewAnswer, ReviewRequest},
 };
@@ -151,15 +151,15 @@ pub enum Event {
     Written,
     /// The model has answered a question of the review.
     Answered(ReviewAnswer),
-    /// The result of [`Job::Execute`].
-    Executed(Verdict<Box<ExecutedFunction>>),
-    /// The result of [`Job::Draw`], or why the generator does not run.
+    /// The result of [`SandboxStep::Execute`].
+    Executed(StageDecision<Box<ExecutedFunction>>),
+    /// The result of [`SandboxStep::Draw`], or why the generator does not run.
     Drawn(Result<Draws, String>),
-    /// The result of [`Job::Fresh`].
+    /// The result of [`SandboxStep::Fresh`].
     Fresh(Vec<Example>),
-    /// The result of [`Job::Compare`].
+    /// The result of [`SandboxStep::Compare`].
     Compared(Comparison),
-    /// The result of [`Job::Score`]: where an answer fails, if one does. A timeout is no failure.
+    /// The result of [`SandboxStep::Score`]: where an answer fails, if one does. A timeout is no failure.
     Scored(Option<String>),
 }
 
@@ -167,16 +167,16 @@ pub enum Event {
 #[derive(Debug)]
 pub enum Step {
     /// Ask the model. The request holds the record.
-    Ask(Request),
+    Ask(ModelStep),
     /// Run the job, and go on with its result and this record.
-    Run(Record, Job),
+    Run(Record, SandboxStep),
     /// Send the outcome to the sink.
     Done(ItemOutcome),
 }
 
 /// A question for the model.
 #[derive(Debug)]
-pub enum Request {
+pub enum ModelStep {
     /// It derives a function again, which comes back as [`Event::Written`].
     Derive(Box<Seed>),
     /// It writes better inputs, which come back as [`Event::Written`].
@@ -189,7 +189,7 @@ pub enum Request {
 
 /// Work for a sandbox.
 #[derive(Debug)]
-pub enum Job {
+pub enum SandboxStep {
     /// Run a function on these inputs, with so much work on its mutants.
     Execute(Box<GeneratedInputs>, Extent),
     /// Run a generator for these seeds, and check that it is stable.

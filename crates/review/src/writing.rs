@@ -2,7 +2,7 @@
 //! the [`Machine`](crate::Machine) goes on with the inputs.
 
 use assemble::review::is_hopeless;
-use records::{Function, GeneratedInputs, Generation, RepairRequest, Verdict, WriteMethod};
+use records::{Function, GeneratedInputs, Generation, RepairRequest, StageDecision, WriteMethod};
 
 use crate::builtin;
 
@@ -46,7 +46,7 @@ pub enum WriteStep {
     /// Show the model what is wrong with its inputs.
     Repair(Box<RepairRequest>),
     /// No model is needed.
-    Written(Box<Verdict<GeneratedInputs>>),
+    Written(Box<StageDecision<GeneratedInputs>>),
 }
 
 /// The step for a function without inputs. `seed` is that of the run.
@@ -55,10 +55,10 @@ pub fn begin(function: Function, rules: Rules, seed: u64) -> WriteStep {
         return WriteStep::Written(Box::new(builtin::write(&function, seed)));
     }
     if rules.go_first(&function)
-        && let Verdict::Pass(inputs) = builtin::write(&function, seed)
+        && let StageDecision::Pass(inputs) = builtin::write(&function, seed)
     {
         // If they turn out to be too weak, they come back as a repair.
-        return WriteStep::Written(Box::new(Verdict::Pass(GeneratedInputs { repairs_left: 1, ..inputs })));
+        return WriteStep::Written(Box::new(StageDecision::Pass(GeneratedInputs { repairs_left: 1, ..inputs })));
     }
     WriteStep::Ask { function: Box::new(function), may_decline: true, fallback: None }
 }
@@ -73,7 +73,7 @@ pub fn repair(request: Box<RepairRequest>, rules: Rules) -> WriteStep {
     let unchanged = GeneratedInputs { repairs_left: 0, declined: None, ..inputs };
     if rules == Rules::Always {
         // They would write the same inputs again.
-        return WriteStep::Written(Box::new(Verdict::Pass(unchanged)));
+        return WriteStep::Written(Box::new(StageDecision::Pass(unchanged)));
     }
     let function = Box::new(unchanged.function.clone());
     WriteStep::Ask { function, may_decline, fallback: keep.then(|| Box::new(unchanged)) }
@@ -81,14 +81,14 @@ pub fn repair(request: Box<RepairRequest>, rules: Rules) -> WriteStep {
 
 /// The inputs that follow from the model's answer to [`WriteStep::Ask`].
 pub fn take_answer(
-    answer: Verdict<GeneratedInputs>,
+    answer: StageDecision<GeneratedInputs>,
     fallback: Option<Box<GeneratedInputs>>,
     seed: u64,
-) -> Verdict<GeneratedInputs> {
+) -> StageDecision<GeneratedInputs> {
     match (answer, fallback) {
-        (Verdict::Reject(_), Some(fallback)) => Verdict::Pass(*fallback),
+        (StageDecision::Reject(_), Some(fallback)) => StageDecision::Pass(*fallback),
         // With inputs of the rules, `assemble --skip-filters` can still make something of it.
-        (Verdict::Pass(GeneratedInputs { declined: Some(fault), function, generation, .. }), _) => {
+        (StageDecision::Pass(GeneratedInputs { declined: Some(fault), function, generation, .. }), _) => {
             let Generation { prompt_tokens, completion_tokens, .. } = generation;
             builtin::write(&function, seed).map(|inputs| GeneratedInputs {
                 generation: Generation { prompt_tokens, completion_tokens, ..inputs.generation },

@@ -5,11 +5,11 @@ use std::{cell::RefCell, rc::Rc};
 use assemble::{AssembleSettings, Assembler};
 use records::{
     Call, Comparison, Difference, Example, ExecutedFunction, Function, GeneratedInputs, Generation, ItemOutcome, Mark,
-    Origin, Sample, Unknown, Verdict,
+    Origin, Sample, StageDecision, Unknown,
     reason::Reason,
     review::{Attempt, Fault, Opinion, Question, ReviewAnswer, ReviewReply},
 };
-use review::{Event, Job, Machine, Phase, Record, Request, Step};
+use review::{Event, Machine, ModelStep, Phase, Record, SandboxStep, Step};
 use serde_json::json;
 
 const CODE: &str = "def f(x):\n    if x > 9:\n        return x - 9\n    return x * 3\n";
@@ -149,16 +149,18 @@ impl Script {
         loop {
             let (name, record, event) = match step {
                 Step::Done(ItemOutcome::Executed(executed)) => return (*executed, names.join(" ")),
-                step @ (Step::Done(_) | Step::Ask(Request::Derive(_) | Request::Switches(_))) => panic!("{step:?}"),
-                Step::Run(record, Job::Execute(inputs, _)) => {
+                step @ (Step::Done(_) | Step::Ask(ModelStep::Derive(_) | ModelStep::Switches(_))) => panic!("{step:?}"),
+                Step::Run(record, SandboxStep::Execute(inputs, _)) => {
                     let executed = self.execute(&inputs.function, &inputs.examples);
                     self.jobs
                         .borrow_mut()
                         .push(executed.executions.iter().map(|it| it.arguments[0].1.clone()).collect());
-                    ("execute", record, Event::Executed(Verdict::Pass(executed)))
+                    ("execute", record, Event::Executed(StageDecision::Pass(executed)))
                 }
-                Step::Run(record, Job::Fresh(_)) => ("fresh", record, Event::Fresh((100..120).map(example).collect())),
-                Step::Run(record, Job::Draw { seeds, .. }) => {
+                Step::Run(record, SandboxStep::Fresh(_)) => {
+                    ("fresh", record, Event::Fresh((100..120).map(example).collect()))
+                }
+                Step::Run(record, SandboxStep::Draw { seeds, .. }) => {
                     let generate = self.generators.remove(0);
                     (
                         "draw",
@@ -166,20 +168,20 @@ impl Script {
                         Event::Drawn(Ok(seeds.map(|seed| Ok(vec![("x".into(), generate(seed)?)])).collect())),
                     )
                 }
-                Step::Run(record, Job::Compare { fresh, .. }) => {
+                Step::Run(record, SandboxStep::Compare { fresh, .. }) => {
                     self.jobs.borrow_mut().push(fresh.iter().map(|it| it.input["x=".len()..].to_owned()).collect());
                     ("compare", record, Event::Compared(self.comparisons.remove(0)))
                 }
-                Step::Run(record, Job::Score(samples)) => {
+                Step::Run(record, SandboxStep::Score(samples)) => {
                     self.scored.borrow_mut().extend(samples);
                     step = machine.next(record, Event::Scored(self.mismatch.clone()));
                     continue;
                 }
-                Step::Ask(Request::Repair(request)) => {
+                Step::Ask(ModelStep::Repair(request)) => {
                     let inputs = GeneratedInputs { repairs_left: 0, ..request.inputs };
                     ("REPAIR", Record::Written(Box::new(inputs)), Event::Written)
                 }
-                Step::Ask(Request::Review(request)) => {
+                Step::Ask(ModelStep::Review(request)) => {
                     let name = match request.question {
                         Question::Review(_) => "REVIEW",
                         Question::Attempt(_) => "ATTEMPT",

@@ -10,6 +10,14 @@ pub enum Failure {
     /// Wrong usage: a flag, a file or a value. Exit code 2.
     #[error("{0}")]
     Usage(String),
+    /// An output holds another run, or state that this command cannot continue. Exit code 2.
+    #[error("{problem}. {advice}")]
+    Conflict {
+        /// What is in the way.
+        problem: String,
+        /// The sentence that says how to go on.
+        advice: String,
+    },
     /// An input or a service is not available. Exit code 3.
     #[error("{0}")]
     Unavailable(String),
@@ -56,7 +64,7 @@ impl Failure {
     /// The exit code of the process.
     pub fn exit_code(&self) -> u8 {
         match self {
-            Self::Usage(_) => 2,
+            Self::Usage(_) | Self::Conflict { .. } => 2,
             Self::Unavailable(_) => 3,
             Self::Interrupted | Self::Stopped(_) | Self::InputCut => 130,
             Self::Waiting(_) => 4,

@@ -3,8 +3,10 @@
 
 use std::{
     path::{Path, PathBuf},
-    sync::{Arc, Mutex, PoisonError, Weak},
+    sync::{Arc, Weak},
 };
+
+use parking_lot::Mutex;
 
 use crate::error::Failure;
 
@@ -19,14 +21,14 @@ pub(crate) struct FolderGuard {
 impl FolderGuard {
     pub fn new(folder: &Path, is_lost: impl Fn(&Path) -> bool + Send + Sync + 'static) -> Arc<Self> {
         let guard = Arc::new(Self { folder: folder.to_owned(), is_lost: Box::new(is_lost) });
-        GUARDS.lock().unwrap_or_else(PoisonError::into_inner).push(Arc::downgrade(&guard));
+        GUARDS.lock().push(Arc::downgrade(&guard));
         guard
     }
 }
 
 /// Call this before a file is changed. It exits at once, because cleaning up would delete files of the new run.
 pub fn exit_if_lost(file: &Path) {
-    let guards = GUARDS.lock().unwrap_or_else(PoisonError::into_inner);
+    let guards = GUARDS.lock();
     for guard in guards.iter().filter_map(Weak::upgrade) {
         if file.starts_with(&guard.folder) && (guard.is_lost)(&guard.folder) {
             let folder = guard.folder.display();

@@ -12,6 +12,7 @@
 //! - [`lock_file`]: keeps a second process away from a folder
 //! - [`output_folder`]: opens, locks, resumes and finishes the output of a command
 //! - [`manifest`]: the identity of a run, and its `run.json`
+//! - [`new_file`]: replaces a file in one step
 //! - [`saved_state`]: what a stopped process needs to continue
 //! - [`progress`]: a progress bar. `pace` estimates its time left
 //! - [`tls`]: the cryptography of HTTP clients
@@ -27,6 +28,7 @@ pub mod lock_file;
 pub mod log_throttle;
 pub mod manifest;
 mod new_counters;
+pub mod new_file;
 pub mod output_folder;
 mod pace;
 pub mod permit;

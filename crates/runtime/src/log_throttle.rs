@@ -1,10 +1,8 @@
 //! Limits how often a repeated warning is logged. Without this, an outage would log a line for every record.
 
-use std::{
-    sync::{Mutex, PoisonError},
-    time::{Duration, Instant},
-};
+use std::time::{Duration, Instant};
 
+use parking_lot::Mutex;
 /// The same message is logged again after this time.
 const REPEAT_AFTER: Duration = Duration::from_secs(30);
 
@@ -15,7 +13,7 @@ pub struct LogThrottle(Mutex<Option<(String, Instant)>>);
 impl LogThrottle {
     /// Whether to log this message now. True if it differs from the last one or if that was long ago.
     pub fn allows(&self, message: &str) -> bool {
-        let mut last = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut last = self.0.lock();
         let is_repeated =
             last.as_ref().is_some_and(|(logged, when)| logged == message && when.elapsed() < REPEAT_AFTER);
         if !is_repeated {
@@ -26,7 +24,7 @@ impl LogThrottle {
 
     /// Forgets the last message because its cause is gone. If it comes back, it is logged at once.
     pub fn reset(&self) {
-        *self.0.lock().unwrap_or_else(PoisonError::into_inner) = None;
+        *self.0.lock() = None;
     }
 }
 

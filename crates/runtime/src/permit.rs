@@ -1,9 +1,8 @@
 //! The permission to begin paid requests. A run's coordinator renews it again and again, and a stop revokes it.
 
-use std::{
-    sync::{Arc, Mutex, MutexGuard, PoisonError},
-    time::Instant,
-};
+use std::{sync::Arc, time::Instant};
+
+use parking_lot::{Mutex, MutexGuard};
 
 use crate::shutdown::CancellationToken;
 
@@ -25,7 +24,7 @@ pub struct Permit {
 
 impl Permit {
     fn grant(&self) -> MutexGuard<'_, Grant> {
-        self.grant.lock().unwrap_or_else(PoisonError::into_inner)
+        self.grant.lock()
     }
 
     /// Replaces the grant.

@@ -1,11 +1,12 @@
 //! Shows progress on the terminal. If stderr is not a terminal, a line goes to the log every 30 seconds instead.
 
 use std::{
-    sync::{Arc, Mutex, MutexGuard, PoisonError, mpsc},
+    sync::{Arc, mpsc},
     time::{Duration, Instant},
 };
 
 use indicatif::{ProgressBar, ProgressState, ProgressStyle};
+use parking_lot::{Mutex, MutexGuard};
 
 use crate::pace::Pace;
 
@@ -104,7 +105,7 @@ fn in_two_units(time: Duration) -> String {
 }
 
 fn lock(state: &Mutex<State>) -> MutexGuard<'_, State> {
-    state.lock().unwrap_or_else(PoisonError::into_inner)
+    state.lock()
 }
 
 impl Progress {

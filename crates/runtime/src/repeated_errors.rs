@@ -3,10 +3,11 @@
 use std::{
     collections::HashMap,
     fmt::{Debug, Write as _},
-    sync::{LazyLock, Mutex, MutexGuard, PoisonError},
+    sync::LazyLock,
     time::{Duration, Instant},
 };
 
+use parking_lot::{Mutex, MutexGuard};
 use tracing::{Event, Level, Metadata, Subscriber, callsite::Identifier, field::Field};
 use tracing_subscriber::layer::{Context, Layer};
 
@@ -34,7 +35,7 @@ impl Series {
 }
 
 fn logged() -> MutexGuard<'static, HashMap<Identifier, Series>> {
-    LOGGED.lock().unwrap_or_else(PoisonError::into_inner)
+    LOGGED.lock()
 }
 
 /// The latest text of each error that goes on, with its fields.

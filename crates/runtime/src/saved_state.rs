@@ -3,7 +3,7 @@
 use std::{
     fmt::Display,
     fs::{self, File, OpenOptions, TryLockError},
-    io::{self, BufRead, BufReader, BufWriter, ErrorKind, Write},
+    io::{self, BufRead, BufReader, ErrorKind, Write},
     path::{Path, PathBuf},
 };
 
@@ -17,6 +17,7 @@ use crate::{
     folder_guard::exit_if_lost,
     format,
     lock_file::{LockFile, means_no_locks},
+    new_file::{NewFile, sync_folder_of},
 };
 
 /// A message shows two lists that differ only up to this size.
@@ -28,15 +29,12 @@ pub fn replace(path: &Path, content: &[u8]) -> anyhow::Result<()> {
 }
 
 /// Like [`replace`], for content that is too large for the memory.
-pub fn replace_with(path: &Path, fill: impl FnOnce(&mut BufWriter<File>) -> io::Result<()>) -> anyhow::Result<()> {
-    let temporary = path.with_added_extension("tmp");
+pub fn replace_with(path: &Path, fill: impl FnOnce(&mut NewFile) -> io::Result<()>) -> anyhow::Result<()> {
     let write = || -> io::Result<()> {
         exit_if_lost(path);
-        let mut file = BufWriter::new(File::create(&temporary)?);
+        let mut file = NewFile::beside(path)?;
         fill(&mut file)?;
-        file.into_inner()?.sync_all()?;
-        fs::rename(&temporary, path)?;
-        sync_folder_of(path)
+        file.commit(path)
     };
     write().with_context(|| format!("writing {}", path.display()))
 }
@@ -52,11 +50,6 @@ pub fn read_json<T: DeserializeOwned>(path: &Path) -> anyhow::Result<Option<T>> 
 }
 
 /// Makes the names of new files in the folder survive a power cut.
-fn sync_folder_of(path: &Path) -> io::Result<()> {
-    // The parent of a bare file name is the empty path.
-    path.parent().map_or(Ok(()), |folder| File::open(Path::new(".").join(folder))?.sync_all())
-}
-
 /// A file to which lines are appended.
 #[derive(Debug)]
 pub struct Journal {
@@ -197,7 +190,7 @@ pub fn advice_to_start_anew(place: &Path) -> String {
 
 /// Adds [`advice_to_start_anew`] to a refusal.
 pub fn with_advice(refusal: &dyn Display, place: &Path) -> Failure {
-    Failure::Usage(format!("{refusal}. {}", advice_to_start_anew(place)))
+    Failure::Conflict { problem: refusal.to_string(), advice: advice_to_start_anew(place) }
 }
 
 /// Describes all values that differ in two tables, which are called `name` or have no name.

@@ -5,7 +5,7 @@ use std::{
     io::{IsTerminal, Read, Write},
     net::{SocketAddr, TcpListener, TcpStream},
     process::ExitCode,
-    sync::{Arc, Mutex, OnceLock, PoisonError, Weak},
+    sync::{Arc, OnceLock, Weak},
     time::Duration,
 };
 
@@ -15,6 +15,7 @@ use axum::{
     http::{HeaderMap, StatusCode},
     routing::get,
 };
+use parking_lot::Mutex;
 use prometheus::{
     IntGauge, IntGaugeVec, Opts, Registry, TextEncoder,
     core::Collector,
@@ -157,14 +158,14 @@ impl Telemetry {
     /// Registers metrics that include the work of earlier processes. Unlike other counters, they never start at 0.
     pub fn register_totals(&self, totals: Collectors) -> prometheus::Result<()> {
         let names = totals.iter().flat_map(|total| total.desc()).map(|description| description.fq_name.clone());
-        self.totals.lock().unwrap_or_else(PoisonError::into_inner).extend(names);
+        self.totals.lock().extend(names);
         register(&self.registry, totals)
     }
 
     /// Makes a registry for the work of the process `name` on one run. It is served until it is dropped.
     pub fn add_run(&self, name: &str, run: &str) -> prometheus::Result<Arc<Registry>> {
         let registry = Arc::new(new_registry(name, Some(run))?);
-        let mut runs = self.runs.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut runs = self.runs.lock();
         runs.retain(|registry| registry.strong_count() > 0);
         runs.push(Arc::downgrade(&registry));
         Ok(registry)
@@ -189,7 +190,7 @@ impl Telemetry {
 
     /// The text format needs all series of a metric in one place.
     fn gather(&self) -> Vec<MetricFamily> {
-        let runs = self.runs.lock().unwrap_or_else(PoisonError::into_inner);
+        let runs = self.runs.lock();
         let of_runs = runs.iter().filter_map(Weak::upgrade).flat_map(|registry| registry.gather());
         let mut families = BTreeMap::<String, MetricFamily>::new();
         for mut family in self.registry.gather().into_iter().chain(of_runs) {
@@ -203,7 +204,7 @@ impl Telemetry {
     /// The metrics for one request. Any client but Prometheus gets the true values at once.
     fn scrape(&self, scrapes: &Scrapes, peer: Peer) -> prometheus::Result<String> {
         self.problems.set(repeated_errors::current().len() as i64);
-        let totals = self.totals.lock().unwrap_or_else(PoisonError::into_inner).clone();
+        let totals = self.totals.lock().clone();
         let (mut others, exact): (Vec<_>, Vec<_>) =
             self.gather().into_iter().partition(|family| peer.is_prometheus && !totals.contains(family.name()));
 
@@ -213,7 +214,7 @@ impl Telemetry {
 
     /// From now on `/readyz` reports the process as ready whenever `condition` is true. Replaces an earlier condition.
     pub fn ready_while(&self, condition: impl Fn() -> bool + Send + 'static) {
-        *self.is_ready.lock().unwrap_or_else(PoisonError::into_inner) = Box::new(condition);
+        *self.is_ready.lock() = Box::new(condition);
     }
 
     /// If the metrics are fetched regularly, waits until that has happened once more. Otherwise, the final counts would be lost.
@@ -251,7 +252,7 @@ impl Telemetry {
             async move { text.map_err(|error| (StatusCode::INTERNAL_SERVER_ERROR, error.to_string())) }
         };
         let readyz = move || {
-            let is_ready = is_ready.lock().unwrap_or_else(PoisonError::into_inner)();
+            let is_ready = is_ready.lock()();
             let (status, text) =
                 if is_ready { (StatusCode::OK, "ready\n") } else { (StatusCode::SERVICE_UNAVAILABLE, "not ready\n") };
             async move { (status, text) }

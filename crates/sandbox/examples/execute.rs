@@ -6,7 +6,7 @@ use std::{fs::File, io::Write, process::ExitCode, sync::Arc};
 use clap::Parser;
 use queue::{
     filter::{self, Reading},
-    stage::{Stage, StageError, Verdict},
+    stage::{Stage, StageDecision, StageError},
 };
 use records::{ExecutedFunction, GeneratedInputs, reason::StageName};
 use runtime::{
@@ -33,7 +33,7 @@ impl Stage for Execute {
     type Output = ExecutedFunction;
     const NAME: StageName = StageName::Execute;
 
-    async fn process(&self, input: GeneratedInputs, _seed: u64) -> Result<Verdict<ExecutedFunction>, StageError> {
+    async fn process(&self, input: GeneratedInputs, _seed: u64) -> Result<StageDecision<ExecutedFunction>, StageError> {
         self.0.execute(&input, sandbox::Extent::Full).await
     }
 }

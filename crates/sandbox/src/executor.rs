@@ -18,7 +18,7 @@ use inputs::search::{Extent, origins};
 use python::{Variadic, dict_of, entries, examples_code, literals::repr::canonical};
 use records::{
     ExecutedFunction, Execution, Function, GeneratedInputs, Limit, Origin, Outcome, Rejection, Sample, SandboxInfo,
-    Verdict, WriteMethod, json_size, reason::Reason,
+    StageDecision, WriteMethod, json_size, reason::Reason,
 };
 use runtime::{attempt::StageError, error::Failure};
 
@@ -164,7 +164,7 @@ impl Executor {
         &self,
         input: &GeneratedInputs,
         extent: Extent,
-    ) -> Result<Verdict<ExecutedFunction>, StageError> {
+    ) -> Result<StageDecision<ExecutedFunction>, StageError> {
         let program = input.function.program();
         if program.len() + input.examples.len() > MAX_PROGRAM_BYTES {
             let detail = format!("the program and its examples are longer than {MAX_PROGRAM_BYTES} bytes");
@@ -225,7 +225,7 @@ impl Executor {
                 let mut executed = self.executed_function(input, job.variadic(), first, second, findings, origin_of);
                 executed.mutants.take_if(|_| max_mutants == 0);
                 self.metrics().count_outcomes(&executed);
-                Verdict::Pass(executed)
+                StageDecision::Pass(executed)
             }
         })
     }

@@ -5,10 +5,11 @@ mod slots;
 
 use std::{
     collections::VecDeque,
-    sync::{Arc, Mutex, MutexGuard, PoisonError},
+    sync::Arc,
     time::{Duration, Instant},
 };
 
+use parking_lot::{Mutex, MutexGuard};
 use runtime::attempt::StageError;
 use tokio::{
     sync::{Mutex as AsyncMutex, Semaphore, oneshot},
@@ -69,7 +70,7 @@ struct Shared {
     /// Whether there is a slot for each sandbox of the backend, however many come and go.
     follows_backend: bool,
     metrics: ExecMetrics,
-    requests: Mutex<VecDeque<Request>>,
+    requests: Mutex<VecDeque<QueuedJob>>,
     /// One permit for each request, or more.
     new_requests: Semaphore,
     scripts: ScriptQueue,
@@ -79,7 +80,7 @@ struct Shared {
     outage: Mutex<Option<(String, Instant)>>,
 }
 
-struct Request {
+struct QueuedJob {
     message: Vec<u8>,
     memory_bytes: u64,
     sharing: Sharing,
@@ -143,7 +144,7 @@ impl Pool {
             permit = Some(self.shared.scripts.admit(job).await);
         }
         let request =
-            Request { message: job.message(), memory_bytes: self.memory_bytes, sharing, ticket: permit, reply };
+            QueuedJob { message: job.message(), memory_bytes: self.memory_bytes, sharing, ticket: permit, reply };
         if sharing == Sharing::Sandbox || job.script().is_some() {
             lock(&self.shared.requests).push_back(request);
         } else {
@@ -256,7 +257,7 @@ impl Shared {
 
     /// Waits for requests. Returns one, or several that may share a sandbox. Returns none if another slot has taken
     /// them.
-    async fn next_batch(&self) -> Vec<Request> {
+    async fn next_batch(&self) -> Vec<QueuedJob> {
         if let Ok(permit) = self.new_requests.acquire().await {
             permit.forget();
         }
@@ -265,7 +266,7 @@ impl Shared {
         requests.retain(|request| !request.reply.is_closed());
         // Leaves the other slots their share.
         let max_size = (requests.len() / self.slots.count()).clamp(1, MAX_BATCH_SIZE).min(self.max_programs());
-        let fits = |request: &&Request| {
+        let fits = |request: &&QueuedJob| {
             request.sharing == Sharing::Sandbox && request.memory_bytes == requests[0].memory_bytes
         };
         let batched = requests.iter().take(max_size).take_while(fits).count();
@@ -274,7 +275,7 @@ impl Shared {
     }
 
     /// Runs requests one after another in the same sandbox.
-    async fn run_batch(&self, batch: &[Request]) -> Result<Vec<ProcessReport>, StageError> {
+    async fn run_batch(&self, batch: &[QueuedJob]) -> Result<Vec<ProcessReport>, StageError> {
         let mut sandbox = self.get_sandbox(batch[0].memory_bytes, batch[0].sharing == Sharing::Nothing).await?;
         let messages: Vec<&[u8]> = batch.iter().map(|request| request.message.as_slice()).collect();
         let results = sandbox.run(&messages.concat(), batch.len()).await;
@@ -369,5 +370,5 @@ impl Shared {
 
 fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     // No code panics while it holds a lock.
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
+    mutex.lock()
 }

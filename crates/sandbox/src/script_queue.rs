@@ -5,10 +5,10 @@
 use std::{
     collections::HashMap,
     hash::{BuildHasher as _, RandomState},
-    sync::{Mutex, PoisonError},
     time::Duration,
 };
 
+use parking_lot::Mutex;
 use tokio::sync::{Mutex as AsyncMutex, watch};
 
 use crate::job::Job;
@@ -107,7 +107,7 @@ impl ScriptQueue {
     /// The limit that was too short for this script before. A repeated request skips the rounds up to it.
     pub fn exceeded_limit(&self, job: &Job<'_>) -> Duration {
         let key = self.key(job);
-        self.exceeded.lock().unwrap_or_else(PoisonError::into_inner).get(&key).copied().unwrap_or_default()
+        self.exceeded.lock().get(&key).copied().unwrap_or_default()
     }
 
     fn key(&self, job: &Job<'_>) -> u64 {
@@ -116,7 +116,7 @@ impl ScriptQueue {
 
     /// Remembers that a script has used up its round. Its client may have stopped waiting, and will ask again.
     pub fn record_timeout(&self, ticket: &Ticket) {
-        let mut exceeded = self.exceeded.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut exceeded = self.exceeded.lock();
         if exceeded.len() >= MAX_KNOWN_SCRIPTS {
             exceeded.clear();
         }

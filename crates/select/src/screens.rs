@@ -4,7 +4,7 @@ use std::cell::LazyCell;
 
 use collect::Benchmarks;
 use dataset::{
-    input::{self, Condition, Dataset, SPLIT, Verdict},
+    input::{self, Condition, ConditionResult, Dataset, SPLIT},
     output::{Layout, rows::Row as _},
 };
 use records::Sample;
@@ -97,7 +97,7 @@ impl Screens {
     ) -> Result<Option<Objection>, Failure> {
         let row = LazyCell::new(|| input::as_row(sample, is_for_validation));
         let keys = LazyCell::new(|| Keys::of(sample));
-        let failed_if = |has_failed| if has_failed { Verdict::Failed } else { Verdict::Met };
+        let failed_if = |has_failed| if has_failed { ConditionResult::Failed } else { ConditionResult::Met };
         let mut verdicts = Vec::new();
         for screen in &self.0 {
             match screen {
@@ -120,8 +120,8 @@ impl Screens {
                     verdicts.push(failed_if(others.any(|(_, set)| set.has(&keys) || set.has_twin(&keys))));
                 }
             }
-            if let Some(step) = verdicts.iter().position(|verdict| *verdict != Verdict::Met) {
-                return Ok(Some(Objection { step, is_for_empty_value: verdicts[step] == Verdict::Unknown }));
+            if let Some(step) = verdicts.iter().position(|verdict| *verdict != ConditionResult::Met) {
+                return Ok(Some(Objection { step, is_for_empty_value: verdicts[step] == ConditionResult::Unknown }));
             }
         }
         Ok(None)

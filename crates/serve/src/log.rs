@@ -6,10 +6,10 @@ use std::{
     io::{self, Write},
     os::unix::fs::{FileExt, MetadataExt},
     path::{Path, PathBuf},
-    sync::{Mutex, PoisonError},
     time::Duration,
 };
 
+use parking_lot::Mutex;
 use runtime::{error::Failure, log_throttle::LogThrottle};
 use serde_json::json;
 
@@ -30,7 +30,7 @@ pub(super) struct Finished(Mutex<(HashSet<u64>, VecDeque<u64>)>);
 impl Finished {
     /// Whether this is the first time that the episode gets this answer.
     pub fn is_new(&self, episode: &Episode, answer: &str) -> bool {
-        let (key, mut latest) = (key_of(episode, answer), self.0.lock().unwrap_or_else(PoisonError::into_inner));
+        let (key, mut latest) = (key_of(episode, answer), self.0.lock());
         let (keys, order) = &mut *latest;
         if episode.state.id != 0 && !keys.insert(key) {
             return false;
@@ -76,7 +76,7 @@ impl EpisodeLog {
     }
 
     fn append(&self, line: &str) -> io::Result<()> {
-        let mut file = self.file.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut file = self.file.lock();
         if fs::metadata(&self.path).map(|it| it.ino()).ok() != Some(file.metadata()?.ino()) {
             *file = open_to_append(&self.path)?;
         }

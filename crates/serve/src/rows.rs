@@ -2,9 +2,10 @@
 
 use std::{
     collections::{HashMap, VecDeque},
-    sync::{Arc, Mutex, PoisonError},
+    sync::Arc,
 };
 
+use parking_lot::Mutex;
 use serde_json::{Map, Value};
 use tokio::sync::OnceCell;
 
@@ -46,7 +47,7 @@ impl Rows {
 
     fn entry(&self, text: &str) -> Entry {
         let (key, bytes) = (blake3::hash(text.as_bytes()), text.len() + POOL_BYTES);
-        let mut known = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut known = self.0.lock();
         if let Some(entry) = known.rows.get(&key) {
             return Arc::clone(entry);
         }

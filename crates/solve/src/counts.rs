@@ -2,7 +2,7 @@
 
 use std::{collections::BTreeMap, fmt};
 
-use dataset::output::answers::Verdict;
+use dataset::output::answers::AnswerQuality;
 use evaluate::{judge::Finding, scoreboard::Totals};
 use llm::Answer;
 use records::Sample;
@@ -100,12 +100,12 @@ impl Counts {
         let has = |verdict| u64::from(finding.verdict == verdict);
         if turn > 0 {
             self.revisions += 1;
-            self.revisions_right += has(Verdict::Right);
+            self.revisions_right += has(AnswerQuality::Right);
         } else {
             self.answers += 1;
             self.passed += u64::from(finding.passes());
-            self.exposed += has(Verdict::Exposed);
-            self.ambiguous += has(Verdict::Ambiguous);
+            self.exposed += has(AnswerQuality::Exposed);
+            self.ambiguous += has(AnswerQuality::Ambiguous);
             self.cut_off += u64::from(answer.is_unfinished());
         }
     }

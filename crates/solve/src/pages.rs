@@ -4,7 +4,7 @@ use std::path::Path;
 
 use dataset::output::{
     Layout,
-    answers::{ScoredAnswer, Verdict},
+    answers::{AnswerQuality, ScoredAnswer},
     card, pages, read,
     recipes::recipe,
     table_files::parts_to_read,
@@ -46,14 +46,17 @@ pub fn card(run: &Manifest<Counts>, out: &Path) -> anyhow::Result<String> {
 pub fn report(run: &Manifest<Counts>, out: &Path) -> anyhow::Result<String> {
     let mut sections: [Vec<Vec<ScoredAnswer>>; SECTIONS.len()] = Default::default();
     let mut add = |mut answers: Vec<ScoredAnswer>| {
-        let has = |wanted: &[Verdict]| answers.iter().any(|it| it.turn == 0 && wanted.contains(&it.verdict));
-        let section =
-            match (has(&[Verdict::Exposed, Verdict::Ambiguous]), has(&[Verdict::Right]), has(&[Verdict::Wrong])) {
-                (true, ..) => 0,
-                (_, true, true) => 1,
-                (_, false, _) => 2,
-                (_, true, false) => 3,
-            };
+        let has = |wanted: &[AnswerQuality]| answers.iter().any(|it| it.turn == 0 && wanted.contains(&it.verdict));
+        let section = match (
+            has(&[AnswerQuality::Exposed, AnswerQuality::Ambiguous]),
+            has(&[AnswerQuality::Right]),
+            has(&[AnswerQuality::Wrong]),
+        ) {
+            (true, ..) => 0,
+            (_, true, true) => 1,
+            (_, false, _) => 2,
+            (_, true, false) => 3,
+        };
         if !answers.is_empty() && sections[section].len() < SAMPLES_PER_SECTION {
             // The first answer with each verdict, and then others.
             let mut seen = Vec::new();

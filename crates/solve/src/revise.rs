@@ -1,6 +1,6 @@
 //! Shows a model why its answer is wrong, and lets it try again.
 
-use dataset::output::answers::{Message, Verdict};
+use dataset::output::answers::{AnswerQuality, Message};
 use evaluate::{
     judge::{Finding, Judge},
     model::Model,
@@ -34,7 +34,7 @@ impl Conversation<'_> {
         let (mut turns, mut revisions) = (Vec::new(), Vec::<Revision>::new());
         for _ in 0..max_turns {
             let (answer, finding) = revisions.last().map_or((answer, finding), |it| (&it.answer, &it.finding));
-            if matches!(finding.verdict, Verdict::Right | Verdict::Unknown) || answer.is_unfinished() {
+            if matches!(finding.verdict, AnswerQuality::Right | AnswerQuality::Unknown) || answer.is_unfinished() {
                 break;
             }
             // The failure of a deduction would give the answer away.

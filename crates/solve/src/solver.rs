@@ -1,7 +1,7 @@
 //! The work on one sample: get answers, judge them, improve the sample, and ask again if its prompt has changed.
 
 use assemble::{Assembler, with_counterexample};
-use dataset::output::answers::{Demonstration, Message, Preference, ScoredAnswer, Transcript, Verdict};
+use dataset::output::answers::{AnswerQuality, Demonstration, Message, Preference, ScoredAnswer, Transcript};
 use evaluate::{
     DEFAULT_TOLERANCE,
     attempt::{Judged, outcome_of},
@@ -188,9 +188,9 @@ impl Solver<'_> {
             }
             texts
         };
-        let (right, prompt) = (texts(Verdict::Right), vec![self.question(&solved.sample)?]);
+        let (right, prompt) = (texts(AnswerQuality::Right), vec![self.question(&solved.sample)?]);
         let Sample { id, task, .. } = &solved.sample;
-        for (chosen, rejected) in right.iter().cloned().zip(texts(Verdict::Wrong)) {
+        for (chosen, rejected) in right.iter().cloned().zip(texts(AnswerQuality::Wrong)) {
             let (id, task, prompt, model) = (id.clone(), task.clone(), prompt.clone(), self.model_name.clone());
             solved.preferences.push(Preference { id, task, prompt, chosen, rejected, model });
         }
@@ -223,8 +223,8 @@ impl Solver<'_> {
         for (attempt, revisions) in attempts.iter().zip(join_all(attempts.iter().map(revise)).await) {
             for (Revision { turns, answer, finding }, turn) in revisions?.into_iter().zip(1..) {
                 solved.note(attempt, turn, &answer, &finding);
-                if finding.verdict == Verdict::Right
-                    && let Some(completion) = for_training(&solved.sample, &answer, Verdict::Right)
+                if finding.verdict == AnswerQuality::Right
+                    && let Some(completion) = for_training(&solved.sample, &answer, AnswerQuality::Right)
                 {
                     let prompt = [vec![self.question(&solved.sample)?], turns].concat();
                     self.demonstrate(solved, prompt, completion);
@@ -236,10 +236,11 @@ impl Solver<'_> {
 }
 
 /// The answer as a trainer gets it. Scoring forgives slips, such as prose inside a fence, but a right row must have none.
-fn for_training(sample: &Sample, answer: &Answer, verdict: Verdict) -> Option<Vec<Message>> {
+fn for_training(sample: &Sample, answer: &Answer, verdict: AnswerQuality) -> Option<Vec<Message>> {
     let text = answer.without_reasoning();
-    let has_slip =
-        verdict == Verdict::Right && sample.task == "induction" && !compiles_as_written(&sample.function_name, &text);
+    let has_slip = verdict == AnswerQuality::Right
+        && sample.task == "induction"
+        && !compiles_as_written(&sample.function_name, &text);
     (!text.is_empty() && !answer.is_unfinished() && !has_slip)
         .then(|| vec![Message::assistant(answer.with_reasoning())])
 }

@@ -2,10 +2,11 @@
 
 use std::{
     io::{self, BufReader, Read, Seek, SeekFrom},
-    sync::{Arc, Mutex, PoisonError},
+    sync::Arc,
 };
 
 use bytes::Bytes;
+use parking_lot::Mutex;
 use parquet::{
     errors::ParquetError,
     file::reader::{ChunkReader, Length},
@@ -26,7 +27,7 @@ impl<R: Seek> SharedFile<R> {
 
 impl<R: Read + Seek> Read for SharedFile<R> {
     fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
-        let mut file = self.file.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut file = self.file.lock();
         file.seek(SeekFrom::Start(self.position.min(self.length)))?;
         file.read(buffer).inspect(|length| self.position += *length as u64)
     }

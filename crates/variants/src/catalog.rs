@@ -2,11 +2,12 @@
 
 use std::{
     collections::{HashMap, VecDeque},
-    sync::{Arc, Mutex, PoisonError},
+    sync::Arc,
 };
 
 use assemble::{AssembleSettings, Assembler};
 use dataset::output::{Layout, features, rows::Row};
+use parking_lot::Mutex;
 use records::Sample;
 use runtime::error::Failure;
 use serde::Deserialize;
@@ -28,7 +29,7 @@ const MAX_INDICES: usize = 256;
 /// Names a sequence, and some of its tasks.
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
-pub struct Request {
+pub struct TaskSelection {
     /// The built-in functions, unless there are `files` or a `name`.
     #[serde(default)]
     split: Split,
@@ -65,8 +66,8 @@ impl Catalog {
     ///
     /// # Errors
     /// [`Failure::Usage`] if the request or a file has a fault. Otherwise the sandboxes failed.
-    pub async fn answer(&self, workshop: Workshop<'_>, request: Request) -> Result<Value, Failure> {
-        let Request { split, size, hide_rules, files, name, rules, seed, distractors, indices } = request;
+    pub async fn answer(&self, workshop: Workshop<'_>, request: TaskSelection) -> Result<Value, Failure> {
+        let TaskSelection { split, size, hide_rules, files, name, rules, seed, distractors, indices } = request;
         let unfair = || Failure::Usage("hide_rules: only tasks of the size small are fair without their list".into());
         let form = Form::new(size, !hide_rules).ok_or_else(unfair)?;
         if indices.len() > MAX_INDICES {
@@ -103,12 +104,12 @@ impl Catalog {
         files: Option<Vec<File>>,
     ) -> Result<Option<Functions>, Failure> {
         let Some(name) = name else {
-            let mut known = self.built_in.lock().unwrap_or_else(PoisonError::into_inner);
+            let mut known = self.built_in.lock();
             return Ok(Some(Arc::clone(
                 known.entry((split, size)).or_insert_with(|| starter::functions(split, size).into()),
             )));
         };
-        let mut sent = self.sent.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut sent = self.sent.lock();
         if let Some((_, functions)) = sent.iter().find(|(known, _)| known == name) {
             return Ok(Some(Arc::clone(functions)));
         }

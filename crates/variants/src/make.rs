@@ -12,7 +12,7 @@ use serde_json::json;
 use crate::{
     form::Size,
     lab::{MEASURE, PREPARE, Workshop},
-    plan::Plan,
+    plan::CallSplit,
     survey::Survey,
     switches::Switched,
 };
@@ -63,7 +63,7 @@ impl Maker<'_> {
             programs.push(code.map(|code| {
                 let code = tidy(&reformatted(&code).unwrap_or(code));
                 let mut random = Random::new(seed, &format!("{id}/{setting}"));
-                let plan = Plan::new(survey, switched, setting, size, &mut random);
+                let plan = CallSplit::new(survey, switched, setting, size, &mut random);
                 let mutants = mutants_of(&code, &switched.name, MAX_MUTANTS, &mut random);
                 let (program, count) = mutants.map(|it| (it.program, it.changes.len())).unwrap_or_default();
                 needed.extend(plan.calls());

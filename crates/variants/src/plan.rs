@@ -25,7 +25,7 @@ const SPARE_CALLS: usize = 40;
 
 /// The calls of a variant, by their indices.
 #[derive(Debug, Serialize)]
-pub struct Plan {
+pub struct CallSplit {
     pub setting: Setting,
     /// They rule out every other setting, except the twins. The rules act on the first ones.
     pub shown: Vec<usize>,
@@ -38,7 +38,7 @@ pub struct Plan {
     pub twins: Vec<Setting>,
 }
 
-impl Plan {
+impl CallSplit {
     pub fn new(survey: &Survey, switched: &Switched, setting: Setting, size: Size, random: &mut Random) -> Self {
         // Short calls come first, in an order that differs from variant to variant.
         let mut order = Vec::from_iter((0..survey.tabled).map(|at| (at + random.below(1 + survey.tabled / 3), at)));

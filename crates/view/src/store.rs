@@ -5,11 +5,11 @@ use std::{
     io::{BufWriter, Write as _},
     ops::Range,
     path::PathBuf,
-    sync::{Mutex, PoisonError},
 };
 
-use dataset::input::{Columns, Condition, Verdict};
+use dataset::input::{Columns, Condition, ConditionResult};
 use memchr::memmem::Finder;
+use parking_lot::Mutex;
 use runtime::{error::Failure, parallel};
 use serde_json::Value;
 use tempfile::TempPath;
@@ -103,7 +103,7 @@ impl Store {
         if filter.is_empty() {
             return Ok(self.blocks.iter().map(|block| block.rows).collect());
         }
-        let last = || self.last.lock().unwrap_or_else(PoisonError::into_inner);
+        let last = || self.last.lock();
         let query = format!("{:?}", (&filter.words, filter.condition.map(|it| &it.text)));
         let mut counts = Some(last().clone()).filter(|(text, _)| *text == query).map(|it| it.1).unwrap_or_default();
         let rows_before = self.blocks.iter().scan(0, |rows, block| Some(std::mem::replace(rows, *rows + block.rows)));
@@ -137,7 +137,7 @@ impl Store {
             }
             let verdict =
                 filter.condition.map(|condition| condition.check(&row)).transpose().map_err(Failure::Usage)?;
-            found.extend(verdict.is_none_or(|verdict| verdict == Verdict::Met).then_some(position));
+            found.extend(verdict.is_none_or(|verdict| verdict == ConditionResult::Met).then_some(position));
         }
         Ok(found)
     }

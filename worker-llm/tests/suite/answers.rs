@@ -9,7 +9,7 @@ use std::path::Path;
 
 use clap::Parser;
 use llm::budget::Usage;
-use queue::stage::{Stage, Verdict};
+use queue::stage::{Stage, StageDecision};
 use records::{Function, GeneratedInputs, Generation, RepairRequest, WriteMethod};
 use serde::Deserialize;
 use serde_json::{Map, Value};
@@ -155,8 +155,8 @@ async fn run(name: &str, mut case: Case) {
     let writer = Writer::start(&settings, budget).await.expect("the server runs");
     let verdict = writer.process(task(&mut case), 7).await.expect("the server works");
     match (verdict, &case.rejected) {
-        (Verdict::Reject(rejection), Some(reason)) => assert_eq!(rejection.reason.as_str(), reason, "{name}"),
-        (Verdict::Pass(record), None) => {
+        (StageDecision::Reject(rejection), Some(reason)) => assert_eq!(rejection.reason.as_str(), reason, "{name}"),
+        (StageDecision::Pass(record), None) => {
             let GeneratedInputs { examples, generation, repairs_left, .. } = record;
             assert_eq!(Some(&examples), case.examples.as_ref(), "{name}");
             assert_eq!(Some(generation.method.to_string()), case.method, "{name}");

@@ -7,7 +7,7 @@ use std::{
 
 use clap::Parser;
 use llm::budget::Usage;
-use queue::stage::{Stage, StageError, Verdict};
+use queue::stage::{Stage, StageDecision, StageError};
 use records::{Function, GeneratedInputs, reason::Reason};
 use runtime::error::Failure;
 use worker_llm::{WriteTask, Writer, settings::WriterSettings};
@@ -58,7 +58,10 @@ async fn start_impatient_writer(url: &str, flags: &[&str]) -> Arc<Writer> {
 }
 
 /// Writes inputs for one function with a server that gives these replies.
-async fn write_with(replies: &[Reply], flags: &[&str]) -> (Result<Verdict<GeneratedInputs>, StageError>, Arc<Script>) {
+async fn write_with(
+    replies: &[Reply],
+    flags: &[&str],
+) -> (Result<StageDecision<GeneratedInputs>, StageError>, Arc<Script>) {
     let (url, script) = serve(ONE_MODEL, replies).await;
     let writer = start_writer(&url, flags).await.expect("the server runs");
     (writer.process(task("x"), 7).await, script)
@@ -69,9 +72,9 @@ fn request_count(script: &Script) -> usize {
 }
 
 /// The record of a function that was not rejected.
-pub(crate) fn record_of(result: Result<Verdict<GeneratedInputs>, StageError>) -> GeneratedInputs {
+pub(crate) fn record_of(result: Result<StageDecision<GeneratedInputs>, StageError>) -> GeneratedInputs {
     match result {
-        Ok(Verdict::Pass(record)) => record,
+        Ok(StageDecision::Pass(record)) => record,
         other => panic!("no record: {other:?}"),
     }
 }
@@ -209,7 +212,7 @@ async fn fail_half(reply: Reply, refused: Option<u16>) {
     });
     for (n, result) in futures_util::future::join_all(work).await {
         match (result, refused) {
-            (Ok(Verdict::Pass(_)), _) if n >= 8 => {}
+            (Ok(StageDecision::Pass(_)), _) if n >= 8 => {}
             (Err(StageError::Refused(reason)), Some(status)) if n < 8 => {
                 assert_eq!(reason, format!("the LLM server refused the request (HTTP {status})"));
             }
@@ -303,7 +306,7 @@ async fn answers_without_inputs_reject_the_function() {
     for (text, reason) in cases {
         let (result, script) = write_with(&[Reply::Text(text); 3], &["--repair", "0"]).await;
         assert_eq!(request_count(&script), 3);
-        assert!(matches!(&result, Ok(Verdict::Reject(rejection)) if rejection.reason == reason), "{result:?}");
+        assert!(matches!(&result, Ok(StageDecision::Reject(rejection)) if rejection.reason == reason), "{result:?}");
     }
 }
 
@@ -317,7 +320,7 @@ async fn only_a_server_that_works_can_give_an_empty_answer() {
     let (url, _) = serve_failing_on(&[("def f", Reply::Text(""))]).await;
     let result = start_writer(&url, &["--repair", "0"]).await.expect("the server runs").process(task("x"), 7).await;
     let reason = Reason::EmptyCompletion;
-    assert!(matches!(&result, Ok(Verdict::Reject(rejection)) if rejection.reason == reason), "{result:?}");
+    assert!(matches!(&result, Ok(StageDecision::Reject(rejection)) if rejection.reason == reason), "{result:?}");
 }
 
 /// Whether later functions are asked for with a schema depends on the server alone.

@@ -6,7 +6,7 @@ use std::sync::{
 };
 
 use axum::{http::StatusCode, routing::get};
-use queue::stage::{Stage, StageError, Verdict};
+use queue::stage::{Stage, StageDecision, StageError};
 use records::GeneratedInputs;
 use serde_json::{Value, json};
 
@@ -52,7 +52,7 @@ fn vllm(tokens: u64, limit: u64) -> (StatusCode, Value) {
     (StatusCode::BAD_REQUEST, json!({ "error": error }))
 }
 
-fn refusal_of(result: Result<Verdict<GeneratedInputs>, StageError>) -> String {
+fn refusal_of(result: Result<StageDecision<GeneratedInputs>, StageError>) -> String {
     match result {
         Err(StageError::Refused(reason)) => reason,
         other => panic!("no refusal: {other:?}"),

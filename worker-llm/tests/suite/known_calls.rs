@@ -2,7 +2,7 @@
 
 use clap::Parser;
 use llm::budget::Usage;
-use queue::stage::{Stage, Verdict};
+use queue::stage::{Stage, StageDecision};
 use records::{Function, GeneratedInputs, RepairRequest};
 use runtime::profile::Profile;
 use worker_llm::{WriteTask, Writer, settings::WriterSettings};
@@ -29,7 +29,7 @@ async fn write(flag: &str, profile: Profile, task: WriteTask) -> (GeneratedInput
     let settings = Cli::parse_from(["test", "--llm-url", &url, flag]).writer.under(profile);
     let writer =
         Writer::start(&settings, settings.budget(Usage::default()).expect("no limit")).await.expect("a server");
-    let Ok(Verdict::Pass(inputs)) = writer.process(task, 7).await else { panic!("no inputs") };
+    let Ok(StageDecision::Pass(inputs)) = writer.process(task, 7).await else { panic!("no inputs") };
     (inputs, script.requests.lock().expect("no panic").iter().map(ToString::to_string).collect())
 }
 

@@ -3,7 +3,7 @@
 use std::sync::{Arc, Mutex};
 
 use axum::http::{HeaderMap, StatusCode, Uri};
-use queue::stage::{Stage, StageError, Verdict};
+use queue::stage::{Stage, StageDecision, StageError};
 use serde_json::{Value, json};
 use worker_llm::WriteTask;
 
@@ -168,7 +168,7 @@ async fn thinking_raises_the_limit_or_stops_the_run() {
         let writer = start_writer(&url, &MODEL).await.expect("it starts");
         for id in ["x", "y"] {
             match writer.process(task(id), 7).await {
-                Ok(Verdict::Pass(_)) if passes => {}
+                Ok(StageDecision::Pass(_)) if passes => {}
                 Err(StageError::Unavailable(reason)) if !passes && reason.contains("--max-tokens") => {}
                 other => panic!("{expected:?}: {other:?}"),
             }
@@ -185,7 +185,7 @@ async fn only_thoughts_about_the_first_function_reject_only_that_one() {
         serve(move |body| if is_hard(body) { answer("<think>Hm", "length") } else { refuse_if(false) }).await;
     let writer = start_writer(&url, &MODEL).await.expect("it starts");
     let verdict = writer.process(task("x"), 7).await;
-    assert!(matches!(&verdict, Ok(Verdict::Reject(it)) if it.detail.contains("--max-tokens")), "{verdict:?}");
+    assert!(matches!(&verdict, Ok(StageDecision::Reject(it)) if it.detail.contains("--max-tokens")), "{verdict:?}");
     assert!(writer.budget().failure().is_none());
 }
 
@@ -220,7 +220,7 @@ async fn a_function_that_starts_again_does_not_pay_again_for_thoughts() {
         serve(move |body| if is_hard(body) { answer("<think>Hm", "length") } else { refuse_if(false) }).await;
     let writer = start_writer(&url, &MODEL).await.expect("it starts");
     for _ in 0..2 {
-        assert!(matches!(writer.process(task("x"), 7).await, Ok(Verdict::Reject(_))));
+        assert!(matches!(writer.process(task("x"), 7).await, Ok(StageDecision::Reject(_))));
     }
     let limits: Vec<_> = requests.take().iter().filter(|it| is_hard(it)).map(|it| it["max_tokens"].clone()).collect();
     assert_eq!(limits, [1024, 4096, 16384]);

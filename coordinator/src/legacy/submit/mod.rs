@@ -13,7 +13,7 @@ use collect::{CollectSettings, Listing, content_identity};
 use queue::{
     QueueError, QueueName,
     legacy::{claim, settings_watch::SettingsWatch, statement::Statement},
-    rabbitmq::{BrokerSettings, RabbitQueue, Role},
+    rabbitmq::{BrokerSettings, LockedRole, RabbitQueue},
 };
 use records::message::{RunId, RunOpen};
 use runtime::{
@@ -160,7 +160,7 @@ impl SubmitArgs {
                 Cursor { run_id, identity: identity.clone(), next: 0, complete: false, numbered }
             }
         };
-        let queue = unless_stopped(stop, RabbitQueue::connect_with_lock(&broker, Role::Submit)).await?;
+        let queue = unless_stopped(stop, RabbitQueue::connect_with_lock(&broker, LockedRole::Submit)).await?;
         let metrics = CoordinatorMetrics::unregistered().map_err(anyhow::Error::from)?;
         for collectors in [metrics.submit_collectors(), queue.metrics().collectors()] {
             register(&context.telemetry.registry, collectors).map_err(anyhow::Error::from)?;

@@ -4,11 +4,12 @@
 use std::{
     collections::BTreeMap,
     convert::Infallible,
-    sync::{Arc, Mutex, MutexGuard, PoisonError},
+    sync::Arc,
     time::{Duration, Instant},
 };
 
 use futures_util::future::join_all;
+use parking_lot::{Mutex, MutexGuard};
 use queue::{
     Consumer, Delivery, Queue, QueueError, QueueName,
     memory::{MemoryConsumer, MemoryQueue},
@@ -79,7 +80,7 @@ impl Transport {
     }
 
     fn copies(&self) -> MutexGuard<'_, BTreeMap<u64, Begun>> {
-        self.copies.lock().unwrap_or_else(PoisonError::into_inner)
+        self.copies.lock()
     }
 
     /// The function that has been under way longest.

@@ -10,7 +10,7 @@ use runtime::error::Failure;
 
 use super::{
     keys::{FIRST_FINISHED, GROUP_BYTES, KEY_BYTES, Key},
-    share::Verdict,
+    share::Conflict,
 };
 use crate::{
     index::{
@@ -62,7 +62,7 @@ impl Comparison {
     pub fn for_each_conflict(
         mut self,
         near_duplicates: Option<f64>,
-        mut take: impl FnMut(Key, Verdict) -> Result<(), Failure>,
+        mut take: impl FnMut(Key, Conflict) -> Result<(), Failure>,
     ) -> Result<(), Failure> {
         self.store_batch()?;
         let (reading, mut group) = (|| format!("reading {}", self.folder.display()), Group::default());
@@ -96,19 +96,19 @@ impl Group {
     }
 
     /// Adds a key, and returns its conflict with the keys of earlier parts.
-    fn add(&mut self, key: Key, value: &[u8], near_duplicates: Option<f64>) -> Option<Verdict> {
+    fn add(&mut self, key: Key, value: &[u8], near_duplicates: Option<f64>) -> Option<Conflict> {
         let (own, sketch) = value.split_first().map_or((0, value), |(split, rest)| (usize::from(*split == 1), rest));
         let earlier = |split: usize| self.splits[split].iter().take_while(|(part, _)| *part < key.part);
         let has_any = |split| earlier(split).next().is_some();
         let has_similar = |split, limit| earlier(split).any(|(_, other)| sketch_similarity(sketch, other) >= limit);
         let verdict = match key.kind {
-            Kind::Id => has_any(own).then_some(Verdict::RepeatedId),
-            Kind::Fingerprint => has_any(own).then_some(Verdict::Duplicate),
-            Kind::Shape => has_any(1 - own).then_some(Verdict::OtherSplit),
+            Kind::Id => has_any(own).then_some(Conflict::RepeatedId),
+            Kind::Fingerprint => has_any(own).then_some(Conflict::Duplicate),
+            Kind::Shape => has_any(1 - own).then_some(Conflict::OtherSplit),
             Kind::Band if near_duplicates.is_some_and(|limit| has_similar(0, limit) || has_similar(1, limit)) => {
-                Some(Verdict::NearDuplicate)
+                Some(Conflict::NearDuplicate)
             }
-            Kind::Band => has_similar(1 - own, MIN_SIMILARITY).then_some(Verdict::OtherSplit),
+            Kind::Band => has_similar(1 - own, MIN_SIMILARITY).then_some(Conflict::OtherSplit),
         };
         if self.splits[own].len() < MAX_BAND_ENTRIES {
             self.splits[own].push((key.part, sketch.to_vec()));

@@ -30,7 +30,7 @@ pub use self::share::Share;
 use self::{
     comparison::Comparison,
     mail::{Mail, Outbox, Round, Sent},
-    share::Verdict,
+    share::Conflict,
     spool::SegmentWriter,
 };
 use crate::{CollectSettings, Collector, Index, Inputs, collector::Found};
@@ -105,7 +105,7 @@ impl Division {
             let compare_for = |part| self.compare(&self.mail_of(part), &keys, settings);
             let mut verdicts = vec![0; progress.items() as usize];
             for letter in mail.received(Round::Verdicts, &self.wait_for_all(Round::Verdicts, &report, compare_for)?) {
-                Verdict::note_all(&letter?, &mut verdicts)?;
+                Conflict::note_all(&letter?, &mut verdicts)?;
             }
             saved_state::replace(&verdicts_file, &verdicts)?;
         }

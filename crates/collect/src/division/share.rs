@@ -14,7 +14,7 @@ use crate::Item;
 
 /// How an item conflicts with one of an earlier part. Each verdict is a bit.
 #[derive(Clone, Copy)]
-pub enum Verdict {
+pub enum Conflict {
     RepeatedId = 1,
     Duplicate = 2,
     NearDuplicate = 4,
@@ -22,13 +22,13 @@ pub enum Verdict {
 }
 
 /// The verdicts that reject a function. The first one that applies is the reason.
-const REJECTIONS: [(Verdict, Reason, &str); 3] = [
-    (Verdict::Duplicate, Reason::Duplicate, "has the same code and context"),
-    (Verdict::NearDuplicate, Reason::NearDuplicate, "is nearly the same"),
-    (Verdict::OtherSplit, Reason::NearDuplicate, "is similar, and is in the other split of --validation"),
+const REJECTIONS: [(Conflict, Reason, &str); 3] = [
+    (Conflict::Duplicate, Reason::Duplicate, "has the same code and context"),
+    (Conflict::NearDuplicate, Reason::NearDuplicate, "is nearly the same"),
+    (Conflict::OtherSplit, Reason::NearDuplicate, "is similar, and is in the other split of --validation"),
 ];
 
-impl Verdict {
+impl Conflict {
     /// The entry of a letter.
     pub fn on(self, item: u64) -> Vec<u8> {
         [&item_bytes(item)[..], &[self as u8]].concat()
@@ -90,8 +90,8 @@ impl Share {
     }
 
     fn judged(&self, item: u64, mut outcome: Result<Function, Box<Rejection>>) -> Result<Function, Box<Rejection>> {
-        let applies = |verdict: Verdict| self.verdicts[item as usize] & verdict as u8 != 0;
-        if applies(Verdict::RepeatedId) {
+        let applies = |verdict: Conflict| self.verdicts[item as usize] & verdict as u8 != 0;
+        if applies(Conflict::RepeatedId) {
             let id = outcome.as_mut().map_or_else(|rejection| &mut rejection.id, |function| &mut function.id);
             // The input may have ids that an earlier run has given a part's number.
             *id = format!("{id}@part{}.{item}", self.part);

@@ -1,8 +1,9 @@
 //! Reads a statement about a licence. It is that licence if nothing of substance is left beside the licence's own words.
 
-use std::sync::{LazyLock, Mutex, PoisonError};
+use std::sync::LazyLock;
 
 use foldhash::HashMap;
+use parking_lot::Mutex;
 
 use super::{
     names::Claim,
@@ -29,7 +30,7 @@ pub(super) fn of_comment(text: &str) -> Option<Claim> {
 /// Many files have the same text.
 fn remembered(text: &str, place: Place) -> Option<Claim> {
     static KNOWN: LazyLock<Mutex<HashMap<blake3::Hash, Option<Claim>>>> = LazyLock::new(Mutex::default);
-    let known = || KNOWN.lock().unwrap_or_else(PoisonError::into_inner);
+    let known = || KNOWN.lock();
     let key = blake3::Hasher::new().update(&[place as u8]).update(text.as_bytes()).finalize();
     if let Some(claim) = known().get(&key) {
         return claim.clone();

@@ -8,14 +8,14 @@ const QUOTES: [char; 2] = ['"', '\''];
 
 /// What a name says about its value. The vaguer the name, the more the value has to look like a secret.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Role {
+enum NameHint {
     Password,
     Credential,
     /// `key` and `token` have many other meanings.
     Vague,
 }
 
-impl Role {
+impl NameHint {
     fn of(name: &str) -> Option<Self> {
         let name = name.trim_end_matches(|it: char| it.is_ascii_digit() || it == '_').as_bytes();
         // Most words end otherwise than all of the names below.
@@ -59,31 +59,32 @@ impl Role {
 
 /// Whether something with this name can hold a secret.
 pub(super) fn is_telling(name: &str) -> bool {
-    Role::of(name).is_some()
+    NameHint::of(name).is_some()
 }
 
 /// Whether a field with this name and value is a secret.
 pub(super) fn is_secret(name: &str, value: &str) -> bool {
-    Role::of(name).is_some_and(|role| role.accepts(value))
+    NameHint::of(name).is_some_and(|role| role.accepts(value))
 }
 
 /// The secret that is assigned to this word, compared with it, or passed to it.
 pub(super) fn value_after(text: &str, word: Range<usize>) -> Option<Finding> {
     let (before, name, rest) = (&text[..word.start], &text[word.clone()], &text[word.end..]);
     let (role, value) = match login_password(name, rest) {
-        Some(value) => (Role::Password, value),
-        None => {
-            (Role::of(name)?, compared(before).or_else(|| unpacked(before, rest)).or_else(|| assigned(before, rest))?)
-        }
+        Some(value) => (NameHint::Password, value),
+        None => (
+            NameHint::of(name)?,
+            compared(before).or_else(|| unpacked(before, rest)).or_else(|| assigned(before, rest))?,
+        ),
     };
     let start = value.as_ptr().addr() - text.as_ptr().addr();
-    let kind = if role == Role::Password { "a password" } else { "a key or a password" };
+    let kind = if role == NameHint::Password { "a password" } else { "a key or a password" };
     role.accepts(value).then_some((start..start + value.len(), kind))
 }
 
 /// The random texts in a list that is assigned to a word such as `API_KEYS`.
 pub(super) fn values_in_list(text: &str, word: Range<usize>) -> Vec<Finding> {
-    let is_plural = text[word.clone()].strip_suffix(['s', 'S']).and_then(Role::of).is_some();
+    let is_plural = text[word.clone()].strip_suffix(['s', 'S']).and_then(NameHint::of).is_some();
     let mut findings = Vec::new();
     if is_plural
         && let Some(value) = text[word.end..].trim_start_matches(['"', '\'', ' ']).strip_prefix(['=', ':'])
@@ -91,7 +92,7 @@ pub(super) fn values_in_list(text: &str, word: Range<usize>) -> Vec<Finding> {
     {
         for value in leading(list, "_-+/=.:,'\" \t\r\n").split(QUOTES).skip(1).step_by(2) {
             let start = value.as_ptr().addr() - text.as_ptr().addr();
-            if has_letter_and_digit(value) && Role::Vague.accepts(value) {
+            if has_letter_and_digit(value) && NameHint::Vague.accepts(value) {
                 findings.push((start..start + value.len(), "a key or a password"));
             }
         }

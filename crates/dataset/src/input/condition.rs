@@ -32,7 +32,7 @@ const TESTS_FOR_EMPTY: [&str; 10] = [
 
 /// What a condition says about a row.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Verdict {
+pub enum ConditionResult {
     /// The row meets it.
     Met,
     /// It does not.
@@ -84,7 +84,7 @@ impl Condition {
     }
 
     /// Evaluates the condition. The error is a message for the user.
-    pub fn check(&self, row: &Columns) -> Result<Verdict, String> {
+    pub fn check(&self, row: &Columns) -> Result<ConditionResult, String> {
         for (name, with_text) in &self.compared {
             match (value_of(row, name), with_text) {
                 (Some(Value::Number(_) | Value::Bool(_)), true) => {
@@ -97,7 +97,7 @@ impl Condition {
             }
         }
         if self.required.iter().any(|name| value_of(row, name).is_none()) {
-            return Ok(Verdict::Unknown);
+            return Ok(ConditionResult::Unknown);
         }
         let cell = |name: &String| match row.get(name).unwrap_or(&Value::Null) {
             Value::Null if !self.keeps_none => minijinja::Value::UNDEFINED,
@@ -110,7 +110,7 @@ impl Condition {
         let cells = self.columns.iter().map(|name| (name.clone(), cell(name)));
         let cells = minijinja::Value::from_object(cells.collect::<std::collections::BTreeMap<_, _>>());
         let value = self.expression.eval(cells).map_err(|error| describe(&error))?;
-        Ok(if value.is_true() { Verdict::Met } else { Verdict::Failed })
+        Ok(if value.is_true() { ConditionResult::Met } else { ConditionResult::Failed })
     }
 }
 
@@ -184,9 +184,9 @@ fn describe(error: &minijinja::Error) -> String {
 mod tests {
     use serde_json::json;
 
-    use super::{Condition, Verdict};
+    use super::{Condition, ConditionResult};
 
-    fn check(text: &str) -> Result<Verdict, String> {
+    fn check(text: &str) -> Result<ConditionResult, String> {
         let row = json!({"pass_rate": null, "lines": 5, "id": "a.py#3", "meta": {"path": "src/a.py"}, "shown": [1, 2]});
         let row = row.as_object().expect("a row");
         Condition::new(text, &row.keys().collect::<Vec<_>>())?.check(row)
@@ -195,19 +195,19 @@ mod tests {
     #[test]
     fn an_empty_value_meets_no_comparison() {
         for (text, verdict) in [
-            ("lines > 4 and shown|length == 2 and meta.path is startingwith 'src/'", Verdict::Met),
-            ("lines > 5.5", Verdict::Failed),
-            ("pass_rate < 0.3", Verdict::Unknown),
-            ("pass_rate < 0.3 and id != 'none'", Verdict::Unknown),
-            ("meta.stars < 3", Verdict::Unknown),
-            ("pass_rate is none or pass_rate > 0.3", Verdict::Met),
-            ("meta.stars is undefined", Verdict::Met),
-            ("pass_rate == None", Verdict::Met),
-            ("'x is None:' not in id and pass_rate < 0.3", Verdict::Unknown),
-            ("meta.stars is none and pass_rate < 0.3", Verdict::Unknown),
-            ("meta['stars'] < 3", Verdict::Unknown),
-            ("pass_rate is defined and pass_rate < 0.3", Verdict::Failed),
-            ("pass_rate|default(1) < 0.3", Verdict::Failed),
+            ("lines > 4 and shown|length == 2 and meta.path is startingwith 'src/'", ConditionResult::Met),
+            ("lines > 5.5", ConditionResult::Failed),
+            ("pass_rate < 0.3", ConditionResult::Unknown),
+            ("pass_rate < 0.3 and id != 'none'", ConditionResult::Unknown),
+            ("meta.stars < 3", ConditionResult::Unknown),
+            ("pass_rate is none or pass_rate > 0.3", ConditionResult::Met),
+            ("meta.stars is undefined", ConditionResult::Met),
+            ("pass_rate == None", ConditionResult::Met),
+            ("'x is None:' not in id and pass_rate < 0.3", ConditionResult::Unknown),
+            ("meta.stars is none and pass_rate < 0.3", ConditionResult::Unknown),
+            ("meta['stars'] < 3", ConditionResult::Unknown),
+            ("pass_rate is defined and pass_rate < 0.3", ConditionResult::Failed),
+            ("pass_rate|default(1) < 0.3", ConditionResult::Failed),
         ] {
             assert_eq!(check(text), Ok(verdict), "{text}");
         }

@@ -13,7 +13,7 @@ use std::{
 };
 
 pub use cells::plain_cells;
-pub use condition::{Condition, Verdict};
+pub use condition::{Condition, ConditionResult};
 use records::{Sample, reason::Reason};
 use runtime::{
     error::Failure,

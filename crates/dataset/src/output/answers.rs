@@ -11,7 +11,7 @@ use super::{
 /// What `solve` has found out about an answer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-pub enum Verdict {
+pub enum AnswerQuality {
     /// It passes the tests, and no difference from the true function was found.
     Right,
     /// It passes the tests, but there are too few other inputs to compare it with the true function.
@@ -134,7 +134,7 @@ pub struct ScoredAnswer {
     pub prompt: String,
     pub answer: String,
     pub finish_reason: String,
-    pub verdict: Verdict,
+    pub verdict: AnswerQuality,
     pub failure: String,
 }
 

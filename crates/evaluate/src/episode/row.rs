@@ -3,12 +3,13 @@
 use std::{
     collections::VecDeque,
     sync::{
-        Arc, Mutex, MutexGuard, OnceLock, PoisonError,
+        Arc, OnceLock,
         atomic::{AtomicU32, Ordering},
     },
 };
 
 use inputs::Variations;
+use parking_lot::{Mutex, MutexGuard};
 use python::{
     presentation::syntax::{Nodes, function, variable},
     with_module,
@@ -227,7 +228,7 @@ impl Row {
     }
 
     fn pools(&self) -> MutexGuard<'_, VecDeque<(u32, Pool)>> {
-        self.pools.lock().unwrap_or_else(PoisonError::into_inner)
+        self.pools.lock()
     }
 
     /// Frees the memory of the fresh calls. They are made again if an episode needs them.

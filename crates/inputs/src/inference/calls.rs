@@ -8,7 +8,7 @@ use super::{
     kind::Kind,
     objects::CLASS,
 };
-use crate::texts::Role;
+use crate::texts::FragmentPosition;
 use crate::topics::{Topic, has_word};
 use python::literals::Literal;
 
@@ -132,7 +132,7 @@ impl<'a> Evaluator<'a> {
                 self.graph.vote(first, &[Kind::Int, Kind::Str], 1);
                 self.graph.facts(first).traits.insert(Trait::Numeric);
                 if name == "float" {
-                    self.graph.add_fragments(first, Role::Whole, ["3.7", "0.25", "-1.5"]);
+                    self.graph.add_fragments(first, FragmentPosition::Whole, ["3.7", "0.25", "-1.5"]);
                 }
                 self.graph.new_value_of(if name == "int" { Kind::Int } else { Kind::Float })
             }
@@ -260,7 +260,7 @@ impl<'a> Evaluator<'a> {
                 }
             }
             (Some(Kind::Str), "encode") => {
-                self.graph.add_fragments(object, Role::Inside, ["café"]);
+                self.graph.add_fragments(object, FragmentPosition::Inside, ["café"]);
                 self.graph.new_value_of(Kind::Bytes)
             }
             (Some(Kind::Bytes), _) => self.graph.part(object, Part::Text),
@@ -304,22 +304,26 @@ impl<'a> Evaluator<'a> {
     /// The arguments of these methods are texts that may occur in `text`, or tuples of them.
     fn result_of_text_method(&mut self, text: Value, name: &str, arguments: &[Value]) -> Value {
         let role = match name {
-            "startswith" | "removeprefix" => Some(Role::Prefix),
-            "endswith" | "removesuffix" => Some(Role::Suffix),
-            "strip" | "lstrip" | "rstrip" => Some(Role::Around),
-            "split" | "rsplit" | "partition" | "rpartition" => Some(Role::Separator),
-            "find" | "rfind" | "rindex" | "replace" => Some(Role::Inside),
+            "startswith" | "removeprefix" => Some(FragmentPosition::Prefix),
+            "endswith" | "removesuffix" => Some(FragmentPosition::Suffix),
+            "strip" | "lstrip" | "rstrip" => Some(FragmentPosition::Around),
+            "split" | "rsplit" | "partition" | "rpartition" => Some(FragmentPosition::Separator),
+            "find" | "rfind" | "rindex" | "replace" => Some(FragmentPosition::Inside),
             _ => None,
         };
         let piece = arguments.first().copied().filter(|piece| self.graph.facts(*piece).constants != [Literal::None]);
         match (role, piece, name) {
             (Some(role), Some(piece), _) => self.graph.add_piece(text, role, piece),
-            (Some(Role::Around), ..) => self.graph.add_fragments(text, Role::Around, [" ", "  ", "\n"]),
-            (Some(Role::Separator), ..) => self.graph.add_fragments(text, Role::Separator, [" ", "  ", "\t"]),
-            (_, _, "splitlines") => self.graph.add_fragments(text, Role::Separator, ["\n", "\n\n", "\r\n"]),
-            (_, _, "expandtabs") => self.graph.add_fragments(text, Role::Separator, ["\t"]),
+            (Some(FragmentPosition::Around), ..) => {
+                self.graph.add_fragments(text, FragmentPosition::Around, [" ", "  ", "\n"])
+            }
+            (Some(FragmentPosition::Separator), ..) => {
+                self.graph.add_fragments(text, FragmentPosition::Separator, [" ", "  ", "\t"])
+            }
+            (_, _, "splitlines") => self.graph.add_fragments(text, FragmentPosition::Separator, ["\n", "\n\n", "\r\n"]),
+            (_, _, "expandtabs") => self.graph.add_fragments(text, FragmentPosition::Separator, ["\t"]),
             (_, _, "isdigit" | "isdecimal" | "isnumeric") => _ = self.graph.facts(text).traits.insert(Trait::Numeric),
-            (_, _, "isascii") => self.graph.add_fragments(text, Role::Inside, ["café"]),
+            (_, _, "isascii") => self.graph.add_fragments(text, FragmentPosition::Inside, ["café"]),
             (_, Some(width), "center" | "ljust" | "rjust" | "zfill") => self.require_small_int(width),
             _ => _ = self.graph.facts(text).traits.insert(Trait::Inspected),
         }

@@ -11,7 +11,7 @@ use super::{
     graph::{Graph, Part, Trait, Value},
     kind::Kind,
 };
-use crate::texts::{Role, text_in};
+use crate::texts::{FragmentPosition, text_in};
 use python::{AllowedImports, imports_of, literals::Literal};
 
 pub(super) const NUMBER: &[Kind] = &[Kind::Int, Kind::Float];
@@ -339,9 +339,9 @@ impl<'a> Evaluator<'a> {
             let left_text = self.literal(left).as_ref().and_then(text_in);
             if let Some(slice) = slice.filter(|_| !texts.is_empty()) {
                 let role = match slice.lower.as_deref().and_then(|it| self.literal(it)) {
-                    Some(Literal::Int(start @ 1..=40)) => Role::At(start as usize),
-                    _ if slice.upper.is_none() => Role::Suffix,
-                    _ => Role::Prefix,
+                    Some(Literal::Int(start @ 1..=40)) => FragmentPosition::At(start as usize),
+                    _ if slice.upper.is_none() => FragmentPosition::Suffix,
+                    _ => FragmentPosition::Prefix,
                 };
                 self.graph.add_piece(a, role, b);
             } else if is_in && left_text.is_none() && texts.len() == 1 && self.graph.may_be(b, Kind::Str) {
@@ -353,7 +353,7 @@ impl<'a> Evaluator<'a> {
                 && !self.graph.may_be(b, Kind::List)
                 && !self.graph.may_be(b, Kind::Dict)
             {
-                self.graph.add_piece(b, Role::Inside, a);
+                self.graph.add_piece(b, FragmentPosition::Inside, a);
             } else if is_in {
                 self.graph.vote(b, SEQUENCE, 1);
                 let element = self.graph.part(b, Part::Element);

@@ -7,7 +7,7 @@ use super::{
     names::{TextName, last_word, text_name, usual_kind, usual_range},
     objects::kind_named,
 };
-use crate::texts::{Fragment, Role, text_in};
+use crate::texts::{Fragment, FragmentPosition, text_in};
 use crate::topics::Topic;
 use python::literals::Literal;
 
@@ -61,7 +61,7 @@ pub(super) enum Trait {
     /// The function looks inside this text.
     Inspected,
     /// The function looks for this text in another one.
-    Piece(Role),
+    Piece(FragmentPosition),
     /// Its annotation names a class that rules cannot build.
     UnknownClass,
     /// The function pairs its elements with those of another value.
@@ -178,7 +178,12 @@ impl Graph {
     }
 
     /// Notes that the function looks for these fragments in `text`.
-    pub fn add_fragments(&mut self, text: Value, role: Role, fragments: impl IntoIterator<Item = impl Into<String>>) {
+    pub fn add_fragments(
+        &mut self,
+        text: Value,
+        role: FragmentPosition,
+        fragments: impl IntoIterator<Item = impl Into<String>>,
+    ) {
         let facts = self.facts(text);
         facts.traits.insert(Trait::Inspected);
         for fragment in fragments.into_iter().map(|text| Fragment { text: text.into(), role }) {
@@ -192,7 +197,7 @@ impl Graph {
     }
 
     /// Notes that the function looks for `piece` in `text`. The piece may be a collection of texts.
-    pub fn add_piece(&mut self, text: Value, role: Role, piece: Value) {
+    pub fn add_piece(&mut self, text: Value, role: FragmentPosition, piece: Value) {
         let constants = self.constants_of(piece);
         if constants.iter().any(|constant| matches!(constant, Literal::Bytes(_))) {
             self.vote(text, &[Kind::Bytes], 3);
@@ -202,7 +207,7 @@ impl Graph {
         }
         self.facts(piece).traits.insert(Trait::Piece(role));
         let texts = constants.iter().filter_map(text_in);
-        if role == Role::Around {
+        if role == FragmentPosition::Around {
             self.add_fragments(text, role, texts.collect::<String>().chars());
         } else {
             self.add_fragments(text, role, texts);

@@ -9,7 +9,7 @@ use super::{
     objects::kind_with_member,
     patterns::{formatted_times, matching_texts},
 };
-use crate::texts::{Role, text_in};
+use crate::texts::{FragmentPosition, text_in};
 use crate::topics::{Topic, has_word};
 use python::{AllowedImports, imports_of, literals::Literal};
 
@@ -79,7 +79,7 @@ impl Evaluator<'_> {
                 &[]
             }
             ("unicodedata", "normalize") if arguments.len() > 1 => {
-                self.graph.add_fragments(arguments[1], Role::Inside, ["café", "Zürich", "señor"]);
+                self.graph.add_fragments(arguments[1], FragmentPosition::Inside, ["café", "Zürich", "señor"]);
                 return self.graph.vote(arguments[1], &[Kind::Str], 3);
             }
             ("urllib", "urlparse" | "urlsplit" | "urljoin") | ("json", "loads") | ("base64", "b64decode") => {
@@ -182,7 +182,7 @@ impl Evaluator<'_> {
             .and_then(text_in)
             .is_some_and(|it| it.starts_with('^') && it.ends_with('$'))
         {
-            self.graph.facts(pattern).traits.insert(Trait::Piece(Role::Whole));
+            self.graph.facts(pattern).traits.insert(Trait::Piece(FragmentPosition::Whole));
         }
         self.graph.facts(pattern).constants = texts;
         pattern
@@ -192,8 +192,9 @@ impl Evaluator<'_> {
         let kind = self.graph.facts(pattern).constants.first().map_or(Kind::Str, Kind::of);
         let text = self.graph.new_value_of(kind);
         let matches: Vec<String> = self.graph.facts(pattern).constants.iter().filter_map(text_in).collect();
-        let is_anchored = self.graph.facts(pattern).traits.contains(&Trait::Piece(Role::Whole));
-        let role = if name.ends_with("match") || is_anchored { Role::Whole } else { Role::Inside };
+        let is_anchored = self.graph.facts(pattern).traits.contains(&Trait::Piece(FragmentPosition::Whole));
+        let role =
+            if name.ends_with("match") || is_anchored { FragmentPosition::Whole } else { FragmentPosition::Inside };
         self.graph.add_fragments(text, role, matches);
         if let Some(argument) = arguments.get(usize::from(name.starts_with("sub"))) {
             self.graph.unify(*argument, text);

@@ -10,7 +10,7 @@ use super::{
     modules::is_column,
     objects::{CLASS, STANDARD_OBJECTS, kind_named},
 };
-use crate::texts::{Fragment, Role, TextType, text_in};
+use crate::texts::{Fragment, FragmentPosition, TextType, text_in};
 use python::{literals::Literal, with_module};
 
 /// Maximum nesting of a type. An object could otherwise contain itself forever.
@@ -87,12 +87,17 @@ impl Graph {
         let piece = facts.traits.iter().find_map(|it| if let Trait::Piece(role) = it { Some(*role) } else { None });
         let is_inspected = facts.traits.contains(&Trait::Inspected) || facts.parts.keys().any(|it| *it != Part::Text);
         let mut text = TextType { topic: facts.topic, piece, is_inspected, ..TextType::default() };
-        let ends = [(Part::Item(0), Role::Prefix), (Part::Item(-1), Role::Suffix), (Part::Text, Role::Whole)];
+        let ends = [
+            (Part::Item(0), FragmentPosition::Prefix),
+            (Part::Item(-1), FragmentPosition::Suffix),
+            (Part::Text, FragmentPosition::Whole),
+        ];
         let mut roles: Vec<_> =
             ends.into_iter().filter_map(|(part, role)| Some((*facts.parts.get(&part)?, role))).collect();
-        roles.push((value, Role::Whole));
+        roles.push((value, FragmentPosition::Whole));
         for part in self.with_parts(value, MAX_TEXT_LEVELS) {
-            let role = roles.iter().find(|(other, _)| self.is_same(*other, part)).map_or(Role::Inside, |it| it.1);
+            let role =
+                roles.iter().find(|(other, _)| self.is_same(*other, part)).map_or(FragmentPosition::Inside, |it| it.1);
             let facts = self.facts(part);
             text.is_numeric |= facts.traits.contains(&Trait::Numeric);
             let compared = facts.constants.iter().filter_map(text_in).map(|text| Fragment { text, role });

@@ -8,7 +8,7 @@ use crate::{
     domain::{Shape, is_code, sort, with_elements},
     facts::ProgramFacts,
     input::number,
-    texts::{Role, TextType, bytes_of, text_in, tokens},
+    texts::{FragmentPosition, TextType, bytes_of, text_in, tokens},
 };
 
 /// Larger numbers are hard to read.
@@ -178,10 +178,10 @@ impl ValueChanger<'_> {
             Some(Type::Str(kind) | Type::Bytes(kind)) => kind,
             _ => self.parameter.map_or(&ANY, |parameter| &parameter.text),
         };
-        let compared: Vec<_> = kind.fragments.iter().filter(|it| it.role == Role::Whole).collect();
+        let compared: Vec<_> = kind.fragments.iter().filter(|it| it.role == FragmentPosition::Whole).collect();
         // Texts that are used again and again are names of choices, such as modes or the marks on a board.
         let repeated = shape.filter(|it| it.count >= 2 * it.values.len());
-        let has_parts = kind.fragments.iter().any(|it| it.role != Role::Whole && it.text != text);
+        let has_parts = kind.fragments.iter().any(|it| it.role != FragmentPosition::Whole && it.text != text);
         let is_mark = text.len() <= 1 && repeated.is_some();
         if is_mark
             || kind.is_choice()

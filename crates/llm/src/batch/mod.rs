@@ -17,10 +17,10 @@ mod saved;
 use std::{
     collections::{BTreeSet, HashMap, HashSet},
     path::PathBuf,
-    sync::{Mutex, MutexGuard, PoisonError},
 };
 
 use futures_util::future::join_all;
+use parking_lot::{Mutex, MutexGuard};
 use runtime::{error::Failure, failpoint, print_note};
 
 pub use self::deferred::write_request_files;
@@ -150,7 +150,7 @@ impl Batches {
 
     fn state(&self) -> MutexGuard<'_, State> {
         // No code panics while it holds the lock.
-        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+        self.state.lock()
     }
 
     /// What the batches so far say about a request. `None` if it has to be sent, perhaps once more.

@@ -4,12 +4,11 @@
 
 use std::{
     hash::{BuildHasher as _, RandomState},
-    sync::{
-        Mutex, MutexGuard, PoisonError,
-        atomic::{AtomicBool, Ordering},
-    },
+    sync::atomic::{AtomicBool, Ordering},
     time::Instant,
 };
+
+use parking_lot::{Mutex, MutexGuard};
 
 use super::{CANARY_TIMEOUT, CallError, Client, Reply, Request, unavailable};
 use crate::{error::RequestError, http::Endpoint, pool::Peer};
@@ -39,7 +38,7 @@ struct Counts {
 impl Context {
     fn counts(&self) -> MutexGuard<'_, Counts> {
         // No code panics while it holds the lock.
-        self.counts.lock().unwrap_or_else(PoisonError::into_inner)
+        self.counts.lock()
     }
 
     pub fn note(&self, reply: &Reply) {

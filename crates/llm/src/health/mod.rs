@@ -12,13 +12,14 @@ use std::{
     collections::BTreeSet,
     convert::Infallible,
     sync::{
-        Arc, Mutex, OnceLock, PoisonError,
+        Arc, OnceLock,
         atomic::{AtomicBool, Ordering},
     },
     time::{Duration, Instant},
 };
 
 use futures_util::{StreamExt as _, stream::FuturesUnordered};
+use parking_lot::Mutex;
 use records::answering_models::MAX_NAMES;
 use tokio::time::{sleep, timeout};
 
@@ -105,7 +106,7 @@ impl Circuit {
     /// Reads or changes the breaker, and logs when it opens or closes.
     pub fn with<T>(&self, change: impl FnOnce(&mut Breaker) -> T) -> T {
         // A panic cannot leave the state half changed, so a poisoned lock is still usable.
-        let mut breaker = self.breaker.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut breaker = self.breaker.lock();
         let was_open = breaker.ejection().is_some();
         let result = change(&mut breaker);
         let endpoint = self.prober.url();

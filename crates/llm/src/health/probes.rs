@@ -3,12 +3,13 @@
 use std::{
     hash::{BuildHasher as _, RandomState},
     sync::{
-        Arc, Mutex, PoisonError, Weak,
+        Arc, Weak,
         atomic::{AtomicBool, AtomicU64, Ordering},
     },
     time::Duration,
 };
 
+use parking_lot::Mutex;
 use tokio::time::{sleep, timeout};
 
 use super::{
@@ -89,7 +90,7 @@ impl Prober {
     }
 
     pub fn charge_to(&self, meter: &Arc<Meter>) {
-        *self.payer.lock().unwrap_or_else(PoisonError::into_inner) = Arc::downgrade(meter);
+        *self.payer.lock() = Arc::downgrade(meter);
     }
 
     pub(super) async fn written_tokens(&self) -> Option<usize> {
@@ -113,7 +114,7 @@ impl Prober {
         let Ok(result) = timeout(MAX_PING_TIME, self.send(model, &request, MAX_PING_TIME)).await else {
             return Ping::Silent;
         };
-        let has_clients = self.payer.lock().unwrap_or_else(PoisonError::into_inner).strong_count() > 0;
+        let has_clients = self.payer.lock().strong_count() > 0;
         match result {
             Ok(reply) if reply.is_empty(&request) => Ping::Failed("it gives empty answers".into()),
             // llama.cpp answers under any name.
@@ -181,7 +182,7 @@ impl Prober {
         patience: Duration,
     ) -> Result<Reply, RequestError> {
         self.endpoint.wait_out_pause().await;
-        let payer = self.payer.lock().unwrap_or_else(PoisonError::into_inner).clone();
+        let payer = self.payer.lock().clone();
         let record = |usage: &Usage| match payer.upgrade() {
             Some(meter) => meter.record(self.url(), usage),
             None => self.metrics.record(&model.name, self.url(), usage),

@@ -4,7 +4,7 @@
 use super::{
     blocks::Block,
     program::{MAX_PARSED_BYTES, needed_by, split},
-    statements::{Piece, Role},
+    statements::{Piece, StatementKind},
 };
 use crate::{
     literals::Literal,
@@ -38,7 +38,10 @@ pub struct WrittenFunction {
 /// The name, if the piece is a function.
 fn function_name(piece: &Piece) -> Option<&str> {
     let is_def = piece.source.starts_with("def ") || piece.source.starts_with('@');
-    let name = piece.binds.first().filter(|_| is_def && matches!(piece.role, Role::Definition | Role::Broken));
+    let name = piece
+        .binds
+        .first()
+        .filter(|_| is_def && matches!(piece.role, StatementKind::Definition | StatementKind::Broken));
     name.map(String::as_str)
 }
 

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::{
     blocks::{Block, BlockKind, blocks, inline_code},
-    statements::{Names, Piece, Role, pieces},
+    statements::{Names, Piece, StatementKind, pieces},
 };
 use crate::{literals::strings::quote, stdlib::is_builtin};
 
@@ -134,18 +134,24 @@ impl<'a> Answer<'a> {
     fn new(name: &'a str, blocks: &'a [Block], pieces: &'a [Piece], given: &'a [Piece]) -> Option<Self> {
         let binders = index(pieces, |it| &it.binds);
         let is_code = |name: &String| {
-            listed(&binders, name).next().is_some_and(|at| matches!(pieces[at].role, Role::Definition | Role::Import))
+            listed(&binders, name)
+                .next()
+                .is_some_and(|at| matches!(pieces[at].role, StatementKind::Definition | StatementKind::Import))
         };
         let definition = listed(&binders, name).max_by_key(|at| {
             let (piece, block) = (&pieces[*at], &blocks[pieces[*at].block]);
             let is_python = block.kind != BlockKind::OtherLanguage;
             let rank = match piece.role {
-                Role::Definition if piece.block == 0 => 3,
-                Role::Definition => 4,
-                Role::Broken if is_python => 4,
-                Role::Alias if is_python && !piece.reads.contains(name) && piece.reads_now.iter().all(is_code) => 4,
-                Role::Alias | Role::Other if !piece.reads.contains(name) => 2,
-                Role::Import => 1,
+                StatementKind::Definition if piece.block == 0 => 3,
+                StatementKind::Definition => 4,
+                StatementKind::Broken if is_python => 4,
+                StatementKind::Alias
+                    if is_python && !piece.reads.contains(name) && piece.reads_now.iter().all(is_code) =>
+                {
+                    4
+                }
+                StatementKind::Alias | StatementKind::Other if !piece.reads.contains(name) => 2,
+                StatementKind::Import => 1,
                 _ => 0,
             };
             (rank, block.turn, block.is_tagged)
@@ -153,7 +159,8 @@ impl<'a> Answer<'a> {
         let (readers, mut callers, mut waiting) = (index(pieces, |it| &it.reads), BTreeSet::new(), vec![name]);
         while let Some(name) = waiting.pop() {
             if callers.insert(name) {
-                let users = listed(&readers, name).map(|at| &pieces[at]).filter(|it| it.role == Role::Definition);
+                let users =
+                    listed(&readers, name).map(|at| &pieces[at]).filter(|it| it.role == StatementKind::Definition);
                 waiting.extend(users.flat_map(|it| &it.binds).map(String::as_str));
             }
         }
@@ -177,8 +184,8 @@ impl<'a> Answer<'a> {
         let piece = &self.pieces[at];
         let follows_call = self.first_usage.get(&piece.block).is_some_and(|first| at >= *first);
         match piece.role {
-            Role::Usage => true,
-            Role::Other | Role::Alias => {
+            StatementKind::Usage => true,
+            StatementKind::Other | StatementKind::Alias => {
                 follows_call || piece.calls.contains("input") || piece.calls.contains(self.name)
             }
             _ => false,
@@ -199,17 +206,17 @@ impl<'a> Answer<'a> {
         let (home, is_given) = (self.final_block(), self.given.contains_key(name));
         // A variable of an example must not replace a builtin or what the prompt gives.
         let may_bind = |at: &usize| match &self.pieces[*at] {
-            Piece { role: Role::Usage, .. } => false,
-            Piece { role: Role::Definition | Role::Import, .. } => true,
+            Piece { role: StatementKind::Usage, .. } => false,
+            Piece { role: StatementKind::Definition | StatementKind::Import, .. } => true,
             piece if is_builtin(name) => piece.block == home && *at < self.definition,
-            piece => !is_given || piece.block == home || piece.block < home && piece.role != Role::Stub,
+            piece => !is_given || piece.block == home || piece.block < home && piece.role != StatementKind::Stub,
         };
         let best = listed(&self.binders, name).filter(may_bind).max_by_key(|at| {
             let piece = &self.pieces[*at];
-            let is_real = !self.is_usage(*at) && !self.is_fragment(piece) && piece.role != Role::Stub;
+            let is_real = !self.is_usage(*at) && !self.is_fragment(piece) && piece.role != StatementKind::Stub;
             let is_code = piece.block == home || self.blocks[piece.block].kind == BlockKind::Code;
-            let corrects_helper =
-                piece.role == Role::Definition && self.blocks[piece.block].is_tagged == self.blocks[home].is_tagged;
+            let corrects_helper = piece.role == StatementKind::Definition
+                && self.blocks[piece.block].is_tagged == self.blocks[home].is_tagged;
             (is_real, is_code, piece.block <= home || corrects_helper)
         });
         let Some(best) = best else { return Vec::new() };
@@ -221,10 +228,12 @@ impl<'a> Answer<'a> {
             let piece = &self.pieces[*at];
             let is_submodule = piece.source.starts_with(&format!("import {name}."));
             let is_extended = *at < best && extends_earlier_block;
-            (piece.block == block || is_submodule || is_extended) && !matches!(piece.role, Role::Broken | Role::Stub)
+            (piece.block == block || is_submodule || is_extended)
+                && !matches!(piece.role, StatementKind::Broken | StatementKind::Stub)
         });
-        let changers = listed(&self.changers, name)
-            .filter(|at| self.pieces[best].role != Role::Import && [block, home].contains(&self.pieces[*at].block));
+        let changers = listed(&self.changers, name).filter(|at| {
+            self.pieces[best].role != StatementKind::Import && [block, home].contains(&self.pieces[*at].block)
+        });
         binders.chain(changers).filter(|at| !self.is_usage(*at)).chain([best]).collect()
     }
 
@@ -255,19 +264,19 @@ impl<'a> Answer<'a> {
     fn setup(&self, required: &BTreeSet<usize>) -> Vec<usize> {
         let (home, required) = (self.final_block(), required.iter().map(|at| &self.pieces[*at]));
         let used_blocks: BTreeSet<usize> =
-            required.clone().filter(|it| it.role != Role::Import).map(|it| it.block).collect();
+            required.clone().filter(|it| it.role != StatementKind::Import).map(|it| it.block).collect();
         let is_unbound =
             |name: &str| !is_builtin(name) && !self.binders.contains_key(name) && !self.given.contains_key(name);
         let lacks_names = required.clone().flat_map(|it| &it.reads).any(|name| is_unbound(name));
         let needed: BTreeSet<&String> =
-            required.filter(|it| it.role != Role::Import).flat_map(|it| &it.binds).collect();
+            required.filter(|it| it.role != StatementKind::Import).flat_map(|it| &it.binds).collect();
         let drafts: BTreeSet<usize> = listed(&self.binders, self.name).map(|at| self.pieces[at].block).collect();
         let is_setup = |at: &usize| {
             let piece = &self.pieces[*at];
             let is_preamble = self.blocks[piece.block].kind == BlockKind::Code
                 && !drafts.contains(&piece.block)
                 && !self.first_usage.contains_key(&piece.block);
-            if piece.role == Role::Import {
+            if piece.role == StatementKind::Import {
                 return piece.binds.contains("*") && (lacks_names || used_blocks.contains(&piece.block));
             }
             if self.is_usage(*at) || !(used_blocks.contains(&piece.block) || is_preamble && piece.block < home) {
@@ -277,7 +286,7 @@ impl<'a> Answer<'a> {
                 return piece.block == home && *at > self.definition && piece.reads.contains(self.name);
             }
             let uses_needed = piece.reads_now.iter().any(|it| needed.contains(it));
-            if piece.role == Role::Definition && piece.changes.is_empty() {
+            if piece.role == StatementKind::Definition && piece.changes.is_empty() {
                 // A decorator or a base class may register it.
                 return uses_needed && (piece.block == home || piece.binds.iter().all(|it| !needed.contains(it)));
             }
@@ -296,7 +305,7 @@ impl<'a> Answer<'a> {
             return kept.into_iter().collect();
         }
         let (mut front, others): (Vec<_>, Vec<_>) =
-            kept.into_iter().partition(|at| self.pieces[*at].role == Role::Import);
+            kept.into_iter().partition(|at| self.pieces[*at].role == StatementKind::Import);
         let (mut back, mut unready) = (Vec::new(), BTreeSet::new());
         for at in others {
             let piece = &self.pieces[at];

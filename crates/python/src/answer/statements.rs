@@ -16,7 +16,7 @@ use crate::{
 pub(super) type Names = BTreeSet<String>;
 
 #[derive(Clone, Copy, Default, PartialEq, Eq)]
-pub(super) enum Role {
+pub(super) enum StatementKind {
     Import,
     /// Defines a function or a class.
     Definition,
@@ -38,7 +38,7 @@ pub(super) struct Piece {
     pub source: String,
     /// The index of its block.
     pub block: usize,
-    pub role: Role,
+    pub role: StatementKind,
     pub binds: Names,
     /// The names whose values it changes, as `table[1] = 2` does.
     pub changes: Names,
@@ -106,7 +106,7 @@ fn broken(source: &str) -> Option<Piece> {
     let mut body = code.iter().skip_while(|(_, c, depth)| !(":\n".contains(*c) && *depth == 0)).skip(1);
     let is_cut_off = code.last().is_some_and(|(.., depth)| *depth > 0);
     let has_body = body.any(|(_, c, _)| c.is_alphanumeric());
-    let role = if is_cut_off || has_body { Role::Broken } else { Role::Stub };
+    let role = if is_cut_off || has_body { StatementKind::Broken } else { StatementKind::Stub };
     Some(Piece { source: source.to_owned(), role, binds: [name.trim().to_owned()].into(), ..Piece::default() })
 }
 
@@ -128,7 +128,7 @@ fn module_pieces(module: &Module) -> Vec<Piece> {
         };
         pieces.extend(names.iter().map(|alias| Piece {
             source: format!("{start} {}", &module.source[alias.range()]),
-            role: Role::Import,
+            role: StatementKind::Import,
             binds: [imported_name(alias).to_owned()].into(),
             ..Piece::default()
         }));
@@ -170,12 +170,12 @@ fn piece(statement: &Statement, source: &str) -> Piece {
     }
 }
 
-fn role(node: &Stmt, source: &str) -> Role {
+fn role(node: &Stmt, source: &str) -> StatementKind {
     let of_value = |value: &Expr| match value {
-        Expr::Lambda(_) => Role::Definition,
-        Expr::Name(_) | Expr::Attribute(_) => Role::Alias,
-        Expr::Call(_) if source.contains("partial(") => Role::Alias,
-        _ => Role::Other,
+        Expr::Lambda(_) => StatementKind::Definition,
+        Expr::Name(_) | Expr::Attribute(_) => StatementKind::Alias,
+        Expr::Call(_) if source.contains("partial(") => StatementKind::Alias,
+        _ => StatementKind::Other,
     };
     let is_placeholder = |statement: &Stmt| match statement {
         Stmt::Expr(it) => it.value.is_literal_expr(),
@@ -183,15 +183,19 @@ fn role(node: &Stmt, source: &str) -> Role {
         other => other.is_pass_stmt(),
     };
     match node {
-        Stmt::FunctionDef(def) if def.body.iter().all(is_placeholder) || source.ends_with("  ...") => Role::Stub,
-        Stmt::If(_) if source.lines().next().is_some_and(|it| it.contains("__main__") && it.contains("==")) => {
-            Role::Usage
+        Stmt::FunctionDef(def) if def.body.iter().all(is_placeholder) || source.ends_with("  ...") => {
+            StatementKind::Stub
         }
-        Stmt::Assert(_) | Stmt::Raise(_) | Stmt::Return(_) => Role::Usage,
+        Stmt::If(_) if source.lines().next().is_some_and(|it| it.contains("__main__") && it.contains("==")) => {
+            StatementKind::Usage
+        }
+        Stmt::Assert(_) | Stmt::Raise(_) | Stmt::Return(_) => StatementKind::Usage,
         Stmt::Assign(assign) => of_value(&assign.value),
-        Stmt::AnnAssign(assign) => assign.value.as_deref().map_or(Role::Other, of_value),
-        _ if contains_statement(node, &|it| it.is_function_def_stmt() || it.is_class_def_stmt()) => Role::Definition,
-        _ => Role::Other,
+        Stmt::AnnAssign(assign) => assign.value.as_deref().map_or(StatementKind::Other, of_value),
+        _ if contains_statement(node, &|it| it.is_function_def_stmt() || it.is_class_def_stmt()) => {
+            StatementKind::Definition
+        }
+        _ => StatementKind::Other,
     }
 }
 

@@ -25,7 +25,7 @@ use tokio_util::sync::CancellationToken;
 use super::{ending::Ending, failover, intake::crashes_of, metrics::StageMetrics, route::Route};
 use crate::{
     Delivery, Queue, QueueName, RETRY_PAUSE,
-    stage::{Input, Output, ServerChoice, Stage, StageError, Verdict},
+    stage::{Input, Output, ServerChoice, Stage, StageDecision, StageError},
 };
 
 /// A message that could not be acknowledged is expected again within this time. Later it may be another one: `submit
@@ -163,11 +163,11 @@ impl<S: Stage, Q: Queue> Worker<S, Q> {
         let done = |outcome| self.metrics.done.with_label_values(&[stage, outcome]).inc();
         let address = message.address.clone();
         match result {
-            Ok(Verdict::Pass(record)) => {
+            Ok(StageDecision::Pass(record)) => {
                 done(record.outcome());
                 (if record.goes_back() { self.route.back } else { self.route.to }, record.message(address))
             }
-            Ok(Verdict::Reject(rejection)) => {
+            Ok(StageDecision::Reject(rejection)) => {
                 done(rejection.reason.as_str());
                 (QueueName::Outcomes, Message::new(address, &rejection))
             }
@@ -239,7 +239,7 @@ impl<S: Stage, Q: Queue> Worker<S, Q> {
 }
 
 /// Runs a stage once. A panic or a timeout counts as a failed attempt.
-pub async fn attempt<S: Stage>(stage: &S, input: S::Input, seed: u64) -> Result<Verdict<S::Output>, StageError> {
+pub async fn attempt<S: Stage>(stage: &S, input: S::Input, seed: u64) -> Result<StageDecision<S::Output>, StageError> {
     let work = async {
         stage.prepare(&input).await?;
         within_deadline(stage.process(input, seed)).await?

@@ -9,11 +9,11 @@
 use std::{
     collections::BTreeMap,
     convert::Infallible,
-    sync::{Mutex, MutexGuard, PoisonError},
     time::{Duration, Instant, UNIX_EPOCH},
 };
 
 use lapin::BasicProperties;
+use parking_lot::{Mutex, MutexGuard};
 use prometheus::{IntGaugeVec, Opts};
 use runtime::{error::Failure, format::VERSION, log_throttle::LogThrottle, telemetry::Telemetry};
 use tokio::sync::watch;
@@ -130,7 +130,7 @@ impl SettingsWatch {
     }
 
     fn heard(&self) -> MutexGuard<'_, Heard> {
-        self.heard.lock().unwrap_or_else(PoisonError::into_inner)
+        self.heard.lock()
     }
 
     /// Also compares with these, which stand for parts that are finished.

@@ -1,12 +1,9 @@
 //! A worker with `--run`. It serves only that run, with settings of its own.
 
-use std::{
-    convert::Infallible,
-    pin::pin,
-    sync::{Arc, Mutex, PoisonError},
-};
+use std::{convert::Infallible, pin::pin, sync::Arc};
 
 use futures_util::future::{join_all, select_all};
+use parking_lot::Mutex;
 use runtime::{
     error::Failure,
     shutdown::{CancellationToken, unless_stopped},
@@ -46,7 +43,7 @@ impl<'a> SingleRunWorker<'a> {
         F: Future<Output = Result<T, Failure>>,
     {
         let problem = Mutex::new(None);
-        let problem = || problem.lock().unwrap_or_else(PoisonError::into_inner);
+        let problem = || problem.lock();
         let attempt = || {
             let attempt = start();
             async {

@@ -7,7 +7,7 @@
 use std::{
     collections::HashMap,
     sync::{
-        Arc, Mutex, MutexGuard, PoisonError,
+        Arc,
         atomic::{AtomicU64, Ordering},
     },
     time::{Duration, Instant},
@@ -19,6 +19,7 @@ use lapin::{
     options::{BasicConsumeOptions, QueueBindOptions, QueueDeclareOptions},
     types::FieldTable,
 };
+use parking_lot::{Mutex, MutexGuard};
 use records::{
     MessageBody,
     message::{Address, Message, RunId},
@@ -63,7 +64,7 @@ struct Pending(Mutex<HashMap<u64, oneshot::Sender<Message>>>);
 impl Pending {
     fn lock(&self) -> MutexGuard<'_, HashMap<u64, oneshot::Sender<Message>>> {
         // The map is consistent even if a thread panicked while it held the lock.
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0.lock()
     }
 }
 

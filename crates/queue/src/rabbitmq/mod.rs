@@ -78,7 +78,7 @@ struct Inner {
     amqp_url: String,
     listed: ListedRun,
     /// `None` for a process without a lock.
-    locked_role: Option<Role>,
+    locked_role: Option<LockedRole>,
     topology: Topology,
     publisher: Publisher,
     consume: BrokerConnection,
@@ -97,14 +97,14 @@ struct Inner {
 
 /// A role that only one process of a run can have at a time.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Role {
+pub enum LockedRole {
     /// The process that publishes the items.
     Submit,
     /// The process that receives the outcomes.
     Sink,
 }
 
-impl Role {
+impl LockedRole {
     /// The role's part of the lock's name.
     fn as_str(self) -> &'static str {
         match self {
@@ -121,16 +121,16 @@ impl RabbitQueue {
     }
 
     /// Like [`Self::connect`], but fails with [`Failure::Usage`] if another process has the same role.
-    pub async fn connect_with_lock(settings: &BrokerSettings, role: Role) -> Result<Self, Failure> {
+    pub async fn connect_with_lock(settings: &BrokerSettings, role: LockedRole) -> Result<Self, Failure> {
         let queue = Self::create(settings, role.as_str(), Some(role)).await?;
-        if role == Role::Sink && queue.has_owner().await? {
+        if role == LockedRole::Sink && queue.has_owner().await? {
             let owner = queue.topology().queue(QueueName::Owner).to_string();
             return Err(connection_failure(settings, QueueError::Taken(owner)));
         }
         Ok(queue)
     }
 
-    async fn create(settings: &BrokerSettings, role: &str, locked_role: Option<Role>) -> Result<Self, Failure> {
+    async fn create(settings: &BrokerSettings, role: &str, locked_role: Option<LockedRole>) -> Result<Self, Failure> {
         let topology = Topology::new(&settings.part_name()?);
         let queue = Self::connect_with(settings, role, topology, locked_role, BrokerMetrics::unregistered()?).await?;
         queue.add_to_list().await;
@@ -148,18 +148,18 @@ impl RabbitQueue {
         settings: &BrokerSettings,
         role: &str,
         mut topology: Topology,
-        locked_role: Option<Role>,
+        locked_role: Option<LockedRole>,
         metrics: BrokerMetrics,
     ) -> Result<Self, Failure> {
         topology.may_be_unseen = role == "worker-exec";
         // The connection with which a role does its work also holds its lock.
-        let connection = |purpose: &str, working_role: Role| {
+        let connection = |purpose: &str, working_role: LockedRole| {
             let lock = (locked_role == Some(working_role)).then(|| topology.lock(role));
             BrokerConnection::new(&settings.amqp_url, format!("{role} {purpose}"), Some(topology.clone()), lock)
         };
         // The broker may block a connection that publishes. Acknowledgements need another one, so that they never wait.
-        let (publish, consume) = (connection("publish", Role::Submit)?, connection("consume", Role::Sink)?);
-        let first = if locked_role == Some(Role::Submit) { &publish } else { &consume };
+        let (publish, consume) = (connection("publish", LockedRole::Submit)?, connection("consume", LockedRole::Sink)?);
+        let first = if locked_role == Some(LockedRole::Submit) { &publish } else { &consume };
         let (begun, log_throttle) = (Instant::now(), LogThrottle::default());
         while let Err(error) = first.get_from_any_node().await {
             let timeout = match error {
@@ -208,7 +208,8 @@ impl RabbitQueue {
     /// Like [`Self::try_close`], but a failure is only a warning.
     pub async fn close(&self) {
         // `submit` acknowledges nothing, and all that it has published is confirmed.
-        if let Some(error) = self.try_close().await.err().filter(|_| self.inner.locked_role != Some(Role::Submit)) {
+        if let Some(error) = self.try_close().await.err().filter(|_| self.inner.locked_role != Some(LockedRole::Submit))
+        {
             tracing::warn!(%error, "could not acknowledge the last messages; the broker will deliver them again");
         }
     }

@@ -73,7 +73,7 @@ pub trait Resources: Send + Sync + 'static {
     /// Makes a stage that follows the plan. The error says why that is not possible.
     fn follow(
         &self,
-        job: &Job<'_>,
+        job: &WorkOrder<'_>,
         metrics: &Self::Metrics,
         account: &Self::Account,
     ) -> impl Future<Output = Result<Follower<Self::Stage>, Failure>> + Send;
@@ -88,7 +88,7 @@ pub trait Resources: Send + Sync + 'static {
 }
 
 /// What a run asks of one worker.
-pub struct Job<'a> {
+pub struct WorkOrder<'a> {
     /// The run and its plan.
     pub run: &'a Announcement,
     /// Whether this worker takes the review test.
@@ -266,7 +266,7 @@ impl<R: Resources> Worker<R> {
     async fn work(&self, assignment: &Assignment, progress: &Progress<R>, queue: &RunQueue) {
         let Assignment { run, permit, servers, ending, .. } = assignment;
         let is_examiner = run.examiner.as_ref() == Some(&self.id);
-        let job = Job { run, is_examiner, permit, servers: servers.subscribe() };
+        let job = WorkOrder { run, is_examiner, permit, servers: servers.subscribe() };
         // The requests of the review test are finished and counted like all others.
         let end = if job.is_examiner { &ending.hurry } else { &ending.finish };
         let Some(Some(follower)) = end.run_until_cancelled(self.wait_until_able(&job, progress)).await else { return };
@@ -282,7 +282,7 @@ impl<R: Resources> Worker<R> {
     }
 
     /// `None` if the assignment ends first.
-    async fn wait_until_able(&self, job: &Job<'_>, progress: &Progress<R>) -> Option<Follower<R::Stage>> {
+    async fn wait_until_able(&self, job: &WorkOrder<'_>, progress: &Progress<R>) -> Option<Follower<R::Stage>> {
         let log_throttle = LogThrottle::default();
         let run = job.run;
         let mut pause = RETRY_PAUSE;

@@ -26,7 +26,7 @@ use runtime::{
 use tokio::sync::watch;
 use tokio_util::task::TaskTracker;
 
-pub use self::assignment::{Follower, Job, REPORT_INTERVAL, Resources};
+pub use self::assignment::{Follower, REPORT_INTERVAL, Resources, WorkOrder};
 use self::{
     assignment::{Assignment, Worker},
     run_metrics::MetricsByRun,

@@ -12,7 +12,7 @@ use queue::{
     consume::{Route, StageMetrics, consume},
     filter,
     memory::MemoryQueue,
-    stage::{Stage, StageError, Verdict},
+    stage::{Stage, StageDecision, StageError},
 };
 use records::{
     Function, GeneratedInputs, Generation, RecordType, Rejection, WriteMethod,
@@ -37,7 +37,7 @@ impl Stage for ScriptedStage {
     type Output = GeneratedInputs;
     const NAME: StageName = StageName::WriteInputs;
 
-    async fn process(&self, function: Function, _seed: u64) -> Result<Verdict<GeneratedInputs>, StageError> {
+    async fn process(&self, function: Function, _seed: u64) -> Result<StageDecision<GeneratedInputs>, StageError> {
         let calls = {
             let mut calls = self.calls.lock().expect("nobody panics in here");
             let calls = calls.entry(function.id.clone()).or_default();
@@ -57,7 +57,7 @@ impl Stage for ScriptedStage {
             "refused" => Err(StageError::Refused("too long".into())),
             "unanswered" => Err(StageError::Unanswered("timed out".into())),
             "panics_always" => panic!("as a bug in a stage would"),
-            _ => Ok(Verdict::Pass(GeneratedInputs {
+            _ => Ok(StageDecision::Pass(GeneratedInputs {
                 function,
                 examples: String::new(),
                 generation: generation(),
@@ -272,13 +272,13 @@ impl Stage for FirstRecordLast {
     type Output = Function;
     const NAME: StageName = StageName::WriteInputs;
 
-    async fn process(&self, function: Function, _seed: u64) -> Result<Verdict<Function>, StageError> {
+    async fn process(&self, function: Function, _seed: u64) -> Result<StageDecision<Function>, StageError> {
         if function.id == "f0" {
             self.others_done.subscribe().wait_for(|done| *done == OTHERS).await.expect("the sender lives");
         } else {
             self.others_done.send_modify(|done| *done += 1);
         }
-        Ok(Verdict::Pass(function))
+        Ok(StageDecision::Pass(function))
     }
 }
 
@@ -315,13 +315,13 @@ impl Stage for OutageAtSecondRecord {
     type Output = Function;
     const NAME: StageName = StageName::WriteInputs;
 
-    async fn process(&self, function: Function, _seed: u64) -> Result<Verdict<Function>, StageError> {
+    async fn process(&self, function: Function, _seed: u64) -> Result<StageDecision<Function>, StageError> {
         if function.id == "f1" {
             self.stop.cancel();
             return Err(StageError::Unavailable("the limit is reached".into()));
         }
         self.stop.cancelled().await;
-        Ok(Verdict::Pass(function))
+        Ok(StageDecision::Pass(function))
     }
 }
 

@@ -14,7 +14,7 @@ use queue::{
     Consumer, Queue, QueueName,
     consume::{Ending, Route, Shares, StageMetrics, consume_share},
     rabbitmq::{BrokerSettings, RabbitQueue},
-    stage::{Stage, StageError, Verdict},
+    stage::{Stage, StageDecision, StageError},
 };
 use records::{
     Function, RecordType, Rejection,
@@ -52,7 +52,7 @@ impl Stage for Slow {
     type Output = Function;
     const NAME: StageName = StageName::WriteInputs;
 
-    async fn process(&self, function: Function, _seed: u64) -> Result<Verdict<Function>, StageError> {
+    async fn process(&self, function: Function, _seed: u64) -> Result<StageDecision<Function>, StageError> {
         let index: u64 = function.id.parse().expect("a number");
         let is_suspect = is_suspect(index);
         let before = self.records.fetch_add(1, Ordering::SeqCst);
@@ -64,7 +64,7 @@ impl Stage for Slow {
         if is_suspect && (other_suspects > 0 || has_company && index < 4 * DIED_ON) {
             return Ok(Rejection::of(&function, Reason::Poison, "not alone").into());
         }
-        Ok(Verdict::Pass(function))
+        Ok(StageDecision::Pass(function))
     }
 }
 

@@ -11,8 +11,8 @@ use std::{
 use queue::{
     Consumer, Queue, QueueError, QueueName,
     consume::{Route, StageMetrics, consume},
-    rabbitmq::{BrokerSettings, RabbitQueue, Role},
-    stage::{Stage, StageError, Verdict},
+    rabbitmq::{BrokerSettings, LockedRole, RabbitQueue},
+    stage::{Stage, StageDecision, StageError},
 };
 use records::{
     Function, RecordType,
@@ -78,7 +78,7 @@ impl Stage for Endless {
     type Output = Function;
     const NAME: StageName = StageName::WriteInputs;
 
-    async fn process(&self, _: Function, _seed: u64) -> Result<Verdict<Function>, StageError> {
+    async fn process(&self, _: Function, _seed: u64) -> Result<StageDecision<Function>, StageError> {
         std::future::pending().await
     }
 
@@ -205,12 +205,12 @@ async fn retries_return_to_the_original_queue(broker: &Broker) {
 async fn a_role_has_only_one_process(broker: &Broker) {
     let settings = settings(broker, "lock");
     let take = |role| RabbitQueue::connect_with_lock(&settings, role);
-    let held = take(Role::Sink).await.expect("a free role");
+    let held = take(LockedRole::Sink).await.expect("a free role");
     let other = queue(broker, "lock").await;
-    assert_eq!(take(Role::Sink).await.err().expect("two processes have one role").exit_code(), 2);
-    take(Role::Submit).await.expect("another role").close().await;
+    assert_eq!(take(LockedRole::Sink).await.err().expect("two processes have one role").exit_code(), 2);
+    take(LockedRole::Submit).await.expect("another role").close().await;
     held.close().await;
-    let _sink = take(Role::Sink).await.expect("free again");
+    let _sink = take(LockedRole::Sink).await.expect("free again");
     assert!(other.is_locked("sink").await.expect("an answer"));
     assert!(!other.is_locked("submit").await.expect("an answer"));
 }

@@ -12,7 +12,7 @@ use queue::{
     consume::{Route, StageMetrics, consume},
     memory::MemoryQueue,
     rabbitmq::{BrokerSettings, RabbitQueue},
-    stage::{Input, Output, Stage, StageError, Verdict},
+    stage::{Input, Output, Stage, StageDecision, StageError},
 };
 use records::{
     Function, GeneratedInputs, Generation, Rejection, RepairRequest, WriteMethod,
@@ -68,14 +68,14 @@ impl Stage for Writer {
     type Output = GeneratedInputs;
     const NAME: StageName = StageName::WriteInputs;
 
-    async fn process(&self, task: WriteTask, _seed: u64) -> Result<Verdict<GeneratedInputs>, StageError> {
+    async fn process(&self, task: WriteTask, _seed: u64) -> Result<StageDecision<GeneratedInputs>, StageError> {
         let is_repair = matches!(task, WriteTask::Repair(_));
         let (function, repairs_left) = match task {
             WriteTask::Write(function) => (*function, 2),
             WriteTask::Repair(request) => (request.inputs.function, request.inputs.repairs_left - 1),
         };
         self.0.lock().expect("nobody panics in here").push((function.id.clone(), is_repair));
-        Ok(Verdict::Pass(GeneratedInputs {
+        Ok(StageDecision::Pass(GeneratedInputs {
             function,
             examples: String::new(),
             generation: generation(),
@@ -94,15 +94,15 @@ impl Stage for Executor {
     type Output = WriteTask;
     const NAME: StageName = StageName::Execute;
 
-    async fn process(&self, inputs: GeneratedInputs, _seed: u64) -> Result<Verdict<WriteTask>, StageError> {
+    async fn process(&self, inputs: GeneratedInputs, _seed: u64) -> Result<StageDecision<WriteTask>, StageError> {
         let wanted: u32 = inputs.function.name.parse().expect("a number");
-        let done = Verdict::Pass(WriteTask::Write(Box::new(inputs.function.clone())));
+        let done = StageDecision::Pass(WriteTask::Write(Box::new(inputs.function.clone())));
         let repaired = 2 - inputs.repairs_left;
         if repaired >= wanted || inputs.repairs_left == 0 {
             return Ok(done);
         }
         let request = RepairRequest { inputs, problem: "all failed".into(), keep: false };
-        Ok(Verdict::Pass(WriteTask::Repair(Box::new(request))))
+        Ok(StageDecision::Pass(WriteTask::Repair(Box::new(request))))
     }
 }
 
@@ -249,7 +249,7 @@ impl Stage for Broken {
     type Output = GeneratedInputs;
     const NAME: StageName = StageName::WriteInputs;
 
-    async fn process(&self, _: WriteTask, _seed: u64) -> Result<Verdict<GeneratedInputs>, StageError> {
+    async fn process(&self, _: WriteTask, _seed: u64) -> Result<StageDecision<GeneratedInputs>, StageError> {
         Err(StageError::Failed("it always fails".into()))
     }
 }

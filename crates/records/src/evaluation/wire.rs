@@ -11,7 +11,7 @@ use crate::{Function, is_false};
 const SCORED: &str = "# case2code: scored by value\n";
 
 #[derive(Serialize, Deserialize)]
-pub(super) struct Request {
+pub(super) struct WireRequest {
     function: Function,
     /// The examples, the text on stdin, or the generator.
     examples: String,
@@ -43,8 +43,10 @@ enum Runs {
     },
 }
 
-impl From<Request> for EvaluationRequest {
-    fn from(Request { function, examples, manner: style, runs, cpu_limit_ms, is_timed, script }: Request) -> Self {
+impl From<WireRequest> for EvaluationRequest {
+    fn from(
+        WireRequest { function, examples, manner: style, runs, cpu_limit_ms, is_timed, script }: WireRequest,
+    ) -> Self {
         let work = match runs {
             Runs::Once(indices) => {
                 let is_scored = examples.starts_with(SCORED);
@@ -61,7 +63,7 @@ impl From<Request> for EvaluationRequest {
     }
 }
 
-impl From<EvaluationRequest> for Request {
+impl From<EvaluationRequest> for WireRequest {
     fn from(EvaluationRequest { function, work, cpu_limit_ms }: EvaluationRequest) -> Self {
         let plain = |examples, runs| Self {
             function,

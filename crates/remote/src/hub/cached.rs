@@ -3,12 +3,10 @@
 use std::{
     collections::{BTreeMap, BTreeSet},
     path::Path,
-    sync::{
-        Mutex, PoisonError,
-        atomic::{AtomicBool, Ordering},
-    },
+    sync::atomic::{AtomicBool, Ordering},
 };
 
+use parking_lot::Mutex;
 use serde::{Deserialize, de::IgnoredAny};
 use url::Url;
 
@@ -41,7 +39,7 @@ struct Tree {
 
 impl HubUrl {
     pub(crate) fn is_read_from_cache(&self) -> bool {
-        is_offline() || FALLEN_BACK.lock().unwrap_or_else(PoisonError::into_inner).contains(&self.repository)
+        is_offline() || FALLEN_BACK.lock().contains(&self.repository)
     }
 
     /// After a request has failed: turns to the cache if the Hub is down and the cache has the revision.
@@ -50,7 +48,7 @@ impl HubUrl {
         let falls_back = IS_DOWN.load(Ordering::Relaxed) && has_copy;
         if falls_back {
             tracing::warn!(problem, "the Hub fails, so {} is read from the cache, which may be older", self.repository);
-            FALLEN_BACK.lock().unwrap_or_else(PoisonError::into_inner).insert(self.repository.clone());
+            FALLEN_BACK.lock().insert(self.repository.clone());
         }
         falls_back
     }

@@ -1,11 +1,9 @@
 //! Reads ranges of a file on the Hub.
 
-use std::{
-    ops::Range,
-    sync::{Arc, Mutex, PoisonError},
-};
+use std::{ops::Range, sync::Arc};
 
 use bytes::Bytes;
+use parking_lot::Mutex;
 use reqwest::{Response, StatusCode};
 use url::Url;
 
@@ -37,7 +35,7 @@ impl std::fmt::Debug for Link {
 
 impl Link {
     fn replace(&self, url: Option<Url>) -> Option<Url> {
-        std::mem::replace(&mut self.0.lock().unwrap_or_else(PoisonError::into_inner), url)
+        std::mem::replace(&mut self.0.lock(), url)
     }
 }
 

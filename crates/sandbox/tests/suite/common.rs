@@ -5,7 +5,7 @@ use std::{
     path::{Path, PathBuf},
 };
 
-use queue::stage::Verdict;
+use queue::stage::StageDecision;
 use records::{Function, GeneratedInputs, Generation, WriteMethod};
 use sandbox::{
     ExecSettings, Executor,
@@ -208,8 +208,8 @@ pub fn record(id: &str, name: &str, code: String, examples: String) -> Generated
 /// Runs a record and returns the result as JSON.
 pub async fn run_record(executor: &Executor, record: GeneratedInputs) -> Value {
     match executor.execute(&record, sandbox::Extent::Full).await {
-        Ok(Verdict::Pass(executed)) => json!(executed),
-        Ok(Verdict::Reject(rejection)) => json!(rejection),
+        Ok(StageDecision::Pass(executed)) => json!(executed),
+        Ok(StageDecision::Reject(rejection)) => json!(rejection),
         Err(error) => json!({"broken": error.to_string()}),
     }
 }

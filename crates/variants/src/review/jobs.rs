@@ -6,7 +6,7 @@ use runtime::{error::Failure, random::Random};
 
 use super::{
     machine::Machine,
-    step::{Event, Job, Next, Step},
+    step::{Event, Next, Step, VariantStep},
 };
 use crate::{
     check::check,
@@ -30,10 +30,10 @@ impl Machine<'_> {
                 Step::Run(phase, job) => (*phase, *job),
             };
             let event = match job {
-                Job::Check(switched, generator) => {
+                VariantStep::Check(switched, generator) => {
                     Event::Checked(check(workshop, &switched, &generator).await?.map_err(|fault| fault.to_string()))
                 }
-                Job::Make(switched, generator, count) => {
+                VariantStep::Make(switched, generator, count) => {
                     Event::Made(match Survey::of(workshop, &switched, &generator).await? {
                         Ok(survey) => {
                             let (id, size) = (self.id(), Size::Normal);
@@ -43,7 +43,7 @@ impl Machine<'_> {
                         Err(fault) => Err(fault.to_string()),
                     })
                 }
-                Job::Compare(sample, answer) => {
+                VariantStep::Compare(sample, answer) => {
                     let fresh = fresh_calls(workshop.runner, &sample, 0).await?;
                     let fresh = fresh.ok_or_else(|| anyhow::anyhow!("{}", NotRun::SandboxFailed))?.calls;
                     let referee = Referee { runner: workshop.runner, float_tolerance: DEFAULT_TOLERANCE };

@@ -14,7 +14,7 @@ use records::{
 };
 use review::{Collect, generator_source};
 
-use super::step::{Event, Job, Next, Phase, Step};
+use super::step::{Event, Next, Phase, Step, VariantStep};
 use crate::{
     check::{Checked, Effect},
     form::Form,
@@ -51,7 +51,7 @@ impl Machine<'_> {
             (SwitchQuestion::Review { draft, .. }, _, Some(opinion)) => self.take_review(draft, opinion.fault.clone()),
             (SwitchQuestion::Attempt { draft, variant, .. }, Some(answer), _) => match self.sample(draft, variant) {
                 Some(sample) => {
-                    run(Phase::Comparing(draft.clone(), sample.clone()), Job::Compare(sample, answer.clone()))
+                    run(Phase::Comparing(draft.clone(), sample.clone()), VariantStep::Compare(sample, answer.clone()))
                 }
                 None => self.finish(draft.clone()),
             },
@@ -101,7 +101,7 @@ impl Machine<'_> {
                 .map_err(|problem| format!("`generate` is of no use: {problem}"))
         });
         match generator {
-            Ok(generator) => run(phase, Job::Check(switched, generator)),
+            Ok(generator) => run(phase, VariantStep::Check(switched, generator)),
             Err(problem) => self.next(phase, Event::Checked(Err(problem))),
         }
     }
@@ -159,7 +159,9 @@ impl Machine<'_> {
 
     fn take_verdict(&self, draft: Draft, fault: Option<Fault>) -> Step {
         let (switched, generator) = (switched_of(&draft), draft.generator.clone());
-        let Some(fault) = fault else { return run(Phase::Choosing(draft), Job::Make(switched, generator, None)) };
+        let Some(fault) = fault else {
+            return run(Phase::Choosing(draft), VariantStep::Make(switched, generator, None));
+        };
         let may_mend = fault.reason == Reason::Buggy && !draft.is_mended;
         if may_mend
             && program_in(self.answer(), &switched.name).is_some()
@@ -207,7 +209,8 @@ impl Machine<'_> {
     // 4. The variants.
 
     fn finish(&self, draft: Draft) -> Step {
-        let job = Job::Make(switched_of(&draft), draft.generator.clone(), Some(self.reply.request.count as usize));
+        let job =
+            VariantStep::Make(switched_of(&draft), draft.generator.clone(), Some(self.reply.request.count as usize));
         run(Phase::Finishing(draft), job)
     }
 
@@ -275,7 +278,7 @@ impl Machine<'_> {
     }
 }
 
-fn run(phase: Phase, job: Job) -> Step {
+fn run(phase: Phase, job: VariantStep) -> Step {
     Step::Run(Box::new(phase), Box::new(job))
 }
 

@@ -22,7 +22,7 @@ pub enum Step {
     /// Leave this worker.
     Leave(Next),
     /// Run the job, and go on with its result in this phase.
-    Run(Box<Phase>, Box<Job>),
+    Run(Box<Phase>, Box<VariantStep>),
 }
 
 /// What a function waits for, and what is needed to go on.
@@ -44,7 +44,7 @@ pub enum Phase {
 }
 
 /// Work for a sandbox.
-pub enum Job {
+pub enum VariantStep {
     /// Look for the faults of a function with this generator.
     Check(Switched, String),
     /// Make up to so many variants, or with `None` the one with most rules.
@@ -53,7 +53,7 @@ pub enum Job {
     Compare(Box<Sample>, String),
 }
 
-/// The result of the [`Job`] of the same name. Each error says what is wrong with the function.
+/// The result of the [`VariantStep`] of the same name. Each error says what is wrong with the function.
 pub enum Event {
     Checked(Result<Checked, String>),
     Made(Result<Vec<Variant>, String>),

@@ -1,8 +1,9 @@
 //! Recognises the text of a licence. `spdx` finds the most similar one, which counts only if no terms were added to it.
 
-use std::sync::{LazyLock, Mutex, OnceLock, PoisonError};
+use std::sync::{LazyLock, OnceLock};
 
 use foldhash::{HashMap, HashSet};
+use parking_lot::Mutex;
 use spdx::detection::TextData;
 
 use crate::origin::names::without_later_versions;
@@ -61,7 +62,7 @@ static REFERENCES: LazyLock<Vec<Reference>> = LazyLock::new(|| {
 /// The SPDX id of the licence that is this text, or whose usual notice it is.
 pub(super) fn recognise(text: &str) -> Option<&'static str> {
     static REMEMBERED: LazyLock<Mutex<HashMap<blake3::Hash, Option<&str>>>> = LazyLock::new(Mutex::default);
-    let remembered = || REMEMBERED.lock().unwrap_or_else(PoisonError::into_inner);
+    let remembered = || REMEMBERED.lock();
     let words = words_of(&Vec::from_iter(text.lines().filter(|line| !is_copyright(line))).join("\n"));
     let key = blake3::hash(words.as_bytes());
     if let Some(id) = remembered().get(&key) {

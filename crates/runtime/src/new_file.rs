@@ -1,0 +1,66 @@
+//! Writes a file under a temporary name, and then renames it. So no reader ever sees half of it.
+
+use std::{
+    fs::{self, File},
+    io::{self, BufWriter, Write},
+    path::Path,
+};
+
+use tempfile::{NamedTempFile, TempPath};
+
+/// A file that is being written. It is deleted if it is dropped before its commit.
+pub struct NewFile {
+    writer: BufWriter<NamedTempFile>,
+}
+
+impl NewFile {
+    /// Creates `PATH.tmp`. Use this if only one process writes `path`: it then overwrites what a crash has left.
+    pub fn beside(path: &Path) -> io::Result<Self> {
+        let temporary = path.with_added_extension("tmp");
+        let file = File::create(&temporary)?;
+        Ok(NamedTempFile::from_parts(file, TempPath::try_from_path(temporary)?).into())
+    }
+
+    /// Creates a hidden file with a random name, and the folder if need be. Use this if several processes may write the
+    /// same file. The umask decides whether other users can read it.
+    pub fn in_folder(folder: &Path) -> io::Result<Self> {
+        fs::create_dir_all(folder)?;
+        Ok(tempfile::Builder::new().make_in(folder, |path| File::create_new(path))?.into())
+    }
+
+    /// Replaces `path`. Even after a power cut, it has either its old content or the whole new one.
+    pub fn commit(self, path: &Path) -> io::Result<()> {
+        let file = self.writer.into_inner()?;
+        file.as_file().sync_all()?;
+        file.persist(path)?;
+        sync_folder_of(path)
+    }
+
+    /// Replaces `path` without waiting for the disk. After a power cut, it may be empty.
+    pub fn commit_without_sync(self, path: &Path) -> io::Result<()> {
+        self.writer.into_inner()?.persist(path)?;
+        Ok(())
+    }
+}
+
+impl From<NamedTempFile> for NewFile {
+    fn from(file: NamedTempFile) -> Self {
+        Self { writer: BufWriter::new(file) }
+    }
+}
+
+impl Write for NewFile {
+    fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
+        self.writer.write(bytes)
+    }
+
+    fn flush(&mut self) -> io::Result<()> {
+        self.writer.flush()
+    }
+}
+
+/// Waits until the disk has the name of a new or renamed file.
+pub(crate) fn sync_folder_of(path: &Path) -> io::Result<()> {
+    // The parent of a bare file name is the empty path.
+    path.parent().map_or(Ok(()), |folder| File::open(Path::new(".").join(folder))?.sync_all())
+}
