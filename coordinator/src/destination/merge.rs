@@ -1,4 +1,4 @@
-//! Makes one `run.json` of those of all parts.
+//! Merges the manifests of all parts into the `run.json` of the whole run.
 
 use anyhow::ensure;
 use dataset::output::counts::RunManifest;
@@ -17,25 +17,36 @@ pub fn add(run: &mut RunManifest, other: RunManifest) -> anyhow::Result<()> {
          docs/legacy.md says",
         other.identity.part
     );
+
     run.counts.add(&other.counts);
-    // Otherwise each part has read all rows.
+    // With a shared index, each part has read its own rows. Without one, each part has read all rows, and has the whole count.
     if run.identity.shared_index {
         run.counts.skipped_rows += other.counts.skipped_rows;
     }
-    if let (Ok(own), Ok(more)) = (RunUsage::deserialize(&run.usage), RunUsage::deserialize(&other.usage)) {
-        run.usage = json!(own.with(more, run.counts.accepted));
+
+    if let (Ok(usage), Ok(other_usage)) = (RunUsage::deserialize(&run.usage), RunUsage::deserialize(&other.usage)) {
+        run.usage = json!(usage.with(other_usage, run.counts.accepted));
     }
-    for counted in other.workers.iter().cloned() {
-        match run.workers.iter_mut().find(|known| known.worker == counted.worker) {
-            Some(known) => known.functions += counted.functions,
-            None => run.workers.push(counted),
-        }
-    }
-    let seconds = |run: &RunManifest| run.last_process.map(|last| last.seconds);
+    add_workers(run, &other);
+
+    // The run shows the last process of the part in which that process took longest.
+    let seconds = |manifest: &RunManifest| manifest.last_process.map(|process| process.seconds);
     if seconds(&other) > seconds(run) {
         run.last_process = other.last_process;
     }
-    let new: Vec<String> = other.versions.into_iter().filter(|version| !run.versions.contains(version)).collect();
-    run.versions.extend(new);
+
+    let mut new_versions = other.versions;
+    new_versions.retain(|version| !run.versions.contains(version));
+    run.versions.extend(new_versions);
     Ok(())
+}
+
+/// Adds the functions that each worker has processed for the `other` part.
+fn add_workers(run: &mut RunManifest, other: &RunManifest) {
+    for counted in &other.workers {
+        match run.workers.iter_mut().find(|known| known.worker == counted.worker) {
+            Some(known) => known.functions += counted.functions,
+            None => run.workers.push(counted.clone()),
+        }
+    }
 }

@@ -5,6 +5,9 @@ use runtime::output_folder::{PARTS, shard_manifest};
 
 use crate::part::Part;
 
+/// The note with the plan of a run on a fleet.
+pub const PLAN_NOTE: &str = "plan.json";
+
 /// The `run.json` of a finished part.
 pub fn manifest_name(part: u64) -> String {
     format!("{PARTS}/{part}.json")
@@ -15,29 +18,31 @@ pub fn final_name(part: Part) -> String {
     if part == Part::WHOLE { "run.json".to_owned() } else { manifest_name(part.number) }
 }
 
-/// The files that a finished part has uploaded.
+/// The list of the files that a finished part has uploaded.
 pub fn list_name(part: u64) -> String {
     format!("{PARTS}/{part}.files.json")
 }
 
-/// What the job of a part says about itself.
+/// The file in which the job of a part says what it does.
 pub fn status_name(part: u64) -> String {
     format!("{PARTS}/{part}.status.json")
 }
 
-/// Which work folder writes a part.
+/// The file that says which work folder writes a part.
 pub fn claim_name(part: Part) -> String {
     format!("{PARTS}/{}.of-{}.json", part.number, part.count)
 }
 
-/// What the names of a part's [backup](super::backup) begin with.
+/// The folder of a part's [backup](super::backup), with a slash at its end.
 pub fn backup_prefix(part: Part) -> String {
     format!("{PARTS}/{}.backup/", part.number)
 }
 
-/// The shard that a file belongs to.
+/// The shard that a file belongs to. For `data/part-00007.parquet`, it is 7.
 pub fn shard_of(name: &str) -> Option<u64> {
-    name.rsplit_once("/part-")?.1.split_once('.')?.0.parse().ok()
+    let (_folder, rest) = name.rsplit_once("/part-")?;
+    let (number, _extension) = rest.split_once('.')?;
+    number.parse().ok()
 }
 
 /// Whether a file is in `stages/`.
@@ -50,6 +55,7 @@ pub fn is_of_records(name: &str) -> bool {
     name.starts_with(stages::OUTCOMES)
 }
 
+/// Whether a file is the manifest of a shard.
 pub fn is_shard_manifest(name: &str) -> bool {
     name.starts_with(shard_manifest::FOLDER)
 }

@@ -1,5 +1,5 @@
-//! Small files that must outlive a work folder, such as the plan and the usage. They are in `parts/` of the output, or in
-//! its state if the output is the work folder.
+//! *Notes* are small JSON files that must outlive a work folder, such as the plan and the usage of a run on a fleet. They are
+//! in `parts/` of the output. If the output is the work folder itself, they are among its state files.
 
 use runtime::{
     error::Failure,
@@ -11,13 +11,12 @@ use serde::{Serialize, de::DeserializeOwned};
 use super::{Destination, remote::unavailable};
 
 impl Destination {
+    /// Returns `None` if there is no such note.
     pub async fn read_note<T: DeserializeOwned>(&self, name: &str) -> Result<Option<T>, Failure> {
-        match &self.remote {
-            Some(remote) => {
-                remote.read_json(&format!("{PARTS}/{name}")).await.map_err(|error| unavailable(remote, error))
-            }
-            None => Ok(saved_state::read_json(&state_file(&self.folder, name))?),
-        }
+        let Some(remote) = &self.remote else {
+            return Ok(saved_state::read_json(&state_file(&self.folder, name))?);
+        };
+        remote.read_json(&name_in_output(name)).await.map_err(|error| unavailable(remote, error))
     }
 
     pub async fn write_note(&self, name: &str, note: &impl Serialize) -> Result<(), Failure> {
@@ -25,20 +24,28 @@ impl Destination {
         let Some(remote) = &self.remote else {
             return Ok(saved_state::replace(&state_file(&self.folder, name), text.as_bytes())?);
         };
+
         self.hold_claim(remote).await?;
-        remote.put(&format!("{PARTS}/{name}"), text).await.map_err(|error| unavailable(remote, error))
+        remote.put(&name_in_output(name), text).await.map_err(|error| unavailable(remote, error))
     }
 
-    /// Writes a note unless another part was first, and returns the one that counts.
+    /// Writes a note unless another part has written it first, and returns the note that the output has then. In a run without
+    /// parts, it replaces an earlier note.
     pub async fn first_note<T: Serialize + DeserializeOwned>(&self, name: &str, note: T) -> Result<T, Failure> {
-        match self.remote.as_ref().filter(|_| self.part.count > 1) {
-            Some(remote) => {
-                self.hold_claim(remote).await?;
-                let written = remote.put_if_absent(&format!("{PARTS}/{name}"), serde_json::to_string(&note)?).await;
-                written.map_err(|error| unavailable(remote, error))?;
-            }
-            None => self.write_note(name, &note).await?,
+        if let Some(remote) = &self.remote
+            && self.part.count > 1
+        {
+            self.hold_claim(remote).await?;
+            let text = serde_json::to_string(&note)?;
+            remote.put_if_absent(&name_in_output(name), text).await.map_err(|error| unavailable(remote, error))?;
+        } else {
+            self.write_note(name, &note).await?;
         }
+
         Ok(self.read_note(name).await?.unwrap_or(note))
     }
+}
+
+fn name_in_output(note_name: &str) -> String {
+    format!("{PARTS}/{note_name}")
 }

@@ -1,4 +1,5 @@
-//! Remembers the uploaded files. Their own copies are deleted, so nothing else would show that one is lost.
+//! Lists the files that a work folder has uploaded. Their local copies are deleted, so without this list nothing would show
+//! that the output has lost one.
 
 use std::{collections::BTreeMap, fs, path::Path};
 
@@ -7,11 +8,11 @@ use runtime::saved_state::{self, Journal};
 
 use super::names::shard_of;
 
-/// The file in the work folder. Each line has the name and the size of a file.
+/// The list, in the work folder. Each line has the name and the size of an uploaded file.
 const FILE: &str = ".uploads.jsonl";
-/// The names of tables in the output whose shards are written again.
+/// A second list in the work folder. It names the tables in the output whose shards are *reopened*: written again.
 const REOPENED_FILE: &str = ".reopened.jsonl";
-/// An error names this many files.
+/// An error message names at most this many lost files.
 const NAMED_FILES: usize = 5;
 
 /// The sizes of files in bytes, by their names.
@@ -21,7 +22,7 @@ pub type Sizes = BTreeMap<String, u64>;
 pub struct Uploads<'a> {
     folder: &'a Path,
     journal: Journal,
-    /// Those that were uploaded before it was opened.
+    /// The files that the list had when it was opened.
     pub earlier: Sizes,
 }
 
@@ -37,7 +38,7 @@ impl<'a> Uploads<'a> {
         text.lines().flat_map(serde_json::from_str::<(String, u64)>).collect()
     }
 
-    /// Notes the files that another work folder has uploaded.
+    /// Replaces the list in `folder` with the files that another work folder has uploaded.
     pub fn restore(folder: &Path, uploaded: &Sizes) -> anyhow::Result<()> {
         let lines: String = uploaded.iter().map(|file| format!("{}\n", serde_json::json!(file))).collect();
         saved_state::replace(&folder.join(FILE), lines.as_bytes())
@@ -54,36 +55,46 @@ impl<'a> Uploads<'a> {
         Ok(journal.append_record(&name)?)
     }
 
-    /// Those of these tables that no upload has replaced. Once all shards are uploaded, they must go.
+    /// The tables of reopened shards that no upload has replaced. They must be deleted once all shards are uploaded.
     pub fn outdated(&self) -> anyhow::Result<Vec<String>> {
         let path = self.folder.join(REOPENED_FILE);
         if !path.exists() {
             return Ok(Vec::new());
         }
+
         let (_, mut names) = Journal::open_records::<String>(&path)?;
         names.retain(|name| !self.earlier.contains_key(name));
         Ok(names)
     }
 
-    /// Notes an uploaded file and deletes its own copy.
+    /// Notes an uploaded file and deletes its local copy.
     pub fn add(&mut self, name: &str, bytes: u64) -> anyhow::Result<()> {
-        let noted = self.journal.append_record(&(name, bytes));
+        let first_attempt = self.note(name, bytes);
         fs::remove_file(self.folder.join(name))?;
         runtime::failpoint::pass("upload.done");
-        // On a full disk, there is room only now.
-        Ok(noted.or_else(|_| self.journal.append_record(&(name, bytes)))?)
+
+        // On a full disk, there is room for the entry only now that the copy is deleted.
+        if first_attempt.is_err() {
+            self.note(name, bytes)?;
+        }
+        Ok(())
     }
 }
 
 /// Fails if one of the `uploaded` files is not among the `stored` ones, or has another size.
 pub fn ensure_stored(uploaded: &Sizes, stored: &Sizes) -> anyhow::Result<()> {
-    let lost = uploaded.iter().filter(|(name, bytes)| match shard_of(name) {
-        Some(_) => stored.get(*name) != Some(bytes),
-        // All parts write `stages/format.json`, and a part of another release may write another text.
-        None => !stored.contains_key(*name),
-    });
-    let lost: Vec<&str> = lost.map(|(name, _)| name.as_str()).collect();
-    let named = lost[..lost.len().min(NAMED_FILES)].join(", ");
-    ensure!(lost.is_empty(), "{} uploaded files are gone or have another size ({named})", lost.len());
+    let mut lost = Vec::new();
+    for (name, bytes) in uploaded {
+        // Only the files of shards must keep their size. All parts write `stages/format.json`, and a part of another release
+        // may write another text into it.
+        let is_intact =
+            if shard_of(name).is_some() { stored.get(name) == Some(bytes) } else { stored.contains_key(name) };
+        if !is_intact {
+            lost.push(name.as_str());
+        }
+    }
+
+    let first_names = lost[..lost.len().min(NAMED_FILES)].join(", ");
+    ensure!(lost.is_empty(), "{} uploaded files are gone or have another size ({first_names})", lost.len());
     Ok(())
 }

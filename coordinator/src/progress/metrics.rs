@@ -40,7 +40,19 @@ pub struct CoordinatorMetrics {
 impl CoordinatorMetrics {
     /// Creates the metrics without registering them. This cannot fail in practice, because all names are constants.
     pub fn unregistered() -> prometheus::Result<Self> {
-        let metrics = Self {
+        let metrics = Self::declare()?;
+
+        // A counter with labels is served only once it has been used. This lets the counters appear with 0 from the start.
+        for reason in Reason::ALL {
+            metrics.rejected_counter(*reason);
+        }
+        metrics.submitted.with_label_values(&["function"]);
+        Ok(metrics)
+    }
+
+    /// Gives each metric its name and its help text.
+    fn declare() -> prometheus::Result<Self> {
+        Ok(Self {
             run: RunMetrics::unregistered()?,
             submitted: IntCounterVec::new(
                 Opts::new(
@@ -119,12 +131,7 @@ impl CoordinatorMetrics {
                 "case2code_sink_disk_errors_total",
                 "Failed attempts to write to the disk, which may be full. The sink tries again every second.",
             )?,
-        };
-        for reason in Reason::ALL {
-            metrics.rejected.with_label_values(&[reason.stage().as_str(), reason.as_str()]);
-        }
-        metrics.submitted.with_label_values(&["function"]);
-        Ok(metrics)
+        })
     }
 
     /// The metrics of `submit`, to be registered.
@@ -168,32 +175,41 @@ impl CoordinatorMetrics {
         collectors
     }
 
-    /// Takes over the status of the run. `total` sums up the written shards. It is called only if their number has
-    /// changed.
-    pub fn update(&self, run_status: &RunStatus, total: impl FnOnce() -> RunCounts) {
+    /// Sets the metrics to the status of the run. `sum_up_shards` returns the counts of all written shards. It is called only
+    /// if a shard has been written since the last update.
+    pub fn update(&self, run_status: &RunStatus, sum_up_shards: impl FnOnce() -> RunCounts) {
         if run_status.outcomes > self.outcomes.get() {
             self.note_progress();
         }
         let has_new_shards = run_status.written > self.shards.get();
+
         raise_to(&self.outcomes, run_status.outcomes);
         raise_to(&self.duplicates, run_status.duplicates);
         raise_to(&self.shards, run_status.written);
         self.open_shards.set(run_status.open as f64);
         self.items.set(run_status.items.unwrap_or(0) as f64);
+
         if has_new_shards {
-            let total = total();
-            raise_to(&self.functions, total.functions());
-            raise_to(&self.accepted, total.accepted);
-            raise_to(&self.samples, total.samples);
-            for (reason, items) in total.rejected_by_reason {
-                raise_to(&self.rejected.with_label_values(&[reason.stage().as_str(), reason.as_str()]), items);
-            }
+            self.show_written(sum_up_shards());
         }
 
-        // A process without a work folder knows no outcome until it has restored the run.
+        // A process with a new work folder knows no outcome until it has restored the run, so its totals do not count yet.
         if run_status.outcomes > 0 {
             self.note_known_items();
         }
+    }
+
+    fn show_written(&self, counts: RunCounts) {
+        raise_to(&self.functions, counts.functions());
+        raise_to(&self.accepted, counts.accepted);
+        raise_to(&self.samples, counts.samples);
+        for (reason, items) in counts.rejected_by_reason {
+            raise_to(&self.rejected_counter(reason), items);
+        }
+    }
+
+    fn rejected_counter(&self, reason: Reason) -> IntCounter {
+        self.rejected.with_label_values(&[reason.stage().as_str(), reason.as_str()])
     }
 
     /// Notes that the totals of the items are up to date.
@@ -201,34 +217,43 @@ impl CoordinatorMetrics {
         self.totals_time.with_label_values(&["items"]).set(unix_time());
     }
 
-    /// `before` is what this process has shown last.
+    /// `before` is the usage that this process has shown last.
     pub(crate) fn show_usage(&self, usage: UsageStatus, before: Option<UsageStatus>) {
         self.run.show_usage(usage, before);
         self.totals_time.with_label_values(&["usage"]).set(unix_time());
     }
 
+    /// Counts items that this process has published.
     pub(crate) fn count_submitted(&self, items: &[Item]) {
         for item in items {
-            let outcome = item.outcome.as_ref().map_or_else(|rejection| rejection.reason.as_str(), |_| "function");
+            let outcome = match &item.outcome {
+                Ok(_) => "function",
+                Err(rejection) => rejection.reason.as_str(),
+            };
             self.submitted.with_label_values(&[outcome]).inc();
         }
     }
 
+    /// Counts items that the collector has rejected. They are not published, but wait on disk in the *spool*.
     pub(crate) fn count_spooled(&self, reason: Reason, items: u64) {
         self.submitted.with_label_values(&[reason.as_str()]).inc_by(items);
     }
 
-    /// The time without progress counts from now.
+    /// Sets the time of the last progress to now.
     pub(crate) fn note_progress(&self) {
         self.last_progress.set(unix_time());
     }
 
-    /// Takes over the counts of a run that an earlier process has finished.
+    /// Sets the metrics to the counts of a run that an earlier process has finished.
     pub fn show_finished(&self, run: RunManifest) {
-        UsageStatus::of_finished(&run.usage).inspect(|usage| self.show_usage(*usage, None));
+        if let Some(usage) = UsageStatus::of_finished(&run.usage) {
+            self.show_usage(usage, None);
+        }
+
         let items = run.counts.items;
         let written = Sharding::of(&run.identity).count(items);
-        self.update(&RunStatus { items: Some(items), outcomes: items, written, ..RunStatus::default() }, || run.counts);
+        let status = RunStatus { items: Some(items), outcomes: items, written, ..RunStatus::default() };
+        self.update(&status, || run.counts);
         self.note_known_items();
     }
 

@@ -1,4 +1,5 @@
-//! Shows the progress of a review test that comes before the run's own progress line.
+//! Shows the progress of the *review test*, which checks a model before it reviews functions. This is needed where the test
+//! comes before the run has its own progress line.
 
 use std::time::Duration;
 
@@ -7,10 +8,11 @@ use runtime::progress::Progress;
 
 const REDRAW_INTERVAL: Duration = Duration::from_secs(1);
 
-/// Waits for the test, and counts its answers meanwhile.
-pub async fn shown<T>(budget: &Budget, test: impl Future<Output = T>) -> T {
+/// Waits for `test`, and meanwhile shows how many of its answers `budget` has counted.
+pub async fn with_progress<T>(budget: &Budget, test: impl Future<Output = T>) -> T {
     let answers = || budget.total().steps.get(TEST_STEP).map_or(0, |step| step.answers);
     let answers_before = answers();
+
     let mut progress = Progress::start("answers in the review test");
     progress.waits_for(Some("the model"));
 

@@ -8,7 +8,7 @@ use super::run_status::{FunctionProgress, UsageStatus};
 /// What a coordinator does, or why it has ended.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum CoordinatorState {
-    /// It fixes the plan, or collects again what an earlier process had collected.
+    /// The coordinator fixes the plan, or collects again what an earlier process had collected.
     Starting,
     Running,
     Finished,
@@ -27,9 +27,11 @@ impl CoordinatorState {
         (Self::Failed, "failed"),
     ];
 
-    /// The state in which a run has ended.
+    /// The state of a run that has ended with `result`. An interrupted run that has reached its limit is out of budget.
     pub fn after(result: &Result<(), Failure>, usage: Option<UsageStatus>) -> Self {
-        let is_spent = usage.and_then(|usage| usage.share_of_limit).is_some_and(|share| share >= 1.0);
+        let share_of_limit = usage.and_then(|usage| usage.share_of_limit);
+        let is_spent = share_of_limit.is_some_and(|share| share >= 1.0);
+
         match result {
             Ok(()) => Self::Finished,
             Err(Failure::Limit(_)) => Self::OutOfBudget,
@@ -40,7 +42,7 @@ impl CoordinatorState {
     }
 }
 
-/// All clones share their values.
+/// The metrics of `run`. All clones share their values.
 #[derive(Clone, Debug)]
 pub struct RunMetrics {
     pub state: IntGaugeVec,
@@ -73,11 +75,13 @@ impl RunMetrics {
             "What `run` has added since this process began: finished `functions`, and `cost` if there is a price. Use it \
              for rates.",
         );
+
         let seconds_left = Gauge::new(
             "case2code_run_time_left_seconds",
             "The time left, as in the progress line. It is NaN while it cannot be known.",
         )?;
         seconds_left.set(f64::NAN);
+
         Ok(Self {
             state: IntGaugeVec::new(state, &["state"])?,
             parts: Gauge::new("case2code_run_parts", "The value of --parts of `run`.")?,
@@ -88,7 +92,7 @@ impl RunMetrics {
         })
     }
 
-    /// All but `state` and `parts`.
+    /// The metrics to register, apart from `state` and `parts`, which are registered earlier.
     pub fn collectors(&self) -> Collectors {
         vec![
             Box::new(self.usage.clone()),
@@ -99,8 +103,8 @@ impl RunMetrics {
     }
 
     pub fn show_state(&self, state: CoordinatorState) {
-        for (other, label) in CoordinatorState::LABELS {
-            self.state.with_label_values(&[label]).set((other == state).into());
+        for (listed_state, label) in CoordinatorState::LABELS {
+            self.state.with_label_values(&[label]).set((listed_state == state).into());
         }
     }
 
@@ -110,24 +114,33 @@ impl RunMetrics {
             self.functions.with_label_values(&["expected"]).set(expected as f64);
         }
         self.seconds_left.set(functions.seconds_left.unwrap_or(f64::NAN));
+
+        // A counter cannot be set, so it is raised by what it lacks.
+        let done_by_this_process = (functions.done - functions.resumed) as f64;
         let counter = self.work.with_label_values(&["functions"]);
-        counter.inc_by(((functions.done - functions.resumed) as f64 - counter.get()).max(0.0));
+        counter.inc_by((done_by_this_process - counter.get()).max(0.0));
     }
 
-    /// `before` is what this process has shown last.
+    /// `before` is the usage that this process has shown last.
     pub fn show_usage(&self, usage: UsageStatus, before: Option<UsageStatus>) {
-        for (measure, value) in [
+        let measures = [
             ("tokens", Some(usage.tokens as f64)),
             ("prompt_tokens", Some((usage.tokens - usage.completion_tokens) as f64)),
             ("completion_tokens", Some(usage.completion_tokens as f64)),
             ("requests", Some(usage.requests as f64)),
             ("cost", usage.cost),
             ("share_of_limit", usage.share_of_limit),
-        ] {
-            value.inspect(|value| self.usage.with_label_values(&[measure]).set(*value));
+        ];
+        for (measure, value) in measures {
+            if let Some(value) = value {
+                self.usage.with_label_values(&[measure]).set(value);
+            }
         }
-        if let Some((cost, earlier)) = usage.cost.zip(before.unwrap_or(usage).cost) {
-            self.work.with_label_values(&["cost"]).inc_by((cost - earlier).max(0.0));
+
+        // The first usage that a process shows is that of earlier processes, so it adds nothing to the counter.
+        let before = before.unwrap_or(usage);
+        if let (Some(cost), Some(cost_before)) = (usage.cost, before.cost) {
+            self.work.with_label_values(&["cost"]).inc_by((cost - cost_before).max(0.0));
         }
     }
 }

@@ -1,4 +1,6 @@
 //! How far a run is, as its sink sees it. The progress line, the metrics and `case2code status` show it.
+//!
+//! The *sink* saves outcomes and writes shards. It is a part of `case2code run`, or in the old fleet the command `sink`.
 
 use std::{fmt, time::SystemTime};
 
@@ -10,14 +12,16 @@ use serde::{Deserialize, Serialize};
 
 use super::usage::RunUsage;
 
+/// The counts of a run or its part. On a fleet, they are also published on the broker.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct RunStatus {
-    /// The format that the sink writes. 0 if it is older than 3.
+    /// The format that the sink writes. Sinks of formats before 3 do not name theirs, and have 0 here.
     #[serde(default)]
     pub format: u64,
     /// The id of the run. `None` until the sink has learned it.
     pub run_id: Option<RunId>,
-    /// While the sink has no run: the one that an earlier sink had. Its output was deleted, or is another one.
+    /// The id of the run that an earlier sink had, while this sink has none. That run's output was deleted, or is not the
+    /// output of this sink.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub lost_run: Option<RunId>,
     /// Number of items. `None` until all are submitted.
@@ -35,11 +39,12 @@ pub struct RunStatus {
     pub shards: Option<u64>,
     /// Number of shards whose samples are written.
     pub written: u64,
-    /// Number of other shards that have outcomes.
+    /// Number of shards that have outcomes, but are not written yet.
     pub open: u64,
     /// When the sink was started, in seconds since 1970.
     pub started_unix_s: f64,
-    /// When this sink first knew the number of items, and its outcomes then. All that is left after that needs the workers.
+    /// The time at which this sink first knew the number of items, in seconds since 1970, and its number of outcomes then.
+    /// All later outcomes need the workers, so the time left is estimated from their rate.
     #[serde(default)]
     pub submitted_at: Option<(f64, u64)>,
     /// Number of samples in the written shards.
@@ -48,34 +53,118 @@ pub struct RunStatus {
     /// Number of functions that have failed. Those of an earlier process count once their shard is written.
     #[serde(default)]
     pub failed: u64,
-    /// Only `run` knows which outcomes are those of functions.
+    /// The command `sink` has `None` here, because only `run` knows which outcomes are those of functions.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub functions: Option<FunctionProgress>,
-    /// Only `run` knows it. A sink does not.
+    /// The command `sink` has `None` here, because only `run` knows the usage.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub usage: Option<UsageStatus>,
-    /// Identifies the path of the `--out` of a `run --fleet`. 0.8.0 knows a run by that.
+    /// Identifies the path of the `--out` of a `run --fleet`. Release 0.8.0 recognises a run by this field.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub output: Option<String>,
-    /// Only `run --fleet` has it.
+    /// `None` unless the status is that of `run --fleet`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub fleet: Option<FleetRun>,
-    /// Says why if `--review auto` has switched reviews off.
+    /// The reason, if `--review auto` has switched reviews off.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub reviews_off: Option<String>,
-    /// Says so if several models have answered under one name.
+    /// A warning, if several models have answered under one name.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub changed_models: Option<String>,
 }
 
-/// Functions take nearly all the time of a run, so its progress leaves out what the collector rejects.
+impl RunStatus {
+    /// Completes a status that the sink has just counted with the fields that only the `previous` status has.
+    pub fn after(self, previous: &Self) -> Self {
+        let submitted_at = match self.items {
+            Some(_) => Some(previous.submitted_at.unwrap_or((unix_time(), self.outcomes))),
+            None => None,
+        };
+        let lost_run = if self.run_id.is_none() { previous.lost_run.clone() } else { None };
+
+        Self {
+            submitted_at,
+            lost_run,
+            failed: self.failed.max(previous.failed),
+            functions: previous.functions,
+            usage: previous.usage,
+            output: previous.output.clone(),
+            fleet: previous.fleet.clone(),
+            reviews_off: previous.reviews_off.clone(),
+            changed_models: previous.changed_models.clone(),
+            ..self
+        }
+    }
+
+    /// Whether each item has its outcome, so that the run needs no model and no sandbox any more.
+    pub fn has_all_outcomes(&self) -> bool {
+        self.items == Some(self.outcomes)
+    }
+
+    /// Whether all samples are written.
+    pub fn is_finished(&self) -> bool {
+        self.shards == Some(self.written)
+    }
+
+    /// Seconds since the sink was started.
+    pub fn seconds(&self) -> f64 {
+        (unix_time() - self.started_unix_s).max(0.0)
+    }
+
+    /// The field `last_process` of `run.json`.
+    pub fn last_process(&self) -> LastProcess {
+        LastProcess {
+            started_unix_s: self.started_unix_s.round(),
+            seconds: (self.seconds() * 1000.0).round() / 1000.0,
+            outcomes_resumed: self.resumed_outcomes,
+            duplicates_dropped: self.duplicates,
+            outcomes_out_of_order: self.out_of_order,
+        }
+    }
+
+    /// Outcomes per second since the sink was started.
+    pub fn rate_per_s(&self) -> f64 {
+        (self.outcomes - self.resumed_outcomes) as f64 / self.seconds().max(0.001)
+    }
+
+    /// Estimates the seconds until the run is done. `None` while the number of items or the rate is unknown, and for a run on a
+    /// fleet that has stopped.
+    pub fn seconds_left(&self) -> Option<f64> {
+        if self.has_all_outcomes() {
+            return Some(0.0);
+        }
+
+        // `run` has made its own estimate, from its functions.
+        if let Some(functions) = self.functions {
+            let is_running = self.fleet.as_ref().is_none_or(|run| run.state == RunPhase::Running);
+            return if is_running { functions.seconds_left } else { None };
+        }
+
+        let items_left = self.items?.saturating_sub(self.outcomes);
+        if items_left == 0 {
+            return Some(0.0);
+        }
+        let rate_per_s = self.rate_since_submission_per_s();
+        if rate_per_s > 0.0 { Some(items_left as f64 / rate_per_s) } else { None }
+    }
+
+    /// Outcomes per second since all items were submitted, or since the start if that time is unknown.
+    fn rate_since_submission_per_s(&self) -> f64 {
+        let Some((submitted_unix_s, outcomes_then)) = self.submitted_at else { return self.rate_per_s() };
+
+        let seconds = (unix_time() - submitted_unix_s).max(0.001);
+        self.outcomes.saturating_sub(outcomes_then) as f64 / seconds
+    }
+}
+
+/// How far the functions of a run are. They take nearly all of its time, so this leaves out what the collector rejects.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct FunctionProgress {
-    /// Those with an outcome on disk.
+    /// Number of functions with an outcome on disk.
     pub done: u64,
-    /// The part of them that earlier processes have finished.
+    /// How many of the `done` functions earlier processes have finished.
     pub resumed: u64,
-    /// The number of all. `None` while there is no estimate.
+    /// Number of all functions. `None` while there is no estimate.
     pub expected: Option<u64>,
     /// Whether `expected` is no longer an estimate.
     pub is_exact: bool,
@@ -92,19 +181,19 @@ impl fmt::Display for FunctionProgress {
     }
 }
 
-/// What the owner of a `run --fleet` says about it. That stays on the broker as long as the queues do.
+/// What the owner of a `run --fleet` says about the run. This stays on the broker as long as the queues do.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct FleetRun {
     pub id: String,
-    /// Identifies its `--out` and the machine.
+    /// Identifies the run's `--out` and the machine.
     pub place: String,
-    /// Identifies the process.
+    /// Identifies the process that owns the run.
     pub owner: String,
     pub state: RunPhase,
     pub host: String,
-    /// The command that continues it, without secrets.
+    /// The command that continues the run, without secrets.
     pub command: String,
-    /// Why no further function begins now. `None` before the first one.
+    /// Why no further function begins now. `None` until the coordinator is ready to begin functions.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub admission: Option<AdmissionState>,
     /// The function that has been under way longest.
@@ -118,14 +207,15 @@ pub struct FleetRun {
 pub enum AdmissionState {
     /// The workers have all that they can use.
     WorkersFull,
-    /// The rest of the budget pays for no more.
+    /// The rest of the budget pays for no further function.
     NearBudget,
-    /// The collector has not found the next one yet.
+    /// The collector has not found the next function yet.
     Collecting,
     /// There is no further function.
     AllBegun,
 }
 
+/// The function of a run that has been under way longest.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct OldestFunction {
     pub id: String,
@@ -134,6 +224,7 @@ pub struct OldestFunction {
     pub seconds: u64,
 }
 
+/// Whether a run on a fleet is working, or how it has ended.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum RunPhase {
@@ -141,7 +232,7 @@ pub enum RunPhase {
     Stopped,
     OutOfBudget,
     Finished,
-    /// Its coordinator has gone without a word. Only a reader can say this.
+    /// The coordinator has gone without publishing its end. Only a reader of the status sets this.
     Silent,
 }
 
@@ -161,7 +252,7 @@ impl fmt::Display for RunPhase {
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
 pub struct UsageStatus {
     pub tokens: u64,
-    /// They are part of `tokens`.
+    /// The completion tokens are included in `tokens`.
     #[serde(default)]
     pub completion_tokens: u64,
     #[serde(default)]
@@ -178,25 +269,22 @@ impl UsageStatus {
         Self { tokens: total.tokens(), completion_tokens, requests, cost, share_of_limit }
     }
 
-    /// That of a finished run, from the field `usage` of its `run.json`.
+    /// Reads the usage of a finished run from the field `usage` of its `run.json`.
     pub fn of_finished(usage: &serde_json::Value) -> Option<Self> {
         let usage = RunUsage::deserialize(usage).ok()?;
         Some(Self::new(&usage.total, usage.cost, None))
     }
 
-    /// The usage of several parts together.
-    pub fn sum(parts: impl Iterator<Item = Self>) -> Option<Self> {
-        let add = |sum: Self, part: Self| {
-            let cost = sum.cost.zip(part.cost).map(|(sum, part)| sum + part);
-            Self {
-                tokens: sum.tokens + part.tokens,
-                completion_tokens: sum.completion_tokens + part.completion_tokens,
-                requests: sum.requests + part.requests,
-                cost,
-                ..sum
-            }
-        };
-        Some(Self { share_of_limit: None, ..parts.reduce(add)? })
+    /// The usage of several parts together. It has no share of a limit, and a cost only if each part has one.
+    pub fn sum(mut parts: impl Iterator<Item = Self>) -> Option<Self> {
+        let mut sum = Self { share_of_limit: None, ..parts.next()? };
+        for part in parts {
+            sum.tokens += part.tokens;
+            sum.completion_tokens += part.completion_tokens;
+            sum.requests += part.requests;
+            sum.cost = sum.cost.zip(part.cost).map(|(cost, part_cost)| cost + part_cost);
+        }
+        Some(sum)
     }
 }
 
@@ -213,62 +301,10 @@ impl fmt::Display for UsageStatus {
     }
 }
 
-impl RunStatus {
-    /// Completes a status with what the `previous` one remembers.
-    pub fn after(self, previous: &Self) -> Self {
-        let submitted_at = self.items.map(|_| previous.submitted_at.unwrap_or((unix_time(), self.outcomes)));
-        let lost_run = previous.lost_run.clone().filter(|_| self.run_id.is_none());
-        let Self { functions, usage, output, fleet, reviews_off, changed_models, .. } = previous.clone();
-        let failed = self.failed.max(previous.failed);
-        Self { failed, submitted_at, lost_run, functions, usage, output, fleet, reviews_off, changed_models, ..self }
-    }
-
-    /// Whether all samples are written.
-    pub fn is_finished(&self) -> bool {
-        self.shards == Some(self.written)
-    }
-
-    /// Seconds since the sink was started.
-    pub fn seconds(&self) -> f64 {
-        (unix_time() - self.started_unix_s).max(0.0)
-    }
-
-    /// The field of `run.json`.
-    pub fn last_process(&self) -> LastProcess {
-        LastProcess {
-            started_unix_s: self.started_unix_s.round(),
-            seconds: (self.seconds() * 1000.0).round() / 1000.0,
-            outcomes_resumed: self.resumed_outcomes,
-            duplicates_dropped: self.duplicates,
-            outcomes_out_of_order: self.out_of_order,
-        }
-    }
-
-    /// Outcomes per second since the sink was started.
-    pub fn rate_per_s(&self) -> f64 {
-        (self.outcomes - self.resumed_outcomes) as f64 / self.seconds().max(0.001)
-    }
-
-    /// Estimates the seconds until the run is done. `None` while the number of items or the rate is unknown.
-    pub fn seconds_left(&self) -> Option<f64> {
-        if let Some(functions) = self.functions.filter(|_| self.items != Some(self.outcomes)) {
-            let is_running = self.fleet.as_ref().is_none_or(|run| run.state == RunPhase::Running);
-            return functions.seconds_left.filter(|_| is_running);
-        }
-        let rate_per_s = match self.submitted_at {
-            Some((since, outcomes)) => self.outcomes.saturating_sub(outcomes) as f64 / (unix_time() - since).max(0.001),
-            None => self.rate_per_s(),
-        };
-        match self.items?.saturating_sub(self.outcomes) {
-            0 => Some(0.0),
-            left => (rate_per_s > 0.0).then(|| left as f64 / rate_per_s),
-        }
-    }
-}
-
-/// What a coordinator or sink under this name has published last.
+/// The status that a coordinator or a sink has last published in these queues. `None` if there is none, or it cannot be read.
 pub async fn last_status(queue: &RabbitQueue) -> Option<RunStatus> {
-    serde_json::from_slice(&queue.peek(QueueName::Progress).await.ok()??).ok()
+    let Ok(Some(body)) = queue.peek(QueueName::Progress).await else { return None };
+    serde_json::from_slice(&body).ok()
 }
 
 /// Seconds since 1970.

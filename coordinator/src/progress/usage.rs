@@ -9,50 +9,66 @@ use llm::{
 use runtime::{output_folder::state_file, saved_state};
 use serde::{Deserialize, Serialize};
 
+/// The state file with the tokens that the run has used.
 pub const FILE: &str = "usage.json";
+/// The state file with the flag of the run's last limit, such as `--max-cost 5`.
 pub const LIMIT_FILE: &str = "limit.json";
+/// The state file with the run's last prices, by their flags.
 pub const PRICE_FILE: &str = "prices.json";
 const SAVE_INTERVAL: Duration = Duration::from_secs(1);
 
-/// The usage of earlier processes in the output folder `out`.
+/// Reads the usage of earlier processes in the output folder `out`.
 pub fn saved(out: &Path) -> anyhow::Result<Usage> {
     Ok(saved_state::read_json(&state_file(out, FILE))?.unwrap_or_default())
 }
 
-/// Lets the folder `to` go on from the usage in `from`, whose run may be finished.
+/// Lets the run in the folder `to` go on from the usage in the folder `from`, whose run may be finished.
 pub fn copy(from: &Path, to: &Path) -> anyhow::Result<()> {
-    let finished = saved_state::read_json::<serde_json::Value>(&from.join("run.json"))?;
-    let usage = match finished.and_then(|run| RunUsage::deserialize(&run["usage"]).ok()) {
+    let manifest = saved_state::read_json::<serde_json::Value>(&from.join("run.json"))?;
+    let final_usage = manifest.and_then(|run| RunUsage::deserialize(&run["usage"]).ok());
+
+    let total = match final_usage {
         Some(usage) => usage.total,
         None if state_file(from, FILE).exists() => saved(from)?,
-        None => return Ok(()), // the backup may have it
+        // Nothing is written, because the backup in the output may have the usage.
+        None => return Ok(()),
     };
-    save_total(to, &usage)
+    save_total(to, &total)
 }
 
-/// A command without a limit lifts that of its run. This warns of it, because it may be a slip.
+/// Saves the command's limit. A command without a limit lifts the limit of its run, which may be a slip, so this warns of it.
 pub fn note_limits(out: &Path, llm: &LlmSettings) -> anyhow::Result<()> {
     let file = state_file(out, LIMIT_FILE);
-    let of_tokens = llm.limits.max_tokens_total.map(|tokens| format!("--max-tokens-total {tokens}"));
-    if let Some(limit) = llm.limits.max_cost.map(|cost| format!("--max-cost {cost}")).or(of_tokens) {
+
+    let cost_limit = llm.limits.max_cost.map(|cost| format!("--max-cost {cost}"));
+    let token_limit = llm.limits.max_tokens_total.map(|tokens| format!("--max-tokens-total {tokens}"));
+    if let Some(limit) = cost_limit.or(token_limit) {
         return saved_state::replace(&file, &serde_json::to_vec(&limit)?);
     }
+
     if let Some(limit) = saved_state::read_json::<String>(&file)? {
         tracing::warn!("the run goes on without a limit; to keep it, repeat {limit}");
     }
     Ok(())
 }
 
-/// A run stores tokens, and computes their cost. So another price also counts for earlier tokens, which this warns of.
+/// Saves the command's prices, and warns if one has changed. A run stores tokens and computes their cost, so a new price also
+/// counts for the earlier tokens.
 pub fn note_prices(out: &Path, budget: &Budget) -> anyhow::Result<()> {
     let file = state_file(out, PRICE_FILE);
-    let earlier: BTreeMap<String, String> = saved_state::read_json(&file)?.unwrap_or_default();
-    let of_roles = budget.prices().of_roles.iter().map(|(role, price)| (format!("--price of --{role}"), *price));
+    let saved_prices: BTreeMap<String, String> = saved_state::read_json(&file)?.unwrap_or_default();
 
-    let mut prices = earlier.clone();
-    for (flag, price) in of_roles.chain([("--price".to_owned(), budget.prices().main)]) {
+    let role_prices = budget.prices().of_roles.iter().map(|(role, price)| (format!("--price of --{role}"), *price));
+    let main_price = ("--price".to_owned(), budget.prices().main);
+
+    let mut prices = saved_prices.clone();
+    for (flag, price) in role_prices.chain([main_price]) {
         let Some(price) = price.map(|price| price.to_string()) else { continue };
-        if let Some(before) = earlier.get(&flag).filter(|before| **before != price && budget.total().tokens() > 0) {
+
+        if let Some(before) = saved_prices.get(&flag)
+            && *before != price
+            && budget.total().tokens() > 0
+        {
             tracing::warn!(
                 "{flag} was {before} and is now {price}. The new price also counts for the tokens that the run has used so \
                  far, in its cost and for --max-cost"
@@ -60,13 +76,18 @@ pub fn note_prices(out: &Path, budget: &Budget) -> anyhow::Result<()> {
         }
         prices.insert(flag, price);
     }
-    if prices == earlier { Ok(()) } else { saved_state::replace(&file, &serde_json::to_vec(&prices)?) }
+
+    if prices != saved_prices {
+        saved_state::replace(&file, &serde_json::to_vec(&prices)?)?;
+    }
+    Ok(())
 }
 
 pub fn save_total(out: &Path, total: &Usage) -> anyhow::Result<()> {
     saved_state::replace(&state_file(out, FILE), &serde_json::to_vec(total)?)
 }
 
+/// Saves the usage so far. An error is only logged.
 pub fn save(out: &Path, budget: &Budget) {
     if let Err(error) = save_total(out, &budget.total()) {
         tracing::warn!(error = format!("{error:#}"), "could not save the token usage; limits may count too little");
@@ -97,23 +118,26 @@ pub struct RunUsage {
 }
 
 impl RunUsage {
+    /// `accepted` is the number of functions that became samples.
     pub fn new(budget: &Budget, model: String, accepted: u64, adaptations: Vec<String>) -> Self {
-        Self::of(budget.total(), budget.cost(), model, accepted, adaptations)
+        Self::from_total(budget.total(), budget.cost(), model, accepted, adaptations)
     }
 
     /// Adds the usage of another part. `accepted` counts the functions of both.
     pub fn with(mut self, other: Self, accepted: u64) -> Self {
         self.total.add(&other.total);
+        let cost = self.cost.zip(other.cost).map(|(cost, other_cost)| cost + other_cost);
+
         self.adaptations.extend(other.adaptations);
         self.adaptations.sort();
         self.adaptations.dedup();
-        let cost = self.cost.zip(other.cost).map(|(own, other)| own + other);
-        Self::of(self.total, cost, self.model, accepted, self.adaptations)
+
+        Self::from_total(self.total, cost, self.model, accepted, self.adaptations)
     }
 
-    fn of(total: Usage, cost: Option<f64>, model: String, accepted: u64, adaptations: Vec<String>) -> Self {
-        let (seconds_waiting, tokens_per_accepted) =
-            (total.waiting_ms as f64 / 1000.0, total.tokens().checked_div(accepted));
+    fn from_total(total: Usage, cost: Option<f64>, model: String, accepted: u64, adaptations: Vec<String>) -> Self {
+        let seconds_waiting = total.waiting_ms as f64 / 1000.0;
+        let tokens_per_accepted = total.tokens().checked_div(accepted);
         Self { total, model, seconds_waiting, cost, tokens_per_accepted, adaptations }
     }
 }
@@ -126,26 +150,32 @@ pub struct SolveUsage {
     pub cost: Option<f64>,
 }
 
-/// For the summary of `solve`: a line with the total, and one for each step.
+/// Describes the usage for the summary of `solve`: a line with the total, and one for each step.
 pub fn describe(total: &Usage, cost: Option<f64>) -> String {
-    let Usage { calls, cache_hits, prompt_tokens, completion_tokens, steps, .. } = total;
-    let cost = cost.map(|cost| format!(", cost {cost:.4}")).unwrap_or_default();
-    let cached = match total.cached_tokens {
-        0 => String::new(),
-        tokens => format!("; {}% of the prompt tokens were cached", 100 * tokens / tokens.max(*prompt_tokens)),
-    };
-    let step = |(name, StepUsage { answers, prompt_tokens, cached_tokens, completion_tokens }): (
-        &String,
-        &StepUsage,
-    )| {
-        format!(
-            "\n  {name:<10}{answers} answers, {prompt_tokens} prompt ({cached_tokens} cached) and {completion_tokens} \
-             completion tokens"
-        )
-    };
-    let steps: String = steps.iter().map(step).collect();
-    format!(
+    let Usage { calls, cache_hits, prompt_tokens, cached_tokens, completion_tokens, .. } = *total;
+    let mut text = format!(
         "{calls} calls, {cache_hits} answers from the cache, {prompt_tokens} prompt and {completion_tokens} completion \
-         tokens{cost}{cached}{steps}"
+         tokens"
+    );
+
+    if let Some(cost) = cost {
+        text += &format!(", cost {cost:.4}");
+    }
+    if cached_tokens > 0 {
+        let percent = 100 * cached_tokens / cached_tokens.max(prompt_tokens);
+        text += &format!("; {percent}% of the prompt tokens were cached");
+    }
+
+    for (name, step) in &total.steps {
+        text += &describe_step(name, step);
+    }
+    text
+}
+
+fn describe_step(name: &str, step: &StepUsage) -> String {
+    let StepUsage { answers, prompt_tokens, cached_tokens, completion_tokens } = step;
+    format!(
+        "\n  {name:<10}{answers} answers, {prompt_tokens} prompt ({cached_tokens} cached) and {completion_tokens} \
+         completion tokens"
     )
 }

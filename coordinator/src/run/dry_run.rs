@@ -2,77 +2,151 @@
 
 use std::{collections::BTreeMap, path::PathBuf};
 
-use collect::{CollectSettings, Collector, Index, Input};
+use collect::{CollectSettings, Collector, Index, Input, Item};
 use llm::budget::Usage;
+use records::{UnreadFiles, reason::Reason};
 use runtime::error::Failure;
 use worker_llm::{estimate::Estimate, settings::WriterSettings};
 
 use super::forecast::Forecast;
 
-const SHOWN_PROMPTS: u64 = 3;
+const SHOWN_PROMPTS: usize = 3;
 
 /// Collects the functions and describes the run: the first prompts, then the expected calls, tokens and cost.
 pub fn estimate(
-    inputs: &[PathBuf],
+    paths: &[PathBuf],
     collect: &CollectSettings,
     writer: &WriterSettings,
     variants: u32,
-    mut forecast: Forecast,
+    forecast: Forecast,
 ) -> Result<String, Failure> {
+    // A dry run reports the same invalid settings as a real one.
     writer.check()?;
     writer.budget(Usage::default())?;
-    let mut estimate = Estimate::new(writer, collect.seed, variants)?;
-    let (mut functions, mut rejected) = (0u64, BTreeMap::<_, u64>::new());
-    let (mut text, mut shown) = (String::new(), 0);
-    let mut unread = records::UnreadFiles::default();
-    let (inputs, index) = (Input::discover(inputs, collect)?, Index::default());
+
+    let mut dry_run = DryRun {
+        collect,
+        variants,
+        model_estimate: Estimate::new(writer, collect.seed, variants)?,
+        forecast,
+        prompts: Vec::new(),
+        functions: 0,
+        rejected: BTreeMap::new(),
+        unread_files: UnreadFiles::default(),
+    };
+
+    let inputs = Input::discover(paths, collect)?;
+    let index = Index::default();
     let mut collector = Collector::resume(inputs.clone(), collect, index.clone(), 0)?;
     for item in &mut collector {
-        let item = item?;
+        dry_run.add(item?)?;
+    }
+
+    let mut text = dry_run.prompts.concat();
+    text += &dry_run.describe_items();
+    text.extend(collector.skipped_rows().line().map(|line| line + "\n"));
+    text += &dry_run.describe_needs(1.0)?;
+
+    let factor = dry_run.factor_to_whole_input(&inputs, &index);
+    if factor > 1.0 {
+        text += &dry_run.describe_whole_input(factor)?;
+    }
+    Ok(text + dry_run.model_estimate.limits())
+}
+
+/// What a dry run has learned from the items so far.
+struct DryRun<'a> {
+    collect: &'a CollectSettings,
+    /// The value of `--variants`.
+    variants: u32,
+    /// The calls, tokens and cost.
+    model_estimate: Estimate,
+    /// The CPU time, files and disk.
+    forecast: Forecast,
+    /// The first prompts, each with its heading.
+    prompts: Vec<String>,
+    functions: u64,
+    /// How many items the collector has rejected for each reason.
+    rejected: BTreeMap<Reason, u64>,
+    unread_files: UnreadFiles,
+}
+
+impl DryRun<'_> {
+    fn add(&mut self, item: Item) -> Result<(), Failure> {
         match &item.outcome {
             Ok(function) => {
-                let prompt = estimate.add(function)?;
-                if let Some(prompt) = prompt.filter(|_| shown < SHOWN_PROMPTS) {
-                    shown += 1;
-                    text += &format!("=== prompt for {}\n{}\n\n", function.id, prompt.trim_end());
+                if let Some(prompt) = self.model_estimate.add(function)?
+                    && self.prompts.len() < SHOWN_PROMPTS
+                {
+                    self.prompts.push(format!("=== prompt for {}\n{}\n\n", function.id, prompt.trim_end()));
                 }
-                functions += 1;
+                self.functions += 1;
             }
             Err(rejection) => {
-                unread.add(rejection);
-                *rejected.entry(rejection.reason).or_default() += 1;
+                self.unread_files.add(rejection);
+                *self.rejected.entry(rejection.reason).or_default() += 1;
             }
         }
-        forecast.add(item)?;
+        Ok(self.forecast.add(item)?)
     }
-    let items = functions + rejected.values().sum::<u64>();
-    let kind = if collect.derive > 0 { "functions to derive" } else { "functions to write inputs for" };
-    text += &format!("{items} items; {functions} of them are {kind}\n");
-    if variants > 0 {
-        text +=
-            &format!("they give up to {} variants, which cost no further tokens\n", functions * u64::from(variants));
+
+    fn items(&self) -> u64 {
+        self.functions + self.rejected.values().sum::<u64>()
     }
-    for (reason, count) in &rejected {
-        text += &format!("  {count:>7}  {reason}\n");
+
+    /// Says how many items are functions, and why the others were rejected.
+    fn describe_items(&self) -> String {
+        let kind = if self.collect.derive > 0 { "functions to derive" } else { "functions to write inputs for" };
+        let mut text = format!("{} items; {} of them are {kind}\n", self.items(), self.functions);
+
+        if self.variants > 0 {
+            let max_variants = self.functions * u64::from(self.variants);
+            text += &format!("they give up to {max_variants} variants, which cost no further tokens\n");
+        }
+
+        for (reason, count) in &self.rejected {
+            text += &format!("  {count:>7}  {reason}\n");
+        }
+        text.extend(self.unread_files.lines().map(|line| line + "\n"));
+        text
     }
-    text.extend(unread.lines().chain(collector.skipped_rows().line()).map(|line| line + "\n"));
-    text += &(estimate.describe()? + &forecast.describe(1.0, collect, variants)?);
-    let mut factor = 1.0 / collect.sample.unwrap_or(1.0);
-    if collect.max_functions.is_some_and(|max| functions >= max) {
-        let unlimited = CollectSettings { max_functions: None, ..collect.clone() };
-        let from_sample = collect::items_beyond(0, &inputs, &unlimited).unwrap_or(0);
-        factor *= index.progress().expected_items(from_sample, None).max(items) as f64 / items as f64;
+
+    /// Says what a run needs whose input is `factor` times as large. `model_estimate` must be scaled by that factor already.
+    fn describe_needs(&mut self, factor: f64) -> Result<String, Failure> {
+        let model_needs = self.model_estimate.describe()?;
+        let machine_needs = self.forecast.describe(factor, self.collect, self.variants)?;
+        Ok(model_needs + &machine_needs)
     }
-    if factor > 1.0 && functions == 0 {
-        text += "\nThe sample has no function, so it says nothing about the whole input. Raise --sample.\n";
-    } else if factor > 1.0 {
-        estimate.scale(factor);
-        let (items, functions) = (factor * items as f64, factor * functions as f64);
-        text += &format!(
+
+    /// How many times as large the whole input is as the part that `--sample` and `--max-functions` have let through.
+    fn factor_to_whole_input(&self, inputs: &collect::Inputs, index: &Index) -> f64 {
+        let mut factor = 1.0 / self.collect.sample.unwrap_or(1.0);
+
+        let has_stopped_early = self.collect.max_functions.is_some_and(|max| self.functions >= max);
+        if has_stopped_early {
+            let unlimited = CollectSettings { max_functions: None, ..self.collect.clone() };
+            let items_by_sample = collect::items_beyond(0, inputs, &unlimited).unwrap_or(0);
+            let expected_items = index.progress().expected_items(items_by_sample, None).max(self.items());
+            factor *= expected_items as f64 / self.items() as f64;
+        }
+        factor
+    }
+
+    /// Scales the estimates by `factor`, and describes them again.
+    fn describe_whole_input(&mut self, factor: f64) -> Result<String, Failure> {
+        if self.functions == 0 {
+            return Ok(
+                "\nThe sample has no function, so it says nothing about the whole input. Raise --sample.\n".into()
+            );
+        }
+
+        self.model_estimate.scale(factor);
+        let items = factor * self.items() as f64;
+        let functions = factor * self.functions as f64;
+        let heading = format!(
             "\nThe whole input is about {factor:.1} times as large: {items:.0} items and {functions:.0} functions. It has more \
              duplicates than a sample shows, so these figures may be too high.\n"
         );
-        text += &(estimate.describe()? + &forecast.describe(factor, collect, variants)?);
+        Ok(heading + &self.describe_needs(factor)?)
     }
-    Ok(text + estimate.limits())
 }

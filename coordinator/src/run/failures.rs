@@ -1,7 +1,9 @@
-//! Stops a run in which most functions fail. The cause is then its settings or its servers, so its functions stay open.
+//! Stops a run in which most functions fail. The cause is then the run's settings or its servers, so the failed functions
+//! stay open: they get no outcome, and the next start tries them again.
 //!
-//! The outcome of a failed function is held back until later functions have shown that the run works. A held outcome is
-//! only in memory. After a stop or a crash, its function is tried again.
+//! For that, the outcome of a failed function is *held* back from the sink until later functions have shown that the run
+//! works. The failure then becomes *final*, and goes to the sink. A held outcome is only in memory, so its function is also
+//! tried again after a stop or a crash.
 
 use std::{
     collections::{BTreeSet, VecDeque},
@@ -19,82 +21,179 @@ use tokio::sync::SetOnce;
 use super::admission::Admission;
 use crate::sink::{monitor::RunMonitor, shards::Shards};
 
-/// The file with the number of failures that a run has held when it last stopped for them.
-const FILE: &str = "failures.json";
+/// The state file with the number of failures that the run was holding when they last stopped it.
+const HELD_COUNT_FILE: &str = "failures.json";
 
-/// A run stops if more than half of this many functions in a row fail. They are in a row by their start, because refusals
-/// come back sooner than answers, and timeouts later.
-const ROW: usize = 40;
-/// At the start of a process, this many are enough.
-const MIN_ROW: usize = 20;
+/// A run stops if more than half of a *streak* of this many consecutive functions fail. The functions are ordered by their
+/// start and not by their outcome, because refusals come back sooner than answers, and timeouts later.
+const STREAK: usize = 40;
+/// At the start of a process, a streak may be this short.
+const MIN_STREAK: usize = 20;
 /// A failure is final once this many functions have got a result after it.
 const CLEARING_RESULTS: u64 = 20;
 /// Only the positions of this many recent failures are kept.
 const MAX_POSITIONS: usize = 10_000;
-/// How often the guard looks whether any further outcome can come.
+/// While the guard holds failures, it checks this often whether any further outcome can come.
 const CHECK_INTERVAL: Duration = Duration::from_millis(50);
 
-/// What counts against a run.
+/// Says which outcomes count against a run.
 #[derive(Clone, Copy, Debug)]
 pub struct FailureRules {
-    /// This many functions have failed in the runs of `--exclude`. They may well fail again.
-    pub expected: u64,
+    /// This many functions have failed in the runs of `--exclude`. They may well fail again, so as many failures are not held.
+    pub expected_failures: u64,
     /// Whether a function has failed if its review gives no usable verdict.
     pub needs_verdicts: bool,
 }
 
-/// Decides which failures are final, and when the run stops. `T` is an outcome.
-struct Tally<T> {
-    /// The positions of the failed functions in the order of their start.
-    positions: BTreeSet<usize>,
-    /// The functions of the run that have got a result, also in earlier processes.
-    results: u64,
-    /// Each with the number of results at which it becomes final.
-    held: VecDeque<(T, u64)>,
-    /// Whether the held failures are the majority of some row.
-    is_alarmed: bool,
-    /// Up to this many failures are held without a stop. It grows with each stop, so that a run gets past a part of the
-    /// corpus whose functions all fail.
-    patience: usize,
+/// Stands between the queue of outcomes and the sink, and holds failures back.
+pub struct FailureGuard<C> {
+    outcomes: C,
+    admission: Arc<Admission>,
+    monitor: RunMonitor,
+    rules: FailureRules,
+    tally: FailureTally<FailedOutcome>,
+    held_count_file: PathBuf,
+    /// The guard stops the run by setting this to the reason.
+    alarm: Arc<SetOnce<String>>,
 }
 
-impl<T> Tally<T> {
-    fn new(patience: usize, results: u64) -> Self {
-        Self { positions: BTreeSet::new(), results, held: VecDeque::new(), is_alarmed: false, patience }
+struct FailedOutcome {
+    message: Message,
+    /// Why the function has failed.
+    cause: String,
+}
+
+impl<C: Consumer> Consumer for FailureGuard<C> {
+    /// Returns the next outcome for the sink: a failure that has become final, or an outcome that need not be held.
+    async fn next(&mut self) -> Option<Delivery> {
+        loop {
+            let is_run_over = self.admission.is_done();
+            if let Some(FailedOutcome { message, .. }) = self.tally.next_final(is_run_over) {
+                // The error is ignored because most runs have no such file.
+                let _ = std::fs::remove_file(&self.held_count_file);
+                let receipt = Box::new(AlreadyAcknowledged);
+                return Some(Delivery { message, delivery_count: 0, published: None, receipt });
+            }
+            if is_run_over {
+                self.stop_run_if_failures_are_held();
+            }
+
+            let delivery = if self.tally.held.is_empty() {
+                self.outcomes.next().await?
+            } else {
+                match tokio::time::timeout(CHECK_INTERVAL, self.outcomes.next()).await {
+                    Ok(received) => received?,
+                    Err(_elapsed) => continue,
+                }
+            };
+            if let Some(passed) = self.pass_or_hold(delivery) {
+                return Some(passed);
+            }
+        }
     }
 
-    /// Holds a failure. `begun` is the number of functions that have begun. Returns whether the run must stop.
-    fn add_failure(&mut self, outcome: T, position: usize, begun: usize) -> bool {
-        self.positions.insert(position);
-        if self.positions.len() > MAX_POSITIONS {
-            self.positions.pop_first();
-        }
-        let final_at = self.results + CLEARING_RESULTS;
-        self.held.push_back((outcome, final_at));
+    async fn retire(self) {
+        self.outcomes.retire().await;
+    }
+}
 
-        let has_majority = |end: usize| 2 * self.positions.range(end.saturating_sub(ROW)..end).count() > end.min(ROW);
-        if !(MIN_ROW.max(position + 1)..=begun.min(position + ROW)).any(has_majority) {
-            return false;
-        }
-        self.is_alarmed = true;
-        self.held.iter_mut().for_each(|(_, due)| *due = final_at);
-        self.held.len() > self.patience
+impl<C: Consumer> FailureGuard<C> {
+    pub fn new(
+        outcomes: C,
+        admission: Arc<Admission>,
+        monitor: RunMonitor,
+        rules: FailureRules,
+        shards: &Shards,
+        alarm: Arc<SetOnce<String>>,
+    ) -> anyhow::Result<Self> {
+        let held_count_file = shards.folder().state_file(HELD_COUNT_FILE);
+        let held_at_last_stop: usize = saved_state::read_json(&held_count_file)?.unwrap_or_default();
+        let (resumed_functions, _) = shards.functions();
+
+        let tally = FailureTally::new(2 * held_at_last_stop, resumed_functions);
+        Ok(Self { outcomes, admission, monitor, rules, tally, held_count_file, alarm })
     }
 
-    /// The next failure that is final. `is_last` says that no result can follow.
-    fn next_final(&mut self, is_last: bool) -> Option<T> {
-        let (_, final_at) = self.held.front()?;
-        // A run that has mostly worked must be able to end. After a restart, only its failing functions may be left.
-        let are_accepted = self.held.len() <= self.patience && (self.held.len() as u64) < self.results;
-        let ends_run = is_last && (!self.is_alarmed || are_accepted);
-        if self.results < *final_at && !ends_run {
+    /// Returns the delivery if it goes on to the sink now.
+    fn pass_or_hold(&mut self, delivery: Delivery) -> Option<Delivery> {
+        let item = delivery.message.address.index;
+        let position = self.admission.position_of(item);
+        let is_under_way = position.is_some();
+
+        let Some(cause) = self.cause_of_failure(&delivery.message) else {
+            if is_under_way && !delivery.message.record_type.is_control() {
+                self.tally.results += 1;
+            }
+            return Some(delivery);
+        };
+
+        // The run is stopping already. The outcome is dropped, so its function stays open.
+        if self.alarm.initialized() {
+            tokio::spawn(delivery.receipt.ack());
             return None;
         }
-        if std::mem::take(&mut self.is_alarmed) {
-            self.patience = 0;
+
+        if is_under_way {
+            self.monitor.count_failure();
         }
-        self.held.pop_front().map(|(outcome, _)| outcome)
+        if self.rules.expected_failures > 0 {
+            self.rules.expected_failures -= 1;
+            return Some(delivery);
+        }
+        // A function that is not under way was begun by an earlier process. Its failure is not held, because nothing would
+        // publish the function again soon.
+        let Some(position) = position else { return Some(delivery) };
+
+        tokio::spawn(delivery.receipt.ack());
+        self.admission.finish(item);
+        let outcome = FailedOutcome { message: delivery.message, cause };
+        let must_stop = self.tally.add_failure(outcome, position, self.admission.begun());
+        if must_stop {
+            self.stop_run_if_failures_are_held();
+        }
+        None
     }
+
+    /// Says why the function of an outcome has failed. `None` if it has not failed.
+    fn cause_of_failure(&self, message: &Message) -> Option<String> {
+        let may_have_failed = match message.record_type {
+            RecordType::Rejection => true,
+            RecordType::ExecutedFunction => self.rules.needs_verdicts,
+            _ => false,
+        };
+        if !may_have_failed {
+            return None;
+        }
+
+        let fields: FailureFields = serde_json::from_slice(&message.body).ok()?;
+        match fields.reason {
+            Some(reason) if reason.is_failure() => Some(format!("{reason}: {}", fields.detail)),
+            None if fields.lacks_verdict => Some(format!("{}: the review gave no usable verdict", Reason::Unreviewed)),
+            _ => None,
+        }
+    }
+
+    /// Drops the held outcomes, so that their functions stay open, and raises the alarm.
+    fn stop_run_if_failures_are_held(&mut self) {
+        let held = std::mem::take(&mut self.tally.held);
+        let Some(last) = held.back() else { return };
+        let cause = &last.outcome.cause;
+
+        // If this write fails, the only harm is that the next start stops as early as this one.
+        let _ = saved_state::replace(&self.held_count_file, held.len().to_string().as_bytes());
+
+        tracing::error!(cause, "most recent functions have failed; finishing what is in flight");
+        let _ = self.alarm.set(format!(
+            "most recent functions have failed, the last of {} as {cause}. They stay open: mend the cause, and run the same \
+             command again. `case2code select` takes the samples that are finished",
+            held.len()
+        ));
+    }
+}
+
+/// Waits until the guard stops the run, and returns the failure with which the process ends.
+pub async fn wait_for_alarm(alarm: &SetOnce<String>) -> Failure {
+    Failure::Unavailable(alarm.wait().await.clone())
 }
 
 /// The fields of an outcome that show a failure.
@@ -107,130 +206,99 @@ struct FailureFields {
     lacks_verdict: bool,
 }
 
-/// Stands between the queue of outcomes and the sink.
-pub struct FailureGuard<C> {
-    outcomes: C,
-    admission: Arc<Admission>,
-    monitor: RunMonitor,
-    rules: FailureRules,
-    /// Each outcome with why its function has failed.
-    tally: Tally<(Message, String)>,
-    file: PathBuf,
-    /// Why the run must stop.
-    alarm: Arc<SetOnce<String>>,
+/// Decides when failures become final, and when the run stops. `T` is the outcome of a failed function.
+///
+/// The *position* of a function is the number of functions that this process had begun before it.
+struct FailureTally<T> {
+    failed_positions: BTreeSet<usize>,
+    /// How many functions of the run have got a result, also in earlier processes.
+    results: u64,
+    /// The failures that are not final yet, oldest first.
+    held: VecDeque<HeldFailure<T>>,
+    /// Whether the held failures are the majority of some streak.
+    has_bad_streak: bool,
+    /// Up to this many failures are held without a stop. The number grows with each stop, so that a run gets past a part of
+    /// the corpus whose functions all fail.
+    patience: usize,
 }
 
-impl<C: Consumer> FailureGuard<C> {
-    pub fn new(
-        outcomes: C,
-        admission: Arc<Admission>,
-        monitor: RunMonitor,
-        rules: FailureRules,
-        shards: &Shards,
-        alarm: Arc<SetOnce<String>>,
-    ) -> anyhow::Result<Self> {
-        let file = shards.folder().state_file(FILE);
-        let held_before: usize = saved_state::read_json(&file)?.unwrap_or_default();
-        let tally = Tally::new(2 * held_before, shards.functions().0);
-        Ok(Self { outcomes, admission, monitor, rules, tally, file, alarm })
+struct HeldFailure<T> {
+    outcome: T,
+    /// The failure becomes final when the run has this many results.
+    final_at: u64,
+}
+
+impl<T> FailureTally<T> {
+    fn new(patience: usize, results: u64) -> Self {
+        Self { failed_positions: BTreeSet::new(), results, held: VecDeque::new(), has_bad_streak: false, patience }
     }
 
-    /// Why the function of an outcome has failed, if it has.
-    fn cause_of_failure(&self, message: &Message) -> Option<String> {
-        let may_have_failed = match message.record_type {
-            RecordType::Rejection => true,
-            RecordType::ExecutedFunction => self.rules.needs_verdicts,
-            _ => false,
-        };
-        let fields: FailureFields = may_have_failed.then(|| serde_json::from_slice(&message.body).ok())??;
-        match fields.reason {
-            Some(reason) => reason.is_failure().then(|| format!("{reason}: {}", fields.detail)),
-            None => fields.lacks_verdict.then(|| format!("{}: the review gave no usable verdict", Reason::Unreviewed)),
+    /// Holds a failure. `begun` is the number of functions that have begun. Returns whether the run must stop.
+    fn add_failure(&mut self, outcome: T, position: usize, begun: usize) -> bool {
+        self.failed_positions.insert(position);
+        if self.failed_positions.len() > MAX_POSITIONS {
+            self.failed_positions.pop_first();
         }
+
+        let final_at = self.results + CLEARING_RESULTS;
+        self.held.push_back(HeldFailure { outcome, final_at });
+        if !self.is_in_bad_streak(position, begun) {
+            return false;
+        }
+
+        // The run is in doubt, so the earlier failures now wait as long as this one.
+        self.has_bad_streak = true;
+        for failure in &mut self.held {
+            failure.final_at = final_at;
+        }
+        self.held.len() > self.patience
     }
 
-    /// Returns the delivery if it goes on to the sink now.
-    fn take(&mut self, delivery: Delivery) -> Option<Delivery> {
-        let item = delivery.message.address.index;
-        let position = self.admission.position_of(item);
-        let Some(cause) = self.cause_of_failure(&delivery.message) else {
-            self.tally.results += u64::from(position.is_some() && !delivery.message.record_type.is_control());
-            return Some(delivery);
-        };
-        if self.alarm.initialized() {
-            tokio::spawn(delivery.receipt.ack());
+    /// Whether most functions have failed in one of the streaks that contain `position`.
+    fn is_in_bad_streak(&self, position: usize, begun: usize) -> bool {
+        let first_end = MIN_STREAK.max(position + 1);
+        let last_end = begun.min(position + STREAK);
+
+        (first_end..=last_end).any(|end| {
+            let streak = end.saturating_sub(STREAK)..end;
+            let length = streak.len();
+            let failures = self.failed_positions.range(streak).count();
+            2 * failures > length
+        })
+    }
+
+    /// Takes the oldest held failure if it is final. `is_run_over` says that no further result can come.
+    fn next_final(&mut self, is_run_over: bool) -> Option<T> {
+        let oldest = self.held.front()?;
+        let has_enough_results = self.results >= oldest.final_at;
+        let is_final = has_enough_results || (is_run_over && self.may_end_with_held_failures());
+        if !is_final {
             return None;
         }
-        if position.is_some() {
-            self.monitor.count_failure();
-        }
 
-        // A function that is not under way was begun by an earlier process. Nothing would publish it again soon.
-        let Some(position) = position.filter(|_| self.rules.expected == 0) else {
-            self.rules.expected = self.rules.expected.saturating_sub(1);
-            return Some(delivery);
-        };
-
-        tokio::spawn(delivery.receipt.ack());
-        self.admission.finish(item);
-        if self.tally.add_failure((delivery.message, cause), position, self.admission.begun()) {
-            self.raise_alarm();
+        // The run has got past the bad streak, so the next one stops it at once again.
+        if self.has_bad_streak {
+            self.has_bad_streak = false;
+            self.patience = 0;
         }
-        None
+        self.held.pop_front().map(|failure| failure.outcome)
     }
 
-    fn raise_alarm(&mut self) {
-        let held = std::mem::take(&mut self.tally.held);
-        let Some(((_, cause), _)) = held.back() else { return };
-        // Without this file, the next start only stops as early as this one.
-        let _ = saved_state::replace(&self.file, held.len().to_string().as_bytes());
-        tracing::error!(cause, "most recent functions have failed; finishing what is in flight");
-        let _ = self.alarm.set(format!(
-            "most recent functions have failed, the last of {} as {cause}. They stay open: mend the cause, and run the same \
-             command again. `case2code select` takes the samples that are finished",
-            held.len()
-        ));
+    /// A run that has mostly worked must be able to end, even with a bad streak: after a restart, its failing functions may
+    /// be the only ones that are left.
+    fn may_end_with_held_failures(&self) -> bool {
+        if !self.has_bad_streak {
+            return true;
+        }
+        let has_mostly_worked = (self.held.len() as u64) < self.results;
+        self.held.len() <= self.patience && has_mostly_worked
     }
 }
 
-impl<C: Consumer> Consumer for FailureGuard<C> {
-    async fn next(&mut self) -> Option<Delivery> {
-        loop {
-            let is_last = self.admission.is_done();
-            if let Some((message, _)) = self.tally.next_final(is_last) {
-                let _ = std::fs::remove_file(&self.file); // most runs have none
-                return Some(Delivery { message, delivery_count: 0, published: None, receipt: Box::new(Acknowledged) });
-            }
-            if is_last {
-                self.raise_alarm(); // if any failures are still held
-            }
+/// The receipt of a held outcome. The guard has acknowledged its message already, so nothing is left to do.
+struct AlreadyAcknowledged;
 
-            let delivery = match self.tally.held.is_empty() {
-                true => Ok(self.outcomes.next().await),
-                false => tokio::time::timeout(CHECK_INTERVAL, self.outcomes.next()).await,
-            };
-            if let Ok(delivery) = delivery
-                && let Some(passed) = self.take(delivery?)
-            {
-                return Some(passed);
-            }
-        }
-    }
-
-    async fn retire(self) {
-        self.outcomes.retire().await;
-    }
-}
-
-/// Waits until the guard stops the run.
-pub async fn alarm_of(alarm: &SetOnce<String>) -> Failure {
-    Failure::Unavailable(alarm.wait().await.clone())
-}
-
-/// The receipt of a held outcome, whose message is acknowledged already.
-struct Acknowledged;
-
-impl Receipt for Acknowledged {
+impl Receipt for AlreadyAcknowledged {
     fn ack(self: Box<Self>) -> BoxFuture<'static, Result<(), QueueError>> {
         Box::pin(async { Ok(()) })
     }
@@ -254,7 +322,7 @@ mod tests {
         order: impl Iterator<Item = usize>,
         fails: impl Fn(usize) -> bool,
     ) -> Result<usize, usize> {
-        let mut tally = Tally::new(patience, 0);
+        let mut tally = FailureTally::new(patience, 0);
         let mut final_failures = 0;
         for position in order {
             if !fails(position) {

@@ -1,15 +1,15 @@
 //! Publishes the items of a run as they are admitted, and saves their outcomes. The queues lead to the stages of this
 //! process, or to a fleet.
 
-use std::sync::Arc;
+use std::{convert::Infallible, sync::Arc};
 
+use collect::Item;
 use queue::{Consumer as _, Queue, QueueName};
 use records::message::{ItemKey, RunOpen};
 use runtime::{
     error::Failure,
     shutdown::{CancellationToken, unless_stopped},
 };
-
 use tokio::sync::SetOnce;
 
 use super::{
@@ -25,30 +25,34 @@ use crate::{
     sink::{BATCH_SIZE, drain, monitor::RunMonitor, shards::Shards},
 };
 
-/// Finds the items that have no outcome yet.
+/// Finds the items that have no outcome yet. Another thread does this, so it takes `shards` and gives them back.
 pub async fn remaining(
     corpus: &Corpus,
     mut shards: Shards,
     stop: &CancellationToken,
 ) -> Result<(Remaining, Shards), Failure> {
     let corpus = corpus.clone();
-    let resumed = tokio::task::spawn_blocking(move || Ok((corpus.remaining(&mut shards)?, shards)));
-    unless_stopped(stop, async { resumed.await? }).await
+    let search = tokio::task::spawn_blocking(move || {
+        let remaining = corpus.remaining(&mut shards)?;
+        Ok((remaining, shards))
+    });
+    unless_stopped(stop, async { search.await? }).await
 }
 
+/// A callback that gets the numbers and keys of the items that were just published.
 pub type OnPublished<'a> = &'a dyn Fn(&[(u64, ItemKey)]);
 
+/// Both ends of the stages: the *feed*, which publishes functions, and the *sink*, which saves their outcomes.
 pub struct ItemFlow<'a, Q> {
     pub queue: &'a Q,
     pub run: &'a RunOpen,
     pub admission: &'a Arc<Admission>,
     pub monitor: &'a RunMonitor,
     pub failure_rules: FailureRules,
-    /// Gets the reason if the flow stops because most functions fail.
+    /// If the flow stops because most functions fail, this is set to the reason.
     pub alarm: Arc<SetOnce<String>>,
-    /// Gets the numbers and keys of the items that were just published.
     pub on_published: Option<OnPublished<'a>>,
-    /// Ends the queue of outcomes. It is cancelled when the flow ends.
+    /// Cancelling this token ends the stages, and with them the queue of outcomes. The flow cancels it when it ends.
     pub stop: &'a CancellationToken,
 }
 
@@ -63,67 +67,101 @@ impl<Q: Queue> ItemFlow<'_, Q> {
     ) -> Result<Shards, Failure> {
         let _ends_stages = self.stop.drop_guard_ref();
         self.monitor.begin(&shards);
+
         let first_index = shards.state().first_index();
         let mut sink = tokio::spawn(self.sink(shards));
         let feed = async {
             self.feed(remaining, first_index).await?;
             after_feed.await?;
-            std::future::pending::<Result<std::convert::Infallible, Failure>>().await
+            // The sink decides when the run is finished, so the feed ends only with a failure.
+            std::future::pending::<Result<Infallible, Failure>>().await
         };
+
         let failure = tokio::select! {
             Err(failure) = feed => failure,
             failure = self.admission.overrun() => failure,
-            failure = failures::alarm_of(&self.alarm) => failure,
+            failure = failures::wait_for_alarm(&self.alarm) => failure,
             () = self.stop.cancelled() => Failure::Interrupted,
             shards = &mut sink => return finished_or(shards??, Failure::Interrupted),
         };
+
+        // The sink still saves the outcomes that are on their way, and these may finish the run.
         self.stop.cancel();
         finished_or(sink.await??, failure)
     }
 
+    /// Publishes the remaining functions. After each chunk of items, it tells the sink which shards have all their items.
+    async fn feed(&self, remaining: Remaining, first_index: u64) -> Result<(), Failure> {
+        let Self { queue, run, stop, .. } = *self;
+        let mut chunks = spooling::in_background(remaining.chunks, self.monitor.found.clone());
+
+        // This is the number after the last item that is accounted for.
+        let mut end = remaining.end;
+        feed::close_shards(queue, run, first_index..end, stop).await?;
+
+        while let Some(chunk) = chunks.recv().await {
+            let Chunk { functions, spooled, end: chunk_end } = chunk.inspect_err(|failure| {
+                tracing::error!(%failure, "cannot read the rest of the input; finishing what is in flight");
+            })?;
+
+            // The collector's rejections pass through no queue. They are in the spool on disk already.
+            for (reason, count) in spooled {
+                self.monitor.metrics.count_spooled(reason, count);
+            }
+            self.publish_as_admitted(functions).await?;
+
+            feed::close_shards(queue, run, end..chunk_end, stop).await?;
+            end = end.max(chunk_end);
+        }
+
+        self.admission.close();
+        feed::close_run(queue, run, end, stop).await
+    }
+
+    /// Publishes the `waiting` functions in order, each as soon as it may begin.
+    async fn publish_as_admitted(&self, mut waiting: Vec<Item>) -> Result<(), Failure> {
+        while !waiting.is_empty() {
+            let count = self.admission.admit(&waiting).await?;
+            let admitted: Vec<Item> = waiting.drain(..count).collect();
+            self.monitor.metrics.count_submitted(&admitted);
+
+            // Publishing takes the items away, so their keys are computed before it.
+            let mut keys = Vec::new();
+            if self.on_published.is_some() {
+                keys.extend(admitted.iter().map(|item| (item.index, item_keys::of_item(item))));
+            }
+
+            feed::publish_chunk(self.queue, self.run, admitted, self.stop).await?;
+            if let Some(on_published) = self.on_published {
+                on_published(&keys);
+            }
+        }
+        Ok(())
+    }
+
+    /// Returns the task that saves outcomes and writes shards. It borrows nothing, so that it can be spawned.
     fn sink(&self, shards: Shards) -> impl Future<Output = anyhow::Result<Shards>> + use<Q> {
         let queue = self.queue.clone();
         let monitor = self.monitor.clone();
         let admission = Arc::clone(self.admission);
-        let give_up = self.stop.clone();
+        let stop = self.stop.clone();
         let rules = self.failure_rules;
         let alarm = Arc::clone(&self.alarm);
+
         async move {
             let outcomes = queue.consume(QueueName::Outcomes, 2 * BATCH_SIZE as u16);
-            let mut outcomes =
+            let mut guard =
                 FailureGuard::new(outcomes, Arc::clone(&admission), monitor.clone(), rules, &shards, alarm)?;
-            let drained = drain(shards, &queue, &mut outcomes, &monitor, |item| admission.finish(item), &give_up).await;
-            outcomes.retire().await;
-            drained
-        }
-    }
 
-    async fn feed(&self, remaining: Remaining, first_index: u64) -> Result<(), Failure> {
-        let Self { queue, run, stop, .. } = *self;
-        let mut chunks = spooling::in_background(remaining.chunks, self.monitor.found.clone());
-        let mut end = remaining.end;
-        feed::close_shards(queue, run, first_index..end, stop).await?;
-        while let Some(chunk) = chunks.recv().await {
-            let Chunk { functions: mut waiting, spooled, end: chunk_end } = chunk.inspect_err(|failure| {
-                tracing::error!(%failure, "cannot read the rest of the input; finishing what is in flight");
-            })?;
-            spooled.into_iter().for_each(|(reason, count)| self.monitor.metrics.count_spooled(reason, count));
-            while !waiting.is_empty() {
-                let count = self.admission.admit(&waiting).await?;
-                self.monitor.metrics.count_submitted(&waiting[..count]);
-                let keyed = waiting[..count].iter().filter(|_| self.on_published.is_some());
-                let keys: Vec<_> = keyed.map(|item| (item.index, item_keys::of_item(item))).collect();
-                feed::publish_chunk(queue, run, waiting.drain(..count).collect(), stop).await?;
-                self.on_published.iter().for_each(|on_published| on_published(&keys));
-            }
-            feed::close_shards(queue, run, end..chunk_end, stop).await?;
-            end = end.max(chunk_end);
+            let on_saved = |item| admission.finish(item);
+            let result = drain(shards, &queue, &mut guard, &monitor, on_saved, &stop).await;
+            guard.retire().await;
+            result
         }
-        self.admission.close();
-        feed::close_run(queue, run, end, stop).await
     }
 }
 
+/// Returns `shards` if the run is finished, and `failure` if it is not.
 fn finished_or(shards: Shards, failure: Failure) -> Result<Shards, Failure> {
     if shards.is_run_finished() { Ok(shards) } else { Err(failure) }
 }

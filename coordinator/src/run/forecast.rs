@@ -1,4 +1,4 @@
-//! The CPU time, the files and the disk that a run will need. All leave out the model's server.
+//! Estimates the CPU time, the files and the disk that a run will need, apart from what the model's server needs.
 
 use collect::{CollectSettings, Item};
 use dataset::output::{
@@ -9,43 +9,48 @@ use records::{RawRejection, Rejection, json_size};
 
 use crate::sharding::Sharding;
 
-/// CPU seconds for a collected function, a derived one, a variant, and any item. docs/performance.md has the measurements.
-const COLLECTED_S: f64 = 0.075;
-const DERIVED_S: f64 = 0.17;
+// These are CPU seconds. docs/performance.md has the measurements.
+const COLLECTED_FUNCTION_S: f64 = 0.075;
+const DERIVED_FUNCTION_S: f64 = 0.17;
 const VARIANT_S: f64 = 0.04;
 const ITEM_S: f64 = 0.000_2;
 
-/// Bytes for a function or a variant: its row in Parquet or JSON Lines, and its record.
+/// Bytes for the row of a sample in Parquet.
 const PARQUET_BYTES: f64 = 1_600.0;
+/// Bytes for the row of a sample in JSON Lines.
 const JSON_BYTES: f64 = 7_000.0;
+/// Bytes for the record of a sample in `stages/`.
 const RECORD_BYTES: f64 = 2_400.0;
 /// Bytes for an item in the manifest of its shard.
 const MANIFEST_BYTES: f64 = 17.0;
 /// Bytes for a function in the indexes of `--near-duplicates` and `--validation`.
 const INDEX_BYTES: f64 = 3_300.0;
-/// What each file needs beyond its rows.
+/// Bytes that each file needs beyond its rows.
 const FILE_BYTES: f64 = 1_500.0;
-/// `run.json`, the card, the report and the list of inputs.
+/// Each run has four files that belong to no shard: `run.json`, the card, the report and the list of inputs.
 const OTHER_FILES: u64 = 4;
 
-/// One in so many row groups of rejections is compressed, to see how small they get.
+/// One in this many row groups of rejections is compressed, to see how small rejections get.
 const MEASURED_EVERY: u64 = 50;
 
-/// Counts the items of a run.
+/// Counts the items of a dry run, and estimates from them what the real run needs.
 pub struct Forecast {
     sharding: Sharding,
     layout: Layout,
+    /// Whether the output keeps the folder `stages/`.
     keeps_stages: bool,
     items: u64,
     functions: u64,
-    /// The last shard that has a function, and the number of such shards.
-    with_functions: Option<(u64, u64)>,
+    shards_with_functions: u64,
+    last_shard_with_function: Option<u64>,
     /// The size of all rejections as JSON.
-    rejected_bytes: u64,
-    /// The rows of the group that is being measured.
-    group: Vec<RawRejection>,
-    /// The size of the measured rejections as JSON, and in a file.
-    measured_bytes: (u64, u64),
+    rejected_json_bytes: u64,
+    /// The rejections of the row group that will be compressed next.
+    group_to_measure: Vec<RawRejection>,
+    /// The size of the measured rejections as JSON.
+    measured_json_bytes: u64,
+    /// The size of the same rejections in a file of the output.
+    measured_file_bytes: u64,
 }
 
 impl Forecast {
@@ -56,60 +61,67 @@ impl Forecast {
             keeps_stages,
             items: 0,
             functions: 0,
-            with_functions: None,
-            rejected_bytes: 0,
-            group: Vec::new(),
-            measured_bytes: (0, 0),
+            shards_with_functions: 0,
+            last_shard_with_function: None,
+            rejected_json_bytes: 0,
+            group_to_measure: Vec::new(),
+            measured_json_bytes: 0,
+            measured_file_bytes: 0,
         }
     }
 
+    /// Counts the next item. Items must come in the order of their numbers.
     pub fn add(&mut self, item: Item) -> anyhow::Result<()> {
-        let rejections = self.items - self.functions;
-        self.items += 1;
-        let Err(rejection) = item.outcome else {
-            let shard = self.sharding.shard_of(item.index);
-            let shards = self.with_functions.map_or(1, |(last, shards)| shards + u64::from(last != shard));
-            self.with_functions = Some((shard, shards));
-            self.functions += 1;
-            return Ok(());
-        };
-        let bytes = json_bytes(&rejection);
-        self.rejected_bytes += bytes;
-        if (rejections / ROW_GROUP_ROWS as u64).is_multiple_of(MEASURED_EVERY) {
-            self.measured_bytes.0 += bytes;
-            self.group.push(RawRejection::new(*rejection)?);
+        match item.outcome {
+            Ok(_) => self.add_function(item.index),
+            Err(rejection) => self.add_rejection(*rejection)?,
         }
-        if self.group.len() == ROW_GROUP_ROWS { self.measure_group() } else { Ok(()) }
+        self.items += 1;
+        Ok(())
     }
 
-    fn measure_group(&mut self) -> anyhow::Result<()> {
-        if !self.group.is_empty() {
-            self.measured_bytes.1 += parts::size_of(&std::mem::take(&mut self.group), self.layout)? as u64;
+    fn add_function(&mut self, index: u64) {
+        self.functions += 1;
+
+        let shard = self.sharding.shard_of(index);
+        if self.last_shard_with_function != Some(shard) {
+            self.last_shard_with_function = Some(shard);
+            self.shards_with_functions += 1;
+        }
+    }
+
+    fn add_rejection(&mut self, rejection: Rejection) -> anyhow::Result<()> {
+        let bytes = json_bytes(&rejection);
+        self.rejected_json_bytes += bytes;
+
+        let earlier_rejections = self.items - self.functions;
+        let row_group = earlier_rejections / ROW_GROUP_ROWS as u64;
+        if row_group.is_multiple_of(MEASURED_EVERY) {
+            self.measured_json_bytes += bytes;
+            self.group_to_measure.push(RawRejection::new(rejection)?);
+        }
+
+        if self.group_to_measure.len() == ROW_GROUP_ROWS {
+            self.measure_group()?;
         }
         Ok(())
     }
 
-    /// The rows of the table, for an input that is `factor` times as large.
+    fn measure_group(&mut self) -> anyhow::Result<()> {
+        if !self.group_to_measure.is_empty() {
+            let group = std::mem::take(&mut self.group_to_measure);
+            self.measured_file_bytes += parts::size_of(&group, self.layout)? as u64;
+        }
+        Ok(())
+    }
+
+    /// Returns the lines to print for an input that is `factor` times as large as the counted items.
     pub fn describe(&mut self, factor: f64, collect: &CollectSettings, variants: u32) -> anyhow::Result<String> {
         self.measure_group()?;
-        let (items, functions) = (factor * self.items as f64, factor * self.functions as f64);
-        let function_s = if collect.derive > 0 { DERIVED_S } else { COLLECTED_S };
-        let hours = (items * ITEM_S + functions * (function_s + f64::from(variants) * VARIANT_S)) / 3600.0;
 
-        let compression = self.measured_bytes.1 as f64 / self.measured_bytes.0.max(1) as f64;
-        let mut bytes = factor * self.rejected_bytes as f64 * compression;
-        let samples = functions * f64::from(variants.max(1));
-        bytes += samples * if self.layout.format == Format::Parquet { PARQUET_BYTES } else { JSON_BYTES };
-        // The state has the manifests too.
-        bytes += items * MANIFEST_BYTES;
-        if self.keeps_stages {
-            bytes += samples * RECORD_BYTES + items * MANIFEST_BYTES;
-        }
-        if collect.near_duplicates.or(collect.validation).is_some() {
-            bytes += functions * INDEX_BYTES;
-        }
+        let hours = self.cpu_hours(factor, collect, variants);
         let files = self.files(factor, collect.validation.is_some());
-        bytes += files as f64 * FILE_BYTES;
+        let bytes = self.content_bytes(factor, collect, variants) + files as f64 * FILE_BYTES;
         Ok(format!(
             "{:<19}{hours:>12.2}\n{:<19}{files:>12}\n{:<19}{:>12.3}\n",
             "CPU hours",
@@ -119,13 +131,52 @@ impl Forecast {
         ))
     }
 
-    /// It counts a table of samples for each shard with a function, although all of these may be rejected.
+    fn cpu_hours(&self, factor: f64, collect: &CollectSettings, variants: u32) -> f64 {
+        let items = factor * self.items as f64;
+        let functions = factor * self.functions as f64;
+
+        let function_s = if collect.derive > 0 { DERIVED_FUNCTION_S } else { COLLECTED_FUNCTION_S };
+        let function_with_variants_s = function_s + f64::from(variants) * VARIANT_S;
+        (items * ITEM_S + functions * function_with_variants_s) / 3600.0
+    }
+
+    /// The size of all rows, records, manifests and indexes.
+    fn content_bytes(&self, factor: f64, collect: &CollectSettings, variants: u32) -> f64 {
+        let items = factor * self.items as f64;
+        let functions = factor * self.functions as f64;
+        let samples = functions * f64::from(variants.max(1));
+
+        let compression = self.measured_file_bytes as f64 / self.measured_json_bytes.max(1) as f64;
+        let mut bytes = factor * self.rejected_json_bytes as f64 * compression;
+
+        let row_bytes = if self.layout.format == Format::Parquet { PARQUET_BYTES } else { JSON_BYTES };
+        bytes += samples * row_bytes;
+
+        // The run's state always has the manifests, and `stages/` has a second copy of them.
+        bytes += items * MANIFEST_BYTES;
+        if self.keeps_stages {
+            bytes += samples * RECORD_BYTES + items * MANIFEST_BYTES;
+        }
+
+        if collect.near_duplicates.is_some() || collect.validation.is_some() {
+            bytes += functions * INDEX_BYTES;
+        }
+        bytes
+    }
+
+    /// The number of files. Each shard with a function is assumed to have samples, although all its functions may be rejected.
     fn files(&self, factor: f64, has_validation: bool) -> u64 {
         let shards = self.sharding.count((factor * self.items as f64) as u64);
-        let with_functions = if factor > 1.0 { shards } else { self.with_functions.map_or(0, |(_, shards)| shards) };
-        // The records and the manifests, and the file with their format.
-        let in_stages = if self.keeps_stages && shards > 0 { 2 * shards + 1 } else { 0 };
-        OTHER_FILES + shards + with_functions * (1 + u64::from(has_validation)) + in_stages
+        let rejection_files = shards;
+
+        let shards_with_functions = if factor > 1.0 { shards } else { self.shards_with_functions };
+        let splits = if has_validation { 2 } else { 1 };
+        let sample_files = shards_with_functions * splits;
+
+        // `stages/` has the records and the manifest of each shard, and one file that names their format.
+        let stage_files = if self.keeps_stages && shards > 0 { 2 * shards + 1 } else { 0 };
+
+        OTHER_FILES + rejection_files + sample_files + stage_files
     }
 }
 

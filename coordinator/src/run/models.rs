@@ -1,4 +1,6 @@
-//! The models of a run, with their budget and their batches.
+//! The models of a run that works without a fleet, with their budget and their batches.
+//!
+//! Before a model reviews or derives functions, it takes the *review test*. The result of that test is its *grade*.
 
 use std::{
     path::{Path, PathBuf},
@@ -17,7 +19,7 @@ use worker_llm::{
     task::{GRADE_FILE, LlmWorker},
 };
 
-use super::rounds::Rounds;
+use super::rounds::BatchRounds;
 use crate::{
     destination::Destination,
     identity::derive_run_id,
@@ -28,21 +30,25 @@ use crate::{
     sink::shards::Shards,
 };
 
-pub struct Models {
+/// The connections of a run to its models.
+pub struct RunModels {
     pub writer: Arc<Writer>,
     pub worker: Arc<LlmWorker>,
+    /// What the run has used, and its limits.
     pub budget: Budget,
-    /// The same count, with the limits that admission keeps. Batches keep them by their sizes instead.
-    pub admitted: Budget,
-    /// False if earlier processes have spent all of it. The run can then be finished only without a model.
+    /// The budget that decides whether a function may begin. It shares its usage with `budget`. In a run with batches it has
+    /// no limits, because the sizes of the batches keep them.
+    pub admission_budget: Budget,
+    /// False if earlier processes have spent the whole budget. The run can then be finished only without a model.
     pub has_budget: bool,
-    /// How many functions they take at once.
+    /// How many functions the models take at once.
     pub concurrency: usize,
+    /// Whether the run has `--derive`.
     derives: bool,
-    state: PathBuf,
+    state_folder: PathBuf,
 }
 
-impl Models {
+impl RunModels {
     /// Connects to the servers, takes the batches of earlier processes, and tests a model that derives functions.
     pub async fn start(
         mut settings: WriterSettings,
@@ -52,73 +58,98 @@ impl Models {
         destination: &Destination,
         stop: &CancellationToken,
     ) -> Result<Self, Failure> {
-        let out = shards.folder().path();
-        let budget = settings.budget(usage::saved(out)?)?;
-        usage::note_prices(out, &budget)?;
+        let work_folder = shards.folder().path();
+        let budget = settings.budget(usage::saved(work_folder)?)?;
+        usage::note_prices(work_folder, &budget)?;
+
         let has_budget = !budget.exhausted().is_cancelled();
-        let status = shards.run_status();
-        if !has_budget && status.items != Some(status.outcomes) {
+        if !has_budget && !shards.run_status().has_all_outcomes() {
             return Err(budget.failure().unwrap_or(Failure::Interrupted));
         }
-        let state = shards.folder().state_file("");
-        settings.set_state(&state, waits_for_batches);
-        let has_batches = settings.models().iter().any(|model| model.batch.is_some());
-        let (admitted, of_requests) = match has_batches {
-            true => (budget.without_limits(), budget.clone()),
-            false => (budget.clone(), budget.without_limits()),
-        };
-        let writer = unless_stopped(stop, Writer::start(&settings, of_requests)).await?;
-        if destination.remote.is_some() && has_budget && !has_batches && !derives {
-            unless_stopped(stop, share_test(&writer, destination, &state.join(GRADE_FILE))).await?;
+
+        // With batches, the clients keep the limits by the sizes of their batches. Without batches, admission keeps them.
+        let has_batches = has_batches(&settings);
+        let client_budget = if has_batches { budget.clone() } else { budget.without_limits() };
+        let admission_budget = if has_batches { budget.without_limits() } else { budget.clone() };
+
+        let state_folder = shards.folder().state_file("");
+        settings.set_state(&state_folder, waits_for_batches);
+        let writer = unless_stopped(stop, Writer::start(&settings, client_budget)).await?;
+
+        let shares_grade = destination.remote.is_some() && has_budget && !has_batches && !derives;
+        if shares_grade {
+            unless_stopped(stop, take_shared_grade(&writer, destination, &state_folder.join(GRADE_FILE))).await?;
         }
-        let worker = Arc::new(LlmWorker::resume(Arc::clone(&writer), &state)?);
-        let models =
-            Self { writer, worker, budget, admitted, has_budget, concurrency: settings.concurrency(), derives, state };
-        let prepared = tokio::select! {
-            prepared = models.prepare(stop) => prepared,
+
+        let worker = Arc::new(LlmWorker::resume(Arc::clone(&writer), &state_folder)?);
+        let concurrency = settings.concurrency();
+        let models = Self { writer, worker, budget, admission_budget, has_budget, concurrency, derives, state_folder };
+
+        let preparation = tokio::select! {
+            result = models.prepare(stop) => result,
             failure = destination.keep_uploading() => Err(failure),
         };
-        usage::save(out, &models.budget);
-        prepared.map(|()| models)
+        usage::save(work_folder, &models.budget);
+        preparation?;
+        Ok(models)
     }
 
+    /// Waits for the batches of earlier processes. With `--derive`, it then fails unless the model passes the review test.
     async fn prepare(&self, stop: &CancellationToken) -> Result<(), Failure> {
         unless_stopped(stop, self.rounds().prepare()).await?;
+
         if self.derives && self.has_budget {
-            let test = review_test::shown(&self.budget, self.worker.ensure_derives());
-            let tested = unless_stopped(&self.budget.stops(stop), test).await;
-            tested.map_err(|failure| self.budget.failure().unwrap_or(failure))?;
+            let test = review_test::with_progress(&self.budget, self.worker.ensure_derives());
+            let result = unless_stopped(&self.budget.stops(stop), test).await;
+            result.map_err(|failure| self.budget.failure().unwrap_or(failure))?;
         }
         Ok(())
     }
 
-    /// What the functions wait for, if it is a model.
+    /// Says for the progress line what the functions wait for. `None` if they do not wait for a model.
     pub fn waits_for(&self) -> Option<&'static str> {
         if self.worker.is_testing() {
-            return Some("the review test");
+            Some("the review test")
+        } else if self.writer.metrics().client.is_waiting() {
+            Some("the model")
+        } else {
+            None
         }
-        self.writer.metrics().client.is_waiting().then_some("the model")
     }
 
-    pub fn rounds(&self) -> Rounds<'_> {
-        Rounds::new(&self.writer, &self.worker, self.derives, &self.state)
+    pub fn rounds(&self) -> BatchRounds<'_> {
+        BatchRounds::new(&self.writer, &self.worker, self.derives, &self.state_folder)
     }
 
-    /// The field of `run.json`.
+    /// The field `usage` of `run.json`. `accepted` is the number of functions that became samples.
     pub fn usage(&self, model: String, accepted: u64) -> RunUsage {
         let adaptations = self.writer.adaptations().into_iter().chain(self.worker.failed_test()).collect();
         RunUsage::new(&self.budget, model, accepted, adaptations)
     }
 }
 
-/// Puts the result of the review test into `file`. The output keeps the first one for all parts and work folders.
-async fn share_test(writer: &Writer, destination: &Destination, file: &Path) -> Result<(), Failure> {
-    let Some(reviewer) = writer.test_identity().filter(|_| !file.exists()) else { return Ok(()) };
-    let name = format!("review-{}.json", derive_run_id(reviewer));
-    let grade: Grade = match destination.read_note(&name).await? {
+/// Whether the requests to at least one of the models are sent in batches.
+pub fn has_batches(settings: &WriterSettings) -> bool {
+    settings.models().iter().any(|model| model.batch.is_some())
+}
+
+/// Puts the reviewer's grade into `grade_file`. The output keeps the first grade, which then counts for all parts and work
+/// folders. So the test is taken only if the output has no grade yet.
+async fn take_shared_grade(writer: &Writer, destination: &Destination, grade_file: &Path) -> Result<(), Failure> {
+    let Some(reviewer) = writer.test_identity() else { return Ok(()) };
+    if grade_file.exists() {
+        return Ok(());
+    }
+
+    let note_name = format!("review-{}.json", derive_run_id(reviewer));
+    let grade: Grade = match destination.read_note(&note_name).await? {
         Some(grade) => grade,
-        None => destination.first_note(&name, review_test::shown(writer.budget(), writer.take_test()).await?).await?,
+        None => {
+            let new_grade = review_test::with_progress(writer.budget(), writer.take_test()).await?;
+            destination.first_note(&note_name, new_grade).await?
+        }
     };
+
     grade.log();
-    Ok(saved_state::replace(file, &serde_json::to_vec(&grade)?)?)
+    Ok(saved_state::replace(grade_file, &serde_json::to_vec(&grade)?)?)
 }

@@ -19,11 +19,11 @@ use runtime::{
 use serde_json::json;
 use tokio::sync::watch;
 
-use super::setup::Setup;
+use super::setup::RunSetup;
 use crate::{
     destination::{
         Destination,
-        board::{self, Board, Stage},
+        board::{self, PartBoard, Stage},
     },
     identity,
     items::{
@@ -36,7 +36,8 @@ use crate::{
     sink::{finish, shards::Shards},
 };
 
-// The ids differ from those of a fleet's flags, so that `run` can go on sharing a fleet's settings file and variables.
+// The old fleet has flags with the same names. These have other ids, so that `run` can read the settings file and the
+// environment variables of such a fleet without taking over its parts.
 #[derive(Debug, Args)]
 #[command(next_help_heading = "A run in parts")]
 pub struct PartArgs {
@@ -56,8 +57,11 @@ pub struct PartArgs {
 }
 
 impl PartArgs {
+    /// The part that this command makes.
     pub fn part(&self) -> Result<Part, Failure> {
-        let (number, count) = (self.part.unwrap_or(0).into(), self.parts.unwrap_or(1).into());
+        let number = u64::from(self.part.unwrap_or(0));
+        let count = u64::from(self.parts.unwrap_or(1));
+
         if number >= count {
             return Err(Failure::Usage(format!("--part {number}: must be below --parts {count}")));
         }
@@ -73,36 +77,40 @@ pub fn work_name(part: Part) -> String {
     if part == Part::WHOLE { "run".into() } else { format!("run.part-{}-of-{}", part.number, part.count) }
 }
 
-/// What a process has to do because its run has parts. Without parts, that is nothing.
+/// Takes those steps of a process that the other parts must know of or agree with. A run without parts takes the same steps,
+/// but has nobody to tell.
 pub struct PartJob {
     part: Part,
     out: PathBuf,
     shared_index: Option<PathBuf>,
     collect_only: bool,
-    /// `None` without parts.
-    board: Option<Board>,
+    /// Writes this part's status into the output. `None` in a run without parts.
+    board: Option<PartBoard>,
 }
 
 impl PartJob {
     pub async fn begin(args: &PartArgs, out: &Path, work_folder: &Path) -> Result<Self, Failure> {
         let part = args.part()?;
         let shared_index = args.shared_index.clone();
+
         let mut board = None;
         if part != Part::WHOLE {
-            if shared_index.as_ref().is_some_and(|shared| shared.starts_with(out)) || work_folder.starts_with(out) {
+            let has_index_in_output = shared_index.as_ref().is_some_and(|index| index.starts_with(out));
+            if has_index_in_output || work_folder.starts_with(out) {
                 return Err(Failure::Usage("--shared-index and --work-dir must be outside --out".into()));
             }
-            board = Some(Board::open(out, part, shared_index.as_deref()).await?);
+            board = Some(PartBoard::open(out, part, shared_index.as_deref()).await?);
         }
+
         Ok(Self { part, out: out.into(), shared_index, collect_only: args.collect_only, board })
     }
 
-    /// The identity of some part that has begun before.
+    /// The identity of some part that has begun before this process.
     pub fn earlier_identity(&self) -> Option<Identity> {
-        self.board.as_ref()?.earlier.clone()
+        self.board.as_ref()?.earlier_identity.clone()
     }
 
-    /// The identity of this part of a run.
+    /// Turns the identity of a run into the identity of this part of it.
     pub fn identity(&self, run: Identity) -> anyhow::Result<Identity> {
         if self.part == Part::WHOLE {
             return Ok(run);
@@ -110,17 +118,117 @@ impl PartJob {
         self.part.identity(run)?.with(json!({ "shared_index": self.shared_index.is_some() }))
     }
 
-    /// Tells the other parts of these settings. Fails if they have other ones.
-    pub async fn join(&self, identity: &Identity, stage: Stage) -> Result<(), Failure> {
-        let Some(board) = &self.board else { return Ok(()) };
-        board.join(identity, stage).await
+    /// Returns the items of the part. With `--shared-index`, this waits until all parts have collected. With
+    /// `--collect-only`, it waits for nobody and returns `None`.
+    pub async fn collect(
+        &self,
+        setup: &RunSetup,
+        places: &Places,
+        stop: &CancellationToken,
+    ) -> Result<Option<Corpus>, Failure> {
+        self.join(&setup.items_identity, Stage::Collecting).await?;
+        places.take_over().await?;
+
+        if let Some(shared_index) = &self.shared_index {
+            return self.collect_share(shared_index, setup, places, stop).await;
+        }
+
+        self.tell(Stage::Running).await;
+        let index_folder = state_file(&places.destination.folder, "index");
+        Ok(Some(open_corpus(setup, &index_folder)?))
     }
 
-    /// The part's status has these counts from now on.
+    /// Collects only this part's share of the input files, and compares its functions with those of the other parts.
+    async fn collect_share(
+        &self,
+        shared_index: &Path,
+        setup: &RunSetup,
+        places: &Places,
+        stop: &CancellationToken,
+    ) -> Result<Option<Corpus>, Failure> {
+        let folder = job_folder(&places.destination.folder);
+        let has_begun = places.saved_identity()?.is_some();
+        let mut division = division::open(shared_index, &setup.items_identity, &folder, has_begun, stop)?;
+        // The jobs of the other parts may not be running now.
+        division.compares_for_others = true;
+        let corpus = open_corpus(setup, &folder.join("index"))?;
+
+        if self.collect_only {
+            let missing_parts = tokio::task::spawn_blocking(move || corpus.prepare(&division)).await??;
+            self.tell(Stage::Collected).await;
+            match missing_parts.len() {
+                0 => print_note!("all parts are collected and compared; now run each without --collect-only"),
+                count => print_note!("part {} is collected; {count} other parts are not yet", self.part.number),
+            }
+            return Ok(None);
+        }
+
+        let out = self.out.clone();
+        let own_number = self.part.number;
+        let find_absent = async move |parts: &[u32]| absent_parts(&out, own_number, parts).await;
+        let corpus = division::divide(corpus, division, Waiting::default(), find_absent).await?;
+
+        self.tell(Stage::Running).await;
+        Ok(Some(corpus))
+    }
+
+    /// Binds the output to the whole identity, opens the run, and restores what the output has of it. `services` is the part
+    /// of the identity that only the models and the sandboxes know. Returns the run and its whole identity.
+    pub async fn open_run(
+        &self,
+        setup: &RunSetup,
+        services: Identity,
+        places: &Places,
+        shards: &mut Shards,
+    ) -> Result<(RunOpen, Identity), Failure> {
+        let identity = setup.identity.with(&services)?;
+        let comparable_identity = setup.comparable_identity.with(services)?;
+        places.ensure_continues(&comparable_identity)?;
+        self.join(&identity, Stage::Running).await?;
+
+        finish::begin(shards.folder(), &comparable_identity)?;
+        places.destination.claim(Some(&identity)).await?;
+
+        let run_id = match shards.run() {
+            Some(begun_run) => begun_run.run_id.clone(),
+            None => identity::derive_run_id(&identity),
+        };
+        let run = RunOpen { run_id, seed: identity.seed, shard_size: identity.shard_size, identity: json!(identity) };
+        shards.take_over(Some(&identity))?;
+        shards.open_run(&run)?;
+
+        places.restore(shards).await?;
+        Ok((run, identity))
+    }
+
+    /// From now on, the part's status shows the counts from `progress`.
     pub fn follow(&self, progress: watch::Receiver<RunStatus>) {
         if let Some(board) = &self.board {
             board.follow(progress);
         }
+    }
+
+    /// Uploads the rest of the part, and tells the other parts how it has ended.
+    pub async fn end(&self, mut result: Result<(), Failure>, destination: &Destination) -> Result<(), Failure> {
+        if !self.collect_only {
+            result = destination.finish_after(result).await;
+        }
+        let Some(board) = &self.board else { return result };
+
+        if let Err(failure) = &result {
+            board.tell_stopped(failure).await;
+        } else if !self.collect_only {
+            // The error is ignored because this folder exists only with `--shared-index`.
+            let _ = fs::remove_dir_all(job_folder(&destination.folder).join(division::OWN_FOLDER));
+            board.tell_finished(read_manifest(&destination.folder)?).await;
+        }
+        result
+    }
+
+    /// Tells the other parts that this one has reached `stage` with `identity`. Fails if they have other input or settings.
+    async fn join(&self, identity: &Identity, stage: Stage) -> Result<(), Failure> {
+        let Some(board) = &self.board else { return Ok(()) };
+        board.join(identity, stage).await
     }
 
     async fn tell(&self, stage: Stage) {
@@ -128,106 +236,33 @@ impl PartJob {
             board.tell(stage).await;
         }
     }
-
-    /// The items of the part. With `--shared-index`, this waits until all parts have collected. With `--collect-only`, it
-    /// waits for nobody and returns `None`.
-    pub async fn collect(
-        &self,
-        setup: &Setup,
-        places: &Places,
-        stop: &CancellationToken,
-    ) -> Result<Option<Corpus>, Failure> {
-        self.join(&setup.collected, Stage::Collecting).await?;
-        places.take_over().await?;
-        let work_folder = &places.destination.folder;
-        let open =
-            |index: &Path| Corpus::open(setup.listing.inputs.clone(), setup.collect.clone(), &setup.collected, index);
-        let Some(shared) = &self.shared_index else {
-            self.tell(Stage::Running).await;
-            return Ok(Some(open(&state_file(work_folder, "index"))?));
-        };
-        let folder = job_folder(work_folder);
-        let has_begun = places.saved_identity()?.is_some();
-        let mut division = division::open(shared, &setup.collected, &folder, has_begun, stop)?;
-        division.compares_for_others = true; // they may not run at this time
-        let corpus = open(&folder.join("index"))?;
-        if self.collect_only {
-            let missing = tokio::task::spawn_blocking(move || corpus.prepare(&division)).await??;
-            self.tell(Stage::Collected).await;
-            match missing.len() {
-                0 => print_note!("all parts are collected and compared; now run each without --collect-only"),
-                count => print_note!("part {} is collected; {count} other parts are not yet", self.part.number),
-            }
-            return Ok(None);
-        }
-        let (out, own) = (self.out.clone(), self.part.number);
-        let absent = async move |parts: &[u32]| absent_parts(&out, own, parts).await;
-        let corpus = division::divide(corpus, division, Waiting::default(), absent).await?;
-        self.tell(Stage::Running).await;
-        Ok(Some(corpus))
-    }
-
-    /// Binds the output to the whole identity, with that of the `services`, and opens the run.
-    pub async fn open_run(
-        &self,
-        setup: &Setup,
-        services: Identity,
-        places: &Places,
-        shards: &mut Shards,
-    ) -> Result<(RunOpen, Identity), Failure> {
-        let identity = setup.identity.with(&services)?;
-        let comparable = setup.comparable.with(services)?;
-        places.ensure_continues(&comparable)?;
-        self.join(&identity, Stage::Running).await?;
-        finish::begin(shards.folder(), &comparable)?;
-        places.destination.claim(Some(&identity)).await?;
-        let run = RunOpen {
-            run_id: shards.run().map_or_else(|| identity::derive_run_id(&identity), |run| run.run_id.clone()),
-            seed: identity.seed,
-            shard_size: identity.shard_size,
-            identity: json!(identity),
-        };
-        shards.take_over(Some(&identity))?;
-        shards.open_run(&run)?;
-        places.restore(shards).await?;
-        Ok((run, identity))
-    }
-
-    /// Uploads the rest of a finished part, and says how the part has ended.
-    pub async fn end(&self, mut result: Result<(), Failure>, destination: &Destination) -> Result<(), Failure> {
-        if !self.collect_only {
-            result = destination.finish_after(result).await;
-        }
-        match (&self.board, &result) {
-            (Some(board), Err(failure)) => board.tell_stopped(failure).await,
-            (Some(board), Ok(())) if !self.collect_only => {
-                let share = job_folder(&destination.folder).join(division::OWN_FOLDER);
-                let _ = fs::remove_dir_all(share); // only --shared-index makes it
-                board.tell_finished(read_manifest(&destination.folder)?).await;
-            }
-            _ => {}
-        }
-        result
-    }
 }
 
-/// Those of these parts that have begun, and no longer collect. The shared index will get nothing more from them.
-async fn absent_parts(out: &Path, own: u64, parts: &[u32]) -> Result<Vec<u32>, Failure> {
-    let all = board::read_all(out).await?;
-    if !all.contains_key(&own) {
+fn open_corpus(setup: &RunSetup, index_folder: &Path) -> Result<Corpus, Failure> {
+    Ok(Corpus::open(setup.listing.inputs.clone(), setup.collect.clone(), &setup.items_identity, index_folder)?)
+}
+
+/// Returns those of `parts` that have begun and no longer collect. The shared index will get nothing more from them.
+async fn absent_parts(out: &Path, own_number: u64, parts: &[u32]) -> Result<Vec<u32>, Failure> {
+    let statuses = board::read_all(out).await?;
+    if !statuses.contains_key(&own_number) {
         return Err(Failure::Usage(format!("--out {} was deleted; repeat the command", out.display())));
     }
+
     let mut absent = Vec::new();
-    for part in parts {
-        let Some(status) = all.get(&u64::from(*part)).filter(|status| status.stage != Stage::Collecting) else {
+    for &part in parts {
+        let Some(status) = statuses.get(&u64::from(part)) else { continue };
+        if status.stage == Stage::Collecting {
             continue;
-        };
-        if status.outcomes > 0 && status.identity.version.as_deref() != Some(VERSION) {
+        }
+
+        let has_other_version = status.identity.version.as_deref() != Some(VERSION);
+        if status.outcomes > 0 && has_other_version {
             let problem =
                 format!("--shared-index has lost part {part}, which another version collected; put the index back");
             return Err(with_advice(&problem, out));
         }
-        absent.push(*part);
+        absent.push(part);
     }
     Ok(absent)
 }

@@ -20,7 +20,7 @@ use super::{
     admission::Admission,
     failures::FailureRules,
     flow::{self, ItemFlow},
-    models::Models,
+    models::RunModels,
 };
 use crate::{
     command::Context,
@@ -30,31 +30,36 @@ use crate::{
     sink::{BATCH_SIZE, monitor::RunMonitor, shards::Shards},
 };
 
+/// How often the permit to send requests is renewed.
 const PERMIT_INTERVAL: Duration = Duration::from_millis(50);
 
-pub struct Pipeline<'a> {
-    models: &'a Models,
+/// The stages of a run that works without a fleet.
+pub struct LocalPipeline<'a> {
+    models: &'a RunModels,
     executor: Arc<Executor>,
     exec_worker: Arc<ExecWorker>,
     monitor: &'a RunMonitor,
     context: &'a Context,
 }
 
-impl<'a> Pipeline<'a> {
-    /// Starts the sandboxes.
+impl<'a> LocalPipeline<'a> {
+    /// Starts the sandboxes, and registers the metrics of both workers.
     pub async fn start(
-        models: &'a Models,
+        models: &'a RunModels,
         exec: &ExecSettings,
         samples: &AssembleSettings,
         monitor: &'a RunMonitor,
-        out: &Path,
+        work_folder: &Path,
         context: &'a Context,
     ) -> Result<Self, Failure> {
         let executor = Arc::new(Executor::start(exec).await?);
-        let samples = SampleSettings::Own(Box::new(samples.clone()));
-        let exec_worker = Arc::new(ExecWorker::new(&executor, samples, CheckMetrics::unregistered()?));
-        let others = [models.writer.metrics().collectors(), exec_worker.collectors()];
-        monitor.register(&context.telemetry, out, others.into_iter().flatten().collect())?;
+        let sample_settings = SampleSettings::Own(Box::new(samples.clone()));
+        let exec_worker = Arc::new(ExecWorker::new(&executor, sample_settings, CheckMetrics::unregistered()?));
+
+        let mut worker_metrics = models.writer.metrics().collectors();
+        worker_metrics.extend(exec_worker.collectors());
+        monitor.register(&context.telemetry, work_folder, worker_metrics)?;
+
         Ok(Self { models, executor, exec_worker, monitor, context })
     }
 
@@ -66,7 +71,7 @@ impl<'a> Pipeline<'a> {
         Identity::new(self.models.writer.identity())?.with(sandbox)
     }
 
-    /// How far the run is, now and later.
+    /// Brings the run's status up to date, and returns a receiver that also sees its later changes.
     pub fn progress(&self, shards: &Shards) -> watch::Receiver<RunStatus> {
         self.monitor.status.send_modify(|status| status.reviews_off = self.models.worker.failed_test());
         self.monitor.update(shards);
@@ -83,90 +88,106 @@ impl<'a> Pipeline<'a> {
         destination: &Destination,
         failure_rules: FailureRules,
     ) -> Result<Shards, Failure> {
-        let Self { models, monitor, context, .. } = self;
-        let Models { budget, has_budget, .. } = models;
+        let Self { models, monitor, context, .. } = *self;
+        let budget = &models.budget;
+        let work_folder = &destination.folder;
+
         let metrics = StageMetrics::register(&context.telemetry.registry).map_err(anyhow::Error::from)?;
         context.telemetry.ready_while(|| true);
-        let stop_or_limit = if *has_budget { budget.stops(&context.stop) } else { context.stop.child_token() };
-        let queue = self.start_workers(metrics, &stop_or_limit);
+
+        let stop = &if models.has_budget { budget.stops(&context.stop) } else { context.stop.child_token() };
+        let queue = &self.start_workers(metrics, stop);
         let rounds = models.rounds();
-        let out = &destination.folder;
-        let admission = &Arc::new(Admission::new(models.admitted.clone(), 0).finishing_last());
-        let flow = ItemFlow {
-            queue: &queue,
-            run,
-            admission,
-            monitor,
-            failure_rules,
-            alarm: Arc::default(),
-            on_published: None,
-            stop: &stop_or_limit,
-        };
+        let admission = &Arc::new(Admission::new(models.admission_budget.clone(), 0).finishing_last());
+        let alarm = Arc::default();
+        let flow = ItemFlow { queue, run, admission, monitor, failure_rules, alarm, on_published: None, stop };
+
         let work = async {
-            let (remaining, shards) = flow::remaining(corpus, shards, &stop_or_limit).await?;
-            flow.process(remaining, shards, rounds.play(&queue, run)).await
+            let (remaining, shards) = flow::remaining(corpus, shards, stop).await?;
+            flow.process(remaining, shards, rounds.play(queue, run)).await
         };
         let result = tokio::select! {
             biased;
-            never = keep_permitting(&models.admitted, admission, &stop_or_limit) => match never {},
+            never = keep_permitting(&models.admission_budget, admission, stop) => match never {},
             result = work => result,
-            Err(error) = rounds.keep_deferred(&queue) => Err(error.context("saving a record for the next batch").into()),
+            Err(error) = rounds.keep_deferred(queue) => Err(error.context("saving a record for the next batch").into()),
             failure = destination.keep_uploading() => Err(failure),
-            never = usage::keep_saving(out, budget) => match never {},
-            never = monitor.watch(out, Some(budget), || models.waits_for()) => match never {},
+            never = usage::keep_saving(work_folder, budget) => match never {},
+            never = monitor.watch(work_folder, Some(budget), || models.waits_for()) => match never {},
             never = corpus.keep_estimating(&monitor.metrics.expected_items) => match never {},
         };
+
         self.executor.shutdown().await;
-        usage::save(out, budget);
+        usage::save(work_folder, budget);
         monitor.show_usage(budget);
-        match result {
-            Err(Failure::Interrupted) if *has_budget && !context.stop.is_cancelled() => {
-                Err(budget.failure().unwrap_or(Failure::Interrupted))
-            }
-            // The requests that were under way have cost something too.
-            Err(Failure::Limit(reason)) => Err(budget.failure().unwrap_or(Failure::Limit(reason))),
-            result => result,
-        }
+        result.map_err(|failure| self.explained_by_budget(failure))
+    }
+
+    /// If the budget has stopped the run, returns the budget's own account of it in place of `failure`.
+    fn explained_by_budget(&self, failure: Failure) -> Failure {
+        let is_due_to_budget = match failure {
+            // No signal has come, so the budget has interrupted the run.
+            Failure::Interrupted => self.models.has_budget && !self.context.stop.is_cancelled(),
+            // The figures in this failure are outdated, because the requests that were under way have cost something too.
+            Failure::Limit(_) => true,
+            _ => false,
+        };
+        if is_due_to_budget { self.models.budget.failure().unwrap_or(failure) } else { failure }
     }
 
     /// Starts the stages between collecting and the sink. Returns the queues that connect them.
     fn start_workers(&self, metrics: StageMetrics, stop: &CancellationToken) -> MemoryQueue {
-        let writer = Arc::clone(&self.models.worker);
-        let exec_worker = Arc::clone(&self.exec_worker);
-        let (writing, executing) = (self.models.concurrency, self.executor.concurrency());
+        let llm_concurrency = self.models.concurrency;
+        let exec_concurrency = self.executor.concurrency();
+
         // A crash loses what is in these queues, and the model's answers cost money. So the queues are short.
         let queue = MemoryQueue::with_capacities(|name| match name {
             QueueName::Inputs => 4 * self.executor.slots(),
             QueueName::Outcomes => 2 * BATCH_SIZE,
-            _ => (4 * writing).max(feed::CHUNK_SIZE),
+            _ => (4 * llm_concurrency).max(feed::CHUNK_SIZE),
         });
+
         // Only the first stage is stopped by `stop`. The others first empty their queues, so that no answer is lost.
-        let ending = Ending { finish: stop.clone(), hurry: self.context.stop.clone() };
-        let share = Shares::default().add("");
-        let writer = consume_share(writer, queue.clone(), Route::WRITE_INPUTS, writing, metrics.clone(), share, ending);
-        let executor =
-            consume(exec_worker, queue.clone(), Route::EXECUTE, executing, metrics, CancellationToken::new());
-        let (writer, executor) = (tokio::spawn(writer), tokio::spawn(executor));
-        let stages = queue.clone();
+        let llm_stage = tokio::spawn(consume_share(
+            Arc::clone(&self.models.worker),
+            queue.clone(),
+            Route::WRITE_INPUTS,
+            llm_concurrency,
+            metrics.clone(),
+            Shares::default().add(""),
+            Ending { finish: stop.clone(), hurry: self.context.stop.clone() },
+        ));
+        let exec_stage = tokio::spawn(consume(
+            Arc::clone(&self.exec_worker),
+            queue.clone(),
+            Route::EXECUTE,
+            exec_concurrency,
+            metrics,
+            CancellationToken::new(),
+        ));
+
+        // The stages end in the order of the data, because each needs the next one to take its results.
+        let queue_to_close = queue.clone();
         tokio::spawn(async move {
-            // The stages end in the order of the data, because each needs the next one to take its results.
-            let _ = writer.await;
-            stages.close(QueueName::Inputs);
-            let _ = executor.await;
-            stages.close(QueueName::Outcomes);
+            let _ = llm_stage.await;
+            queue_to_close.close(QueueName::Inputs);
+            let _ = exec_stage.await;
+            queue_to_close.close(QueueName::Outcomes);
         });
         queue
     }
 }
 
-/// Lets no request begin after a stop, or far beyond the limit.
+/// Renews the permit that each request to a model needs. No request begins after a stop, or far beyond the limit.
 async fn keep_permitting(budget: &Budget, admission: &Admission, stop: &CancellationToken) -> Infallible {
     while !stop.is_cancelled() {
         let total = budget.total();
         let max_tokens = admission.headroom(&total).map(|headroom| total.tokens().saturating_add(headroom));
         budget.permit().renew(Grant { until: None, max_tokens });
+
         stop.run_until_cancelled(tokio::time::sleep(PERMIT_INTERVAL)).await;
     }
+
     budget.permit().revoke();
     std::future::pending().await
 }

@@ -1,17 +1,27 @@
-//! What a run knows before it starts a model or a sandbox.
+//! What a run knows before it starts a model or a sandbox, and what it has when they are done.
 
 use collect::{CollectSettings, Listing};
 use runtime::manifest::Identity;
 
-/// The input files and the settings.
-pub struct Setup {
+use crate::{progress::usage::RunUsage, sink::shards::Shards};
+
+/// The input files and the settings of a run.
+pub struct RunSetup {
     pub listing: Listing,
-    /// Inputs on the Hub are pinned to their commits here.
+    /// The collector's settings, in which inputs on the Hub are pinned to their commits.
     pub collect: CollectSettings,
-    /// All that decides which items there are.
-    pub collected: Identity,
-    /// The same with the settings of the later stages.
+    /// The input and the settings that decide which items there are.
+    pub items_identity: Identity,
+    /// `items_identity`, together with the settings of the later stages.
     pub identity: Identity,
-    /// `identity` in the form of the release that began the run.
-    pub comparable: Identity,
+    /// `identity` in the form of the release that began the run, so that it can be compared with the saved identity.
+    pub comparable_identity: Identity,
+}
+
+/// What goes into `run.json` once all shards are written.
+pub struct CompletedWork {
+    pub shards: Shards,
+    /// The whole identity, which includes what only the services know, such as the version of Python.
+    pub identity: Identity,
+    pub usage: RunUsage,
 }

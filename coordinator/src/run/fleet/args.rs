@@ -16,7 +16,7 @@ pub struct FleetArgs {
     /// Separate the nodes of a cluster by commas
     #[arg(long, env = "AMQP_URL", hide_env_values = true, default_value = "amqp://127.0.0.1:5672/%2f")]
     amqp_url: String,
-    // With the id `run`, a shared settings file would give all runs one name.
+    // The id is not `run`, because a settings file that is shared with the old fleet would then give all runs one name.
     /// Name of the run in `status` and in metrics [default: the last name in --out, and the run's random id]
     #[arg(id = "run_name", long = "run", value_name = "NAME")]
     pub name: Option<String>,
@@ -26,14 +26,17 @@ pub struct FleetArgs {
 }
 
 impl FleetArgs {
-    /// The broker, and the queues of a part of the run with this name.
+    /// The settings for the broker and the queues of `part` of the run called `name`.
     pub fn broker(&self, name: &str, part: Part) -> BrokerSettings {
-        let whole = BrokerSettings::new(self.amqp_url.clone(), name, self.startup_wait);
-        BrokerSettings { parts: part.count as u32, part: Some(part.number as u32), ..whole }
+        let whole_run = BrokerSettings::new(self.amqp_url.clone(), name, self.startup_wait);
+        BrokerSettings { parts: part.count as u32, part: Some(part.number as u32), ..whole_run }
     }
 
-    /// What the names of the part's queues begin with, if `--run` says so.
+    /// The prefix of the names of the part's queues. `None` unless the command has both `--fleet` and `--run`.
     pub fn chosen_part_name(&self, part: Part) -> Result<Option<String>, Failure> {
-        self.name.as_ref().filter(|_| self.fleet).map(|name| self.broker(name, part).part_name()).transpose()
+        match &self.name {
+            Some(name) if self.fleet => Ok(Some(self.broker(name, part).part_name()?)),
+            _ => Ok(None),
+        }
     }
 }

@@ -1,4 +1,4 @@
-//! What all workers have used for a run or its part. It is stored in the output.
+//! What all workers have used for a run or its part. The ledger is stored in the output.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -16,57 +16,72 @@ use crate::{
 
 #[derive(Clone, Default, PartialEq, Serialize, Deserialize)]
 pub struct Ledger {
-    /// Only the reports that name this count.
+    /// A random id of this ledger. Only reports that name it are counted, because a deleted output may have had the same name.
     pub account: String,
     /// What the run had used when it came to the fleet.
     before: Usage,
-    /// The latest total of each assignment of a worker.
+    /// The latest total of each *assignment*, which is the work of one worker on one announcement of the run.
     assignments: BTreeMap<String, Usage>,
+    /// How the workers have changed requests to suit their servers.
     pub adaptations: BTreeSet<String>,
 }
 
 impl Ledger {
+    /// Reads the ledger from the output. If there is none, it begins one with the usage in the work folder.
     pub async fn open(destination: &Destination) -> Result<Self, Failure> {
-        if let Some(stored) = destination.read_note::<Option<Self>>(&ledger_note(destination.part)).await?.flatten() {
+        if let Some(stored) = Self::read(destination).await? {
             return Ok(stored);
         }
+
         let ledger = Self { account: unique_id(), before: usage::saved(&destination.folder)?, ..Self::default() };
         ledger.save(destination).await?;
         failpoint::pass("usage.opened");
         Ok(ledger)
     }
 
-    /// For a run that goes on without the fleet: moves the total to its work folder.
+    /// Moves the total to the work folder, for a run that goes on without the fleet.
     pub async fn close(destination: &Destination) -> Result<(), Failure> {
-        let name = ledger_note(destination.part);
-        let Some(ledger) = destination.read_note::<Option<Self>>(&name).await?.flatten() else { return Ok(()) };
+        let Some(ledger) = Self::read(destination).await? else { return Ok(()) };
+
         usage::save_total(&destination.folder, &ledger.total())?;
-        destination.write_note(&name, &None::<Self>).await
+        destination.write_note(&ledger_note(destination.part), &None::<Self>).await
+    }
+
+    /// Returns `None` if the output has no ledger, or a closed one. A closed ledger is stored as `null`.
+    async fn read(destination: &Destination) -> Result<Option<Self>, Failure> {
+        let note = destination.read_note::<Option<Self>>(&ledger_note(destination.part)).await?;
+        Ok(note.flatten())
     }
 
     pub async fn save(&self, destination: &Destination) -> Result<(), Failure> {
         destination.write_note(&ledger_note(destination.part), self).await
     }
 
-    /// Reports may come twice, and out of order.
+    /// Enters the usage in a report, unless a later report of its assignment is known. Reports may come twice, and out of order.
     pub fn enter(&mut self, report: &Report) {
         let Ok(WorkerUsage { usage, adaptations }) = WorkerUsage::deserialize(&report.usage) else { return };
-        let extent = |usage: &Usage| (usage.tokens(), usage.calls, usage.cache_hits, usage.retries);
-        let known = self.assignments.get(&report.assignment).map(extent).unwrap_or_default();
-        if report.account == self.account && extent(&usage) > known {
+
+        // These counters only grow, so the later of two reports has the larger ones.
+        let counters = |usage: &Usage| (usage.tokens(), usage.calls, usage.cache_hits, usage.retries);
+        let known_counters = self.assignments.get(&report.assignment).map(counters).unwrap_or_default();
+        let is_newer = counters(&usage) > known_counters;
+
+        if report.account == self.account && is_newer {
             self.assignments.insert(report.assignment.clone(), usage);
             self.adaptations.extend(adaptations);
         }
     }
 
-    /// What an assignment has used, as far as it has reported.
+    /// The tokens that an assignment has used, as far as it has reported them.
     pub fn tokens_of(&self, assignment: &str) -> u64 {
         self.assignments.get(assignment).map_or(0, Usage::tokens)
     }
 
     pub fn total(&self) -> Usage {
         let mut total = self.before.clone();
-        self.assignments.values().for_each(|usage| total.add(usage));
+        for usage in self.assignments.values() {
+            total.add(usage);
+        }
         total
     }
 }

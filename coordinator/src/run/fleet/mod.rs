@@ -1,15 +1,16 @@
 //! `case2code run --fleet`: standing workers do the stages, and this process owns the run.
 //!
-//! - [`args`]: its flags. [`name`] has the run's id and name, and `command_line` the command that `status` shows
-//! - `owner`: makes this process the run's only coordinator
-//! - `link`: announces the run and reads the reports. `roster` has the workers, and [`ledger`] their usage
-//! - `planning`: fixes the plan
-//! - `transport`: carries functions and outcomes. `cursor` remembers which are published
-//! - `window`: keeps as many functions under way as the workers can use
+//! - [`args`] has the flags, [`name`] the run's id and name, and `command_line` the command that `status` shows.
+//! - `owner` makes this process the run's only coordinator.
+//! - `link` announces the run to the workers and reads their reports. `roster` lists the workers, and [`ledger`] their usage.
+//! - `planning` fixes the *plan*, which is all that a worker must know to give the results that the run wants.
+//! - `transport` carries functions and outcomes, and `cursor` remembers which functions are published.
+//! - `window` keeps as many functions under way as the workers can use.
 //!
 //! The output holds the plan and the usage, so the broker may lose both. A report has all that its worker has used for
-//! the run so far, so a lost or repeated one changes no total. The coordinator keeps each begun function until its
-//! outcome is on disk. It publishes one again if no queue and no worker has any, or if thousands have overtaken it.
+//! the run so far, so a lost or repeated report changes no total. The coordinator keeps each begun function until its
+//! outcome is on disk. It publishes a function again if all queues and workers are idle, or if thousands of later functions
+//! have finished before it.
 
 pub mod args;
 pub(crate) mod command_line;
@@ -25,28 +26,44 @@ mod window;
 
 use std::{
     cell::{Cell, RefCell},
+    path::Path,
     sync::Arc,
 };
 
 use queue::rabbitmq::{BrokerSettings, processes::host};
 use records::message::RunOpen;
-use runtime::{error::Failure, failpoint, format::VERSION, manifest::Identity, print_note, shutdown::unless_stopped};
+use runtime::{
+    error::Failure,
+    failpoint,
+    format::VERSION,
+    manifest::Identity,
+    print_note,
+    shutdown::{CancellationToken, unless_stopped},
+};
 use serde_json::json;
 use worker_exec::plan::ExecutionPlan;
 use worker_llm::{Grade, plan::WritingPlan, settings::WriterSettings};
 
 pub use self::planning::RunPlan;
-use self::{cursor::Cursor, ledger::Ledger, link::Link, name::RunName, owner::Owner, transport::Transport};
+use self::{
+    cursor::Cursor,
+    ledger::Ledger,
+    link::{FleetLink, PlanStage},
+    name::RunName,
+    owner::RunOwner,
+    transport::FleetTransport,
+};
 use super::{
     admission::Admission,
     failures::FailureRules,
     flow::{self, ItemFlow},
+    models::has_batches,
     part_job::PartJob,
-    setup::Setup,
+    setup::{CompletedWork, RunSetup},
 };
 use crate::{
     command::Context,
-    items::resume::Corpus,
+    items::resume::{Corpus, Remaining},
     progress::{
         run_status::{FleetRun, RunPhase},
         usage::{self, RunUsage},
@@ -55,170 +72,169 @@ use crate::{
     sink::{monitor::RunMonitor, shards::Shards},
 };
 
-/// The plan as far as the flags give it.
+/// Returns the plan as far as the flags give it.
 pub fn draft(writer: &WriterSettings, execution: ExecutionPlan) -> Result<RunPlan, Failure> {
-    if writer.models().iter().any(|model| model.batch.is_some()) {
+    if has_batches(writer) {
         return Err(Failure::Usage("batches do not work with --fleet".into()));
     }
     Ok(RunPlan { version: VERSION.into(), writing: WritingPlan::draft(writer)?, execution })
 }
 
-pub struct Coordinator<'a> {
+/// Leads one part of a run on a fleet.
+pub struct FleetCoordinator<'a> {
     pub broker: &'a BrokerSettings,
     pub name: &'a RunName,
     pub writer: &'a WriterSettings,
-    pub setup: &'a Setup,
+    pub setup: &'a RunSetup,
     pub places: &'a Places,
     pub job: &'a PartJob,
     pub corpus: &'a Corpus,
+    pub monitor: &'a RunMonitor,
     pub context: &'a Context,
     pub failure_rules: FailureRules,
-    /// Whether the queues may hold begun functions.
-    pub has_queued: Cell<bool>,
+    /// Whether the queues may hold begun functions. If so, the queues stay on the broker when this process ends.
+    pub may_have_queued_functions: Cell<bool>,
 }
 
-impl Coordinator<'_> {
-    /// Works until all shards are written.
-    pub async fn run(
-        &self,
-        draft: RunPlan,
-        shards: Shards,
-        monitor: &RunMonitor,
-    ) -> Result<(Shards, Identity, RunUsage), Failure> {
+impl FleetCoordinator<'_> {
+    /// Becomes the owner of the run, and works until all shards are written.
+    pub async fn run(&self, draft: RunPlan, shards: Shards) -> Result<CompletedWork, Failure> {
         let Context { telemetry, stop } = self.context;
         let destination = &self.places.destination;
+
         let ledger = Ledger::open(destination).await?;
         let budget = self.writer.budget(ledger.total())?.divided(destination.part.count);
         usage::note_prices(&destination.folder, &budget)?;
+
         let run_id = shards.run().map(|run| &run.run_id);
         telemetry.name_run(&self.broker.part_name()?);
-        let owner = unless_stopped(stop, Owner::take(self.broker, self.name, run_id)).await?;
-        let link = Link::new(self.broker, &owner, ledger, &budget, destination)?;
-        print_note!("the run's name on the fleet is {}", self.name.name);
-        monitor.register(telemetry, &destination.folder, link.queue.metrics().collectors())?;
-        monitor.status.send_modify(|status| {
-            status.output = Some(self.name.name_by_path.clone());
-            status.fleet = Some(self.description(&owner));
-        });
-        monitor.update(&shards);
-        monitor.show_usage(&budget);
-        stop.run_until_cancelled(monitor.publish(link.queue)).await;
+        let owner = unless_stopped(stop, RunOwner::take(self.broker, self.name, run_id)).await?;
+        let link = FleetLink::new(self.broker, &owner, ledger, &budget, destination)?;
+        self.show_start(&link, &owner, &shards).await?;
+
         let cursor_file = Cursor::file(&shards);
-        self.has_queued.set(cursor_file.exists());
+        self.may_have_queued_functions.set(cursor_file.exists());
+
         let work = async {
-            let leftovers = self.name.note_leftovers(&self.broker.amqp_url);
-            tokio::join!(self.plan_and_process(&link, draft, shards, monitor), stop.run_until_cancelled(leftovers)).0
+            let note_leftovers = stop.run_until_cancelled(self.name.note_leftovers(&self.broker.amqp_url));
+            let (result, _) = tokio::join!(self.plan_and_process(&link, draft, shards), note_leftovers);
+            result
         };
         let result = tokio::select! {
             result = work => result,
             failure = link.keep_up() => Err(failure),
-            // The queues are no longer this process's own, so it leaves them as they are.
+            // The queues belong to another process now, so this one leaves them as they are.
             failure = owner.replaced() => return Err(failure),
-            never = owner.keep_publishing(monitor) => match never {},
+            never = owner.keep_publishing(self.monitor) => match never {},
         };
-        monitor.show_usage(&budget);
-        let state = match &result {
-            Ok(_) => RunPhase::Finished,
-            Err(Failure::Limit(_)) => RunPhase::OutOfBudget,
-            Err(_) => RunPhase::Stopped,
-        };
-        monitor.status.send_modify(|status| status.fleet.iter_mut().for_each(|run| run.state = state));
-        if self.has_queued.get() {
-            let command = link.queue.listed().purge_command();
-            print_note!(
-                "begun functions stay on the broker; if you give the run up, run `{command}`{}",
-                command_line::broker_hint()
-            );
-        } else {
-            let _ = std::fs::remove_file(cursor_file); // a run that has published nothing has none
-        }
-        link.end(self.has_queued.get(), monitor.publish(&owner.queue)).await;
-        result.map_err(|failure| match (failure, destination.part.count) {
-            (Failure::Limit(reason), parts @ 2..) => {
-                Failure::Limit(format!("this part has 1/{parts} of the run's budget, and {reason}"))
-            }
-            (failure, _) => failure,
-        })
+
+        self.monitor.show_usage(&budget);
+        self.leave_fleet(link, phase_after(&result), &cursor_file).await;
+        result.map_err(|failure| with_share_of_budget(failure, destination.part.count))
     }
 
-    fn description(&self, owner: &Owner) -> FleetRun {
-        FleetRun {
-            id: self.name.id.clone(),
-            place: self.name.place.clone(),
+    /// Shows the run in the terminal, in the metrics, and on the broker, where `case2code status` finds it.
+    async fn show_start(&self, link: &FleetLink<'_>, owner: &RunOwner, shards: &Shards) -> Result<(), Failure> {
+        let Self { monitor, context, name, .. } = *self;
+        print_note!("the run's name on the fleet is {}", name.name);
+        monitor.register(&context.telemetry, &link.destination.folder, link.queue.metrics().collectors())?;
+
+        let fleet_run = FleetRun {
+            id: name.id.clone(),
+            place: name.place.clone(),
             owner: owner.ownership.token().to_owned(),
             state: RunPhase::Running,
             host: host(),
             command: command_line::of_process(),
             admission: None,
             oldest: None,
-        }
+        };
+        monitor.status.send_modify(|status| {
+            status.output = Some(name.name_by_path.clone());
+            status.fleet = Some(fleet_run);
+        });
+        monitor.update(shards);
+        monitor.show_usage(link.budget);
+
+        context.stop.run_until_cancelled(monitor.publish(link.queue)).await;
+        Ok(())
     }
 
+    /// Fixes the plan, opens the run, and lets the workers process its functions.
     async fn plan_and_process(
         &self,
-        link: &Link<'_>,
+        link: &FleetLink<'_>,
         draft: RunPlan,
         mut shards: Shards,
-        monitor: &RunMonitor,
-    ) -> Result<(Shards, Identity, RunUsage), Failure> {
+    ) -> Result<CompletedWork, Failure> {
         let stop = &self.context.stop;
+
+        // The broker may hold reports of usage that an earlier process has not saved.
         stop.run_until_cancelled(link.catch_up()).await;
-        let status = shards.run_status();
-        if status.items != Some(status.outcomes)
+        if !shards.run_status().has_all_outcomes()
             && let Some(failure) = link.budget.failure()
         {
             return Err(failure);
         }
+
         let saved = self.places.saved_identity()?;
-        let plan =
-            unless_stopped(stop, planning::fix(link, draft, saved.as_ref(), self.setup.identity.derive > 0)).await?;
-        let services =
-            Identity::new(plan.writing.identity(self.writer)?)?.with(json!({ "python": plan.execution.python() }))?;
-        let (run, identity) = self.job.open_run(self.setup, services, self.places, &mut shards).await?;
-        monitor.status.send_modify(|status| status.reviews_off = plan.writing.grade.as_ref().and_then(Grade::failure));
-        monitor.update(&shards);
-        self.job.follow(monitor.status.subscribe());
-        let watched = link.queue.clone();
-        self.context.telemetry.ready_while(move || watched.is_connected());
-        let result = self.process(link, &plan, &run, shards, monitor).await;
-        if matches!(result, Err(Failure::Limit(_))) && self.has_queued.get() {
-            stop.run_until_cancelled(link.wait_for_last_requests()).await;
-        }
-        stop.run_until_cancelled(link.catch_up()).await;
-        let shards = match result {
-            Err(Failure::Limit(reason)) => return Err(link.budget.failure().unwrap_or(Failure::Limit(reason))),
-            result => result?,
-        };
+        let derives = self.setup.identity.derive > 0;
+        let plan = unless_stopped(stop, planning::fix(link, draft, saved.as_ref(), derives)).await?;
+        let (run, identity) = self.open_run(link, &plan, &mut shards).await?;
+
+        let result = self.process(link, &plan, &run, shards).await;
+        let shards = self.settle_usage(link, result).await?;
         failpoint::pass("shards.all_written");
+
         let mut adaptations = link.adaptations();
-        adaptations.extend(plan.writing.grade.as_ref().and_then(Grade::failure));
+        adaptations.extend(why_reviews_are_off(&plan));
         let model = identity.model.clone().unwrap_or_default();
         let usage = RunUsage::new(link.budget, model, shards.total().accepted, adaptations);
-        Ok((shards, identity, usage))
+        Ok(CompletedWork { shards, identity, usage })
     }
 
+    /// Opens the run with the models and the version of Python that the plan names. Returns the run and its whole identity.
+    async fn open_run(
+        &self,
+        link: &FleetLink<'_>,
+        plan: &RunPlan,
+        shards: &mut Shards,
+    ) -> Result<(RunOpen, Identity), Failure> {
+        let models = Identity::new(plan.writing.identity(self.writer)?)?;
+        let services = models.with(json!({ "python": plan.execution.python() }))?;
+        let (run, identity) = self.job.open_run(self.setup, services, self.places, shards).await?;
+
+        self.monitor.status.send_modify(|status| status.reviews_off = why_reviews_are_off(plan));
+        self.monitor.update(shards);
+        self.job.follow(self.monitor.status.subscribe());
+
+        let queue = link.queue.clone();
+        self.context.telemetry.ready_while(move || queue.is_connected());
+        Ok((run, identity))
+    }
+
+    /// Announces the fixed plan, publishes the remaining functions, and saves their outcomes.
     async fn process(
         &self,
-        link: &Link<'_>,
+        link: &FleetLink<'_>,
         plan: &RunPlan,
         run: &RunOpen,
         shards: Shards,
-        monitor: &RunMonitor,
     ) -> Result<Shards, Failure> {
+        let Self { monitor, failure_rules, .. } = *self;
         let stop = &self.context.stop.child_token();
-        let (mut remaining, shards) = flow::remaining(self.corpus, shards, stop).await?;
-        let name = self.name.name.clone();
-        let opening =
-            tokio::task::spawn_blocking(move || Ok((Cursor::open(&shards, &mut remaining, &name)?, remaining, shards)));
-        let (cursor, remaining, shards) = unless_stopped(stop, async { opening.await? }).await?;
-        self.has_queued.set(true);
-        planning::announce(link, plan, Some(cursor.plan_id.clone()), None);
+
+        let (cursor, remaining, shards) = self.find_remaining(shards, stop).await?;
+        self.may_have_queued_functions.set(true);
+        planning::announce(link, plan, PlanStage::Fixed { plan_id: cursor.plan_id.clone() });
+
+        // No new function begins until `window::keep_sizing` has seen the workers.
         let admission = &Arc::new(Admission::new(link.budget.clone(), cursor.next));
         admission.set_window(0);
-        let queue = &Transport::new(link, run.run_id.clone(), &cursor, Arc::clone(admission), stop.clone());
+
+        let queue = &FleetTransport::new(link, run.run_id.clone(), &cursor, Arc::clone(admission), stop.clone());
         let cursor = RefCell::new(cursor);
-        let advance = |published: &[_]| cursor.borrow_mut().advance(published, admission.first_unfinished());
-        let failure_rules = self.failure_rules;
+        let advance_cursor = |published: &[_]| cursor.borrow_mut().advance(published, admission.first_unfinished());
         let flow = ItemFlow {
             queue,
             run,
@@ -226,26 +242,107 @@ impl Coordinator<'_> {
             monitor,
             failure_rules,
             alarm: Arc::default(),
-            on_published: Some(&advance),
+            on_published: Some(&advance_cursor),
             stop,
         };
-        let destination = link.destination;
+
         let result = tokio::select! {
             result = flow.process(remaining, shards, async { Ok(()) }) => result,
             failure = queue.intrusion() => Err(failure),
-            failure = destination.keep_uploading() => Err(failure),
+            failure = link.destination.keep_uploading() => Err(failure),
             never = queue.keep_replacing_lost(link) => match never {},
             never = window::keep_sizing(link, admission, queue, monitor) => match never {},
-            never = monitor.watch(&destination.folder, Some(link.budget), || None) => match never {},
+            never = monitor.watch(&link.destination.folder, Some(link.budget), || None) => match never {},
             never = self.corpus.keep_estimating(&monitor.metrics.expected_items) => match never {},
         };
-        let has_stopped_idle = matches!(result, Err(Failure::Limit(_))) && admission.is_idle();
-        // The failed functions are in no queue any more. So the next start publishes all open ones again.
+
+        let is_idle_at_limit = matches!(result, Err(Failure::Limit(_))) && admission.is_idle();
+        // If most functions have failed, those are open but in no queue. The queues are then given up, so that the next start
+        // publishes all open functions again.
         let have_most_failed = flow.alarm.initialized();
         if have_most_failed {
             self.context.stop.run_until_cancelled(link.wait_for_last_requests()).await;
         }
-        self.has_queued.set(result.is_err() && !has_stopped_idle && !have_most_failed);
+        self.may_have_queued_functions.set(result.is_err() && !is_idle_at_limit && !have_most_failed);
         result
+    }
+
+    /// Finds the items without an outcome, and opens the cursor, which says how many of them are in the queues already.
+    async fn find_remaining(
+        &self,
+        shards: Shards,
+        stop: &CancellationToken,
+    ) -> Result<(Cursor, Remaining, Shards), Failure> {
+        let (mut remaining, shards) = flow::remaining(self.corpus, shards, stop).await?;
+
+        let name = self.name.name.clone();
+        let opening = tokio::task::spawn_blocking(move || {
+            let cursor = Cursor::open(&shards, &mut remaining, &name)?;
+            Ok((cursor, remaining, shards))
+        });
+        unless_stopped(stop, async { opening.await? }).await
+    }
+
+    /// Reads the workers' last reports. If a limit has stopped the run, the returned failure has the final usage.
+    async fn settle_usage(&self, link: &FleetLink<'_>, result: Result<Shards, Failure>) -> Result<Shards, Failure> {
+        let stop = &self.context.stop;
+        let is_at_limit = matches!(result, Err(Failure::Limit(_)));
+
+        if is_at_limit && self.may_have_queued_functions.get() {
+            stop.run_until_cancelled(link.wait_for_last_requests()).await;
+        }
+        stop.run_until_cancelled(link.catch_up()).await;
+
+        if is_at_limit && let Some(failure) = link.budget.failure() {
+            return Err(failure);
+        }
+        result
+    }
+
+    /// Tells the workers that the run has ended in `phase`, and deletes its queues unless they may hold begun functions.
+    async fn leave_fleet(&self, link: FleetLink<'_>, phase: RunPhase, cursor_file: &Path) {
+        self.monitor.status.send_modify(|status| {
+            if let Some(fleet_run) = &mut status.fleet {
+                fleet_run.state = phase;
+            }
+        });
+
+        let keeps_queues = self.may_have_queued_functions.get();
+        if keeps_queues {
+            let command = link.queue.listed().purge_command();
+            print_note!(
+                "begun functions stay on the broker; if you give the run up, run `{command}`{}",
+                command_line::broker_hint()
+            );
+        } else {
+            // The error is ignored because a run that has published nothing has no cursor.
+            let _ = std::fs::remove_file(cursor_file);
+        }
+
+        let publish_last_status = self.monitor.publish(link.queue);
+        link.end(keeps_queues, publish_last_status).await;
+    }
+}
+
+/// Says why the run has no reviews, if the reviewer has failed its test.
+fn why_reviews_are_off(plan: &RunPlan) -> Option<String> {
+    plan.writing.grade.as_ref().and_then(Grade::failure)
+}
+
+fn phase_after(result: &Result<CompletedWork, Failure>) -> RunPhase {
+    match result {
+        Ok(_) => RunPhase::Finished,
+        Err(Failure::Limit(_)) => RunPhase::OutOfBudget,
+        Err(_) => RunPhase::Stopped,
+    }
+}
+
+/// If one of several parts has reached a limit, adds to `failure` that a part has only its share of the budget.
+fn with_share_of_budget(failure: Failure, parts: u64) -> Failure {
+    match failure {
+        Failure::Limit(reason) if parts > 1 => {
+            Failure::Limit(format!("this part has 1/{parts} of the run's budget, and {reason}"))
+        }
+        other => other,
     }
 }

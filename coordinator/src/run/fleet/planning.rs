@@ -1,7 +1,7 @@
-//! Fixes the plan of a run. The flags give a draft. The workers add what only they know: the names of the models, the
-//! version of Python, and the result of the review test.
+//! Fixes the plan of a run. The flags give a draft with gaps. The workers fill in what only they know: the names of the
+//! models, the version of Python, and the *grade*, which is the reviewer's result in the review test.
 //!
-//! The first part that stores a complete plan fixes it for all. Messages carry the plan's id, so no result of another
+//! The first part that stores a complete plan fixes it for all parts. Messages carry the plan's id, so no result of another
 //! plan counts.
 
 use std::{
@@ -17,185 +17,269 @@ use tokio::time::sleep;
 use worker_exec::plan::ExecutionPlan;
 use worker_llm::{Grade, plan::WritingPlan, roles::Role, task::GRADE_FILE};
 
-use super::{link::Link, name::PLAN_FILE};
-use crate::{progress::review_test, run::admission::headroom};
+use super::link::{FleetLink, PlanStage};
+use crate::{destination::names::PLAN_NOTE, progress::review_test, run::admission::headroom};
 
 const CHECK_INTERVAL: Duration = Duration::from_millis(50);
 /// After the first offers, slower workers have this long for theirs.
 const OFFER_TIME: Duration = Duration::from_millis(500);
-/// They have this long while no server has solved the easy task, because the quickest one may be broken.
+/// A model is *proven* once one of its servers has solved an easy task. Until then, workers that are still starting have this
+/// long for their offers, because the quickest server may be broken.
 const PROOF_TIME: Duration = Duration::from_secs(40);
 
 pub type RunPlan = Plan<WritingPlan, ExecutionPlan>;
 
-/// See [`Link::announce`].
-pub fn announce(link: &Link<'_>, plan: &RunPlan, id: Option<String>, examiner: Option<String>) {
-    let untyped =
+/// Announces `plan` to the workers, in place of the last announcement.
+pub fn announce(link: &FleetLink<'_>, plan: &RunPlan, stage: PlanStage) {
+    let as_json =
         Plan { version: plan.version.clone(), writing: json!(plan.writing), execution: json!(plan.execution) };
-    link.announce(untyped, plan.writing.roles(), id, examiner);
+    link.announce(as_json, plan.writing.roles(), stage);
 }
 
-/// Completes the draft and stores it in the output. `saved` is the identity of the run if it has begun.
+/// Completes the draft and stores the plan in the output. `saved` is the identity of the run if it has begun, and `derives`
+/// says whether the run has `--derive`.
 pub async fn fix(
-    link: &Link<'_>,
+    link: &FleetLink<'_>,
     mut draft: RunPlan,
     saved: Option<&Identity>,
     derives: bool,
 ) -> Result<RunPlan, Failure> {
     let destination = link.destination;
     let grade_file = state_file(&destination.folder, GRADE_FILE);
+
     if let Some(saved) = saved {
-        adopt_identity(&mut draft, saved);
+        fill_from_identity(&mut draft, saved);
         if draft.writing.needs_test() {
             draft.writing.grade = saved_state::read_json(&grade_file)?;
         }
     }
-    let mut plan = draft.clone();
-    if (saved.is_some() || destination.part.count > 1)
-        && let Some(stored) = destination.read_note(PLAN_FILE).await?
-    {
-        adopt(&mut plan, &stored);
+
+    let proposal = propose(link, draft.clone(), saved.is_some()).await?;
+    if derives && let Some(objection) = proposal.writing.grade.as_ref().and_then(Grade::objection_to_deriving) {
+        return Err(Failure::Usage(objection));
     }
-    let mut exam = Exam::default();
-    while !plan.writing.has_models() || plan.execution.python().is_none() || plan.writing.needs_test() {
-        ask_workers(link, &mut plan, &mut exam).await?;
-        if plan.writing.needs_test() && is_overrun(link) {
+
+    failpoint::pass("plan.before_write");
+    let stored = destination.first_note(PLAN_NOTE, proposal.clone()).await?;
+    failpoint::pass("plan.written");
+
+    // Another part may have stored its plan meanwhile. The stored plan fills the gaps first, so it wins over the proposal.
+    let mut plan = draft;
+    fill_from_plan(&mut plan, &stored);
+    fill_from_plan(&mut plan, &proposal);
+    if saved.is_none() {
+        ensure_same_plan(stored, &plan)?;
+    }
+
+    // The work folder keeps the grade too, because the run may go on without the fleet.
+    if let Some(grade) = &plan.writing.grade {
+        grade.log();
+        saved_state::replace(&grade_file, &serde_json::to_vec(grade)?)?;
+    }
+    Ok(plan)
+}
+
+/// Fills all gaps of a draft: from the plan in the output if there is one, and then by asking the workers.
+async fn propose(link: &FleetLink<'_>, mut plan: RunPlan, has_begun: bool) -> Result<RunPlan, Failure> {
+    let follows_stored_plan = has_begun || link.destination.part.count > 1;
+    if follows_stored_plan && let Some(stored) = link.destination.read_note(PLAN_NOTE).await? {
+        fill_from_plan(&mut plan, &stored);
+    }
+
+    // A round leaves gaps if a worker fails meanwhile.
+    let mut failed_tests = FailedTests::default();
+    while has_gaps(&plan) {
+        fill_from_offers(link, &mut plan, &failed_tests).await;
+        if plan.writing.needs_test() {
+            try_review_test(link, &mut plan, &mut failed_tests).await?;
+        }
+
+        if plan.writing.needs_test() && is_budget_overrun(link) {
             link.wait_for_last_requests().await;
             return Err(link.budget.failure().unwrap_or(Failure::Interrupted));
         }
     }
-    if derives && let Some(objection) = plan.writing.grade.as_ref().and_then(Grade::objection_to_deriving) {
-        return Err(Failure::Usage(objection));
-    }
-    failpoint::pass("plan.before_write");
-    let mut first = destination.first_note(PLAN_FILE, plan.clone()).await?;
-    failpoint::pass("plan.written");
-    adopt(&mut draft, &first);
-    adopt(&mut draft, &plan);
-    first.writing.proven_models.clone_from(&draft.writing.proven_models); // they change no result
-    let differences = saved_state::differences("", &json!(first), &json!(draft));
-    if saved.is_none() && first.version == draft.version && !differences.is_empty() {
+    Ok(plan)
+}
+
+fn has_gaps(plan: &RunPlan) -> bool {
+    !plan.writing.has_models() || plan.execution.python().is_none() || plan.writing.needs_test()
+}
+
+/// Fails if another part has stored a plan that differs from `plan`. The plans of different versions are not compared.
+fn ensure_same_plan(mut stored: RunPlan, plan: &RunPlan) -> Result<(), Failure> {
+    // The lists of proven models may differ, because they change no result.
+    stored.writing.proven_models.clone_from(&plan.writing.proven_models);
+
+    let differences = saved_state::differences("", &json!(stored), &json!(plan));
+    if stored.version == plan.version && !differences.is_empty() {
         return Err(Failure::Usage(format!(
             "--out: another part has fixed a different plan: {:.600}; use the same settings, or choose another place",
             differences.join(", ")
         )));
     }
-    if let Some(grade) = &draft.writing.grade {
-        grade.log();
-        saved_state::replace(&grade_file, &serde_json::to_vec(grade)?)?; // the run may go on without the fleet
-    }
-    Ok(draft)
+    Ok(())
 }
 
-/// Fills the gaps of a draft from a run that may have begun without a fleet.
-fn adopt_identity(draft: &mut RunPlan, saved: &Identity) {
-    let text = |key: &str| saved.settings().get(key)?.as_str().map(str::to_owned);
-    draft.execution.adopt_python(text("python").as_deref());
+/// Fills the gaps of a draft from the identity of a run that may have begun without a fleet.
+fn fill_from_identity(draft: &mut RunPlan, saved: &Identity) {
+    let setting = |key: &str| saved.settings().get(key)?.as_str().map(str::to_owned);
+
+    draft.execution.adopt_python(setting("python").as_deref());
     draft.writing.name_models(|role| match role {
-        Role::Writer => text("model"),
-        _ => text(&format!("{}_model", role.name())),
+        Role::Writer => setting("model"),
+        _ => setting(&format!("{}_model", role.name())),
     });
 }
 
-/// Fills the gaps of a draft from a fixed plan.
-fn adopt(draft: &mut RunPlan, fixed: &RunPlan) {
-    draft.execution.adopt_python(fixed.execution.python());
-    draft.writing.proven_models.extend(fixed.writing.proven_models.iter().cloned());
-    draft.writing.name_models(|role| fixed.writing.model_of(role).map(str::to_owned));
-    if draft.writing.needs_test() && draft.writing.model_of(Role::Reviewer) == fixed.writing.model_of(Role::Reviewer) {
-        draft.writing.grade.clone_from(&fixed.writing.grade);
+/// Fills the gaps of a draft from a complete plan.
+fn fill_from_plan(draft: &mut RunPlan, complete: &RunPlan) {
+    draft.execution.adopt_python(complete.execution.python());
+    draft.writing.proven_models.extend(complete.writing.proven_models.iter().cloned());
+    draft.writing.name_models(|role| complete.writing.model_of(role).map(str::to_owned));
+
+    let has_same_reviewer = draft.writing.model_of(Role::Reviewer) == complete.writing.model_of(Role::Reviewer);
+    if draft.writing.needs_test() && has_same_reviewer {
+        draft.writing.grade.clone_from(&complete.writing.grade);
     }
 }
 
-/// The review tests whose result was the fault of a server. The test is taken again on other servers, if there are any.
-#[derive(Default)]
-struct Exam {
-    failed_servers: BTreeSet<String>,
-    /// The last of those results.
-    grade: Option<Grade>,
-    /// Why the last examiner that has halted cannot follow the plan.
-    halt: Option<String>,
-}
-
-/// One round of offers and of the test. It leaves gaps if a worker fails meanwhile.
-async fn ask_workers(link: &Link<'_>, plan: &mut RunPlan, exam: &mut Exam) -> Result<(), Failure> {
-    announce(link, plan, None, None);
-    while link.missing().is_some() {
+/// Announces the draft, and fills in the models and the version of Python that the workers offer.
+async fn fill_from_offers(link: &FleetLink<'_>, draft: &mut RunPlan, failed_tests: &FailedTests) {
+    announce(link, draft, PlanStage::Draft { examiner: None });
+    while link.missing_workers().is_some() {
         sleep(CHECK_INTERVAL).await;
     }
-    // A slow worker with other servers must not be overlooked.
-    sleep(if exam.failed_servers.is_empty() { OFFER_TIME } else { REPORT_INTERVAL }).await;
-    plan.execution.adopt_python(link.roster().python().as_deref());
-    plan.writing.name_models(|role| link.roster().model(role));
-    let asked = Instant::now();
+
+    // After a failed test, the wait is longer, so that a slow worker with other servers is not overlooked.
+    let time_for_offers = if failed_tests.server_groups.is_empty() { OFFER_TIME } else { REPORT_INTERVAL };
+    sleep(time_for_offers).await;
+    draft.execution.adopt_python(link.roster().python().as_deref());
+    draft.writing.name_models(|role| link.roster().model(role));
+
+    let waiting_since = Instant::now();
     loop {
-        plan.writing.proven_models.extend(link.roster().llm_offers().flat_map(|(_, offer)| offer.proven_models));
-        if plan.writing.has_proven_models() || !link.roster().has_starting() || asked.elapsed() >= PROOF_TIME {
+        draft.writing.proven_models.extend(link.roster().llm_offers().flat_map(|(_, offer)| offer.proven_models));
+
+        let may_get_more_offers = link.roster().has_starting_worker() && waiting_since.elapsed() < PROOF_TIME;
+        if draft.writing.has_proven_models() || !may_get_more_offers {
             break;
         }
         sleep(CHECK_INTERVAL).await;
     }
-    if !plan.writing.needs_test() {
-        return Ok(());
-    }
+}
 
-    let Some((examiner, servers)) = examiner_for(link, plan, exam) else {
-        if link.roster().has_starting() {
+/// The review tests that went wrong through the fault of a server. The test is taken again on other servers, if there are any.
+#[derive(Default)]
+struct FailedTests {
+    /// The ids of the server groups on which the tests were taken.
+    server_groups: BTreeSet<String>,
+    /// The last grade that these tests gave.
+    last_grade: Option<Grade>,
+    /// The reason that the last halted examiner gave.
+    last_halt: Option<String>,
+}
+
+/// A worker that can take the review test. The order of the fields makes a worker with a proven model the greatest.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct Examiner {
+    has_proven_model: bool,
+    worker: String,
+    server_group: String,
+}
+
+/// How a review test has ended.
+enum ReviewTestEnd {
+    Graded(Grade),
+    /// The examiner has gone, or the budget is spent.
+    Abandoned,
+    /// The examiner has halted for this reason.
+    Halted(String),
+}
+
+/// Lets one worker take the review test, and puts the grade into the draft unless a server was at fault.
+async fn try_review_test(
+    link: &FleetLink<'_>,
+    draft: &mut RunPlan,
+    failed_tests: &mut FailedTests,
+) -> Result<(), Failure> {
+    let Some(examiner) = choose_examiner(link, draft, failed_tests) else {
+        // A worker that is still starting may be able to take the test in the next round.
+        if link.roster().has_starting_worker() {
             return Ok(());
         }
-        plan.writing.grade = exam.grade.take();
-        return exam
-            .halt
-            .take()
-            .filter(|_| plan.writing.needs_test())
-            .map_or(Ok(()), |why| Err(Failure::Unavailable(why)));
+        return accept_failed_tests(draft, failed_tests);
     };
-    announce(link, plan, None, Some(examiner.clone()));
-    match review_test::shown(link.budget, wait_for_grade(link, &examiner)).await {
-        Ok(Some(grade)) if grade.is_fault_of_server() => exam.grade = Some(grade),
-        Err(reason) => exam.halt = Some(reason),
-        Ok(grade) => {
-            plan.writing.grade = grade;
-            return Ok(());
+
+    announce(link, draft, PlanStage::Draft { examiner: Some(examiner.worker.clone()) });
+    match review_test::with_progress(link.budget, wait_for_test(link, &examiner.worker)).await {
+        ReviewTestEnd::Graded(grade) if grade.is_fault_of_server() => {
+            failed_tests.last_grade = Some(grade);
+            failed_tests.server_groups.insert(examiner.server_group);
         }
+        ReviewTestEnd::Halted(reason) => {
+            failed_tests.last_halt = Some(reason);
+            failed_tests.server_groups.insert(examiner.server_group);
+        }
+        ReviewTestEnd::Graded(grade) => draft.writing.grade = Some(grade),
+        ReviewTestEnd::Abandoned => draft.writing.grade = None,
     }
-    exam.failed_servers.insert(servers);
     Ok(())
 }
 
-/// A worker with the reviewer's model, if possible one that has solved the easy task. Also returns the id of its servers.
-fn examiner_for(link: &Link<'_>, plan: &RunPlan, exam: &Exam) -> Option<(String, String)> {
-    let reviewer = plan.writing.model_of(Role::Reviewer)?;
+/// When no other servers are left, the last grade of the failed tests counts. Fails if there is no grade and an examiner has
+/// halted.
+fn accept_failed_tests(draft: &mut RunPlan, failed_tests: &mut FailedTests) -> Result<(), Failure> {
+    draft.writing.grade = failed_tests.last_grade.take();
+
+    match failed_tests.last_halt.take() {
+        Some(reason) if draft.writing.needs_test() => Err(Failure::Unavailable(reason)),
+        _ => Ok(()),
+    }
+}
+
+/// Chooses a worker that has the reviewer's model on servers that have not spoiled a test. It prefers one that has proven the
+/// model.
+fn choose_examiner(link: &FleetLink<'_>, draft: &RunPlan, failed_tests: &FailedTests) -> Option<Examiner> {
+    let reviewer = draft.writing.model_of(Role::Reviewer)?;
     let roster = link.roster();
 
     let mut candidates = Vec::new();
     for (worker, offer) in roster.llm_offers() {
         let has_model = offer.models.get(&Role::Reviewer).is_some_and(|model| model == reviewer);
-        let servers = roster.servers_of(worker, Role::Reviewer).unwrap_or_default();
-        if has_model && !exam.failed_servers.contains(&servers) {
-            candidates.push((offer.proven_models.contains(reviewer), worker.clone(), servers));
+        let server_group = roster.server_group_of(worker, Role::Reviewer).unwrap_or_default();
+
+        if has_model && !failed_tests.server_groups.contains(&server_group) {
+            let has_proven_model = offer.proven_models.contains(reviewer);
+            candidates.push(Examiner { has_proven_model, worker: worker.clone(), server_group });
         }
     }
-    candidates.into_iter().max().map(|(_, worker, servers)| (worker, servers))
+    candidates.into_iter().max()
 }
 
-/// Whether the workers begin no further request.
-fn is_overrun(link: &Link<'_>) -> bool {
-    headroom(link.budget, &link.budget.total()) == Some(0)
-}
-
-/// `None` if the examiner has gone, or the budget is spent. The error says why the examiner has halted.
-async fn wait_for_grade(link: &Link<'_>, examiner: &str) -> Result<Option<Grade>, String> {
-    let asked = Instant::now();
+/// Waits until the worker with the id `examiner` has ended the review test.
+async fn wait_for_test(link: &FleetLink<'_>, examiner: &str) -> ReviewTestEnd {
+    let asked_at = Instant::now();
     loop {
         sleep(CHECK_INTERVAL).await;
+
         let roster = link.roster();
         match roster.state_of(examiner) {
-            Some(WorkerState::Starting) if is_overrun(link) => return Ok(None),
+            // The examiner says that it is starting for as long as it takes the test.
+            Some(WorkerState::Starting) if is_budget_overrun(link) => return ReviewTestEnd::Abandoned,
             Some(WorkerState::Starting) => {}
-            Some(WorkerState::Halted(reason)) => return Err(reason.clone()),
-            None if asked.elapsed() < 2 * REPORT_INTERVAL => {}
-            _ => return Ok(roster.llm_offers().find_map(|(_, offer)| offer.grade)),
+            Some(WorkerState::Halted(reason)) => return ReviewTestEnd::Halted(reason.clone()),
+            // The examiner may not have answered the announcement yet.
+            None if asked_at.elapsed() < 2 * REPORT_INTERVAL => {}
+            _ => {
+                let grade = roster.llm_offers().find_map(|(_, offer)| offer.grade);
+                return grade.map_or(ReviewTestEnd::Abandoned, ReviewTestEnd::Graded);
+            }
         }
     }
+}
+
+/// Whether the usage is so far beyond the limit that the workers begin no further request.
+fn is_budget_overrun(link: &FleetLink<'_>) -> bool {
+    headroom(link.budget, &link.budget.total()) == Some(0)
 }

@@ -1,4 +1,6 @@
-//! The workers that have answered the current announcement.
+//! The workers that have answered the current announcement, and their LLM servers.
+//!
+//! A *server group* is the servers that one worker-llm has for one role, such as the writer or the reviewer.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -12,20 +14,50 @@ use records::{
 use serde::Deserialize as _;
 use worker_llm::{plan::Offer, roles::Role};
 
-/// A worker that has not reported for so long is gone. The broker has requeued its messages by then.
+/// A worker that has not reported for this long is gone. The broker has requeued its messages by then.
 const MAX_SILENCE: Duration = Duration::from_secs(45);
 
 /// Servers that were working this recently may be back soon, as after a restart of their worker. So a request that no
 /// other server can answer waits for them.
 pub const SERVER_MEMORY: Duration = Duration::from_secs(5 * 60);
 
+/// What the workers have last said about one plan.
 #[derive(Default)]
 pub struct Roster {
     plan_id: String,
-    /// By whether it is a worker-llm, and by its assignment.
-    latest: BTreeMap<(bool, String), (Report, Instant)>,
-    /// When each server group last worked, by its role and its id.
-    server_groups: BTreeMap<(String, String), Instant>,
+    latest_reports: BTreeMap<AssignmentKey, ReceivedReport>,
+    /// When each server group last worked.
+    server_groups: BTreeMap<ServerGroupKey, Instant>,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum WorkerProgram {
+    Exec,
+    Llm,
+}
+
+/// Identifies the work of one worker on the announcement.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct AssignmentKey {
+    program: WorkerProgram,
+    assignment: String,
+}
+
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct ServerGroupKey {
+    role: String,
+    id: String,
+}
+
+struct ReceivedReport {
+    report: Report,
+    received_at: Instant,
+}
+
+impl ReceivedReport {
+    fn is_recent(&self) -> bool {
+        self.received_at.elapsed() < MAX_SILENCE
+    }
 }
 
 impl Roster {
@@ -33,82 +65,105 @@ impl Roster {
         Self { plan_id, ..Self::default() }
     }
 
+    /// Notes a report, unless it is about another plan. `record_type` says which program has sent it.
     pub fn enter(&mut self, record_type: RecordType, report: Report) {
-        if report.plan_id == self.plan_id {
-            self.note_servers(&report);
-            let key = (record_type == RecordType::LlmReport, report.assignment.clone());
-            if self.latest.insert(key, (report, Instant::now())).is_none() {
-                // Workers come and go for weeks.
-                self.latest.retain(|_, (_, heard_at)| heard_at.elapsed() < MAX_SILENCE);
-                self.forget_gone_servers();
+        if report.plan_id != self.plan_id {
+            return;
+        }
+        self.note_servers(&report);
+
+        let program = if record_type == RecordType::LlmReport { WorkerProgram::Llm } else { WorkerProgram::Exec };
+        let key = AssignmentKey { program, assignment: report.assignment.clone() };
+        let previous = self.latest_reports.insert(key, ReceivedReport { report, received_at: Instant::now() });
+
+        // Workers come and go for weeks. So whenever a new one comes, the roster forgets those that have gone.
+        if previous.is_none() {
+            self.latest_reports.retain(|_, received| received.is_recent());
+            self.forget_gone_servers();
+        }
+    }
+
+    fn note_servers(&mut self, report: &Report) {
+        for group in &report.server_groups {
+            let key = ServerGroupKey { role: group.role.clone(), id: group.id.clone() };
+            match report.state {
+                WorkerState::Halted(_) => {
+                    self.server_groups.remove(&key);
+                }
+                WorkerState::Offers(_) if group.is_working => {
+                    self.server_groups.insert(key, Instant::now());
+                }
+                // An unknown group counts as if it had just worked, because the coordinator may have started during an outage.
+                _ => {
+                    self.server_groups.entry(key).or_insert_with(Instant::now);
+                }
             }
         }
     }
 
     fn forget_gone_servers(&mut self) {
-        let present = BTreeSet::from_iter(
-            self.latest.values().flat_map(|(report, _)| &report.server_groups).map(|group| &group.id),
-        );
-        self.server_groups.retain(|(_, id), worked_at| present.contains(id) || worked_at.elapsed() < SERVER_MEMORY);
+        let reported_groups = self.latest_reports.values().flat_map(|received| &received.report.server_groups);
+        let reported_ids: BTreeSet<&String> = reported_groups.map(|group| &group.id).collect();
+
+        self.server_groups
+            .retain(|group, worked_at| reported_ids.contains(&group.id) || worked_at.elapsed() < SERVER_MEMORY);
     }
 
-    fn note_servers(&mut self, report: &Report) {
-        for group in &report.server_groups {
-            let key = (group.role.clone(), group.id.clone());
-            match report.state {
-                WorkerState::Halted(_) => _ = self.server_groups.remove(&key),
-                WorkerState::Offers(_) if group.is_working => _ = self.server_groups.insert(key, Instant::now()),
-                // The coordinator may have started during an outage of these servers.
-                _ => _ = self.server_groups.entry(key).or_insert_with(Instant::now),
-            }
-        }
+    /// The latest reports of those workers of `program` that have not gone.
+    fn live_reports(&self, program: WorkerProgram) -> impl Iterator<Item = &Report> {
+        self.latest_reports
+            .iter()
+            .filter(move |(key, received)| key.program == program && received.is_recent())
+            .map(|(_, received)| &received.report)
+            .filter(|report| report.state != WorkerState::Gone)
+    }
+
+    fn llm_reports(&self) -> impl Iterator<Item = &Report> {
+        self.live_reports(WorkerProgram::Llm)
+    }
+
+    fn all_reports(&self) -> impl Iterator<Item = &Report> {
+        self.llm_reports().chain(self.live_reports(WorkerProgram::Exec))
     }
 
     /// The server groups that work, or may be back soon.
     pub fn servers(&self) -> ServersByRole {
         let mut by_role = ServersByRole::new();
-        let recent = self.server_groups.iter().filter(|(_, worked_at)| worked_at.elapsed() < SERVER_MEMORY);
-        for ((role, id), _) in recent {
-            let ids = by_role.entry(role.clone()).or_default();
+        for (group, worked_at) in &self.server_groups {
+            if worked_at.elapsed() >= SERVER_MEMORY {
+                continue;
+            }
+            let ids = by_role.entry(group.role.clone()).or_default();
             if ids.len() < MAX_TRIED_GROUPS {
-                ids.insert(id.clone());
+                ids.insert(group.id.clone());
             }
         }
         by_role
     }
 
-    /// The id of the servers that a worker-llm has for a role.
-    pub fn servers_of(&self, worker: &str, role: Role) -> Option<String> {
-        let report = self.live(true).find(|report| report.worker == worker)?;
-        report.server_groups.iter().find(|group| group.role == role.name()).map(|group| group.id.clone())
+    /// The id of the server group that a worker-llm has for a role.
+    pub fn server_group_of(&self, worker: &str, role: Role) -> Option<String> {
+        let report = self.llm_reports().find(|report| report.worker == worker)?;
+        let group = report.server_groups.iter().find(|group| group.role == role.name())?;
+        Some(group.id.clone())
     }
 
-    fn live(&self, is_llm: bool) -> impl Iterator<Item = &Report> {
-        let of_program = self.latest.iter().filter(move |(key, _)| key.0 == is_llm).map(|(_, entry)| entry);
-        let recent = of_program.filter(|(_, heard_at)| heard_at.elapsed() < MAX_SILENCE).map(|(report, _)| report);
-        recent.filter(|report| report.state != WorkerState::Gone)
-    }
-
-    fn all(&self) -> impl Iterator<Item = &Report> {
-        self.live(true).chain(self.live(false))
-    }
-
-    /// The offers of worker-llm, each with the worker's id.
+    /// The offer of each worker-llm that can follow the plan, together with the worker's id.
     pub fn llm_offers(&self) -> impl Iterator<Item = (&String, Offer)> {
-        self.live(true).filter_map(|report| match &report.state {
+        self.llm_reports().filter_map(|report| match &report.state {
             WorkerState::Offers(offer) => Some((&report.worker, Offer::deserialize(offer).ok()?)),
             _ => None,
         })
     }
 
-    /// The assignments of all worker-llm, also of those that do not work now.
+    /// The assignment of each worker-llm, also of those that do not work now.
     pub fn llm_assignments(&self) -> impl Iterator<Item = &String> {
-        self.live(true).map(|report| &report.assignment)
+        self.llm_reports().map(|report| &report.assignment)
     }
 
     /// The LLM servers that fail, each with the reason.
     pub fn failing_servers(&self) -> BTreeSet<String> {
-        self.live(true).flat_map(|report| &report.failing_servers).map(|text| printable(text)).collect()
+        self.llm_reports().flat_map(|report| &report.failing_servers).map(|text| printable(text)).collect()
     }
 
     /// The model that most workers offer for a role.
@@ -118,79 +173,98 @@ impl Roster {
 
     /// The version of Python that most workers offer.
     pub fn python(&self) -> Option<String> {
-        most_common(self.live(false).filter_map(|report| match &report.state {
+        most_common(self.live_reports(WorkerProgram::Exec).filter_map(|report| match &report.state {
             WorkerState::Offers(python) => python.as_str().map(str::to_owned),
             _ => None,
         }))
     }
 
-    /// The state of a worker-llm.
+    /// The state of a worker-llm. `None` if it has gone, or has not reported yet.
     pub fn state_of(&self, worker: &str) -> Option<&WorkerState> {
-        self.live(true).find(|report| report.worker == worker).map(|report| &report.state)
+        self.llm_reports().find(|report| report.worker == worker).map(|report| &report.state)
     }
 
-    /// Whether a worker does not know yet if it can serve the run. Its server may be loading a model.
-    pub fn has_starting(&self) -> bool {
-        self.all().any(|report| report.state == WorkerState::Starting)
+    /// Whether some worker does not know yet if it can serve the run. Its server may be loading a model.
+    pub fn has_starting_worker(&self) -> bool {
+        self.all_reports().any(|report| report.state == WorkerState::Starting)
     }
 
+    /// Whether some worker has messages of the run.
     pub fn is_busy(&self) -> bool {
-        self.all().any(|report| report.is_busy)
+        self.all_reports().any(|report| report.is_busy)
     }
 
     /// How many records all workers can use at once.
     pub fn capacity(&self) -> usize {
-        let able = self.all().filter(|report| matches!(report.state, WorkerState::Offers(_)));
-        able.map(|report| report.capacity.min(u16::MAX.into())).sum()
+        let serving = self.all_reports().filter(|report| matches!(report.state, WorkerState::Offers(_)));
+        serving.map(|report| report.capacity.min(u16::MAX.into())).sum()
     }
 
-    /// Why further requests would be useless, if a worker-llm has found that, and no other servers are left for a role.
-    pub fn halt(&self, roles: &[Role]) -> Option<String> {
-        let servers = self.servers();
-        // An outage of the other servers is waited for, however long it takes.
-        let others = || self.live(true).filter(|report| !matches!(report.state, WorkerState::Halted(_)));
-        let has_servers = |role: &str| {
-            servers.contains_key(role)
-                || others().flat_map(|report| &report.server_groups).any(|group| group.role == role)
-        };
-        if self.has_starting() || roles.iter().all(|role| has_servers(role.name())) {
+    /// Says why the run must end, if a worker-llm has halted and one of the `roles` has no other servers. A worker halts when
+    /// further requests to its servers would be useless.
+    pub fn reason_to_halt(&self, roles: &[Role]) -> Option<String> {
+        let recent_servers = self.servers();
+        let has_servers =
+            |role: &Role| recent_servers.contains_key(role.name()) || self.has_unhalted_worker_for(role.name());
+        if self.has_starting_worker() || roles.iter().all(has_servers) {
             return None;
         }
-        self.live(true).find_map(|report| match &report.state {
+
+        self.llm_reports().find_map(|report| match &report.state {
             WorkerState::Halted(reason) => Some(reason.clone()),
             _ => None,
         })
     }
 
-    /// Says which workers are missing for these roles and for the sandboxes. `advice` is for those that say nothing.
-    pub fn missing(&self, roles: &[Role], advice: &str) -> Option<String> {
-        let llm = roles.iter().find(|role| self.model(**role).is_none()).map(|role| match self.llm_offers().next() {
-            Some(_) => self.explain(true, &format!("worker-llm for the role `{}`", role.name()), advice),
-            None => self.explain(true, "worker-llm", advice),
-        });
-        let exec = self.python().is_none().then(|| self.explain(false, "worker-exec", advice));
-        llm.into_iter().chain(exec).reduce(|first, second| format!("{first}; {second}"))
+    /// Whether a worker that has not halted has servers for `role`. Those need not work now, because the run waits for the end
+    /// of an outage, however long that takes.
+    fn has_unhalted_worker_for(&self, role: &str) -> bool {
+        let unhalted = self.llm_reports().filter(|report| !matches!(report.state, WorkerState::Halted(_)));
+        unhalted.flat_map(|report| &report.server_groups).any(|group| group.role == role)
     }
 
-    fn explain(&self, is_llm: bool, worker: &str, advice: &str) -> String {
-        let reason = most_common(self.live(is_llm).filter_map(|report| match &report.state {
+    /// Says which workers are missing for `roles` and for the sandboxes. The text has `advice` where no worker gives a reason.
+    pub fn missing_workers(&self, roles: &[Role], advice: &str) -> Option<String> {
+        let mut problems = Vec::new();
+
+        if let Some(role) = roles.iter().find(|role| self.model(**role).is_none()) {
+            let serves_other_roles = self.llm_offers().next().is_some();
+            let wanted = if serves_other_roles {
+                format!("worker-llm for the role `{}`", role.name())
+            } else {
+                "worker-llm".to_owned()
+            };
+            problems.push(self.explain_lack(WorkerProgram::Llm, &wanted, advice));
+        }
+        if self.python().is_none() {
+            problems.push(self.explain_lack(WorkerProgram::Exec, "worker-exec", advice));
+        }
+
+        if problems.is_empty() { None } else { Some(problems.join("; ")) }
+    }
+
+    /// Says that the `wanted` worker is missing, with the reason that most workers of `program` give.
+    fn explain_lack(&self, program: WorkerProgram, wanted: &str, advice: &str) -> String {
+        let reason = most_common(self.live_reports(program).filter_map(|report| match &report.state {
             WorkerState::Refuses(reason) | WorkerState::Halted(reason) => {
                 Some(format!("one says: {}", printable(reason)))
             }
             WorkerState::Starting => Some("one is still starting".into()),
             _ => None,
         }));
-        format!("no {worker} serves this run ({})", reason.as_deref().unwrap_or(advice))
+        format!("no {wanted} serves this run ({})", reason.as_deref().unwrap_or(advice))
     }
 }
 
-/// Control codes of an LLM server must not reach the terminal.
+/// Replaces control codes, because those of an LLM server must not reach the terminal.
 fn printable(text: &str) -> String {
     text.replace(char::is_control, " ")
 }
 
 fn most_common(values: impl Iterator<Item = String>) -> Option<String> {
     let mut counts = BTreeMap::<String, usize>::new();
-    values.for_each(|value| *counts.entry(value).or_default() += 1);
+    for value in values {
+        *counts.entry(value).or_default() += 1;
+    }
     counts.into_iter().max_by_key(|(_, count)| *count).map(|(value, _)| value)
 }

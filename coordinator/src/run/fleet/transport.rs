@@ -1,5 +1,7 @@
-//! The queues of a run, as its coordinator uses them. Only functions and their outcomes pass through the broker, and the
-//! coordinator keeps a copy of each function until its outcome is on disk.
+//! The queues of a run on a fleet, as its coordinator uses them.
+//!
+//! Only functions and their outcomes pass through the broker. The coordinator keeps a copy of each function until its outcome
+//! is on disk, and publishes the copy if the function is lost.
 
 use std::{
     collections::BTreeMap,
@@ -9,7 +11,7 @@ use std::{
 };
 
 use futures_util::future::join_all;
-use parking_lot::{Mutex, MutexGuard};
+use parking_lot::Mutex;
 use queue::{
     Consumer, Delivery, Queue, QueueError, QueueName,
     memory::{MemoryConsumer, MemoryQueue},
@@ -19,47 +21,52 @@ use queue::{
 use records::message::{Message, RunId};
 use runtime::{error::Failure, shutdown::CancellationToken};
 
-use super::{cursor::Cursor, link::Link};
+use super::{cursor::Cursor, link::FleetLink};
 use crate::{progress::run_status::OldestFunction, run::admission::Admission, sink::BATCH_SIZE};
 
-/// Functions are lost if no queue and no worker has had any for so long.
+/// The functions under way count as lost if no queue and no worker has had any of them for this long.
 const MIN_IDLE_TIME: Duration = REPORT_INTERVAL.saturating_mul(3);
-/// In a busy run, a function is lost if it has been under way for so long, while so many backlogs of later ones have
-/// finished. All later shards with reviews would wait for it. Each further attempt gets twice the time.
+/// A busy run is never idle, but all later shards with reviews would wait for one lost function. So a *straggler* counts as
+/// lost too: a function that has been under way for this long, and that many later functions have overtaken. Each further
+/// attempt gets twice the time.
 const MIN_STRAGGLER_TIME: Duration = Duration::from_secs(30 * 60);
+/// How many later functions must have overtaken a straggler. See [`Admission::overtaken_by`].
 const STRAGGLER_BACKLOGS: usize = 3;
 /// A run in which nothing finishes declares its queues again at least this often.
 const MAX_DECLARE_INTERVAL: Duration = Duration::from_secs(120);
 
-/// A function under way.
-struct Begun {
-    message: Message,
-    since: Instant,
-    /// From when on it may count as a straggler.
-    due: Instant,
-    next_wait: Duration,
-}
-
+/// Carries the functions of a run to the workers, and their outcomes back.
 #[derive(Clone)]
-pub struct Transport {
+pub struct FleetTransport {
     broker: RabbitQueue,
     ownership: Arc<Ownership>,
-    /// For the messages that close shards.
-    local: MemoryQueue,
+    /// The coordinator's own messages to its sink, which close shards, take this queue.
+    local_queue: MemoryQueue,
     run_id: RunId,
+    /// On the broker, messages have this id in place of `run_id`.
     plan_id: RunId,
     /// An earlier process has published the functions below this number.
     published_below: u64,
     admission: Arc<Admission>,
-    copies: Arc<Mutex<BTreeMap<u64, Begun>>>,
-    /// Cancelled by an outcome of a worker that follows no plan.
+    /// The copies of the functions under way, by their item numbers.
+    copies: Arc<Mutex<BTreeMap<u64, FunctionCopy>>>,
+    /// This token is cancelled when an outcome comes from a worker that follows no plan.
     intrusion: CancellationToken,
     stop: CancellationToken,
 }
 
-impl Transport {
+struct FunctionCopy {
+    message: Message,
+    begun_at: Instant,
+    /// From this time on, the function may count as a straggler.
+    overdue_at: Instant,
+    /// How much time the function gets after it is published again.
+    next_wait: Duration,
+}
+
+impl FleetTransport {
     pub fn new(
-        link: &Link<'_>,
+        link: &FleetLink<'_>,
         run_id: RunId,
         cursor: &Cursor,
         admission: Arc<Admission>,
@@ -68,7 +75,7 @@ impl Transport {
         Self {
             broker: link.queue.clone(),
             ownership: Arc::clone(link.ownership),
-            local: MemoryQueue::with_capacities(|_| 2 * BATCH_SIZE),
+            local_queue: MemoryQueue::with_capacities(|_| 2 * BATCH_SIZE),
             run_id,
             plan_id: RunId(cursor.plan_id.clone()),
             published_below: cursor.next,
@@ -79,21 +86,18 @@ impl Transport {
         }
     }
 
-    fn copies(&self) -> MutexGuard<'_, BTreeMap<u64, Begun>> {
-        self.copies.lock()
-    }
-
     /// The function that has been under way longest.
     pub fn oldest(&self) -> Option<OldestFunction> {
-        let copies = self.copies();
+        let copies = self.copies.lock();
         let copy = copies.get(&self.admission.first_unfinished())?;
         let function = copy.message.function()?;
-        Some(OldestFunction { id: function.id, name: function.name, seconds: copy.since.elapsed().as_secs() })
+        Some(OldestFunction { id: function.id, name: function.name, seconds: copy.begun_at.elapsed().as_secs() })
     }
 
-    /// Waits until a worker with `--run` has taken work. Its settings may be other than the plan's.
+    /// Waits until a worker with `--run` has taken work. That ends the run, because the worker's settings may differ from the plan.
     pub async fn intrusion(&self) -> Failure {
         self.intrusion.cancelled().await;
+
         let name = self.broker.topology().exchange();
         Failure::Usage(format!(
             "a worker with --run takes the work of `{name}`, but reads no plan; start it without --run"
@@ -101,46 +105,65 @@ impl Transport {
     }
 
     /// Publishes functions again that the broker has lost, or that have become dead letters.
-    pub async fn keep_replacing_lost(&self, link: &Link<'_>) -> Infallible {
-        let mut max_idle_time = MIN_IDLE_TIME;
-        let mut last_activity = Instant::now();
-        let mut last_intact = Instant::now();
-        let mut declare_after = MIN_IDLE_TIME;
-        let mut tokens = 0;
+    pub async fn keep_replacing_lost(&self, link: &FleetLink<'_>) -> Infallible {
+        let mut idle_timer = BackoffTimer::start();
+        let mut declare_timer = BackoffTimer::start();
+        let mut tokens_before = 0;
+
         loop {
             tokio::time::sleep(REPORT_INTERVAL / 2).await;
-            let finished = self.copies().extract_if(.., |item, _| !self.admission.is_under_way(*item)).count();
-            let tokens_before = std::mem::replace(&mut tokens, link.budget.total().tokens());
-            let is_active = finished > 0 || tokens > tokens_before || link.roster().is_busy();
-            if is_active || self.admission.is_idle() || !self.are_queues_empty().await {
-                last_activity = Instant::now();
+
+            let have_some_finished = self.drop_copies_of_finished() > 0;
+            let tokens = link.budget.total().tokens();
+            let are_workers_active = have_some_finished || tokens > tokens_before || link.roster().is_busy();
+            tokens_before = tokens;
+
+            if are_workers_active || self.admission.is_idle() || !self.are_queues_empty().await {
+                idle_timer.restart();
             }
-            if finished > 0 {
-                max_idle_time = MIN_IDLE_TIME;
-                declare_after = MIN_IDLE_TIME;
-                last_intact = Instant::now();
+            if have_some_finished {
+                idle_timer = BackoffTimer::start();
+                declare_timer = BackoffTimer::start();
             }
+
             // Standing workers declare nothing, so they would wait for ever for a queue or a binding that was deleted.
-            if last_intact.elapsed() >= declare_after {
-                let _ = self.broker.declare().await; // the consumers log an outage
-                declare_after = MAX_DECLARE_INTERVAL.min(2 * declare_after);
-                last_intact = Instant::now();
+            if declare_timer.has_expired() {
+                // The consumers log an outage, so the error is not logged here.
+                let _ = self.broker.declare().await;
+                declare_timer.wait = MAX_DECLARE_INTERVAL.min(2 * declare_timer.wait);
+                declare_timer.restart();
             }
-            if last_activity.elapsed() >= max_idle_time {
-                let lost = self.copies().values().map(|copy| copy.message.clone()).collect();
-                self.publish_again(lost).await;
-                last_activity = Instant::now();
-                max_idle_time *= 2; // the same fault may lose them again, and each attempt costs tokens
+
+            if idle_timer.has_expired() {
+                let all_under_way = self.copies.lock().values().map(|copy| copy.message.clone()).collect();
+                self.publish_again(all_under_way).await;
+                // The same fault may lose the functions again, and each attempt costs tokens.
+                idle_timer.wait *= 2;
+                idle_timer.restart();
             }
-            self.publish_again(self.stragglers()).await;
+
+            self.publish_again(self.take_stragglers()).await;
         }
     }
 
-    fn stragglers(&self) -> Vec<Message> {
-        let (mut copies, mut stragglers) = (self.copies(), Vec::new());
+    /// Returns the number of dropped copies.
+    fn drop_copies_of_finished(&self) -> usize {
+        let mut copies = self.copies.lock();
+        let count_before = copies.len();
+        copies.retain(|item, _| self.admission.is_under_way(*item));
+        count_before - copies.len()
+    }
+
+    /// Returns the messages of the stragglers, and gives each straggler the time for its next attempt.
+    fn take_stragglers(&self) -> Vec<Message> {
+        let mut copies = self.copies.lock();
+        let mut stragglers = Vec::new();
+
         for item in self.admission.overtaken_by(STRAGGLER_BACKLOGS) {
-            if let Some(copy) = copies.get_mut(&item).filter(|copy| copy.due <= Instant::now()) {
-                copy.due = Instant::now() + copy.next_wait;
+            if let Some(copy) = copies.get_mut(&item)
+                && copy.overdue_at <= Instant::now()
+            {
+                copy.overdue_at = Instant::now() + copy.next_wait;
                 copy.next_wait *= 2;
                 stragglers.push(copy.message.clone());
             }
@@ -149,16 +172,21 @@ impl Transport {
     }
 
     async fn publish_again(&self, lost: Vec<Message>) {
-        if !lost.is_empty() {
-            tracing::warn!(functions = lost.len(), "the broker has lost functions; publishing them again");
-            join_all(lost.iter().map(|copy| self.broker.publish_with_retry(QueueName::Functions, copy, &self.stop)))
-                .await;
+        if lost.is_empty() {
+            return;
         }
+
+        tracing::warn!(functions = lost.len(), "the broker has lost functions; publishing them again");
+        let publishing =
+            lost.iter().map(|message| self.broker.publish_with_retry(QueueName::Functions, message, &self.stop));
+        join_all(publishing).await;
     }
 
+    /// Whether it is certain that no message waits in a queue of the stages, and that this process holds none.
     async fn are_queues_empty(&self) -> bool {
         for name in QueueName::ALL.into_iter().filter(|name| name.holds_work() && *name != QueueName::Dead) {
-            if !self.broker.depth(name).await.is_ok_and(|depth| depth.ready == 0) {
+            let is_empty = self.broker.depth(name).await.is_ok_and(|depth| depth.ready == 0);
+            if !is_empty {
                 return false;
             }
         }
@@ -166,8 +194,30 @@ impl Transport {
     }
 }
 
-impl Queue for Transport {
-    type Consumer = Outcomes;
+/// Says when a remedy is due. Its user lengthens `wait` each time that the remedy does not help.
+struct BackoffTimer {
+    started_at: Instant,
+    wait: Duration,
+}
+
+impl BackoffTimer {
+    /// Starts a timer with the shortest wait.
+    fn start() -> Self {
+        Self { started_at: Instant::now(), wait: MIN_IDLE_TIME }
+    }
+
+    /// Lets the current wait begin again.
+    fn restart(&mut self) {
+        self.started_at = Instant::now();
+    }
+
+    fn has_expired(&self) -> bool {
+        self.started_at.elapsed() >= self.wait
+    }
+}
+
+impl Queue for FleetTransport {
+    type Consumer = OutcomeConsumer;
 
     async fn publish(&self, to: QueueName, message: &Message) -> Result<(), QueueError> {
         self.publish_with_retry(to, message, &self.stop).await
@@ -180,64 +230,82 @@ impl Queue for Transport {
         stop: &CancellationToken,
     ) -> Result<(), QueueError> {
         if to == QueueName::Outcomes {
-            return self.local.publish(to, message).await;
+            return self.local_queue.publish(to, message).await;
         }
+
         let item = message.address.index;
         let mut message = message.clone();
         message.address.run_id = self.plan_id.clone();
-        if item >= self.published_below && self.admission.is_under_way(item) {
+
+        let was_published_before = item < self.published_below;
+        if !was_published_before && self.admission.is_under_way(item) {
             self.broker.publish_with_retry(to, &message, stop).await?;
         }
-        // The outcome of an earlier process's function may have gone with its work folder.
-        let wait = if item < self.published_below { Duration::ZERO } else { MIN_STRAGGLER_TIME };
-        let since = Instant::now();
-        self.copies().insert(item, Begun { message, since, due: since + wait, next_wait: 2 * MIN_STRAGGLER_TIME });
+
+        // A function of an earlier process is overdue at once, because its outcome may have been lost with a work folder.
+        let wait = if was_published_before { Duration::ZERO } else { MIN_STRAGGLER_TIME };
+        let begun_at = Instant::now();
+        let copy = FunctionCopy { message, begun_at, overdue_at: begun_at + wait, next_wait: 2 * MIN_STRAGGLER_TIME };
+        self.copies.lock().insert(item, copy);
         Ok(())
     }
 
-    fn consume(&self, from: QueueName, prefetch: u16) -> Outcomes {
-        Outcomes {
-            local: self.local.consume(from, prefetch),
-            of_workers: self.broker.consume(from, prefetch),
+    fn consume(&self, from: QueueName, prefetch: u16) -> OutcomeConsumer {
+        OutcomeConsumer {
+            from_coordinator: self.local_queue.consume(from, prefetch),
+            from_workers: self.broker.consume(from, prefetch),
             transport: self.clone(),
         }
     }
 }
 
 /// Receives the messages for the sink, until the run is stopped.
-pub struct Outcomes {
-    local: MemoryConsumer,
-    of_workers: RabbitConsumer,
-    transport: Transport,
+pub struct OutcomeConsumer {
+    from_coordinator: MemoryConsumer,
+    from_workers: RabbitConsumer,
+    transport: FleetTransport,
 }
 
-impl Consumer for Outcomes {
+impl Consumer for OutcomeConsumer {
     async fn next(&mut self) -> Option<Delivery> {
         loop {
             let mut delivery = tokio::select! {
                 biased;
-                delivery = self.local.next() => return delivery,
+                delivery = self.from_coordinator.next() => return delivery,
                 () = self.transport.stop.cancelled() => return None,
-                delivery = self.of_workers.next() => delivery?,
+                delivery = self.from_workers.next() => delivery?,
             };
+
             let address = &mut delivery.message.address;
             if address.run_id == self.transport.plan_id {
-                if address.workers.is_empty() {
+                // Only workers with `--run` add themselves to the address.
+                let has_followed_plan = address.workers.is_empty();
+                if has_followed_plan {
                     address.run_id = self.transport.run_id.clone();
                     return Some(delivery);
                 }
                 self.transport.intrusion.cancel();
             }
-            // Its item gets an outcome under this plan. But it may belong to a process that has taken the run over.
-            let ownership = Arc::clone(&self.transport.ownership);
-            tokio::spawn(self.transport.stop.clone().run_until_cancelled_owned(async move {
-                ownership.held().await;
-                delivery.receipt.ack().await
-            }));
+            self.discard(delivery);
         }
     }
 
     async fn retire(self) {
-        self.of_workers.retire().await;
+        self.from_workers.retire().await;
+    }
+}
+
+impl OutcomeConsumer {
+    /// Drops an outcome that was not made under the current plan. Its item will get another outcome.
+    ///
+    /// The message is acknowledged only while this process is the owner, because it may be meant for a process that has taken
+    /// the run over.
+    fn discard(&self, delivery: Delivery) {
+        let ownership = Arc::clone(&self.transport.ownership);
+        let acknowledge = async move {
+            ownership.held().await;
+            delivery.receipt.ack().await
+        };
+        tokio::spawn(self.transport.stop.clone().run_until_cancelled_owned(acknowledge));
     }
 }

@@ -1,0 +1,101 @@
+//! Watches whether the run has the workers that it needs.
+
+use std::{
+    collections::BTreeSet,
+    time::{Duration, Instant},
+};
+
+use queue::rabbitmq::announcements;
+use runtime::{error::Failure, log_throttle::LogThrottle};
+use tokio::time::{sleep, timeout};
+
+use super::{ANSWER_TIME, BROKER_TIMEOUT, CHECK_INTERVAL, FleetLink};
+
+/// While workers are missing, the coordinator checks this often whether the broker is to blame.
+const REPLICA_CHECK_INTERVAL: Duration = Duration::from_secs(30);
+
+impl FleetLink<'_> {
+    /// Says which workers the run lacks. `None` if it has all that it needs.
+    pub fn missing_workers(&self) -> Option<String> {
+        let roles = *self.roles.borrow();
+        if roles.is_empty() {
+            return None;
+        }
+
+        match &*self.missing_replica.borrow() {
+            None => self.roster().missing_workers(roles, "start one without --run"),
+            Some(cause) => {
+                let missing = self.roster().missing_workers(roles, "none has answered")?;
+                Some(format!("{missing}; {cause}"))
+            }
+        }
+    }
+
+    /// Like [`Self::missing_workers`], but only once the workers have had the time to answer and to start.
+    pub(super) fn overdue_workers(&self) -> Option<String> {
+        let missing = self.missing_workers()?;
+        let may_still_come = self.last_served.get().elapsed() < ANSWER_TIME || self.roster().has_starting_worker();
+        if may_still_come { None } else { Some(missing) }
+    }
+
+    /// Returns the failure that ends the run if its workers have halted, or are missing at its start. A run that has had its
+    /// workers once waits for them without a limit.
+    pub(super) async fn watch_workers(&self) -> Failure {
+        let log_throttle = LogThrottle::default();
+        let mut was_served = false;
+        let mut failing_servers = BTreeSet::new();
+        let mut next_replica_check = Instant::now();
+
+        loop {
+            sleep(CHECK_INTERVAL).await;
+            failing_servers = self.log_failing_servers(&failing_servers);
+
+            let Some(missing) = self.missing_workers() else {
+                self.last_served.set(Instant::now());
+                was_served |= self.announcement.borrow().is_fixed;
+                continue;
+            };
+
+            let unserved_for = self.last_served.get().elapsed();
+            let may_still_answer = unserved_for < ANSWER_TIME || self.announced_at.get().elapsed() < ANSWER_TIME;
+            if may_still_answer {
+                continue;
+            }
+            if let Some(reason) = self.roster().reason_to_halt(&self.roles.borrow()) {
+                return Failure::Unavailable(reason);
+            }
+
+            // This check can change the text in `missing`, so the loop begins again after it.
+            if Instant::now() >= next_replica_check {
+                self.check_replicas().await;
+                next_replica_check = Instant::now() + REPLICA_CHECK_INTERVAL;
+                continue;
+            }
+
+            if !was_served && unserved_for > self.startup_wait && !self.roster().has_starting_worker() {
+                return Failure::Unavailable(format!("{missing}. To wait longer, raise --startup-wait"));
+            }
+            if log_throttle.allows(&missing) {
+                tracing::warn!("waiting, because {missing}");
+            }
+        }
+    }
+
+    /// Returns the LLM servers that fail now. If they are more than `failing_before`, it logs the new ones.
+    fn log_failing_servers(&self, failing_before: &BTreeSet<String>) -> BTreeSet<String> {
+        let failing = self.roster().failing_servers();
+        if failing.len() > failing_before.len() {
+            for server in failing.difference(failing_before) {
+                tracing::warn!("an LLM server fails: {server}");
+            }
+        }
+        failing
+    }
+
+    /// Notes whether a node of the broker lacks a replica of the stream of announcements.
+    async fn check_replicas(&self) {
+        let check = timeout(BROKER_TIMEOUT, announcements::missing_replica(&self.amqp_url)).await;
+        let problem = check.ok().flatten();
+        self.missing_replica.replace(problem.map(|error| error.to_string()));
+    }
+}

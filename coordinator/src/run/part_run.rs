@@ -1,0 +1,231 @@
+//! The steps of one part of a run, from listing its input to writing its `run.json`.
+
+use assemble::{AssembleSettings, Assembler};
+use collect::content_identity;
+use runtime::{
+    error::Failure,
+    manifest::Identity,
+    output_folder::{Command, read_manifest},
+    print_note,
+};
+use serde_json::json;
+use worker_exec::plan::ExecutionPlan;
+
+use super::{
+    args::RunArgs,
+    failures::FailureRules,
+    fleet::{self, FleetCoordinator, ledger::Ledger, name::RunName},
+    models::RunModels,
+    part_job::PartJob,
+    pipeline::LocalPipeline,
+    setup::{CompletedWork, RunSetup},
+};
+use crate::{
+    command::Context,
+    compat, identity,
+    items::resume::Corpus,
+    progress::usage,
+    restart::{Places, advice, changed_input},
+    sink::{finish::FinishedRun, monitor::RunMonitor, shards::Shards},
+    snapshot,
+};
+
+/// The work of this process on its part of a run.
+pub struct PartRun<'a> {
+    pub args: &'a RunArgs,
+    /// The work folder and the output.
+    pub places: &'a Places,
+    pub job: &'a PartJob,
+    pub monitor: &'a RunMonitor,
+    pub context: &'a Context,
+}
+
+/// What the stages need, whether they work in this process or on a fleet.
+struct StageInput<'a> {
+    setup: &'a RunSetup,
+    corpus: &'a Corpus,
+    sample_settings: AssembleSettings,
+    failure_rules: FailureRules,
+}
+
+impl PartRun<'_> {
+    /// Runs all stages until everything is written, or until the process is stopped.
+    pub async fn run(&self) -> Result<(), Failure> {
+        let Self { args, places, job, context, .. } = *self;
+        let setup = self.setup().await?;
+
+        let resumed = places.resume(Command::Run, &setup.comparable_identity);
+        let unfinished_folder = resumed.map_err(|refusal| self.with_cheapest_remedy(refusal, &setup))?;
+        let Some(folder) = unfinished_folder else {
+            return self.show_finished_run().await;
+        };
+
+        let Some(corpus) = job.collect(&setup, places, &context.stop).await? else {
+            return Ok(()); // `--collect-only` ends here.
+        };
+        let shards = Shards::open(folder, args.assemble.clone(), args.stages)?;
+        changed_input::remember(&places.destination.folder, &setup.listing)?;
+        usage::note_limits(&places.destination.folder, &args.writer.llm)?;
+
+        let failure_rules = FailureRules {
+            expected_failures: snapshot::failed_in_excluded(&args.collect),
+            needs_verdicts: Assembler::new(&args.assemble, args.shared.seed)?.needs_verdicts(),
+        };
+        let sample_settings = args.assemble.with_names_of_run(&json!(setup.identity));
+        let input = StageInput { setup: &setup, corpus: &corpus, sample_settings, failure_rules };
+
+        if args.fleet.fleet {
+            self.run_on_fleet(&input, shards).await
+        } else {
+            self.run_in_this_process(&input, shards).await
+        }
+    }
+
+    /// Lists the input, and puts the run's identity together: the input and all settings that change the output.
+    async fn setup(&self) -> Result<RunSetup, Failure> {
+        let Self { args, places, job, context, .. } = *self;
+        let paths = &args.inputs.paths;
+
+        // This reports invalid settings before anything is paid for.
+        Assembler::new(&args.assemble, args.shared.seed)?;
+
+        // A part that begins late takes the identity of another part, so that both read the same commits of the Hub.
+        let saved = places.saved_identity()?;
+        let earlier = saved.clone().or_else(|| job.earlier_identity());
+        let mut collect = args.collect.clone();
+        let (listing, input_identity) =
+            identity::list_inputs(paths, &mut collect, &args.shared, earlier.clone(), &context.stop).await?;
+        let items_identity = job.identity(input_identity)?;
+
+        // All parts need the same columns. Another part that is still collecting has not fixed its columns yet.
+        let has_fixed_columns = |run: &Identity| saved.is_some() || run.settings().contains_key("first_format");
+        let continued = earlier.filter(has_fixed_columns);
+        let mut identity = self.with_later_stages(&items_identity)?.continuing(continued.as_ref())?;
+        if saved.is_none() {
+            identity = compat::run_settings::with_format_of_older_parts(identity, &collect)?;
+        }
+
+        let comparable_identity =
+            tokio::task::block_in_place(|| content_identity::comparable(&identity, saved.as_ref(), paths, &collect))?;
+        Ok(RunSetup { listing, collect, items_identity, identity, comparable_identity })
+    }
+
+    /// Adds the settings of the stages after collecting to an identity.
+    fn with_later_stages(&self, items_identity: &Identity) -> Result<Identity, Failure> {
+        let RunArgs { writer, exec, assemble, .. } = self.args;
+        Ok(items_identity
+            .with(writer.identity())?
+            .with(&exec.output)?
+            .with(json!({ "prompts_dir": writer.output.prompts_dir }))?
+            .with(identity::of_samples(assemble)?)?)
+    }
+
+    /// A run with other input or settings is refused, with the advice to start anew. If there is a remedy that keeps the
+    /// paid work, this puts it before that advice.
+    fn with_cheapest_remedy(&self, refusal: Failure, setup: &RunSetup) -> Failure {
+        let Self { args, places, .. } = *self;
+        let Ok(Some(saved)) = places.saved_identity() else { return refusal };
+        let Failure::Conflict { problem, advice: start_anew } = &refusal else { return refusal };
+
+        let excluded = &args.collect.exclude;
+        let changed_files =
+            changed_input::describe(&places.destination.folder, &setup.listing, &saved, &setup.identity);
+        let remedy = match changed_files {
+            Some(description) => Some(description + &advice::for_new_functions(&args.out, excluded)),
+            None => advice::for_settings(&saved, &setup.comparable_identity, &args.assemble, &args.out, excluded),
+        };
+
+        match remedy {
+            Some(remedy) => Failure::Usage(format!("{problem}.{remedy}\n{start_anew}")),
+            None => refusal,
+        }
+    }
+
+    /// Serves the metrics of a run that an earlier process has finished.
+    async fn show_finished_run(&self) -> Result<(), Failure> {
+        let Self { args, places, monitor, context, .. } = *self;
+        let destination = &places.destination;
+
+        if args.fleet.fleet {
+            let name = RunName::of_finished(&args.out, destination).await?;
+            context.telemetry.name_run(&args.fleet.broker(&name, destination.part).part_name()?);
+        }
+
+        monitor.register(&context.telemetry, &destination.folder, Vec::new())?;
+        monitor.show_finished(read_manifest(&destination.folder)?);
+        Ok(())
+    }
+
+    async fn run_in_this_process(&self, input: &StageInput<'_>, mut shards: Shards) -> Result<(), Failure> {
+        let Self { args, places, job, monitor, context } = *self;
+        let destination = &places.destination;
+
+        // The run may have been on a fleet before.
+        Ledger::close(destination).await?;
+
+        let writer = args.writer.clone();
+        let waits_for_batches = !args.no_wait;
+        let models =
+            RunModels::start(writer, args.derives(), waits_for_batches, &shards, destination, &context.stop).await?;
+        let pipeline =
+            LocalPipeline::start(&models, &args.exec, &input.sample_settings, monitor, &destination.folder, context)
+                .await?;
+
+        let (run, identity) = job.open_run(input.setup, pipeline.identity()?, places, &mut shards).await?;
+        job.follow(pipeline.progress(&shards));
+        let shards = pipeline.process(&run, input.corpus, shards, destination, input.failure_rules).await?;
+
+        let usage = models.usage(identity.model.clone().unwrap_or_default(), shards.total().accepted);
+        self.finish(input, CompletedWork { shards, identity, usage })
+    }
+
+    async fn run_on_fleet(&self, input: &StageInput<'_>, shards: Shards) -> Result<(), Failure> {
+        let Self { args, places, job, monitor, context } = *self;
+
+        let draft = fleet::draft(&args.writer, ExecutionPlan::draft(&args.exec, &input.sample_settings)?)?;
+        let name = RunName::open(args.fleet.name.as_deref(), &args.out, &places.destination).await?;
+        let coordinator = FleetCoordinator {
+            broker: &args.fleet.broker(&name.name, places.destination.part),
+            name: &name,
+            writer: &args.writer,
+            setup: input.setup,
+            places,
+            job,
+            corpus: input.corpus,
+            monitor,
+            context,
+            failure_rules: input.failure_rules,
+            may_have_queued_functions: false.into(),
+        };
+
+        let work = coordinator.run(draft, shards).await?;
+        self.finish(input, work)
+    }
+
+    /// Writes `run.json`, and tells the user how to try the failed functions again.
+    fn finish(&self, input: &StageInput<'_>, work: CompletedWork) -> Result<(), Failure> {
+        let RunArgs { out, collect, .. } = self.args;
+        let CompletedWork { shards, identity, usage } = work;
+        input.setup.listing.skipped.print();
+
+        let total = shards.total();
+        let retry_advice = advice::for_failed(total.failed(), identity.parts, out, &collect.exclude);
+        let finished = FinishedRun {
+            usage: json!(usage),
+            identity,
+            versions: shards.state().versions.clone(),
+            total,
+            skipped_rows: input.corpus.skipped_rows(),
+            workers: Vec::new(),
+            status: shards.run_status(),
+        };
+
+        input.corpus.index.remove()?;
+        finished.write(shards.into_folder()?, out)?;
+
+        if let Some(commands) = retry_advice {
+            print_note!("{commands}");
+        }
+        Ok(())
+    }
+}
