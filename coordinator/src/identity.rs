@@ -1,4 +1,7 @@
 //! Puts the identity of a run together from the settings of its stages.
+//!
+//! The *identity* describes the input, and has all settings that change the output. A run is saved with its identity, and
+//! only a command with the same identity may continue it.
 
 use std::{num::NonZeroU64, path::PathBuf};
 
@@ -14,7 +17,10 @@ use runtime::{
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 
-use crate::sharding;
+use crate::{compat::input_listing, sharding};
+
+/// The Hugging Face Hub asks for fewer files than this in one folder.
+const MAX_FILES_IN_FOLDER: u64 = 10_000;
 
 /// Settings that several stages share.
 #[derive(Clone, Debug, clap::Args, Serialize, Deserialize)]
@@ -49,14 +55,22 @@ impl SharedSettings {
         Ok(())
     }
 
-    /// The settings for an identity. Shards grow unless the user, or the `saved` run, has fixed their size.
+    /// Returns these settings as an identity. Shards grow, unless the user or the `saved` run has fixed their size.
     pub fn identity(&self, saved: Option<&Identity>) -> anyhow::Result<Identity> {
         let first_size = self.shard_size.or(NonZeroU64::new(sharding::DEFAULT_SIZE));
         let identity = Identity::new(json!({ "version": VERSION }))?;
         let identity = identity.with(Self { shard_size: first_size, ..self.clone() })?;
-        match saved.map_or(Some(sharding::MAX_SIZE), |saved| saved.max_shard_size) {
-            Some(max_size) if self.shard_size.is_none() => identity.with(json!({ MAX_SHARD_SIZE: max_size })),
-            _ => Ok(identity),
+        if self.shard_size.is_some() {
+            return Ok(identity);
+        }
+
+        let max_size = match saved {
+            Some(saved) => saved.max_shard_size,
+            None => Some(sharding::MAX_SIZE),
+        };
+        match max_size {
+            Some(max_size) => identity.with(json!({ MAX_SHARD_SIZE: max_size })),
+            None => Ok(identity),
         }
     }
 
@@ -66,17 +80,21 @@ impl SharedSettings {
     }
 }
 
-/// A settings file may also say `true`.
+/// Parses the value of `--derive`. A settings file may also say `true` or `false`, which mean 1 and 0.
 fn count_or_flag(text: &str) -> Result<u32, &'static str> {
-    let number = text.parse().ok().or_else(|| text.parse::<bool>().ok().map(u32::from));
-    number.filter(|number| *number <= 1_000).ok_or("write a number up to 1000, and put the inputs before --derive")
+    if let Ok(flag) = text.parse::<bool>() {
+        return Ok(u32::from(flag));
+    }
+
+    match text.parse() {
+        Ok(count) if count <= 1_000 => Ok(count),
+        _ => Err("write a number up to 1000, and put the inputs before --derive"),
+    }
 }
 
-/// The Hub asks for fewer files in a folder.
-const MAX_FILES_IN_FOLDER: u64 = 10_000;
-
-/// Lists the input files. Also returns the part of the identity that `submit` and `run` have in common. Inputs on the Hub
-/// are pinned in `settings`, to the commits of the `saved` run if there is one.
+/// Lists the input files. Also returns the part of the identity that `submit` and `run` have in common.
+///
+/// This changes `settings`: each input on the Hub is pinned to one commit. A `saved` run keeps the commits that it had.
 pub async fn list_inputs(
     arguments: &[PathBuf],
     settings: &mut CollectSettings,
@@ -85,77 +103,104 @@ pub async fn list_inputs(
     stop: &CancellationToken,
 ) -> Result<(Listing, Identity), Failure> {
     shared.check()?;
-    let (arguments, collect) = (arguments.to_owned(), settings.clone());
-    let identity = shared.identity(saved.as_ref())?;
+    let shared_identity = shared.identity(saved.as_ref())?;
+
     // Listing millions of files takes a while, so it runs on its own thread.
-    let listed = tokio::task::spawn_blocking(move || {
-        let collect = collect.pinned(&arguments, saved.as_ref())?;
-        let (mut listing, collect) = list_as_saved(&arguments, collect, saved.as_ref())?;
-        if saved.is_none() && identity.max_shard_size.is_none() {
-            note_many_shards(&listing, &collect, identity.shard_size);
-        }
-        // A corpus may move, because its files are compared. The run keeps the arguments with which it began.
-        let earlier =
-            saved.as_ref().and_then(input_of).map(|input| Vec::from_iter(input.arguments.iter().map(PathBuf::from)));
-        listing.rename_as(earlier.as_deref().unwrap_or_default(), &arguments);
-        let (mut inputs, digests) = InputIdentity::of(&arguments, &listing.inputs, &collect)?;
-        if let Some(same) = saved.as_ref().and_then(input_of).filter(|earlier| earlier.hash == inputs.hash) {
-            inputs = same;
-        }
-        listing.digests = digests;
-        let identity = identity.with(json!({ "inputs": inputs }))?.with(collect.identity_as_saved(saved.as_ref())?)?;
-        Ok((listing, identity, collect))
-    });
-    let (listing, identity, pinned) =
-        unless_stopped(stop, async { listed.await.map_err(anyhow::Error::from)? }).await?;
-    *settings = pinned;
-    Ok((listing, identity))
+    let arguments = arguments.to_owned();
+    let unpinned = settings.clone();
+    let task =
+        tokio::task::spawn_blocking(move || list_and_identify(&arguments, unpinned, shared_identity, saved.as_ref()));
+    let listed = unless_stopped(stop, async { task.await.map_err(anyhow::Error::from)? }).await?;
+
+    *settings = listed.settings;
+    Ok((listed.listing, listed.identity))
 }
 
-/// `None` for a run of format 1, and for the output of another command.
+struct ListedInputs {
+    listing: Listing,
+    identity: Identity,
+    /// The collector's settings, with the inputs on the Hub pinned.
+    settings: CollectSettings,
+}
+
+/// Does the work of [`list_inputs`]. The input and the collector's settings are added to `identity`.
+fn list_and_identify(
+    arguments: &[PathBuf],
+    settings: CollectSettings,
+    identity: Identity,
+    saved: Option<&Identity>,
+) -> Result<ListedInputs, Failure> {
+    let mut settings = settings.pinned(arguments, saved)?;
+    let mut listing = Listing::of(arguments, &settings)?;
+    if let Some(saved) = saved
+        && let Some(older) = input_listing::older_listing(arguments, &settings, &listing, saved)
+    {
+        (listing, settings) = older;
+    }
+
+    let has_fixed_shard_size = identity.max_shard_size.is_none();
+    if saved.is_none() && has_fixed_shard_size {
+        warn_of_many_shards(&listing, &settings, identity.shard_size);
+    }
+
+    let inputs = identify_files(&mut listing, arguments, &settings, saved.and_then(input_of))?;
+    let identity = identity.with(json!({ "inputs": inputs }))?.with(settings.identity_as_saved(saved)?)?;
+    Ok(ListedInputs { listing, identity, settings })
+}
+
+/// Returns the identity of the listed files, and stores the digest of each file in `listing`.
+///
+/// A corpus may move during a run, because its files are compared by their content. The run then keeps the file names
+/// and the arguments of its `saved` input.
+fn identify_files(
+    listing: &mut Listing,
+    arguments: &[PathBuf],
+    settings: &CollectSettings,
+    saved: Option<InputIdentity>,
+) -> Result<InputIdentity, Failure> {
+    let saved_arguments: Vec<PathBuf> = match &saved {
+        Some(saved) => saved.arguments.iter().map(PathBuf::from).collect(),
+        None => Vec::new(),
+    };
+    listing.rename_as(&saved_arguments, arguments);
+
+    let (current, digests) = InputIdentity::of(arguments, &listing.inputs, settings)?;
+    listing.digests = digests;
+
+    match saved {
+        Some(saved) if saved.hash == current.hash => Ok(saved),
+        _ => Ok(current),
+    }
+}
+
+/// Returns what an identity says about the input files. Returns `None` for a run of format 1, and for the output of a
+/// command other than a run.
 pub fn input_of(identity: &Identity) -> Option<InputIdentity> {
     InputIdentity::deserialize(identity.settings().get("inputs")?).ok()
 }
 
-/// Lists the files. A run that an older release has begun keeps that release's choice of them.
-fn list_as_saved(
-    arguments: &[PathBuf],
-    collect: CollectSettings,
-    saved: Option<&Identity>,
-) -> Result<(Listing, CollectSettings), Failure> {
-    let listing = Listing::of(arguments, &collect)?;
-    let saved_files = saved.and_then(|saved| saved.settings().get("inputs")?["files"].as_u64());
-    let has_saved_count = |listing: &Listing| saved_files.is_none_or(|files| files == listing.inputs.len() as u64);
-    if !has_saved_count(&listing) {
-        let older = CollectSettings { has_older_listing: true, ..collect.clone() };
-        if let Some(listing) = Listing::of(arguments, &older).ok().filter(has_saved_count) {
-            return Ok((listing, older));
-        }
-    }
-    Ok((listing, collect))
-}
+/// Prints a note if shards of this size may give a folder too many files for the Hub.
+fn warn_of_many_shards(listing: &Listing, settings: &CollectSettings, shard_size: u64) {
+    // The estimate is rough. So the note comes at half of the limit already, and its advice aims at a third.
+    let harmless_items = shard_size.saturating_mul(MAX_FILES_IN_FOLDER / 2);
+    let Some(items) = collect::items_beyond(harmless_items, &listing.inputs, settings) else { return };
+    let needed_size = items.div_ceil(MAX_FILES_IN_FOLDER / 3);
 
-/// The estimate is rough, so both the warning and its advice leave room.
-fn note_many_shards(listing: &Listing, collect: &CollectSettings, shard_size: u64) {
-    let Some(items) =
-        collect::items_beyond(shard_size.saturating_mul(MAX_FILES_IN_FOLDER / 2), &listing.inputs, collect)
-    else {
-        return;
-    };
-    let least = items.div_ceil(MAX_FILES_IN_FOLDER / 3);
-    let advice = least.next_multiple_of(10_u64.pow(least.ilog10()));
+    // This rounds up to one significant digit.
+    let advice = needed_size.next_multiple_of(10_u64.pow(needed_size.ilog10()));
     runtime::print_note!(
         "the input has roughly {items} items, so a folder of the output may get {MAX_FILES_IN_FOLDER} files or more, which is too \
          many for the Hub; --shard-size {advice} keeps it below that"
     );
 }
 
-/// The part of the identity that belongs to the process that writes the samples.
+/// Returns the part of the identity that belongs to the process that writes the samples.
 pub fn of_samples(settings: &AssembleSettings) -> anyhow::Result<Identity> {
     Identity::new(json!({ "wording_file": settings.wording }))?.with(settings.identity())
 }
 
-/// Derives the id of a new run.
-pub fn derive_run_id(from: impl Serialize) -> RunId {
-    RunId(blake3::hash(json!(from).to_string().as_bytes()).to_hex()[..16].to_owned())
+/// Derives the id of a run from a hash of `source`.
+pub fn derive_run_id(source: impl Serialize) -> RunId {
+    let hash = blake3::hash(json!(source).to_string().as_bytes());
+    RunId(hash.to_hex()[..16].to_owned())
 }

@@ -1,6 +1,7 @@
 //! Finds the finished items among the collected ones, so that a changed collector neither loses nor repeats one.
 //!
-//! Both may be a hundred million. So their keys wait on disk, and each pass compares those with some of the ids.
+//! Items are compared by their *keys*, which have a hash of the id and a hash of the code. There may be a hundred million
+//! keys on each side. So they wait on disk, and are compared in several passes. Each pass takes a share of the ids.
 
 use std::{
     collections::{HashMap, HashSet},
@@ -11,13 +12,23 @@ use std::{
 
 use records::message::ItemKey;
 
-/// A pass needs about 50 bytes for each key. The tests make several passes over their few keys.
+/// A pass needs about 50 bytes of memory for each key. The tests make several passes over their few keys.
 const KEYS_PER_PASS: usize = if cfg!(test) { 2 } else { 8_000_000 };
 
-/// Keys in a temporary file.
+const READ_BUFFER_BYTES: usize = 1 << 20;
+
+/// A list of keys in a temporary file. Each key is stored as three numbers of 8 bytes.
 pub struct KeyFile {
     file: BufWriter<File>,
     count: usize,
+}
+
+/// Some of the keys of a [`KeyFile`].
+#[derive(Default)]
+struct SelectedKeys {
+    keys: Vec<ItemKey>,
+    /// The position of each of `keys` in the file.
+    positions: Vec<usize>,
 }
 
 impl KeyFile {
@@ -25,105 +36,160 @@ impl KeyFile {
         Ok(Self { file: BufWriter::new(tempfile::tempfile_in(folder)?), count: 0 })
     }
 
-    pub fn add(&mut self, ItemKey { id, code, is_function }: ItemKey) -> io::Result<()> {
+    pub fn add(&mut self, key: ItemKey) -> io::Result<()> {
         self.count += 1;
-        self.file.write_all([id, code, is_function.into()].map(u64::to_le_bytes).as_flattened())
+        let fields = [key.id, key.code, key.is_function.into()];
+        self.file.write_all(fields.map(u64::to_le_bytes).as_flattened())
     }
 
     pub fn is_empty(&self) -> bool {
         self.count == 0
     }
 
-    /// The places of some keys, and these keys.
-    fn select(&mut self, is_wanted: impl Fn(ItemKey) -> bool) -> io::Result<(Vec<usize>, Vec<ItemKey>)> {
+    /// Reads the whole file, and returns the wanted keys.
+    fn select(&mut self, is_wanted: impl Fn(ItemKey) -> bool) -> io::Result<SelectedKeys> {
+        // Rewinding also flushes the writer.
         self.file.rewind()?;
-        let mut file = BufReader::with_capacity(1 << 20, self.file.get_ref());
-        let mut selected = (Vec::new(), Vec::new());
-        for place in 0..self.count {
+        let mut reader = BufReader::with_capacity(READ_BUFFER_BYTES, self.file.get_ref());
+
+        let mut selected = SelectedKeys::default();
+        for position in 0..self.count {
             let mut fields = [[0; 8]; 3];
-            file.read_exact(fields.as_flattened_mut())?;
+            reader.read_exact(fields.as_flattened_mut())?;
             let [id, code, is_function] = fields.map(u64::from_le_bytes);
+
             let key = ItemKey { id, code, is_function: is_function == 1 };
-            selected.extend(is_wanted(key).then_some((place, key)));
+            if is_wanted(key) {
+                selected.keys.push(key);
+                selected.positions.push(position);
+            }
         }
         Ok(selected)
     }
 }
 
-/// What is left to do for a collected item.
+/// Whether a collected item is among the finished ones.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Progress {
+pub enum ItemMatch {
     Unfinished,
     Finished,
     /// The run has finished this function under another id.
     Duplicate,
 }
 
-/// Says for each collected item whether it is among the finished ones. A finished item stands for at most one.
-pub fn compare(mut finished: KeyFile, mut collected: KeyFile) -> io::Result<Vec<Progress>> {
+/// Says for each collected item whether it is among the finished ones. A finished item matches at most one collected item.
+pub fn compare(mut finished: KeyFile, mut collected: KeyFile) -> io::Result<Vec<ItemMatch>> {
+    let mut matches = vec![ItemMatch::Unfinished; collected.count];
+    // The code hashes of the finished functions that the collector no longer accepts under their ids.
+    let mut orphaned_code = HashSet::new();
+
     let passes = (finished.count + collected.count).div_ceil(KEYS_PER_PASS) as u64;
-    let mut progress = vec![Progress::Unfinished; collected.count];
-    let mut no_longer_accepted = HashSet::new();
     for pass in 0..passes {
         let is_in_pass = |key: ItemKey| key.id % passes == pass;
-        let (_, finished_keys) = finished.select(is_in_pass)?;
-        let (places, collected_keys) = collected.select(is_in_pass)?;
-        let of_pass = match_ids(finished_keys, &collected_keys, &mut no_longer_accepted);
-        for (place, of_item) in places.into_iter().zip(of_pass) {
-            progress[place] = of_item;
+        let finished_keys = finished.select(is_in_pass)?.keys;
+        let selected = collected.select(is_in_pass)?;
+
+        let matches_of_pass = match_by_id(finished_keys, &selected.keys, &mut orphaned_code);
+        for (position, item_match) in selected.positions.into_iter().zip(matches_of_pass) {
+            matches[position] = item_match;
         }
     }
-    let (moved, _) = collected.select(|key| key.is_function && no_longer_accepted.contains(&key.code))?;
-    for place in moved {
-        if progress[place] == Progress::Unfinished {
-            progress[place] = Progress::Duplicate;
+
+    // The collector may now accept the code of such a function under another id. It must not give a second sample.
+    let moved = collected.select(|key| key.is_function && orphaned_code.contains(&key.code))?;
+    for position in moved.positions {
+        if matches[position] == ItemMatch::Unfinished {
+            matches[position] = ItemMatch::Duplicate;
         }
     }
-    Ok(progress)
+    Ok(matches)
 }
 
-/// Pairs finished and collected items with the same id. Notes the code of each finished function that finds no function.
-fn match_ids(
-    mut unmatched: Vec<ItemKey>,
-    collected: &[ItemKey],
-    no_longer_accepted: &mut HashSet<u64>,
-) -> Vec<Progress> {
-    // The closest matches come first, because ids need not be unique. The id alone is enough in the end, because another
-    // collector may accept what was rejected, or cut the source differently.
-    let projections: [fn(ItemKey) -> ItemKey; 3] =
-        [|key| key, |key| ItemKey { is_function: false, ..key }, |key| ItemKey { is_function: false, code: 0, ..key }];
-    let mut progress = vec![Progress::Unfinished; collected.len()];
-    for project in projections {
-        unmatched.sort_by_key(|key| (key.id, key.code, key.is_function));
-        // Equal projections are neighbours now. This counts how many of each group are matched.
-        let mut matched: HashMap<usize, usize> = HashMap::new();
-        let mut is_matched = vec![false; unmatched.len()];
-        let order = |key: ItemKey| (project(key).id, project(key).code, project(key).is_function);
-        for (key, progress) in collected.iter().zip(&mut progress).filter(|(_, it)| **it == Progress::Unfinished) {
-            let first = unmatched.partition_point(|other| order(*other) < order(*key));
-            let next = first + matched.get(&first).unwrap_or(&0);
-            if let Some(partner) = unmatched.get(next).filter(|other| order(**other) == order(*key)) {
-                (*progress, is_matched[next]) = (Progress::Finished, true);
-                *matched.entry(first).or_default() += 1;
-                no_longer_accepted.extend((partner.is_function && !key.is_function).then_some(partner.code));
-            }
+/// Which fields of two keys must be equal for them to match.
+#[derive(Clone, Copy)]
+enum Strictness {
+    WholeKey,
+    IdAndCode,
+    /// The id alone is enough in the end, because another collector may cut the source differently.
+    IdOnly,
+}
+
+impl Strictness {
+    /// Returns the fields of a key in the order by which keys are sorted. The ignored fields get constant values.
+    fn compared_fields(self, key: ItemKey) -> (u64, u64, bool) {
+        match self {
+            Self::WholeKey => (key.id, key.code, key.is_function),
+            Self::IdAndCode => (key.id, key.code, false),
+            Self::IdOnly => (key.id, 0, false),
         }
-        let mut is_matched = is_matched.into_iter();
-        unmatched.retain(|_| is_matched.next() == Some(false));
     }
-    no_longer_accepted.extend(unmatched.iter().filter(|key| key.is_function).map(|key| key.code));
-    progress
+}
+
+/// Pairs finished and collected items that have the same id. Returns the result for each collected item.
+///
+/// If a finished function is not paired with a collected function, the hash of its code is added to `orphaned_code`.
+fn match_by_id(mut finished: Vec<ItemKey>, collected: &[ItemKey], orphaned_code: &mut HashSet<u64>) -> Vec<ItemMatch> {
+    let mut matches = vec![ItemMatch::Unfinished; collected.len()];
+
+    // Ids need not be unique, so the closest matches are paired first.
+    for strictness in [Strictness::WholeKey, Strictness::IdAndCode, Strictness::IdOnly] {
+        pair_up(strictness, &mut finished, collected, &mut matches, orphaned_code);
+    }
+
+    let unpaired_functions = finished.iter().filter(|key| key.is_function);
+    orphaned_code.extend(unpaired_functions.map(|key| key.code));
+    matches
+}
+
+/// Looks for a partner in `finished` for each collected item that has none yet, and removes the partners from `finished`.
+fn pair_up(
+    strictness: Strictness,
+    finished: &mut Vec<ItemKey>,
+    collected: &[ItemKey],
+    matches: &mut [ItemMatch],
+    orphaned_code: &mut HashSet<u64>,
+) {
+    // After sorting, the keys that count as equal are neighbours. Each such group gives out its keys in order.
+    finished.sort_by_key(|key| (key.id, key.code, key.is_function));
+    let mut taken_by_group_start: HashMap<usize, usize> = HashMap::new();
+    let mut is_taken = vec![false; finished.len()];
+
+    for (key, item_match) in collected.iter().zip(matches) {
+        if *item_match != ItemMatch::Unfinished {
+            continue;
+        }
+
+        let wanted = strictness.compared_fields(*key);
+        let group_start = finished.partition_point(|other| strictness.compared_fields(*other) < wanted);
+        let position = group_start + taken_by_group_start.get(&group_start).unwrap_or(&0);
+        let Some(&partner) = finished.get(position) else { continue };
+        if strictness.compared_fields(partner) != wanted {
+            continue;
+        }
+
+        *item_match = ItemMatch::Finished;
+        is_taken[position] = true;
+        *taken_by_group_start.entry(group_start).or_default() += 1;
+        if partner.is_function && !key.is_function {
+            orphaned_code.insert(partner.code);
+        }
+    }
+
+    // `retain` visits the keys in order, so the flags line up with them.
+    let mut taken_flags = is_taken.into_iter();
+    finished.retain(|_| taken_flags.next() == Some(false));
 }
 
 #[cfg(test)]
 mod tests {
     use super::{
-        ItemKey, KeyFile,
-        Progress::{self, Duplicate, Finished, Unfinished},
+        ItemKey,
+        ItemMatch::{self, Duplicate, Finished, Unfinished},
+        KeyFile,
     };
     use crate::items::item_keys::key;
 
-    fn compare(finished: &[ItemKey], collected: &[ItemKey]) -> Vec<Progress> {
+    fn compare(finished: &[ItemKey], collected: &[ItemKey]) -> Vec<ItemMatch> {
         let file_with = |keys: &[ItemKey]| {
             let mut file = KeyFile::new(&std::env::temp_dir()).expect("a file");
             keys.iter().try_for_each(|key| file.add(*key)).expect("room");

@@ -1,4 +1,7 @@
-//! `--shared-index`: the parts of a run divide the input files, and compare their functions before they publish any.
+//! With `--shared-index`, the parts of a run divide the input files among them.
+//!
+//! Each part collects only its own files. To find duplicates, the parts then compare their functions through a shared
+//! folder, before any of them publishes an item.
 
 use std::{path::Path, sync::Arc};
 
@@ -7,14 +10,15 @@ use parking_lot::Mutex;
 use remote::SharedFolder;
 use runtime::{error::Failure, log_throttle::LogThrottle, manifest::Identity, shutdown::CancellationToken};
 
-use super::resume::{Corpus, collector_id};
+use super::corpus::{Corpus, collector_id};
 use crate::{identity::derive_run_id, part::Part, restart};
 
-/// The folder in a part's state that has its items.
+/// The folder in a part's state that holds the items that the part has collected.
 pub const OWN_FOLDER: &str = "share";
 
-/// Prepares the work of this part. The shared folder gets a subfolder for each input and set of settings.
-/// `has_begun` says whether the part has published items.
+/// Prepares the work of this part. `has_begun` says whether the part has published items already.
+///
+/// `shared` is the value of `--shared-index`. It gets one subfolder for each combination of input and settings.
 pub fn open(
     shared: &Path,
     identity: &Identity,
@@ -26,14 +30,16 @@ pub fn open(
     if count == 1 {
         return Err(Failure::Usage("--shared-index needs --parts N and --part K".into()));
     }
-    let run = derive_run_id(identity.common_to_parts()).0;
+
+    let run = derive_run_id(identity.common_to_parts()).to_string();
     let shared_folder = SharedFolder::open(shared, &run)
         .map_err(|error| Failure::Usage(format!("--shared-index {}: {error}", shared.display())))?;
-    let (part, parts, own_folder) = (number as u32, count as u32, state.join(OWN_FOLDER));
+
+    let part = number as u32;
     let division = Division {
         part,
-        parts,
-        own_folder,
+        parts: count as u32,
+        own_folder: state.join(OWN_FOLDER),
         shared_folder,
         collector: collector_id(),
         compares_for_others: false,
@@ -43,40 +49,58 @@ pub fn open(
     Ok(division)
 }
 
-/// Says which parts this one waits for. Clones share that.
+/// Says for which other parts this part waits. Clones share that message.
 #[derive(Clone, Default)]
-pub struct Waiting(Arc<Mutex<Option<String>>>);
+pub struct Waiting {
+    message: Arc<Mutex<Option<String>>>,
+}
 
 impl Waiting {
+    /// Returns the message for the user, or `None` if the part does not wait.
     pub fn problem(&self) -> Option<String> {
-        self.0.lock().clone()
+        self.message.lock().clone()
     }
 }
 
-/// The corpus with only the items of this part. `absent` picks those of the awaited parts that will not come.
+/// Collects this part's files and compares them with the other parts. Returns the corpus with only this part's items.
+///
+/// `find_absent` gets the numbers of the parts that this part waits for, and returns those that will never come.
 pub async fn divide(
     corpus: Corpus,
     division: Division,
     waiting: Waiting,
-    absent: impl AsyncFn(&[u32]) -> Result<Vec<u32>, Failure> + Send + 'static,
+    find_absent: impl AsyncFn(&[u32]) -> Result<Vec<u32>, Failure> + Send + 'static,
 ) -> Result<Corpus, Failure> {
     let runtime = tokio::runtime::Handle::current();
     let log_throttle = LogThrottle::default();
-    let report = move |parts: &[u32]| {
-        let absent = if parts.is_empty() { Vec::new() } else { runtime.block_on(absent(parts))? };
-        let parts =
-            parts.iter().filter(|part| !absent.contains(part)).map(u32::to_string).collect::<Vec<_>>().join(", ");
-        let problem = (!parts.is_empty()).then(|| {
-            format!(
-                "it waits until these parts have collected and compared their files: part {parts}. Each needs a `submit` or \
-                 a `run` with the same input, settings and --shared-index"
-            )
-        });
-        if let Some(problem) = problem.as_ref().filter(|problem| log_throttle.allows(problem)) {
+
+    // The division calls this on its own thread, with the parts that it waits for.
+    let report_awaited = move |awaited: &[u32]| {
+        let absent = if awaited.is_empty() { Vec::new() } else { runtime.block_on(find_absent(awaited))? };
+
+        let message = waiting_message(awaited, &absent);
+        if let Some(problem) = &message
+            && log_throttle.allows(problem)
+        {
             tracing::info!("{problem}");
         }
-        *waiting.0.lock() = problem;
+        *waiting.message.lock() = message;
+
         Ok(absent)
     };
-    tokio::task::spawn_blocking(move || corpus.divided(&division, report)).await?
+    tokio::task::spawn_blocking(move || corpus.divided(&division, report_awaited)).await?
+}
+
+/// Names the `awaited` parts that are not `absent`. Returns `None` if there are none.
+fn waiting_message(awaited: &[u32], absent: &[u32]) -> Option<String> {
+    let expected: Vec<String> = awaited.iter().filter(|part| !absent.contains(part)).map(u32::to_string).collect();
+    if expected.is_empty() {
+        return None;
+    }
+
+    let parts = expected.join(", ");
+    Some(format!(
+        "it waits until these parts have collected and compared their files: part {parts}. Each needs a `submit` or \
+         a `run` with the same input, settings and --shared-index"
+    ))
 }

@@ -1,4 +1,7 @@
-//! Publishes collected items to the queues, grouped into shards. Both `run` and `submit` use it.
+//! Publishes collected items to the queues. Both `run` and `submit` use it.
+//!
+//! It also *closes* shards and the run: it tells the sink how many items they have, so that the sink knows when they are
+//! complete.
 
 use std::ops::Range;
 
@@ -6,7 +9,7 @@ use collect::Item;
 use futures_util::{StreamExt, TryStreamExt, stream};
 use queue::{Queue, QueueName};
 use records::{
-    MessageBody,
+    Function, MessageBody,
     derive::Seed,
     message::{Address, Message, RunClosed, RunOpen, ShardClosed},
     review::Submitted,
@@ -15,36 +18,31 @@ use records::{
 use runtime::{error::Failure, manifest::Identity, shutdown::CancellationToken};
 use tokio::sync::mpsc;
 
-use super::resume::Items;
-use crate::sharding::Sharding;
+use super::corpus::Items;
+use crate::{compat::first_format, sharding::Sharding};
 
-/// Number of items that are collected and published together.
+/// The number of items that are collected and published together.
 pub const CHUNK_SIZE: usize = 256;
 
-/// A run that began in an older format has no columns for reviews, so it gets none.
-const FIRST_FORMAT_WITH_REVIEWS: u64 = 4;
-/// An older run has no column that could mark a mended function.
-const FIRST_FORMAT_WITH_MENDING: u64 = 9;
+/// How many chunks the collector may be ahead of the publisher.
+const CHUNKS_AHEAD: usize = 4;
 
 /// Collects items on their own thread, so that parsing does not block other tasks.
-pub fn collect_chunks(mut collector: Items) -> mpsc::Receiver<Result<Vec<Item>, Failure>> {
-    let (sender, receiver) = mpsc::channel(4);
+///
+/// The last chunk may be empty. If collecting fails, the items before the error are sent first.
+pub fn collect_chunks(mut items: Items) -> mpsc::Receiver<Result<Vec<Item>, Failure>> {
+    let (sender, receiver) = mpsc::channel(CHUNKS_AHEAD);
     tokio::task::spawn_blocking(move || {
         loop {
-            let (mut items, mut failure) = (Vec::with_capacity(CHUNK_SIZE), None);
-            for item in collector.by_ref().take(CHUNK_SIZE) {
-                match item {
-                    Ok(item) => items.push(item),
-                    Err(error) => failure = Some(error),
-                }
-            }
-            let is_last = items.len() < CHUNK_SIZE;
+            let (chunk, failure) = next_chunk(&mut items);
+            let is_last = chunk.len() < CHUNK_SIZE;
+
             // Sending fails if the run was stopped.
-            let is_sent = sender.blocking_send(Ok(items)).is_ok();
+            let is_stopped = sender.blocking_send(Ok(chunk)).is_err();
             if let Some(failure) = failure {
                 let _ = sender.blocking_send(Err(failure));
             }
-            if is_last || !is_sent {
+            if is_last || is_stopped {
                 return;
             }
         }
@@ -52,7 +50,20 @@ pub fn collect_chunks(mut collector: Items) -> mpsc::Receiver<Result<Vec<Item>, 
     receiver
 }
 
-/// Publishes items: functions to the workers, and rejections to the sink. After an error it is safe to publish them again.
+/// Takes up to [`CHUNK_SIZE`] items. Also returns the error that has ended them, if there is one.
+fn next_chunk(items: &mut Items) -> (Vec<Item>, Option<Failure>) {
+    let mut chunk = Vec::with_capacity(CHUNK_SIZE);
+    let mut failure = None;
+    for result in items.take(CHUNK_SIZE) {
+        match result {
+            Ok(item) => chunk.push(item),
+            Err(error) => failure = Some(error),
+        }
+    }
+    (chunk, failure)
+}
+
+/// Publishes functions to the workers, and rejections to the sink. After an error it is safe to publish the items again.
 pub async fn publish_chunk<Q: Queue>(
     queue: &Q,
     run: &RunOpen,
@@ -60,30 +71,12 @@ pub async fn publish_chunk<Q: Queue>(
     stop: &CancellationToken,
 ) -> Result<(), Failure> {
     let identity = Identity::from_json(&run.identity, "the run")?;
-    let reviewable = identity.first_format >= FIRST_FORMAT_WITH_REVIEWS;
     let sharding = Sharding::of_open(run);
+
     let messages = chunk.into_iter().map(|item| {
         let address = address(run, sharding.shard_of(item.index), item.index);
         match item.outcome {
-            Ok(function) if identity.variants > 0 => {
-                let (imports, count) = (identity.imports.clone(), identity.variants);
-                let request = SwitchRequest {
-                    function,
-                    imports,
-                    count,
-                    generation: Default::default(),
-                    question: SwitchQuestion::Write,
-                };
-                (QueueName::Functions, Message::new(address, &request))
-            }
-            Ok(function) if identity.derive > 0 => {
-                let seed = Seed { function, imports: identity.imports.clone(), failed: None };
-                (QueueName::Functions, Message::new(address, &seed))
-            }
-            Ok(mut function) => {
-                function.is_mendable = identity.first_format >= FIRST_FORMAT_WITH_MENDING;
-                (QueueName::Functions, Message::new(address, &Submitted { function, reviewable }))
-            }
+            Ok(function) => (QueueName::Functions, message_for_workers(function, address, &identity)),
             Err(rejection) => (QueueName::Outcomes, Message::new(address, &rejection)),
         }
     });
@@ -94,7 +87,31 @@ pub async fn publish_chunk<Q: Queue>(
         .await
 }
 
-/// Closes the full shards whose last item has one of these numbers.
+/// Returns the first message for a function. Its type tells the workers what the run wants from them.
+fn message_for_workers(mut function: Function, address: Address, run: &Identity) -> Message {
+    // With `--variants`, the model writes a new function with switches.
+    if run.variants > 0 {
+        let request = SwitchRequest {
+            function,
+            imports: run.imports.clone(),
+            count: run.variants,
+            generation: Default::default(),
+            question: SwitchQuestion::Write,
+        };
+        return Message::new(address, &request);
+    }
+
+    // With `--derive`, the model writes a harder function.
+    if run.derive > 0 {
+        let seed = Seed { function, imports: run.imports.clone(), failed: None };
+        return Message::new(address, &seed);
+    }
+
+    function.is_mendable = first_format::allows_mending(run);
+    Message::new(address, &Submitted { function, reviewable: first_format::allows_reviews(run) })
+}
+
+/// Closes each full shard whose last item is among the published `items`.
 pub async fn close_shards<Q: Queue>(
     queue: &Q,
     run: &RunOpen,
@@ -109,20 +126,18 @@ pub async fn close_shards<Q: Queue>(
     Ok(())
 }
 
-/// Tells the sink that all items are published. `items` is the number after the last one.
-pub async fn close_run<Q: Queue>(
-    queue: &Q,
-    run: &RunOpen,
-    items: u64,
-    stop: &CancellationToken,
-) -> Result<(), Failure> {
+/// Tells the sink that all items are published. `end` is the number after the last item.
+pub async fn close_run<Q: Queue>(queue: &Q, run: &RunOpen, end: u64, stop: &CancellationToken) -> Result<(), Failure> {
     let sharding = Sharding::of_open(run);
-    let shard = sharding.shard_of(items);
+
+    // The full shards are closed already, but the last shard may not be full.
+    let shard = sharding.shard_of(end);
     let first = sharding.first_item(shard);
-    if items > first {
-        publish_to_sink(queue, run, &ShardClosed { shard, first, count: items - first, spooled: 0 }, stop).await?;
+    if end > first {
+        publish_to_sink(queue, run, &ShardClosed { shard, first, count: end - first, spooled: 0 }, stop).await?;
     }
-    publish_to_sink(queue, run, &RunClosed { shards: sharding.count(items), items }, stop).await
+
+    publish_to_sink(queue, run, &RunClosed { shards: sharding.count(end), items: end }, stop).await
 }
 
 /// Tells the sink something about the run itself, not about an item.
@@ -146,6 +161,6 @@ async fn publish(
     message: &Message,
     stop: &CancellationToken,
 ) -> Result<(), Failure> {
-    // This tries again until it succeeds or `stop` is cancelled.
+    // The queue tries again until it succeeds, so an error means that `stop` was cancelled.
     queue.publish_with_retry(to, message, stop).await.map_err(|_| Failure::Interrupted)
 }

@@ -1,4 +1,7 @@
-//! The hashes of the id and the source of an item, by which a run recognises it.
+//! The *key* of an item lets a run recognise the item, whatever its number. It has a hash of the item's id, a hash of its
+//! source as it was collected, and whether the collector accepted it as a function.
+//!
+//! An item has the same key before and after the workers have handled it.
 
 use collect::Item;
 use records::{Function, Rejection, message::ItemKey, reason::Reason};
@@ -12,46 +15,54 @@ pub fn of_item(item: &Item) -> ItemKey {
     }
 }
 
-/// The item that has this outcome, which is JSON.
+/// Returns the item that an outcome belongs to, as a manifest lists it. `record` is the outcome as JSON.
 pub fn of_outcome(record: &str) -> anyhow::Result<ListedItem> {
     if let Ok(function) = Function::collected_in(record.as_bytes()) {
         return Ok(ListedItem { key: of_function(&function), is_unlicensed: false });
     }
+
     let rejection: Rejection = serde_json::from_str(record)?;
     Ok(ListedItem { key: of_rejection(&rejection), is_unlicensed: rejection.reason == Reason::License })
 }
 
-/// A derived function has the key of its item, which has the code of the seed.
-fn of_function(Function { id, code, lineage, .. }: &Function) -> ItemKey {
-    match lineage {
-        Some(lineage) => key(id, &format!("{} {}", lineage.variant, lineage.seed), true),
-        None => key(id, code, true),
+fn of_function(function: &Function) -> ItemKey {
+    let is_function = true;
+    match &function.lineage {
+        // With `--derive`, a model replaces the item's code by a new function. The lineage stays the same.
+        Some(lineage) => key(&function.id, &format!("{} {}", lineage.variant, lineage.seed), is_function),
+        None => key(&function.id, &function.code, is_function),
     }
 }
 
 pub fn of_rejection(rejection: &Rejection) -> ItemKey {
     let Rejection { id, record, .. } = rejection;
-    if let Some(function) = record.get("lineage").and_then(|_| Function::deserialize(record).ok()) {
+    let is_derived = record.get("lineage").is_some();
+    if is_derived && let Ok(function) = Function::deserialize(record) {
         return of_function(&function);
     }
+
+    // The record of a function has `code`, and that of a row or file has `content`.
     let code = record["code"].as_str().or(record["content"].as_str()).unwrap_or_default();
-    key(id, code, !rejection.is_of_collector())
+    let was_accepted_by_collector = !rejection.is_of_collector();
+    key(id, code, was_accepted_by_collector)
 }
 
 pub fn key(id: &str, code: &str, is_function: bool) -> ItemKey {
     ItemKey { id: hash(id.as_bytes()), code: hash(code.as_bytes()), is_function }
 }
 
-/// The digest of a sequence of items after one more item. The empty sequence has the digest 0.
+/// Returns the digest of a sequence of items after one more item. The empty sequence has the digest 0.
 pub fn extend_digest(digest: u64, item: &Item) -> u64 {
     hash_with(digest, of_item(item))
 }
 
-/// A hash of a number and a key.
-pub fn hash_with(number: u64, ItemKey { id, code, is_function }: ItemKey) -> u64 {
-    hash([number, id, code, is_function.into()].map(u64::to_le_bytes).as_flattened())
+/// Hashes a number together with a key.
+pub fn hash_with(number: u64, key: ItemKey) -> u64 {
+    let fields = [number, key.id, key.code, key.is_function.into()];
+    hash(fields.map(u64::to_le_bytes).as_flattened())
 }
 
+/// Returns the first 8 bytes of the BLAKE3 hash.
 fn hash(bytes: &[u8]) -> u64 {
     u64::from_le_bytes(*blake3::hash(bytes).as_bytes().first_chunk().expect("a hash has 32 bytes"))
 }

@@ -1,244 +1,234 @@
-//! The items that a run has left, with their numbers.
+//! Finds the items that a run has left, and their numbers.
 //!
-//! Numbers hold only while the collector finds the same items, so a resumed run checks that first. If it finds others,
-//! the sink *seals* its shards: it writes them with the outcomes that they have. The remaining items then get new
-//! numbers, from a shard that has never been used.
+//! The numbers hold only while the collector finds the same items, so a resumed run checks that first. If the collector
+//! finds other items, the sink *seals* its shards: it writes them with the outcomes that they have. The remaining items
+//! then get new numbers, from a shard that has never been used.
 //!
-//! The check collects again: from a checkpoint if the same program made it, and otherwise from the start. It compares
-//! the id and the collected source of each item with what is stored under its number.
+//! The check collects the input again. It starts at a checkpoint if the same program made one, and else at the beginning.
+//! It compares the *key* of each item, which has hashes of its id and its source, with the key stored under its number.
 
 use std::{
-    convert::Infallible,
     fs::File,
     io::{self, BufReader, BufWriter, Seek as _},
-    path::{Path, PathBuf},
-    time::Duration,
+    ops::Range,
+    path::Path,
 };
 
-use collect::{CollectSettings, Collector, Division, Index, Inputs, Item, Share};
-use prometheus::Gauge;
-use records::{Function, Rejection, SkippedRows, message::ItemKey, reason::Reason};
-use runtime::{error::Failure, format::VERSION, manifest::Identity};
-use serde_json::json;
+use collect::Item;
+use records::{Function, Rejection, message::ItemKey, reason::Reason};
+use runtime::error::Failure;
 
+pub use super::corpus::{Corpus, Items, collector_id};
 use super::{
-    comparison::{self, KeyFile, Progress},
+    comparison::{self, ItemMatch, KeyFile},
     item_keys,
     spooling::{Chunk, Chunks, Spooler},
 };
-use crate::{part::Part, sharding::PartNumbers, sink::shards::Shards};
+use crate::{compat::stored_keys, sink::shards::Shards};
 
-const ESTIMATE_INTERVAL: Duration = Duration::from_millis(500);
-
-/// Items in the order of their numbers. Nothing comes after an error.
-pub type Items = Box<dyn Iterator<Item = Result<Item, Failure>> + Send>;
+/// What the collector makes of an item: a function for the workers, or a rejection.
+type Collected = Result<Function, Box<Rejection>>;
 
 /// What is left to publish.
 pub struct Remaining {
     pub chunks: Chunks,
-    /// All numbers below this one are taken, and their rejections are in the spool.
+    /// All numbers below this one are taken, and the collector's rejections among those items are in the spool.
     pub end: u64,
 }
 
-/// The input of a run. It can be collected several times.
-#[derive(Clone)]
-pub struct Corpus {
-    inputs: Inputs,
-    settings: CollectSettings,
-    part: Part,
-    numbers: PartNumbers,
-    pub index: Index,
-    /// The folder around the index. It gets temporary files.
-    folder: PathBuf,
-    /// The items of the part, if the parts have divided the input.
-    share: Option<Share>,
-}
-
-/// Identifies this program. Another one may find other items, so it must not use the checkpoints of this one.
-pub fn collector_id() -> String {
-    let bytes = std::env::current_exe().and_then(std::fs::metadata).map_or(0, |program| program.len());
-    format!("{VERSION} {bytes}")
-}
-
 impl Corpus {
-    /// `index` is the folder of the collector's index.
-    pub fn open(inputs: Inputs, settings: CollectSettings, identity: &Identity, index: &Path) -> anyhow::Result<Self> {
-        let folder = index.parent().unwrap_or(index).to_owned();
-        let index = Index::open(index, &format!("{} {}", collector_id(), json!(identity)))?;
-        let (part, numbers) = (Part::in_identity(identity), PartNumbers::of(identity));
-        Ok(Self { inputs, settings, part, numbers, index, folder, share: None })
-    }
-
-    /// Takes this part's share of the input. See [`Division::run`].
-    pub fn divided(
-        mut self,
-        division: &Division,
-        report: impl Fn(&[u32]) -> Result<Vec<u32>, Failure>,
-    ) -> Result<Self, Failure> {
-        self.share = Some(division.run(std::mem::take(&mut self.inputs), &self.settings, &self.index, report)?);
-        Ok(self)
-    }
-
-    /// See [`Division::prepare`].
-    pub fn prepare(self, division: &Division) -> Result<Vec<u32>, Failure> {
-        division.prepare(self.inputs, &self.settings, &self.index)
-    }
-
-    /// The rows that were no items, so far.
-    pub fn skipped_rows(&self) -> SkippedRows {
-        self.share.as_ref().map_or_else(|| self.index.progress().skipped, |share| share.skipped)
-    }
-
-    /// The items of the part, from the last checkpoint that is not after `item`. Also returns the number of the first.
-    pub fn items_near(&self, item: u64) -> Result<(u64, Items), Failure> {
-        if let Some((first, items)) = self.share.as_ref().map(|share| share.items_near(item)) {
-            return Ok((first, Box::new(items)));
-        }
-        let numbers = self.numbers.clone();
-        let collector =
-            Collector::resume(self.inputs.clone(), &self.settings, self.index.clone(), numbers.in_run(item))?;
-        let first = numbers.items_before(collector.next_index());
-        let own = collector.filter(move |item| item.as_ref().map_or(true, |item| numbers.has(item.index)));
-        Ok((first, Box::new(own.zip(first..).map(|(item, index)| Ok(Item { index, ..item? })))))
-    }
-
-    /// Whether [`Self::items_near`] saves any reading.
-    pub fn has_checkpoint(&self, item: u64) -> bool {
-        self.share.is_some() || self.index.has_checkpoint_before(self.numbers.in_run(item))
-    }
-
-    /// Keeps `expected_items` at an estimate of this part's items.
-    pub async fn keep_estimating(&self, expected_items: &Gauge) -> Infallible {
-        // A short run needs no estimate, and should not read a sample for one.
-        tokio::time::sleep(ESTIMATE_INTERVAL).await;
-        // The collector's own counts say better where `--max-functions` ends the input.
-        let (inputs, settings) =
-            (self.inputs.clone(), CollectSettings { max_functions: None, ..self.settings.clone() });
-        let sampled = tokio::task::spawn_blocking(move || collect::items_beyond(0, &inputs, &settings));
-        let from_sample = sampled.await.ok().flatten().unwrap_or(0);
-        loop {
-            expected_items.set(self.expected_items(from_sample) as f64);
-            tokio::time::sleep(ESTIMATE_INTERVAL).await;
-        }
-    }
-
-    /// The items that this part will have, by what has been collected so far, or else by the estimate `from_sample`.
-    fn expected_items(&self, from_sample: u64) -> u64 {
-        let of_run = || self.index.progress().expected_items(from_sample, self.settings.max_functions);
-        self.share.as_ref().map_or_else(|| of_run() / self.part.count, Share::item_count)
-    }
-
-    fn collect(&self) -> Result<Items, Failure> {
-        Ok(self.items_near(0)?.1)
-    }
-
-    /// The items that are not in sealed shards, numbered from `first_index`. With sealed items, this reads the whole
-    /// input before it returns.
-    pub fn items(&self, sealed: &[ItemKey], first_index: u64) -> Result<Items, Failure> {
-        let mut file = KeyFile::new(&self.folder)?;
-        sealed.iter().try_for_each(|key| file.add(*key))?;
-        self.items_without(file, first_index)
-    }
-
-    /// Like [`Self::items`], without having all keys in memory.
-    fn items_after_sealed(&self, shards: &Shards) -> Result<Items, Failure> {
-        let state = shards.state();
-        let mut sealed = KeyFile::new(&self.folder)?;
-        for shard in state.written.range(..state.first_shard) {
-            shards.keys(*shard)?.into_values().try_for_each(|key| sealed.add(key))?;
-        }
-        self.items_without(sealed, state.first_index())
-    }
-
-    fn items_without(&self, sealed: KeyFile, first_index: u64) -> Result<Items, Failure> {
-        let mut progress = Vec::new().into_iter();
-        if !sealed.is_empty() {
-            let mut collected = KeyFile::new(&self.folder)?;
-            for item in self.collect()? {
-                collected.add(item_keys::of_item(&item?))?;
-            }
-            progress = comparison::compare(sealed, collected)?.into_iter();
-        }
-        let outcomes = self.collect()?.filter_map(move |item| match (progress.next(), item) {
-            (Some(Progress::Finished), Ok(_)) => None,
-            (Some(Progress::Duplicate), Ok(Item { outcome: Ok(function), .. })) => {
-                let detail = "the run has finished this function under another id";
-                Some(Ok(Err(Box::new(Rejection::of(&function, Reason::Duplicate, detail)))))
-            }
-            (_, item) => Some(item.map(|item| item.outcome)),
-        });
-        Ok(Box::new(outcomes.zip(first_index..).map(|(outcome, index)| Ok(Item { index, outcome: outcome? }))))
-    }
-
-    /// The items that have no outcome in `shards`. Seals the shards if the collector has changed.
+    /// Returns the items that have no outcome in `shards`. Seals the shards if the collector has changed.
     pub fn remaining(&self, shards: &mut Shards) -> Result<Remaining, Failure> {
         if let Some(remaining) = self.remaining_with_same_numbers(shards)? {
             return Ok(remaining);
         }
+
         runtime::print_note!("the collector finds other items than before; those that are finished stay as they are");
         shards.seal(shards.state().first_shard + 1)?;
-        let end = shards.state().first_index();
+
         let items = self.items_after_sealed(shards)?;
-        Ok(Remaining { chunks: Spooler::new(shards.spool().clone(), shards.state().sharding()).chunks(items), end })
+        let spooler = Spooler::new(shards.spool().clone(), shards.state().sharding());
+        Ok(Remaining { chunks: spooler.chunks(items), end: shards.state().first_index() })
     }
 
-    /// Returns `None` if the numbers in `shards` do not fit the items.
+    /// Returns the items without an outcome, or `None` if the numbers in `shards` do not fit the collected items.
     fn remaining_with_same_numbers(&self, shards: &Shards) -> Result<Option<Remaining>, Failure> {
-        let (state, end) = (shards.state(), shards.end_index());
+        let state = shards.state();
         let sharding = state.sharding();
-        let (start, mut items) = match state.first_shard {
-            0 => self.items_near(end.min(sharding.first_item(state.first_unwritten)))?,
-            _ => (state.first_index(), self.items_after_sealed(shards)?),
+        let end = shards.end_index();
+
+        let has_sealed_shards = state.first_shard > 0;
+        let (start, items) = if has_sealed_shards {
+            (state.first_index(), self.items_after_sealed(shards)?)
+        } else {
+            let first_unwritten_item = sharding.first_item(state.first_unwritten);
+            self.items_near(end.min(first_unwritten_item))?
         };
-        // That release has stored the mended code of a function as its key, and has masked less in rejections. So only
-        // the id can be compared.
-        let was_run_by_0_8 = state.versions.iter().any(|version| version == "0.8.0");
-        shards.spool().clear()?;
-        let mut spooler = Spooler::new(shards.spool().clone(), sharding.clone());
-        let mut unfinished = Unfinished::new(&shards.folder().state_file(""))?;
+
+        let mut check = NumberCheck::start(shards, items)?;
         for shard in sharding.shard_of(start)..sharding.count(end) {
-            let finished = shards.keys(shard)?;
-            let has_older_keys = state.written.contains(&shard) && was_run_by_0_8;
-            for index in sharding.first_item(shard).max(start)..end.min(sharding.first_item(shard + 1)) {
-                let Some(item) = items.next().transpose()? else { return Ok(None) };
-                let collected = item_keys::of_item(&item);
-                match finished.get(&index) {
-                    Some(key) if *key == collected => {}
-                    Some(key)
-                        if has_older_keys && key.is_function == collected.is_function && key.id == collected.id => {}
-                    None if !state.written.contains(&shard) => {
-                        spooler.add(item)?.map_or(Ok(()), |it| unfinished.add(it))?
-                    }
-                    _ => return Ok(None),
-                }
+            let numbers = sharding.first_item(shard).max(start)..sharding.first_item(shard + 1).min(end);
+            if !check.shard_has_same_items(shard, numbers)? {
+                return Ok(None);
             }
-            unfinished.add(spooler.flush())?;
         }
-        if state.has_last_item() && items.next().transpose()?.is_some() {
+
+        let has_item_after_last = state.has_last_item() && check.items.next().transpose()?.is_some();
+        if has_item_after_last {
             return Ok(None);
         }
-        Ok(Some(Remaining { chunks: Box::new(unfinished.chunks()?.chain(spooler.chunks(items))), end }))
+        Ok(Some(Remaining { chunks: check.into_remaining_chunks()?, end }))
+    }
+
+    /// Returns the items that are not among the `sealed` ones, numbered from `first_index`.
+    ///
+    /// If there are sealed items, this reads the whole input before it returns.
+    pub fn items(&self, sealed: &[ItemKey], first_index: u64) -> Result<Items, Failure> {
+        let mut sealed_keys = KeyFile::new(&self.temp_folder)?;
+        for key in sealed {
+            sealed_keys.add(*key)?;
+        }
+        self.items_without(sealed_keys, first_index)
+    }
+
+    /// Works like [`Self::items`], but reads the sealed items from `shards`. So they are never all in memory.
+    fn items_after_sealed(&self, shards: &Shards) -> Result<Items, Failure> {
+        let state = shards.state();
+        let mut sealed_keys = KeyFile::new(&self.temp_folder)?;
+        for &shard in state.written.range(..state.first_shard) {
+            for key in shards.keys(shard)?.into_values() {
+                sealed_keys.add(key)?;
+            }
+        }
+        self.items_without(sealed_keys, state.first_index())
+    }
+
+    fn items_without(&self, sealed: KeyFile, first_index: u64) -> Result<Items, Failure> {
+        let mut matches = self.match_with_sealed(sealed)?.into_iter();
+
+        let remaining = self.all_items()?.filter_map(move |item| {
+            // Without sealed items, the list of matches is empty.
+            let item_match = matches.next().unwrap_or(ItemMatch::Unfinished);
+            item.map(|item| left_to_do(item.outcome, item_match)).transpose()
+        });
+        let numbered = remaining.zip(first_index..).map(|(outcome, index)| Ok(Item { index, outcome: outcome? }));
+        Ok(Box::new(numbered))
+    }
+
+    /// Collects the whole input, and says for each item whether it is among the `sealed` ones. If nothing is sealed, this
+    /// collects nothing and returns an empty list.
+    fn match_with_sealed(&self, sealed: KeyFile) -> Result<Vec<ItemMatch>, Failure> {
+        if sealed.is_empty() {
+            return Ok(Vec::new());
+        }
+
+        let mut collected = KeyFile::new(&self.temp_folder)?;
+        for item in self.all_items()? {
+            collected.add(item_keys::of_item(&item?))?;
+        }
+        Ok(comparison::compare(sealed, collected)?)
     }
 }
 
-/// The begun functions without an outcome. They wait in a temporary file, because with batches they may be millions.
-struct Unfinished(BufWriter<File>);
+/// Returns what the run must still do for a collected item, or `None` if a sealed shard has the item.
+fn left_to_do(collected: Collected, item_match: ItemMatch) -> Option<Collected> {
+    if item_match == ItemMatch::Finished {
+        return None;
+    }
 
-type StoredItem = (u64, Result<Function, Box<Rejection>>);
+    if item_match == ItemMatch::Duplicate
+        && let Ok(function) = &collected
+    {
+        let detail = "the run has finished this function under another id";
+        return Some(Err(Box::new(Rejection::of(function, Reason::Duplicate, detail))));
+    }
+    Some(collected)
+}
 
-impl Unfinished {
+/// Compares newly collected items with the keys that the shards have stored under their numbers.
+///
+/// On the way, it handles the items without an outcome: rejections go into the spool, and functions are kept for later.
+struct NumberCheck<'a> {
+    shards: &'a Shards,
+    /// The collected items that are not compared yet.
+    items: Items,
+    spooler: Spooler,
+    unfinished: UnfinishedFunctions,
+}
+
+impl<'a> NumberCheck<'a> {
+    /// Empties the spool, which the check fills again.
+    fn start(shards: &'a Shards, items: Items) -> Result<Self, Failure> {
+        shards.spool().clear()?;
+        let spooler = Spooler::new(shards.spool().clone(), shards.state().sharding());
+        let unfinished = UnfinishedFunctions::new(&shards.folder().state_file(""))?;
+        Ok(Self { shards, items, spooler, unfinished })
+    }
+
+    /// Takes one collected item for each of the `numbers` of a shard. Returns whether all of them fit what is stored.
+    fn shard_has_same_items(&mut self, shard: u64, numbers: Range<u64>) -> Result<bool, Failure> {
+        let state = self.shards.state();
+        let stored = self.shards.keys(shard)?;
+        let is_written = state.written.contains(&shard);
+        let ignores_code = is_written && stored_keys::may_have_other_code_hashes(&state.versions);
+
+        for index in numbers {
+            let Some(item) = self.items.next().transpose()? else { return Ok(false) };
+            let collected_key = item_keys::of_item(&item);
+
+            match stored.get(&index) {
+                Some(&stored_key) if stored_key == collected_key => {}
+                Some(&stored_key) if ignores_code && stored_keys::match_without_code(stored_key, collected_key) => {}
+                Some(_) => return Ok(false),
+                // A written shard has a key for each of its items.
+                None if is_written => return Ok(false),
+                None => self.keep_unfinished(item)?,
+            }
+        }
+
+        self.unfinished.add(self.spooler.flush())?;
+        Ok(true)
+    }
+
+    fn keep_unfinished(&mut self, item: Item) -> anyhow::Result<()> {
+        if let Some(full_chunk) = self.spooler.add(item)? {
+            self.unfinished.add(full_chunk)?;
+        }
+        Ok(())
+    }
+
+    /// Returns the unfinished functions that the check has met, followed by all items that it has not looked at.
+    fn into_remaining_chunks(self) -> anyhow::Result<Chunks> {
+        let unfinished = self.unfinished.into_chunks()?;
+        Ok(Box::new(unfinished.chain(self.spooler.chunks(self.items))))
+    }
+}
+
+/// The functions that have a number, but no outcome.
+///
+/// They wait in a temporary file, because a run that sends its requests to the model in batches may have millions.
+struct UnfinishedFunctions {
+    /// Has one JSON list of [`StoredItem`]s for each chunk.
+    file: BufWriter<File>,
+}
+
+/// The number of an item, and its function.
+type StoredItem = (u64, Collected);
+
+impl UnfinishedFunctions {
     fn new(folder: &Path) -> io::Result<Self> {
-        Ok(Self(BufWriter::new(tempfile::tempfile_in(folder)?)))
+        Ok(Self { file: BufWriter::new(tempfile::tempfile_in(folder)?) })
     }
 
     fn add(&mut self, chunk: Chunk) -> anyhow::Result<()> {
         let items: Vec<StoredItem> = chunk.functions.into_iter().map(|item| (item.index, item.outcome)).collect();
-        Ok(serde_json::to_writer(&mut self.0, &items)?)
+        Ok(serde_json::to_writer(&mut self.file, &items)?)
     }
 
-    fn chunks(self) -> anyhow::Result<impl Iterator<Item = Result<Chunk, Failure>> + Send + use<>> {
-        let mut file = self.0.into_inner()?;
+    fn into_chunks(self) -> anyhow::Result<impl Iterator<Item = Result<Chunk, Failure>> + Send + use<>> {
+        let mut file = self.file.into_inner()?;
         file.rewind()?;
+
         let lists = serde_json::Deserializer::from_reader(BufReader::new(file)).into_iter::<Vec<StoredItem>>();
         Ok(lists.map(|items| {
             let functions = items?.into_iter().map(|(index, outcome)| Item { index, outcome }).collect();

@@ -1,162 +1,255 @@
-//! The commands with which a refused run gets what it asks for, without paying again for finished work.
+//! Suggests commands to a user whose run was refused, or has failed functions. With those commands, the user gets the
+//! wanted samples without paying again for finished work.
 
 use std::path::{Path, PathBuf};
 
 use assemble::AssembleSettings;
 use runtime::{
     manifest::Identity,
+    profile::Profile,
     settings::{INHERITED, typed_arguments},
 };
 use serde_json::{Map, Value, json};
 
 use crate::{command::shell_word, identity};
 
-/// The new run needs its own value for each of these.
-const PLACES: [&str; 3] = ["--out", "--work-dir", "--run"];
-/// The settings that let further functions in.
-const OF_SCOPE: [&str; 4] = ["max_functions", "sample", "licenses", "imports"];
+/// The flags that say where a run keeps its state. A new run needs its own value for each of them.
+const PLACE_FLAGS: [&str; 3] = ["--out", "--work-dir", "--run"];
 
-/// Advises how to keep the `saved` run, if the new settings change only how samples look or which functions are taken.
+/// The settings that decide which functions of the input a run takes. Together they are called its *scope*.
+const SCOPE_SETTINGS: [&str; 4] = ["max_functions", "sample", "licenses", "imports"];
+
+/// Advises how to keep the work of the `saved` run, although the `current` command has other settings.
+///
+/// There is advice only if the settings differ in nothing but the look of the samples and the scope. `samples` are the
+/// command's settings for samples, and `excluded` is its `--exclude`.
 pub fn for_settings(
     saved: &Identity,
-    now: &Identity,
+    current: &Identity,
     samples: &AssembleSettings,
     out: &Path,
     excluded: &[PathBuf],
 ) -> Option<String> {
-    let differs_only_in = |is_free: &dyn Fn(&str) -> bool| {
-        let as_saved: Map<_, _> = saved.settings().clone().into_iter().filter(|(name, _)| is_free(name)).collect();
-        now.with(as_saved).is_ok_and(|now| saved.ensure_continued_by(&now, "").is_ok())
-    };
-    if differs_only_in(&|_| false) || saved.is_selection() || saved.is_solved() || saved.is_varied() {
+    let is_unchanged = differs_only_in(&[], saved, current);
+    let is_from_other_command = saved.is_selection() || saved.is_solved() || saved.is_varied();
+    if is_unchanged || is_from_other_command {
         return None;
     }
-    let of_samples = identity::of_samples(samples).ok()?;
-    let mut of_samples = Vec::from_iter(Map::from(of_samples).into_iter().map(|(name, _)| name));
-    of_samples.push("seed".to_owned());
-    let was_strict = saved.settings().get("profile").is_some_and(|profile| profile == "strict");
-    if was_strict && samples.profile == runtime::profile::Profile::Reference {
-        // That profile needs less than any run has stored.
-        of_samples.extend(["mutants", "repair", "review", "writer", "added_inputs"].map(str::to_owned));
-    }
-    let is_of_samples = |name: &str| of_samples.iter().any(|own| own == name);
-    let is_of_scope = |name: &str| OF_SCOPE.contains(&name);
-    if !differs_only_in(&|name| is_of_samples(name) || is_of_scope(name)) {
+
+    let sample_settings = sample_setting_names(saved, samples)?;
+    let sample_settings: Vec<&str> = sample_settings.iter().map(String::as_str).collect();
+    let both = [sample_settings.as_slice(), &SCOPE_SETTINGS].concat();
+    if !differs_only_in(&both, saved, current) {
         return None;
     }
+
+    // Only these two groups of settings differ. So one group has changed if the other does not explain all differences.
+    let wants_other_samples = !differs_only_in(&SCOPE_SETTINGS, saved, current);
+    let wants_other_scope = !differs_only_in(&sample_settings, saved, current);
+
     let mut advice = String::new();
-    if !differs_only_in(&is_of_scope) {
-        advice += &for_other_samples(samples, Some(now.seed).filter(|seed| *seed != saved.seed), out);
+    if wants_other_samples {
+        let new_seed = if current.seed == saved.seed { None } else { Some(current.seed) };
+        advice += &for_other_samples(samples, new_seed, out);
     }
-    if is_narrower(&json!(saved), &json!(now)) {
+    if has_narrower_scope(&json!(saved), &json!(current)) {
         advice +=
             "\n`case2code select` keeps a part of the finished samples, without a model: see its --sample and --where.";
-    } else if !differs_only_in(&is_of_samples) {
+    } else if wants_other_scope {
         advice += &for_new_functions(out, excluded);
     }
     Some(advice)
 }
 
-/// Whether the settings `now` leave out functions that the `saved` ones let in.
-fn is_narrower(saved: &Value, now: &Value) -> bool {
-    let limit = |value: &Value| value.as_f64().unwrap_or(f64::INFINITY);
-    let list = |value: &Value| value.as_array().cloned().unwrap_or_default();
-    let has_lost = |name: &str| list(&saved[name]).iter().any(|entry| !list(&now[name]).contains(entry));
-    let takes_any_licence = |settings: &Value| list(&settings["licenses"]).is_empty();
-    ["max_functions", "sample"].iter().any(|name| limit(&now[name]) < limit(&saved[name]))
-        || has_lost("imports")
-        || !takes_any_licence(now) && (takes_any_licence(saved) || has_lost("licenses"))
+/// Whether `current` could continue the `saved` run if it had the saved values for the settings with these `names`.
+fn differs_only_in(names: &[&str], saved: &Identity, current: &Identity) -> bool {
+    let mut saved_values = saved.settings().clone();
+    saved_values.retain(|name, _| names.contains(&name.as_str()));
+
+    current.with(saved_values).is_ok_and(|adjusted| saved.ensure_continued_by(&adjusted, "").is_ok())
 }
 
-fn for_other_samples(samples: &AssembleSettings, seed: Option<u64>, out: &Path) -> String {
-    let old = out.to_string_lossy();
-    let old = old.trim_end_matches('/');
-    let mut names = (2..u32::MAX).map(|number| format!("{}-{number}", local_name(old)));
-    let new = names.find(|name| !Path::new(name).exists()).unwrap_or_default();
-    let mut words = ["assemble", old, "--out", &new].map(str::to_owned).to_vec();
-    words.extend(seed.map(|seed| format!("--seed={seed}")));
-    let defaults = json!(AssembleSettings::default());
-    for (name, value) in
-        json!(samples).as_object().into_iter().flatten().filter(|(name, value)| defaults[name] != **value)
-    {
-        words.push(format!("--{}", name.replace('_', "-")));
-        match value {
-            Value::Bool(_) => {}
-            Value::String(text) => words.push(text.clone()),
-            Value::Array(texts) => words.push(Vec::from_iter(texts.iter().filter_map(Value::as_str)).join(",")),
-            number => words.push(number.to_string()),
-        }
+/// Returns the names of the settings that `case2code assemble` can change for the finished functions of the `saved` run.
+fn sample_setting_names(saved: &Identity, samples: &AssembleSettings) -> Option<Vec<String>> {
+    let sample_identity = identity::of_samples(samples).ok()?;
+    let mut names: Vec<String> = Map::from(sample_identity).into_iter().map(|(name, _)| name).collect();
+    names.push("seed".to_owned());
+
+    // The profile `reference` also changes the following settings, but it needs less than any run has stored.
+    let was_strict = saved.settings().get("profile").is_some_and(|profile| profile == "strict");
+    if was_strict && samples.profile == Profile::Reference {
+        names.extend(["mutants", "repair", "review", "writer", "added_inputs"].map(str::to_owned));
     }
-    let command = Vec::from_iter(words.iter().map(|word| shell_word(word.as_ref()))).join(" ");
+    Some(names)
+}
+
+/// Whether the `current` settings leave out functions that the `saved` settings let in.
+fn has_narrower_scope(saved: &Value, current: &Value) -> bool {
+    let limit = |settings: &Value, name: &str| settings[name].as_f64().unwrap_or(f64::INFINITY);
+    let list = |settings: &Value, name: &str| settings[name].as_array().cloned().unwrap_or_default();
+    let is_lower = |name: &str| limit(current, name) < limit(saved, name);
+    let has_lost_entry = |name: &str| list(saved, name).iter().any(|entry| !list(current, name).contains(entry));
+
+    if is_lower("max_functions") || is_lower("sample") || has_lost_entry("imports") {
+        return true;
+    }
+
+    // An empty list of licences allows every licence.
+    if list(current, "licenses").is_empty() {
+        return false;
+    }
+    list(saved, "licenses").is_empty() || has_lost_entry("licenses")
+}
+
+/// Advises the `assemble` command that makes samples with these settings from the finished functions in `out`.
+fn for_other_samples(samples: &AssembleSettings, new_seed: Option<u64>, out: &Path) -> String {
+    let old_out = without_final_slash(out);
+    let mut candidates = (2..u32::MAX).map(|number| format!("{}-{number}", local_name(&old_out)));
+    let new_out = candidates.find(|name| !Path::new(name).exists()).unwrap_or_default();
+
+    let mut words = vec!["assemble".to_owned(), old_out, "--out".to_owned(), new_out];
+    if let Some(seed) = new_seed {
+        words.push(format!("--seed={seed}"));
+    }
+    words.extend(flags_of(samples));
+
+    let quoted_words: Vec<_> = words.iter().map(|word| shell_word(word.as_ref())).collect();
+    let command = quoted_words.join(" ");
     format!(
         "\nThis makes such samples from the finished functions and their inputs, without a model:\n  case2code {command}\n\
          It needs the run's stages/. Without that, `case2code select` can still change --chat and --format."
     )
 }
 
-/// The commands that make the new functions of this process's run, and merge them with those in `out`.
+/// Returns the flags and their values for those settings that differ from the defaults.
+fn flags_of(samples: &AssembleSettings) -> Vec<String> {
+    let defaults = json!(AssembleSettings::default());
+    let Value::Object(settings) = json!(samples) else { return Vec::new() };
+
+    let mut words = Vec::new();
+    for (name, value) in settings {
+        if defaults[&name] == value {
+            continue;
+        }
+
+        words.push(format!("--{}", name.replace('_', "-")));
+        match value {
+            // A switch takes no value.
+            Value::Bool(_) => {}
+            Value::String(text) => words.push(text),
+            Value::Array(entries) => words.push(entries.iter().filter_map(Value::as_str).collect::<Vec<_>>().join(",")),
+            number => words.push(number.to_string()),
+        }
+    }
+    words
+}
+
+/// Advises the commands that make only those functions that `out` lacks, and merge them with the functions in `out`.
 pub fn for_new_functions(out: &Path, excluded: &[PathBuf]) -> String {
     format!(
         "\nTo pay only for the new functions, and to merge them with the finished ones:\n{}\n\
          There, --max-functions counts only new functions. The merge keeps all finished samples, unless you add --where.\n\
          The finished samples keep the licence that they had. If one has changed, start anew.",
-        run_and_merge(out, excluded, None)
+        run_and_merge_commands(out, excluded, None)
     )
 }
 
-/// The commands that try the `failed` functions of this process's run again. `None` if there are none.
+/// Advises the commands that try the `failed` functions of this process's run again. Returns `None` if none has failed.
 pub fn for_failed(failed: u64, parts: u64, out: &Path, excluded: &[PathBuf]) -> Option<String> {
-    // A part knows only its own failures, and all parts need the same --max-functions.
-    let (when, limit) = if parts > 1 { (" once all parts are finished", None) } else { ("", Some(failed)) };
-    let commands = run_and_merge(out, excluded, limit);
-    (failed > 0).then(|| format!("To try the failed functions again{when}, and to merge the samples:\n{commands}"))
+    if failed == 0 {
+        return None;
+    }
+
+    // A part knows only its own failures, and all parts need the same `--max-functions`. So that flag stays as it is there.
+    let has_parts = parts > 1;
+    let max_functions = if has_parts { None } else { Some(failed) };
+    let when = if has_parts { " once all parts are finished" } else { "" };
+
+    let commands = run_and_merge_commands(out, excluded, max_functions);
+    Some(format!("To try the failed functions again{when}, and to merge the samples:\n{commands}"))
 }
 
-/// This process's command for what `out` lacks, and the merge of both outputs. `limit` replaces a `--max-functions`.
-fn run_and_merge(out: &Path, excluded: &[PathBuf], limit: Option<u64>) -> String {
-    let old = out.to_string_lossy();
-    let old = old.trim_end_matches('/');
-    let is_free =
-        |number: &u32| ["new", "all"].iter().all(|kind| !Path::new(&format!("{old}-{kind}{number}")).exists());
-    let number = (1..u32::MAX).find(is_free).unwrap_or_default();
-    let mut words = Vec::<String>::new();
-    for word in typed_arguments().chain(INHERITED.get().into_iter().flatten().cloned()) {
-        let word = word.to_string_lossy();
-        let (start, value) = word.split_at(word.find('=').filter(|_| word.starts_with("--")).map_or(0, |at| at + 1));
-        let flag = start.strip_suffix('=').or(words.last().map(String::as_str)).unwrap_or_default();
+/// Returns two command lines. The first repeats this process's command with a new output, and excludes what `out` has. The
+/// second merges both outputs.
+///
+/// If this process's command has `--max-functions`, then `max_functions` replaces its value.
+fn run_and_merge_commands(out: &Path, excluded: &[PathBuf], max_functions: Option<u64>) -> String {
+    let old_out = without_final_slash(out);
+    let is_taken = |kind: &str, number: u32| Path::new(&format!("{old_out}-{kind}{number}")).exists();
+    let number = (1..u32::MAX).find(|&number| !is_taken("new", number) && !is_taken("all", number)).unwrap_or_default();
+
+    let mut run = repeated_command(number, max_functions);
+
+    // A flag hides the `exclude` of a settings file. So the new flag repeats those paths, unless a flag has named them.
+    let mut paths_to_exclude = Vec::new();
+    let has_exclude_flag = run.iter().any(|word| word.starts_with("--exclude"));
+    if !has_exclude_flag {
+        paths_to_exclude.extend(excluded.iter().map(|path| path.display().to_string()));
+    }
+    paths_to_exclude.push(old_out.clone());
+    run.extend(["--exclude".to_owned(), paths_to_exclude.join(",")]);
+
+    let new_out = format!("{old_out}-new{number}");
+    let merged_out = format!("{}-all{number}", local_name(&old_out));
+    let merge = ["select", &old_out, &new_out, "--out", &merged_out];
+
+    let run_line = shlex::try_join(run.iter().map(String::as_str)).unwrap_or_default();
+    let merge_line = shlex::try_join(merge).unwrap_or_default();
+    format!("  case2code {run_line}\n  case2code {merge_line}")
+}
+
+/// Returns the arguments of this process for a new run. Its places get the suffix `-new{number}`, and secrets are hidden.
+fn repeated_command(number: u32, max_functions: Option<u64>) -> Vec<String> {
+    let inherited_arguments = INHERITED.get().into_iter().flatten().cloned();
+
+    let mut words: Vec<String> = Vec::new();
+    for argument in typed_arguments().chain(inherited_arguments) {
+        let word = argument.to_string_lossy();
+
+        // A value comes as `--flag=value`, or as the word after `--flag`.
+        let (prefix, value) = split_after_flag(&word);
+        let previous_word = words.last().map_or("", String::as_str);
+        let flag = prefix.strip_suffix('=').unwrap_or(previous_word);
+
         let may_be_secret = word.contains("llm-header ") || flag == "--llm-header" || has_credentials(value);
-        words.push(if may_be_secret {
-            format!("{start}AS_BEFORE")
-        } else if PLACES.contains(&flag) {
-            format!("{start}{}-new{number}", value.trim_end_matches('/'))
-        } else if let Some(limit) = limit.filter(|_| flag == "--max-functions") {
-            format!("{start}{limit}")
+        let new_word = if may_be_secret {
+            format!("{prefix}AS_BEFORE")
+        } else if PLACE_FLAGS.contains(&flag) {
+            format!("{prefix}{}-new{number}", value.trim_end_matches('/'))
+        } else if flag == "--max-functions"
+            && let Some(limit) = max_functions
+        {
+            format!("{prefix}{limit}")
         } else {
             word.to_string()
-        });
+        };
+        words.push(new_word);
     }
-    // A flag would hide those of a settings file.
-    let unnamed = excluded.iter().filter(|_| !words.iter().any(|word| word.starts_with("--exclude")));
-    let all = Vec::from_iter(unnamed.map(|path| path.display().to_string()).chain([old.to_owned()]));
-    words.extend(["--exclude".to_owned(), all.join(",")]);
-    let merge = [
-        "select".to_owned(),
-        old.to_owned(),
-        format!("{old}-new{number}"),
-        "--out".to_owned(),
-        format!("{}-all{number}", local_name(old)),
-    ];
-    let [run, merge] =
-        [&words[..], &merge].map(|words| shlex::try_join(words.iter().map(String::as_str)).unwrap_or_default());
-    format!("  case2code {run}\n  case2code {merge}")
+    words
 }
 
-/// `select` and `assemble` write to a folder.
-fn local_name(old: &str) -> &str {
-    if old.contains("://") { old.rsplit('/').next().unwrap_or_default() } else { old }
+/// Splits `--flag=value` into `--flag=` and `value`. For any other word, the first half is empty.
+fn split_after_flag(word: &str) -> (&str, &str) {
+    match word.find('=') {
+        Some(position) if word.starts_with("--") => word.split_at(position + 1),
+        _ => ("", word),
+    }
 }
 
+fn without_final_slash(out: &Path) -> String {
+    out.to_string_lossy().trim_end_matches('/').to_owned()
+}
+
+/// Returns a path as it is, and the last segment of a URL. `select` and `assemble` can write only to a local folder.
+fn local_name(out: &str) -> &str {
+    if out.contains("://") { out.rsplit('/').next().unwrap_or_default() } else { out }
+}
+
+/// Whether a value has a URL with a user name or with a query. Both may hold a secret.
 fn has_credentials(value: &str) -> bool {
-    let mut hosts = value.split("://").skip(1).filter_map(|rest| rest.split('/').next());
-    hosts.any(|host| host.contains('@')) || value.contains("http") && value.contains('?')
+    let mut authorities = value.split("://").skip(1).filter_map(|after_scheme| after_scheme.split('/').next());
+    let has_user = authorities.any(|authority| authority.contains('@'));
+    let has_query = value.contains("http") && value.contains('?');
+
+    has_user || has_query
 }

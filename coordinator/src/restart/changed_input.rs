@@ -1,4 +1,6 @@
 //! Says which input files have changed since a run began.
+//!
+//! For that, the run remembers a *digest* of each file: its name, its size and a hash.
 
 use std::{
     fmt,
@@ -17,111 +19,176 @@ use serde::{
 
 use crate::{identity::input_of, items::item_keys};
 
-/// It outlasts the run's state, because a finished run is refused too.
-const FILE: &str = ".inputs.json";
+/// The file with the digests. It lies outside the run's state and outlasts it, because a finished run is refused too if
+/// its input has changed.
+const DIGESTS_FILE: &str = ".inputs.json";
+
+/// The most files that one line of a message names.
 const MAX_NAMED: usize = 10;
 
-/// Remembers the files of the run in `folder`. Warns of a file that may have changed unseen.
+/// Saves the digests of the listed files in `folder`, unless they are saved already.
+///
+/// The hash of a large file covers only a sample of it. So this warns if such a file has the same hash but another time.
 pub fn remember(folder: &Path, listing: &Listing) -> anyhow::Result<()> {
-    let (mut digests, mut is_same, mut touched) = (listing.digests.iter(), true, None);
-    let compare = |old: FileDigest| {
-        let new = digests.next();
-        is_same &= new.as_ref() == Some(&old);
-        touched = touched.take().or(new.filter(|new| old.hash == new.hash && old.sampled_at != new.sampled_at));
-    };
-    for_each_remembered(folder, compare);
-    if let Some(file) = touched {
+    let mut current_digests = listing.digests.iter();
+    let mut has_changed = false;
+    let mut first_touched_file = None;
+
+    for_each_remembered(folder, |remembered| {
+        let Some(current) = current_digests.next() else {
+            has_changed = true;
+            return;
+        };
+        has_changed |= current != remembered;
+
+        let is_touched = current.hash == remembered.hash && current.sampled_at != remembered.sampled_at;
+        if is_touched && first_touched_file.is_none() {
+            first_touched_file = Some(current.name);
+        }
+    });
+
+    if let Some(name) = first_touched_file {
         tracing::warn!(
-            "{} has another time; it counts as unchanged, because its size and 4 MiB of it are the same",
-            file.name
+            "{name} has another time; it counts as unchanged, because its size and 4 MiB of it are the same"
         );
     }
-    if !is_same || digests.next().is_some() {
-        let write = |file: &mut _| Ok(serde_json::Serializer::new(file).collect_seq(listing.digests.iter())?);
-        saved_state::replace_with(&folder.join(FILE), write)?;
+
+    let has_new_files = current_digests.next().is_some();
+    if has_changed || has_new_files {
+        saved_state::replace_with(&folder.join(DIGESTS_FILE), |file| {
+            Ok(serde_json::Serializer::new(file).collect_seq(listing.digests.iter())?)
+        })?;
     }
     Ok(())
 }
 
-/// Reads one digest at a time, because there may be ten million. Returns whether there is such a list.
+/// Calls `visit` for each remembered digest. Returns whether the list exists and could be read to its end.
+///
+/// The digests are read one at a time, because there may be ten million.
 fn for_each_remembered(folder: &Path, visit: impl FnMut(FileDigest)) -> bool {
-    struct Each<F>(F);
+    let Ok(file) = File::open(folder.join(DIGESTS_FILE)) else { return false };
 
-    impl<'de, F: FnMut(FileDigest)> Visitor<'de> for Each<F> {
-        type Value = ();
-
-        fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-            f.write_str("a list of files")
-        }
-
-        fn visit_seq<A: SeqAccess<'de>>(mut self, mut files: A) -> Result<(), A::Error> {
-            while let Some(file) = files.next_element()? {
-                self.0(file);
-            }
-            Ok(())
-        }
-    }
-
-    let read = |file| serde_json::Deserializer::from_reader(BufReader::new(file)).deserialize_seq(Each(visit)).is_ok();
-    File::open(folder.join(FILE)).is_ok_and(read)
+    let mut deserializer = serde_json::Deserializer::from_reader(BufReader::new(file));
+    deserializer.deserialize_seq(DigestVisitor { visit }).is_ok()
 }
 
-/// Lines that name the files. `None` if the input is the same.
-pub fn describe(folder: &Path, listing: &Listing, saved: &Identity, now: &Identity) -> Option<String> {
-    let earlier = input_of(saved).filter(|earlier| Some(earlier) != input_of(now).as_ref() && !saved.is_selection())?;
-    let mut before = Vec::new();
-    if !for_each_remembered(folder, |file| before.push(hashes_of(&file))) {
-        let is_newer = |path: &Path| {
-            earlier.modified_unix_s > 0 && fs::metadata(path).is_ok_and(|file| file.mtime() > earlier.modified_unix_s)
-        };
-        let mut newer = Names::default();
-        listing.inputs.iter().filter(|input| is_newer(&input.path)).for_each(|input| newer.add(&input.name));
-        return Some(newer.line("written since"));
+/// Lets serde hand over the elements of a JSON list one by one, without collecting them.
+struct DigestVisitor<F> {
+    visit: F,
+}
+
+impl<'de, F: FnMut(FileDigest)> Visitor<'de> for DigestVisitor<F> {
+    type Value = ();
+
+    fn expecting(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        formatter.write_str("a list of files")
     }
-    before.sort_unstable();
-    let position = |name| before.binary_search_by_key(&name, |(name, _)| *name);
-    let mut is_left = vec![false; before.len()];
-    let [mut changed, mut added, mut gone] = <[Names; 3]>::default();
+
+    fn visit_seq<A: SeqAccess<'de>>(mut self, mut digests: A) -> Result<(), A::Error> {
+        while let Some(digest) = digests.next_element()? {
+            (self.visit)(digest);
+        }
+        Ok(())
+    }
+}
+
+/// Returns lines that name the files that differ between the `saved` run in `folder` and the `current` command.
+///
+/// Returns `None` if the input is the same, or if the saved run has no input files to compare.
+pub fn describe(folder: &Path, listing: &Listing, saved: &Identity, current: &Identity) -> Option<String> {
+    let saved_input = input_of(saved)?;
+    let is_same_input = input_of(current).as_ref() == Some(&saved_input);
+    if is_same_input || saved.is_selection() {
+        return None;
+    }
+
+    let mut remembered = Vec::new();
+    let has_digests = for_each_remembered(folder, |file| remembered.push(FileHashes::of(&file)));
+    if has_digests {
+        Some(describe_by_digests(folder, listing, remembered))
+    } else {
+        Some(describe_by_time(listing, saved_input.modified_unix_s))
+    }
+}
+
+/// Names the files that were written after `saved_unix_s`. A saved time of 0 is unknown, and then no file is named.
+fn describe_by_time(listing: &Listing, saved_unix_s: i64) -> String {
+    let is_newer = |path: &Path| saved_unix_s > 0 && fs::metadata(path).is_ok_and(|file| file.mtime() > saved_unix_s);
+
+    let mut newer = FileNames::default();
+    for input in listing.inputs.iter() {
+        if is_newer(&input.path) {
+            newer.add(&input.name);
+        }
+    }
+    newer.line("written since")
+}
+
+/// Names the files that have changed, are new, or are gone.
+fn describe_by_digests(folder: &Path, listing: &Listing, mut remembered: Vec<FileHashes>) -> String {
+    remembered.sort_unstable();
+    let position_of = |file: FileHashes| remembered.binary_search_by_key(&file.name, |other| other.name).ok();
+
+    let mut changed = FileNames::default();
+    let mut added = FileNames::default();
+    let mut is_still_listed = vec![false; remembered.len()];
     for file in listing.digests.iter() {
-        let (name, content) = hashes_of(&file);
-        let Ok(at) = position(name) else {
+        let hashes = FileHashes::of(&file);
+        let Some(position) = position_of(hashes) else {
             added.add(&file.name);
             continue;
         };
-        is_left[at] = true;
-        if before[at].1 != content {
+
+        is_still_listed[position] = true;
+        if remembered[position].content != hashes.content {
             changed.add(&file.name);
         }
     }
+
+    // Only hashes are in memory, so the names of the missing files must be read again.
+    let mut gone = FileNames::default();
     for_each_remembered(folder, |file| {
-        if position(hashes_of(&file).0).is_ok_and(|at| !is_left[at]) {
+        if position_of(FileHashes::of(&file)).is_some_and(|position| !is_still_listed[position]) {
             gone.add(&file.name);
         }
     });
-    Some([changed.line("changed, or under another licence"), added.line("new"), gone.line("gone")].concat())
+
+    [changed.line("changed, or under another licence"), added.line("new"), gone.line("gone")].concat()
 }
 
-/// The hashes of a file's name and of its content.
-fn hashes_of(file: &FileDigest) -> (u64, u64) {
-    let key = item_keys::key(&file.name, &format!("{} {}", file.bytes, file.hash), false);
-    (key.id, key.code)
+/// A digest in only 16 bytes, so that millions of them fit in memory. They sort by `name` first.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+struct FileHashes {
+    name: u64,
+    content: u64,
 }
 
-/// The first names of some files, and their number.
+impl FileHashes {
+    fn of(file: &FileDigest) -> Self {
+        // The key of an item is borrowed here only because it has hashes of two strings.
+        let key = item_keys::key(&file.name, &format!("{} {}", file.bytes, file.hash), false);
+        Self { name: key.id, content: key.code }
+    }
+}
+
+/// Counts files, and keeps the names of the first few.
 #[derive(Default)]
-struct Names {
-    first: Vec<String>,
+struct FileNames {
+    first_names: Vec<String>,
     count: usize,
 }
 
-impl Names {
+impl FileNames {
     fn add(&mut self, name: &str) {
         self.count += 1;
-        self.first.extend((self.count <= MAX_NAMED).then(|| name.escape_debug().to_string()));
+        if self.count <= MAX_NAMED {
+            self.first_names.push(name.escape_debug().to_string());
+        }
     }
 
+    /// Returns a line break and a line that names the files after the label `kind`. It is empty if there are no files.
     fn line(&self, kind: &str) -> String {
-        let named = self.first.join(", ");
+        let named = self.first_names.join(", ");
         match self.count {
             0 => String::new(),
             1..=MAX_NAMED => format!("\n  {kind}: {named}"),

@@ -1,4 +1,8 @@
-//! What a command does with the state that it finds. Nothing here reads or writes.
+//! Decides what a command does with the state that it finds. Nothing here reads or writes.
+//!
+//! A command writes into a *work folder*, and moves each shard from there to the output. A *claim* in the output names
+//! that work folder and a *start*, which is an id that the work folder stores too. A run may be divided into *parts*, each
+//! with its own work folder and claim.
 
 use std::{collections::BTreeSet, path::PathBuf};
 
@@ -17,123 +21,172 @@ use crate::{
 };
 
 /// What a command finds in its output and in its work folder.
-pub struct Found {
+pub struct StoredState {
     pub part: Part,
-    /// Whether the command collects its items itself. A sink cannot get them again.
+    /// Whether the command is `run`, which collects its items itself. A sink cannot get its items again.
     pub is_run: bool,
-    pub output: Output,
-    pub work: WorkFolder,
+    pub output: OutputState,
+    pub work: WorkFolderState,
 }
 
 #[derive(Default)]
-pub struct Output {
+pub struct OutputState {
+    /// All files in the output, including those of other parts.
     pub files: Sizes,
+    /// The claim of this part.
     pub claim: Option<Claim>,
-    /// Whether a process runs in another work folder, which the claim names.
+    /// Whether the claim names another work folder, in which a process is running.
     pub is_in_use: bool,
-    /// The files that the part has listed when it finished.
+    /// The files that the part listed as its own when it finished. Empty for a run without parts.
     pub listed: Sizes,
 }
 
 #[derive(Default)]
-pub struct WorkFolder {
-    /// An absolute path.
+pub struct WorkFolderState {
+    /// The absolute path of the folder.
     pub path: PathBuf,
+    /// The start that the folder stores.
     pub start: Option<String>,
-    /// Whether it names an output. Up to 0.6.0, it does so from its first upload on.
+    /// Whether the folder names an output. Up to release 0.6.0, a folder does so only from its first upload on.
     pub is_marked: bool,
-    /// The output that it names, if that is another one and still exists.
+    /// The output that the folder names, if that is not the command's output and still exists.
     pub other_output: Option<String>,
-    /// Whether it holds a run, finished or not.
+    /// Whether the folder holds a run, finished or not.
     pub has_run: bool,
+    /// The files that were uploaded from the folder.
     pub uploaded: Sizes,
 }
 
 #[derive(Debug, PartialEq, Eq)]
-pub enum Decision {
-    /// The work folder belongs to the output.
+pub enum RestartDecision {
+    /// The work folder belongs to the output, and is used as it is.
     Continue,
-    /// The output has nothing of this part. Nothing in the work folder is used.
+    /// The output has nothing of this part, so nothing in the work folder is used.
     StartAnew,
-    /// The part is finished in the output, and the work folder is told so.
+    /// The part is finished in the output. The work folder gets the state of a finished part.
     Recall,
     /// The work folder is made again from the records in the output.
     Rebuild,
-    Refuse(Refusal),
+    Refuse(RestartRefusal),
 }
 
 #[derive(Debug, PartialEq, Eq)]
-pub enum Refusal {
+pub enum RestartRefusal {
     /// The work folder belongs to this other output.
     OtherOutput(String),
     /// The output has files that no claim accounts for.
     ForeignFiles,
-    /// A process writes the part from this work folder.
+    /// Another process is writing the part from this work folder.
     InUse(PathBuf),
     /// The part cannot go on without this work folder.
     NeedsWorkFolder(PathBuf),
 }
 
-impl Found {
-    pub fn decide(&self) -> Decision {
-        let Self { output, work, .. } = self;
-        let is_own = self.is_work_folder_own();
-        if let Some(url) = work.other_output.clone().filter(|_| !is_own) {
-            return Decision::Refuse(Refusal::OtherOutput(url));
+impl StoredState {
+    pub fn decide(&self) -> RestartDecision {
+        if let Some(refusal) = self.conflict() {
+            return RestartDecision::Refuse(refusal);
         }
-        if let Some(claim) = output.claim.as_ref().filter(|_| output.is_in_use) {
-            return Decision::Refuse(Refusal::InUse(claim.work_folder.clone()));
+        if self.is_part_of_run() && self.can_rebuild() && self.has_lost_files() {
+            return RestartDecision::Rebuild;
         }
-        let expected = if is_own && work.has_run { &work.uploaded } else { &output.listed };
-        if self.is_job() && self.can_rebuild() && ensure_stored(expected, &output.files).is_err() {
-            return Decision::Rebuild;
+
+        let has_shards = self.has_shards();
+        let is_finished = self.is_finished();
+        let output_has_results = has_shards || is_finished;
+
+        // A work folder without a run knows nothing of the results in the output.
+        let work_folder_lacks_results = output_has_results && !self.work.has_run;
+        if self.work_folder_belongs_to_output() && !work_folder_lacks_results {
+            return RestartDecision::Continue;
         }
-        let has_shards = self.own_files().next().is_some();
-        if is_own && (work.has_run || !has_shards && !self.is_finished()) {
-            return Decision::Continue;
+        if is_finished {
+            return RestartDecision::Recall;
         }
-        if self.is_finished() {
-            return Decision::Recall;
-        }
-        match &output.claim {
-            None if self.has_foreign_files() => Decision::Refuse(Refusal::ForeignFiles),
-            None => Decision::StartAnew,
-            Some(_) if !has_shards || self.can_rebuild() => Decision::Rebuild,
-            Some(claim) => Decision::Refuse(Refusal::NeedsWorkFolder(claim.work_folder.clone())),
+
+        match &self.output.claim {
+            None if self.has_foreign_files() => RestartDecision::Refuse(RestartRefusal::ForeignFiles),
+            None => RestartDecision::StartAnew,
+            Some(_) if !has_shards || self.can_rebuild() => RestartDecision::Rebuild,
+            Some(claim) => RestartDecision::Refuse(RestartRefusal::NeedsWorkFolder(claim.work_folder.clone())),
         }
     }
 
-    /// The part's files in the output, each with the number of its shard in the run.
-    pub fn own_files(&self) -> impl Iterator<Item = (u64, &String)> {
-        let numbered = self.output.files.keys().filter_map(|name| Some((shard_of(name)?, name)));
-        numbered.filter(|(shard, _)| self.part.has(*shard))
+    /// Returns a refusal if the work folder serves another output, or if another process is writing this output.
+    fn conflict(&self) -> Option<RestartRefusal> {
+        if let Some(url) = &self.work.other_output
+            && !self.work_folder_belongs_to_output()
+        {
+            return Some(RestartRefusal::OtherOutput(url.clone()));
+        }
+        if let Some(claim) = &self.output.claim
+            && self.output.is_in_use
+        {
+            return Some(RestartRefusal::InUse(claim.work_folder.clone()));
+        }
+        None
     }
 
-    /// Whether the output has shards of the part, or a backup of its state.
+    /// Whether a file that the part has uploaded is missing in the output, or has another size there.
+    fn has_lost_files(&self) -> bool {
+        let work_folder_knows_uploads = self.work_folder_belongs_to_output() && self.work.has_run;
+        let expected = if work_folder_knows_uploads { &self.work.uploaded } else { &self.output.listed };
+        ensure_stored(expected, &self.output.files).is_err()
+    }
+
+    /// Returns the names of the files of this part's shards in the output, each with the number of its shard in the run.
+    fn shard_files(&self) -> impl Iterator<Item = (u64, &String)> {
+        let files_of_all_parts = self.output.files.keys().filter_map(|name| Some((shard_of(name)?, name)));
+        files_of_all_parts.filter(|(shard, _)| self.part.has(*shard))
+    }
+
+    /// Whether the output has shards of this part.
+    fn has_shards(&self) -> bool {
+        self.shard_files().next().is_some()
+    }
+
+    /// Whether the output has shards of this part, or a backup of its state.
     pub fn has_paid_work(&self) -> bool {
         let backup = backup_prefix(self.part);
-        self.own_files().next().is_some() || self.output.files.keys().any(|name| name.starts_with(&backup))
+        self.has_shards() || self.output.files.keys().any(|name| name.starts_with(&backup))
     }
 
     /// Whether the command is `run --parts`.
-    fn is_job(&self) -> bool {
+    fn is_part_of_run(&self) -> bool {
         self.is_run && self.part != Part::WHOLE
     }
 
-    pub fn is_work_folder_own(&self) -> bool {
-        let Self { output, work, .. } = self;
-        match (&work.start, &output.claim) {
-            (Some(start), claim) => claim.as_ref().is_some_and(|claim| claim.start == *start),
-            // A process has ended between writing the two sides.
-            (None, Some(claim)) => work.has_run && claim.work_folder == work.path,
-            // Up to 0.6.0, only its traces in the output show that this is the same start.
-            (None, None) if work.other_output.is_some() => false,
-            (None, None) if self.is_job() => output.files.contains_key(&status_name(self.part.number)),
-            (None, None) if work.is_marked => self.own_files().next().is_some(),
-            (None, None) => !self.has_foreign_files(),
+    /// Whether the work folder and the output come from the same start.
+    pub fn work_folder_belongs_to_output(&self) -> bool {
+        let work = &self.work;
+        let Some(claim) = &self.output.claim else {
+            return work.start.is_none() && self.belongs_to_output_without_claim();
+        };
+
+        match &work.start {
+            Some(start) => claim.start == *start,
+            // A process has written the claim, but ended before it could store the start in its work folder.
+            None => work.has_run && claim.work_folder == work.path,
         }
     }
 
+    /// Decides [`Self::work_folder_belongs_to_output`] if neither side names a start.
+    ///
+    /// That is so before the first claim, and for all runs of releases up to 0.6.0. Only the traces that the work folder
+    /// has left in the output can then show that the two belong together.
+    fn belongs_to_output_without_claim(&self) -> bool {
+        if self.work.other_output.is_some() {
+            return false;
+        }
+        if self.is_part_of_run() {
+            return self.output.files.contains_key(&status_name(self.part.number));
+        }
+
+        let has_uploaded = self.work.is_marked;
+        if has_uploaded { self.has_shards() } else { !self.has_foreign_files() }
+    }
+
+    /// Whether the output says that this part is finished.
     fn is_finished(&self) -> bool {
         if self.part == Part::WHOLE {
             return self.output.claim.is_some() && self.output.files.contains_key("run.json");
@@ -141,27 +194,47 @@ impl Found {
         self.output.files.contains_key(&manifest_name(self.part.number))
     }
 
-    /// Samples without their records would have to be paid for again.
+    /// Whether the output has all that is needed to make the work folder again.
+    ///
+    /// Each shard needs its records from `stages/`, or its samples would have to be paid for again. A shard that has
+    /// nothing but its manifest has no samples to lose.
     fn can_rebuild(&self) -> bool {
-        let recorded: BTreeSet<u64> =
-            self.own_files().filter(|(_, name)| is_of_records(name)).map(|(shard, _)| shard).collect();
         let has_identity = self.output.claim.as_ref().is_some_and(|claim| claim.identity.is_some());
-        self.is_run
-            && has_identity
-            && self.own_files().all(|(shard, name)| is_shard_manifest(name) || recorded.contains(&shard))
+        if !self.is_run || !has_identity {
+            return false;
+        }
+
+        let shards_with_records: BTreeSet<u64> =
+            self.shard_files().filter(|(_, name)| is_of_records(name)).map(|(shard, _)| shard).collect();
+        self.shard_files().all(|(shard, name)| is_shard_manifest(name) || shards_with_records.contains(&shard))
     }
 
-    /// Whether the output has files that are not from the other parts.
+    /// Whether the output has files that the other parts of the run cannot have written.
     fn has_foreign_files(&self) -> bool {
-        let is_expected = |name: &String| match shard_of(name) {
-            _ if self.part == Part::WHOLE => false,
-            Some(shard) => !self.part.has(shard),
-            None if name.starts_with(&backup_prefix(self.part)) => false,
-            None if *name == manifest_name(self.part.number) || *name == claim_name(Part::WHOLE) => false,
-            None if name == "report.html" => !self.output.files.contains_key("run.json"),
-            None => is_of_stages(name) || name.split('/').next() == Some(PARTS),
-        };
-        !self.output.files.keys().all(is_expected)
+        !self.output.files.keys().all(|name| self.may_be_from_other_part(name))
+    }
+
+    fn may_be_from_other_part(&self, name: &str) -> bool {
+        if self.part == Part::WHOLE {
+            return false;
+        }
+        if let Some(shard) = shard_of(name) {
+            return !self.part.has(shard);
+        }
+
+        let is_from_this_part = name.starts_with(&backup_prefix(self.part)) || name == manifest_name(self.part.number);
+        let is_from_run_without_parts = name == claim_name(Part::WHOLE);
+        if is_from_this_part || is_from_run_without_parts {
+            return false;
+        }
+
+        // A report together with `run.json` belongs to a run that is finished.
+        if name == "report.html" {
+            return !self.output.files.contains_key("run.json");
+        }
+
+        let top_folder = name.split('/').next();
+        is_of_stages(name) || top_folder == Some(PARTS)
     }
 }
 
@@ -169,12 +242,15 @@ impl Found {
 #[derive(Debug, PartialEq, Eq)]
 pub enum ShareDecision {
     Keep,
-    /// They are checked against the shared index, and get their verdicts from there.
+    /// The items stay, but which of them are duplicates is read from the shared index again.
     Check,
+    /// The items are deleted.
     CollectAgain,
 }
 
-/// `owner` is the run that the items name. Up to 0.6.0, they name none.
+/// Decides about the collected items of a part of `run`. `has_begun` says whether the part has published items.
+///
+/// `owner` is the run for which the items were collected. Releases up to 0.6.0 did not store it.
 pub fn for_share(owner: Option<&str>, run: &str, has_begun: bool) -> ShareDecision {
     match owner {
         Some(owner) if owner == run => ShareDecision::Keep,
@@ -188,40 +264,40 @@ pub fn for_share(owner: Option<&str>, run: &str, has_begun: bool) -> ShareDecisi
 mod tests {
     use runtime::manifest::Identity;
 
-    use super::{Claim, Decision, Found, Output, Part, Refusal, WorkFolder};
+    use super::{Claim, OutputState, Part, RestartDecision, RestartRefusal, StoredState, WorkFolderState};
 
     const DATA: &str = "data/part-00000.parquet";
     const RECORDS: &str = "stages/outcomes/part-00000.jsonl.zst";
 
     /// Part 0 of 2, with the starts that the work folder and the output name.
-    fn found(own: Option<&str>, claimed: Option<&str>, files: &[&str]) -> Found {
+    fn found(own: Option<&str>, claimed: Option<&str>, files: &[&str]) -> StoredState {
         let identity = Identity::new(serde_json::json!({})).ok();
         let claim = claimed.map(|start| Claim { start: start.into(), work_folder: "/first".into(), identity });
         let files = files.iter().map(|name| ((*name).to_owned(), 1)).collect();
-        Found {
+        StoredState {
             part: Part { number: 0, count: 2 },
             is_run: true,
-            output: Output { files, claim, ..Output::default() },
-            work: WorkFolder { start: own.map(str::to_owned), has_run: true, ..WorkFolder::default() },
+            output: OutputState { files, claim, ..OutputState::default() },
+            work: WorkFolderState { start: own.map(str::to_owned), has_run: true, ..WorkFolderState::default() },
         }
     }
 
     #[test]
     fn a_work_folder_is_used_only_for_its_own_start() {
-        let needs_first = || Decision::Refuse(Refusal::NeedsWorkFolder("/first".into()));
+        let needs_first = || RestartDecision::Refuse(RestartRefusal::NeedsWorkFolder("/first".into()));
         let (a, b) = (Some("a"), Some("b"));
-        assert_eq!(found(a, a, &[DATA]).decide(), Decision::Continue);
-        assert_eq!(found(a, None, &["data/part-00001.parquet"]).decide(), Decision::StartAnew);
-        assert_eq!(found(a, None, &[DATA]).decide(), Decision::Refuse(Refusal::ForeignFiles));
-        assert_eq!(found(a, b, &[DATA, RECORDS]).decide(), Decision::Rebuild);
+        assert_eq!(found(a, a, &[DATA]).decide(), RestartDecision::Continue);
+        assert_eq!(found(a, None, &["data/part-00001.parquet"]).decide(), RestartDecision::StartAnew);
+        assert_eq!(found(a, None, &[DATA]).decide(), RestartDecision::Refuse(RestartRefusal::ForeignFiles));
+        assert_eq!(found(a, b, &[DATA, RECORDS]).decide(), RestartDecision::Rebuild);
         assert_eq!(found(a, b, &[DATA]).decide(), needs_first());
-        assert_eq!(Found { is_run: false, ..found(a, b, &[DATA, RECORDS]) }.decide(), needs_first());
-        assert_eq!(found(a, b, &[DATA, "parts/0.json"]).decide(), Decision::Recall);
+        assert_eq!(StoredState { is_run: false, ..found(a, b, &[DATA, RECORDS]) }.decide(), needs_first());
+        assert_eq!(found(a, b, &[DATA, "parts/0.json"]).decide(), RestartDecision::Recall);
     }
 
     #[test]
     fn a_work_folder_of_an_older_release_needs_its_traces_in_the_output() {
-        assert_eq!(found(None, None, &["parts/0.status.json"]).decide(), Decision::Continue);
-        assert_eq!(found(None, None, &["parts/1.status.json"]).decide(), Decision::StartAnew);
+        assert_eq!(found(None, None, &["parts/0.status.json"]).decide(), RestartDecision::Continue);
+        assert_eq!(found(None, None, &["parts/1.status.json"]).decide(), RestartDecision::StartAnew);
     }
 }

@@ -1,5 +1,9 @@
-//! Opens the places in which a run keeps state, and lets it use only its own. The output says which run there is: once it
-//! is deleted, no other state counts.
+//! Opens the places in which a run keeps state, and makes sure that the run uses only its own state.
+//!
+//! The output says which run there is. Once the output is deleted, no other state counts.
+//!
+//! A run may write into a *work folder* first, and move each shard to the output later. It then puts a *claim* into the
+//! output, which names the work folder and a *start*. The start is an id that the work folder stores too.
 //!
 //! | place | how it names its run |
 //! | --- | --- |
@@ -9,15 +13,15 @@
 //! | the batch folder | not at all: each result has the hash of its whole request |
 //! | `--state` of `submit` | by the identity, and by the run's id on the broker |
 //!
-//! - [`decision`]: whether to continue, to make something again, or to refuse
-//! - [`changed_input`]: explains a refusal for other input files, and [`advice`] names the cheapest way on
-//! - `found`: reads what the decision needs
-//! - `work_folder`: carries it out, and `restore` then takes over the shards and the backup in the output
+//! - `inspection` reads what the output and the work folder say.
+//! - [`decision`] decides whether to continue, to make something again, or to refuse.
+//! - `work_folder` carries that decision out. `restore` then takes over the shards and the backup in the output.
+//! - [`changed_input`] explains a refusal because of other input files, and [`advice`] names the cheapest way to go on.
 
 pub mod advice;
 pub mod changed_input;
 pub mod decision;
-mod found;
+mod inspection;
 mod restore;
 mod work_folder;
 
@@ -36,8 +40,8 @@ use runtime::{
     saved_state::{self, lock_folder, with_advice},
 };
 
-use self::decision::{Decision, Found, Refusal, ShareDecision};
-pub use self::found::job_folder;
+use self::decision::{RestartDecision, RestartRefusal, ShareDecision, StoredState};
+pub use self::inspection::job_folder;
 use crate::{
     destination::{
         Destination,
@@ -49,67 +53,77 @@ use crate::{
     sink::shards::Shards,
 };
 
-/// The output of a `run` or a sink, and its work folder if it has one. No other process uses that folder meanwhile.
+/// The output of a `run` or a sink, and its work folder if it has one. No other process can use that folder meanwhile.
 pub struct Places {
     pub destination: Destination,
+    /// The value of `--out`.
     out: PathBuf,
-    /// `None` without a work folder.
-    found: Option<Found>,
+    /// What the output and the work folder held when they were opened. `None` if there is no work folder.
+    stored: Option<StoredState>,
     _lock: Option<LockFile>,
 }
 
 impl Places {
-    /// Leaves `folder` with state of the run in `out` only. Nothing in the output changes before the settings are checked.
+    /// Opens the output `out`. `folder` is where the command writes: a work folder, or `out` itself.
+    ///
+    /// Afterwards, a work folder holds no state of any other run than the one in `out`. Nothing in the output changes
+    /// before the settings are checked.
     pub async fn open(out: &Path, folder: PathBuf, part: Part, command: Command) -> Result<Self, Failure> {
         if folder == out {
             let destination = Destination::new(folder, None, part, None);
-            return Ok(Self { destination, out: out.into(), found: None, _lock: None });
+            return Ok(Self { destination, out: out.into(), stored: None, _lock: None });
         }
-        let lock = lock_folder(&job_folder(&folder), format!("cannot work in {}", folder.display()))?;
-        if let Some(option) = local_lock_option(&job_folder(&folder)) {
-            tracing::warn!(
-                "{} is mounted with `{option}`, so its locks hold only on this node; never run one part twice at once",
-                folder.display()
-            );
-        }
+
+        let lock = lock_work_folder(&folder)?;
         let remote = Remote::new(out)?;
-        // A sink whose --parts was forgotten has begun to use the output as its own.
-        let is_unopened = is_unfinished(out) && OutputFolder::discard_if_unopened(out)?;
-        let mut found = found::read(&remote, &folder, part, command).await?;
-        if is_unopened {
-            found.output.files.remove("README.md");
+
+        // A sink that was started without `--parts` by mistake has begun to use the output as its own folder. If it never
+        // got a run, what it has written there does not count.
+        let had_unopened_sink = is_unfinished(out) && OutputFolder::discard_if_unopened(out)?;
+        let mut stored = inspection::read(&remote, &folder, part, command).await?;
+        if had_unopened_sink {
+            stored.output.files.remove("README.md");
         }
-        // A sink's work folder has the name of its run.
-        let claimed = found.output.claim.as_ref().map(|claim| claim.work_folder.file_name());
-        let is_other_sink = command == Command::Sink && claimed.is_some_and(|name| name != folder.file_name());
+
         let backup = Backup::new(&folder, part);
-        match found.decide() {
-            Decision::Recall if is_other_sink => return Err(explain(Refusal::ForeignFiles, out, &folder)),
-            Decision::Continue => {}
-            Decision::StartAnew => work_folder::start_anew(&folder)?,
-            Decision::Recall => work_folder::recall(&folder, &remote, &found).await?,
-            Decision::Rebuild => work_folder::take_over(&folder, &found)?,
-            Decision::Refuse(refusal) => return Err(explain(refusal, out, &folder)),
+        match stored.decide() {
+            RestartDecision::Continue => {}
+            RestartDecision::StartAnew => work_folder::start_anew(&folder)?,
+            RestartDecision::Recall if command == Command::Sink && is_claimed_under_other_name(&stored, &folder) => {
+                return Err(explain(RestartRefusal::ForeignFiles, out, &folder));
+            }
+            RestartDecision::Recall => work_folder::recall(&folder, &remote, &stored).await?,
+            RestartDecision::Rebuild => work_folder::take_over(&folder, &stored)?,
+            RestartDecision::Refuse(refusal) => return Err(explain(refusal, out, &folder)),
         }
-        let destination = Destination::new(folder, Some(remote), part, found.is_run.then_some(backup));
-        Ok(Self { destination, out: out.into(), found: Some(found), _lock: Some(lock) })
+
+        // Only `run` keeps a backup of its state in the output.
+        let backup = if stored.is_run { Some(backup) } else { None };
+        let destination = Destination::new(folder, Some(remote), part, backup);
+        Ok(Self { destination, out: out.into(), stored: Some(stored), _lock: Some(lock) })
     }
 
-    /// The input and the settings that the command must keep, if the run has begun.
+    /// Returns the input and the settings that the command must keep, or `None` if the run has not begun.
     pub fn saved_identity(&self) -> Result<Option<Identity>, Failure> {
-        Ok(saved_identity(&self.destination.folder)?.or_else(|| self.identity_of_shards().cloned()))
+        let in_folder = saved_identity(&self.destination.folder)?;
+        Ok(in_folder.or_else(|| self.claimed_identity().cloned()))
     }
 
-    fn identity_of_shards(&self) -> Option<&Identity> {
-        let found = self.found.as_ref().filter(|found| found.has_paid_work())?;
-        found.output.claim.as_ref()?.identity.as_ref()
+    /// Returns the identity in the output's claim. It binds the command only if the output has paid work.
+    fn claimed_identity(&self) -> Option<&Identity> {
+        let stored = self.stored.as_ref()?;
+        if !stored.has_paid_work() {
+            return None;
+        }
+        stored.output.claim.as_ref()?.identity.as_ref()
     }
 
-    /// Fails if the run has begun with other input or settings.
+    /// Fails if the run has begun with other input or other settings.
     pub fn ensure_continues(&self, identity: &Identity) -> Result<(), Failure> {
         let Some(saved) = self.saved_identity()? else { return Ok(()) };
-        let result = saved.ensure_continued_by(identity, format!("--out {}", self.out.display()));
-        result.map_err(|refusal| with_advice(&refusal, &self.out))
+
+        let location = format!("--out {}", self.out.display());
+        saved.ensure_continued_by(identity, location).map_err(|refusal| with_advice(&refusal, &self.out))
     }
 
     /// Opens the folder to write to. Returns `None` if its run is finished.
@@ -119,81 +133,119 @@ impl Places {
         folder.resume(identity)
     }
 
-    /// Claims the output, unless another process has finished the part since it was opened.
+    /// Claims the output. Fails if another process has finished the part since the output was opened.
     pub async fn take_over(&self) -> Result<(), Failure> {
-        if let (Some(remote), Some(found)) = (&self.destination.remote, &self.found) {
-            let name = final_name(found.part);
-            let manifest = remote.read(&name).await.map_err(|error| unavailable(remote, error))?;
-            if manifest.is_some() && !found.output.files.contains_key(&name) {
+        if let Some(remote) = &self.destination.remote
+            && let Some(stored) = &self.stored
+        {
+            let final_file = final_name(stored.part);
+            let was_finished = stored.output.files.contains_key(&final_file);
+            let is_finished = remote.read(&final_file).await.map_err(|error| unavailable(remote, error))?.is_some();
+            if is_finished && !was_finished {
                 let problem = "another process has just finished this work; repeat the command";
                 return Err(Failure::Unavailable(format!("--out {}: {problem}", self.out.display())));
             }
         }
+
         self.destination.take_over().await
     }
 
-    /// Adds the shards and the outcomes that only the output has to an open run.
+    /// Gives an open run the shards and the outcomes that only the output has.
     pub async fn restore(&self, shards: &mut Shards) -> Result<(), Failure> {
         let Destination { remote: Some(remote), backup: Some(backup), part, .. } = &self.destination else {
             return Ok(());
         };
-        let restored = restore::restore(shards, remote, *part, &*backup.lock().await).await;
-        restored.map_err(|error| unavailable(remote, error))
+
+        let backup = backup.lock().await;
+        restore::restore(shards, remote, *part, &backup).await.map_err(|error| unavailable(remote, error))
     }
 }
 
-/// Waits while another process works in `folder`. A scheduler may start a process before the one that it replaces has ended.
+fn lock_work_folder(folder: &Path) -> Result<LockFile, Failure> {
+    let lock_place = job_folder(folder);
+    let lock = lock_folder(&lock_place, format!("cannot work in {}", folder.display()))?;
+
+    if let Some(option) = local_lock_option(&lock_place) {
+        tracing::warn!(
+            "{} is mounted with `{option}`, so its locks hold only on this node; never run one part twice at once",
+            folder.display()
+        );
+    }
+    Ok(lock)
+}
+
+/// Whether the output's claim names a work folder with another name than `folder`. The work folder of a sink is named
+/// after its run, so for a sink this means that the output belongs to another run.
+fn is_claimed_under_other_name(stored: &StoredState, folder: &Path) -> bool {
+    stored.output.claim.as_ref().is_some_and(|claim| claim.work_folder.file_name() != folder.file_name())
+}
+
+/// Waits for up to `timeout_s` seconds while another process works in `folder`.
+///
+/// This is needed because a scheduler may start a process before the process that it replaces has ended.
 pub async fn wait_until_free(folder: &Path, timeout_s: u64) {
-    let is_used = || found::is_locked(&job_folder(folder)) || found::is_locked(&state_file(folder, ""));
+    let is_used = || inspection::is_locked(&job_folder(folder)) || inspection::is_locked(&state_file(folder, ""));
     if is_used() {
         tracing::warn!("another process works in {}; waiting up to {timeout_s} s for its end", folder.display());
     }
-    for _ in (0..timeout_s).take_while(|_| is_used()) {
+
+    for _ in 0..timeout_s {
+        if !is_used() {
+            return;
+        }
         tokio::time::sleep(Duration::from_secs(1)).await;
     }
 }
 
-fn explain(refusal: Refusal, out: &Path, folder: &Path) -> Failure {
-    let work_dir = |folder: &Path| folder.parent().unwrap_or(folder).display().to_string();
-    let start = format!("--out {}", out.display());
+/// Turns a refusal into an error that tells the user what to do.
+fn explain(refusal: RestartRefusal, out: &Path, work_folder: &Path) -> Failure {
+    let location = format!("--out {}", out.display());
     match refusal {
-        Refusal::OtherOutput(url) => Failure::Usage(format!(
-            "{start}: the run in {} goes to {url}; repeat the command with another --work-dir",
-            folder.display()
+        RestartRefusal::OtherOutput(url) => Failure::Usage(format!(
+            "{location}: the run in {} goes to {url}; repeat the command with another --work-dir",
+            work_folder.display()
         )),
-        Refusal::ForeignFiles => Failure::Usage(format!(
-            "{start}: there are files already; choose another place, or continue their run with its --work-dir"
+        RestartRefusal::ForeignFiles => Failure::Usage(format!(
+            "{location}: there are files already; choose another place, or continue their run with its --work-dir"
         )),
-        Refusal::InUse(other) => {
-            Failure::Usage(format!("{start}: another process writes it from {}; stop that one first", other.display()))
-        }
-        Refusal::NeedsWorkFolder(other) => {
-            let advice = format!("put that folder back, and give --work-dir {}", work_dir(&other));
-            with_advice(&format!("{start}: its run cannot go on without {}; {advice}", other.display()), out)
+        RestartRefusal::InUse(other) => Failure::Usage(format!(
+            "{location}: another process writes it from {}; stop that one first",
+            other.display()
+        )),
+        RestartRefusal::NeedsWorkFolder(needed) => {
+            let work_dir = needed.parent().unwrap_or(&needed);
+            let advice = format!("put that folder back, and give --work-dir {}", work_dir.display());
+            with_advice(&format!("{location}: its run cannot go on without {}; {advice}", needed.display()), out)
         }
     }
 }
 
-/// The identity in `folder`, unless that is left from another start. Call it outside of a tokio runtime.
+/// Returns the identity that is saved in `folder`, unless that is a work folder that does not belong to the run in `out`.
+///
+/// This starts its own tokio runtime, so it must be called outside of one.
 pub fn own_identity(out: &Path, folder: &Path, part: Part, command: Command) -> Result<Option<Identity>, Failure> {
     let saved = saved_identity(folder)?;
     if folder == out || saved.is_none() {
         return Ok(saved);
     }
+
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
-    let found = runtime.block_on(async { found::read(&Remote::new(out)?, folder, part, command).await })?;
-    Ok(saved.filter(|_| found.is_work_folder_own()))
+    let stored = runtime.block_on(async { inspection::read(&Remote::new(out)?, folder, part, command).await })?;
+    if stored.work_folder_belongs_to_output() { Ok(saved) } else { Ok(None) }
 }
 
-/// Leaves a part with collected items of this `run` only.
+/// Prepares the folder with the items that a part collects for `--shared-index`. Items of another run are deleted.
+///
+/// `run` names the run and the part. `has_begun` says whether the part has published items already.
 pub fn open_share(division: &Division, run: &str, has_begun: bool) -> anyhow::Result<()> {
-    let file = division.own_folder.join("run.json");
-    let owner: Option<String> = saved_state::read_json(&file)?;
+    let owner_file = division.own_folder.join("run.json");
+    let owner: Option<String> = saved_state::read_json(&owner_file)?;
     match decision::for_share(owner.as_deref(), run, has_begun) {
         ShareDecision::Keep => {}
         ShareDecision::Check => division.forget_verdicts(),
         ShareDecision::CollectAgain => work_folder::remove(&division.own_folder)?,
     }
+
     fs::create_dir_all(&division.own_folder)?;
-    saved_state::replace(&file, &serde_json::to_vec(run)?)
+    saved_state::replace(&owner_file, &serde_json::to_vec(run)?)
 }

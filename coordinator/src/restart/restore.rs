@@ -1,7 +1,8 @@
 //! Gives a run the shards and the outcomes that only its output has. That needs no model.
 //!
-//! A complete shard is known by its manifest, and stays as it is. The records of any other one go back into its journal, and
-//! the collector supplies its rejections again.
+//! In the output, a shard has *tables* with its samples and rejections, *records* with its outcomes, and a *manifest* that
+//! lists those files. If all listed files are there, the shard stays as it is. Any other shard is *reopened*: its records go
+//! back into its journal, the collector supplies its rejections again, and the shard is written anew.
 
 use std::{collections::BTreeMap, fs, path::Path};
 
@@ -26,84 +27,122 @@ use crate::{
     },
     part::Part,
     sink::{
-        BATCH_SIZE, journal,
+        BATCH_SIZE,
+        change::Change,
+        journal,
         manifest::{self, Manifest},
-        shards::{Change, Shards},
+        shards::Shards,
     },
 };
 
+/// The number of restored outcomes that are saved with one sync.
+const OUTCOMES_PER_SAVE: usize = 16 * BATCH_SIZE;
+
+/// Restores the shards in the output that `shards` does not know, and then the outcomes in the output's backup.
 pub async fn restore(shards: &mut Shards, remote: &Remote, part: Part, backup: &Backup) -> anyhow::Result<()> {
-    // An earlier process may have gone on until this one claimed the output.
-    let stored = remote.sizes().await?;
+    // The output is listed again, because an earlier process may have gone on until this one claimed it.
+    let files = remote.sizes().await?;
+
+    // These two files say that the run or the part is finished, which is no longer true.
     for name in ["run.json".to_owned(), manifest_name(part.number)] {
-        if stored.contains_key(&name) {
+        if files.contains_key(&name) {
             remote.delete(&name).await?;
         }
     }
-    // The files of each shard, by its numbers in the part and in the run.
-    let mut unknown: BTreeMap<(u64, u64), Sizes> = BTreeMap::new();
-    for (name, bytes) in stored {
-        if let Some(number) = shard_of(&name).filter(|number| part.has(*number)) {
-            unknown.entry((number / part.count, number)).or_default().insert(name, bytes);
-        }
+
+    let mut unknown_shards = group_by_shard(files, part);
+    unknown_shards.retain(|shard| shards.state().takes(shard.number));
+    if !unknown_shards.is_empty() {
+        print_note!("taking over {} shards from the output", unknown_shards.len());
     }
-    unknown.retain(|(shard, _), _| shards.state().takes(*shard));
-    if !unknown.is_empty() {
-        print_note!("taking over {} shards from the output", unknown.len());
-    }
+
     let folder = shards.folder().path().to_owned();
     let mut restorer = Restorer { shards, remote, uploads: Uploads::open(&folder)?, folder: &folder };
-    for ((shard, number), files) in unknown {
-        restorer.restore_shard(shard, number, &files).await?;
+    for shard in &unknown_shards {
+        restorer.restore_shard(shard).await?;
     }
     for (shard, name) in backup.pieces_to_restore() {
-        restorer.restore_piece(shard, &name).await.with_context(|| name)?;
+        restorer.restore_backup_piece(shard, &name).await.with_context(|| name)?;
     }
+
     shards.note_restored();
     backup.note_restored()
+}
+
+/// A shard that has files in the output.
+struct StoredShard {
+    /// The number of the shard within its part.
+    number: u64,
+    /// The number of the shard in the whole run, which the names of its files have.
+    file_number: u64,
+    files: Sizes,
+}
+
+/// Returns the shards of a part that have some of these files, in order.
+fn group_by_shard(files: Sizes, part: Part) -> Vec<StoredShard> {
+    let mut files_by_number: BTreeMap<u64, Sizes> = BTreeMap::new();
+    for (name, bytes) in files {
+        if let Some(file_number) = shard_of(&name)
+            && part.has(file_number)
+        {
+            files_by_number.entry(file_number).or_default().insert(name, bytes);
+        }
+    }
+
+    files_by_number
+        .into_iter()
+        .map(|(file_number, files)| StoredShard { number: file_number / part.count, file_number, files })
+        .collect()
 }
 
 struct Restorer<'a> {
     shards: &'a mut Shards,
     remote: &'a Remote,
+    /// The work folder's list of the files that the output has.
     uploads: Uploads<'a>,
+    /// The work folder.
     folder: &'a Path,
 }
 
 impl Restorer<'_> {
-    /// `stored` are the files of the shard in the output, which have this `number`.
-    async fn restore_shard(&mut self, shard: u64, number: u64, stored: &Sizes) -> anyhow::Result<()> {
-        let Some(records) = stored.keys().find(|name| is_of_records(name)) else { return Ok(()) };
-        let is_damaged = |name: &str| format!("{name} is damaged; delete all files of its number");
-        let mut items = None;
-        if let Some(name) = stored.keys().find(|name| is_shard_manifest(name)) {
-            let path = manifest::state_path(self.folder, shard);
-            self.remote.download(name, &path).await?;
-            let manifest = Manifest::open(&path).with_context(|| is_damaged(name))?.context("its copy is gone")?;
-            if manifest.head.files.iter().all(|(name, bytes)| stored.get(name) == Some(bytes)) {
-                self.keep_files(stored, &manifest.head.files)?;
-                return self.shards.adopt(shard, &manifest.head.notes);
+    async fn restore_shard(&mut self, shard: &StoredShard) -> anyhow::Result<()> {
+        let Some(records_name) = shard.files.keys().find(|name| is_of_records(name)) else { return Ok(()) };
+
+        let mut listed_items = None;
+        if let Some(manifest_name) = shard.files.keys().find(|name| is_shard_manifest(name)) {
+            let manifest = self.download_manifest(shard.number, manifest_name).await?;
+            let has_all_files = manifest.head.files.iter().all(|(name, bytes)| shard.files.get(name) == Some(bytes));
+            if has_all_files {
+                self.keep_files(shard, &manifest.head.files)?;
+                return self.shards.adopt(shard.number, &manifest.head.notes);
             }
-            items = Some(manifest.items().with_context(|| is_damaged(name))?);
+            listed_items = Some(manifest.items().with_context(|| damage_message(manifest_name))?);
         } else if self.shards.identity()?.max_shard_size.is_some() {
             tracing::warn!(
-                "the manifest of {records} is gone, so the collector's rejections there move to a new shard"
+                "the manifest of {records_name} is gone, so the collector's rejections there move to a new shard"
             );
         }
-        let copy = self.shards.folder().state_file("restored.jsonl.zst");
-        self.remote.download(records, &copy).await?;
-        let reopened = tokio::task::block_in_place(|| self.reopen(shard, &copy, items.as_deref()));
-        reopened.with_context(|| is_damaged(records))?;
-        fs::remove_file(copy)?;
-        self.replace_tables(shard, number, stored)
+
+        let records = self.shards.folder().state_file("restored.jsonl.zst");
+        self.remote.download(records_name, &records).await?;
+        tokio::task::block_in_place(|| self.reopen(shard.number, &records, listed_items.as_deref()))
+            .with_context(|| damage_message(records_name))?;
+        fs::remove_file(records)?;
+
+        self.replace_tables(shard)
     }
 
-    /// A table that the manifest has not `listed` is left from before the shard was written again.
-    fn keep_files(&mut self, stored: &Sizes, listed: &Sizes) -> anyhow::Result<()> {
-        for (name, bytes) in stored {
-            let is_table = PART_FOLDERS.iter().any(|folder| name.starts_with(&format!("{folder}/part-")));
-            let has_own_format = listed.keys().any(|own| Path::new(own).extension() == Path::new(name).extension());
-            if is_table && has_own_format && !listed.contains_key(name) {
+    /// Copies the manifest of a shard from the output into the state, and opens it.
+    async fn download_manifest(&mut self, shard: u64, name: &str) -> anyhow::Result<Manifest> {
+        let path = manifest::state_path(self.folder, shard);
+        self.remote.download(name, &path).await?;
+        Manifest::open(&path).with_context(|| damage_message(name))?.context("its copy is gone")
+    }
+
+    /// Notes the files of a complete shard as uploaded. `listed` are the files that its manifest names.
+    fn keep_files(&mut self, shard: &StoredShard, listed: &Sizes) -> anyhow::Result<()> {
+        for (name, bytes) in &shard.files {
+            if is_outdated_table(name, listed) {
                 self.uploads.note_reopened(name)?;
             } else {
                 self.uploads.note(name, *bytes)?;
@@ -112,74 +151,123 @@ impl Restorer<'_> {
         Ok(())
     }
 
-    /// Puts records into the journal. Without `items`, they are of an older release, which has one for each item.
+    /// Puts the `records` of a shard back into its journal, and writes the shard if that makes it complete.
+    ///
+    /// `items` is the list in the shard's manifest. A shard without a manifest is taken to be from an older release, which
+    /// stored a record for each item.
     fn reopen(&mut self, shard: u64, records: &Path, items: Option<&[ListedItem]>) -> anyhow::Result<()> {
-        let first = self.shards.state().sharding().first_item(shard);
-        let is_function = |place: &u64| items.is_none_or(|items| items[*place as usize].key.is_function);
-        let places = (0..items.map_or(u64::MAX, |items| items.len() as u64)).filter(is_function);
-        let is_of_collector =
-            |record: &String| serde_json::from_str::<RawRejection>(record).is_ok_and(|it| it.is_of_collector());
-        let records =
-            stages::records(records)?.filter(|record| items.is_none() || !record.as_ref().is_ok_and(is_of_collector));
-        let outcomes = records.zip(places).map(|(record, place)| Ok((first + place, record?)));
-        let count = self.save(shard, outcomes)?;
-        self.shards.close(shard, items.map_or(count, |items| items.len() as u64))?;
+        let first_item = self.shards.state().sharding().first_item(shard);
+        let records = stages::records(records)?;
+
+        let item_count = match items {
+            Some(items) => {
+                // Only the records of functions are restored, because the collector supplies its rejections again.
+                let function_records = records.filter(|record| !record.as_deref().is_ok_and(is_collector_rejection));
+                let numbered_items = (first_item..).zip(items);
+                let numbers = numbered_items.filter(|(_, item)| item.key.is_function).map(|(number, _)| number);
+                self.save_outcomes(shard, function_records.zip(numbers).map(|(record, number)| Ok((number, record?))))?;
+                items.len() as u64
+            }
+            None => {
+                self.save_outcomes(shard, records.zip(first_item..).map(|(record, number)| Ok((number, record?))))?
+            }
+        };
+
+        self.shards.close(shard, item_count)?;
         self.shards.save(&[Change::WriteComplete])
     }
 
-    /// Returns the number of outcomes.
-    fn save(
+    /// Saves outcomes, each given as the number of its item and its JSON. Returns how many there were.
+    fn save_outcomes(
         &mut self,
         shard: u64,
         outcomes: impl Iterator<Item = anyhow::Result<(u64, String)>>,
     ) -> anyhow::Result<u64> {
-        let (mut changes, mut count) = (Vec::new(), 0);
+        let mut changes = Vec::new();
+        let mut count = 0;
         for outcome in outcomes {
             let (index, record) = outcome?;
             changes.push(Change::Outcome { shard, index, record: record.into_bytes(), workers: Vec::new() });
             count += 1;
-            if changes.len() == 16 * BATCH_SIZE {
-                self.shards.save(&std::mem::take(&mut changes))?;
+
+            if changes.len() == OUTCOMES_PER_SAVE {
+                self.shards.save(&changes)?;
+                changes.clear();
             }
         }
-        self.shards.save(&changes).map(|()| count)
+
+        self.shards.save(&changes)?;
+        Ok(count)
     }
 
-    /// If the shard is written again already, the output keeps those of its files that have come out the same. Its other
-    /// tables stay until they are replaced, or else until the end of the run.
-    fn replace_tables(&mut self, shard: u64, number: u64, stored: &Sizes) -> anyhow::Result<()> {
-        let is_written = !self.shards.state().takes(shard);
-        for (name, bytes) in stored.iter().filter(|(name, _)| !is_of_stages(name)) {
-            match fs::metadata(self.folder.join(name)).ok().filter(|_| is_written) {
-                Some(file) if file.len() == *bytes => self.uploads.add(name, *bytes)?,
+    /// Decides what becomes of the files that the output has of a reopened shard.
+    ///
+    /// An old table stays in the output until an upload replaces it, or else until the end of the run. If the shard is
+    /// written again already, the files that have come out the same are not uploaded a second time.
+    fn replace_tables(&mut self, shard: &StoredShard) -> anyhow::Result<()> {
+        let is_written_again = !self.shards.state().takes(shard.number);
+
+        for (name, &stored_bytes) in shard.files.iter().filter(|(name, _)| !is_of_stages(name)) {
+            let new_table = if is_written_again { fs::metadata(self.folder.join(name)).ok() } else { None };
+            match new_table {
+                // This counts the new table as uploaded, and deletes it.
+                Some(table) if table.len() == stored_bytes => self.uploads.add(name, stored_bytes)?,
+                // The next upload replaces the old table.
                 Some(_) => {}
                 None => self.uploads.note_reopened(name)?,
             }
         }
-        let records = stored.iter().find(|(name, _)| is_of_records(name) && self.folder.join(name).exists());
-        match records.filter(|_| is_written) {
-            Some((name, bytes)) => self.keep_records(shard, number, name, *bytes),
-            None => Ok(()),
+
+        if is_written_again {
+            self.keep_stored_records(shard)?;
         }
+        Ok(())
     }
 
-    /// Lets the new manifest of a shard name the records that the output has.
-    fn keep_records(&mut self, shard: u64, number: u64, name: &str, bytes: u64) -> anyhow::Result<()> {
-        let manifest = Manifest::open(&manifest::state_path(self.folder, shard))?.context("a manifest is gone")?;
+    /// Keeps the records that the output has of a shard, in place of those that were just written again. The new manifest
+    /// must then name the size of the stored records.
+    fn keep_stored_records(&mut self, shard: &StoredShard) -> anyhow::Result<()> {
+        let records = shard.files.iter().find(|(name, _)| is_of_records(name) && self.folder.join(name).exists());
+        let Some((name, &stored_bytes)) = records else { return Ok(()) };
+
+        let manifest_path = manifest::state_path(self.folder, shard.number);
+        let manifest = Manifest::open(&manifest_path)?.context("a manifest is gone")?;
         let (mut head, functions, items) = manifest.body::<Value>()?;
-        head.files.insert(name.to_owned(), bytes);
-        manifest::publish(self.folder, number, &shard_manifest::encode(&head, &functions, &items)?)?;
-        self.uploads.add(name, bytes)
+        head.files.insert(name.to_owned(), stored_bytes);
+        manifest::publish(self.folder, shard.file_number, &shard_manifest::encode(&head, &functions, &items)?)?;
+
+        self.uploads.add(name, stored_bytes)
     }
 
-    async fn restore_piece(&mut self, shard: u64, name: &str) -> anyhow::Result<()> {
+    /// Saves the outcomes in one file of the backup, which holds compressed lines of a shard's journal.
+    async fn restore_backup_piece(&mut self, shard: u64, name: &str) -> anyhow::Result<()> {
         if !self.shards.state().takes(shard) {
             return Ok(());
         }
         let Some(piece) = self.remote.read(name).await? else { return Ok(()) };
-        let lines = zstd::decode_all(&piece[..])?;
-        let outcomes = lines.split(|byte| *byte == b'\n').filter_map(journal::outcome_in);
-        let outcomes = outcomes.map(|(index, record)| Ok((index, record.to_owned())));
-        tokio::task::block_in_place(|| self.save(shard, outcomes)).map(drop)
+
+        let text = zstd::decode_all(&piece[..])?;
+        let lines = text.split(|byte| *byte == b'\n');
+        let outcomes = lines.filter_map(journal::outcome_in).map(|(index, record)| Ok((index, record.to_owned())));
+        tokio::task::block_in_place(|| self.save_outcomes(shard, outcomes))?;
+        Ok(())
     }
+}
+
+/// Whether a file is a table that is left from before its shard was written again. Such a table has the format of the
+/// files that the manifest has `listed`, but is not among them.
+fn is_outdated_table(name: &str, listed: &Sizes) -> bool {
+    let is_table = PART_FOLDERS.iter().any(|folder| name.starts_with(&format!("{folder}/part-")));
+    let extension = Path::new(name).extension();
+    let has_listed_format = listed.keys().any(|listed_name| Path::new(listed_name).extension() == extension);
+
+    is_table && has_listed_format && !listed.contains_key(name)
+}
+
+fn is_collector_rejection(record: &str) -> bool {
+    serde_json::from_str::<RawRejection>(record).is_ok_and(|rejection| rejection.is_of_collector())
+}
+
+fn damage_message(name: &str) -> String {
+    format!("{name} is damaged; delete all files of its number")
 }

@@ -1,4 +1,6 @@
-//! Replaces a work folder that does not belong to its output.
+//! Replaces a work folder that does not belong to the output.
+//!
+//! The old folder may hold answers of the model that were paid for. So it is renamed, and deleted only if it has none.
 
 use std::{
     fs, io,
@@ -15,11 +17,11 @@ use runtime::{
     saved_state::{self, lock_folder},
 };
 
-use super::decision::Found;
+use super::decision::StoredState;
 use crate::{
     command::shell_word,
     destination::{
-        claim,
+        claim::{self, Claim},
         names::{backup_prefix, final_name, ledger_note},
         remote::{Remote, unavailable},
         uploads::Uploads,
@@ -27,87 +29,120 @@ use crate::{
     progress::usage,
 };
 
-/// Deletes a folder so that a crash leaves no half of it under its name.
+/// Deletes a folder. It is renamed first, so that a crash leaves no half of it under its name.
 pub fn remove(folder: &Path) -> io::Result<()> {
-    let doomed = folder.with_added_extension("deleted");
-    let _ = fs::remove_dir_all(&doomed); // only a killed process leaves it
-    fs::rename(folder, &doomed)?;
-    fs::remove_dir_all(doomed)
+    let renamed = folder.with_added_extension("deleted");
+    // A folder with that name exists only if an earlier process was killed here.
+    let _ = fs::remove_dir_all(&renamed);
+
+    fs::rename(folder, &renamed)?;
+    fs::remove_dir_all(renamed)
 }
 
-/// Gives the folder another name, because it may hold paid work. Returns that name.
+/// Renames a work folder to `NAME.old-N`, and returns that path. Returns `None` if `folder` is no work folder yet.
 fn set_aside(folder: &Path) -> Result<Option<PathBuf>, Failure> {
     if !is_written_by_us(folder) && !folder.join(OUTPUT_MARK).exists() {
         return Ok(None);
     }
-    // A process of an older release holds only this lock.
+
+    // A process of an older release may still work in the folder. It holds only this lock.
     let _lock = lock_folder(&state_file(folder, ""), folder.display())?;
-    let mut names = (1_u32..).map(|number| folder.with_added_extension(format!("old-{number}")));
-    let name = names.find(|name| !name.exists()).context("there is no free name")?;
-    fs::rename(folder, &name).with_context(|| format!("renaming {}", folder.display()))?;
-    Ok(Some(name))
+
+    let mut candidates = (1_u32..).map(|number| folder.with_added_extension(format!("old-{number}")));
+    let new_path = candidates.find(|path| !path.exists()).context("there is no free name")?;
+    fs::rename(folder, &new_path).with_context(|| format!("renaming {}", folder.display()))?;
+    Ok(Some(new_path))
 }
 
-/// Whether a work folder has outcomes, batches, or shards that were not uploaded.
+/// Whether a work folder has outcomes, batches of requests, or shards that were not uploaded.
 fn has_results(folder: &Path) -> bool {
-    let folders = [".state", "stages/outcomes"].iter().chain(&PART_FOLDERS).map(|name| folder.join(name));
-    let mut names = folders.flat_map(fs::read_dir).flatten().flatten().map(|entry| entry.file_name());
-    names.any(|name| ["journal-", "batches-", "part-"].iter().any(|start| name.to_string_lossy().starts_with(start)))
+    let is_result = |file: &PathBuf| {
+        let name = file.file_name().unwrap_or_default().to_string_lossy();
+        ["journal-", "batches-", "part-"].iter().any(|prefix| name.starts_with(prefix))
+    };
+
+    let mut subfolders = [".state", "stages/outcomes"].into_iter().chain(PART_FOLDERS);
+    subfolders.any(|subfolder| entries_of(&folder.join(subfolder)).iter().any(is_result))
 }
 
-/// The old answers are only offered. The user may have deleted the output because of them.
+/// Returns the paths in a folder. A folder that cannot be read counts as empty.
+fn entries_of(folder: &Path) -> Vec<PathBuf> {
+    let Ok(entries) = fs::read_dir(folder) else { return Vec::new() };
+    entries.flatten().map(|entry| entry.path()).collect()
+}
+
+/// Moves the old state of a work folder out of the way.
+///
+/// The model's old answers are exported to a cache, but not used. The user may have deleted the output because of them.
 pub fn start_anew(folder: &Path) -> Result<(), Failure> {
-    let Some(old) = set_aside(folder)? else { return Ok(()) };
+    let Some(old_folder) = set_aside(folder)? else { return Ok(()) };
+
     let cache = folder.with_file_name("paid-answers");
-    let count = salvage::export_answers(&state_file(&old, ""), &cache)?;
-    if count == 0 && !has_results(&old) {
-        return Ok(fs::remove_dir_all(old)?);
+    let count = salvage::export_answers(&state_file(&old_folder, ""), &cache)?;
+    if count == 0 && !has_results(&old_folder) {
+        return Ok(fs::remove_dir_all(old_folder)?);
     }
-    print_note!("the state of a deleted or earlier output is not used; it is now in {}", old.display());
+
+    print_note!("the state of a deleted or earlier output is not used; it is now in {}", old_folder.display());
     if count > 0 {
         print_note!("to use its {count} paid answers, add `--cache {}`", shell_word(&cache));
     }
     Ok(())
 }
 
-/// Gives the folder the state of a finished part. So a part that runs twice does nothing twice.
-pub async fn recall(folder: &Path, remote: &Remote, found: &Found) -> Result<(), Failure> {
-    let name = final_name(found.part);
+/// Gives the work folder the state of a part that is finished in the output. So a part that runs twice does nothing twice.
+pub async fn recall(folder: &Path, remote: &Remote, stored: &StoredState) -> Result<(), Failure> {
+    let name = final_name(stored.part);
     let manifest: Option<RunManifest> = remote.read_json(&name).await.map_err(|error| unavailable(remote, error))?;
     let manifest = manifest.with_context(|| format!("{name} is gone"))?;
+
     start_anew(folder)?;
-    claim::mark(folder, remote, found.output.claim.as_ref())?;
-    Uploads::restore(folder, &found.output.listed)?;
+    claim::mark(folder, remote, stored.output.claim.as_ref())?;
+    Uploads::restore(folder, &stored.output.listed)?;
     Ok(saved_state::replace(&folder.join("run.json"), manifest.to_text().as_bytes())?)
 }
 
-/// Leaves the folder with only the answers and the usage of the claim's work folder, if that can be found.
-pub fn take_over(folder: &Path, found: &Found) -> Result<(), Failure> {
-    let Some(claim) = &found.output.claim else { return Ok(()) };
-    let has_start = |folder: &Path| claim::start_of(folder).as_ref() == Some(&claim.start);
-    if has_start(folder) {
+/// Empties the work folder, so that it can be made again from the output.
+///
+/// If the work folder that has claimed the output can be found, its answers and its usage of the model are carried over.
+pub fn take_over(folder: &Path, stored: &StoredState) -> Result<(), Failure> {
+    let Some(claim) = &stored.output.claim else { return Ok(()) };
+    if has_made_claim(folder, claim) {
         set_aside(folder)?;
     } else {
         start_anew(folder)?;
     }
-    // A folder that was set aside is beside its old name. In a moved `.case2code-sink`, it is one level deeper.
-    let inside =
-        |parent: &Path| Vec::from_iter(fs::read_dir(parent).into_iter().flatten().flatten().map(|entry| entry.path()));
-    let parents = [folder, &claim.work_folder].into_iter().filter_map(Path::parent);
-    let beside: Vec<PathBuf> = parents.flat_map(inside).collect();
-    let mut folders = beside.iter().cloned().chain(beside.iter().flat_map(|folder| inside(folder)));
-    let usage_files = [backup_prefix(found.part) + usage::FILE, format!("{PARTS}/{}", ledger_note(found.part))];
-    let has_usage = usage_files.iter().any(|name| found.output.files.contains_key(name));
-    match folders.find(|folder| has_start(folder)) {
-        Some(earlier) => {
-            let _lock = lock_folder(&state_file(folder, ""), folder.display())?;
-            salvage::copy_answers(&state_file(&earlier, ""), &state_file(folder, ""))?;
-            usage::copy(&earlier, folder)?;
-        }
-        None if claim.identity.is_some() && !has_usage => {
-            tracing::warn!("{} is lost, so the usage and its limits count from 0", claim.work_folder.display());
-        }
-        None => {}
+
+    if let Some(earlier) = find_claiming_folder(folder, claim) {
+        let _lock = lock_folder(&state_file(folder, ""), folder.display())?;
+        salvage::copy_answers(&state_file(&earlier, ""), &state_file(folder, ""))?;
+        usage::copy(&earlier, folder)?;
+    } else if claim.identity.is_some() && !output_has_usage(stored) {
+        tracing::warn!("{} is lost, so the usage and its limits count from 0", claim.work_folder.display());
     }
     Ok(())
+}
+
+fn has_made_claim(folder: &Path, claim: &Claim) -> bool {
+    claim::start_of(folder).as_ref() == Some(&claim.start)
+}
+
+/// Looks for the work folder that has made the claim, near `folder` and near the path in the claim.
+fn find_claiming_folder(folder: &Path, claim: &Claim) -> Option<PathBuf> {
+    // A folder that was set aside lies beside its old path.
+    let parents = [folder, &claim.work_folder].into_iter().filter_map(Path::parent);
+    let siblings: Vec<PathBuf> = parents.flat_map(entries_of).collect();
+    if let Some(sibling) = siblings.iter().find(|sibling| has_made_claim(sibling, claim)) {
+        return Some(sibling.clone());
+    }
+
+    // In a `.case2code-sink` that was moved, the folder lies one level deeper.
+    siblings.iter().flat_map(|sibling| entries_of(sibling)).find(|nested| has_made_claim(nested, claim))
+}
+
+/// Whether the output knows how much of the model this part has used.
+fn output_has_usage(stored: &StoredState) -> bool {
+    let in_backup = backup_prefix(stored.part) + usage::FILE;
+    let in_ledger = format!("{PARTS}/{}", ledger_note(stored.part));
+    stored.output.files.contains_key(&in_backup) || stored.output.files.contains_key(&in_ledger)
 }

@@ -1,4 +1,6 @@
-//! Writes the files of a complete shard. This needs nothing of the sink, which goes on meanwhile.
+//! An *assembly* writes the files of a complete shard: its tables, its records and its manifest.
+//!
+//! It borrows nothing from the sink, so it can run on another thread while the sink takes more outcomes.
 
 use std::{collections::BTreeMap, iter, path::PathBuf};
 
@@ -17,90 +19,121 @@ use runtime::{
 
 use super::{
     journal::JournalFile,
-    manifest::{self, Kept, Notes},
-    mended::Reviewed,
+    manifest::{self, KeptFunctions, ShardNotes},
+    mended::ReviewedFunctions,
     screens::Screens,
-    spool::Spooled,
+    spool::SpooledRejection,
 };
 use crate::items::item_keys;
 
-/// An item, and what has become of it.
+/// An item as the manifest lists it, together with its outcome or the collector's rejection.
 pub type ItemEntry = anyhow::Result<(ListedItem, Entry)>;
 
-/// How a shard is written.
+/// Everything that is needed to write one shard, apart from its items.
 pub struct Assembly {
+    /// The output folder.
     pub out: PathBuf,
+    /// The number of the shard within its part of the run.
     pub shard: u64,
-    /// The number in the names of its files. It differs from `shard` in a run with parts.
+    /// The number in the names of the shard's files. It differs from `shard` in a run with parts.
     pub file_number: u64,
     pub first_item: u64,
+    /// Whether the records and the manifest go into `stages/`.
     pub keep_stages: bool,
-    /// Whether the state of `out` gets the manifest too.
+    /// Whether the manifest also goes into the state of `out`.
     pub has_state: bool,
     pub assembler: Assembler,
     pub layout: Layout,
-    /// `None` if the records have passed them before.
+    /// Rejects functions that repeat earlier ones. `None` if the records have passed that check before.
     pub screens: Option<Screens>,
-    /// The counts of the collector's rejections that the entries lack.
+    /// The counts of the collector's rejections that belong to the shard, but are not among the entries.
     pub left_out: ShardSummary,
 }
 
 impl Assembly {
-    /// Returns the counts of the shard. It is safe to repeat this after an error.
+    /// Writes the shard, and returns its counts. It is safe to repeat this after an error.
     pub fn run(self, entries: impl Iterator<Item = ItemEntry>) -> anyhow::Result<ShardSummary> {
-        let Self { ref out, shard, file_number, keep_stages, layout, .. } = self;
-        let mut items = Vec::new();
-        let entries = entries.map(|entry| {
-            let (item, entry) = entry?;
-            items.push(item);
+        // The entries can be read only once. So the manifest's list of items is gathered while they are written.
+        let mut listed_items = Vec::new();
+        let entries = entries.map(|item_entry| {
+            let (item, entry) = item_entry?;
+            listed_items.push(item);
             Ok(entry)
         });
-        let mut screen =
-            ShardScreen { assembly: &self, reviewed: Reviewed::new(), derived: Vec::new(), known: Default::default() };
-        let target = Target { out, shard: file_number, layout, keep_stages };
-        let ClosedShard { of_functions, of_collector, files } =
-            write_parts(target, entries, &self.assembler, &mut screen)?;
-        let kept = Kept { reviewed: screen.reviewed.into_iter().collect(), derived: screen.derived };
-        let notes = Notes { of_functions, of_collector: ShardSummary::sum([&of_collector, &self.left_out]), kept };
-        let mut sizes = BTreeMap::new();
-        for file in &files {
-            let name = file.path().strip_prefix(out)?.to_string_lossy().into_owned();
-            sizes.extend(file.bytes.map(|bytes| (name, bytes)));
+
+        let mut screen = ShardScreen::new(&self);
+        let target =
+            Target { out: &self.out, shard: self.file_number, layout: self.layout, keep_stages: self.keep_stages };
+        let written = write_parts(target, entries, &self.assembler, &mut screen)?;
+
+        // The manifest is saved before the files get their names, because it tells a restart which files there must be.
+        let files = self.file_sizes(&written)?;
+        let notes = ShardNotes {
+            of_functions: written.of_functions,
+            of_collector: ShardSummary::sum([&written.of_collector, &self.left_out]),
+            kept: KeptFunctions { reviewed: screen.reviewed.into_iter().collect(), derived: screen.derived },
+        };
+        let head = Head { schema: FORMAT, files, notes };
+        self.save_manifest(&shard_manifest::encode(&head, &screen.known, &listed_items)?)?;
+        for file in written.files {
+            file.commit()?;
         }
-        let head = Head { schema: FORMAT, files: sizes, notes };
-        let content = shard_manifest::encode(&head, &screen.known, &items)?;
-        if self.has_state {
-            saved_state::replace(&manifest::state_path(out, shard), &content)?;
-        }
-        // The manifest comes first, because it tells a restart which other files there must be.
-        if keep_stages {
-            manifest::publish(out, file_number, &content)?;
-        }
-        files.into_iter().try_for_each(|file| file.commit())?;
+
+        // The screen for derived functions needs no such step, because it remembers each function as it checks it.
         if let Some(Screens::Mended(mended)) = &self.screens {
-            mended.add(shard, &head.notes.kept.reviewed);
+            mended.add(self.shard, &head.notes.kept.reviewed);
         }
-        Ok(head.notes.summary(shard))
+        Ok(head.notes.summary(self.shard))
+    }
+
+    /// Returns the sizes of the shard's files, by their paths within the output folder.
+    fn file_sizes(&self, written: &ClosedShard) -> anyhow::Result<BTreeMap<String, u64>> {
+        let mut sizes = BTreeMap::new();
+        for file in &written.files {
+            let name = file.path().strip_prefix(&self.out)?.to_string_lossy().into_owned();
+            if let Some(bytes) = file.bytes {
+                sizes.insert(name, bytes);
+            }
+        }
+        Ok(sizes)
+    }
+
+    fn save_manifest(&self, content: &[u8]) -> anyhow::Result<()> {
+        if self.has_state {
+            saved_state::replace(&manifest::state_path(&self.out, self.shard), content)?;
+        }
+        if self.keep_stages {
+            manifest::publish(&self.out, self.file_number, content)?;
+        }
+        Ok(())
     }
 }
 
-/// Checks the functions of one shard, and notes them for its manifest.
+/// Checks the functions of one shard for repetitions, and gathers what its manifest says about them.
 struct ShardScreen<'a> {
     assembly: &'a Assembly,
-    reviewed: Reviewed,
+    /// Becomes [`KeptFunctions::reviewed`].
+    reviewed: ReviewedFunctions,
+    /// Becomes [`KeptFunctions::derived`].
     derived: Vec<(u64, String)>,
+    /// What a later run with `--exclude` needs to recognise the functions.
     known: KnownFunctions,
+}
+
+impl<'a> ShardScreen<'a> {
+    fn new(assembly: &'a Assembly) -> Self {
+        Self { assembly, reviewed: ReviewedFunctions::new(), derived: Vec::new(), known: KnownFunctions::default() }
+    }
 }
 
 impl Screen for ShardScreen<'_> {
     fn objection(&mut self, function: Screened) -> anyhow::Result<Option<(Reason, String)>> {
-        let Assembly { shard, first_item, ref screens, .. } = *self.assembly;
-        match screens {
-            Some(Screens::Derived(derived)) => {
-                let item = first_item + function.index as u64;
-                derived.objection(item, function.program, function.is_accepted, &mut self.derived)
+        match &self.assembly.screens {
+            Some(Screens::Derived(screen)) => {
+                let item = self.assembly.first_item + function.index as u64;
+                screen.objection(item, function.program, function.is_accepted, &mut self.derived)
             }
-            Some(Screens::Mended(mended)) => mended.objection(shard, &function, &mut self.reviewed),
+            Some(Screens::Mended(screen)) => screen.objection(self.assembly.shard, &function, &mut self.reviewed),
             None => Ok(None),
         }
     }
@@ -109,8 +142,9 @@ impl Screen for ShardScreen<'_> {
         let known = self.known.by_folder.entry(folder.to_owned()).or_default();
         match rows {
             Ok(samples) => {
-                for alike in samples.chunk_by(|one, other| one.code == other.code) {
-                    known.push(KnownFunction::of_sample(&alike[0])?);
+                // Neighbouring samples with the same code need only one entry.
+                for same_code in samples.chunk_by(|one, other| one.code == other.code) {
+                    known.push(KnownFunction::of_sample(&same_code[0])?);
                 }
             }
             Err(rejection) => known.push(KnownFunction::of_rejection(rejection)?),
@@ -119,28 +153,43 @@ impl Screen for ShardScreen<'_> {
     }
 }
 
-/// The entry of an outcome in JSON.
+/// Returns the entry for an outcome, which is given as JSON.
 pub fn entry_of(record: String) -> ItemEntry {
     Ok((item_keys::of_outcome(&record)?, Entry::Outcome(record)))
 }
 
-/// The outcomes in a journal and the `spooled` rejections, in the order of their items.
+fn entry_of_spooled((_index, key, rejection): SpooledRejection) -> (ListedItem, Entry) {
+    let item = ListedItem { key, is_unlicensed: rejection.reason == Reason::License };
+    (item, Entry::Rejected(rejection))
+}
+
+/// Merges the outcomes in a shard's journal with the collector's `rejections`, in the order of their items.
 pub fn merged(
     journal: Option<JournalFile>,
-    spooled: impl Iterator<Item = anyhow::Result<Spooled>>,
+    rejections: impl Iterator<Item = anyhow::Result<SpooledRejection>>,
 ) -> anyhow::Result<impl Iterator<Item = ItemEntry>> {
-    let mut outcomes = journal.map(JournalFile::outcomes).transpose()?.into_iter().flatten().peekable();
-    let mut spooled = spooled.peekable();
+    let outcomes = journal.map(JournalFile::outcomes).transpose()?;
+    let mut outcomes = outcomes.into_iter().flatten().peekable();
+    let mut rejections = rejections.peekable();
+
     Ok(iter::from_fn(move || {
-        let is_outcome_next = match (outcomes.peek(), spooled.peek()) {
-            (Some(Ok((outcome, _))), Some(Ok((rejection, ..)))) => outcome < rejection,
-            (outcome, _) => outcome.is_some(),
+        let next_outcome = outcomes.peek();
+        let next_rejection = rejections.peek();
+        let is_outcome_next = if let Some(Ok((outcome_index, _))) = next_outcome
+            && let Some(Ok((rejection_index, ..))) = next_rejection
+        {
+            outcome_index < rejection_index
+        } else {
+            // One side has ended or has an error, so there are no numbers to compare. The outcomes then go first.
+            next_outcome.is_some()
         };
+
         if is_outcome_next {
-            return Some(outcomes.next()?.and_then(|(_, record)| entry_of(record)));
+            let outcome = outcomes.next()?;
+            Some(outcome.and_then(|(_index, record)| entry_of(record)))
+        } else {
+            let rejection = rejections.next()?;
+            Some(rejection.map(entry_of_spooled))
         }
-        Some(spooled.next()?.map(|(_, key, rejection)| {
-            (ListedItem { key, is_unlicensed: rejection.reason == Reason::License }, Entry::Rejected(rejection))
-        }))
     }))
 }

@@ -1,4 +1,7 @@
-//! Rejects derived functions that repeat an earlier one or a benchmark. Only the sink sees all of them, and in order.
+//! Rejects a derived function if it repeats an earlier one or a benchmark.
+//!
+//! With `--derive`, a model writes the functions, so the collector never sees them. Only the sink sees all of them, and
+//! in order.
 
 use std::sync::Arc;
 
@@ -8,28 +11,35 @@ use parking_lot::Mutex;
 use records::reason::Reason;
 use runtime::manifest::Identity;
 
-/// The functions of the written shards. Clones share them.
+/// Knows the benchmarks, and the derived functions of the written shards. Clones share that knowledge.
 #[derive(Clone)]
-pub struct Derived {
+pub struct DerivedScreen {
     comparer: Arc<Mutex<Comparer>>,
 }
 
-impl Derived {
+impl DerivedScreen {
     /// Reads the benchmarks.
     pub fn new(run: &Identity) -> anyhow::Result<Self> {
-        let comparer = Comparer::new(run).map_err(|failure| anyhow::anyhow!("{failure}"));
-        let comparer =
-            comparer.context("with --derive, the sink needs the benchmarks under the same path as `submit`")?;
+        let comparer = Comparer::new(run)
+            .map_err(|failure| anyhow::anyhow!("{failure}"))
+            .context("with --derive, the sink needs the benchmarks under the same path as `submit`")?;
         Ok(Self { comparer: Arc::new(Mutex::new(comparer)) })
     }
 
-    /// Takes the numbers and the programs of a written shard's accepted functions.
+    /// Remembers the accepted functions of a written shard. `kept` has their item numbers and their programs.
     pub fn add(&self, kept: &[(u64, String)]) -> anyhow::Result<()> {
         let mut comparer = self.comparer.lock();
-        kept.iter().try_for_each(|(item, code)| comparer.objection(*item, code, true).map(drop))
+        for (item, program) in kept {
+            // The comparer remembers each accepted function that it checks. Its answer does not matter here.
+            let is_accepted = true;
+            comparer.objection(*item, program, is_accepted)?;
+        }
+        Ok(())
     }
 
-    /// Why the function of an item is rejected after all. Otherwise an accepted one joins `kept`.
+    /// Returns the reason and the detail for rejecting the function of an item, if it repeats something.
+    ///
+    /// An accepted function that repeats nothing is added to `kept`.
     pub fn objection(
         &self,
         item: u64,
@@ -39,6 +49,7 @@ impl Derived {
     ) -> anyhow::Result<Option<(Reason, String)>> {
         let mut comparer = self.comparer.lock();
         let objection = comparer.objection(item, &program, is_accepted)?;
+
         if objection.is_none() && is_accepted {
             kept.push((item, program));
         }

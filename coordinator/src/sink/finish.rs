@@ -25,18 +25,22 @@ use serde_json::Value;
 use super::summary;
 use crate::progress::run_status::RunStatus;
 
-/// Begins to write to a folder, with a dataset card that says that the run is not finished yet.
+/// Begins to write to a folder. Its dataset card says for now that the run is not finished.
 pub fn begin(folder: &OutputFolder, identity: &Identity) -> Result<(), Failure> {
     folder.begin(identity)?;
-    Ok(folder.write("README.md", &card::render(None, &[TRAINING], &Credits::default())?)?)
+
+    let card = card::render(None, &[TRAINING], &Credits::default())?;
+    Ok(folder.write("README.md", &card)?)
 }
 
-/// What the last process of a run knows about it.
+/// What the last process of a run knows about the run.
 pub struct FinishedRun {
     pub identity: Identity,
+    /// The versions of the program that have taken part.
     pub versions: Vec<String>,
+    /// The counts of all shards.
     pub total: ShardSummary,
-    /// A sink does not know them.
+    /// The rows of the input that were no items. `case2code sink` does not know them, and leaves this empty.
     pub skipped_rows: SkippedRows,
     pub workers: Vec<WorkerCount>,
     /// A [`crate::progress::usage::RunUsage`], or null.
@@ -47,19 +51,23 @@ pub struct FinishedRun {
 impl FinishedRun {
     /// Finishes the folder and prints a summary. `destination` is the value of `--out`.
     pub fn write(self, folder: OutputFolder, destination: &Path) -> Result<(), Failure> {
-        let mut run =
-            RunManifest::new(self.identity, RunCounts { skipped_rows: self.skipped_rows, ..self.total.to_counts() });
-        (run.versions, run.usage, run.last_process) = (self.versions, self.usage, Some(self.status.last_process()));
+        let counts = RunCounts { skipped_rows: self.skipped_rows, ..self.total.to_counts() };
+        let mut run = RunManifest::new(self.identity, counts);
+        run.versions = self.versions;
+        run.usage = self.usage;
+        run.last_process = Some(self.status.last_process());
         run.workers = self.workers;
+
         let out = folder.path();
-        let folders: Vec<&str> = PART_FOLDERS.into_iter().filter(|folder| out.join(folder).exists()).collect();
+        let table_folders: Vec<&str> = PART_FOLDERS.into_iter().filter(|name| out.join(name).exists()).collect();
         let tables = TableFiles::in_folder(out)?;
         let report = report::render(&run, &tables)?;
-        let card = card::render(Some(&run), &folders, &Credits::read(&tables.samples)?)?;
+        let card = card::render(Some(&run), &table_folders, &Credits::read(&tables.samples)?)?;
         folder.finish(&run, &report, &card)?;
 
         let notes = self.total.unread.lines().chain(self.skipped_rows.line());
-        print_note!("{}", summary::lines(&run, self.status.seconds(), notes, destination).join("\n"));
+        let lines = summary::lines(&run, self.status.seconds(), notes, destination);
+        print_note!("{}", lines.join("\n"));
         Ok(())
     }
 }

@@ -1,4 +1,6 @@
-//! A journal saves the outcomes of a shard until it is complete.
+//! The *journal* of a shard is a file that saves its outcomes as they arrive, until the shard is written.
+//!
+//! An outcome is an executed function or a rejection. Each one is a line of JSON.
 
 use std::{
     collections::{BTreeMap, btree_map::Entry},
@@ -13,116 +15,150 @@ use runtime::{format::FORMAT, output_folder::state_file, saved_state::Journal};
 use serde::Deserialize;
 use serde_json::value::RawValue;
 
+const READ_BUFFER_BYTES: usize = 1 << 20;
+
 /// A line of a journal, as it is read back.
 #[derive(Deserialize)]
-struct Line<'a> {
+struct JournalLine<'a> {
     /// The format version. It may be missing.
     #[serde(default)]
     schema: u64,
     /// The number of the item in the run.
     index: u64,
-    /// The numbers of the settings of its workers.
+    /// The item's workers, as positions in the run's list of worker settings.
     #[serde(default)]
     workers: Vec<usize>,
     #[serde(borrow)]
     record: &'a RawValue,
 }
 
-/// The outcomes of a shard that have arrived. It has one outcome of each item.
+/// An outcome on its way into a journal.
+pub struct ArrivedOutcome<'a> {
+    /// The number of the item in the run.
+    pub index: u64,
+    /// The item's workers, as positions in the run's list of worker settings.
+    pub workers: Vec<usize>,
+    /// The outcome as JSON without line breaks.
+    pub record: &'a [u8],
+}
+
+impl ArrivedOutcome<'_> {
+    /// Appends the text of a [`JournalLine`]. The record is JSON already, so it is only copied.
+    fn write_line(&self, text: &mut Vec<u8>) -> io::Result<()> {
+        let Self { index, workers, record } = self;
+        write!(text, r#"{{"index":{index},"schema":{FORMAT},"workers":{workers:?},"record":"#)?;
+        text.extend_from_slice(record);
+        text.extend_from_slice(b"}\n");
+        Ok(())
+    }
+}
+
+/// A journal that takes outcomes. It keeps only the first outcome of each item.
 ///
-/// With batches, all shards of a run are open. So this holds no open file, and one bit for each item.
+/// If a run sends its requests to the model in batches, all its shards have a journal at the same time. So this type
+/// holds no open file, and needs only one bit for each item.
 pub struct ShardJournal {
     path: PathBuf,
-    /// Length of the file without a write that failed halfway.
+    /// The length of the file, without the remains of a write that failed halfway.
     bytes: u64,
     first_item: u64,
-    has_outcome: Vec<u64>,
+    /// The items with an outcome, by their distance from `first_item`.
+    finished: BitSet,
     count: u64,
     /// The number after the last item with an outcome.
     pub end: u64,
-    /// The number of outcomes for each set of settings.
+    /// The number of outcomes for each position in the run's list of worker settings.
     pub by_worker: BTreeMap<usize, u64>,
-    /// Whether a model has reviewed one of its functions.
+    /// Whether a model has reviewed one of the functions in the journal.
     pub has_reviews: bool,
 }
 
 impl ShardJournal {
-    /// The shards that have a journal.
+    /// Returns the shards that have a journal, in order.
     pub fn shards_in(out: &Path) -> io::Result<Vec<u64>> {
-        numbers_in(out, "journal-", ".jsonl")
+        shards_with_state_file(out, "journal-", ".jsonl")
     }
 
     /// Opens or creates the journal of a shard.
     pub fn open(out: &Path, shard: u64, first_item: u64) -> anyhow::Result<Self> {
         let path = path_of(out, shard);
-        let mut own = Self {
+        let mut journal = Self {
             path: path.clone(),
             bytes: 0,
             first_item,
-            has_outcome: Vec::new(),
+            finished: BitSet::default(),
             count: 0,
             end: 0,
             by_worker: BTreeMap::new(),
             has_reviews: false,
         };
-        let journal = Journal::open(&path, |line, _| match serde_json::from_slice::<Line<'_>>(line) {
-            Ok(Line { schema, index, workers, record })
-                if schema <= FORMAT && index >= first_item && ItemOutcome::read(record.get()).is_ok() =>
-            {
-                own.note(index, &workers, record.get().as_bytes());
-                true
-            }
-            _ => false,
-        })?;
-        Ok(Self { bytes: journal.bytes(), ..own })
+
+        let file = Journal::open(&path, |line, _| journal.restore_line(line))?;
+        journal.bytes = file.bytes();
+        Ok(journal)
     }
 
-    /// Number of items with an outcome.
+    /// Counts the outcome in a line that an earlier process has saved. Returns whether the line is valid.
+    fn restore_line(&mut self, line: &[u8]) -> bool {
+        let Ok(JournalLine { schema, index, workers, record }) = serde_json::from_slice(line) else { return false };
+
+        let is_valid = schema <= FORMAT && index >= self.first_item && ItemOutcome::read(record.get()).is_ok();
+        if is_valid {
+            self.count_outcome(&ArrivedOutcome { index, workers, record: record.get().as_bytes() });
+        }
+        is_valid
+    }
+
+    /// Returns the number of items with an outcome.
     pub fn count(&self) -> u64 {
         self.count
     }
 
-    fn place_of(&self, item: u64) -> (usize, u64) {
-        let offset = item - self.first_item;
-        ((offset / 64) as usize, 1 << (offset % 64))
+    fn has_outcome(&self, index: u64) -> bool {
+        self.finished.contains(index - self.first_item)
     }
 
-    fn has(&self, item: u64) -> bool {
-        let (word, bit) = self.place_of(item);
-        self.has_outcome.get(word).is_some_and(|word| word & bit != 0)
-    }
-
-    fn note(&mut self, item: u64, workers: &[usize], record: &[u8]) {
-        if self.has(item) {
+    /// Updates the counts for an outcome that is on disk, unless its item has an outcome already.
+    fn count_outcome(&mut self, outcome: &ArrivedOutcome<'_>) {
+        if self.has_outcome(outcome.index) {
             return;
         }
-        let (word, bit) = self.place_of(item);
-        self.has_outcome.resize(self.has_outcome.len().max(word + 1), 0);
-        self.has_outcome[word] |= bit;
+
+        self.finished.insert(outcome.index - self.first_item);
         self.count += 1;
-        self.end = self.end.max(item + 1);
-        self.has_reviews = self.has_reviews || is_reviewed(record);
-        workers.iter().for_each(|worker| *self.by_worker.entry(*worker).or_default() += 1);
+        self.end = self.end.max(outcome.index + 1);
+        self.has_reviews = self.has_reviews || is_reviewed(outcome.record);
+        for worker in &outcome.workers {
+            *self.by_worker.entry(*worker).or_default() += 1;
+        }
     }
 
-    /// Appends outcomes as JSON without line breaks, and waits until they are on disk. Drops those of items that have
-    /// one already. Returns how many were new.
-    pub fn append<'a>(&mut self, outcomes: impl Iterator<Item = (u64, Vec<usize>, &'a [u8])>) -> io::Result<u64> {
-        let (mut text, mut new) = (Vec::new(), BTreeMap::new());
-        for (index, workers, record) in outcomes.filter(|(index, ..)| !self.has(*index)) {
-            if let Entry::Vacant(entry) = new.entry(index) {
-                write!(text, r#"{{"index":{index},"schema":{FORMAT},"workers":{workers:?},"record":"#)?;
-                text.extend_from_slice(record);
-                text.extend_from_slice(b"}\n");
-                entry.insert((workers, record));
+    /// Appends outcomes, and waits until they are on disk. Returns how many of them were new.
+    ///
+    /// An outcome is dropped if its item has one already, in the journal or earlier in `outcomes`.
+    pub fn append(&mut self, outcomes: Vec<ArrivedOutcome<'_>>) -> io::Result<u64> {
+        let mut text = Vec::new();
+        let mut new_outcomes = BTreeMap::new();
+        for outcome in outcomes {
+            if self.has_outcome(outcome.index) {
+                continue;
+            }
+            if let Entry::Vacant(entry) = new_outcomes.entry(outcome.index) {
+                outcome.write_line(&mut text)?;
+                entry.insert(outcome);
             }
         }
-        if !new.is_empty() {
+
+        if !new_outcomes.is_empty() {
             Journal::reopen(&self.path, self.bytes)?.append(&text)?;
             self.bytes += text.len() as u64;
         }
-        new.iter().for_each(|(index, (workers, record))| self.note(*index, workers, record));
-        Ok(new.len() as u64)
+
+        // The outcomes count only now, so that a failed write can be repeated.
+        for outcome in new_outcomes.values() {
+            self.count_outcome(outcome);
+        }
+        Ok(new_outcomes.len() as u64)
     }
 
     /// Deletes the journal of a shard whose samples are written.
@@ -131,53 +167,100 @@ impl ShardJournal {
     }
 }
 
+/// A set of small numbers, with one bit for each.
+#[derive(Default)]
+struct BitSet {
+    words: Vec<u64>,
+}
+
+impl BitSet {
+    fn contains(&self, number: u64) -> bool {
+        let (position, mask) = Self::position_and_mask(number);
+        self.words.get(position).is_some_and(|word| word & mask != 0)
+    }
+
+    fn insert(&mut self, number: u64) {
+        let (position, mask) = Self::position_and_mask(number);
+        if self.words.len() <= position {
+            self.words.resize(position + 1, 0);
+        }
+        self.words[position] |= mask;
+    }
+
+    fn position_and_mask(number: u64) -> (usize, u64) {
+        ((number / 64) as usize, 1 << (number % 64))
+    }
+}
+
 /// A journal that is open for reading. Another process may be writing it, and may delete it.
-pub struct JournalFile(File);
+pub struct JournalFile {
+    file: File,
+}
+
+/// Where a line is in its file.
+struct LineSpan {
+    start: u64,
+    length: usize,
+}
 
 impl JournalFile {
     pub fn open(out: &Path, shard: u64) -> io::Result<Self> {
-        File::open(path_of(out, shard)).map(Self)
+        Ok(Self { file: File::open(path_of(out, shard))? })
     }
 
-    /// The first outcome of each item as JSON, in the order of their numbers. They are read one by one, as a shard may be
-    /// larger than the memory.
+    /// Returns the number of each item with its first outcome as JSON, in the order of the items.
+    ///
+    /// The outcomes are read one by one, because a shard may be larger than the memory.
     pub fn outcomes(self) -> io::Result<impl Iterator<Item = anyhow::Result<(u64, String)>> + Send> {
-        let (Self(file), mut places, mut start) = (self, BTreeMap::new(), 0);
-        for line in BufReader::with_capacity(1 << 20, &file).split(b'\n') {
+        let spans = self.first_line_of_each_item()?;
+        Ok(spans.into_iter().map(move |(index, span)| Ok((index, self.read_record(&span)?))))
+    }
+
+    fn first_line_of_each_item(&self) -> io::Result<BTreeMap<u64, LineSpan>> {
+        let mut spans = BTreeMap::new();
+        let mut start = 0;
+        for line in BufReader::with_capacity(READ_BUFFER_BYTES, &self.file).split(b'\n') {
             let line = line?;
             // The last line may be half written.
             if let Some((index, _)) = outcome_in(&line) {
-                places.entry(index).or_insert((start, line.len()));
+                spans.entry(index).or_insert(LineSpan { start, length: line.len() });
             }
             start += line.len() as u64 + 1;
         }
-        Ok(places.into_iter().map(move |(index, (start, length))| {
-            let mut line = vec![0; length];
-            file.read_exact_at(&mut line, start)?;
-            Ok((index, serde_json::from_slice::<Line<'_>>(&line)?.record.get().to_owned()))
-        }))
+        Ok(spans)
+    }
+
+    fn read_record(&self, span: &LineSpan) -> anyhow::Result<String> {
+        let mut text = vec![0; span.length];
+        self.file.read_exact_at(&mut text, span.start)?;
+
+        let line: JournalLine<'_> = serde_json::from_slice(&text)?;
+        Ok(line.record.get().to_owned())
     }
 }
 
-/// The number of the item in a line of a journal, and its outcome. `None` if the line is damaged.
+/// Returns the number of the item in a line of a journal, and its outcome as JSON. Returns `None` for a damaged line.
 pub fn outcome_in(line: &[u8]) -> Option<(u64, &str)> {
-    let Line { index, record, .. } = serde_json::from_slice(line).ok()?;
+    let JournalLine { index, record, .. } = serde_json::from_slice(line).ok()?;
     Some((index, record.get()))
 }
 
-/// The numbers in the names of some files in the state, in order.
-pub(super) fn numbers_in(out: &Path, prefix: &str, suffix: &str) -> io::Result<Vec<u64>> {
-    let mut numbers = Vec::new();
+/// Returns the shards that have a state file named `{prefix}{shard}{suffix}`, in order.
+pub(super) fn shards_with_state_file(out: &Path, prefix: &str, suffix: &str) -> io::Result<Vec<u64>> {
+    let shard_in_name = |name: &str| name.strip_prefix(prefix)?.strip_suffix(suffix)?.parse::<u64>().ok();
+
+    let mut shards = Vec::new();
     for entry in fs::read_dir(state_file(out, ""))? {
-        let name = entry?.file_name();
-        let number = name.to_str().and_then(|name| name.strip_prefix(prefix)?.strip_suffix(suffix));
-        numbers.extend(number.and_then(|number| number.parse::<u64>().ok()));
+        if let Some(shard) = entry?.file_name().to_str().and_then(shard_in_name) {
+            shards.push(shard);
+        }
     }
-    numbers.sort_unstable();
-    Ok(numbers)
+    shards.sort_unstable();
+    Ok(shards)
 }
 
-/// A quote inside a JSON string is escaped, so no code can look like this field.
+/// Whether an outcome has a review. Searching the text is enough: JSON escapes the quotes inside a string, so the code of
+/// a function cannot look like this field.
 fn is_reviewed(record: &[u8]) -> bool {
     str::from_utf8(record).is_ok_and(|json| json.contains(r#""review":{"#))
 }

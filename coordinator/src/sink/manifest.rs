@@ -1,4 +1,6 @@
-//! What the sink remembers of a written shard. The state has each [manifest](shard_manifest), and so has `stages/`.
+//! The [manifest](shard_manifest) of a shard says what the sink must remember of it once it is written.
+//!
+//! Each manifest is stored twice: in the run's state, and in `stages/`, which is part of the output.
 
 use std::{
     fs,
@@ -17,66 +19,69 @@ use runtime::{
 };
 use serde::{Deserialize, Serialize};
 
-use super::upgrade;
+use crate::compat::shard_files;
 
-pub type Manifest = ShardManifest<Notes>;
+pub type Manifest = ShardManifest<ShardNotes>;
 
 /// The sink's part of a manifest. It depends only on the shard's records.
 #[derive(Default, Serialize, Deserialize)]
-pub struct Notes {
+pub struct ShardNotes {
+    /// The counts of the shard's functions.
     pub of_functions: ShardSummary,
+    /// The counts of the items that the collector has rejected.
     pub of_collector: ShardSummary,
     #[serde(flatten)]
-    pub kept: Kept,
+    pub kept: KeptFunctions,
 }
 
-/// The functions of a shard that no later one may repeat.
+/// The functions of a shard that no later function may repeat.
 #[derive(Default, Serialize, Deserialize)]
-pub struct Kept {
-    /// The key of each reviewed sample's function, and whether it was mended.
+pub struct KeptFunctions {
+    /// For each accepted function with a review: its duplicate key, and whether a model has mended it.
     pub reviewed: Vec<(u64, bool)>,
-    /// With `--derive`: the numbers and the programs of the accepted functions.
+    /// For each accepted function of a run with `--derive`: the number of its item, and its program.
     pub derived: Vec<(u64, String)>,
 }
 
-impl Notes {
-    /// The counts of the shard with this number in its part.
+impl ShardNotes {
+    /// Returns the counts of the whole shard. `shard` is its number within its part of the run.
     pub fn summary(&self, shard: u64) -> ShardSummary {
         ShardSummary { shard, ..ShardSummary::sum([&self.of_collector, &self.of_functions]) }
     }
 }
 
-/// The manifest in the state, by the number of its shard in the part.
+/// Returns the path of a manifest in the state. `shard` is the shard's number within its part of the run.
 pub fn state_path(out: &Path, shard: u64) -> PathBuf {
     state_file(out, &format!("manifest-{shard:05}.{}", shard_manifest::EXTENSION))
 }
 
-/// Puts a manifest into `stages/`. It appears only when it is complete.
+/// Puts a manifest into `stages/`. It appears there only when it is complete.
 pub fn publish(out: &Path, file_number: u64, content: &[u8]) -> anyhow::Result<()> {
     let path = shard_manifest::path(out, file_number);
-    // Its temporary file must be hidden, or it would be uploaded.
-    let hidden = path.with_file_name(format!(".part-{file_number:05}"));
     fs::create_dir_all(out.join(shard_manifest::FOLDER))?;
+
+    // `replace` makes a temporary file beside its target. That file would be uploaded, unless its name is hidden.
+    let hidden = path.with_file_name(format!(".part-{file_number:05}"));
     saved_state::replace(&hidden, content)?;
     Ok(fs::rename(hidden, path)?)
 }
 
-/// What a written shard has kept. Empty for a shard that is not written.
-pub fn kept(out: &Path, shard: u64) -> anyhow::Result<Kept> {
+/// Returns the functions of a shard that no later function may repeat. A shard that is not written has none.
+pub fn kept(out: &Path, shard: u64) -> anyhow::Result<KeptFunctions> {
     match Manifest::open(&state_path(out, shard))? {
         Some(manifest) => Ok(manifest.head.notes.kept),
-        None => {
-            let (reviewed, derived) = upgrade::older_kept(out, shard)?;
-            Ok(Kept { reviewed, derived })
-        }
+        None => Ok(KeptFunctions {
+            reviewed: shard_files::reviewed_functions(out, shard)?,
+            derived: shard_files::derived_functions(out, shard)?,
+        }),
     }
 }
 
-/// The items of a written shard.
+/// Returns the keys of the items of a written shard, in order.
 pub fn keys(out: &Path, shard: u64) -> anyhow::Result<Vec<ItemKey>> {
     let path = state_path(out, shard);
     match Manifest::open(&path)? {
         Some(manifest) => Ok(manifest.items()?.into_iter().map(|item| item.key).collect()),
-        None => upgrade::older_keys(out, shard)?.with_context(|| format!("{} is missing", path.display())),
+        None => shard_files::keys(out, shard)?.with_context(|| format!("{} is missing", path.display())),
     }
 }

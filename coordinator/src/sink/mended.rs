@@ -1,4 +1,7 @@
-//! Keeps a mended function from repeating a benchmark or another sample. The collector has seen only its original.
+//! Keeps a mended function from repeating a benchmark or another sample.
+//!
+//! A function is *mended* if a model has fixed a bug in it during the review. The collector has compared only the
+//! original. Two functions count as the same if they have the same [`duplicate_key`].
 
 use std::{
     collections::{BTreeMap, HashMap},
@@ -7,85 +10,113 @@ use std::{
 
 use collect::derived::{Comparer, duplicate_key};
 use dataset::shard::Screened;
-use parking_lot::{Mutex, MutexGuard};
+use parking_lot::Mutex;
 use records::reason::Reason;
 use runtime::manifest::Identity;
 
-/// For the key of each reviewed sample's function, whether it was mended.
-pub type Reviewed = BTreeMap<u64, bool>;
+/// The accepted functions of one shard that have a review. Maps the duplicate key of each to whether it was mended.
+pub type ReviewedFunctions = BTreeMap<u64, bool>;
 
-/// The reviewed samples of the written shards. Clones share them.
+/// Knows the benchmarks, and the reviewed functions of the written shards. Clones share that knowledge.
 #[derive(Clone)]
-pub struct Mended {
-    known: Arc<Mutex<Known>>,
+pub struct MendedScreen {
+    known: Arc<Mutex<KnownPrograms>>,
 }
 
-struct Known {
+struct KnownPrograms {
     run: Identity,
-    /// For each key, its first shard, and whether the function there was mended.
-    first: HashMap<u64, (u64, bool)>,
-    /// It reads the benchmarks once a function is mended.
+    /// The first function with each duplicate key.
+    first_by_key: HashMap<u64, FirstOccurrence>,
+    /// Compares programs with the benchmarks. It is `None` until the first mended function comes, and an error if a
+    /// benchmark cannot be read.
     comparer: Option<Result<Comparer, String>>,
 }
 
-impl Mended {
+struct FirstOccurrence {
+    shard: u64,
+    is_mended: bool,
+}
+
+impl MendedScreen {
     pub fn new(run: Identity) -> Self {
-        Self { known: Arc::new(Mutex::new(Known { run, first: HashMap::new(), comparer: None })) }
+        let known = KnownPrograms { run, first_by_key: HashMap::new(), comparer: None };
+        Self { known: Arc::new(Mutex::new(known)) }
     }
 
-    fn known(&self) -> MutexGuard<'_, Known> {
-        self.known.lock()
-    }
-
-    /// Why a function of this shard gives no sample after all. Otherwise a reviewed sample joins `kept`.
+    /// Returns the reason and the detail for rejecting a function of `shard`, if it repeats something.
+    ///
+    /// `kept` has the reviewed functions of the shard so far. An accepted and reviewed function that passes is added to it.
     pub fn objection(
         &self,
         shard: u64,
         function: &Screened,
-        kept: &mut Reviewed,
+        kept: &mut ReviewedFunctions,
     ) -> anyhow::Result<Option<(Reason, String)>> {
         if !function.is_accepted || !function.is_reviewed {
             return Ok(None);
         }
-        let mut known = self.known();
+
+        let mut known = self.known.lock();
         if function.is_mended
-            && let Some(objection) = known.overlap(&function.program)?
+            && let Some(objection) = known.overlap_with_benchmarks(&function.program)?
         {
             return Ok(Some(objection));
         }
+
         let Some(key) = duplicate_key(&function.program, &known.run) else { return Ok(None) };
-        let earlier = known.first.get(&key).filter(|(first, _)| *first < shard).map(|(_, is_mended)| is_mended);
-        let detail = match earlier.or(kept.get(&key)) {
-            Some(true) => "a review has mended an earlier function into this one",
-            Some(false) if function.is_mended => "an earlier sample has this function",
-            _ => {
-                kept.insert(key, function.is_mended);
-                return Ok(None);
-            }
+        let earlier_is_mended = match known.first_by_key.get(&key) {
+            Some(first) if first.shard < shard => Some(first.is_mended),
+            _ => kept.get(&key).copied(),
         };
-        Ok(Some((Reason::Duplicate, detail.into())))
+        if let Some(earlier_is_mended) = earlier_is_mended
+            && let Some(detail) = duplicate_detail(earlier_is_mended, function)
+        {
+            return Ok(Some((Reason::Duplicate, detail.into())));
+        }
+
+        kept.insert(key, function.is_mended);
+        Ok(None)
     }
 
-    /// Takes what a written shard has kept.
+    /// Remembers the reviewed functions of a written shard. `kept` has their duplicate keys, and whether each was mended.
     pub fn add(&self, shard: u64, kept: &[(u64, bool)]) {
-        let mut known = self.known();
-        for (key, is_mended) in kept {
-            known.first.entry(*key).or_insert((shard, *is_mended));
+        let mut known = self.known.lock();
+        for &(key, is_mended) in kept {
+            known.first_by_key.entry(key).or_insert(FirstOccurrence { shard, is_mended });
         }
     }
 }
 
-impl Known {
-    fn overlap(&mut self, program: &str) -> anyhow::Result<Option<(Reason, String)>> {
-        let read = || {
-            let comparer = Comparer::new(&self.run).map_err(|failure| failure.to_string());
-            comparer.inspect_err(|problem| {
-                tracing::warn!("mended functions give no samples, because the sink lacks a benchmark: {problem}")
-            })
-        };
-        match self.comparer.get_or_insert_with(read) {
-            Ok(comparer) => comparer.objection(0, program, false),
+/// Explains why `function` is rejected, given that an earlier function has the same key.
+///
+/// Returns `None` if neither function was mended, because the collector has compared such functions already.
+fn duplicate_detail(earlier_is_mended: bool, function: &Screened) -> Option<&'static str> {
+    if earlier_is_mended {
+        Some("a review has mended an earlier function into this one")
+    } else if function.is_mended {
+        Some("an earlier sample has this function")
+    } else {
+        None
+    }
+}
+
+impl KnownPrograms {
+    fn overlap_with_benchmarks(&mut self, program: &str) -> anyhow::Result<Option<(Reason, String)>> {
+        match self.comparer.get_or_insert_with(|| read_benchmarks(&self.run)) {
+            Ok(comparer) => {
+                // The comparer remembers only accepted functions. It must know nothing but the benchmarks here.
+                let is_accepted = false;
+                comparer.objection(0, program, is_accepted)
+            }
             Err(problem) => Ok(Some((Reason::Unreadable, problem.clone()))),
         }
     }
+}
+
+fn read_benchmarks(run: &Identity) -> Result<Comparer, String> {
+    let comparer = Comparer::new(run).map_err(|failure| failure.to_string());
+    if let Err(problem) = &comparer {
+        tracing::warn!("mended functions give no samples, because the sink lacks a benchmark: {problem}");
+    }
+    comparer
 }

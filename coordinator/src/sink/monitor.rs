@@ -22,15 +22,19 @@ use runtime::{
 use tokio::sync::watch;
 
 use super::shards::Shards;
-use crate::part::Part;
-use crate::progress::{
-    found::Found,
-    metrics::CoordinatorMetrics,
-    run_metrics::CoordinatorState,
-    run_status::{FunctionProgress, RunStatus, UsageStatus},
+use crate::{
+    part::Part,
+    progress::{
+        found::Found,
+        metrics::CoordinatorMetrics,
+        run_metrics::CoordinatorState,
+        run_status::{FunctionProgress, RunStatus, UsageStatus},
+    },
 };
 
+/// How often the status is published for `case2code status`.
 pub const PUBLISH_INTERVAL: Duration = Duration::from_secs(2);
+/// How often the progress line is drawn.
 const REDRAW_INTERVAL: Duration = Duration::from_secs(1);
 
 /// The current status and the metrics of a run. The sink updates them. All clones share their values.
@@ -38,12 +42,22 @@ const REDRAW_INTERVAL: Duration = Duration::from_secs(1);
 pub struct RunMonitor {
     pub status: watch::Sender<RunStatus>,
     pub metrics: CoordinatorMetrics,
-    /// The open run, and the settings of its workers as JSON.
-    pub run: watch::Sender<Option<(RunOpen, Vec<String>)>>,
+    /// The run and its workers. `None` until the run is open.
+    pub run: watch::Sender<Option<RunWithWorkers>>,
+    /// What the collector has found so far.
     pub found: watch::Sender<Found>,
-    shows_state: Arc<AtomicBool>,
-    /// How many further names of models the log has mentioned.
-    logged_names: Arc<AtomicUsize>,
+    /// Whether [`Self::register_state`] was called.
+    is_state_registered: Arc<AtomicBool>,
+    /// The server may answer under another model name than at first. This counts the new names that the log has reported.
+    logged_model_names: Arc<AtomicUsize>,
+}
+
+/// An open run, and the workers that have sent outcomes for it.
+#[derive(Clone)]
+pub struct RunWithWorkers {
+    pub run: RunOpen,
+    /// The settings of the workers, each as JSON.
+    pub workers: Vec<String>,
 }
 
 impl RunMonitor {
@@ -53,18 +67,19 @@ impl RunMonitor {
             metrics: CoordinatorMetrics::unregistered()?,
             run: watch::Sender::default(),
             found: watch::Sender::default(),
-            shows_state: Arc::default(),
-            logged_names: Arc::default(),
+            is_state_registered: Arc::default(),
+            logged_model_names: Arc::default(),
         })
     }
 
-    /// The monitor of `sink`. Registers its metrics and `others`.
-    pub fn of_sink(telemetry: &Telemetry, others: Collectors) -> Result<Self, Failure> {
+    /// Creates the monitor for the command `sink`. Registers its metrics, and also `other_metrics`.
+    pub fn of_sink(telemetry: &Telemetry, other_metrics: Collectors) -> Result<Self, Failure> {
         let monitor = Self::new()?;
+
         monitor.register_state(telemetry)?;
         telemetry.register_totals(monitor.metrics.total_collectors())?;
         register(&telemetry.registry, monitor.metrics.sink_collectors())?;
-        register(&telemetry.registry, others)?;
+        register(&telemetry.registry, other_metrics)?;
         Ok(monitor)
     }
 
@@ -76,36 +91,41 @@ impl RunMonitor {
         Ok(monitor)
     }
 
-    /// Registers the metrics that are known before the output is read.
+    /// Registers the metrics that are known before the output is read. A second call does nothing.
     pub fn register_state(&self, telemetry: &Telemetry) -> Result<(), Failure> {
-        if !self.shows_state.swap(true, Ordering::Relaxed) {
+        let was_registered = self.is_state_registered.swap(true, Ordering::Relaxed);
+        if !was_registered {
             self.metrics.note_progress();
             register(&telemetry.registry, self.metrics.state_collectors())?;
         }
         Ok(())
     }
 
+    /// Whether [`Self::register_state`] was called.
     pub fn shows_state(&self) -> bool {
-        self.shows_state.load(Ordering::Relaxed)
+        self.is_state_registered.load(Ordering::Relaxed)
     }
 
-    /// Registers all metrics of a run, and `others`. `out` is the folder whose free space is shown. On a fleet, name the
-    /// run first, or its first series lack the label `run`.
-    pub fn register(&self, telemetry: &Telemetry, out: &Path, others: Collectors) -> Result<(), Failure> {
+    /// Registers all metrics of the command `run`, and also `other_metrics`. `out` is the folder whose free space is shown.
+    ///
+    /// On a fleet, the run must have its name before this call. If not, its first series lack the label `run`.
+    pub fn register(&self, telemetry: &Telemetry, out: &Path, other_metrics: Collectors) -> Result<(), Failure> {
         self.status.send_modify(|status| status.functions = Some(FunctionProgress::default()));
         self.metrics.measure_disk(out);
+
         telemetry.register_totals(self.metrics.total_collectors())?;
-        for collectors in [self.metrics.sink_collectors(), self.metrics.submit_collectors(), others] {
+        for collectors in [self.metrics.sink_collectors(), self.metrics.submit_collectors(), other_metrics] {
             register(&telemetry.registry, collectors)?;
         }
         self.register_state(telemetry)
     }
 
-    /// Whether this is the monitor of a `run`, and is registered.
+    /// Whether progress is counted in functions, which is so after [`Self::register`]. The command `sink` counts outcomes.
     fn counts_functions(&self) -> bool {
         self.status.borrow().functions.is_some()
     }
 
+    /// Changes the counts of functions in the status and in the metrics, if this monitor counts functions.
     fn change_functions(&self, change: impl FnOnce(&mut FunctionProgress)) {
         self.status.send_modify(|status| {
             if let Some(functions) = &mut status.functions {
@@ -115,20 +135,26 @@ impl RunMonitor {
         });
     }
 
-    /// Notes that the remaining functions of a run begin.
+    /// Shows that the work on the remaining functions begins. The counts start at what earlier processes have finished.
     pub fn begin(&self, shards: &Shards) {
         self.update(shards);
-        let (functions, items) = (shards.functions().0, shards.run_status().outcomes);
-        self.found.send_replace(Found { functions, items, is_complete: false });
+
+        let (resumed_functions, _) = shards.functions();
+        let resumed_items = shards.run_status().outcomes;
+        self.found.send_replace(Found { functions: resumed_functions, items: resumed_items, is_complete: false });
+
         self.metrics.note_progress();
         self.metrics.note_known_items();
         self.metrics.run.show_state(CoordinatorState::Running);
     }
 
-    /// Takes over the counts of a run that an earlier process has finished.
+    /// Shows the counts of a run that an earlier process has finished.
     pub fn show_finished(&self, run: RunManifest) {
         let done = run.counts.functions();
-        self.change_functions(|functions| (functions.done, functions.resumed) = (done, done));
+        self.change_functions(|functions| {
+            functions.done = done;
+            functions.resumed = done;
+        });
         self.metrics.show_finished(run);
     }
 
@@ -136,17 +162,25 @@ impl RunMonitor {
     pub fn end(&self, result: &Result<(), Failure>) {
         self.estimate_functions();
         self.change_functions(|functions| {
-            functions.seconds_left = result.is_ok().then_some(0.0);
             if result.is_ok() {
+                functions.seconds_left = Some(0.0);
                 functions.expected = Some(functions.done);
+            } else {
+                functions.seconds_left = None;
             }
         });
-        self.metrics.run.show_state(match result {
-            Ok(()) if !self.counts_functions() => CoordinatorState::Stopped, // it has only collected
-            _ => CoordinatorState::after(result, self.status.borrow().usage),
-        });
+
+        // A process that succeeds without ever counting functions has only collected its input.
+        let has_only_collected = result.is_ok() && !self.counts_functions();
+        let state = if has_only_collected {
+            CoordinatorState::Stopped
+        } else {
+            CoordinatorState::after(result, self.status.borrow().usage)
+        };
+        self.metrics.run.show_state(state);
     }
 
+    /// Updates the expected number of functions from what the collector has found so far.
     fn estimate_functions(&self) {
         let found = *self.found.borrow();
         self.change_functions(|functions| {
@@ -155,34 +189,52 @@ impl RunMonitor {
         });
     }
 
+    /// Copies the current counts of the shards into the status and the metrics.
     pub fn update(&self, shards: &Shards) {
         self.status.send_modify(|status| *status = shards.run_status().after(status));
+
         let (resumed, added) = shards.functions();
-        self.change_functions(|functions| (functions.done, functions.resumed) = (resumed + added, resumed));
+        self.change_functions(|functions| {
+            functions.done = resumed + added;
+            functions.resumed = resumed;
+        });
+
         self.metrics.update(&self.status.borrow(), || shards.total().to_counts());
+        self.update_run_and_workers(shards);
+    }
+
+    /// Wakes the subscribers of `self.run`, but only if the run has just opened or has a new worker.
+    fn update_run_and_workers(&self, shards: &Shards) {
+        let Some(run) = shards.run() else { return };
         let workers = &shards.state().workers;
-        if let Some(run) =
-            shards.run().filter(|_| self.run.borrow().as_ref().is_none_or(|(_, known)| known.len() != workers.len()))
-        {
-            self.run.send_replace(Some((run.clone(), workers.clone())));
+
+        // Workers are only ever added, so their number shows every change.
+        let is_current = self.run.borrow().as_ref().is_some_and(|known| known.workers.len() == workers.len());
+        if !is_current {
+            self.run.send_replace(Some(RunWithWorkers { run: run.clone(), workers: workers.clone() }));
         }
     }
 
-    /// Counts a failed function at once. Its shard may be written much later.
+    /// Counts a failed function at once, because its shard may be written much later.
     pub fn count_failure(&self) {
         self.status.send_modify(|status| status.failed += 1);
     }
 
+    /// Shows what the model has cost so far. Logs a warning whenever the server has answered under a new model name.
     pub fn show_usage(&self, budget: &Budget) {
         let total = budget.total();
         let usage = UsageStatus::new(&total, budget.cost(), budget.share_of(&total));
         self.metrics.show_usage(usage, self.status.borrow().usage);
 
         let changed_models = total.answered_by.changes();
-        let further_names = total.answered_by.further_names();
-        if self.logged_names.fetch_max(further_names, Ordering::Relaxed) < further_names {
-            changed_models.iter().for_each(|changes| tracing::warn!("{changes}"));
+        let new_names = total.answered_by.further_names();
+        let logged_names = self.logged_model_names.fetch_max(new_names, Ordering::Relaxed);
+        if logged_names < new_names
+            && let Some(changes) = &changed_models
+        {
+            tracing::warn!("{changes}");
         }
+
         self.status.send_modify(|status| {
             status.usage = Some(usage);
             status.changed_models = changed_models;
@@ -204,24 +256,31 @@ impl RunMonitor {
         }
     }
 
-    /// Shows the progress of the run in the folder `out`, and measures the free space there.
+    /// Keeps drawing the progress line, and measuring the free space in the folder `out`.
+    ///
+    /// With a `budget`, the line also shows the model's usage, and the service that `waits_for` names.
     pub async fn watch(
         &self,
         out: &Path,
         budget: Option<&Budget>,
         waits_for: impl Fn() -> Option<&'static str>,
     ) -> Infallible {
-        let mut progress = Progress::start(if self.counts_functions() { "functions" } else { "outcomes" });
+        let unit = if self.counts_functions() { "functions" } else { "outcomes" };
+        let mut progress = Progress::start(unit);
         loop {
             tokio::time::sleep(REDRAW_INTERVAL).await;
+
             self.metrics.measure_disk(out);
             if let Some(budget) = budget {
                 progress.waits_for(waits_for());
                 self.show_usage(budget);
             }
+
             self.estimate_functions();
             self.draw(&mut progress);
-            self.change_functions(|it| it.seconds_left = progress.time_left().map(|left| left.as_secs_f64()));
+            self.change_functions(|functions| {
+                functions.seconds_left = progress.time_left().map(|time| time.as_secs_f64());
+            });
         }
     }
 
@@ -229,13 +288,17 @@ impl RunMonitor {
         let RunStatus { items, outcomes, samples, functions, usage, .. } = *self.status.borrow();
         let note = match usage {
             Some(UsageStatus { cost: Some(cost), .. }) => format!("cost {cost:.2}, {samples} samples written"),
-            Some(UsageStatus { tokens: tokens @ 1.., .. }) => format!("{tokens} tokens, {samples} samples written"),
+            Some(UsageStatus { tokens, .. }) if tokens > 0 => format!("{tokens} tokens, {samples} samples written"),
             _ => format!("{samples} samples written"),
         };
-        let Some(FunctionProgress { done, expected, is_exact, .. }) = functions else {
-            return progress.update(outcomes, items, note);
-        };
-        progress.estimate(expected.unwrap_or(0));
-        progress.update(done, expected.filter(|_| is_exact), note);
+
+        match functions {
+            Some(FunctionProgress { done, expected, is_exact, .. }) => {
+                let exact_total = if is_exact { expected } else { None };
+                progress.estimate(expected.unwrap_or(0));
+                progress.update(done, exact_total, note);
+            }
+            None => progress.update(outcomes, items, note),
+        }
     }
 }

@@ -1,40 +1,45 @@
-//! What the functions of a shard are compared with: those of all earlier shards that a model has written or mended.
+//! A *screen* compares the functions that a model has written or mended with the benchmarks and with earlier shards.
+//! The collector cannot do that, because it sees only the input.
 
 use std::path::Path;
 
 use runtime::manifest::Identity;
 
 use super::{
-    derived::Derived,
-    manifest::{self, Kept},
-    mended::Mended,
+    derived::DerivedScreen,
+    manifest::{self, KeptFunctions},
+    mended::MendedScreen,
 };
 
-/// Clones share what they know.
+/// The screen of a run. Clones share what they know.
 #[derive(Clone)]
 pub enum Screens {
-    Derived(Derived),
-    Mended(Mended),
+    /// The run has `--derive`, so a model writes all its functions.
+    Derived(DerivedScreen),
+    /// The functions come from the input, but a review may mend them.
+    Mended(MendedScreen),
 }
 
 impl Screens {
-    /// Reads what the `written` shards in the state of `out` have kept.
+    /// Creates the screen of a run, and tells it the functions of the `written` shards in the folder `out`.
     pub fn open(out: &Path, run: &Identity, written: impl Iterator<Item = u64>) -> anyhow::Result<Self> {
-        let screens = match run.derive {
-            0 => Self::Mended(Mended::new(run.clone())),
-            _ => Self::Derived(Derived::new(run)?),
+        let screens = if run.derive > 0 {
+            Self::Derived(DerivedScreen::new(run)?)
+        } else {
+            Self::Mended(MendedScreen::new(run.clone()))
         };
+
         for shard in written {
             screens.add(shard, &manifest::kept(out, shard)?)?;
         }
         Ok(screens)
     }
 
-    /// Takes what a written shard has kept.
-    pub fn add(&self, shard: u64, kept: &Kept) -> anyhow::Result<()> {
+    /// Remembers the functions of a written shard, so that no later function repeats them.
+    pub fn add(&self, shard: u64, kept: &KeptFunctions) -> anyhow::Result<()> {
         match self {
-            Self::Derived(derived) => derived.add(&kept.derived)?,
-            Self::Mended(mended) => mended.add(shard, &kept.reviewed),
+            Self::Derived(screen) => screen.add(&kept.derived)?,
+            Self::Mended(screen) => screen.add(shard, &kept.reviewed),
         }
         Ok(())
     }

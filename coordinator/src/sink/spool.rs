@@ -1,7 +1,8 @@
-//! Holds the collector's rejections until their shard is written.
+//! The *spool* holds the collector's rejections until their shard is written.
 //!
-//! Collecting again gives them again. So they pass through no queue, nothing waits for the disk, and each start deletes them.
-//! A shard has one file, with a zstd frame for each few hundred rejections.
+//! Collecting the input again gives the same rejections at no cost. So they pass through no queue, nothing waits until
+//! they are on disk, and each start deletes them. A shard has one file, with a zstd frame for every few hundred
+//! rejections.
 
 use std::{
     collections::BTreeMap,
@@ -11,50 +12,68 @@ use std::{
     sync::Arc,
 };
 
-use parking_lot::{Mutex, MutexGuard};
+use parking_lot::Mutex;
 use records::{RawRejection, Rejection, message::ItemKey};
 use runtime::{folder_guard::exit_if_lost, output_folder::state_file};
 
+use super::journal::shards_with_state_file;
+
 const PREFIX: &str = "rejections-";
 const SUFFIX: &str = ".jsonl.zst";
-/// The quickest levels are below 0.
+/// The quickest levels of zstd are below 0.
 const COMPRESSION_LEVEL: i32 = -1;
 
-/// A line: the number of the item, its key, and the rejection.
-pub type Spooled = (u64, ItemKey, RawRejection);
+/// A line of a spool file: the number of the item, its key, and the rejection.
+pub type SpooledRejection = (u64, ItemKey, RawRejection);
 
 /// The spooled rejections of a run. Clones share them.
 #[derive(Clone)]
 pub struct Spool {
     out: PathBuf,
-    counts: Arc<Mutex<Counts>>,
+    counts: Arc<Mutex<SpoolCounts>>,
 }
 
 #[derive(Default)]
-struct Counts {
-    /// For each shard, the rejections in its file, and the most that it is known to have.
-    by_shard: BTreeMap<u64, (u64, u64)>,
+struct SpoolCounts {
+    by_shard: BTreeMap<u64, ShardRejections>,
+    /// The sum of [`ShardRejections::known`] over all shards.
+    total_known: u64,
+}
+
+#[derive(Default)]
+struct ShardRejections {
+    /// The number of rejections in the shard's file.
+    in_file: u64,
+    /// The number of rejections that the shard is known to have. After a restart, they are not all in the file yet.
     known: u64,
 }
 
-impl Counts {
-    fn raise(&mut self, shard: u64, added: u64, expected: u64) {
-        let (spooled, known) = self.by_shard.entry(shard).or_default();
-        *spooled += added;
-        let more = expected.max(*spooled).saturating_sub(*known);
-        *known += more;
-        self.known += more;
+impl SpoolCounts {
+    fn add_to_file(&mut self, shard: u64, added: u64) {
+        let rejections = self.by_shard.entry(shard).or_default();
+        rejections.in_file += added;
+
+        let in_file = rejections.in_file;
+        self.raise_known(shard, in_file);
+    }
+
+    /// Notes that a shard has at least `count` rejections.
+    fn raise_known(&mut self, shard: u64, count: u64) {
+        let rejections = self.by_shard.entry(shard).or_default();
+        let increase = count.saturating_sub(rejections.known);
+        rejections.known += increase;
+        self.total_known += increase;
     }
 }
 
 /// Rejections of one shard that are not in its file yet.
 #[derive(Default)]
-pub struct Lines {
+pub struct RejectionLines {
     text: Vec<u8>,
     count: u64,
 }
 
-impl Lines {
+impl RejectionLines {
     pub fn add(&mut self, index: u64, key: ItemKey, rejection: &Rejection) -> serde_json::Result<()> {
         serde_json::to_writer(&mut self.text, &(index, key, rejection))?;
         self.text.push(b'\n');
@@ -68,58 +87,69 @@ impl Lines {
 }
 
 impl Spool {
-    /// Leaves the files of an earlier process for commands that look at the run, until [`Self::clear`].
+    /// Creates an empty spool. The files of an earlier process stay until [`Self::clear`], so that commands that look at
+    /// the run can still read them.
     pub fn new(out: &Path) -> Self {
         Self { out: out.to_owned(), counts: Arc::default() }
     }
 
-    fn counts(&self) -> MutexGuard<'_, Counts> {
-        self.counts.lock()
-    }
-
-    /// Deletes all files. What [`Self::expect`] was told still holds.
+    /// Deletes all files, but remembers how many rejections each shard is known to have.
     pub fn clear(&self) -> io::Result<()> {
-        self.counts().by_shard.values_mut().for_each(|(spooled, _)| *spooled = 0);
-        shards_in(&self.out)?.into_iter().try_for_each(|shard| fs::remove_file(path_of(&self.out, shard)))
+        for rejections in self.counts.lock().by_shard.values_mut() {
+            rejections.in_file = 0;
+        }
+
+        for shard in shards_in(&self.out)? {
+            fs::remove_file(path_of(&self.out, shard))?;
+        }
+        Ok(())
     }
 
-    /// Like [`Self::clear`], if the items get other numbers.
+    /// Deletes all files and all counts. This is needed when the items get other numbers.
     pub fn forget(&self) -> io::Result<()> {
-        *self.counts() = Counts::default();
+        *self.counts.lock() = SpoolCounts::default();
         self.clear()
     }
 
     /// Notes how many rejections an earlier process has found in a shard.
     pub fn expect(&self, shard: u64, count: u64) {
-        self.counts().raise(shard, 0, count);
+        self.counts.lock().raise_known(shard, count);
     }
 
-    /// Number of rejections in the file of a shard.
+    /// Returns the number of rejections in the file of a shard.
     pub fn count(&self, shard: u64) -> u64 {
-        self.counts().by_shard.get(&shard).map_or(0, |(spooled, _)| *spooled)
+        self.counts.lock().by_shard.get(&shard).map_or(0, |rejections| rejections.in_file)
     }
 
-    /// Number of rejections in unwritten shards, also of those that have to be collected again.
+    /// Returns the number of rejections in unwritten shards, including those that have to be collected again.
     pub fn known(&self) -> u64 {
-        self.counts().known
+        self.counts.lock().total_known
     }
 
-    /// If this fails, the file is as before.
-    pub fn append(&self, shard: u64, lines: &Lines) -> io::Result<()> {
+    /// Appends rejections to the file of a shard. If this fails, the file is as it was before.
+    pub fn append(&self, shard: u64, lines: &RejectionLines) -> io::Result<()> {
         let path = path_of(&self.out, shard);
         exit_if_lost(&path);
+
         let frame = zstd::bulk::compress(&lines.text, COMPRESSION_LEVEL)?;
         let mut file = OpenOptions::new().append(true).create(true).open(path)?;
-        let bytes = file.metadata()?.len();
-        file.write_all(&frame).or_else(|error| file.set_len(bytes).and(Err(error)))?;
-        self.counts().raise(shard, lines.count, 0);
+        let length_before = file.metadata()?.len();
+        if let Err(error) = file.write_all(&frame) {
+            file.set_len(length_before)?;
+            return Err(error);
+        }
+
+        self.counts.lock().add_to_file(shard, lines.count);
         Ok(())
     }
 
-    /// Deletes the file of a shard that is written.
+    /// Deletes the file and the counts of a shard that is written.
     pub fn remove(&self, shard: u64) -> io::Result<()> {
-        let counts = &mut *self.counts();
-        counts.known -= counts.by_shard.remove(&shard).map_or(0, |(_, known)| known);
+        let mut counts = self.counts.lock();
+        if let Some(rejections) = counts.by_shard.remove(&shard) {
+            counts.total_known -= rejections.known;
+        }
+
         match fs::remove_file(path_of(&self.out, shard)) {
             Err(error) if error.kind() == ErrorKind::NotFound => Ok(()),
             result => result,
@@ -127,14 +157,18 @@ impl Spool {
     }
 }
 
-/// The shards that have a file.
+/// Returns the shards that have a spool file, in order.
 pub fn shards_in(out: &Path) -> io::Result<Vec<u64>> {
-    super::journal::numbers_in(out, PREFIX, SUFFIX)
+    shards_with_state_file(out, PREFIX, SUFFIX)
 }
 
-/// The rejections of a shard in order. If the file is still being written, the last one may be an error.
-pub fn read(out: &Path, shard: u64) -> io::Result<impl Iterator<Item = anyhow::Result<Spooled>> + Send + use<>> {
-    let lines = BufReader::new(zstd::Decoder::new(File::open(path_of(out, shard))?)?).lines();
+/// Reads the rejections of a shard in order. If the file is still being written, the last result may be an error.
+pub fn read(
+    out: &Path,
+    shard: u64,
+) -> io::Result<impl Iterator<Item = anyhow::Result<SpooledRejection>> + Send + use<>> {
+    let file = File::open(path_of(out, shard))?;
+    let lines = BufReader::new(zstd::Decoder::new(file)?).lines();
     Ok(lines.map(|line| Ok(serde_json::from_str(&line?)?)))
 }
 

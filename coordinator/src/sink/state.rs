@@ -1,4 +1,8 @@
-//! The state of a run, and the events in `.state/run.jsonl` that it is made of.
+//! The state of a run, and the events in `.state/run.jsonl` from which it is built.
+//!
+//! A shard is *closed* once the number of its items is known, and *written* once its files exist. If the collector
+//! finds other items after a restart, the shards so far are *sealed*: they take no more outcomes, and are written with
+//! those that they have. The remaining items are then numbered from a later shard.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -9,41 +13,44 @@ use serde::{Deserialize, Serialize};
 
 use crate::{part::Part, sharding::Sharding};
 
-/// Further sets of settings are not counted.
+/// The most sets of worker settings that a run remembers. Later sets are not counted.
 const MAX_WORKERS: usize = 200;
 
 /// A line of `.state/run.jsonl`.
 #[derive(Clone, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum StateEvent {
+    /// The run begins.
     Open(RunOpen),
     /// This version of the program takes part in the run.
     Version(String),
-    /// An outcome has come from a worker with these settings, as JSON.
+    /// An outcome has come from a worker with these settings, which are JSON.
     Worker(String),
+    /// All items of a shard are published.
     ShardClosed(ShardClosed),
+    /// All items of the run are published.
     RunClosed(RunClosed),
-    /// The shards before this one take no more outcomes, because the collector has changed.
-    Sealed {
-        first_shard: u64,
-    },
+    /// The shards before `first_shard` take no more outcomes, because the collector has changed.
+    Sealed { first_shard: u64 },
     /// The samples of a shard are written.
     Done(Box<ShardSummary>),
 }
 
+/// The result of all events so far.
 #[derive(Default)]
 pub struct RunState {
     /// The run. `None` until it is open.
     pub run: Option<RunOpen>,
     sharding: Option<Sharding>,
+    /// The versions of the program that have taken part in the run.
     pub versions: Vec<String>,
-    /// The settings of the workers. Journals and summaries know them by their positions.
+    /// The settings of the workers, each as JSON. Journals and summaries refer to them by their positions in this list.
     pub workers: Vec<String>,
     /// The first shard that is not sealed.
     pub first_shard: u64,
     /// The number of items of each closed shard that is not sealed.
     pub closed: BTreeMap<u64, u64>,
-    /// The end of the run. `None` until all items are submitted.
+    /// The end of the run. `None` until all items are published.
     run_closed: Option<RunClosed>,
     /// The shards whose samples are written.
     pub written: BTreeSet<u64>,
@@ -51,90 +58,128 @@ pub struct RunState {
     pub first_unwritten: u64,
     /// The counts of the written shards.
     pub total: ShardSummary,
+    /// The number of shards that are both sealed and written.
     sealed_shards: u64,
+    /// The number of items in the shards that are both sealed and written.
     sealed_items: u64,
 }
 
 impl RunState {
-    /// Whether an event changes nothing. Messages may arrive twice, or after their shard was sealed.
-    pub fn knows(&self, event: &StateEvent) -> bool {
+    /// Whether an event would change nothing. A message may arrive twice, or after its shard was sealed.
+    pub fn is_redundant(&self, event: &StateEvent) -> bool {
         match event {
             StateEvent::Open(_) => self.run.is_some(),
             StateEvent::Version(version) => self.versions.contains(version),
             StateEvent::Worker(worker) => self.workers.len() >= MAX_WORKERS || self.workers.contains(worker),
-            StateEvent::ShardClosed(ShardClosed { shard, .. }) => {
-                self.closed.contains_key(shard) || !self.takes(*shard)
+            StateEvent::ShardClosed(closed) => self.closed.contains_key(&closed.shard) || !self.takes(closed.shard),
+            StateEvent::RunClosed(closed) => {
+                let is_from_before_sealing = closed.shards < self.first_shard;
+                self.run_closed.is_some() || is_from_before_sealing
             }
-            StateEvent::RunClosed(closed) => self.run_closed.is_some() || closed.shards < self.first_shard,
             StateEvent::Sealed { first_shard } => *first_shard <= self.first_shard,
             StateEvent::Done(summary) => self.written.contains(&summary.shard),
         }
     }
 
     pub fn apply(&mut self, event: StateEvent) {
-        if self.knows(&event) {
+        if self.is_redundant(&event) {
             return;
         }
+
         match event {
-            StateEvent::Open(run) => (self.sharding, self.run) = (Some(Sharding::of_open(&run)), Some(run)),
+            StateEvent::Open(run) => {
+                self.sharding = Some(Sharding::of_open(&run));
+                self.run = Some(run);
+            }
             StateEvent::Version(version) => self.versions.push(version),
             StateEvent::Worker(worker) => self.workers.push(worker),
-            StateEvent::ShardClosed(closed) => _ = self.closed.insert(closed.shard, closed.count),
+            StateEvent::ShardClosed(closed) => {
+                self.closed.insert(closed.shard, closed.count);
+            }
             StateEvent::RunClosed(closed) => self.run_closed = Some(closed),
-            StateEvent::Sealed { first_shard } => {
-                (self.first_shard, self.closed, self.run_closed) = (first_shard, BTreeMap::new(), None);
-                (self.sealed_shards, self.sealed_items) = (self.written.len() as u64, self.total.items);
-            }
-            StateEvent::Done(summary) => {
-                self.written.insert(summary.shard);
-                self.total = ShardSummary::sum([&self.total, &summary]);
-                if summary.shard < self.first_shard {
-                    self.sealed_shards += 1;
-                    self.sealed_items += summary.items;
-                }
-            }
+            StateEvent::Sealed { first_shard } => self.seal_before(first_shard),
+            StateEvent::Done(summary) => self.add_written_shard(&summary),
         }
+
+        self.advance_first_unwritten();
+    }
+
+    fn seal_before(&mut self, first_shard: u64) {
+        self.first_shard = first_shard;
+
+        // The announced numbers of items came from the earlier collector, and hold no longer.
+        self.closed.clear();
+        self.run_closed = None;
+
+        self.sealed_shards = self.written.len() as u64;
+        self.sealed_items = self.total.items;
+    }
+
+    fn add_written_shard(&mut self, summary: &ShardSummary) {
+        self.written.insert(summary.shard);
+        self.total = ShardSummary::sum([&self.total, summary]);
+
+        let is_sealed = summary.shard < self.first_shard;
+        if is_sealed {
+            self.sealed_shards += 1;
+            self.sealed_items += summary.items;
+        }
+    }
+
+    fn advance_first_unwritten(&mut self) {
         self.first_unwritten = self.first_unwritten.max(self.first_shard);
         while self.written.contains(&self.first_unwritten) {
             self.first_unwritten += 1;
         }
     }
 
-    /// The field `workers` of `run.json`.
+    /// Returns the field `workers` of `run.json`: the number of functions for each set of worker settings.
     pub fn worker_counts(&self) -> Vec<WorkerCount> {
-        let count = |(number, functions): (&usize, &u64)| {
-            Some(WorkerCount { functions: *functions, worker: serde_json::from_str(self.workers.get(*number)?).ok()? })
-        };
-        self.total.by_worker.iter().filter_map(count).collect()
+        let mut counts = Vec::new();
+        for (&position, &functions) in &self.total.by_worker {
+            let Some(settings) = self.workers.get(position) else { continue };
+            if let Ok(worker) = serde_json::from_str(settings) {
+                counts.push(WorkerCount { functions, worker });
+            }
+        }
+        counts
     }
 
-    /// Whether a shard still takes outcomes.
+    /// Whether a shard still takes outcomes, because it is neither sealed nor written.
     pub fn takes(&self, shard: u64) -> bool {
         shard >= self.first_shard && !self.written.contains(&shard)
     }
 
+    /// Returns how the items are divided into shards. Until the run is open, this is a placeholder.
     pub fn sharding(&self) -> Sharding {
         self.sharding.clone().unwrap_or_else(|| Sharding::new(1, None, Part::WHOLE))
     }
 
-    /// The first number of an item that is not sealed.
+    /// Returns the number of the first item that is not in a sealed shard.
     pub fn first_index(&self) -> u64 {
         self.sharding().first_item(self.first_shard)
     }
 
-    /// Whether the collector has announced its last item. Only the last shard can be smaller than the others.
+    /// Whether the collector has announced its last item.
     pub fn has_last_item(&self) -> bool {
-        let is_smaller = |(shard, count): (&u64, &u64)| *count < self.sharding().size(*shard);
-        self.run_closed.is_some() || self.closed.last_key_value().is_some_and(is_smaller)
+        if self.run_closed.is_some() {
+            return true;
+        }
+
+        // Only the last shard of a run can be closed before it is full.
+        let Some((&shard, &count)) = self.closed.last_key_value() else { return false };
+        count < self.sharding().size(shard)
     }
 
-    /// Number of shards of the whole run. `None` until all items are submitted.
+    /// Returns the number of shards of the whole run, or `None` until all items are published.
     pub fn shards(&self) -> Option<u64> {
-        Some(self.sealed_shards + self.run_closed.as_ref()?.shards - self.first_shard)
+        let end_shard = self.run_closed.as_ref()?.shards;
+        Some(self.sealed_shards + end_shard - self.first_shard)
     }
 
-    /// Number of items of the whole run. `None` until all are submitted.
+    /// Returns the number of items of the whole run, or `None` until all are published.
     pub fn items(&self) -> Option<u64> {
-        Some(self.sealed_items + self.run_closed.as_ref()?.items.saturating_sub(self.first_index()))
+        let end_index = self.run_closed.as_ref()?.items;
+        Some(self.sealed_items + end_index.saturating_sub(self.first_index()))
     }
 }

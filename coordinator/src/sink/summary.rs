@@ -1,6 +1,6 @@
-//! What a finished run prints. It fits on one screen, and the report has the rest.
+//! The summary that a finished run prints. It fits on one screen, and the report has the rest.
 
-use std::{collections::BTreeSet, path::Path};
+use std::{collections::BTreeMap, path::Path};
 
 use dataset::output::{
     card::changed_models,
@@ -12,34 +12,38 @@ use serde_json::Value;
 
 use crate::{command::shell_word, progress::usage::RunUsage};
 
+/// How many reasons for rejections get a line of their own.
 const NAMED_REASONS: usize = 5;
 
-/// `notes` are about input that was not read. `destination` is the value of `--out`.
+/// Returns the lines of the summary. `notes` describe input that was not read. `destination` is the value of `--out`.
 pub fn lines(run: &RunManifest, seconds: f64, notes: impl Iterator<Item = String>, destination: &Path) -> Vec<String> {
-    let RunCounts { items, accepted, rejected, samples, review, .. } = run.counts;
+    let RunCounts { items, accepted, rejected, samples, .. } = run.counts;
     let mut lines = vec![
         format!("{samples} samples from {} functions{}", run.counts.functions(), cost(run)),
         format!("{items} items = {accepted} accepted ({samples} samples) + {rejected} rejected, in {seconds:.1} s"),
     ];
+
     lines.extend(commonest_reasons(&run.counts));
     lines.extend(failures(&run.counts));
     lines.extend(changed_models(&run.usage));
     lines.extend(notes);
     lines.extend(mixed_workers(&run.workers));
-    match review.accepted_unreviewed {
-        _ if accepted > 0 && review.is_none() => lines.push(review.to_string()),
-        0 => {}
-        count => lines.push(format!("{count} of the {accepted} accepted functions have no usable review.")),
-    }
+    lines.extend(missing_reviews(&run.counts));
     lines.extend(next_steps(run, destination));
     lines
 }
 
+/// Returns the end of the first line, which says what the model has cost. It is empty if the run used no model.
 fn cost(run: &RunManifest) -> String {
-    let Some(usage) = RunUsage::deserialize(&run.usage).ok().filter(|usage| usage.model != "builtin") else {
+    let Ok(usage) = RunUsage::deserialize(&run.usage) else { return String::new() };
+    if usage.model == "builtin" {
         return String::new();
-    };
-    let mut text = usage.cost.map(|cost| format!(", cost {cost:.4}")).unwrap_or_default();
+    }
+
+    let mut text = String::new();
+    if let Some(cost) = usage.cost {
+        text += &format!(", cost {cost:.4}");
+    }
     text += &format!(", {} tokens in {} calls", usage.total.tokens(), usage.total.calls);
     if usage.total.cache_hits > 0 {
         text += &format!(", {} answers from the cache", usage.total.cache_hits);
@@ -47,34 +51,52 @@ fn cost(run: &RunManifest) -> String {
     text
 }
 
+/// Returns a line for each of the commonest reasons for rejections, and one for all other reasons together.
 fn commonest_reasons(counts: &RunCounts) -> Vec<String> {
     let mut reasons = counts.reasons();
     reasons.retain(|(reason, _)| !reason.is_failure());
-    let (named, others) = reasons.split_at(reasons.len().min(NAMED_REASONS));
+    let (commonest, rarer) = reasons.split_at(reasons.len().min(NAMED_REASONS));
+
     let mut lines = Vec::new();
-    for (reason, count) in named {
+    for (reason, count) in commonest {
         lines.push(format!("  {count:>8}  {reason}: {}", reason.in_brief()));
     }
-    if !others.is_empty() {
-        let count: u64 = others.iter().map(|(_, count)| count).sum();
+    if !rarer.is_empty() {
+        let count: u64 = rarer.iter().map(|(_, count)| count).sum();
         lines.push(format!("  {count:>8}  for rarer reasons, which the report lists"));
     }
     lines
 }
 
+/// Returns a line about the functions that have *failed*: a service could not handle them, so they got no verdict.
 fn failures(counts: &RunCounts) -> Option<String> {
-    let failures = counts.reasons().into_iter().filter(|(reason, _)| reason.is_failure());
-    let by_reason = Vec::from_iter(failures.map(|(reason, count)| format!("{count} {reason}"))).join(", ");
-    (counts.failed() > 0).then(|| format!("  {:>8}  failed, and may be good functions: {by_reason}", counts.failed()))
+    if counts.failed() == 0 {
+        return None;
+    }
+
+    let mut counted_reasons = Vec::new();
+    for (reason, count) in counts.reasons() {
+        if reason.is_failure() {
+            counted_reasons.push(format!("{count} {reason}"));
+        }
+    }
+    let by_reason = counted_reasons.join(", ");
+    Some(format!("  {:>8}  failed, and may be good functions: {by_reason}", counts.failed()))
 }
 
+/// Returns a line for each kind of worker that took part with more than one set of settings.
 fn mixed_workers(workers: &[WorkerCount]) -> Vec<String> {
-    let role_of = |it: &WorkerCount| it.worker.get("settings").map(|settings| settings["role"].to_string());
-    let kinds: BTreeSet<_> = workers.iter().map(|it| (program_of(it), role_of(it))).collect();
+    // Workers are of one kind if they have the same program and the same role.
+    let mut counts_by_kind: BTreeMap<_, Vec<String>> = BTreeMap::new();
+    for WorkerCount { worker, functions } in workers {
+        let program = worker.get("program").and_then(Value::as_str).unwrap_or_default();
+        let role = worker.get("settings").map(|settings| settings["role"].to_string());
+        counts_by_kind.entry((program, role)).or_default().push(functions.to_string());
+    }
+
     let mut lines = Vec::new();
-    for (program, role) in kinds {
-        let sets = workers.iter().filter(|it| program_of(it) == program && role_of(it) == role);
-        if let counts @ [_, _, ..] = &sets.map(|it| it.functions.to_string()).collect::<Vec<_>>()[..] {
+    for ((program, _role), counts) in counts_by_kind {
+        if counts.len() > 1 {
             lines.push(format!(
                 "{program} had different settings or versions, for {} functions; see `workers` in run.json",
                 counts.join(" and ")
@@ -84,20 +106,37 @@ fn mixed_workers(workers: &[WorkerCount]) -> Vec<String> {
     lines
 }
 
-fn program_of(count: &WorkerCount) -> &str {
-    count.worker.get("program").and_then(Value::as_str).unwrap_or_default()
+/// Returns a line about the accepted functions that have no review, if there are any.
+fn missing_reviews(counts: &RunCounts) -> Option<String> {
+    let RunCounts { accepted, review, .. } = *counts;
+    if accepted > 0 && review.is_none() {
+        return Some(review.to_string());
+    }
+
+    match review.accepted_unreviewed {
+        0 => None,
+        count => Some(format!("{count} of the {accepted} accepted functions have no usable review.")),
+    }
 }
 
+/// Returns the last lines, which say where the results are, or why there are none.
 fn next_steps(run: &RunManifest, destination: &Path) -> Vec<String> {
-    // The last part writes the report.
+    let has_no_items = run.counts.items == 0;
+
+    // A single part of a run names no results, because only the last part to finish writes the report.
     if run.identity.parts > 1 {
-        let advice = "the parts take shards in turn, so a lower --shard-size would give this one work too";
-        return Vec::from_iter((run.counts.items == 0 && !run.identity.shared_index).then(|| advice.to_owned()));
+        if has_no_items && !run.identity.shared_index {
+            let advice = "the parts take shards in turn, so a lower --shard-size would give this one work too";
+            return vec![advice.to_owned()];
+        }
+        return Vec::new();
     }
-    let report = destination.join("report.html");
-    if run.counts.items == 0 && run.identity.settings().contains_key("exclude") {
+
+    if has_no_items && run.identity.settings().contains_key("exclude") {
         return vec!["nothing is new: the runs of --exclude have all items".to_owned()];
     }
+
+    let report = destination.join("report.html");
     if run.counts.samples == 0 {
         return vec![format!("no samples; the report says why: {}", report.display())];
     }

@@ -1,4 +1,4 @@
-//! How far a submission is, and whether the collector still finds the items that it has published.
+//! The *cursor* saves how far a submission is. It also shows whether the collector still finds the published items.
 
 use std::path::Path;
 
@@ -18,89 +18,128 @@ pub const CURSOR_FILE: &str = "cursor.json";
 
 /// The content of [`CURSOR_FILE`].
 #[derive(Clone, Serialize, Deserialize)]
-pub struct Cursor {
+pub struct SubmitCursor {
     pub run_id: RunId,
     pub identity: Identity,
-    /// The broker has confirmed all items before this one.
+    /// The number of the next item to publish. The broker has confirmed all items before it.
     pub next: u64,
+    /// Whether all items are published, and the sink was told so.
     pub complete: bool,
-    /// Formats 1 and 2 do not say which items they have published.
-    pub numbered: Option<Numbered>,
+    /// `None` in a cursor of format 1 or 2, which does not say which items were published.
+    pub numbered: Option<NumberedItems>,
 }
 
-/// The items that have a number. They are saved before they are published.
+impl SubmitCursor {
+    pub fn save(&self, state: &Path) -> anyhow::Result<()> {
+        saved_state::replace(&state.join(CURSOR_FILE), &serde_json::to_vec(self)?)
+    }
+
+    pub fn numbered_mut(&mut self) -> &mut NumberedItems {
+        self.numbered.get_or_insert_default()
+    }
+
+    /// Forgets the numbered items. The remaining items get numbers from `start` on.
+    pub fn restart_at(&mut self, start: u64) {
+        self.next = start;
+        self.numbered = Some(NumberedItems { start, end: start, ..NumberedItems::default() });
+    }
+
+    /// Returns the number at which the current numbering begins. It is 0 unless the collector has changed during the run.
+    pub fn start(&self) -> u64 {
+        self.numbered.as_ref().map_or(0, |numbered| numbered.start)
+    }
+
+    /// Counts the items of the current numbering that the broker has confirmed.
+    pub fn submitted(&self) -> u64 {
+        self.next - self.start()
+    }
+
+    /// Returns a number that is higher than that of every published item.
+    pub fn end(&self) -> u64 {
+        match &self.numbered {
+            Some(numbered) => numbered.end,
+            // At most one chunk is published before the cursor moves.
+            None => self.next + CHUNK_SIZE as u64,
+        }
+    }
+}
+
+/// Describes the items that have got a number. An item is added here before it is published.
 #[derive(Clone, Default, Serialize, Deserialize)]
-pub struct Numbered {
-    /// The number of the first item. The sink has sealed all shards before it.
+pub struct NumberedItems {
+    /// The number of the first item. The shards before it are *sealed*: they hold the items of an earlier collector, and
+    /// take no more outcomes.
     pub start: u64,
     /// The number after the last item.
     pub end: u64,
     /// A hash of the items, in their order.
     pub digest: u64,
-    /// Whether the collector has ended after them.
+    /// Whether the input has no more items after these.
     pub is_all: bool,
-    /// The program that is known to find these items.
+    /// The [`collector_id`] of the program that is known to find these items.
     #[serde(default)]
     pub collector: String,
 }
 
-impl Numbered {
-    /// Adds those items that are published for the first time.
+impl NumberedItems {
+    /// Adds those of `items` that are published for the first time.
     pub fn extend(&mut self, items: &[Item]) {
         for item in items {
             if item.index >= self.end {
-                (self.end, self.digest) = (item.index + 1, extend_digest(self.digest, item));
+                self.end = item.index + 1;
+                self.digest = extend_digest(self.digest, item);
             }
         }
     }
 
-    /// The items from the number `next` on. Returns `None` if the collector no longer finds the numbered ones.
+    /// Returns the items from the number `next` on, or `None` if the collector no longer finds the numbered items.
+    ///
+    /// `sealed` are the items in the sealed shards, which are left out.
     pub fn items_from(&self, next: u64, corpus: &Corpus, sealed: &[ItemKey]) -> Result<Option<Items>, Failure> {
-        if self.start == 0 && self.collector == collector_id() && corpus.has_checkpoint(next) {
-            return Ok(Some(without_confirmed(corpus.items_near(next)?.1, next)));
+        // The same program finds the same items, so it can skip the check and go on from its last checkpoint.
+        let can_use_checkpoint = self.start == 0 && self.collector == collector_id() && corpus.has_checkpoint(next);
+        if can_use_checkpoint {
+            let (_first_index, items) = corpus.items_near(next)?;
+            return Ok(Some(skip_before(next, items)));
         }
+
+        self.verified_items_from(next, corpus, sealed)
+    }
+
+    /// Works like [`Self::items_from`], but collects from the start and compares the digest of the numbered items.
+    fn verified_items_from(&self, next: u64, corpus: &Corpus, sealed: &[ItemKey]) -> Result<Option<Items>, Failure> {
+        // The check also uses up the numbered items from `next` on, which must still be published. If they are few, they
+        // are kept in memory. If not, the input is collected a second time.
+        let keeps_unconfirmed = self.end.saturating_sub(next) <= CHUNK_SIZE as u64;
+        let mut unconfirmed = Vec::new();
+
         let mut items = corpus.items(sealed, self.start)?;
-        let fits_in_memory = self.end.saturating_sub(next) <= CHUNK_SIZE as u64;
-        let (mut digest, mut unconfirmed) = (0, Vec::new());
+        let mut digest = 0;
         for index in self.start..self.end {
             let Some(item) = items.next().transpose()? else { return Ok(None) };
             digest = extend_digest(digest, &item);
-            if fits_in_memory && index >= next {
+            if keeps_unconfirmed && index >= next {
                 unconfirmed.push(Ok(item));
             }
         }
-        if digest != self.digest || self.is_all && items.next().transpose()?.is_some() {
+
+        if digest != self.digest {
             return Ok(None);
         }
-        Ok(Some(if fits_in_memory {
-            Box::new(unconfirmed.into_iter().chain(items))
-        } else {
-            without_confirmed(corpus.items(sealed, self.start)?, next)
-        }))
+        let has_item_after_end = self.is_all && items.next().transpose()?.is_some();
+        if has_item_after_end {
+            return Ok(None);
+        }
+
+        if keeps_unconfirmed {
+            return Ok(Some(Box::new(unconfirmed.into_iter().chain(items))));
+        }
+        let collected_again = corpus.items(sealed, self.start)?;
+        Ok(Some(skip_before(next, collected_again)))
     }
 }
 
-fn without_confirmed(items: Items, next: u64) -> Items {
-    Box::new(items.skip_while(move |item| item.as_ref().is_ok_and(|item| item.index < next)))
-}
-
-impl Cursor {
-    pub fn save(&self, state: &Path) -> anyhow::Result<()> {
-        saved_state::replace(&state.join(CURSOR_FILE), &serde_json::to_vec(self)?)
-    }
-
-    /// Numbers the remaining items from `start`.
-    pub fn restart_at(&mut self, start: u64) {
-        (self.next, self.numbered) = (start, Some(Numbered { start, end: start, ..Numbered::default() }));
-    }
-
-    /// Number of confirmed items, without those of sealed shards.
-    pub fn submitted(&self) -> u64 {
-        self.next - self.numbered.as_ref().map_or(0, |numbered| numbered.start)
-    }
-
-    /// No item with this number or a higher one has been published.
-    pub fn end(&self) -> u64 {
-        self.numbered.as_ref().map_or(self.next + CHUNK_SIZE as u64, |numbered| numbered.end)
-    }
+/// Skips the items whose numbers are below `next`. An error is never skipped.
+fn skip_before(next: u64, items: Items) -> Items {
+    Box::new(items.skip_while(move |result| result.as_ref().is_ok_and(|item| item.index < next)))
 }

@@ -1,0 +1,155 @@
+//! The *corpus* is the input of a run, together with the settings for collecting it.
+//!
+//! A run may be divided into *parts*. A corpus gives only the items of its own part, and numbers them from 0.
+
+use std::{
+    convert::Infallible,
+    path::{Path, PathBuf},
+    time::Duration,
+};
+
+use collect::{CollectSettings, Collector, Division, Index, Inputs, Item, Share};
+use prometheus::Gauge;
+use records::SkippedRows;
+use runtime::{error::Failure, format::VERSION, manifest::Identity};
+use serde_json::json;
+
+use crate::{part::Part, sharding::PartNumbers};
+
+/// How often the estimate of the number of items is updated.
+const ESTIMATE_INTERVAL: Duration = Duration::from_millis(500);
+
+/// Items in the order of their numbers. Nothing comes after an error.
+pub type Items = Box<dyn Iterator<Item = Result<Item, Failure>> + Send>;
+
+/// The input of a run. It can be collected several times.
+#[derive(Clone)]
+pub struct Corpus {
+    inputs: Inputs,
+    settings: CollectSettings,
+    part: Part,
+    numbers: PartNumbers,
+    /// The collector's index. It holds the functions that the collector has seen, and its checkpoints.
+    pub index: Index,
+    /// The folder for temporary files. It is the parent of the index's folder.
+    pub(super) temp_folder: PathBuf,
+    /// The collected items of this part, if the parts have divided the input files among them.
+    share: Option<Share>,
+}
+
+/// Identifies this program by its version and its size. Another program may find other items, so it must not use the
+/// checkpoints of this one.
+pub fn collector_id() -> String {
+    let bytes = std::env::current_exe().and_then(std::fs::metadata).map_or(0, |program| program.len());
+    format!("{VERSION} {bytes}")
+}
+
+impl Corpus {
+    pub fn open(
+        inputs: Inputs,
+        settings: CollectSettings,
+        identity: &Identity,
+        index_folder: &Path,
+    ) -> anyhow::Result<Self> {
+        let index_owner = format!("{} {}", collector_id(), json!(identity));
+        Ok(Self {
+            inputs,
+            settings,
+            index: Index::open(index_folder, &index_owner)?,
+            part: Part::in_identity(identity),
+            numbers: PartNumbers::of(identity),
+            temp_folder: index_folder.parent().unwrap_or(index_folder).to_owned(),
+            share: None,
+        })
+    }
+
+    /// Collects this part's share of the input files. The corpus has only those items afterwards. See [`Division::run`].
+    pub fn divided(
+        mut self,
+        division: &Division,
+        report: impl Fn(&[u32]) -> Result<Vec<u32>, Failure>,
+    ) -> Result<Self, Failure> {
+        let inputs = std::mem::take(&mut self.inputs);
+        self.share = Some(division.run(inputs, &self.settings, &self.index, report)?);
+        Ok(self)
+    }
+
+    /// Calls [`Division::prepare`] for this input.
+    pub fn prepare(self, division: &Division) -> Result<Vec<u32>, Failure> {
+        division.prepare(self.inputs, &self.settings, &self.index)
+    }
+
+    /// Returns the rows of the input so far that were no items.
+    pub fn skipped_rows(&self) -> SkippedRows {
+        match &self.share {
+            Some(share) => share.skipped,
+            None => self.index.progress().skipped,
+        }
+    }
+
+    /// Collects all items of the part.
+    pub(super) fn all_items(&self) -> Result<Items, Failure> {
+        let (_first_index, items) = self.items_near(0)?;
+        Ok(items)
+    }
+
+    /// Collects the items of the part from the last checkpoint that is not after the item with the number `index`.
+    ///
+    /// Returns the number of the first item, and the items.
+    pub fn items_near(&self, index: u64) -> Result<(u64, Items), Failure> {
+        if let Some(share) = &self.share {
+            let (first_index, items) = share.items_near(index);
+            return Ok((first_index, Box::new(items)));
+        }
+
+        // The collector finds the items of all parts, and gives them their numbers in the whole run.
+        let numbers = self.numbers.clone();
+        let collector =
+            Collector::resume(self.inputs.clone(), &self.settings, self.index.clone(), numbers.in_run(index))?;
+        let first_index = numbers.items_before(collector.next_index());
+
+        let items_of_part = collector.filter(move |result| match result {
+            Ok(item) => numbers.has(item.index),
+            Err(_) => true,
+        });
+        let renumbered = items_of_part.zip(first_index..).map(|(item, index)| Ok(Item { index, ..item? }));
+        Ok((first_index, Box::new(renumbered)))
+    }
+
+    /// Whether [`Self::items_near`] can skip some of the input on its way to the item with the number `index`.
+    pub fn has_checkpoint(&self, index: u64) -> bool {
+        self.share.is_some() || self.index.has_checkpoint_before(self.numbers.in_run(index))
+    }
+
+    /// Keeps the metric `expected_items` at an estimate of the number of this part's items.
+    pub async fn keep_estimating(&self, expected_items: &Gauge) -> Infallible {
+        // A short run needs no estimate, and should not read a sample of the input for one.
+        tokio::time::sleep(ESTIMATE_INTERVAL).await;
+        let estimate_from_sample = self.estimate_from_sample().await;
+
+        loop {
+            expected_items.set(self.expected_items(estimate_from_sample) as f64);
+            tokio::time::sleep(ESTIMATE_INTERVAL).await;
+        }
+    }
+
+    /// Estimates the items of the whole input from a few of its files. Returns 0 if there is no estimate.
+    async fn estimate_from_sample(&self) -> u64 {
+        // The sample ignores `--max-functions`, because the collector's own counts say better where that ends the input.
+        let settings = CollectSettings { max_functions: None, ..self.settings.clone() };
+        let inputs = self.inputs.clone();
+
+        let sampling = tokio::task::spawn_blocking(move || collect::items_beyond(0, &inputs, &settings));
+        sampling.await.ok().flatten().unwrap_or(0)
+    }
+
+    /// Estimates the items of this part from what has been collected so far, or else from `estimate_from_sample`.
+    fn expected_items(&self, estimate_from_sample: u64) -> u64 {
+        if let Some(share) = &self.share {
+            return share.item_count();
+        }
+
+        let items_of_run = self.index.progress().expected_items(estimate_from_sample, self.settings.max_functions);
+        items_of_run / self.part.count
+    }
+}
