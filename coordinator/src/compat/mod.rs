@@ -1,5 +1,9 @@
-//! Code that exists only to continue what older releases have begun.
+//! Reads what older releases have stored, so that this release can continue their runs.
 
+pub mod first_format;
 pub mod fleet_name;
+pub mod input_listing;
 pub mod run_settings;
+pub mod shard_files;
+pub mod stored_keys;
 pub mod uploaded_shards;
